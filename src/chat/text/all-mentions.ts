@@ -1,20 +1,23 @@
 /* Converts the words with which other chats mention everyone in a room. */
 
-import { HERE, splitProse } from './links.ts';
+import { HERE, splitProse } from './mentions.ts';
 
 export const ALL_ALIASES: ReadonlySet<string> = new Set(['here', 'channel', 'everyone']);
 
 /** A letter or digit that continues a name. Chinese and Japanese have no spaces, so their letters do not. */
 const LETTER = String.raw`[\w\p{M}\p{sc=Latin}\p{sc=Cyrillic}\p{sc=Greek}]`;
-/** Matches an alias, unless it is part of a name, an email address or a path. `@ann/@here` is no path. */
+/**
+ * Matches an alias, unless it is part of a name, an email address or a path. `@ann/@here` does not count as a
+ * path.
+ */
 const ALIAS = new RegExp(
   String.raw`@(?<!(?:${LETTER}|[.-]|(?<!@[\w.-]{1,32})/)@)(${[...ALL_ALIASES].join('|')})(?![./-]*${LETTER})`,
   'giu',
 );
 
 /**
- * Replaces `@channel` and `@everyone` with `@all`, the only one that nodes recognize, and `@here` with `HERE`.
- * Code, URLs and accounts with such a name are left unchanged.
+ * Replaces `@channel` and `@everyone` with `@all`, the only one that nodes recognize, and `@here` with
+ * `@all (here)`. Code, URLs and accounts with such a name are left unchanged.
  */
 export function normalizeAllMentions(text: string, isAccount: (name: string) => boolean): string {
   if (text.search(ALIAS) === -1) return text;

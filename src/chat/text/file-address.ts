@@ -56,7 +56,7 @@ export function fileIn(text: string): FileText | null {
   const found = ADDRESS.exec(text);
   if (found === null) return null;
   const [, site = null, id = '', encoded = '', bytes, type = DEFAULT_TYPE, width, height, gone] = found;
-  const name = decoded(encoded);
+  const name = decodeFileName(encoded);
   if (name === null) return null;
   return {
     caption: text.slice(0, found.index),
@@ -73,7 +73,7 @@ export function fileIn(text: string): FileText | null {
   };
 }
 
-/** The most addresses that are read from the end of one text. */
+/** The maximum number of addresses that are read from the end of one text. */
 const MAX_FILES = 10;
 
 /** Parses all file addresses at the end of a text. A forwarded message can have several. */
@@ -131,7 +131,7 @@ export function sanitizeFileName(raw: string): string {
   return `${characters.slice(0, MAX_NAME_CHARACTERS - extension.length).join('')}${extension}`;
 }
 
-function decoded(encoded: string): string | null {
+function decodeFileName(encoded: string): string | null {
   try {
     return sanitizeFileName(decodeURIComponent(encoded));
   } catch {

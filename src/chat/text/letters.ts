@@ -1,11 +1,14 @@
-/* Classifies the characters at a position in a text. Each function reads only a few characters, however long the text is. */
+/*
+ * Classifies the characters at a position in a text: letters, invisible characters and emoji. Each function
+ * reads only a few characters, however long the text is.
+ */
 
 const WORD = /[\p{L}\p{M}\p{N}]/u;
 /** Scripts that write no spaces between words, so that a word may begin and end at any letter. In Korean, particles follow a word without a space. */
 const UNSPACED =
   /[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\p{Script=Thai}\p{Script=Lao}\p{Script=Khmer}\p{Script=Myanmar}\p{Script=Tibetan}ー]/u;
 const INVISIBLE = /[\p{Cf}\p{Variation_Selector}]/u;
-/** The most invisible characters in a row that are skipped. Real text has no more. */
+/** The maximum number of consecutive invisible characters that are skipped. Real text has no more. */
 const MAX_INVISIBLE = 8;
 
 /** Whether it is a letter or digit of a script that writes spaces between words. */
@@ -42,7 +45,7 @@ export function visibleBefore(text: string, at: number): string {
   return '';
 }
 
-/** The most UTF-16 units assumed for one grapheme. That is more than any emoji has. */
+/** The maximum number of UTF-16 units assumed for one grapheme. That is more than any emoji has. */
 const MAX_UNITS = 32;
 
 /** Returns the first `max` graphemes of a text. */
@@ -60,7 +63,7 @@ export function firstGraphemes(text: string, max: number): string {
 /** In UTF-16 units. The longest emoji, a couple with two skin tones, has 15. */
 const LONGEST_EMOJI = 16;
 /** The limit before normalization, because some keyboards add needless variation selectors. */
-const MAX_TYPED = 24;
+const MAX_RAW_EMOJI = 24;
 
 /**
  * Matches one emoji. That is a sequence of joined pictographs, a flag of two letters, or a keycap. Each pictograph may have a variation selector, a
@@ -81,7 +84,7 @@ function endOfEmoji(text: string, start: number): number {
 
 /** Normalizes a single emoji, so that all keyboards give the same string. Returns undefined for anything else. */
 export function emojiOf(typed: string): string | undefined {
-  if (typed.length > MAX_TYPED || endOfEmoji(typed, 0) !== typed.length) return undefined;
+  if (typed.length > MAX_RAW_EMOJI || endOfEmoji(typed, 0) !== typed.length) return undefined;
   const emoji = typed.replaceAll(SELECTORS, '').replaceAll(NEEDS_SELECTOR, (it) => it + EMOJI_SELECTOR);
   return emoji.length > LONGEST_EMOJI ? undefined : emoji;
 }

@@ -1,3 +1,11 @@
+/*
+ * Parses the inline markup of a message: emphasis, links and mentions. `markup.ts` handles blocks and code
+ * first.
+ * A mark is a delimiter such as `*`, `_`, `**` or `~~`. Marks open and close at word boundaries, and their
+ * content does not begin or end with a space. Smileys, formulas and file names use the same characters, so
+ * ambiguous marks stay plain text.
+ */
+
 import { charAt, isWordChar, isUnspaced, visibleAfter, visibleBefore } from './letters.ts';
 import { mailAddressAround, phoneAt, webAddressAt, type Span } from './links.ts';
 
@@ -24,12 +32,8 @@ interface ListItem {
 /** The placeholder for code that was extracted before parsing. */
 export const CODE = '\0';
 
-/*
- * Parses inline markup. A mark is a delimiter such as `*`, `_`, `**` or `~~`. Marks open and close at word boundaries, and their content does not
- * begin or end with a space. Smileys, formulas and file names use the same characters, so ambiguous marks stay plain text.
- */
-
 const MARK = /[*_~]/;
+/** The style of each mark, and its bit in `Opener.nestedMarks`. */
 const MARKS: Readonly<Record<string, { readonly type: 'bold' | 'italic' | 'struck'; readonly bit: number }>> =
   {
     '*': { type: 'italic', bit: 1 },
@@ -39,32 +43,35 @@ const MARKS: Readonly<Record<string, { readonly type: 'bold' | 'italic' | 'struc
   };
 
 /** Punctuation of Chinese and Japanese, which needs no space beside it. */
-const WIDE = /[\u3001-\u303f\uff01-\uff0f\uff1a-\uff20\uff3b-\uff40\uff5b-\uff65]/;
+const CJK_PUNCTUATION = /[\u3001-\u303f\uff01-\uff0f\uff1a-\uff20\uff3b-\uff40\uff5b-\uff65]/;
 const EMOJI = /\p{Extended_Pictographic}/u;
 /** Punctuation that may precede an opening mark. It has both kinds of quotation marks, because languages differ in which one opens. */
-const OPENS = /[\p{Ps}\p{Pi}\p{Pf}–—]/u;
+const BEFORE_OPENING_MARK = /[\p{Ps}\p{Pi}\p{Pf}–—]/u;
 /** Punctuation that ends a sentence or clause, in any script. */
-const CLOSES = /[\p{Pe}\p{Pi}\p{Pf},;!?–—]|(?![\0-\u{a0}])\p{Po}/u;
+const AFTER_CLOSING_MARK = /[\p{Pe}\p{Pi}\p{Pf},;!?–—]|(?![\0-\u{a0}])\p{Po}/u;
 /** Punctuation that may come directly before a closing mark. */
-const ENDS_WORDS = /[\p{Pe}\p{Pi}\p{Pf}\p{Sc}"'.,;:!?%°+™®]|(?![\0-\u{a0}])\p{Po}/u;
+const BEFORE_CLOSING_MARK = /[\p{Pe}\p{Pi}\p{Pf}\p{Sc}"'.,;:!?%°+™®]|(?![\0-\u{a0}])\p{Po}/u;
 /** Punctuation that may come between an opening mark and the first letter. */
-const BEGINS_WORDS = /[\p{Ps}\p{Pi}\p{Pf}\p{Sc}"'¿¡…@#§/*_~-]/u;
+const AFTER_OPENING_MARK = /[\p{Ps}\p{Pi}\p{Pf}\p{Sc}"'¿¡…@#§/*_~-]/u;
 /** Symbols and arrows, which may be followed by a space before the first letter. */
 const BEFORE_SPACE = /[\p{So}\u2190-\u21ff]/u;
-/** The most characters between a mark and the first letter, or between a mark and the word boundary. */
-const MAX_BESIDE = 4;
+/**
+ * The maximum number of characters between a mark and the first letter, or between a mark and the word
+ * boundary.
+ */
+const MAX_DISTANCE = 4;
 
 /** Whether the character counts as content: a letter, digit, emoji or code placeholder. */
 const isContent = (char: string): boolean =>
   char === CODE || isWordChar(char) || isUnspaced(char) || EMOJI.test(char);
 /** Whether the character is a word boundary, so that a mark beside it needs no space. */
 const isBoundary = (char: string): boolean =>
-  char.trim() === '' || isUnspaced(char) || WIDE.test(char) || EMOJI.test(char);
+  char.trim() === '' || isUnspaced(char) || CJK_PUNCTUATION.test(char) || EMOJI.test(char);
 
 /** Skips adjacent marks, as in `**_both_**`. */
 function skipMarks(text: string, from: number, step: 1 | -1): number {
   let at = from;
-  for (let skipped = 0; skipped < MAX_BESIDE; skipped += 1) {
+  for (let skipped = 0; skipped < MAX_DISTANCE; skipped += 1) {
     if (!MARK.test(text.charAt(step === 1 ? at : at - 1))) break;
     at += step;
   }
@@ -76,19 +83,20 @@ function mayOpen(text: string, start: number, end: number): boolean {
   const edge = skipMarks(text, start, -1);
   const before = visibleBefore(text, edge);
   const twoBefore = text.slice(Math.max(0, edge - 2), edge);
-  const isEdge = isBoundary(before) || OPENS.test(before) || /^(?:[*_~]\/|[\s([{]?["'])$/.test(twoBefore);
+  const isEdge =
+    isBoundary(before) || BEFORE_OPENING_MARK.test(before) || /^(?:[*_~]\/|[\s([{]?["'])$/.test(twoBefore);
   return isEdge && startsContent(text, end);
 }
 
 /** Whether content follows at `start`, after at most a few punctuation characters. */
 function startsContent(text: string, start: number): boolean {
   let at = start;
-  for (let skipped = 0; skipped <= MAX_BESIDE; skipped += 1) {
+  for (let skipped = 0; skipped <= MAX_DISTANCE; skipped += 1) {
     const char = visibleAfter(text, at);
     if (isContent(char)) return true;
     at = text.indexOf(char, at) + char.length;
     if (BEFORE_SPACE.test(char)) at += text.charAt(at) === ' ' ? 1 : 0;
-    else if (char === '' || !BEGINS_WORDS.test(char)) return false;
+    else if (char === '' || !AFTER_OPENING_MARK.test(char)) return false;
   }
   return false;
 }
@@ -96,14 +104,15 @@ function startsContent(text: string, start: number): boolean {
 /** Whether the marks from `start` to `end` can close a span. */
 function mayClose(text: string, start: number, end: number): boolean {
   const before = visibleBefore(text, skipMarks(text, start, -1));
-  if (!isContent(before) && !ENDS_WORDS.test(before) && !WIDE.test(before)) return false;
+  if (!isContent(before) && !BEFORE_CLOSING_MARK.test(before) && !CJK_PUNCTUATION.test(before)) return false;
   const edge = skipMarks(text, end, 1);
   const after = visibleAfter(text, edge);
-  if (isBoundary(after) || CLOSES.test(after)) return true;
+  if (isBoundary(after) || AFTER_CLOSING_MARK.test(after)) return true;
   // `_config_.yml` and `_posts_/2026` do not close. `**E-mail**-address` does, because file names have no doubled marks.
   if (after === '-' && end - start > 1) return true;
   const next = charAt(text, text.indexOf(after, edge) + 1);
-  return after === '/' ? MARK.test(next) : after === "'" || (/[".:-]/.test(after) && !isContent(next));
+  if (after === '/') return MARK.test(next);
+  return after === "'" || (/[".:-]/.test(after) && !isContent(next));
 }
 
 /** A delimiter that may open a span. It is plain text until it is closed. */
@@ -128,14 +137,18 @@ const ESCAPED = /[*_~`[]/;
 export const readMarks = (text: string, takeCode: () => Markup): readonly Markup[] =>
   new InlineParser(text, takeCode).read();
 
-/** A single-pass parser for inline markup. */
+/**
+ * A single-pass parser for inline markup. It keeps a stack of openers, and a closing mark wraps all parts
+ * since its opener. The `#take…` methods consume one construct at the current position, and return whether
+ * they found it.
+ */
 class InlineParser {
   readonly #text: string;
   readonly #takeCode: () => Markup;
   readonly #parts: Markup[] = [];
   #openers: Opener[] = [];
   /** How many openers there are of each kind, such as `**`. */
-  readonly #open = new Map<string, number>();
+  readonly #openerCounts = new Map<string, number>();
   #at = 0;
   /** The text before this offset is already in `#parts`. */
   #emittedTo = 0;
@@ -163,7 +176,7 @@ class InlineParser {
     switch (char) {
       case '\n':
         this.#openers = [];
-        this.#open.clear();
+        this.#openerCounts.clear();
         return false;
       case CODE:
         return this.#take(this.#at + 1, this.#takeCode());
@@ -176,14 +189,14 @@ class InlineParser {
       case '~':
         return this.#readMark(char);
       case '(':
-        return this.#takePhone() || this.#begin(char, 1);
+        return this.#takePhone() || this.#addOpener(char, 1);
       case '[':
-        return this.#text.charAt(this.#at - 1) !== '!' && this.#begin(char, 1);
+        return this.#text.charAt(this.#at - 1) !== '!' && this.#addOpener(char, 1);
       case ')':
-        if (this.#open.has('(')) this.#pop(this.#unwindTo(['(']));
+        if (this.#openerCounts.has('(')) this.#pop(this.#unwindTo(['(']));
         return false;
       case ']':
-        return this.#open.has('[') && this.#takeNamedLink(this.#unwindTo(['[']));
+        return this.#openerCounts.has('[') && this.#takeNamedLink(this.#unwindTo(['[']));
       case '@':
         return this.#takeName('mention', MENTION, /[\w.-]/);
       case '#':
@@ -200,23 +213,25 @@ class InlineParser {
     while (text.charAt(end) === sign) end += 1;
     const count = end - this.#at;
     const isMark = sign === '*' ? count <= 3 : count === (sign === '~' ? 2 : 1);
-    const left = isMark && mayClose(text, this.#at, end) ? this.#close(sign, count) : count;
-    if (isMark && left === count && mayOpen(text, this.#at, end)) return this.#begin(sign, count);
-    if (left < count) this.#emittedTo = end - left;
+    const unused = isMark && mayClose(text, this.#at, end) ? this.#close(sign, count) : count;
+    if (isMark && unused === count && mayOpen(text, this.#at, end)) return this.#addOpener(sign, count);
+    if (unused < count) this.#emittedTo = end - unused;
     this.#at = end;
     return true;
   }
 
   /** Closes open spans with `count` marks. @returns how many marks are left over. */
   #close(sign: string, count: number): number {
-    let left = count;
+    let unused = count;
     for (;;) {
       // The lengths of the openers that these marks can close. `***` opens, and closes, both bold and italic.
-      const lengths = left === 3 ? [1, 2, 3] : [left, 3];
-      const kinds = lengths.map((length) => sign.repeat(length)).filter((kind) => this.#open.has(kind));
-      if (left === 0 || kinds.length === 0) return left;
+      const lengths = unused === 3 ? [1, 2, 3] : [unused, 3];
+      const kinds = lengths
+        .map((length) => sign.repeat(length))
+        .filter((kind) => this.#openerCounts.has(kind));
+      if (unused === 0 || kinds.length === 0) return unused;
       const opener = this.#unwindTo(kinds);
-      const used = opener.count === 3 && left === 3 ? 1 : Math.min(opener.count, left);
+      const used = opener.count === 3 && unused === 3 ? 1 : Math.min(opener.count, unused);
       const { type, bit } = MARKS[sign.repeat(used)] ?? { type: 'italic', bit: 0 };
       // `(*o*)` is a smiley, not italics.
       const isSmiley =
@@ -235,12 +250,12 @@ class InlineParser {
       if (rest > 0) this.#reopen(opener, rest);
       this.#parts.push({ type, content });
       this.#addNestedMarks(bit);
-      left -= used;
+      unused -= used;
     }
   }
 
   /** Records a delimiter that may open a span. */
-  #begin(sign: string, count: number): boolean {
+  #addOpener(sign: string, count: number): boolean {
     const end = this.#at + count;
     this.#take(end, { type: 'words', text: sign.repeat(count) });
     this.#push({ sign, count, end, partIndex: this.#parts.length - 1, nestedMarks: 0 });
@@ -255,7 +270,7 @@ class InlineParser {
   #push(opener: Opener): void {
     const kind = opener.sign.repeat(opener.count);
     this.#openers.push(opener);
-    this.#open.set(kind, (this.#open.get(kind) ?? 0) + 1);
+    this.#openerCounts.set(kind, (this.#openerCounts.get(kind) ?? 0) + 1);
   }
 
   /** Returns the last opener of these kinds, which must exist. Later openers are dropped and stay plain text. */
@@ -271,9 +286,9 @@ class InlineParser {
   /** Pops the last opener. */
   #pop({ sign, count, nestedMarks: within }: Opener): void {
     const kind = sign.repeat(count);
-    const others = (this.#open.get(kind) ?? 0) - 1;
-    if (others > 0) this.#open.set(kind, others);
-    else this.#open.delete(kind);
+    const others = (this.#openerCounts.get(kind) ?? 0) - 1;
+    if (others > 0) this.#openerCounts.set(kind, others);
+    else this.#openerCounts.delete(kind);
     this.#openers.pop();
     this.#addNestedMarks(within);
   }
@@ -305,7 +320,7 @@ class InlineParser {
 
   #takeAddress(char: string): boolean {
     if (!/[hw]/i.test(char) || isWordChar(visibleBefore(this.#text, this.#at))) return false;
-    const marks = [...this.#open.keys()].filter((kind) => MARK.test(kind));
+    const marks = [...this.#openerCounts.keys()].filter((kind) => MARK.test(kind));
     const found = webAddressAt(this.#text, this.#at, marks);
     return found !== null && this.#takeLink(found.end, found.url);
   }
@@ -338,8 +353,8 @@ class InlineParser {
     if (this.#mail === null) this.#mailFrom = text.length;
   }
 
-  #takeName(type: 'mention' | 'room', pattern: RegExp, notBehind: RegExp): boolean {
-    if (notBehind.test(this.#text.charAt(this.#at - 1))) return false;
+  #takeName(type: 'mention' | 'room', pattern: RegExp, forbiddenBefore: RegExp): boolean {
+    if (forbiddenBefore.test(this.#text.charAt(this.#at - 1))) return false;
     pattern.lastIndex = this.#at;
     const [name] = pattern.exec(this.#text) ?? [];
     return name !== undefined && this.#take(this.#at + name.length, { type, name });
@@ -394,23 +409,23 @@ const isBlock = (one: Markup | undefined): boolean =>
 
 /** Merges adjacent text nodes. Drops the line breaks beside a block, which has lines of its own. */
 export function mergeText(parts: readonly Markup[]): readonly Markup[] {
-  const whole: Markup[] = [];
+  const merged: Markup[] = [];
   let words: string[] = [];
-  const endWords = (next?: Markup): void => {
+  const flushWords = (next?: Markup): void => {
     let text = words.join('');
     words = [];
-    if (isBlock(whole.at(-1)) && text.startsWith('\n')) text = text.slice(1);
+    if (isBlock(merged.at(-1)) && text.startsWith('\n')) text = text.slice(1);
     let end = text.length;
     while (isBlock(next) && text.charAt(end - 1) === '\n') end -= 1;
-    if (end > 0) whole.push({ type: 'words', text: text.slice(0, end) });
+    if (end > 0) merged.push({ type: 'words', text: text.slice(0, end) });
   };
   for (const part of parts) {
     if (part.type === 'words') words.push(part.text);
     else {
-      endWords(part);
-      whole.push(part);
+      flushWords(part);
+      merged.push(part);
     }
   }
-  endWords();
-  return whole;
+  flushWords();
+  return merged;
 }

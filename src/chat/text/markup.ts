@@ -1,12 +1,12 @@
-import { codeIn, type Code } from './links.ts';
+import { codeIn, type Code } from './code-spans.ts';
 import { filesIn } from './file-address.ts';
 import { CODE, mergeText, readMarks, type Alignment, type Markup } from './marks.ts';
 
 /*
- * Parses the markup of messages. Ambiguous markup stays plain text, because smileys, formulas and file names use the same characters.
- *
- * A text is read once, from start to end. Code (links.ts) and blocks (quotes, lists, headings, tables) are parsed first, then inline marks. A
- * possible opening mark is recorded, and its closing mark wraps everything since.
+ * Parses the markup of messages, a subset of Markdown. Ambiguous markup stays plain text, because smileys,
+ * formulas and file names use the same characters.
+ * A text is read once, from start to end. Code is replaced by placeholders first. Then come blocks (quotes,
+ * lists, headings, tables), and then the inline markup within them.
  */
 
 /** Parses a message: `**bold**`, `*italic*`, `~~struck~~`, `code`, code blocks, quotes, lists, headings, tables, links and mentions. */
@@ -43,7 +43,7 @@ const CONTINUATION = /^ {2,}\S/;
 const DELIMITER = /^:?-+:?$/;
 const BAR = /(?<!\\)\|/;
 
-/** Reads quotes, lists, headings and tables, and what is in them. */
+/** Parses quotes, lists, headings and tables, and their content. */
 class BlockParser {
   readonly #codes: Iterator<Code>;
 
@@ -59,35 +59,35 @@ class BlockParser {
     const lines = text.split('\n');
     const parts: Markup[] = [];
     let plain: string[] = [];
-    const endPlain = (end = ''): void => {
-      if (plain.length > 0) parts.push(...this.#marksIn(plain.join('\n') + end));
+    const flushPlain = (end = ''): void => {
+      if (plain.length > 0) parts.push(...this.#parseInline(plain.join('\n') + end));
       plain = [];
     };
     for (let at = 0; at < lines.length;) {
       const block = depth < MAX_DEPTH ? blockAt(lines, at, minItems) : null;
       if (block === null) plain.push(lines[at] ?? '');
       else {
-        endPlain('\n');
-        parts.push(this.#blockOf(block, depth));
+        flushPlain('\n');
+        parts.push(this.#parseBlock(block, depth));
       }
       at += block?.lines.length ?? 1;
     }
-    endPlain();
+    flushPlain();
     return mergeText(parts);
   }
 
-  #blockOf({ type, lines }: Block, depth: number): Markup {
-    const inside = (text: string, minItems?: number): readonly Markup[] =>
+  #parseBlock({ type, lines }: Block, depth: number): Markup {
+    const parseNested = (text: string, minItems?: number): readonly Markup[] =>
       this.read(text, depth + 1, minItems);
     switch (type) {
       case 'quote':
-        return { type, content: inside(lines.map((line) => line.slice(2)).join('\n')) };
+        return { type, content: parseNested(lines.map((line) => line.slice(2)).join('\n')) };
       case 'heading':
-        return { type, content: this.#marksIn((lines[0] ?? '').replace(HEADING, '')) };
+        return { type, content: this.#parseInline((lines[0] ?? '').replace(HEADING, '')) };
       case 'list':
         return {
           type,
-          items: itemsOf(lines).map(({ number, text }) => ({ number, content: inside(text, 1) })),
+          items: itemsOf(lines).map(({ number, text }) => ({ number, content: parseNested(text, 1) })),
         };
       case 'table':
         return {
@@ -95,14 +95,14 @@ class BlockParser {
           columns: cellsOf(lines[1] ?? '').map(alignmentOf),
           rows: lines
             .filter((_, at) => at !== 1)
-            .map((line) => cellsOf(line).map((cell) => this.#marksIn(cell))),
+            .map((line) => cellsOf(line).map((cell) => this.#parseInline(cell))),
         };
       default:
         return type satisfies never;
     }
   }
 
-  #marksIn(text: string): readonly Markup[] {
+  #parseInline(text: string): readonly Markup[] {
     return readMarks(text, () => {
       const { value } = this.#codes.next() as IteratorResult<Code, undefined>;
       return { type: value?.kind ?? 'code', text: value?.text ?? '' };

@@ -1,6 +1,6 @@
 /*
- * The daily hours in which a user's notifications pause, written as `22:00-07:00 Europe/Berlin`. Never call this from `apply`, because time zone data
- * differs between versions of Node.
+ * The daily hours in which a user's notifications pause, written as `22:00-07:00 Europe/Berlin`. Never call
+ * this while applying a replicated command, because time zone data differs between versions of Node.
  */
 
 const HOURS = /^([01]\d|2[0-3]):([0-5]\d)-([01]\d|2[0-3]):([0-5]\d) ([A-Za-z][\w/+-]{0,63})$/;
@@ -17,7 +17,7 @@ interface QuietHours {
 /** Formatters by lower-case time zone. The cache is bounded, because only the roughly 600 known zones are stored. */
 const clocks = new Map<string, Intl.DateTimeFormat>();
 
-function clockIn(timeZone: string): Intl.DateTimeFormat | null {
+function formatterFor(timeZone: string): Intl.DateTimeFormat | null {
   const key = timeZone.toLowerCase();
   try {
     const clock =
@@ -30,27 +30,28 @@ function clockIn(timeZone: string): Intl.DateTimeFormat | null {
   }
 }
 
-function parsed(text: string): QuietHours | null {
+function parseQuietHours(text: string): QuietHours | null {
   const [, fromHour, fromMinute, toHour, toMinute, zone] = HOURS.exec(text) ?? [];
-  const clock = zone === undefined ? null : clockIn(zone);
-  const [from, to] = [minuteOf(fromHour, fromMinute), minuteOf(toHour, toMinute)];
+  const clock = zone === undefined ? null : formatterFor(zone);
+  const from = minuteOfDay(fromHour, fromMinute);
+  const to = minuteOfDay(toHour, toMinute);
   return clock === null || from === to ? null : { from, to, clock };
 }
 
-const minuteOf = (hour?: string, minute?: string): number => 60 * Number(hour) + Number(minute);
+const minuteOfDay = (hour?: string, minute?: string): number => 60 * Number(hour) + Number(minute);
 
-export const areQuietHours = (text: string): boolean => parsed(text) !== null;
+export const areQuietHours = (text: string): boolean => parseQuietHours(text) !== null;
 
 /** Returns the minutes of local time until the quiet hours end, or 0 outside them. */
 function minutesLeft({ from, to, clock }: QuietHours, timeMs: number): number {
-  const now = minuteOf(...clock.format(timeMs).split(':'));
-  const after = (minute: number): number => (minute - from + DAY_MINUTES) % DAY_MINUTES;
-  return Math.max(0, after(to) - after(now));
+  const now = minuteOfDay(...clock.format(timeMs).split(':'));
+  const minutesSinceStart = (minute: number): number => (minute - from + DAY_MINUTES) % DAY_MINUTES;
+  return Math.max(0, minutesSinceStart(to) - minutesSinceStart(now));
 }
 
 /** Returns the end of the quiet hours that contain `timeMs`. Returns 0 outside them, or if the text is not valid on this runtime. */
 export function endOfQuietHours(text: string, timeMs: number): number {
-  const hours = text === '' ? null : parsed(text);
+  const hours = text === '' ? null : parseQuietHours(text);
   const left = hours === null ? 0 : minutesLeft(hours, timeMs);
   if (hours === null || left === 0) return 0;
   const endMs = timeMs - (timeMs % MINUTE_MS) + left * MINUTE_MS;

@@ -1,5 +1,9 @@
-/* The reply texts that clients parse, each with its only parser. Refusals are in `refusals.ts`. docs/protocol.md quotes these texts, so they never change. */
+/*
+ * The texts of the server's replies that clients parse, each with its only parser. Refusals are in
+ * `refusals.ts`. docs/protocol.md quotes these texts, so they never change.
+ */
 
+/** An account's ID is its name followed by `123`. */
 export const ACCOUNT_CREATED = 'Success New Account Creation! Your new Account ID: {name}123';
 export const LOGGED_IN = 'user : {name} is now logged in';
 

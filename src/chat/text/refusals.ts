@@ -1,4 +1,9 @@
-/* The texts with which a node refuses a command. Each is declared here once, and only `refusalIn` parses them. */
+/*
+ * The texts with which a node refuses a command. Each is declared here once, and only `refusalIn` parses
+ * them.
+ * The keys and texts are stored or released, so they keep some older words. A `talk` is a group conversation,
+ * a `company` an identity provider, a `pass` a login code, and a `place` a membership.
+ */
 
 import { withoutBrackets } from './read-replies.ts';
 
@@ -23,8 +28,9 @@ export type ReplyCode =
   | 'unknown';
 
 /**
- * The reasons for which the rules refuse a command, each with its reply code and text. A text may use `{subject}` and `{limit}`. The optional second
- * text is used when the subject is empty. Append new reasons at the end, because their indexes are stored.
+ * The reasons for which the state machine's rules refuse a command, each with its reply code and text. A text
+ * may use `{subject}` and `{limit}`. The optional second text is used when the subject is empty. Append new
+ * reasons at the end, because their indexes are stored.
  */
 export const REFUSALS = {
   'no-room': ['not-found', 'there is no room {subject}'],
@@ -173,7 +179,10 @@ export const REFUSALS = {
 
 export type Refusal = keyof typeof REFUSALS;
 
-/** Reasons for which a node refuses a command outside the rules. They are not stored, so their order does not matter. */
+/**
+ * Reasons for which a node refuses a command without running the rules, grouped by reply code. They are not
+ * stored, so their order does not matter.
+ */
 const NODE_REFUSALS = {
   // invalid
   'no-command': '"{subject}" is no command: type help to see the commands',

@@ -1,6 +1,6 @@
 /**
- * The texts of lines of the kind `room`. Each follows the name of the user who acted. They never change, because clients both show them as they are
- * and parse them.
+ * The texts of the history lines that report a change to a room. Each follows the name of the user who acted.
+ * They never change, because clients both show them as they are and parse them.
  */
 const SENTENCES = {
   renamed: 'renamed {from} to {to}',
@@ -18,10 +18,15 @@ const SENTENCES = {
 } as const;
 
 type Sentences = typeof SENTENCES;
+/** The names of the `{placeholders}` in a text, as a union. */
 type PlaceholdersIn<Text> = Text extends `${string}{${infer Placeholder}}${infer Rest}`
   ? Placeholder | PlaceholdersIn<Rest>
   : never;
 
+/**
+ * A kind of change, with one field for each placeholder of its text, such as
+ * `{ kind: 'voiced', name: 'ann' }`.
+ */
 export type RoomEvent = {
   [Kind in keyof Sentences]: { readonly kind: Kind } & Readonly<
     Record<PlaceholdersIn<Sentences[Kind]>, string>

@@ -1,3 +1,5 @@
+/* Normalizes ("folds") texts for search, and parses search queries. */
+
 /** Matches more than 30 combining marks in a row. That is the limit of Unicode's stream-safe format, and more than any language needs. */
 const EXCESS_MARKS = /(\p{M}{30})\p{M}+/gu;
 
@@ -10,9 +12,9 @@ export const limitCombiningMarks = (text: string): string => text.replaceAll(EXC
 /** Matches texts that need no normalization besides lower case, which is most texts. */
 const PLAIN = /^[\0-\x7fа-зик-я\u3041-\u3096\u30a1-\u30fa\u30fc\u4e00-\u9fff\uac00-\ud7a3]*$/;
 /** Matches runs of the characters that `PLAIN` does not allow. */
-const OTHERS = /[^\0-\x7fа-зик-я\u3041-\u3096\u30a1-\u30fa\u30fc\u4e00-\u9fff\uac00-\ud7a3]+/g;
+const NOT_PLAIN = /[^\0-\x7fа-зик-я\u3041-\u3096\u30a1-\u30fa\u30fc\u4e00-\u9fff\uac00-\ud7a3]+/g;
 /** Combining marks, which belong to the letter before them. */
-const ATTACHED = /[\p{M}\u1100-\u11ff\uff9e\uff9f]/u;
+const COMBINING = /[\p{M}\u1100-\u11ff\uff9e\uff9f]/u;
 /**
  * Characters that search ignores: accents of Latin, Greek and Cyrillic letters, the points of Hebrew and Arabic, and invisible characters such as
  * joiners and soft hyphens. Marks of other scripts are kept, because they change the letter.
@@ -49,13 +51,13 @@ const LONGEST_CACHED = 16;
 export function folded(text: string): string {
   const lower = text.toLowerCase();
   if (PLAIN.test(lower)) return lower;
-  return ATTACHED.test(lower) ? fold(lower) : lower.replace(OTHERS, foldCached);
+  return COMBINING.test(lower) ? fold(lower) : lower.replace(NOT_PLAIN, foldCached);
 }
 
 function foldCached(part: string): string {
   if (part.length > LONGEST_CACHED) return fold(part);
-  const before = foldCache.get(part);
-  if (before !== undefined) return before;
+  const cached = foldCache.get(part);
+  if (cached !== undefined) return cached;
   if (foldCache.size >= MAX_CACHED) foldCache.clear();
   const result = fold(part);
   foldCache.set(part, result);
@@ -78,11 +80,11 @@ const PERCENT_ENCODED = /(?:%[0-9a-f]{2})+/gi;
 
 /** Returns the folded text that a search scans. If it has percent-encoding, as file names do, a decoded copy is appended. */
 export function searchableText(text: string): string {
-  const read = text.includes('%') ? text.replaceAll(PERCENT_ENCODED, decoded) : text;
-  return folded(read === text ? text : `${text}\n${read}`);
+  const decodedText = text.includes('%') ? text.replaceAll(PERCENT_ENCODED, percentDecode) : text;
+  return folded(decodedText === text ? text : `${text}\n${decodedText}`);
 }
 
-function decoded(coded: string): string {
+function percentDecode(coded: string): string {
   try {
     return decodeURIComponent(coded);
   } catch {

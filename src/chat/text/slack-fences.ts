@@ -1,9 +1,9 @@
 /*
- * Slack starts code directly after the opening backticks. Markdown reads a single word in that place as the
- * name of a language, and hides it.
+ * Fixes code blocks that come from Slack. Slack starts code directly after the opening backticks. Markdown
+ * reads a single word in that position as the name of a language, and hides it.
  */
 
-import { codeIn } from './links.ts';
+import { codeIn } from './code-spans.ts';
 
 const FIRST_WORD = /^(`+)([\w+#.-]+)\n/;
 
@@ -26,15 +26,15 @@ export const breakAfterFences = (text: string): string => withBreaks(text, new S
 export const breakAfterFencesExceptLanguages = (text: string): string => withBreaks(text, LANGUAGES);
 
 function withBreaks(text: string, languages: ReadonlySet<string>): string {
-  let written = '';
+  let result = '';
   let from = 0;
   for (const { start, end } of codeIn(text)) {
     const [, fence = '', word] = FIRST_WORD.exec(text.slice(start, end)) ?? [];
     if (word === undefined || languages.has(word.toLowerCase())) continue;
     // Each such block has a line break, so this search stays within the text since the previous one.
     const isQuoted = text.startsWith('> ', text.lastIndexOf('\n', start) + 1);
-    written += `${text.slice(from, start)}${fence}\n${isQuoted ? '> ' : ''}`;
+    result += `${text.slice(from, start)}${fence}\n${isQuoted ? '> ' : ''}`;
     from = start + fence.length;
   }
-  return written + text.slice(from);
+  return result + text.slice(from);
 }

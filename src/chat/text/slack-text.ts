@@ -1,8 +1,9 @@
 /*
- * Reads the text, blocks and attachments of a Slack message as lines of text. Webhooks and imports share it.
+ * Converts a Slack message (its text, Block Kit blocks and attachments) to lines of text. It serves incoming
+ * webhooks and the import of Slack exports.
  */
 
-import { HERE } from './links.ts';
+import { HERE } from './mentions.ts';
 import { breakAfterFencesExceptLanguages } from './slack-fences.ts';
 import {
   colorMark,
@@ -15,7 +16,10 @@ import {
 
 export { isObject };
 
-/** The most parts read from one body, even if they contain no text. Slack allows a few hundred. */
+/**
+ * The maximum number of JSON objects and keys ("parts") read from one body, even if they contain no text.
+ * Slack allows a few hundred.
+ */
 const MAX_PARTS = 2_000;
 /** More fields than any Slack block has. */
 const MAX_KEYS = 50;
@@ -70,7 +74,7 @@ export const webhookText = (messages: readonly unknown[], maxCharacters: number)
 /** Converts Slack messages to lines of text. Budgets for parts and characters bound its work, whatever the shape of the message. */
 class SlackReader {
   readonly #maxCharacters: number;
-  readonly #context: SlackContext | undefined;
+  readonly #importContext: SlackContext | undefined;
   readonly #isWebhook: boolean;
   #partsLeft = MAX_PARTS;
   #charactersLeft: number;
@@ -78,7 +82,7 @@ class SlackReader {
   constructor(maxCharacters: number, context: SlackContext | undefined, isWebhook: boolean) {
     this.#isWebhook = isWebhook;
     this.#maxCharacters = maxCharacters;
-    this.#context = context;
+    this.#importContext = context;
     this.#charactersLeft = INPUT_FACTOR * maxCharacters;
   }
 
@@ -112,16 +116,17 @@ class SlackReader {
     // Many senders repeat the message's text at the start of the first attachment.
     const repeated = new Set(body);
     for (const attachment of this.#objects(attachments)) {
-      // The mark ends the first line, because bots and the page match the beginning of an alert.
-      let mark = this.#isWebhook ? colorMark(asText(attachment['color'])) : '';
+      // The attachment's color becomes a symbol. It ends the first line, because bots and the page match the
+      // beginning of an alert.
+      let colorSymbol = this.#isWebhook ? colorMark(asText(attachment['color'])) : '';
       for (const line of this.#attachment(attachment, asText(username))) {
         if (repeated.has(line)) continue;
         repeated.clear();
-        if (mark === '') yield line;
-        else yield* line.includes('```') ? [mark, line] : [`${line} ${mark}`];
-        mark = '';
+        if (colorSymbol === '') yield line;
+        else yield* line.includes('```') ? [colorSymbol, line] : [`${line} ${colorSymbol}`];
+        colorSymbol = '';
       }
-      if (mark !== '' && body.length > 0) yield mark;
+      if (colorSymbol !== '' && body.length > 0) yield colorSymbol;
     }
   }
 
@@ -130,12 +135,14 @@ class SlackReader {
     const textLines = this.takeWithinLimit(this.#textLines(text));
     // An export stores a plain message twice: as `text`, and as `rich_text` blocks.
     const isStoredTwice =
-      this.#context !== undefined && Array.isArray(blocks) && blocks.every((it) => it?.type === 'rich_text');
+      this.#importContext !== undefined &&
+      Array.isArray(blocks) &&
+      blocks.every((it) => it?.type === 'rich_text');
     if (isStoredTwice && asText(bot) === '' && textLines.length > 0) return textLines;
     const blockLines = this.takeWithinLimit(this.#blocks(blocks, 0));
     if (blockLines.length === 0) return textLines;
     // If a bot sends only one of the two, Slack generates the other.
-    if (this.#context !== undefined && containsAllWords(textLines, blockLines)) {
+    if (this.#importContext !== undefined && containsAllWords(textLines, blockLines)) {
       if (isStoredTwice) return textLines;
       if (containsAllWords(blockLines, textLines)) return blockLines;
     }
@@ -164,7 +171,7 @@ class SlackReader {
   *#headlines(parent: Fields, names: readonly string[], level: number): Lines {
     for (const item of level > MAX_LEVELS ? [] : names.map((name) => parent[name]).filter(isObject)) {
       const headline = headlineOf(item);
-      if (headline !== '') yield lineOf(this.#textLines(headline));
+      if (headline !== '') yield joinLines(this.#textLines(headline));
       else yield* this.#headlines(item, this.#keys(item).filter(mayPost), level + 1);
     }
   }
@@ -205,21 +212,21 @@ class SlackReader {
   *#block(block: Fields, level: number): Lines {
     switch (block['type']) {
       case 'rich_text':
-        for (const part of this.#objects(block['elements'])) yield* this.#rich(part, 0);
+        for (const part of this.#objects(block['elements'])) yield* this.#richText(part, 0);
         return;
       case 'markdown':
-        yield* linesIn(this.#read(block['text']));
+        yield* linesIn(this.#readString(block['text']));
         return;
       case 'table':
       case 'data_table':
         for (const row of this.#objects(block['rows'])) {
-          const cells = Array.from(this.#objects(row), (cell) => lineOf(this.#block(cell, level + 1)));
+          const cells = Array.from(this.#objects(row), (cell) => joinLines(this.#block(cell, level + 1)));
           yield cells.join(' | ');
         }
         return;
       case 'context': {
         const shown = Array.from(this.#objects(block['elements'])).filter(({ type }) => type !== 'image');
-        yield* [lineOf(this.#blocks(shown, level + 1))].filter((line) => line !== '');
+        yield* [joinLines(this.#blocks(shown, level + 1))].filter((line) => line !== '');
         return;
       }
       case 'button':
@@ -237,7 +244,7 @@ class SlackReader {
       const value = block[name];
       if (SKIPPED_FIELDS.has(name)) continue;
       if (name === 'fields')
-        for (const field of this.#objects(value)) yield lineOf(this.#blocks([field], level + 1));
+        for (const field of this.#objects(value)) yield joinLines(this.#blocks([field], level + 1));
       else if (URL_FIELDS.has(name)) yield* urlIn(value);
       else if (TEXT_FIELDS.has(name) && !isObject(value)) yield* this.#textLines(value);
       // An image beside a text is only decoration.
@@ -247,15 +254,15 @@ class SlackReader {
   }
 
   /** Reads one part of rich text, which is a paragraph, a list, a quote or code. */
-  *#rich(part: Fields, level: number): Lines {
+  *#richText(part: Fields, level: number): Lines {
     if (level > MAX_LEVELS) return;
     const { type, style, elements } = part;
     if (type === 'rich_text_list') {
-      const indent = '  '.repeat(Math.min(MAX_LEVELS, countIn(part['indent'])));
-      let itemNumber = countIn(part['offset']);
+      const indent = '  '.repeat(Math.min(MAX_LEVELS, toCount(part['indent'])));
+      let itemNumber = toCount(part['offset']);
       for (const item of this.#objects(elements)) {
         itemNumber += 1;
-        const [words = '', ...others] = this.#rich(item, level + 1);
+        const [words = '', ...others] = this.#richText(item, level + 1);
         yield `${indent}${style === 'ordered' ? `${itemNumber}.` : '-'} ${words}`;
         for (const line of others) yield `${indent}  ${line}`;
       }
@@ -278,7 +285,7 @@ class SlackReader {
   }
 
   *#field({ title, value }: Fields): Lines {
-    const name = lineOf(this.#textLines(title));
+    const name = joinLines(this.#textLines(title));
     const [first = '', ...others] = this.#textLines(value);
     if (name !== '' && first !== '') yield `${name}${name.endsWith(':') ? '' : ':'} ${first}`;
     else if (name !== first) yield `${name}${first}`;
@@ -287,29 +294,29 @@ class SlackReader {
 
   /** The text of a string, or of an object with a `text`, in one line. */
   #label(text: unknown): string {
-    return lineOf(this.#textLines(isObject(text) ? text['text'] : text));
+    return joinLines(this.#textLines(isObject(text) ? text['text'] : text));
   }
 
   /** The lines of a text with Slack's markup. @param links collects the URLs shown in them. */
   *#textLines(value: unknown, links?: Set<string>): Lines {
-    const text = this.#read(value);
-    if (this.#context !== undefined) yield* linesIn(this.#context.convert(text));
+    const text = this.#readString(value);
+    if (this.#importContext !== undefined) yield* linesIn(this.#importContext.convert(text));
     else
-      for (const line of linesIn(withBold(this.#isWebhook ? cleaned(text) : text)))
+      for (const line of linesIn(withBold(this.#isWebhook ? cleanWebhookText(text) : text)))
         yield plainLine(line, links);
   }
 
   #richWords(element: Fields): string {
-    const words = this.#read(richWords(element));
+    const words = this.#readString(richWords(element));
     const { type } = element;
-    if (this.#context === undefined)
+    if (this.#importContext === undefined)
       return type === 'broadcast' && element['range'] === 'here' ? HERE : words;
-    if (type === 'user' || type === 'channel') return this.#context.convert(`<${words}>`);
-    return type === 'emoji' ? this.#context.convert(words) : words;
+    if (type === 'user' || type === 'channel') return this.#importContext.convert(`<${words}>`);
+    return type === 'emoji' ? this.#importContext.convert(words) : words;
   }
 
   /** Reads a string or number, truncated to the remaining budget. */
-  #read(value: unknown): string {
+  #readString(value: unknown): string {
     const text = (typeof value === 'string' ? value : asText(value)).slice(0, this.#charactersLeft);
     this.#charactersLeft -= text.length;
     return text;
@@ -332,7 +339,7 @@ class SlackReader {
   }
 }
 
-const lineOf = (lines: Lines): string => [...lines].join(' ');
+const joinLines = (lines: Lines): string => [...lines].join(' ');
 
 /** Removes formatting characters and white space, for comparing lines. */
 const withoutMarks = (line: string): string => line.replace(/[*_~`\s]/g, '');
@@ -351,7 +358,7 @@ function containsAllWords(first: readonly string[], second: readonly string[]): 
 /** Matches what Slack adds when it generates a text from blocks: list numbers and the names of controls. */
 const GENERATED = /^ {0,24}\w{1,4}\. |\bbutton\b|\bwith interactive elements\b/gm;
 
-const countIn = (value: unknown): number => Math.max(0, Math.floor(Number(value)) || 0);
+const toCount = (value: unknown): number => Math.max(0, Math.floor(Number(value)) || 0);
 
 /* Slack's inline markup: `<https://…|words>`, `<!channel>`, `&lt;`. */
 
@@ -376,7 +383,7 @@ const withBold = (text: string): string =>
   text.replace(BOLD_OR_VERBATIM, (all, bold?: string) => (bold === undefined ? all : `**${bold}**`));
 
 /** Prepares a webhook's text, which may hold the output of a command. */
-const cleaned = (text: string): string =>
+const cleanWebhookText = (text: string): string =>
   breakAfterFencesExceptLanguages(withoutTerminalCodes(text).replaceAll(/\r\n?/g, '\n'));
 
 /** Strips Slack's markup from a line, and appends the URLs of its links. @param shownLinks collects up to `MAX_LINKS` of these URLs. */
@@ -429,7 +436,7 @@ export function referenceIn(inside: string): Reference {
     return {
       kind: 'text',
       target,
-      words: isForAll(target) ? '@all' : words || target.replace(/^subteam\^/, '@'),
+      words: mentionsEveryone(target) ? '@all' : words || target.replace(/^subteam\^/, '@'),
     };
   const isBare = ['', target, whole].includes(words);
   return isBare ? { kind: 'text', target, words: target } : { kind: 'link', target, words };
@@ -444,9 +451,9 @@ function richWords(element: Fields): string {
         ? asText(url)
         : `${asText(text)} (${asText(url)})`;
     case 'emoji':
-      return emojiOf(asText(element['unicode'])) ?? `:${asText(element['name'])}:`;
+      return emojiFromCodePoints(asText(element['unicode'])) ?? `:${asText(element['name'])}:`;
     case 'broadcast':
-      return isForAll(asText(element['range'])) ? '@all' : `@${asText(element['range'])}`;
+      return mentionsEveryone(asText(element['range'])) ? '@all' : `@${asText(element['range'])}`;
     case 'user':
       return `@${asText(element['user_id'])}`;
     case 'usergroup':
@@ -463,7 +470,7 @@ function richWords(element: Fields): string {
 }
 
 /** Decodes Slack's code point notation, such as `1f44b-1f3fd`; undefined if it is invalid. */
-function emojiOf(unicode: string): string | undefined {
+function emojiFromCodePoints(unicode: string): string | undefined {
   const codes = unicode.split('-', 20).map((code) => Number.parseInt(code, 16));
   return codes.every((code) => code > 0 && code <= 0x10ffff) ? String.fromCodePoint(...codes) : undefined;
 }
@@ -476,7 +483,7 @@ function dateOf(seconds: number): string {
 export const unescaped = (text: string): string =>
   text.replace(/&(?:lt|gt|amp);/g, (it) => ENTITIES[it] ?? it);
 
-const isForAll = (range: string): boolean => /^(?:all|channel|here|everyone|group)\b/.test(range);
+const mentionsEveryone = (range: string): boolean => /^(?:all|channel|here|everyone|group)\b/.test(range);
 
 function* urlIn(value: unknown): Lines {
   if (/^https?:/i.test(asText(value))) yield asText(value);

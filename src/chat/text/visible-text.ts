@@ -2,9 +2,11 @@ import { limitCombiningMarks } from './search-terms.ts';
 import { refusalText } from './refusals.ts';
 
 /*
- * Characters that must not reach another user's terminal are escaped, as in `\u{1b}`. These are control characters (escape sequences, tabs), line and
- * paragraph separators, and invisible characters. The joiners U+200C and U+200D and the variation selectors are kept. Persian, several Indian
- * scripts, Mongolian and many emoji need them, and they cannot move or hide other text.
+ * Makes user input safe to show, and validates names and profile texts.
+ * Characters that must not reach another user's terminal are escaped, as in `\u{1b}`. These are control
+ * characters (escape sequences, tabs), line and paragraph separators, and invisible characters. The joiners
+ * U+200C and U+200D and the variation selectors are kept. Persian, several Indian scripts, Mongolian and many
+ * emoji need them, and they cannot move or hide other text.
  */
 
 const UNPRINTABLE =
@@ -28,7 +30,7 @@ const FLAG_OR_UNPRINTABLE =
 const HARMLESS = /[\u{34f}\u{ad}\u{61c}\u{180e}\u{200b}\u{200e}\u{200f}\u{2060}-\u{2064}\u{feff}]/u;
 /** Matches the unprintable characters that `safeLines` does not keep everywhere. Few texts have one. */
 const SUSPECT = new RegExp(`${UNPRINTABLE.source}(?<![\\n\\t]|${HARMLESS.source})`, 'u');
-const DIRECTIONS = /[\u{202a}-\u{202e}\u{2066}-\u{2069}]/gu;
+const BIDI_CONTROLS = /[\u{202a}-\u{202e}\u{2066}-\u{2069}]/gu;
 
 /** Escapes one line of a message, including newlines. Harmless invisible characters are kept. */
 export const safeLine = (line: string): string => escapeLine(line, '');
@@ -45,7 +47,7 @@ export const safeLines = (text: string): string =>
 /** Escapes unprintable characters, except for regional flags (the only long matches), the character `kept`, and harmless ones. */
 function escapeLine(line: string, kept: string): string {
   if (PLAIN.test(line)) return line;
-  const directions = harmlessDirections(line);
+  const directions = harmlessBidiControls(line);
   return line.replace(FLAG_OR_UNPRINTABLE, (it, at: number) =>
     it.length > 2 || it === kept || HARMLESS.test(it) || directions.has(at) ? it : escaped(it),
   );
@@ -63,7 +65,7 @@ const ISOLATES = '\u{2066}\u{2067}\u{2068}';
  * nothing. Right-to-left ones must be terminated, or characters after the text would move. Overrides reorder letters, and are escaped. The exception
  * is a left-to-right override without letters, which often comes with phone numbers.
  */
-function harmlessDirections(line: string): ReadonlySet<number> {
+function harmlessBidiControls(line: string): ReadonlySet<number> {
   const harmless = new Set<number>();
   const open: { readonly sign: string; readonly at: number }[] = [];
   let isolates = 0;
@@ -71,14 +73,14 @@ function harmlessDirections(line: string): ReadonlySet<number> {
   let lettersEnd = 0;
   let from = 0;
   /** Closes the innermost `count` controls, and records the harmless ones. `open` means that the line ended without their terminator. */
-  const end = (count: number, how: 'ended' | 'open'): void => {
+  const closeControls = (count: number, how: 'ended' | 'open'): void => {
     for (const { sign, at } of open.splice(open.length - count)) {
       if (ISOLATES.includes(sign)) isolates -= 1;
       const isHarmless = sign === LTR_OVERRIDE ? lettersEnd <= at : sign !== RTL_OVERRIDE && how === 'ended';
       if (isHarmless || LTR_EMBEDDINGS.includes(sign)) harmless.add(at);
     }
   };
-  for (const { index, 0: sign } of line.matchAll(DIRECTIONS)) {
+  for (const { index, 0: sign } of line.matchAll(BIDI_CONTROLS)) {
     if (/\p{L}/u.test(line.slice(from, index))) lettersEnd = index;
     from = index;
     if (sign === POP_FORMATTING || sign === POP_ISOLATE) harmless.add(index);
@@ -87,13 +89,14 @@ function harmlessDirections(line: string): ReadonlySet<number> {
       if (ISOLATES.includes(sign)) isolates += 1;
     }
     const last = open.at(-1);
-    if (sign === POP_FORMATTING && last !== undefined && !ISOLATES.includes(last.sign)) end(1, 'ended');
+    if (sign === POP_FORMATTING && last !== undefined && !ISOLATES.includes(last.sign))
+      closeControls(1, 'ended');
     // The end of an isolate also ends everything that began inside it.
     if (sign === POP_ISOLATE && isolates > 0)
-      end(open.length - open.findLastIndex((it) => ISOLATES.includes(it.sign)), 'ended');
+      closeControls(open.length - open.findLastIndex((it) => ISOLATES.includes(it.sign)), 'ended');
   }
   if (open.length > 0 && /\p{L}/u.test(line.slice(from))) lettersEnd = line.length;
-  end(open.length, 'open');
+  closeControls(open.length, 'open');
   return harmless;
 }
 
@@ -130,7 +133,7 @@ export const decodeDeviceText = (text: string): string =>
 
 const NAME = /^[A-Za-z0-9_.-]{1,32}$/;
 
-/** Names, in lower case, whose push (`receiver: hello`) would read like a reply of the server. */
+/** Names, in lower case, whose messages (`receiver: hello`) would look like a reply of the server. */
 const RESERVED_NAMES: ReadonlySet<string> = new Set(['receiver']);
 
 /** Returns why a name is invalid, as a text for the user, or null. */
@@ -144,7 +147,7 @@ export const nameFault = (
   return null;
 };
 
-/** The most characters in each profile field. */
+/** The maximum number of characters in each profile field. */
 const MAX_LENGTHS = { name: 64, status: 100, away: 100 } as const;
 type ProfileText = keyof typeof MAX_LENGTHS;
 
@@ -153,16 +156,17 @@ export const normalText = (text: string): string =>
   limitCombiningMarks(text).normalize('NFC').trim().replaceAll(/\s+/gu, ' ');
 
 /**
- * Returns why a profile text cannot be shown, as a text for the user, or null. The node that receives the command runs this check. `apply` never
- * does, because versions of Node differ in what counts as a letter.
+ * Returns why a profile text cannot be shown, as a text for the user, or null. The node that receives the
+ * command runs this check. The replicated state machine never does, because versions of Node differ in what
+ * counts as a letter.
  */
-export function profileFault(what: ProfileText, text: string): string | null {
-  const maxLength = MAX_LENGTHS[what];
-  if (text.includes('|')) return refusalText('profile-bar', { subject: what });
-  if ((what === 'name' ? visibleText : safeLine)(text) !== text)
-    return refusalText('profile-invisible', { subject: what });
+export function profileFault(field: ProfileText, text: string): string | null {
+  const maxLength = MAX_LENGTHS[field];
+  if (text.includes('|')) return refusalText('profile-bar', { subject: field });
+  if ((field === 'name' ? visibleText : safeLine)(text) !== text)
+    return refusalText('profile-invisible', { subject: field });
   return Array.from(text).length > maxLength
-    ? refusalText('too-long', { subject: what, limit: maxLength })
+    ? refusalText('too-long', { subject: field, limit: maxLength })
     : null;
 }
 
