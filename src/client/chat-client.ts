@@ -55,8 +55,8 @@ export interface AccountClient {
   /** Sends a raw command, as `command` does. */
   send(line: string): Promise<ClientReply>;
   /**
-   * Sends a command as an untagged line of the pipe protocol, part 1, such as `3|wayne|hello`. Resolves with the reply, even if it is a refusal (see
-   * `ClientReply.code`).
+   * Sends a raw line of the pipe protocol (docs/protocol.md, part 1), such as `3|wayne|hello`. Resolves with
+   * the reply, even if it is a refusal (see `ClientReply.code`).
    */
   command(line: string, options?: CommandOptions): Promise<ClientReply>;
   /**
@@ -132,6 +132,7 @@ export interface ClientCallbacks {
   readonly onLateReply?: (reply: ClientReply) => void;
 }
 
+/** Passes an event to the matching callback. */
 export function runCallbacks(callbacks: ClientCallbacks, event: ClientEvent): void {
   switch (event.kind) {
     case 'reply':
@@ -165,7 +166,12 @@ export interface ChatShellOptions extends Omit<ShellOptions, 'acknowledge'> {
   readonly bot?: boolean | undefined;
 }
 
-/** Implements the methods for accounts and plain messages. Each builds a protocol line and parses the reply. An account's ID is its name followed by `123`. */
+/**
+ * Implements the methods for accounts and plain messages. Each builds a protocol line and parses the reply.
+ * The protocol's numbered commands are `0` (log in), `1` (create an account), `2` (list accounts), `3` (send
+ * a message), `4` (read the mailbox) and `5` (delete an account). An account's ID is its name followed by
+ * `123`.
+ */
 export class ChatShell implements AccountClient {
   readonly #shell: ClientShell;
   readonly #callbacks: ClientCallbacks;
@@ -344,9 +350,9 @@ export class ChatShell implements AccountClient {
   }
 
   #acknowledgeInterrupted(): void {
-    const left = this.#interruptedMessages;
+    const interrupted = this.#interruptedMessages;
     this.#interruptedMessages = [];
-    for (const message of left) this.acknowledge(message);
+    for (const message of interrupted) this.acknowledge(message);
   }
 
   #onEvent(rawEvent: ClientEvent): void {

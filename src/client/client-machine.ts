@@ -4,25 +4,20 @@ import type {
   ClientInput,
   ClientMachineOptions,
   ClientStatus,
+  CommandInput,
 } from './client-types.ts';
 import { ClientSession, type LinkAction } from './client-session.ts';
 import { LineCredit } from './line-credit.ts';
-import {
-  FailedNodes,
-  NodeRotation,
-  attemptOf,
-  dueAtMs,
-  parseNodesNotice,
-  type Link,
-  type ReadyLink,
-} from './nodes.ts';
+import { attemptOf, dueAtMs, type Link, type ReadyLink } from './link-state.ts';
+import { FailedNodes, NodeRotation, parseNodesNotice } from './nodes.ts';
 import { LineDecoder, shouldFailOver, parseServerLine, type ServerLine } from './server-line.ts';
 import type { SavedState } from './saved-state.ts';
 
 /**
- * The client side of protocol part 2 (docs/protocol.md), as a state machine without I/O that turns inputs into effects. `ClientShell` runs it. It
- * keeps one connection, and fails over when its node dies. It then resends unanswered commands in order under the same numbers, so every command
- * takes effect once and every message is shown once.
+ * The client side of the protocol's exactly-once delivery (docs/protocol.md, part 2), as a state machine
+ * without I/O that turns inputs into effects. `ClientShell` runs it.
+ * It keeps one connection, and fails over when its node dies. It then resends unanswered commands in order
+ * under the same numbers, so every command takes effect once and every message is shown once.
  */
 export class ClientMachine {
   readonly #options: ClientMachineOptions;
@@ -69,7 +64,10 @@ export class ClientMachine {
     return Number.isFinite(at) ? at : null;
   }
 
-  /** Whether the client identifies itself to the cluster as a device or a program. */
+  /**
+   * How the client identifies itself to the cluster. A device receives the lines of all its account's
+   * conversations, and a program only direct messages.
+   */
   get as(): 'program' | 'device' {
     return this.#clientKind;
   }
@@ -138,7 +136,7 @@ export class ClientMachine {
     }
   }
 
-  #acceptCommand(input: Extract<ClientInput, { kind: 'command' }>): void {
+  #acceptCommand(input: CommandInput): void {
     if (this.#link.kind === 'stopped') {
       const text = 'The client is closed.';
       this.#events.push({ kind: 'refused', ticket: input.ticket, reason: 'closed', text });
@@ -185,7 +183,10 @@ export class ClientMachine {
     return this.#options.catchUp === 'all' && this.#options.as === 'device';
   }
 
-  /** Sends `hello`, which identifies the client and confirms all replies below `floor`. On an open connection, it also serves as a ping. */
+  /**
+   * Sends `hello`, which identifies the client and confirms the replies to all commands before the first
+   * unanswered one. On an open connection, it also serves as a ping.
+   */
   #sendHello(attempt: number): void {
     this.#session.helloSent();
     const device = this.#clientKind === 'device' ? '|device' : '';
@@ -290,13 +291,13 @@ export class ClientMachine {
         this.#session.resetSession(this.#nowMs);
         this.#clientId = this.#options.newClientId();
         return this.#failOver("the client's session has expired", 'close');
-      case 'parted':
+      case 'said-bye':
         return this.#afterBye();
       case 'replaced':
         return this.#onReplaced();
       case 'try-another':
         return this.#tryAnother(action.why);
-      case 'leave':
+      case 'disconnect':
         return this.#failOver(action.why, 'close');
       default:
         return action satisfies never;
@@ -414,11 +415,7 @@ export class ClientMachine {
 
   #linkDueAtMs(): number {
     const link = this.#link;
-    return dueAtMs(
-      link,
-      link.kind === 'ready' && this.#awaitsReply(link) ? 'an answer' : 'nothing',
-      this.#options,
-    );
+    return dueAtMs(link, link.kind === 'ready' && this.#awaitsReply(link), this.#options);
   }
 
   #emitStatus(status: ClientStatus): void {
@@ -449,8 +446,9 @@ const initialKind = ({ as = 'program', saved }: ClientMachineOptions): ClientKin
   saved !== null && saved.device !== true ? 'program' : as;
 
 /**
- * The kind of client to try after this reply to hello; null to keep the current kind. A node without device support replies `invalid`. That node may
- * only be lagging. If the cluster knows this client as a device, it replies `conflict` to a program's hello.
+ * The kind of client to try after this reply to hello; null to keep the current kind. A node without device
+ * support replies `invalid`. That node may only be lagging. If the cluster knows this client as a device, it
+ * replies `conflict` to a program's hello.
  */
 function fallbackKind(code: string, current: ClientKind, wanted: ClientKind | undefined): ClientKind | null {
   if (wanted !== 'device') return null;

@@ -1,5 +1,5 @@
 import { backoffMs } from './nodes.ts';
-import type { ClientEvent, ClientMachineOptions, ClientReply } from './client-types.ts';
+import type { ClientEvent, ClientMachineOptions, ClientReply, CommandInput } from './client-types.ts';
 import { idInReply } from './requests.ts';
 import {
   Outbox,
@@ -20,24 +20,32 @@ export type LinkAction =
   | { readonly kind: 'reconnect' }
   | { readonly kind: 'expired' }
   /** `bye` was answered, and the node closes the connection. */
-  | { readonly kind: 'parted' }
+  | { readonly kind: 'said-bye' }
   | { readonly kind: 'replaced' }
   /** This node could not run a command, but another one may. */
   | { readonly kind: 'try-another'; readonly why: string }
   /** Disconnect from this node, because its output cannot be trusted. */
-  | { readonly kind: 'leave'; readonly why: string };
+  | { readonly kind: 'disconnect'; readonly why: string };
 
 const NO_ACTION: LinkAction = { kind: 'none' };
 const GAVE_UP_NOT_DONE = 'Gave up: the service is unavailable. The command did not run.';
 const GAVE_UP_IN_DOUBT = 'Gave up waiting for the reply. The command may have run.';
 
-/** The part of `ClientMachine` that outlives a connection. It decides when commands are sent and retried, and which messages are shown and acknowledged. */
+/**
+ * The part of `ClientMachine` that outlives a connection. It decides when commands are sent and retried, and
+ * which messages are shown and acknowledged.
+ * Commands are numbered, and the cluster stores each reply, so that a resent command does not run twice. A
+ * `hello` line confirms the replies received so far, and the cluster then discards them.
+ */
 export class ClientSession {
   readonly #options: ClientMachineOptions;
   readonly #emit: (event: ClientEvent) => void;
   readonly #outbox: Outbox;
   readonly #shown: ShownMessages;
-  /** Lines for a device that arrived while its login was uncertain. */
+  /**
+   * Pushed conversation lines that arrived while the login was uncertain, that is, while a command that may
+   * change it was unanswered.
+   */
   #deferredLines: PushedMessage[] = [];
   /** The earliest deadline of a command; Infinity if none has one. */
   #firstDeadlineMs = Infinity;
@@ -80,16 +88,16 @@ export class ClientSession {
   }
 
   /** Validates a user's command and queues it, or emits `refused`. */
-  enqueue(command: WaitingCommand & { readonly ticket: number }): 'taken' | 'refused' {
-    const { ticket, line } = command;
+  enqueue(command: CommandInput): 'taken' | 'refused' {
+    const { ticket: requestId, line } = command;
     const problem = validateLine(line, this.#options.maxCommandBytes);
     if (problem !== undefined) {
-      this.#emit({ kind: 'refused', ticket, reason: 'invalid', text: problem });
+      this.#emit({ kind: 'refused', ticket: requestId, reason: 'invalid', text: problem });
       return 'refused';
     }
     if (this.#outbox.add(command) === 'full') {
       const text = `Too many pending commands (${this.#options.maxWaiting}). Wait for some replies, then try again.`;
-      this.#emit({ kind: 'refused', ticket, reason: 'outbox-full', text });
+      this.#emit({ kind: 'refused', ticket: requestId, reason: 'outbox-full', text });
       return 'refused';
     }
     this.#firstDeadlineMs = Math.min(this.#firstDeadlineMs, command.deadlineMs ?? Infinity);
@@ -112,7 +120,7 @@ export class ClientSession {
     if (command === undefined) return NO_ACTION;
     command.replyLength += text.length;
     if (command.replyLength > this.#options.maxReplyBytes)
-      return { kind: 'leave', why: 'its reply exceeded the size limit' };
+      return { kind: 'disconnect', why: 'its reply exceeded the size limit' };
     command.replyLines.push(text);
     return NO_ACTION;
   }
@@ -172,14 +180,14 @@ export class ClientSession {
   /** Gives up commands that have reached their deadline. */
   giveUpDue(nowMs: number): LinkAction {
     if (nowMs < this.#firstDeadlineMs) return NO_ACTION;
-    const action = this.#giveUpAll(({ deadlineMs }) => (deadlineMs ?? Infinity) <= nowMs, nowMs);
+    const action = this.#giveUpMatching(({ deadlineMs }) => (deadlineMs ?? Infinity) <= nowMs, nowMs);
     this.#firstDeadlineMs = this.#earliestDeadlineMs();
     return action;
   }
 
   /** Gives up the command with this request ID, if it is unanswered. */
-  giveUp(ticket: number, nowMs: number): LinkAction {
-    return this.#giveUpAll((command) => command.ticket === ticket, nowMs);
+  giveUp(requestId: number, nowMs: number): LinkAction {
+    return this.#giveUpMatching((command) => command.ticket === requestId, nowMs);
   }
 
   /** Reports the unanswered commands when the client closes. */
@@ -251,9 +259,11 @@ export class ClientSession {
   }
 
   #acknowledgementIsDue(nowMs: number): boolean {
-    const { waitingSinceMs: since, unacknowledged } = this.#shown;
-    if (since === null || this.#outbox.isAcknowledging) return false;
-    return unacknowledged >= this.#options.ackAfterMessages || nowMs >= since + this.#options.ackAfterMs;
+    const { waitingSinceMs, unacknowledged } = this.#shown;
+    if (waitingSinceMs === null || this.#outbox.isAcknowledging) return false;
+    return (
+      unacknowledged >= this.#options.ackAfterMessages || nowMs >= waitingSinceMs + this.#options.ackAfterMs
+    );
   }
 
   #scheduleRetry(command: NumberedCommand, code: string, text: string, nowMs: number): void {
@@ -291,7 +301,7 @@ export class ClientSession {
       unchanged ? { kind: 'unchanged' } : { kind: 'changed', login },
       nowMs,
     );
-    if (effect.kind === 'part' && code === 'ok') return { kind: 'parted' };
+    if (effect.kind === 'part' && code === 'ok') return { kind: 'said-bye' };
     return ownership === 'unclear' ? { kind: 'reconnect' } : NO_ACTION;
   }
 
@@ -312,7 +322,7 @@ export class ClientSession {
     return ownership;
   }
 
-  #giveUpAll(matches: (command: WaitingCommand) => boolean, nowMs: number): LinkAction {
+  #giveUpMatching(matches: (command: WaitingCommand) => boolean, nowMs: number): LinkAction {
     let action = NO_ACTION;
     for (const command of this.#outbox.numbered) {
       if (command.purpose.kind !== 'user' || !matches(command.purpose.command)) continue;
@@ -348,13 +358,13 @@ export class ClientSession {
   }
 
   #emitReply(
-    { ticket, line }: WaitingCommand,
+    { ticket: requestId, line }: WaitingCommand,
     number: ClientReply['number'],
     code: string,
     lines: readonly string[],
     text: string,
   ): void {
-    this.#emit({ kind: 'reply', reply: { ticket, number, line, code, lines, text } });
+    this.#emit({ kind: 'reply', reply: { ticket: requestId, number, line, code, lines, text } });
   }
 
   #earliestDeadlineMs(): number {

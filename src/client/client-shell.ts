@@ -67,7 +67,7 @@ export interface RequestOptions {
 /** Whether every command had its reply when the client closed. */
 export type CloseOutcome = 'all-answered' | 'some-unanswered';
 
-interface Waiter {
+interface PendingRequest {
   readonly resolve: (reply: ClientReply) => void;
   readonly reject: (error: ClientError) => void;
   readonly stopListening: () => void;
@@ -79,17 +79,20 @@ export class ClientShell {
   readonly #platform: ClientPlatform;
   readonly #emit: (event: ClientEvent) => void;
   readonly #machine: ClientMachine;
-  readonly #waiters = new Map<number, Waiter>();
+  readonly #pendingRequests = new Map<number, PendingRequest>();
   readonly #inputs: ClientInput[] = [];
   #connection: { readonly attempt: number; readonly connection: Connection } | null = null;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #lastTicket = 0;
+  #lastRequestId = 0;
   #closing: Promise<CloseOutcome> | null = null;
   #failure: ClientError | null = null;
   #whenAnswered: (() => void) | null = null;
   #lastError: string | null = null;
 
-  /** @param emit receives all events except the answers to `request`. An error that it throws becomes an uncaught exception, and does not stop the client. */
+  /**
+   * @param emit receives all events except the replies to `request`. An error that it throws becomes an
+   * uncaught exception, and does not stop the client.
+   */
   constructor(options: ShellOptions, platform: ClientPlatform, emit: (event: ClientEvent) => void) {
     this.#options = options;
     this.#platform = platform;
@@ -174,23 +177,23 @@ export class ClientShell {
     if (this.#failure !== null) return Promise.reject(this.#failure);
     const { giveUpAfterMs } = this.#options;
     const deadlineMs = giveUpAfterMs === undefined ? null : performance.now() + giveUpAfterMs;
-    this.#lastTicket += 1;
-    const ticket = this.#lastTicket;
+    this.#lastRequestId += 1;
+    const requestId = this.#lastRequestId;
     return new Promise((resolve, reject) => {
       const stopListening = whenAborted(signal, () => {
         // The `give-up` below causes a reply event, which shows whether the command ran. The real reply may also have just arrived.
-        this.#waiters.set(ticket, {
+        this.#pendingRequests.set(requestId, {
           resolve: (reply) => {
-            if (isGivenUp(reply)) reject(endedBySignal(reply, signal?.reason, this.#lastError));
+            if (isGivenUp(reply)) reject(abortError(reply, signal?.reason, this.#lastError));
             else resolve(reply);
           },
           reject,
           stopListening: () => undefined,
         });
-        this.#handle({ kind: 'give-up', ticket });
+        this.#handle({ kind: 'give-up', ticket: requestId });
       });
-      this.#waiters.set(ticket, { resolve, reject, stopListening });
-      this.#handle({ kind: 'command', ticket, line, deadlineMs, answers });
+      this.#pendingRequests.set(requestId, { resolve, reject, stopListening });
+      this.#handle({ kind: 'command', ticket: requestId, line, deadlineMs, answers });
     });
   }
 
@@ -230,14 +233,14 @@ export class ClientShell {
   #step(input: ClientInput): void {
     if (this.#failure !== null && input.kind !== 'close') return;
     try {
-      for (const effect of this.#machine.handle(input, performance.now())) this.#carryOut(effect);
+      for (const effect of this.#machine.handle(input, performance.now())) this.#perform(effect);
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       this.#fail(error);
     }
   }
 
-  #carryOut(effect: ClientEffect): void {
+  #perform(effect: ClientEffect): void {
     switch (effect.kind) {
       case 'event':
         return this.#onEvent(effect.event);
@@ -272,10 +275,13 @@ export class ClientShell {
 
   #onEvent(event: ClientEvent): void {
     if (event.kind === 'reply' && !isGivenUp(event.reply)) this.#lastError = null;
+    // In the public events, the request ID is called `ticket`.
     if (event.kind === 'reply' && event.reply.ticket !== null)
-      return this.#takeWaiter(event.reply.ticket)?.resolve(event.reply);
+      return this.#takePendingRequest(event.reply.ticket)?.resolve(event.reply);
     if (event.kind === 'refused')
-      return this.#takeWaiter(event.ticket)?.reject(new ClientError(REFUSED[event.reason], event.text));
+      return this.#takePendingRequest(event.ticket)?.reject(
+        new ClientError(ERROR_CODE_BY_REFUSAL[event.reason], event.text),
+      );
     if (event.kind === 'status') this.#updateLastError(event.status);
     this.#emitSafely(event);
   }
@@ -298,11 +304,11 @@ export class ClientShell {
   }
 
   /** Removes and returns the promise callbacks of a request. */
-  #takeWaiter(ticket: number): Waiter | undefined {
-    const waiter = this.#waiters.get(ticket);
-    this.#waiters.delete(ticket);
-    waiter?.stopListening();
-    return waiter;
+  #takePendingRequest(requestId: number): PendingRequest | undefined {
+    const pending = this.#pendingRequests.get(requestId);
+    this.#pendingRequests.delete(requestId);
+    pending?.stopListening();
+    return pending;
   }
 
   /** Stops the client after a failed save, because commands must be saved before they are sent. */
@@ -310,7 +316,7 @@ export class ClientShell {
     this.#failure = error;
     this.#connection?.connection.abandon();
     this.#connection = null;
-    for (const ticket of this.#waiters.keys()) this.#takeWaiter(ticket)?.reject(error);
+    for (const requestId of this.#pendingRequests.keys()) this.#takePendingRequest(requestId)?.reject(error);
     this.#emitSafely({ kind: 'status', status: { kind: 'stopped', why: error.message } });
   }
 
@@ -329,7 +335,7 @@ export class ClientShell {
 
 const isGivenUp = ({ code }: ClientReply): boolean => code === 'unavailable' || code === 'unknown';
 
-function endedBySignal({ code }: ClientReply, cause: unknown, lastError: string | null): ClientError {
+function abortError({ code }: ClientReply, cause: unknown, lastError: string | null): ClientError {
   const why = lastError === null ? '' : ` Last error: ${lastError}`;
   const [errorCode, outcome] =
     code === 'unavailable'
@@ -338,7 +344,7 @@ function endedBySignal({ code }: ClientReply, cause: unknown, lastError: string 
   return new ClientError(errorCode, `Aborted. ${outcome}.${why}`, { cause });
 }
 
-const REFUSED: Readonly<Record<RefusalReason, ClientErrorCode>> = {
+const ERROR_CODE_BY_REFUSAL: Readonly<Record<RefusalReason, ClientErrorCode>> = {
   invalid: 'INVALID_COMMAND',
   'outbox-full': 'OUTBOX_FULL',
   closed: 'CLOSED',

@@ -1,3 +1,8 @@
+/*
+ * The options, inputs, effects and events of `ClientMachine`, the client's state machine. "Part 1" is the
+ * basic line protocol of docs/protocol.md, as in `3|wayne|hello`.
+ */
+
 import type { SavedState } from './saved-state.ts';
 import type { PushedMessage } from './server-line.ts';
 
@@ -107,25 +112,30 @@ export const defaultLimits: ClientLimits = {
   maxReplaced: 5,
 };
 
+/** A command to send, as a line of protocol part 1. */
+export interface CommandInput {
+  readonly kind: 'command';
+  /** Chosen by the caller. It comes back as `ticket` in the one `reply` or `refused` event for this command. */
+  readonly ticket: number;
+  readonly line: string;
+  /** When to give the command up, on the clock passed to `handle`; null for never. */
+  readonly deadlineMs: number | null;
+  /** The ID of the message that this command responds to. It is marked as read when the command is accepted, and both are saved together. */
+  readonly answers?: number | undefined;
+}
+
+/** The caller no longer waits for this command. It is given up as if its deadline had passed. */
+interface GiveUpInput {
+  readonly kind: 'give-up';
+  readonly ticket: number;
+}
+
 /** An input to the client machine. `attempt` identifies the `connect` effect that opened the connection, so that events of an abandoned one are ignored. */
 export type ClientInput =
   /** Connect. */
   | { readonly kind: 'start' }
-  /**
-   * A command as an untagged line of protocol part 1. The caller chooses `ticket`, an ID that comes back in the one `reply` or `refused` event for
-   * this command.
-   */
-  | {
-      readonly kind: 'command';
-      readonly ticket: number;
-      readonly line: string;
-      /** When to give the command up, on the clock passed to `handle`; null for never. */
-      readonly deadlineMs: number | null;
-      /** The ID of the message that this command responds to. It is marked as read when the command is accepted, and both are saved together. */
-      readonly answers?: number | undefined;
-    }
-  /** The caller no longer waits for this command. It is given up as if its deadline had passed. */
-  | { readonly kind: 'give-up'; readonly ticket: number }
+  | CommandInput
+  | GiveUpInput
   /** The user has handled this message, so it may be acknowledged. */
   | { readonly kind: 'read'; readonly id: number }
   /** The number of messages that the user has not taken yet. */
@@ -156,7 +166,7 @@ export type ClientEffect =
 /** An event for the user of the client. */
 export type ClientEvent =
   | { readonly kind: 'reply'; readonly reply: ClientReply }
-  /** The client rejected the command without sending it. */
+  /** The client rejected the command without sending it. `ticket` is the caller's ID for the request. */
   | {
       readonly kind: 'refused';
       readonly ticket: number;
@@ -185,7 +195,7 @@ export type RefusalReason = 'outbox-full' | 'invalid' | 'closed';
 
 /** The reply to a command. */
 export interface ClientReply {
-  /** Identifies the caller's request; null for a command restored from an earlier run. */
+  /** The caller's ID for the request; null for a command restored from an earlier run. */
   readonly ticket: number | null;
   /** The command's number in the cluster; null if it was never sent. */
   readonly number: number | null;

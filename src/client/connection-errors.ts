@@ -1,4 +1,4 @@
-/** Explains why a connection to a node failed, based on the Node.js error code. */
+/* Explains why a connection to a node failed, based on the Node.js error code. */
 
 const UNKNOWN_AUTHORITY =
   "its certificate was issued by an unknown authority; set NODE_EXTRA_CA_CERTS to that authority's certificate file";

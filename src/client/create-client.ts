@@ -1,3 +1,8 @@
+/*
+ * Creates clients for Node.js. It connects the platform-independent client to TCP or TLS sockets and to a
+ * state file.
+ */
+
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { existsSync, readFileSync } from 'node:fs';
@@ -60,13 +65,13 @@ export function createClient(options: ChatClientOptions): ChatClient {
     nodePlatform(stateFile),
     callbacks,
   );
-  const { carrier } = client;
+  const sender = client.carrier;
   return Object.assign(
     client,
-    roomMethods(carrier),
-    messageMethods(carrier),
-    fileMethods(carrier),
-    peopleMethods(carrier, () => client.account),
+    roomMethods(sender),
+    messageMethods(sender),
+    fileMethods(sender),
+    peopleMethods(sender, () => client.account),
   );
 }
 
@@ -100,17 +105,21 @@ export interface ClientOptions extends ClientCallbacks {
   /** How long a command is retried, in milliseconds. Default: forever. */
   readonly giveUpAfterMs?: number;
   readonly limits?: Partial<ClientLimits>;
-  /** Device or program: see `ClientMachineOptions`. */
+  /**
+   * A `device` receives the lines of all its account's conversations, including rooms. A `program`, the
+   * default, receives only direct messages.
+   */
   readonly as?: 'program' | 'device';
 }
 
 /** A low-level client for terminals. It sends protocol lines, and returns the replies unparsed. */
 export interface CommandClient {
   /**
-   * Sends an untagged command of protocol part 1, such as `3|wayne|hello`. It takes effect once, after all earlier
-   * commands, even if nodes or connections fail (see `limits.maxInFlight` for when the order is strict).
-   * Resolves with the reply, even if it is a refusal (see `ClientReply.code`).
-   * @throws {ClientError} if the client did not accept the command: `INVALID_COMMAND`, `OUTBOX_FULL`, `CLOSED`, `STATE_FILE`.
+   * Sends a raw protocol line, such as `3|wayne|hello`. It takes effect once, after all earlier commands,
+   * even if nodes or connections fail (see `limits.maxInFlight` for when the order is strict). Resolves with
+   * the reply, even if it is a refusal (see `ClientReply.code`).
+   * @throws {ClientError} if the client did not accept the command: `INVALID_COMMAND`, `OUTBOX_FULL`,
+   * `CLOSED`, `STATE_FILE`.
    */
   send(command: string): Promise<ClientReply>;
   /** With `acknowledge: 'when-read'`, marks a message as delivered to the user. */

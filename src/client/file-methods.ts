@@ -19,7 +19,7 @@ const MAX_FILES = 10;
 const MAX_ATTEMPTS = 5;
 const RETRY_DELAY_MS = 1_000;
 /** An upload stops after this many broken connections. The file itself may be crashing the nodes, and must not take down all of them. */
-const MAX_BREAKS = 2;
+const MAX_BROKEN_CONNECTIONS = 2;
 const ERROR_CODE_BY_STATUS: Readonly<Record<number, ClientErrorCode>> = {
   404: 'NOT_FOUND',
   413: 'REFUSED',
@@ -27,7 +27,7 @@ const ERROR_CODE_BY_STATUS: Readonly<Record<number, ClientErrorCode>> = {
 };
 
 /** A file to upload. `body` returns the bytes from the start on every call, because an upload may have to restart. */
-interface Source {
+interface UploadSource {
   readonly name: string;
   readonly size: number;
   readonly body: () => unknown;
@@ -44,7 +44,7 @@ export function fileMethods({ runCommand, escapeField }: CommandSender): FileCli
   /** Resolves with the ID of the upload. */
   const upload = async (file: string | FileContent, options: CommandOptions): Promise<string> => {
     const source = await sourceOf(file);
-    let breaks = 0;
+    let brokenConnections = 0;
     return withRetries(options, async () => {
       // Request a new URL for each attempt, because the client may have moved to another node.
       const url = await requestUploadUrl(source.size, options);
@@ -57,8 +57,8 @@ export function fileMethods({ runCommand, escapeField }: CommandSender): FileCli
         });
         return ((await response.json()) as { readonly id: string }).id;
       } catch (cause) {
-        if (hasBroken(cause)) breaks += 1;
-        if (breaks < MAX_BREAKS) throw cause;
+        if (hasBroken(cause)) brokenConnections += 1;
+        if (brokenConnections < MAX_BROKEN_CONNECTIONS) throw cause;
         throw new ClientError('NOT_DONE', brokenUploadText(source.name), { cause });
       }
     });
@@ -104,9 +104,9 @@ function hasBroken(error: unknown): boolean {
 }
 
 const brokenUploadText = (name: string): string =>
-  `The connection broke ${MAX_BREAKS} times during the upload of ${name}. Check the network and the nodes before you retry.`;
+  `The connection broke ${MAX_BROKEN_CONNECTIONS} times during the upload of ${name}. Check the network and the nodes before you retry.`;
 
-async function sourceOf(file: string | FileContent): Promise<Source> {
+async function sourceOf(file: string | FileContent): Promise<UploadSource> {
   if (typeof file !== 'string')
     return { name: file.name, size: file.bytes.byteLength, body: () => file.bytes };
   try {

@@ -34,8 +34,8 @@ export type {
 } from './messages.ts';
 export type { AppPassword, PeopleClient, PeopleOptions, Person } from './people.ts';
 export { clearingIn, isConversationLine } from './server-line.ts';
-export { mentions } from '../chat/text/links.ts';
-export type { MentionOptions } from '../chat/text/links.ts';
+export { mentions } from '../chat/text/mentions.ts';
+export type { MentionOptions } from '../chat/text/mentions.ts';
 export type { Clearing, ConversationLine, LineKind, PushedMessage } from './server-line.ts';
 export type {
   ClientEvent,

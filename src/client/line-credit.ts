@@ -2,8 +2,8 @@
 const WINDOW = 1_000;
 
 /**
- * Flow control for a device's lines (`credit` in docs/protocol.md). A client cannot slow a node down by not reading the socket, because replies arrive on the
- * same one.
+ * Credit-based flow control for the conversation lines that a node pushes (`credit` in docs/protocol.md). A
+ * client cannot slow a node down by not reading the socket, because replies arrive on the same one.
  */
 export class LineCredit {
   /** The number of lines queued for the user. */

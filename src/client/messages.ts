@@ -1,3 +1,8 @@
+/*
+ * The client library's API for single messages and for files. The methods for messages are implemented here,
+ * and those for files in `file-methods.ts`.
+ */
+
 import {
   ClientError,
   assertAccount,
@@ -44,7 +49,10 @@ export interface MessageClient {
   pins(conversation: string, options?: CommandOptions): Promise<readonly ConversationLine[]>;
   /** Mutes the thread that starts with this message, or unmutes it. Needs version 6 of the rules. */
   muteThread(message: MessageRef, isMuted: boolean, options?: CommandOptions): Promise<void>;
-  /** Marks Activity as read on all devices: up to this message, or `only` this entry. Needs version 6 of the rules. */
+  /**
+   * Marks the account's Activity (its list of mentions and thread replies) as read on all devices: up to this
+   * message, or `only` this entry. Needs version 6 of the rules.
+   */
   markActivityRead(
     message: MessageRef,
     options?: CommandOptions & { readonly only?: boolean | undefined },
@@ -197,7 +205,7 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
     return line;
   };
 
-  const replying =
+  const replyMethod =
     (verb: 'reply' | 'comment'): MessageClient['reply'] =>
     async (message, text, options = {}) => {
       if (typeof message === 'object' && message?.kind === 'notice')
@@ -209,8 +217,8 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
     };
 
   return {
-    reply: replying('reply'),
-    comment: replying('comment'),
+    reply: replyMethod('reply'),
+    comment: replyMethod('comment'),
     async notice(to, text, options = {}) {
       assertAccount('to', to);
       assertText('text', text);

@@ -1,8 +1,7 @@
 import { addressRule, formatAddress } from '../config/address.ts';
-import type { ClientLimits, ClientNode } from './client-types.ts';
-import type { LineDecoder } from './server-line.ts';
+import type { ClientNode } from './client-types.ts';
 
-/* Node addresses, the choice of the next node after a failure, and the state of the connection to it. */
+/* Parses node addresses, and chooses the next node after a failure. */
 
 const ADDRESS = /^(?:\[([0-9A-Fa-f:.]+)\]|([^\s:[\]]+)):(\d{1,5})$/;
 
@@ -115,9 +114,9 @@ export class NodeRotation {
     const { secure } = current;
     const known = nodes.map((node): ClientNode => (secure === undefined ? node : { ...node, secure }));
     for (const node of [...this.#configured, current])
-      if (!known.some((other) => isSame(other, node))) known.push(node);
+      if (!known.some((other) => hasSameAddress(other, node))) known.push(node);
     this.#nodes = known;
-    this.#index = known.findIndex((node) => isSame(node, current));
+    this.#index = known.findIndex((node) => hasSameAddress(node, current));
   }
 
   /** Tries this node next, once, because it was reported as the leader. Unknown names are ignored. */
@@ -147,7 +146,7 @@ export class NodeRotation {
   }
 }
 
-function isSame(one: ClientNode, other: ClientNode): boolean {
+function hasSameAddress(one: ClientNode, other: ClientNode): boolean {
   return one.host === other.host && one.port === other.port;
 }
 
@@ -171,75 +170,9 @@ export class FailedNodes {
   get why(): string {
     const all = [...this.#failures];
     const refused = all.filter(([, { failure }]) => failure === 'refused');
-    const nodesOf = new Map<string, string[]>();
+    const addressesByReason = new Map<string, string[]>();
     for (const [address, { why }] of refused.length > 0 ? refused : all)
-      nodesOf.set(why, [...(nodesOf.get(why) ?? []), address]);
-    return [...nodesOf].map(([why, addresses]) => `${addresses.join(', ')}: ${why}`).join('; ');
-  }
-}
-
-/** The state of the client's single connection. `attempt` distinguishes it from earlier ones. Times use the clock passed to `handle`. */
-export type Link =
-  /** Not started, or after `bye`. Connects when there is something to send. */
-  | { readonly kind: 'resting' }
-  | { readonly kind: 'waiting'; readonly untilMs: number }
-  | {
-      readonly kind: 'connecting';
-      readonly attempt: number;
-      readonly node: ClientNode;
-      readonly untilMs: number;
-    }
-  | GreetingLink
-  | ReadyLink
-  | { readonly kind: 'stopped' };
-
-/** Connected, and waiting for the reply to hello. */
-export interface GreetingLink {
-  readonly kind: 'greeting';
-  readonly attempt: number;
-  readonly node: ClientNode;
-  readonly splitter: LineDecoder;
-  readonly untilMs: number;
-}
-
-/** Hello was answered, and commands can be sent. Mutated in place. */
-export interface ReadyLink {
-  readonly kind: 'ready';
-  readonly attempt: number;
-  readonly node: ClientNode;
-  readonly splitter: LineDecoder;
-  readonly sinceMs: number;
-  helloPending: 'yes' | 'no';
-  /** When the node last sent anything. */
-  lastContactMs: number;
-  /** When the reply timeout started. That is the time of the last reply, or of the first request after it. */
-  answeredAtMs: number;
-}
-
-/** The attempt number of the open or opening connection; null if there is none. */
-export function attemptOf(link: Link): number | null {
-  return link.kind === 'connecting' || link.kind === 'greeting' || link.kind === 'ready'
-    ? link.attempt
-    : null;
-}
-
-/** The link's next deadline; Infinity if none. `owed` is whether a reply is outstanding. */
-export function dueAtMs(
-  link: Link,
-  owed: 'an answer' | 'nothing',
-  { silenceMs, pingMs }: Pick<ClientLimits, 'silenceMs' | 'pingMs'>,
-): number {
-  switch (link.kind) {
-    case 'waiting':
-    case 'connecting':
-    case 'greeting':
-      return link.untilMs;
-    case 'ready':
-      return owed === 'an answer' ? link.answeredAtMs + silenceMs : link.lastContactMs + pingMs;
-    case 'resting':
-    case 'stopped':
-      return Infinity;
-    default:
-      return link satisfies never;
+      addressesByReason.set(why, [...(addressesByReason.get(why) ?? []), address]);
+    return [...addressesByReason].map(([why, addresses]) => `${addresses.join(', ')}: ${why}`).join('; ');
   }
 }

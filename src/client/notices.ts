@@ -1,7 +1,12 @@
+/* Parses the notices that a node pushes to a client, which have the form `!name|text`. */
+
 import { visibleText } from '../chat/text/visible-text.ts';
 import { readReactions, type Reaction } from './messages.ts';
 
-/** A change, with the new state. Later versions may add kinds: ignore those that you do not know. */
+/**
+ * A change in the chat, with the new state. Later versions may add kinds, so ignore those that you do not
+ * know.
+ */
 export type Change =
   /** All reactions that a message has now. */
   | {
@@ -22,9 +27,15 @@ export type Change =
    * the first login of a new client, or at a node of version 0.5.1 or earlier.
    */
   | { readonly kind: 'gap'; readonly after: number; readonly upTo: number }
-  /** The cluster's version of the rules. Sent after a login and after an upgrade, from version 6 on. */
+  /**
+   * The version of the chat's rules that the cluster runs, which determines its features. Sent after a login
+   * and after an upgrade, from version 6 on.
+   */
   | { readonly kind: 'rules'; readonly version: number }
-  /** The account's read marks in Activity, and the first messages of its muted threads. Sent from version 6 of the rules on. */
+  /**
+   * The account's read marks in Activity (its list of mentions and thread replies), and the first messages of
+   * its muted threads. Sent from version 6 of the rules on.
+   */
   | {
       readonly kind: 'activity-marks';
       readonly readUpTo: number;

@@ -1,3 +1,9 @@
+/*
+ * The client's queue of unanswered commands, and the checks that decide when a command may be sent. Commands
+ * are lines of the pipe protocol (docs/protocol.md), such as `3|wayne|hello`. `6|id` acknowledges received
+ * messages.
+ */
+
 import type { Acknowledgement } from './shown-messages.ts';
 import type { SavedState } from './saved-state.ts';
 
@@ -23,21 +29,25 @@ export type LoginEffect =
   | { readonly kind: 'delete'; readonly id: string }
   | { readonly kind: 'none' };
 
-/** Classifies a command. In the protocol, `1` creates an account, `0` logs in, and `5` deletes an account. An account's ID is its name followed by `123`. */
+/**
+ * Classifies a command. In the protocol, `1` and `register` create an account, and `5` deletes one. `0`,
+ * `enter` (with a login code) and `vouch` (by single sign-on) log in. An account's ID is its name followed by
+ * `123`.
+ */
 export function loginEffect(line: string): LoginEffect {
-  const [verb = '', who = '', name = ''] = line.split('|');
+  const [verb = '', account = '', name = ''] = line.split('|');
   switch (verb.trim()) {
     case '1':
-      return { kind: 'login', id: `${who.trim()}123` };
+      return { kind: 'login', id: `${account.trim()}123` };
     case 'register':
       return { kind: 'login', id: `${name.trim()}123` };
     case '0':
     case 'enter':
-      return { kind: 'login', id: who.trim() };
+      return { kind: 'login', id: account.trim() };
     case 'vouch':
       return { kind: 'login', id: '' };
     case '5':
-      return { kind: 'delete', id: who.trim() };
+      return { kind: 'delete', id: account.trim() };
     case 'bye':
       return { kind: 'part' };
     default:
@@ -93,6 +103,7 @@ export interface NumberedCommand {
   replyLength: number;
 }
 
+/** Whether the user issued a command, or the client itself to acknowledge messages. */
 type Purpose =
   | { readonly kind: 'user'; readonly command: WaitingCommand }
   | { readonly kind: 'acknowledge'; readonly what: Acknowledgement };
@@ -220,13 +231,13 @@ export class Outbox {
   }
 
   markSent(command: NumberedCommand): void {
-    this.#leaveFlight(command);
+    this.#removeFromFlight(command);
     command.sendState = { kind: 'sent' };
     this.#inFlight += 1;
   }
 
   retryAt(command: NumberedCommand, atMs: number): void {
-    this.#leaveFlight(command);
+    this.#removeFromFlight(command);
     clearPartialReply(command);
     command.refusedTries += 1;
     command.sendState = { kind: 'to-retry', atMs };
@@ -234,7 +245,7 @@ export class Outbox {
 
   /** Removes a command that has its final reply or was given up, so that `lowestUnanswered` can advance past it. */
   settle(command: NumberedCommand): void {
-    this.#leaveFlight(command);
+    this.#removeFromFlight(command);
     this.#numbered.delete(command.number);
   }
 
@@ -273,7 +284,7 @@ export class Outbox {
     return command;
   }
 
-  #leaveFlight(command: NumberedCommand): void {
+  #removeFromFlight(command: NumberedCommand): void {
     if (command.sendState.kind === 'sent' && this.#numbered.has(command.number)) this.#inFlight -= 1;
   }
 

@@ -1,3 +1,8 @@
+/*
+ * The client library's methods for profiles, notification settings and app passwords. "The rules" are the
+ * cluster's versioned chat logic; an operator upgrades them.
+ */
+
 import { fieldReader, optional, type NotifyLevel } from './rooms.ts';
 import { newSecretCode } from './saved-state.ts';
 import {
@@ -108,10 +113,10 @@ const PEOPLE_LIMIT = 100;
 
 /** The methods for profiles. `account` returns the ID of the client's account, or null. */
 export function peopleMethods({ runCommand }: CommandSender, account: () => string | null): PeopleClient {
-  const setField = async (part: string, text: string, options: CommandOptions): Promise<void> => {
-    assertText(part, text);
+  const setField = async (field: string, text: string, options: CommandOptions): Promise<void> => {
+    assertText(field, text);
     // A line break would end the command.
-    await runCommand(`profile|${part}|${text.replaceAll(/[\r\n]+/g, ' ')}`, options);
+    await runCommand(`profile|${field}|${text.replaceAll(/[\r\n]+/g, ' ')}`, options);
   };
 
   const sanitizeName = (name: string): string => {
@@ -124,10 +129,10 @@ export function peopleMethods({ runCommand }: CommandSender, account: () => stri
       assertText('words', words);
       const { limit = PEOPLE_LIMIT } = options;
       assertWhole('limit', limit, 1);
-      const wanted = words.replaceAll(/[|\r\n]/g, ' ').trim();
+      const query = words.replaceAll(/[|\r\n]/g, ' ').trim();
       const found: Person[] = [];
       for (let after = ''; ;) {
-        const { lines, text } = await runCommand(`people|${wanted}${after}`, options);
+        const { lines, text } = await runCommand(`people|${query}${after}`, options);
         found.push(...lines.map(readPerson));
         const [, next] = /^more\|(\d+)$/.exec(text) ?? [];
         if (next === undefined || found.length >= limit) return found.slice(0, limit);

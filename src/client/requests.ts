@@ -9,7 +9,10 @@ import { parseFields } from './rooms.ts';
 import type { PushedMessage } from './server-line.ts';
 import type { ClientReply } from './client-types.ts';
 
-/* What all methods of the client share: options, `ClientError`, argument checks, and parsers for the basic replies. */
+/*
+ * The parts that all methods of the client share: options, `ClientError`, argument checks, and parsers for
+ * the basic replies.
+ */
 
 /** Options for a single command. */
 export interface CommandOptions {
@@ -25,9 +28,9 @@ export interface CommandOptions {
   readonly answers?: Pick<PushedMessage, 'id'> | undefined;
 }
 
-/** What a client's methods need from the client. */
+/** The interface through which the client's methods send commands. */
 export interface CommandSender {
-  /** Carries out a command, and rejects with `ClientError` if it was refused. */
+  /** Runs a command, and rejects with `ClientError` if it was refused. */
   readonly runCommand: (line: string, options: CommandOptions) => Promise<ClientReply>;
   /**
    * Escapes a text for the last field of a line.
@@ -69,7 +72,10 @@ export type ClientErrorCode =
   | 'LOGGED_OUT'
   | 'STATE_FILE';
 
-/** What went wrong with a command, or with the client. Decide by the `code`; the message is for people. */
+/**
+ * An error of a command, or of the client. Programs should check `code`, because the message is meant for
+ * people.
+ */
 export class ClientError extends Error {
   override readonly name = 'ClientError';
   /** Stable from release to release. */
@@ -108,9 +114,9 @@ export function assertConversation(value: unknown): void {
     );
 }
 
-export function assertWhole(argument: string, value: unknown, least: number): void {
-  if (!Number.isSafeInteger(value) || Number(value) < least)
-    throw badArgument(`${argument} must be a whole number from ${least}, not ${describeValue(value)}.`);
+export function assertWhole(argument: string, value: unknown, min: number): void {
+  if (!Number.isSafeInteger(value) || Number(value) < min)
+    throw badArgument(`${argument} must be a whole number from ${min}, not ${describeValue(value)}.`);
 }
 
 export function assertOneOf(argument: string, value: unknown, choice: readonly string[]): void {
@@ -230,7 +236,7 @@ export function idInReply(text: string): string {
   return name === null ? '' : `${name}123`;
 }
 
-/** Whether a successful reply to a login says that the account was created. */
+/** Whether a successful reply to a login means that the account was created. */
 export const isNewAccount = (text: string): boolean => text.startsWith('Success');
 
 /** Parses `id=17;at=2026-01-31T12:00:00.000Z;state=pushed`, which is followed by a line for people. */

@@ -44,7 +44,10 @@ export interface RoomClient {
   rooms(options?: CommandOptions): Promise<readonly Room[]>;
   /** Lists the members of a room. */
   members(room: string, options?: CommandOptions): Promise<readonly Member[]>;
-  /** Lists who is invited to a room but has not joined. Operators also see who was removed or banned. */
+  /**
+   * Lists the users who are invited to a room but have not joined. Operators also see those who were removed
+   * or banned.
+   */
   outsiders(room: string, options?: CommandOptions): Promise<readonly Outsider[]>;
   /** Sets the topic, up to 250 characters. An empty text clears it. */
   setTopic(room: string, topic: string, options?: CommandOptions): Promise<void>;
@@ -142,7 +145,7 @@ export interface SearchOptions extends CommandOptions {
 }
 
 /** The maximum number of lines in one reply to `history`. */
-const PAGE = 100;
+const PAGE_SIZE = 100;
 const HISTORY_LIMIT = 20;
 const SEARCH_LIMIT = 50;
 
@@ -303,16 +306,17 @@ async function linesBefore(
   options: CommandOptions,
 ): Promise<readonly ConversationLine[]> {
   const pages: (readonly ConversationLine[])[] = [];
-  let [from, missing] = [before, limit];
+  let from = before;
+  let remaining = limit;
   for (;;) {
-    const count = Math.min(missing, PAGE);
+    const count = Math.min(remaining, PAGE_SIZE);
     const where = from === undefined ? `${count}` : `before|${from}|${count}`;
     const reply = await runCommand(`history|${conversation}|${where}`, options);
     const page = linesOf(reply);
     pages.unshift(page);
-    missing -= page.length;
+    remaining -= page.length;
     from = page[0]?.id;
-    if (reply.text !== 'more' || from === undefined || missing <= 0) return pages.flat();
+    if (reply.text !== 'more' || from === undefined || remaining <= 0) return pages.flat();
   }
 }
 
@@ -327,13 +331,13 @@ async function linesAfter(
   const lines: ConversationLine[] = [];
   let from: number | undefined = after;
   for (;;) {
-    const count = Math.min(limit - lines.length, PAGE);
+    const count = Math.min(limit - lines.length, PAGE_SIZE);
     const reply = await runCommand(`history|${conversation}|after|${from}|${count}`, options);
     const page = linesOf(reply);
     const wanted = page.filter(({ id }) => id < before);
     lines.push(...wanted);
     from = page.at(-1)?.id;
-    const isOver = reply.text !== 'more' || from === undefined || wanted.length < page.length;
-    if (isOver || lines.length >= limit) return lines;
+    const isLastPage = reply.text !== 'more' || from === undefined || wanted.length < page.length;
+    if (isLastPage || lines.length >= limit) return lines;
   }
 }

@@ -8,7 +8,7 @@ export interface Room {
   readonly name: string;
   /** Without `#`, if the room has one. From version 6 of the rules on. */
   readonly displayName?: string;
-  /** Who sent the account's open invitation. From version 6 of the rules on. */
+  /** The user who sent the account's pending invitation. From version 6 of the rules on. */
   readonly invitedBy?: string;
   /** `open`: anyone may join. `invited`: people need an invitation. */
   readonly entry: 'open' | 'invited';
@@ -65,7 +65,7 @@ export interface Hook {
   /** Who made it. */
   readonly by: string;
   readonly created: string;
-  /** When something was posted last; null: never. */
+  /** When it was last used for a post; null for never. */
   readonly used: string | null;
 }
 
@@ -106,8 +106,9 @@ export interface Chat {
 export function readRoom(fields: string): Room {
   const [name = '', attributes = ''] = fields.split('|', 2);
   const attribute = fieldReader(attributes);
-  const [value, rank] = [attribute('role'), attribute('rank')];
-  const role = value === 'owner' || value === 'member' || value === 'invited' ? value : 'none';
+  const roleText = attribute('role');
+  const rank = attribute('rank');
+  const role = roleText === 'owner' || roleText === 'member' || roleText === 'invited' ? roleText : 'none';
   const writes = writersOf(attribute('writes'));
   const mayWriteIfRestricted = role === 'owner' || rank === 'operator' || attribute('speaks') === 'yes';
   return {
@@ -136,7 +137,8 @@ export function readMember(fields: string): Member {
   const attribute = fieldReader(attributes);
   const role = attribute('role') === 'owner' ? 'owner' : 'member';
   const rank = attribute('rank') === 'operator' ? 'operator' : role;
-  const [isOnline, isSpeaker] = [attribute('online') === 'yes', attribute('speaks') === 'yes'];
+  const isOnline = attribute('online') === 'yes';
+  const isSpeaker = attribute('speaks') === 'yes';
   return { name, displayName, role, rank, isSpeaker, isOnline, ...optional('picture', attribute('picture')) };
 }
 
@@ -187,7 +189,10 @@ export function readChat(fields: string): Chat {
   };
 }
 
-/** The other participants of a group conversation. The list is empty if they have all left. */
+/**
+ * The other participants of a group conversation, which the protocol calls `talk`. The list is empty if they
+ * have all left.
+ */
 function participantsIn(attributes: string): readonly string[] | null {
   const value = parseFields(attributes).get('talk');
   return value === undefined ? null : value.split(',').filter((it) => it !== '');

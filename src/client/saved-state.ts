@@ -3,7 +3,7 @@ export interface SavedState {
   readonly version: 1;
   readonly clientId: string;
   readonly nextNumber: number;
-  /** Commands that have a number and no final reply yet, lowest first. The cluster may have carried them out. */
+  /** Commands that have a number and no final reply yet, lowest first. The cluster may have run them. */
   readonly unanswered: readonly { readonly number: number; readonly line: string }[];
   /** Commands that were never sent. */
   readonly waiting: readonly string[];

@@ -1,3 +1,9 @@
+/*
+ * Parses the lines that a node sends to a client: replies, pushed messages and notices. docs/protocol.md
+ * describes them. Its part 2 adds numbered commands, and its part 3 adds devices, which are clients that
+ * receive all conversations of an account.
+ */
+
 import { LineSplitter } from '../base/line-splitter.ts';
 import { decodeDeviceText } from '../chat/text/visible-text.ts';
 import { fileIn } from '../chat/text/file-address.ts';
@@ -116,7 +122,7 @@ export function parseServerLine(line: string, as: 'program' | 'device' = 'progra
 export function parseConversationLine(fields: string): ConversationLine | undefined {
   const [, digits = '', conversation = '', from = '', time = '', kind = '', flagText, about = '', text = ''] =
     LINE.exec(fields) ?? [];
-  const id = positive(digits);
+  const id = parsePositive(digits);
   if (id === undefined) return undefined;
   const flags = flagText?.split('+') ?? [];
   return withFile<ConversationLine>({
@@ -139,14 +145,14 @@ function parsePushedLine(line: string): ServerLine | undefined {
 
 function parseReply(line: string): ServerLine | undefined {
   const [, digits = '', code = '', text = ''] = REPLY.exec(line) ?? [];
-  const number = positive(digits);
+  const number = parsePositive(digits);
   if (number === undefined) return undefined;
   return code === '+' ? { kind: 'reply-line', number, text } : { kind: 'reply-end', number, code, text };
 }
 
 function parseMessage(line: string): ServerLine | undefined {
   const [, digits = '', from = '', time = '', text = ''] = MESSAGE.exec(line) ?? [];
-  const id = positive(digits);
+  const id = parsePositive(digits);
   return id === undefined ? undefined : { kind: 'message', message: withFile({ id, from, time, text }) };
 }
 
@@ -158,7 +164,7 @@ function parseNotice(line: string): ServerLine | undefined {
   return code === '' ? undefined : { kind: 'hello-answer', code, text: rest };
 }
 
-function positive(digits: string): number | undefined {
+function parsePositive(digits: string): number | undefined {
   const value = Number(digits);
   return Number.isSafeInteger(value) && value > 0 ? value : undefined;
 }

@@ -1,4 +1,7 @@
-/** The most message IDs that are remembered. It is far more than a typical mailbox leaves unacknowledged. */
+/**
+ * The maximum number of message IDs that are remembered. It is far more than a typical mailbox leaves
+ * unacknowledged.
+ */
 const MAX_REMEMBERED = 20_000;
 
 /** The outcome of a command that may have changed the login. */
@@ -31,7 +34,10 @@ export class ShownMessages {
   readonly #acknowledgeable = new Set<number>();
   #waitingSinceMs: number | null = null;
   #login: string | null;
-  /** For a device, the ID of the last line shown for this account. */
+  /**
+   * For a device (a client that receives all conversations of an account), the ID of the last line shown, and
+   * the account that it belongs to.
+   */
   #cursor: { readonly login: string | null; readonly last: number };
   /** The messages that arrived while the login was uncertain; null when it is certain. */
   #arrivedWhileUncertain: number[] | null = null;
@@ -51,8 +57,8 @@ export class ShownMessages {
     this.#shown = new Set(shown);
     this.#login = login;
     // With explicit reads, an older message may still be unread, so only the saved IDs count as read.
-    const isInOrder = login !== null && onWithdrawn === null;
-    this.#cursor = { login, last: isInOrder ? Math.max(0, ...shown) : 0 };
+    const canResumeAfterNewest = login !== null && onWithdrawn === null;
+    this.#cursor = { login, last: canResumeAfterNewest ? Math.max(0, ...shown) : 0 };
     this.#onWithdrawn = onWithdrawn;
   }
 
@@ -119,10 +125,10 @@ export class ShownMessages {
    * resolves that, because all unacknowledged messages are pushed again.
    */
   loginSettled(outcome: LoginOutcome, nowMs: number): 'clear' | 'unclear' {
-    const meanwhile = this.#arrivedWhileUncertain ?? [];
+    const arrivedMeanwhile = this.#arrivedWhileUncertain ?? [];
     this.#arrivedWhileUncertain = null;
     if (outcome.kind === 'unchanged') {
-      this.#markAcknowledgeable(meanwhile, nowMs);
+      this.#markAcknowledgeable(arrivedMeanwhile, nowMs);
       return 'clear';
     }
     const previousLogin = this.#login;
@@ -131,10 +137,10 @@ export class ShownMessages {
       this.#cursor = { login: outcome.login, last: 0 };
     this.#clearAcknowledgeable();
     if (previousLogin !== null) {
-      const unclear = this.#withdrawUnread() === 'some' || meanwhile.length > 0;
+      const unclear = this.#withdrawUnread() === 'some' || arrivedMeanwhile.length > 0;
       return unclear && outcome.login !== null ? 'unclear' : 'clear';
     }
-    this.#markAcknowledgeable(meanwhile, nowMs);
+    this.#markAcknowledgeable(arrivedMeanwhile, nowMs);
     return 'clear';
   }
 

@@ -1,5 +1,6 @@
 /*
- * Action cameras and drones record their position in a separate track beside video and audio: GoPro (`gpmd`), DJI (`djmd`, or subtitles), Sony
+ * Removes the tracks of an MP4 video that can reveal a location. Action cameras and drones record their
+ * position in a separate track beside video and audio: GoPro (`gpmd`), DJI (`djmd`, or subtitles), Sony
  * (`rtmd`), phones (`camm`, `mebx`).
  */
 

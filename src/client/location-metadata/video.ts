@@ -2,8 +2,9 @@ import { cleanXmp } from './xmp.ts';
 import { type Range, dropTracks } from './tracks.ts';
 
 /*
- * Phones store a video's location mostly as text like `+52.5200+013.4050/` (ISO 6709). In MP4 and QuickTime files it is in the small `moov` box, so
- * the video data itself is not read.
+ * Removes the location from a video before it is sent. Phones store it mostly as text like
+ * `+52.5200+013.4050/` (ISO 6709). In MP4 and QuickTime files it is in the small `moov` box, so the video
+ * data itself is not read.
  */
 
 const ISO_6709 =
@@ -60,7 +61,8 @@ async function findMoov(video: Blob): Promise<Range | null> {
     const length32 = header.getUint32(0);
     // A length of 1 means that a 64-bit length follows. A length of 0 means that the box extends to the end of the file.
     const isLong = length32 === 1 && header.byteLength === HEADER_BYTES;
-    const length = isLong ? Number(header.getBigUint64(8)) : length32 === 0 ? video.size - start : length32;
+    const shortLength = length32 === 0 ? video.size - start : length32;
+    const length = isLong ? Number(header.getBigUint64(8)) : shortLength;
     const end = start + length;
     if (length < 8 || end > video.size) return null;
     if (name === MOOV) return length > MAX_MOOV_BYTES ? null : { start, end };

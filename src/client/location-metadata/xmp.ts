@@ -1,6 +1,7 @@
 /*
- * XMP is XML embedded in a photo or video. Locations occur in attributes (`exif:GPSLatitude="59,54.5N"`) and in elements
- * (`<photoshop:City>Oslo</photoshop:City>`), which may be nested.
+ * Removes locations from XMP, which is XML embedded in a photo or video. Locations occur in attributes
+ * (`exif:GPSLatitude="59,54.5N"`) and in elements (`<photoshop:City>Oslo</photoshop:City>`), which may be
+ * nested.
  */
 
 const START = '<x:xmpmeta';

@@ -1,6 +1,8 @@
 import type { LineStyle } from './present.ts';
 
-/** Where output goes: a terminal, or the two outputs of a script. */
+/**
+ * The output of `conclave chat`: an interactive terminal, or a script's standard output and standard error.
+ */
 export interface ChatOutput {
   /** A person must confirm what cannot be undone, because they may have mistyped. A script is never asked. */
   readonly who: 'person' | 'script';
@@ -11,7 +13,7 @@ export interface ChatOutput {
   /** Reports why a line could not be run. */
   printError(text: string): void;
   /** Asks for a password without echo; null if the user cancels. */
-  askPassword(question: string): Promise<string | null>;
+  askPassword(prompt: string): Promise<string | null>;
   /** Returns the style for lines by these authors. Without this method, lines are shown plain. */
   styleFor?(authors: readonly string[]): Promise<LineStyle>;
 }

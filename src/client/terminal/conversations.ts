@@ -1,4 +1,9 @@
-import { mentions } from '../../chat/text/links.ts';
+/*
+ * The state that the terminal chat keeps about conversations, and the formatting of replies that depends on
+ * it. A line is one message or event of a conversation.
+ */
+
+import { mentions } from '../../chat/text/mentions.ts';
 import { refusalIn } from '../../chat/text/refusals.ts';
 import { safeLine } from '../../chat/text/visible-text.ts';
 import { bareName } from './typed-line.ts';
@@ -22,7 +27,7 @@ export class Conversations {
   /** For each conversation, the number of unread messages and the ID of the last one. */
   readonly #unread = new Map<string, { readonly count: number; readonly last: number }>();
   /** For each conversation (in lowercase), the range of line IDs that was displayed without gaps. */
-  readonly #onScreen = new Map<string, { readonly oldest: number; readonly newest: number }>();
+  readonly #shownRanges = new Map<string, { readonly oldest: number; readonly newest: number }>();
   /** For each conversation (in lowercase), the first line that was unread when the user opened it. */
   readonly #firstUnread = new Map<string, number>();
   /** The last message that was typed in this terminal. Its `id` is 0 if it was not sent. */
@@ -31,8 +36,8 @@ export class Conversations {
   name: string | null = null;
   /** The displayed lines by ID, with their latest text. They are cached because an edit does not repeat the old text. */
   readonly #shown = new Map<number, ShownLine>();
-  /** Who had reacted to each message when its reactions were last shown. */
-  readonly #reacted = new Map<number, ReadonlySet<string>>();
+  /** For each message, the reactions that were last shown, such as `ann 👍`. */
+  readonly #shownReactions = new Map<number, ReadonlySet<string>>();
   /** Muted conversations, in lowercase. */
   #muted: ReadonlySet<string> = new Set();
   /** The IDs of the latest lines that were sent from this terminal. */
@@ -105,9 +110,9 @@ export class Conversations {
    * Finds the ID of a displayed message. `word` is a message ID, or a time or an author in the current conversation. If it is null, that
    * conversation's last message is selected. With `others`, the last message by another user is preferred.
    */
-  find(word: string | null, by: 'anybody' | 'others', me: string | null): number | undefined {
-    if (word !== null && this.#shown.has(Number(word))) return Number(word);
-    const authorOrTime = word === null ? null : (bareName(word) ?? '');
+  find(verb: string | null, by: 'anybody' | 'others', me: string | null): number | undefined {
+    if (verb !== null && this.#shown.has(Number(verb))) return Number(verb);
+    const authorOrTime = verb === null ? null : (bareName(verb) ?? '');
     const messages = [...this.#shown.values()].filter(
       ({ kind, conversation }) => MESSAGE_KINDS.has(kind) && isSameName(conversation, this.partner),
     );
@@ -126,9 +131,9 @@ export class Conversations {
   /** Stores a message's current reactions. Returns the new ones by other users, such as `ann 👍`. */
   updateReactions(message: number, reactions: readonly Reaction[], me: string | null): readonly string[] {
     const all = reactions.flatMap(({ emoji, by }) => by.map((name) => [name, emoji] as const));
-    const before = this.#reacted.get(message);
-    this.#reacted.set(message, new Set(all.map((it) => it.join(' '))));
-    forgetOldest(this.#reacted);
+    const before = this.#shownReactions.get(message);
+    this.#shownReactions.set(message, new Set(all.map((it) => it.join(' '))));
+    forgetOldest(this.#shownReactions);
     return all
       .filter(([name]) => !isSameName(name, me))
       .map((it) => it.join(' '))
@@ -157,17 +162,17 @@ export class Conversations {
 
   /** The line up to which a conversation may be marked as read; 0 while an unread line has not been on the screen. */
   seenUpTo(conversation: string): number {
-    const { oldest = 0, newest = 0 } = this.#onScreen.get(conversation.toLowerCase()) ?? {};
+    const { oldest = 0, newest = 0 } = this.#shownRanges.get(conversation.toLowerCase()) ?? {};
     return oldest <= (this.#firstUnread.get(conversation.toLowerCase()) || Infinity) ? newest : 0;
   }
 
   /** Returns the ID of the oldest displayed line, where paging back continues; 0 to start at the newest. */
   oldestOf(conversation: string): number {
-    return this.#onScreen.get(conversation.toLowerCase())?.oldest ?? 0;
+    return this.#shownRanges.get(conversation.toLowerCase())?.oldest ?? 0;
   }
 
   wasOnScreen({ conversation, id }: ConversationLine): boolean {
-    const { oldest = 0, newest = 0 } = this.#onScreen.get(conversation.toLowerCase()) ?? {};
+    const { oldest = 0, newest = 0 } = this.#shownRanges.get(conversation.toLowerCase()) ?? {};
     return id >= oldest && id <= newest;
   }
 
@@ -175,14 +180,14 @@ export class Conversations {
   extendShownRange(conversation: string, ids: readonly number[]): void {
     if (ids.length === 0) return;
     const key = conversation.toLowerCase();
-    const { oldest = Infinity, newest = 0 } = this.#onScreen.get(key) ?? {};
-    this.#onScreen.set(key, { oldest: Math.min(oldest, ...ids), newest: Math.max(newest, ...ids) });
+    const { oldest = Infinity, newest = 0 } = this.#shownRanges.get(key) ?? {};
+    this.#shownRanges.set(key, { oldest: Math.min(oldest, ...ids), newest: Math.max(newest, ...ids) });
   }
 
   /** Resets a conversation's displayed range after lines were skipped. null resets all conversations. */
   resetShownRange(conversation: string | null): void {
-    if (conversation === null) this.#onScreen.clear();
-    else this.#onScreen.delete(conversation.toLowerCase());
+    if (conversation === null) this.#shownRanges.clear();
+    else this.#shownRanges.delete(conversation.toLowerCase());
   }
 
   /** Builds the input prompt, such as `anna → #lobby (unread: bert, #den)> `. */
@@ -209,8 +214,8 @@ function forgetOldest(map: Map<number, unknown>): void {
 
 /** Formats the delivery status of a sent message. For a thread reply, quotes the message that it replies to. */
 export function formatDelivery(reply: ClientReply, conversations: Conversations): string {
-  const [word, to = ''] = reply.line.split('|');
-  if (word !== 'reply') return presentDelivery(reply, to);
+  const [verb, to = ''] = reply.line.split('|');
+  if (verb !== 'reply') return presentDelivery(reply, to);
   const text = conversations.textOf(Number(to));
   const where = conversations.conversationOf(Number(to)) ?? conversations.partner ?? 'them';
   return `${presentDelivery(reply, where)}${text === undefined ? '' : `, on ${quoted(text)}`}`;
@@ -219,23 +224,23 @@ export function formatDelivery(reply: ClientReply, conversations: Conversations)
 /** Formats a reply for a person. Message IDs are replaced by quotes of their text. */
 export function formatReply(reply: ClientReply, conversations: Conversations): string {
   const text = presentReply(reply);
-  const [word = '', first = '', second = '', third = ''] = reply.line.split('|');
+  const [verb = '', first = '', second = '', third = ''] = reply.line.split('|');
   if (reply.code === 'invalid' && refusalIn(reply.text)?.reason === 'no-command')
-    return `This cluster does not know "${word}" yet. Ask an operator to upgrade it.`;
+    return `This cluster does not know "${verb}" yet. Ask an operator to upgrade it.`;
   if (reply.code !== 'ok') return text;
   // The reply does not contain the secret that this client generated, so take it from the command.
-  if (word === 'hook')
+  if (verb === 'hook')
     return safeLine(
       `To post to ${first} as ${second}, send a request to /hooks/${third} at a node's http address`,
     );
-  if (word === 'app') return safeLine(`App password for ${first}: ${second}`);
+  if (verb === 'app') return safeLine(`App password for ${first}: ${second}`);
   return text.replace(/\bmessage (\d+)/, (whole, id: string) => {
-    const about = conversations.textOf(Number(id));
-    return about === undefined ? whole : quoted(about);
+    const messageText = conversations.textOf(Number(id));
+    return messageText === undefined ? whole : quoted(messageText);
   });
 }
 
-/** The most replied-to messages that are fetched for one page. */
+/** The maximum number of replied-to messages that are fetched for one page. */
 const MAX_FETCHED = 10;
 
 type Query = (line: string) => Promise<ClientReply | null>;
@@ -275,11 +280,13 @@ async function reactionsOn(
   lines: readonly ConversationLine[],
   query: Query,
 ): Promise<ReadonlyMap<number, string>> {
-  const [first, last] = [lines[0], lines.at(-1)];
+  const first = lines[0];
+  const last = lines.at(-1);
   // Lines from several conversations are shown without reactions.
   if (first === undefined || last === undefined || lines.some((it) => it.conversation !== first.conversation))
     return new Map();
-  const [from, to] = [Math.min(first.id, last.id), Math.max(first.id, last.id)];
+  const from = Math.min(first.id, last.id);
+  const to = Math.max(first.id, last.id);
   const reply = await query(`reactions|${first.conversation}|${from}|${to}`);
   const found = reply?.code === 'ok' ? reply.lines : [];
   return new Map(

@@ -1,24 +1,29 @@
 import type { ClientReply } from '../client-types.ts';
 import { readPerson } from '../people.ts';
 
-/** How long lines wait for a display name. After that, they appear with the account's name alone. */
+/**
+ * How long a message waits for its author's display name. After that, it appears with the account name alone.
+ */
 const WAIT_MS = 1_000;
 /** The limit for cached names, and for waiting lines. */
-const MAX = 10_000;
+const MAX_ENTRIES = 10_000;
 
 interface Waiting {
   readonly names: readonly string[];
   readonly show: () => void;
 }
 
-/** Looks up and caches the display names of authors. Their lines wait for the lookup, and keep their order. */
+/**
+ * Looks up and caches the display names of authors for the terminal chat. Their messages are held back during
+ * the lookup, and keep their order.
+ */
 export class DisplayNames {
   readonly #request: (line: string) => Promise<ClientReply>;
   /** Display names by account name. An empty string means that the account has none. */
   readonly #cache = new Map<string, string>();
   readonly #waiting: Waiting[] = [];
   /** `overdue` means that a lookup has taken longer than `WAIT_MS`. Lines do not wait until it ends. */
-  #state: 'idle' | 'asking' | 'overdue' = 'idle';
+  #state: 'idle' | 'looking-up' | 'overdue' = 'idle';
   #isSubscribed = false;
 
   constructor(request: (line: string) => Promise<ClientReply>) {
@@ -52,7 +57,7 @@ export class DisplayNames {
   }
 
   #drain(): void {
-    if (this.#state === 'overdue' || this.#waiting.length > MAX) return this.flush();
+    if (this.#state === 'overdue' || this.#waiting.length > MAX_ENTRIES) return this.flush();
     while (this.#state === 'idle' && this.#waiting.length > 0) {
       const unknown = this.#waiting[0]?.names.find((name) => !this.#cache.has(name));
       if (unknown === undefined) this.#waiting.shift()?.show();
@@ -61,7 +66,7 @@ export class DisplayNames {
   }
 
   async #lookUp(name: string): Promise<void> {
-    this.#state = 'asking';
+    this.#state = 'looking-up';
     const timer = setTimeout(() => {
       this.#state = 'overdue';
       this.flush();
@@ -69,12 +74,13 @@ export class DisplayNames {
     const request = (line: string): Promise<ClientReply | null> => this.#request(line).catch(() => null);
     if (!this.#isSubscribed) {
       this.#isSubscribed = true;
+      // Subscribes to notices of presence and profile changes.
       await request('who|on');
     }
     // An older cluster rejects this request.
     const reply = await request(`people|@${name}`);
     clearTimeout(timer);
-    if (this.#cache.size >= MAX) this.#cache.clear();
+    if (this.#cache.size >= MAX_ENTRIES) this.#cache.clear();
     this.#cache.set(name, reply?.code === 'ok' ? readPerson(reply.lines[0] ?? '').displayName : '');
     this.#state = 'idle';
     this.#drain();

@@ -1,3 +1,7 @@
+/*
+ * Prepares a file for sending from the terminal chat: resolves the typed path, and removes location metadata.
+ */
+
 import { openAsBlob } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
@@ -19,26 +23,26 @@ const VIDEO = /\.(?:mp4|m4v|mov|3gp)$/i;
 export async function resolveTypedPaths(typed: string): Promise<readonly string[]> {
   const words = shellWords(typed);
   const [quoted] = /^(?:'.*'|".*")$/s.exec(typed) ?? [];
-  const readings = [
+  const interpretations = [
     typed,
     ...(words.length === 1 ? words : []),
     ...(quoted === undefined ? [] : [quoted.slice(1, -1)]),
   ];
-  for (const reading of readings) {
-    const found = await fileAt(reading);
+  for (const interpretation of interpretations) {
+    const found = await fileAt(interpretation);
     if (found !== null) return [found];
   }
   const several = await Promise.all(words.map(fileAt));
   const found = several.filter((path) => path !== null);
   if (found.length > 0 && found.length === words.length) return found;
-  return [withHome(words.length === 1 ? (words[0] ?? typed) : typed)];
+  return [expandHome(words.length === 1 ? (words[0] ?? typed) : typed)];
 }
 
-const withHome = (path: string): string => (path.startsWith('~/') ? join(homedir(), path.slice(2)) : path);
+const expandHome = (path: string): string => (path.startsWith('~/') ? join(homedir(), path.slice(2)) : path);
 
 /** Returns the path if a file exists there. Also tries both Unicode normal forms of accented letters. */
 async function fileAt(typed: string): Promise<string | null> {
-  const path = typed.startsWith('file://') && URL.canParse(typed) ? pathOfAddress(typed) : withHome(typed);
+  const path = typed.startsWith('file://') && URL.canParse(typed) ? pathOfFileUrl(typed) : expandHome(typed);
   for (const candidate of new Set([path, path.normalize('NFC'), path.normalize('NFD')])) {
     const found = await stat(candidate).catch(() => null);
     if (found?.isFile() === true) return candidate;
@@ -46,7 +50,7 @@ async function fileAt(typed: string): Promise<string | null> {
   return null;
 }
 
-function pathOfAddress(address: string): string {
+function pathOfFileUrl(address: string): string {
   try {
     return fileURLToPath(address);
   } catch {
@@ -85,7 +89,7 @@ export async function fileToSend(path: string): Promise<string | FileContent> {
     removePhotoLocation(bytes);
     return { name: basename(path), bytes };
   } catch (cause) {
-    // The upload reports a missing file in its own words.
+    // A missing file is reported by the upload.
     if ((await fileAt(path)) === null) return path;
     const reason = (cause as Error).message;
     throw new ClientError(

@@ -1,3 +1,8 @@
+/*
+ * Line editing for the terminal chat, on top of readline. It adds output above the input line, hidden
+ * password entry and bracketed paste.
+ */
+
 import { PassThrough } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import { createInterface, type Interface } from 'node:readline';
@@ -40,8 +45,8 @@ export function typeHidden(input: HiddenInput, keys: string): HiddenInput {
   return { kind: 'typing', typed: typed.join('') };
 }
 
-const BEGIN = '\u001b[200~';
-const END = '\u001b[201~';
+const PASTE_START = '\u001b[200~';
+const PASTE_END = '\u001b[201~';
 
 /** Turns bracketed paste mode on and off. */
 const PASTES_ON = '\u001b[?2004h';
@@ -63,7 +68,7 @@ export class PasteSplitter {
     let rest = this.#partialMarker + chunk;
     this.#partialMarker = '';
     while (rest !== '') {
-      const mark = this.#paste === null ? BEGIN : END;
+      const mark = this.#paste === null ? PASTE_START : PASTE_END;
       const at = rest.indexOf(mark);
       const cut = at === -1 ? rest.length - partialMarkLength(rest, mark) : at;
       const part = rest.slice(0, cut);
@@ -113,9 +118,9 @@ export class Keyboard {
   #history: string[] = [];
   #prompt: string;
   /** The prompt that is shown during password entry. */
-  #question: string | null = null;
+  #passwordPrompt: string | null = null;
   /** Pasted text that waits for Enter. */
-  #pending: string | null = null;
+  #pendingPaste: string | null = null;
   /** Decodes input, whose chunks may end within a multi-byte character. */
   readonly #decoder = new StringDecoder();
   readonly #onKeys = (chunk: Buffer): void => this.#handleInput(this.#decoder.write(chunk));
@@ -135,7 +140,7 @@ export class Keyboard {
   setPrompt(prompt: string): void {
     if (prompt === this.#prompt) return;
     this.#prompt = prompt;
-    if (this.#pending !== null) return;
+    if (this.#pendingPaste !== null) return;
     this.#readline?.setPrompt(prompt);
     this.#readline?.prompt(true);
   }
@@ -143,25 +148,28 @@ export class Keyboard {
   /** Shows a text above the line that is being typed, which stays as it is, cursor included. */
   print(text: string): void {
     if (this.#readline === null) {
-      this.#output.write(insertAbove(text, 0) + (this.#question ?? ''));
+      this.#output.write(insertAbove(text, 0) + (this.#passwordPrompt ?? ''));
       return;
     }
     this.#output.write(insertAbove(text, this.#readline.getCursorPos().rows));
     this.#readline.prompt(true);
   }
 
-  /** Reads a line without echo; null if it was cancelled. Echo is turned off at once, even if `question` resolves later. */
-  async askHidden(question: string | Promise<string>): Promise<string | null> {
+  /**
+   * Reads a line without echo; null if it was cancelled. Echo is turned off at once, even if `prompt`
+   * resolves later.
+   */
+  async askHidden(prompt: string | Promise<string>): Promise<string | null> {
     this.#pause();
     let isAnswered = false;
-    void Promise.resolve(question).then((text) => {
+    void Promise.resolve(prompt).then((text) => {
       if (isAnswered) return;
-      this.#question = text;
+      this.#passwordPrompt = text;
       this.#output.write(`\r${CLEAR_BELOW}${text}`);
     });
     const answer = await this.#readHidden();
     isAnswered = true;
-    this.#question = null;
+    this.#passwordPrompt = null;
     this.#output.write('\n');
     this.#open();
     return answer;
@@ -211,7 +219,7 @@ export class Keyboard {
   #pause(): void {
     const readline = this.#readline;
     this.#readline = null;
-    this.#pending = null;
+    this.#pendingPaste = null;
     this.#input.off('data', this.#onKeys);
     this.#input.setRawMode(false);
     this.#output.write(PASTES_OFF);
@@ -231,15 +239,15 @@ export class Keyboard {
   #confirmPaste(text: string): void {
     const readline = this.#readline;
     if (readline === null) return;
-    this.#pending = `${this.#pending ?? ''}${readline.line}${text}`;
+    this.#pendingPaste = `${this.#pendingPaste ?? ''}${readline.line}${text}`;
     // Ctrl-E and Ctrl-U clear the input line.
     readline.write(null, { ctrl: true, name: 'e' });
     readline.write(null, { ctrl: true, name: 'u' });
-    const count = this.#pending.split('\n').length;
+    const count = this.#pendingPaste.split('\n').length;
     readline.setPrompt(
       `${count === 1 ? 'Enter sends it' : `Enter sends these ${count} lines as one message`}, Ctrl-C cancels> `,
     );
-    this.print(this.#pending.replaceAll(/[^\P{Cc}\n\t]/gu, '?'));
+    this.print(this.#pendingPaste.replaceAll(/[^\P{Cc}\n\t]/gu, '?'));
   }
 
   #onEnter(typed: string): void {
@@ -249,8 +257,8 @@ export class Keyboard {
   }
 
   #takePending(): string | null {
-    const pending = this.#pending;
-    this.#pending = null;
+    const pending = this.#pendingPaste;
+    this.#pendingPaste = null;
     if (pending !== null) this.#readline?.setPrompt(this.#prompt);
     return pending;
   }

@@ -14,9 +14,15 @@ import { readReactions, type Reaction } from '../messages.ts';
 import { readChat, readHook, readMember, readOutsider, readRoom, type Room } from '../rooms.ts';
 import { styledText, type Paint } from './styled-text.ts';
 
-/* Formats replies and lines of conversations as text for the terminal. */
+/*
+ * Formats the cluster's replies and the lines of conversations (messages and events) as text for the terminal
+ * chat.
+ */
 
-/** Matches the machine-readable line of a reply to command `3`, such as `id=12;at=2026-01-01T12:00:00.000Z;state=pushed`. */
+/**
+ * Matches the machine-readable line in the reply to a sent message (command `3`), such as
+ * `id=12;at=2026-01-01T12:00:00.000Z;state=pushed`.
+ */
 const DELIVERY_STATUS = /^id=(\d+);at=[^;|]*;state=(pushed|kept|said)$/;
 
 /** Formats a reply in the original protocol's wording. Safe to print. */
@@ -104,15 +110,15 @@ const NO_CONTEXT: LineContext = { textOf: () => undefined, reactionsTo: () => ''
 /** Formats the machine-readable lines of a reply for a person; null for a refusal, or a command without such lines. */
 export function presentFields(reply: ClientReply, context: LineContext = NO_CONTEXT): string | null {
   const [command = ''] = reply.line.split('|');
-  const present = PRESENTERS[command];
-  if (reply.code !== 'ok' || present === undefined) return null;
-  if (reply.lines.length === 0) return presentNothing(reply);
+  const format = FORMATTERS[command];
+  if (reply.code !== 'ok' || format === undefined) return null;
+  if (reply.lines.length === 0) return emptyResultText(reply);
   // The reply's text states how long conversations are kept.
   const end = command === 'chats' ? [reply.text] : [];
-  return [...reply.lines.map((fields) => present(fields, context)), ...end].join('\n');
+  return [...reply.lines.map((fields) => format(fields, context)), ...end].join('\n');
 }
 
-const ROLES: Readonly<Record<Room['rank'], string>> = {
+const RANK_SUFFIXES: Readonly<Record<Room['rank'], string>> = {
   owner: ', yours',
   operator: ', you are an operator',
   member: ', joined',
@@ -122,11 +128,11 @@ const ROLES: Readonly<Record<Room['rank'], string>> = {
 };
 
 /** For each command, the function that formats one line of its reply. */
-const PRESENTERS: Readonly<Record<string, (fields: string, context: LineContext) => string>> = {
+const FORMATTERS: Readonly<Record<string, (fields: string, context: LineContext) => string>> = {
   rooms: (fields) => {
     const { name, displayName = '', members, entry, rank, topic } = readRoom(fields);
-    const about = topic === '' ? '' : `: ${safeLine(topic)}`;
-    return `${withDisplayName(name, displayName)}  ${members} ${members === 1 ? 'member' : 'members'}${entry === 'open' ? '' : ', private'}${ROLES[rank]}${about}`;
+    const topicSuffix = topic === '' ? '' : `: ${safeLine(topic)}`;
+    return `${withDisplayName(name, displayName)}  ${members} ${members === 1 ? 'member' : 'members'}${entry === 'open' ? '' : ', private'}${RANK_SUFFIXES[rank]}${topicSuffix}`;
   },
   members: (fields) => {
     const { name, displayName, rank, isOnline } = readMember(fields);
@@ -158,13 +164,13 @@ const PRESENTERS: Readonly<Record<string, (fields: string, context: LineContext)
   },
   who: (name) => name,
   blocked: (name) => name,
-  history: (fields, context) => presentLine(fields, 'here', context),
-  search: (fields, context) => presentLine(fields, 'anywhere', context),
-  pins: (fields, context) => presentLine(fields, 'here', context),
+  history: (fields, context) => formatLine(fields, 'here', context),
+  search: (fields, context) => formatLine(fields, 'anywhere', context),
+  pins: (fields, context) => formatLine(fields, 'here', context),
   reactions: (fields, { textOf }) => {
     const [id = ''] = fields.split('|', 1);
     const text = textOf(Number(id));
-    return `${id}  ${text === undefined ? '' : `${quoted(text)} `}${presentReactions(readReactions(fields.slice(id.length + 1)))}`;
+    return `${id}  ${text === undefined ? '' : `${quoted(text)} `}${formatReactions(readReactions(fields.slice(id.length + 1)))}`;
   },
 };
 
@@ -173,7 +179,7 @@ export const withDisplayName = (name: string, displayName: string): string =>
   displayName === '' || displayName === name ? name : `${name} (${safeLine(displayName)})`;
 
 /** Formats reactions as `👍 ann, bob and 3 more  🎉 ann`. */
-const presentReactions = (reactions: readonly Reaction[]): string =>
+const formatReactions = (reactions: readonly Reaction[]): string =>
   reactions
     .map(({ emoji, count, by }) => {
       const others = count - by.length;
@@ -195,18 +201,18 @@ const EMPTY_RESULT_TEXTS: Readonly<Record<string, string>> = {
   hooks: 'This room has no webhooks. Type /hook NAME to create one.',
 };
 
-const presentNothing = ({ line }: ClientReply): string =>
+const emptyResultText = ({ line }: ClientReply): string =>
   EMPTY_RESULT_TEXTS[line.split('|', 1)[0] ?? ''] ?? '';
 
-function presentLine(
+function formatLine(
   fields: string,
   where: 'here' | 'anywhere',
   { textOf, reactionsTo, numbers, style }: LineContext,
 ): string {
   const line = parseConversationLine(fields);
   if (line === undefined) return safeLine(fields);
-  const { id, about } = line;
-  return `${numbers === 'shown' ? `${id}  ` : ''}${presentConversationLine(line, where, textOf(about), style)}${reactionsTo(id)}`;
+  const { id, about: topicSuffix } = line;
+  return `${numbers === 'shown' ? `${id}  ` : ''}${presentConversationLine(line, where, textOf(topicSuffix), style)}${reactionsTo(id)}`;
 }
 
 /**
@@ -233,8 +239,8 @@ export function presentConversationLine(
 }
 
 /** Returns the part after the author that marks a reply, as in `ann on "lunch at 12?": yes`. Empty if the line is not a reply. */
-const replyMarker = ({ about }: ConversationLine, referencedText: string | undefined): string =>
-  about === 0 ? '' : referencedText === undefined ? ' in reply' : ` on ${quoted(referencedText)}`;
+const replyMarker = ({ about: topicSuffix }: ConversationLine, referencedText: string | undefined): string =>
+  topicSuffix === 0 ? '' : referencedText === undefined ? ' in reply' : ` on ${quoted(referencedText)}`;
 
 /** Formats a message's text. Continuation lines are indented, so that none can pass for a separate message. */
 const shownText = (text: string, { paint }: LineStyle): string =>

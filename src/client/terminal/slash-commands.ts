@@ -1,3 +1,8 @@
+/*
+ * The slash commands of the terminal chat: their lookup, help pages and tab completion. A form is one way to
+ * type a command, such as `/invite NAME`, with the template of the protocol line that it sends.
+ */
+
 import { COMMANDS, PROTOCOL_REQUESTS } from '../../chat/commands/index.ts';
 import {
   HELP_PAGES,
@@ -48,8 +53,8 @@ export interface KnownForm extends TerminalForm<TerminalAction | LocalAction> {
 }
 
 /**
- * All slash commands, in declaration order. Most are declared with the protocol command that they send. Its `spoken` field describes the command's
- * syntax, and `spoken.terminal` holds its slash commands.
+ * All slash commands, in declaration order. Most are declared together with the protocol command that they
+ * send.
  */
 const FORMS: readonly KnownForm[] = [
   ...PROTOCOL_REQUESTS.flatMap(({ since, spoken }) =>
@@ -148,8 +153,8 @@ export async function completions(
     if (word.startsWith('#')) return await completeRoom(word, query);
     if (!word.startsWith('@')) return await completeName(word, query);
     const prefix = word.slice(1);
-    const here = partner?.startsWith('#') === true ? await completeMember(partner, prefix, query) : [];
-    const found = here.length > 0 ? here : await completeName(prefix, query);
+    const members = partner?.startsWith('#') === true ? await completeMember(partner, prefix, query) : [];
+    const found = members.length > 0 ? members : await completeName(prefix, query);
     return found.map((name) => `@${name}`);
   } catch {
     // There are no completions while no node is available.
@@ -174,8 +179,8 @@ async function completeMember(
   query: (command: string) => Promise<ClientReply>,
 ): Promise<readonly string[]> {
   const { code, lines } = await query(`members|${room}`);
-  const everybody = code === 'ok' ? [...lines.map((fields) => readMember(fields).name), 'all'] : [];
-  return everybody.filter((name) => name.toLowerCase().startsWith(word.toLowerCase()));
+  const names = code === 'ok' ? [...lines.map((fields) => readMember(fields).name), 'all'] : [];
+  return names.filter((name) => name.toLowerCase().startsWith(word.toLowerCase()));
 }
 
 async function completeName(

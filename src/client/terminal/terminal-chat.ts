@@ -1,4 +1,4 @@
-/* `conclave chat`, for a person at a terminal and for a script. `typed-chat.ts` carries out what is typed. */
+/* `conclave chat`, for a person at a terminal and for a script. `typed-chat.ts` runs the typed lines. */
 
 import type { ReadStream, WriteStream } from 'node:tty';
 import { createInterface } from 'node:readline';
@@ -50,10 +50,13 @@ export async function interactiveChat(
   const quit = new AbortController();
   const conversations = new Conversations();
   /** The account's own lines that arrive while a command is pending. They are held until the reply shows whether they were typed here. */
-  const echoes: (() => void)[] = [];
+  const heldOwnLines: (() => void)[] = [];
   let pendingTypedLines = 0;
   let queueTail: Promise<unknown> = Promise.resolve();
-  /** The answer to the latest hidden prompt. It is read before the line is queued, and `askPassword` returns it when the line runs. */
+  /**
+   * The input at the latest password prompt. It is read before the line is queued, and `askPassword` returns
+   * it when the line runs.
+   */
   let password: string | null = null;
   let previousLine = '';
   const names = new DisplayNames((line) => client.send(line));
@@ -83,7 +86,7 @@ export async function interactiveChat(
     askPassword: () => Promise.resolve(password),
     styleFor: (authors) => new Promise((resolve) => names.whenKnown(authors, () => resolve(style))),
   };
-  const statusHandlers = clientNotices(chatOutput);
+  const statusHandlers = statusPrinters(chatOutput);
   const client = createCommandClient({
     ...options,
     as: 'device',
@@ -133,10 +136,10 @@ export async function interactiveChat(
     // Before a login, a line without a slash is the user's name.
     if (client.login === null && pendingTypedLines === 0 && /^\s*[^\s/]/.test(typed))
       return onName(typed.trim());
-    const question = passwordQuestion(typed, { login: client.login, isRepeated });
-    if (question === null) return enqueue(() => chat.enter(typed));
+    const passwordPrompt = passwordQuestion(typed, { login: client.login, isRepeated });
+    if (passwordPrompt === null) return enqueue(() => chat.enter(typed));
     // Hide input immediately, so that the password cannot be sent as a message.
-    const answer = await keyboard.askHidden(question);
+    const answer = await keyboard.askHidden(passwordPrompt);
     return enqueue(() => {
       password = answer;
       return chat.enter(typed);
@@ -153,6 +156,7 @@ export async function interactiveChat(
       );
       return 'not-sent';
     }
+    // Resolves with null if there is no such account, and with undefined if the lookup fails. An ID is the name followed by `123`.
     const idLookup = chat.accountId(name);
     const answer = await keyboard.askHidden(
       idLookup.then((id) =>
@@ -178,7 +182,7 @@ export async function interactiveChat(
 
   async function afterLine(outcome: Promise<LineOutcome>): Promise<void> {
     if ((await outcome) === 'quit') quit.abort();
-    showEchoes();
+    showHeldOwnLines();
     showPrompt();
   }
 
@@ -192,7 +196,7 @@ export async function interactiveChat(
     if (line.kind === 'removal' && !isOwn && isSameName(line.text, conversations.partner))
       conversations.partner = null;
     const where = conversations.recordIncoming(line, me());
-    if (isOwn && pendingTypedLines > 0) echoes.push(() => showLine(line, where));
+    if (isOwn && pendingTypedLines > 0) heldOwnLines.push(() => showLine(line, where));
     else showLine(line, where);
     if (where === 'here' && !isOwn) chat.markRead(line.conversation);
     if (line.kind === 'room') void chat.followRoom().then(showPrompt);
@@ -221,8 +225,8 @@ export async function interactiveChat(
     conversations.extendShownRange(line.conversation, [line.id]);
   }
 
-  function showEchoes(): void {
-    if (pendingTypedLines === 0) for (const show of echoes.splice(0)) show();
+  function showHeldOwnLines(): void {
+    if (pendingTypedLines === 0) for (const show of heldOwnLines.splice(0)) show();
   }
 
   await new Promise<void>((resolve) =>
@@ -275,7 +279,7 @@ export async function pipedChat(
     printError: (text) => void errors.write(`${text}\n`),
     askPassword: () => Promise.resolve(null),
   };
-  const statusHandlers = clientNotices(chatOutput);
+  const statusHandlers = statusPrinters(chatOutput);
   const connectedNodes = new Set<string>();
   const client = createCommandClient({
     ...options,
@@ -304,7 +308,7 @@ export async function pipedChat(
     return outcome;
   };
   const lines = createInterface({ input, crlfDelay: Infinity });
-  // The reader of the output has gone, so there is no reason to continue.
+  // The reader of the output has exited, so there is no reason to continue.
   output.on('error', () => lines.close());
   const outcome = await readAll(lines, enter);
   lines.close();
@@ -338,21 +342,21 @@ async function readAll(
 const REPORT_LOSS_AFTER_MS = 1_500;
 
 /** Returns handlers that print a client's status events. Messages are handled by the caller. */
-function clientNotices(
+function statusPrinters(
   chatOutput: Pick<ChatOutput, 'print' | 'printHint'>,
 ): Pick<ClientOptions, 'onStatus' | 'onNotice' | 'onExpired' | 'onLateReply'> {
   const reporter = new StatusReporter();
   let lossTimer: NodeJS.Timeout | undefined;
-  const say = (line: string | null): void => {
+  const printIfAny = (line: string | null): void => {
     if (line !== null) chatOutput.printHint(line);
   };
   return {
     onStatus(status) {
-      say(reporter.report(status));
+      printIfAny(reporter.report(status));
       if (status.kind === 'connecting') return;
       clearTimeout(lossTimer);
       if (status.kind === 'lost')
-        lossTimer = setTimeout(() => say(reporter.stillLooking()), REPORT_LOSS_AFTER_MS);
+        lossTimer = setTimeout(() => printIfAny(reporter.stillLooking()), REPORT_LOSS_AFTER_MS);
     },
     onNotice(name, why) {
       if (name === 'logged-out') chatOutput.printHint(`you have been logged out: ${logoutReasonText(why)}`);
@@ -378,7 +382,7 @@ export class StatusReporter {
   /** How the node was lost, as a phrase for the message. */
   #lossPhrase = '';
   #previousNode: string | null = null;
-  #reported: 'nothing' | 'nobody answers' = 'nothing';
+  #hasReportedOutage = false;
 
   /** The line to show, or null. */
   report(status: ClientStatus): string | null {
@@ -405,27 +409,27 @@ export class StatusReporter {
 
   /** Returns the line to show when finding another node takes a while; null if none is needed. */
   stillLooking(): string | null {
-    return this.#lostNode === null || this.#reported !== 'nothing'
+    return this.#lostNode === null || this.#hasReportedOutage
       ? null
       : `${this.#lostNode} ${this.#lossPhrase}; looking for another node`;
   }
 
   #connected(node: string): string | null {
-    const gone = this.#lostNode;
-    const before = this.#previousNode;
-    const waited = this.#reported === 'nobody answers';
+    const lostNode = this.#lostNode;
+    const previousNode = this.#previousNode;
+    const waited = this.#hasReportedOutage;
     this.#lostNode = null;
     this.#previousNode = node;
-    this.#reported = 'nothing';
-    if (before === null) return `connected to ${node}`;
-    if (gone === null) return waited ? `connected to ${node}, nothing was lost` : null;
-    if (gone === node) return `${node} is back, nothing was lost`;
-    return `${gone} ${this.#lossPhrase}; connected to ${node}, nothing was lost`;
+    this.#hasReportedOutage = false;
+    if (previousNode === null) return `connected to ${node}`;
+    if (lostNode === null) return waited ? `connected to ${node}, nothing was lost` : null;
+    if (lostNode === node) return `${node} is back, nothing was lost`;
+    return `${lostNode} ${this.#lossPhrase}; connected to ${node}, nothing was lost`;
   }
 
   #waiting(why: string): string | null {
-    if (this.#reported === 'nobody answers') return null;
-    this.#reported = 'nobody answers';
+    if (this.#hasReportedOutage) return null;
+    this.#hasReportedOutage = true;
     return `no node is available (${visibleText(why)}); retrying, and your messages will be sent later`;
   }
 }

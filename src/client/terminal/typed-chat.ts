@@ -32,9 +32,10 @@ import {
 import { readTypedLine, type TypedLine } from './typed-line.ts';
 import type { ChatOutput } from './chat-output.ts';
 
+/** The result of running one typed line. */
 export type LineOutcome =
   | 'answered'
-  /** The cluster has refused. */
+  /** The cluster refused the command. */
   | 'refused'
   /** The outcome is unknown, or the command was given up. */
   | 'unanswered'
@@ -42,7 +43,10 @@ export type LineOutcome =
   | 'not-sent'
   | 'quit';
 
-/** The part of a client that `TypedChat` needs. `as` is missing in clients that are never devices. */
+/**
+ * The part of a client that `TypedChat` needs. A client whose `as` is `device` supports rooms and history.
+ * `as` is missing in clients that never do.
+ */
 export type LineSender = Pick<CommandClient, 'send' | 'login'> & { readonly as?: CommandClient['as'] };
 
 /** How many recent lines to show when the user opens a conversation. */
@@ -54,8 +58,9 @@ const NAME = /^[\w.-]{1,35}$/;
 const SHOWS_LINES = /^(?:search|pins|reactions)\|/;
 
 /**
- * Runs typed lines: sends them to the cluster, and prints the results. The protocol's numbered commands are `0` (log in), `1` (create an account),
- * `2` (list accounts), `3` (send a message) and `5` (delete an account). An account's ID is its name followed by `123`.
+ * Runs the lines that are typed in the terminal chat. It sends them to the cluster, and prints the results.
+ * The protocol's numbered commands are `0` (log in), `1` (create an account), `2` (list accounts), `3` (send
+ * a message) and `5` (delete an account). An account's ID is its name followed by `123`.
  */
 export class TypedChat {
   readonly conversations: Conversations;
@@ -91,11 +96,11 @@ export class TypedChat {
       last: this.conversations.last,
       isRepeated,
       // A script may refer to messages that were never displayed here.
-      ...(who === 'script' ? {} : { find: (word, by) => this.conversations.find(word, by, this.#me) }),
+      ...(who === 'script' ? {} : { find: (word, by) => this.conversations.find(word, by, this.#ownName) }),
     });
     const toDelete = this.#toDelete;
     this.#toDelete = null;
-    return this.#carryOut(parsed, toDelete);
+    return this.#execute(parsed, toDelete);
   }
 
   /** Sends a text of several lines to the current conversation, as one message. */
@@ -107,7 +112,7 @@ export class TypedChat {
     return Promise.resolve('not-sent');
   }
 
-  async #carryOut(parsed: TypedLine, toDelete: string | null): Promise<LineOutcome> {
+  async #execute(parsed: TypedLine, toDelete: string | null): Promise<LineOutcome> {
     switch (parsed.kind) {
       case 'nothing':
         return 'answered';
@@ -132,7 +137,7 @@ export class TypedChat {
       case 'history':
         return this.#history(parsed.conversation, parsed.count);
       case 'rewrite':
-        return this.#rewrite(parsed.line, parsed.text);
+        return this.#editOrDeleteLast(parsed.line, parsed.text);
       case 'file':
         return this.#sendFiles(parsed.typed);
       case 'raw':
@@ -155,7 +160,7 @@ export class TypedChat {
         this.#output.printHint(`/rooms lists the rooms that you can join; /create ${name} creates this one`);
       if (outcome !== 'answered') return outcome;
     }
-    if ((await this.#exists(name)) === 'no') {
+    if (!(await this.#exists(name))) {
       this.#output.printError(`Unknown user ${name}. /list shows all accounts.`);
       return 'not-sent';
     }
@@ -202,11 +207,11 @@ export class TypedChat {
   }
 
   /** Checks a recipient's name, so that a typo is noticed before a long message is written. */
-  async #exists(name: string): Promise<'yes' | 'no'> {
+  async #exists(name: string): Promise<boolean> {
     // Rooms are checked later, and deleted accounts are called name~number.
-    if (this.#output.who === 'script' || /^#|~\d+$/.test(name)) return 'yes';
-    if (!NAME.test(name)) return 'no';
-    return (await this.#lookUpName(name))?.code === 'not-found' ? 'no' : 'yes';
+    if (this.#output.who === 'script' || /^#|~\d+$/.test(name)) return true;
+    if (!NAME.test(name)) return false;
+    return (await this.#lookUpName(name))?.code !== 'not-found';
   }
 
   /** Returns the ID of the account with this name or ID; null if there is none, undefined if the lookup fails. */
@@ -261,8 +266,11 @@ export class TypedChat {
     return (reply?.code === 'ok' ? linesIn(reply)[0]?.id : undefined) ?? 0;
   }
 
-  /** Moves the account's read mark, but never past a line that was not on the screen. `heard` means that a line arrived in the open conversation. */
-  markRead(name: string, reason: 'opened' | 'heard' = 'heard'): void {
+  /**
+   * Moves the account's read mark, but never past a line that was not on the screen. `received` means that a
+   * line arrived in the open conversation.
+   */
+  markRead(name: string, reason: 'opened' | 'received' = 'received'): void {
     void this.#background.run(`${reason} ${name}`, async () => {
       const upTo = this.conversations.seenUpTo(name);
       if (upTo > 0) await this.#request(`read|${name}|${upTo}${reason === 'opened' ? '|seen' : ''}`);
@@ -313,7 +321,7 @@ export class TypedChat {
     if (change.kind !== 'reactions') return;
     const { message, reactions, conversation } = change;
     const text = this.conversations.textOf(message);
-    const newReactions = this.conversations.updateReactions(message, reactions, this.#me);
+    const newReactions = this.conversations.updateReactions(message, reactions, this.#ownName);
     if (newReactions.length > 0 && text !== undefined && isSameName(conversation, this.partner))
       this.#output.printHint(`${newReactions.join(', ')} on ${quoted(text)}`);
   }
@@ -331,12 +339,12 @@ export class TypedChat {
     if (line !== undefined && this.partner === name) this.conversations.partner = line.conversation;
   }
 
-  get #me(): string | null {
+  get #ownName(): string | null {
     return this.#client.login?.replace(/123$/, '') ?? null;
   }
 
   /** Edits the last message that was typed here, or deletes it if `text` is null. */
-  async #rewrite(line: string, text: string | null): Promise<LineOutcome> {
+  async #editOrDeleteLast(line: string, text: string | null): Promise<LineOutcome> {
     const { last } = this.conversations;
     const reply = await this.#requestEscaped(line);
     if (reply?.code !== 'ok') return this.#printReply(reply, 'reply');
@@ -430,10 +438,17 @@ export class TypedChat {
       line.startsWith('reply|') ? 'delivery' : show,
       SHOWS_LINES.test(line) ? await this.#loadContext(reply, 'shown') : undefined,
     );
-    const groupRoom = line.startsWith('talk|') ? parseFields(reply?.lines[0] ?? '').get('room') : undefined;
-    if (groupRoom !== undefined)
-      return this.#openConversation({ kind: 'partner', name: groupRoom, text: '', first: null });
-    if (outcome === 'answered' && line.startsWith('leave|') && isSameName(line.slice(6), this.partner))
+    // `talk` creates a group conversation, which is then opened.
+    const groupConversation = line.startsWith('talk|')
+      ? parseFields(reply?.lines[0] ?? '').get('room')
+      : undefined;
+    if (groupConversation !== undefined)
+      return this.#openConversation({ kind: 'partner', name: groupConversation, text: '', first: null });
+    if (
+      outcome === 'answered' &&
+      line.startsWith('leave|') &&
+      isSameName(line.slice('leave|'.length), this.partner)
+    )
       this.conversations.partner = null;
     if (
       show === 'delivery' &&

@@ -3,8 +3,9 @@ import type { TerminalForm } from '../../chat/rules/command.ts';
 import { newSecretCode } from '../saved-state.ts';
 
 /*
- * Parses what is typed in the terminal chat. Each slash command has a template for its protocol line, such as `invite|ROOM|NAME`. The words in
- * capitals are placeholders, which are filled from the typed arguments or from the context.
+ * Parses the lines that are typed in the terminal chat. Each slash command has a template for its protocol
+ * line, such as `invite|ROOM|NAME`. The words in capitals are placeholders, which are filled from the typed
+ * arguments or from the context.
  */
 
 /** The parsed form of a line that a person or a script typed. */
@@ -56,7 +57,8 @@ export function passwordQuestion(
 const mayMeanRoom = ({ login, isRepeated = false }: Pick<ParseContext, 'login' | 'isRepeated'>): boolean =>
   login !== null && !isRepeated;
 
-const PROTOCOL = /^[0-5]\|/;
+/** Matches the start of a numbered protocol command, such as `3|`, which sends a message. */
+const PROTOCOL_LINE = /^[0-5]\|/;
 
 /**
  * Parses a typed line as a slash command or a message. In an open conversation, any other line from a person is a message, even if it looks like a
@@ -68,12 +70,12 @@ export function readTypedLine(typed: string, context: ParseContext): TypedLine {
   // `//` escapes a leading slash.
   if (typed.startsWith('//')) return readText(typed.slice(1), partner);
   if (typed.startsWith('/')) return readSlash(typed, context);
-  if (who === 'script' && PROTOCOL.test(typed)) return commandLine(typed);
+  if (who === 'script' && PROTOCOL_LINE.test(typed)) return commandLine(typed);
   if (partner !== null) return readText(typed, partner);
   if (typed.trim() === 'bye') return { kind: 'quit' };
   // Lines that look like protocol lines are left to the cluster to validate.
   if (who === 'script' && (typed === '2' || /^[^\s|]*\|/.test(typed))) return commandLine(typed);
-  if (PROTOCOL.test(typed))
+  if (PROTOCOL_LINE.test(typed))
     return invalidLine(
       `No conversation is open. Type /to NAME first. To send this as a protocol line, type /raw ${typed}`,
     );
@@ -87,7 +89,7 @@ function readSlash(typed: string, context: ParseContext): TypedLine {
     return invalidLine(
       `Unknown command ${verb}. Type /help for a list, or // to start a message with a slash.`,
     );
-  const result = readForm(form, rest, { find: byNumber, ...context });
+  const result = readForm(form, rest, { find: findById, ...context });
   return 'explain' in result ? invalidLine(result.explain) : readAction(form.does, result.parts, context);
 }
 
@@ -130,7 +132,7 @@ function readAction(action: KnownForm['does'], parts: readonly string[], context
   }
 }
 
-const byNumber: ArgumentContext['find'] = (word) =>
+const findById: ArgumentContext['find'] = (word) =>
   /^[1-9][0-9]{0,15}$/.test(word ?? '') ? Number(word) : undefined;
 
 function readText(text: string, partner: string | null): TypedLine {
@@ -150,7 +152,7 @@ function invalidLine(text: string): TypedLine {
 interface ArgumentContext {
   /** A person enters a password later, at a hidden prompt. A script includes it in the line. */
   readonly who: 'person' | 'script';
-  /** The current conversation's room or user. */
+  /** The open conversation: a room, or the other user of a direct conversation. */
   readonly partner: string | null;
   /** The ID of the logged-in account. */
   readonly login: string | null;
@@ -171,7 +173,7 @@ export type FindMessage = (word: string | null, by: 'anybody' | 'others') => num
 export type FormResult = { readonly parts: readonly string[] } | { readonly explain: string };
 
 /** An error for a missing argument. The command's usage is appended to `missing`, while `explain` is complete. */
-type Missing = { readonly missing: string } | { readonly explain: string };
+type MissingArgument = { readonly missing: string } | { readonly explain: string };
 
 /** Reads the value for one placeholder of a command's template; undefined if nothing was typed for it. */
 type ReadPlaceholder = (
@@ -179,10 +181,10 @@ type ReadPlaceholder = (
   context: ArgumentContext,
   /** The placeholders that follow this one. */
   nextPlaceholders: readonly string[],
-) => string | Missing | undefined;
+) => string | MissingArgument | undefined;
 
-/** The placeholders that take one typed word, each with the question to show if it is missing. */
-const ONE_WORD_QUESTIONS: Readonly<Record<string, string>> = {
+/** The placeholders that take one typed word, each with the prompt to show if it is missing. */
+const ONE_WORD_PROMPTS: Readonly<Record<string, string>> = {
   NAME: 'Who',
   TO: 'To whom',
   NEW: 'Which name, or which #ROOM',
@@ -202,7 +204,7 @@ const ONE_WORD_QUESTIONS: Readonly<Record<string, string>> = {
 const TEXT_PLACEHOLDERS = new Set(['TEXT', 'WORDS']);
 
 /** The placeholders that need no typed argument. */
-const IMPLICIT: Readonly<Record<string, ReadPlaceholder>> = {
+const IMPLICIT_PLACEHOLDERS: Readonly<Record<string, ReadPlaceholder>> = {
   WITH: (_, { partner }) => partner ?? { missing: 'No conversation is open. Type /to NAME first, then' },
   /** The default notification level is `mentions` in rooms, and otherwise `all`. Only group conversations have a `~` in their names. */
   USUAL: (_, { partner }) => (/^#[^~]*$/.test(partner ?? '') ? 'mentions' : 'all'),
@@ -232,7 +234,7 @@ const IMPLICIT: Readonly<Record<string, ReadPlaceholder>> = {
 
 /** The placeholders that need their own parsing. */
 const PLACEHOLDERS: Readonly<Record<string, ReadPlaceholder>> = {
-  ...IMPLICIT,
+  ...IMPLICIT_PLACEHOLDERS,
   TEXT: (args) => args.takeAll(),
   WORDS: (args) => args.takeSetting(),
   LINE: (args) => args.takeAll() || { missing: 'Which line of the protocol?' },
@@ -268,7 +270,9 @@ function readForm(
   const [word = '', ...placeholders] = line.split('|');
   const typedPlaceholders = placeholders.filter(
     (placeholder) =>
-      placeholder === placeholder.toUpperCase() && placeholder !== 'ROOM' && !(placeholder in IMPLICIT),
+      placeholder === placeholder.toUpperCase() &&
+      placeholder !== 'ROOM' &&
+      !(placeholder in IMPLICIT_PLACEHOLDERS),
   );
   const args = new TypedArguments(rest);
   const parts: string[] = [word];
@@ -278,9 +282,9 @@ function readForm(
     const hasExtraWord =
       !typedPlaceholders.some((placeholder) => TEXT_PLACEHOLDERS.has(placeholder)) &&
       args.count > typedPlaceholders.length;
-    const named =
+    const typedRoom =
       hasExtraWord && (typedPlaceholders.length === 0 || args.last.startsWith('#')) ? args.takeLast() : null;
-    room = named === null ? context.partner : roomName(named);
+    room = typedRoom === null ? context.partner : roomName(typedRoom);
     if (room?.startsWith('#') !== true)
       return { explain: `No room is open. Type /to #ROOM first, then ${typed}` };
   }
@@ -294,7 +298,7 @@ function readForm(
     // An omitted optional argument ends the line.
     if (value === undefined) {
       if (token === 'PASSWORD' || token.includes('/') || typed.includes(`[${token}]`)) break;
-      return { explain: `${ONE_WORD_QUESTIONS[token] ?? 'What'}? ${typed}` };
+      return { explain: `${ONE_WORD_PROMPTS[token] ?? 'What'}? ${typed}` };
     }
     const isMissing = value === '' && !args.wasCleared && !typed.includes(`[${token}]`);
     if (isMissing && token === 'TEXT') return { explain: `The text is missing: ${typed}` };
@@ -315,11 +319,11 @@ function readPlaceholder(
   if (read !== undefined) return read(args, context, nextPlaceholders);
   if (placeholder.includes('/')) return readOptions(placeholder.split('/'), args);
   // Anything else is a literal, such as `name` in `profile|name|WORDS`.
-  return placeholder in ONE_WORD_QUESTIONS ? args.take() : placeholder;
+  return placeholder in ONE_WORD_PROMPTS ? args.take() : placeholder;
 }
 
 /** Reads any of the known options, in any order. */
-function readOptions(known: readonly string[], args: TypedArguments): string | Missing | undefined {
+function readOptions(known: readonly string[], args: TypedArguments): string | MissingArgument | undefined {
   if (args.count === 0) return undefined;
   const options = args.takeAll().split(/\s+/);
   return options.every((it) => known.includes(it))
@@ -332,13 +336,13 @@ function readMessage(
   { find }: ArgumentContext,
   nextPlaceholders: readonly string[],
   by: 'anybody' | 'others',
-): string | Missing {
+): string | MissingArgument {
   // The first word names a message only if enough words remain for the later arguments. `/reply ann` replies with the text "ann".
-  const named = args.count > nextPlaceholders.length ? find(args.first, by) : undefined;
-  if (named !== undefined) args.take();
+  const referencedId = args.count > nextPlaceholders.length ? find(args.first, by) : undefined;
+  if (referencedId !== undefined) args.take();
   else if (args.count > 0 && nextPlaceholders.length === 0)
     return { missing: `No message by ${args.first} was shown here:` };
-  const found = named ?? find(null, by);
+  const found = referencedId ?? find(null, by);
   return found === undefined
     ? { missing: 'No message was shown here yet. For an older one, type /history first, then' }
     : `${found}`;
