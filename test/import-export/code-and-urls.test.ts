@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Names } from '../../src/import-export/archive.ts';
 import { openArchive } from '../../src/import-export/survey.ts';
-import { codeIn } from '../../src/chat/text/links.ts';
+import { codeIn } from '../../src/chat/text/code-spans.ts';
 import {
   READ_BYTES,
   Workplace,

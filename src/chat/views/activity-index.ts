@@ -4,7 +4,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { Column, PairIndex, type MemoryMeter } from '../state/containers/columns.ts';
 import type { LineHead, MayRead } from '../state/messages/message-codec.ts';
 import { nameKey } from '../state/people.ts';
-import { namesIn } from '../text/links.ts';
+import { namesIn } from '../text/mentions.ts';
 import { isText } from './who-sees.ts';
 
 /** A text costs one unit of work, plus one for every 200 characters. */

@@ -4,7 +4,7 @@ import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
 import { activityMarksOf } from '../state/personal.ts';
-import { HERE, mentionMatcher } from '../text/links.ts';
+import { HERE, mentionMatcher } from '../text/mentions.ts';
 import { loadWithParents, scanCost, type ActivityIndex } from './activity-index.ts';
 import type { ChatSummary, Line } from './conversation-types.ts';
 import type { ViewCaches } from './history-views.ts';

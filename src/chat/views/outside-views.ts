@@ -22,7 +22,7 @@ import { nameFor } from '../state/conversation-tables.ts';
 import { plainText } from '../text/markup.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
-import { HERE, mentionMatcher, withoutHere } from '../text/links.ts';
+import { HERE, mentionMatcher, withoutHere } from '../text/mentions.ts';
 import type { Line } from './conversation-types.ts';
 import { findAccount } from '../state/people.ts';
 import { activityMarksOf, fileWithId } from '../state/personal.ts';

@@ -6,7 +6,7 @@ import { isText, wasVisibleTo, seesLine, seesText, type Viewer } from './who-see
 import type { Line } from './conversation-types.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { activityMarksOf } from '../state/personal.ts';
-import { mentionMatcher, withoutHere } from '../text/links.ts';
+import { mentionMatcher, withoutHere } from '../text/mentions.ts';
 
 /** Unread texts are counted up to this number. */
 export const MAX_UNREAD_COUNT = 100;

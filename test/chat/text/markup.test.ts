@@ -135,7 +135,7 @@ const MAX_STEPS = 100;
 
 it.each([
   ['markup.ts', 'markup'],
-  ['links.ts', 'splitProse'],
+  ['mentions.ts', 'splitProse'],
 ])('%s takes linear time on repeated fragments', async (file, name) => {
   const repeated = fc.array(fc.constantFrom(...REPEATED), { minLength: 1, maxLength: 6 });
   const units = [

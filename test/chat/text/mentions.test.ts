@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { mentionMatcher, mentions } from '../../../src/chat/text/links.ts';
+import { mentionMatcher, mentions } from '../../../src/chat/text/mentions.ts';
 
 describe('mention detection', () => {
   it.each([

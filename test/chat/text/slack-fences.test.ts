@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { codeIn } from '../../../src/chat/text/links.ts';
+import { codeIn } from '../../../src/chat/text/code-spans.ts';
 import { breakAfterFences, breakAfterFencesExceptLanguages } from '../../../src/chat/text/slack-fences.ts';
 
 const shown = (text: string): readonly string[] => codeIn(text).map((code) => code.text);

@@ -1,11 +1,6 @@
 import type { ArchivePerson, ArchiveRoom } from '../../../src/import-export/archive.ts';
-import {
-  hasNoLocalPosts,
-  appendLateAfter,
-  originOf,
-  planFor,
-  type Planned,
-} from '../../../src/import-export/plan.ts';
+import { hasNoLocalPosts, lateAppendStartMs } from '../../../src/import-export/imported-times.ts';
+import { originOf, planFor, type Planned } from '../../../src/import-export/plan.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex } from '../../../src/chat/ids.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
@@ -175,7 +170,7 @@ export class Importer {
         const closes = this.#stream.chance(0.3);
         yield { kind: 'revoke-imported', by: 'mover', origin, members, closes, archives: false };
       }
-      const after = appendLateAfter(known, 0, Infinity);
+      const after = lateAppendStartMs(known, 0, Infinity);
       if (after === null || after >= BEGAN_MS + (LINES + LATE_LINES) * LINE_MS) continue;
       const next = Math.max(LINES, (after - BEGAN_MS) / LINE_MS + 1);
       const beginning = { kind: 'room', name: '#none', topic: '', aside: '' } as const;

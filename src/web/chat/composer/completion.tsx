@@ -13,7 +13,7 @@ import { Avatar } from '../ui/elements.tsx';
 import { NamesContext } from '../messages/text.tsx';
 import { folded } from '../../../chat/text/search-terms.ts';
 import { markup } from '../../../chat/text/markup.ts';
-import { splitProse } from '../../../chat/text/links.ts';
+import { splitProse } from '../../../chat/text/mentions.ts';
 import type { Room } from '../../../client/rooms.ts';
 import { SLASH_COMMANDS } from '../model/slash-commands.ts';
 import type { ChatState } from '../model/chat-state.ts';

@@ -5,7 +5,7 @@ import type { RecentEmoji } from '../session/device-storage.ts';
 import { hasKeyboard } from '../ui/elements.tsx';
 import { Popup, moveInGrid } from '../ui/dialog-parts.tsx';
 import { fetchJsonFromAnyNode } from '../../shared/connections/open-connection.ts';
-import { splitProse } from '../../../chat/text/links.ts';
+import { splitProse } from '../../../chat/text/mentions.ts';
 import { isWordChar, visibleAfter, visibleBefore } from '../../../chat/text/letters.ts';
 import { say } from '../i18n/say.ts';
 import { answerText, language, type LanguageCode } from '../i18n/say.ts';

@@ -3,7 +3,7 @@
 import type { JSX } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
 import { ALL_ALIASES } from '../../../chat/text/all-mentions.ts';
-import { mentions, namesIn } from '../../../chat/text/links.ts';
+import { mentions, namesIn } from '../../../chat/text/mentions.ts';
 import type { Member, Room } from '../../../client/rooms.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';

@@ -6,7 +6,7 @@ import { ME, markup, plainText } from '../../../chat/text/markup.ts';
 import { formatList, locale, say } from '../i18n/say.ts';
 import { isText, keyOf, parseRoute, conversationAddress, type Conversation } from '../model/conversation.ts';
 import { clusterLinkHash } from '../session/connection.ts';
-import { HERE } from '../../../chat/text/links.ts';
+import { HERE } from '../../../chat/text/mentions.ts';
 import { countOnlyEmoji } from '../../../chat/text/letters.ts';
 import { filesIn } from '../../../chat/text/file-address.ts';
 import { FileView } from '../files/files.tsx';

@@ -1,4 +1,4 @@
-import { mentions } from '../../../chat/text/links.ts';
+import { mentions } from '../../../chat/text/mentions.ts';
 import type { Entry } from './activity.ts';
 
 /** A row of Activity: one mention, or the replies in one thread, oldest first. */

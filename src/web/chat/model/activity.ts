@@ -1,4 +1,4 @@
-import { mentions } from '../../../chat/text/links.ts';
+import { mentions } from '../../../chat/text/mentions.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from './chat-state.ts';
 import { applyChange } from './history.ts';

@@ -3,7 +3,7 @@ import type { Reaction } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { Excerpt, Page } from './history.ts';
 import type { ChatState } from './chat-state.ts';
-import { mentions } from '../../../chat/text/links.ts';
+import { mentions } from '../../../chat/text/mentions.ts';
 import { reasonText, refusalIn } from '../../../chat/text/refusals.ts';
 import { answerText } from '../i18n/say.ts';
 

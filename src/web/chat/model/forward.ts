@@ -1,5 +1,5 @@
 import { addressOf, filesIn } from '../../../chat/text/file-address.ts';
-import { splitProse } from '../../../chat/text/links.ts';
+import { splitProse } from '../../../chat/text/mentions.ts';
 import { ME } from '../../../chat/text/markup.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';

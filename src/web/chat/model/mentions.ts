@@ -1,4 +1,4 @@
-import { splitProse } from '../../../chat/text/links.ts';
+import { splitProse } from '../../../chat/text/mentions.ts';
 import { keyOf } from './conversation.ts';
 
 const MENTION = /(?<![\w.-])@(\w(?:[\w.-]*\w)?)/g;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { fileIn, filesIn } from '../../../../src/chat/text/file-address.ts';
-import { mentions } from '../../../../src/chat/text/links.ts';
+import { mentions } from '../../../../src/chat/text/mentions.ts';
 import { markup, plainText } from '../../../../src/chat/text/markup.ts';
 import { readPerson } from '../../../../src/client/people.ts';
 import { readRoom } from '../../../../src/client/rooms.ts';
