@@ -1,3 +1,9 @@
+/*
+ * A recording holds the inputs of one node's Raft core, in segments. Recordings of random schedules (with
+ * snapshots and membership changes) must replay to the same effects, and the checker behind `conclave replay`
+ * must find every step legal.
+ */
+
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { judge } from '../../../src/cli/replay/judge.ts';
@@ -10,29 +16,29 @@ import { n1, n2, n3, n4, n5 } from '../core/support/server.ts';
 
 const choices = fc.array(fc.noBias(fc.nat(CHOICES * 1000)), { minLength: 600, maxLength: 2000, size: 'max' });
 
-it('replays and judges the recordings of random schedules, with snapshots and membership changes, from any step on', () => {
+it('replays and accepts recordings of random schedules, whole or one segment at a time', () => {
   const seen = new Set<string>();
   const check = (list: readonly number[]): void => {
     const schedule = new ChangingSchedule([n1, n2, n3], [n4, n5]);
     const recorders = () => schedule.cluster.ids.map((id) => schedule.cluster.core(id).recorder);
-    for (const [place, choice] of list.entries()) {
-      if (place % 97 === 0) for (const recorder of recorders()) recorder.endSegment();
+    for (const [step, choice] of list.entries()) {
+      if (step % 97 === 0) for (const recorder of recorders()) recorder.endSegment();
       schedule.play([choice]);
     }
     schedule.heal();
     const recordings = recorders().map(
       (recorder) => JSON.parse(JSON.stringify(recorder.recording(0))) as Recording,
     );
-    const alone = recordings.flatMap((one) =>
-      one.segments.map((segment) => ({ ...one, segments: [segment] })),
+    const singleSegments = recordings.flatMap((recording) =>
+      recording.segments.map((segment) => ({ ...recording, segments: [segment] })),
     );
-    for (const some of [recordings, alone]) {
-      const replays = some.map(replayRecording);
+    for (const recordingSet of [recordings, singleSegments]) {
+      const replays = recordingSet.map(replayRecording);
       const judgement = judge(replays);
       expect(replays.flatMap(({ disagreements }) => disagreements)).toEqual([]);
       expect(judgement.illegal.map(({ why }) => why)).toEqual([]);
       for (const { input } of judgement.legal) seen.add(input.kind);
-      if (some === recordings && storyOf(replays, judgement) !== null) seen.add('story');
+      if (recordingSet === recordings && storyOf(replays, judgement) !== null) seen.add('story');
     }
   };
   fc.assert(fc.property(choices, check), { numRuns: Math.max(randomRuns(120), 15), endOnFailure: true });

@@ -1,3 +1,5 @@
+/* fast-check generators of log entries and Raft messages. */
+
 import * as fc from 'fast-check';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import type { Entry, EntryKind, Proposal } from '../../../src/raft/core/entry.ts';
@@ -19,7 +21,7 @@ export const entry: fc.Arbitrary<Entry> = fc
   .tuple(someTerm, someIndex, proposal)
   .map(([term, index, proposal]) => sealEntry(term, index, proposal));
 
-/** Entries as a leader sends them: they follow one another, and terms never fall. */
+/** A valid AppendEntries: the indexes of its entries are consecutive, and their terms never decrease. */
 const appendEntries: fc.Arbitrary<AppendEntries> = fc
   .record({
     prevLogIndex: fc.nat(),
@@ -44,47 +46,52 @@ const appendEntries: fc.Arbitrary<AppendEntries> = fc
     };
   });
 
-const is = <K extends Message['kind']>(kind: K): fc.Arbitrary<K> => fc.constant(kind);
+const constantKind = <K extends Message['kind']>(kind: K): fc.Arbitrary<K> => fc.constant(kind);
 
 export const message: fc.Arbitrary<Message> = fc.oneof(
   fc.record({
-    kind: is('request-vote'),
+    kind: constantKind('request-vote'),
     term: someTerm,
     lastLogIndex: someIndex,
     lastLogTerm: someTerm,
     reason: fc.constantFrom<'timeout' | 'transfer'>('timeout', 'transfer'),
   }),
-  fc.record({ kind: is('request-vote-response'), term: someTerm, granted: fc.boolean() }),
+  fc.record({ kind: constantKind('request-vote-response'), term: someTerm, granted: fc.boolean() }),
   fc.record({
-    kind: is('pre-vote'),
+    kind: constantKind('pre-vote'),
     term: someTerm,
     nextTerm: someTerm,
     lastLogIndex: someIndex,
     lastLogTerm: someTerm,
   }),
   fc.record({
-    kind: is('pre-vote-response'),
+    kind: constantKind('pre-vote-response'),
     term: someTerm,
     nextTerm: someTerm,
     granted: fc.boolean(),
   }),
   appendEntries,
-  fc.record({ kind: is('append-entries-accepted'), term: someTerm, matchIndex: someIndex }),
+  fc.record({ kind: constantKind('append-entries-accepted'), term: someTerm, matchIndex: someIndex }),
   fc.record({
-    kind: is('append-entries-rejected'),
+    kind: constantKind('append-entries-rejected'),
     term: someTerm,
     prevLogIndex: someIndex,
     conflictTerm: someTerm,
     conflictIndex: someIndex,
   }),
-  fc.record({ kind: is('heartbeat'), term: someTerm, commitIndex: someIndex, readSeq: safeInteger }),
-  fc.record({ kind: is('heartbeat-response'), term: someTerm, readSeq: safeInteger }),
-  fc.record({ kind: is('read-index-request'), term: someTerm, id: safeInteger }),
   fc.record({
-    kind: is('read-index-response'),
+    kind: constantKind('heartbeat'),
+    term: someTerm,
+    commitIndex: someIndex,
+    readSeq: safeInteger,
+  }),
+  fc.record({ kind: constantKind('heartbeat-response'), term: someTerm, readSeq: safeInteger }),
+  fc.record({ kind: constantKind('read-index-request'), term: someTerm, id: safeInteger }),
+  fc.record({
+    kind: constantKind('read-index-response'),
     term: someTerm,
     id: safeInteger,
     readIndex: fc.option(someIndex),
   }),
-  fc.record({ kind: is('timeout-now'), term: someTerm }),
+  fc.record({ kind: constantKind('timeout-now'), term: someTerm }),
 );

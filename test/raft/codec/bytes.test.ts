@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { ByteReader, ByteWriter, CodecError } from '../../../src/raft/codec/bytes.ts';
 
 describe('ByteWriter and ByteReader', () => {
-  it('give back what was written, however much the writer had to grow', () => {
+  it('round-trip every field type, whatever the initial capacity', () => {
     const fields = fc.tuple(
       fc.nat({ max: 255 }),
       fc.nat({ max: 0xffff_ffff }),
@@ -25,17 +25,17 @@ describe('ByteWriter and ByteReader', () => {
     );
   });
 
-  it.each([-1, 0.5, 2 ** 53, Number.NaN])('refuse to write %s as a u64', (value) => {
+  it.each([-1, 0.5, 2 ** 53, Number.NaN])('throw when writing %s as a u64', (value) => {
     expect(() => new ByteWriter().u64(value)).toThrow(CodecError);
   });
 
-  it('refuse a length above the given limit, and one that is not there', () => {
+  it('reject a length above the limit or beyond the end of the input', () => {
     const bytes = new ByteWriter().u32(1_000_000_000).finish();
     expect(() => new ByteReader(bytes).bytes(100)).toThrow(/limit of 100/);
     expect(() => new ByteReader(bytes).bytes(2_000_000_000)).toThrow(/cut short/);
   });
 
-  it('refuse text that is not UTF-8, and a boolean that is neither', () => {
+  it('reject invalid UTF-8, and a boolean byte other than 0 or 1', () => {
     const bytes = new ByteWriter().bytes(Uint8Array.of(0xff)).finish();
     expect(() => new ByteReader(bytes).string(10)).toThrow(/UTF-8/);
     expect(() => new ByteReader(Uint8Array.of(2)).boolean()).toThrow(CodecError);

@@ -5,15 +5,15 @@ import { CodecError } from '../../../src/raft/codec/bytes.ts';
 import { decodeEntry, sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import { entry } from './arbitraries.ts';
 
-const seal = () =>
+const sampleEntry = () =>
   sealEntry(term(7), logIndex(42), {
     kind: 'commands',
     clusterTimeMs: 1_700_000_000_000,
     payload: Uint8Array.of(1, 2, 3),
   });
 
-describe('the encoding of an entry', () => {
-  it('is read back as it was sealed, wherever it lies', () => {
+describe('sealEntry and decodeEntry', () => {
+  it('round-trip an entry at any offset in a buffer', () => {
     fc.assert(
       fc.property(entry, fc.nat({ max: 20 }), fc.nat({ max: 20 }), (entry, before, after) => {
         const bytes = new Uint8Array(before + entry.bytes.byteLength + after).fill(0xaa);
@@ -23,39 +23,39 @@ describe('the encoding of an entry', () => {
     );
   });
 
-  it('has these bytes, for ever', () => {
-    expect(Buffer.from(seal().bytes).toString('hex')).toBe(
+  it('keep the released byte layout', () => {
+    expect(Buffer.from(sampleEntry().bytes).toString('hex')).toBe(
       '250000002774c91307000000000000002a0000000000000000008056febc78420102010203',
     );
   });
 
-  it('gives the payload as a view, without a copy', () => {
-    const entry = seal();
+  it('return the payload as a view of the entry’s bytes, without copying', () => {
+    const entry = sampleEntry();
     expect(entry.payload.buffer).toBe(entry.bytes.buffer);
   });
 
-  it('shows the change of any single byte', () => {
-    const sound = seal().bytes;
-    for (let at = 0; at < sound.byteLength; at += 1) {
-      const bytes = sound.slice();
+  it('detect a change to any single byte', () => {
+    const intact = sampleEntry().bytes;
+    for (let at = 0; at < intact.byteLength; at += 1) {
+      const bytes = intact.slice();
       bytes[at] = (bytes[at] ?? 0) ^ 0x40;
       expect(() => decodeEntry(bytes, 0), `byte ${at}`).toThrow(CodecError);
     }
   });
 
-  it('shows an entry that was cut short', () => {
-    const sound = seal().bytes;
-    for (let length = 0; length < sound.byteLength; length += 1) {
-      expect(() => decodeEntry(sound.subarray(0, length), 0)).toThrow(CodecError);
+  it('detect a truncated entry', () => {
+    const intact = sampleEntry().bytes;
+    for (let length = 0; length < intact.byteLength; length += 1) {
+      expect(() => decodeEntry(intact.subarray(0, length), 0)).toThrow(CodecError);
     }
   });
 
-  it('refuses to seal a cluster time that is no number', () => {
+  it('reject a cluster time of NaN', () => {
     const proposal = { kind: 'noop', clusterTimeMs: Number.NaN, payload: new Uint8Array() } as const;
     expect(() => sealEntry(term(1), logIndex(1), proposal)).toThrow(CodecError);
   });
 
-  it('throws only CodecError for random bytes', () => {
+  it('throw only CodecError for random bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
         expect(() => decodeEntry(bytes, 0)).toThrow(CodecError);

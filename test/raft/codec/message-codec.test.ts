@@ -35,7 +35,7 @@ const append = (fields: Partial<AppendEntries>): AppendEntries => ({
   ...fields,
 });
 
-const decodedOrRefused = (bytes: Uint8Array): void => {
+const expectDecodesOrThrowsCodecError = (bytes: Uint8Array): void => {
   try {
     decodeMessage(bytes);
   } catch (error) {
@@ -43,8 +43,8 @@ const decodedOrRefused = (bytes: Uint8Array): void => {
   }
 };
 
-describe('the encoding of messages', () => {
-  it('is read back as it was written, for every kind', () => {
+describe('encodeMessage and decodeMessage', () => {
+  it('round-trip every kind of message', () => {
     const seen = new Set<string>();
     fc.assert(
       fc.property(message, (message) => {
@@ -56,7 +56,7 @@ describe('the encoding of messages', () => {
     expect([...seen].sort()).toEqual(Object.keys(kinds).sort());
   });
 
-  it('copies entries out of the frame, so that a pooled socket buffer is not kept alive', () => {
+  it('copy entries out of the frame, so that a pooled socket buffer is not kept alive', () => {
     const pool = Buffer.alloc(64 * 1024);
     const encoded = encodeMessage(append({}));
     pool.set(encoded, 1000);
@@ -68,13 +68,13 @@ describe('the encoding of messages', () => {
     }
   });
 
-  it('sends the entries as the very bytes that their leader sealed', () => {
+  it('send each entry’s encoded bytes unchanged', () => {
     const message = append({});
     const frame = Buffer.from(encodeMessage(message));
     for (const entry of message.entries) expect(frame.includes(Buffer.from(entry.bytes))).toBe(true);
   });
 
-  it('refuses entries that do not follow one another', () => {
+  it('reject entries whose indexes are not consecutive', () => {
     expect(() => decodeMessage(encodeMessage(append({ prevLogIndex: logIndex(3) })))).toThrow(
       /entry 5 is sent to follow 3/,
     );
@@ -83,45 +83,47 @@ describe('the encoding of messages', () => {
     );
   });
 
-  it('refuses entries whose terms fall, or pass the term of the message', () => {
+  it('reject entries whose terms decrease or exceed the message’s term', () => {
     expect(() => decodeMessage(encodeMessage(append({ entries: [entryAt(5, 3), entryAt(6, 2)] })))).toThrow(
       CodecError,
     );
     expect(() => decodeMessage(encodeMessage(append({ entries: [entryAt(5, 4)] })))).toThrow(CodecError);
   });
 
-  it('refuses an entry that was damaged on its way', () => {
+  it('reject an entry with a bad checksum', () => {
     const frame = encodeMessage(append({}));
     const last = frame.byteLength - 1;
     frame[last] = (frame[last] ?? 0) ^ 1;
     expect(() => decodeMessage(frame)).toThrow(/checksum/);
   });
 
-  it('refuses a term above 2^53 - 1', () => {
+  it('reject a term above 2^53 - 1', () => {
     const frame = Uint8Array.of(12, 0, 0, 0, 0, 0, 0, 0x20, 0);
     expect(() => decodeMessage(frame)).toThrow(/above 2\^53 - 1/);
   });
 
-  it('refuses a count of entries that cannot be there, before it allocates for them', () => {
+  it('reject an entry count that cannot fit in the frame, before allocating for it', () => {
     const frame = encodeMessage(append({ entries: [] }));
     frame.fill(0xff, frame.byteLength - 4);
     expect(() => decodeMessage(frame)).toThrow(/4294967295 entries cannot be in 0 bytes/);
   });
 
-  it('refuses a message with bytes behind its end', () => {
+  it('reject a message with trailing bytes', () => {
     expect(() => decodeMessage(Uint8Array.of(12, 1, 0, 0, 0, 0, 0, 0, 0, 0))).toThrow(/1 bytes too many/);
   });
 
-  it('refuses an empty frame and an unknown kind', () => {
+  it('reject an empty frame and an unknown message kind', () => {
     expect(() => decodeMessage(new Uint8Array())).toThrow(CodecError);
     expect(() => decodeMessage(Uint8Array.of(99, 1, 0, 0, 0, 0, 0, 0, 0))).toThrow(/unknown kind, 99/);
   });
 
-  it('throws only CodecError for random bytes', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), decodedOrRefused), { numRuns: 2000 });
+  it('throw only CodecError for random bytes', () => {
+    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), expectDecodesOrThrowsCodecError), {
+      numRuns: 2000,
+    });
   });
 
-  it('throws only CodecError for messages with bytes changed, added or missing', () => {
+  it('throw only CodecError for messages with changed or missing bytes', () => {
     const damage = fc.record({
       message,
       at: fc.nat(),
@@ -131,18 +133,20 @@ describe('the encoding of messages', () => {
     });
     fc.assert(
       fc.property(damage, ({ message, at, byte, cut, checksums }) => {
-        const sound = encodeMessage(message);
-        const frame = sound.slice(0, Math.max(1, sound.byteLength - cut));
+        const intact = encodeMessage(message);
+        const frame = intact.slice(0, Math.max(1, intact.byteLength - cut));
         frame[at % frame.byteLength] = byte;
         if (checksums && message.kind === 'append-entries') repairFirstChecksum(frame);
-        decodedOrRefused(frame);
+        expectDecodesOrThrowsCodecError(frame);
       }),
       { numRuns: 2000 },
     );
   });
 });
 
-/** Makes the first entry's checksum fit again, so that what lies behind the checksum is tried as well. */
+/**
+ * Recomputes the first entry's checksum, so that the damage reaches the validation that follows the checksum.
+ */
 function repairFirstChecksum(frame: Uint8Array): void {
   const start = 37;
   if (frame.byteLength < start + 34) return;

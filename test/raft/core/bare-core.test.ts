@@ -1,7 +1,9 @@
+/* Runs the example that uses the Raft core without the driver. */
+
 import { expect, it } from 'vitest';
 import { agreeOn } from '../../../examples/bare-core.ts';
 
-it('the core by itself: three of them elect a leader and commit the same commands in one order', () => {
+it('three bare Raft cores elect a leader and commit the same commands in the same order', () => {
   const commands = ['one', 'two', 'three'];
   expect(agreeOn(commands)).toEqual([commands, commands, commands]);
 });

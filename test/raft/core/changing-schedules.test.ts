@@ -1,3 +1,9 @@
+/*
+ * A schedule is a list of random numbers, each of which picks the next event in a simulated cluster, such as
+ * a delivery, crash, snapshot or membership change. Raft's safety properties are checked throughout, and
+ * `heal` checks that the cluster recovers.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CHOICES, ChangingSchedule } from './support/changing-schedule.ts';
@@ -5,36 +11,33 @@ import { voters } from './support/memberships.ts';
 import { FIVE, n1, n2, n3, n4, n5 } from './support/server.ts';
 import { randomRuns } from '../../support/random-runs.ts';
 
-/** In fewer, it may be that no snapshot is ever installed. */
+/** With fewer than 40 runs, it can happen that no snapshot is ever installed. */
 const RUNS = Math.max(randomRuns(80), 40);
 
 const choices = fc.array(fc.noBias(fc.nat(CHOICES * 1000)), { minLength: 300, maxLength: 2000, size: 'max' });
 
-describe('random schedules in which logs are compacted, members come and go, and disks forget', () => {
+describe('random schedules with compaction, membership changes and lost disks', () => {
   it.each([
-    ['three, and two that may join,', [n1, n2, n3], [n4, n5]],
-    ['five', FIVE, []],
-  ] as const)(
-    'with %s no promise is broken, and after healing everything goes on',
-    (_, founders, joiners) => {
-      const seen = { elections: 0, commits: 0, installed: 0, changed: 0 };
-      const check = (list: readonly number[]): void => {
-        const schedule = new ChangingSchedule(founders, joiners);
-        schedule.play(list);
-        schedule.heal();
-        const { promises } = schedule;
-        seen.elections += promises.leaderCount;
-        seen.commits += promises.committedCount;
-        seen.installed += promises.installed;
-        seen.changed += promises.changed;
-      };
-      fc.assert(fc.property(choices, check), { numRuns: RUNS, endOnFailure: true });
-      // A schedule in which nothing happens breaks no promise either: see that things happen.
-      expect(Object.entries(seen).filter(([, count]) => count === 0)).toEqual([]);
-    },
-  );
+    ['three voters and two joining nodes', [n1, n2, n3], [n4, n5]],
+    ['five voters', FIVE, []],
+  ] as const)('stay safe and recover after healing, with %s', (_, initialVoters, joiners) => {
+    const seen = { elections: 0, commits: 0, installed: 0, changed: 0 };
+    const check = (list: readonly number[]): void => {
+      const schedule = new ChangingSchedule(initialVoters, joiners);
+      schedule.play(list);
+      schedule.heal();
+      const { safety } = schedule;
+      seen.elections += safety.leaderCount;
+      seen.commits += safety.committedCount;
+      seen.installed += safety.installed;
+      seen.changed += safety.changed;
+    };
+    fc.assert(fc.property(choices, check), { numRuns: RUNS, endOnFailure: true });
+    // An idle schedule is trivially safe, so check that each kind of event happened.
+    expect(Object.entries(seen).filter(([, count]) => count === 0)).toEqual([]);
+  });
 
-  it('from five voters to one and back, with members removed and added at once, no promise is broken', () => {
+  it('stay safe when five voters shrink to one and regrow, and removed members are re-added', () => {
     const seen = { regrown: 0, readded: 0 };
     const check = (list: readonly number[]): void => {
       const schedule = new ChangingSchedule(FIVE, [], 'none');
@@ -48,7 +51,7 @@ describe('random schedules in which logs are compacted, members come and go, and
     expect(Math.min(seen.regrown, seen.readded)).toBeGreaterThan(0);
   });
 
-  it('a last voter that suspects its old leader is elected alone, which the checker allows', () => {
+  it('allow the only remaining voter to elect itself when it suspects its old leader', () => {
     const { cluster } = new ChangingSchedule([n1, n2], [], 'none');
     cluster.disksAnswer = true;
     cluster.elect(n1);
@@ -59,15 +62,15 @@ describe('random schedules in which logs are compacted, members come and go, and
     expect(cluster.core(n2).role).toBe('leader');
   });
 
-  it('though more disks forget than a cluster can bear, no promise is broken: at worst it waits', () => {
-    // So many disks forget that only one schedule in twelve commits anything.
+  it('stay safe, though possibly unavailable, when too many disks lose their data', () => {
+    // So many disks are lost that only one schedule in twelve commits anything.
     const seen = { commits: 0 };
     const check = (list: readonly number[]): void => {
       const schedule = new ChangingSchedule([n1, n2, n3], [n4, n5], 'any');
       schedule.play(list);
       schedule.cluster.pass(200);
-      schedule.promises.check();
-      seen.commits += schedule.promises.committedCount;
+      schedule.safety.check();
+      seen.commits += schedule.safety.committedCount;
     };
     fc.assert(fc.property(choices, check), { numRuns: Math.max(RUNS, 200) });
     expect(seen.commits).toBeGreaterThan(0);

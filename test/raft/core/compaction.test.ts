@@ -1,3 +1,8 @@
+/*
+ * Tests tagged `script` list one server's inputs, expected effects (`>`) and expected state (`=`);
+ * support/script.ts has the syntax. `2/6` is the entry of term 2 at index 6.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { logIndex } from '../../../src/raft/core/ids.ts';
 import { Cluster } from './support/cluster.ts';
@@ -7,26 +12,26 @@ import { script } from './support/script.ts';
 import { accepted, leader, n1, n2, n3, type Server, THREE } from './support/server.ts';
 
 const MEMBERS = THREE.map((id) => voter(id));
-const at = (index: number, inTerm: number) => snapshotOf(index, inTerm, MEMBERS);
+const snapshotAt = (index: number, inTerm: number) => snapshotOf(index, inTerm, MEMBERS);
 
-/** A leader of term 2 whose log began with five entries, of which it has dropped some. */
+/** A leader of term 2 that started with five entries, and has compacted its log up to `dropUpTo`. */
 function compactedLeader(dropUpTo: number): Server {
   const { server } = leader({ log: logOf(1, 1, 1, 1, 1), term: 1 });
   server.disk();
   server.receive(n2, accepted(server, 6));
-  server.step({ kind: 'snapshot-taken', meta: at(6, 2), dropUpTo: logIndex(dropUpTo) });
+  server.step({ kind: 'snapshot-taken', meta: snapshotAt(6, 2), dropUpTo: logIndex(dropUpTo) });
   return server;
 }
 
 describe('log compaction (§7)', () => {
-  it('drops what the snapshot covers, and keeps index and term of the last entry dropped', () => {
+  it('discards entries up to dropUpTo, and keeps the index and term of the last one', () => {
     const { core } = compactedLeader(4);
     expect([core.log.firstIndex, core.log.lastIndex]).toEqual([5, 6]);
     expect([core.log.termAt(logIndex(4)), core.log.termAt(logIndex(3))]).toEqual([1, undefined]);
     expect(core.base).toEqual({ index: 4, term: 1 });
   });
 
-  it('may drop everything: the log goes on after the snapshot', () => script`
+  it('continues the log after the snapshot when every entry is discarded', () => script`
     leader term=1 log=1,1,1,1,1
     disk
     n2: append-entries-accepted matchIndex=6
@@ -37,18 +42,18 @@ describe('log compaction (§7)', () => {
     > send-snapshot to=n3 meta=2/6
   `);
 
-  it('refuses a snapshot of what is not committed, and a drop beyond the snapshot', () => {
+  it('throws on a snapshot of uncommitted entries, or on discarding beyond the snapshot', () => {
     const { server } = leader({ log: logOf(1, 1), term: 1 });
-    const taken = (index: number, dropUpTo: number) => () =>
-      server.step({ kind: 'snapshot-taken', meta: at(index, 1), dropUpTo: logIndex(dropUpTo) });
-    expect(taken(2, 1)).toThrow(/only 0 is committed/);
+    const takeSnapshot = (index: number, dropUpTo: number) => () =>
+      server.step({ kind: 'snapshot-taken', meta: snapshotAt(index, 1), dropUpTo: logIndex(dropUpTo) });
+    expect(takeSnapshot(2, 1)).toThrow(/only 0 is committed/);
     const other = compactedLeader(3);
-    expect(() => other.step({ kind: 'snapshot-taken', meta: at(4, 1), dropUpTo: logIndex(7) })).toThrow(
-      /beyond/,
-    );
+    expect(() =>
+      other.step({ kind: 'snapshot-taken', meta: snapshotAt(4, 1), dropUpTo: logIndex(7) }),
+    ).toThrow(/beyond/);
   });
 
-  it('a follower that lags less than the trailing entries needs no snapshot', () => script`
+  it('sends entries instead of a snapshot to a follower that needs only retained entries', () => script`
     leader term=1 log=1,1,1,1,1
     disk
     n2: append-entries-accepted matchIndex=6
@@ -58,7 +63,7 @@ describe('log compaction (§7)', () => {
   `);
 });
 
-/** A leader that has dropped its first four entries, of which n3 needs some. */
+/** A leader that has discarded its first four entries, some of which n3 still needs. */
 const LAGGING = `
   leader term=1 log=1,1,1,1,1
   disk
@@ -66,8 +71,8 @@ const LAGGING = `
   snapshot 2/6 dropUpTo=4
   n3: append-entries-rejected prevLogIndex=5 conflictIndex=2`;
 
-describe('a follower that needs what was dropped', () => {
-  it('is sent the newest snapshot, in the leader’s term, and no entries meanwhile', () => script`
+describe('a leader whose follower needs discarded entries', () => {
+  it('sends the newest snapshot, and no entries in the meantime', () => script`
     ${LAGGING}
     > send-snapshot to=n3 meta=2/6
     propose
@@ -76,7 +81,7 @@ describe('a follower that needs what was dropped', () => {
     = n3 progress=snapshot snapshotIndex=6
   `);
 
-  it('still hears heartbeats, which tell it no more than it has', () => script`
+  it('keeps sending heartbeats, with a commitIndex no higher than the follower’s matchIndex', () => script`
     ${LAGGING}
     tick 2
     > n2: heartbeat commitIndex=6
@@ -86,20 +91,20 @@ describe('a follower that needs what was dropped', () => {
     > nothing
   `);
 
-  it('goes on with entries once it says that it has the snapshot', () => script`
+  it('resumes sending entries once the follower acknowledges the snapshot', () => script`
     ${LAGGING}
     propose
     n3: append-entries-accepted matchIndex=6
     > n3: append-entries prevLogIndex=6 prevLogTerm=2 entries=2/7 leaderCommit=6
   `);
 
-  it('goes on with entries once it says that it has what the log begins with, whatever became of the snapshot', () => script`
+  it('resumes sending entries once the follower acknowledges the last discarded entry', () => script`
     ${LAGGING}
     n3: append-entries-accepted matchIndex=4
     > n3: append-entries prevLogIndex=4 prevLogTerm=1 entries=1/5,2/6:noop leaderCommit=6
   `);
 
-  it('is sent a newer one if the log went on without it meanwhile', () => script`
+  it('sends a newer snapshot if the log was compacted again in the meantime', () => script`
     ${LAGGING}
     propose
     disk
@@ -110,7 +115,7 @@ describe('a follower that needs what was dropped', () => {
     > n3: heartbeat commitIndex=6
   `);
 
-  it('is asked again when it answers, not at once, if the snapshot could not be sent', () => script`
+  it('retries a snapshot that could not be sent only after the follower’s next response', () => script`
     ${LAGGING}
     not-sent n3
     > nothing
@@ -118,7 +123,7 @@ describe('a follower that needs what was dropped', () => {
     > send-snapshot to=n3 meta=2/6
   `);
 
-  it('is asked with each heartbeat whether the snapshot came: its word may be lost', () => script`
+  it('probes for the snapshot with each heartbeat, in case the acknowledgement was lost', () => script`
     ${LAGGING}
     tick 2
     > n2: heartbeat commitIndex=6
@@ -130,7 +135,7 @@ describe('a follower that needs what was dropped', () => {
     = n3 progress=replicate
   `);
 
-  it('is asked so even if the log was dropped beyond that snapshot since', () => script`
+  it('keeps probing at the index of the sent snapshot after compacting beyond it', () => script`
     ${LAGGING}
     propose
     disk
@@ -142,7 +147,7 @@ describe('a follower that needs what was dropped', () => {
     > n3: append-entries prevLogIndex=6 prevLogTerm=2 leaderCommit=7
   `);
 
-  it('is found by the heartbeats, too, if the log was dropped while an answer was missing', () => script`
+  it('sends a snapshot on a heartbeat response if the log was compacted during a probe', () => script`
     leader term=1 log=1,1,1
     n3: append-entries-rejected prevLogIndex=3 conflictIndex=2
     disk
@@ -152,7 +157,7 @@ describe('a follower that needs what was dropped', () => {
     > send-snapshot to=n3 meta=2/4
   `);
 
-  it('comes up with the others, through the snapshot', () => {
+  it('brings the follower up to date with a single snapshot', () => {
     const cluster = new Cluster(THREE);
     cluster.isolate(n3);
     cluster.elect(n1);
@@ -171,20 +176,20 @@ describe('a follower that needs what was dropped', () => {
   });
 });
 
-/** A follower that has all of its four entries in a snapshot alone. */
+/** A follower whose four entries exist only in its snapshot. */
 const COMPACTED = `
   follower term=1 log=1,1,1,1
   n2: heartbeat commitIndex=4
   snapshot 1/4 dropUpTo=4`;
 
-describe('a follower whose log begins later than what it is asked about', () => {
-  it('has it by definition, and says how far it knows', () => script`
+describe('a follower that receives AppendEntries for a compacted part of its log', () => {
+  it('accepts it, and reports the snapshot’s index as matchIndex', () => script`
     ${COMPACTED}
     n2: append-entries prevLogIndex=1 prevLogTerm=1
     > n2: append-entries-accepted matchIndex=4
   `);
 
-  it('skips the entries that it has no more, and takes what follows them', () => script`
+  it('skips the compacted entries and appends the rest', () => script`
     ${COMPACTED}
     n2: append-entries prevLogIndex=2 prevLogTerm=1 entries=1/3,1/4,1/5
     > persist entries=1/5
@@ -192,7 +197,7 @@ describe('a follower whose log begins later than what it is asked about', () => 
     > n2: append-entries-accepted matchIndex=5
   `);
 
-  it('never cuts at or below what is committed, whatever an old message says', () => script`
+  it('does not truncate committed entries because of a stale message', () => script`
     ${COMPACTED}
     n2: append-entries entries=1/1,1/2
     = lastIndex=4

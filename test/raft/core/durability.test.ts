@@ -1,3 +1,9 @@
+/*
+ * Tests tagged `script` list one server's inputs, expected effects (`>`) and expected state (`=`);
+ * support/script.ts has the syntax. `disk` completes all pending writes, and `disk 1` only those up to write
+ * number 1.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
 import { ticket } from '../../../src/raft/core/ids.ts';
@@ -21,8 +27,8 @@ import {
   THREE,
 } from './support/server.ts';
 
-describe('what waits for the disk (dissertation §3.8, §10.2.1)', () => {
-  it('a candidate’s requests and its own vote wait for its vote to be durable', () => script`
+describe('persistence before responding (dissertation §3.8, §10.2.1)', () => {
+  it('sends RequestVote only after the candidate’s own vote is durable', () => script`
     pre-candidate
     n2: pre-vote-response nextTerm=1 granted=true
     > persist term=1 votedFor=n1
@@ -33,7 +39,7 @@ describe('what waits for the disk (dissertation §3.8, §10.2.1)', () => {
     > n3: request-vote reason=timeout
   `);
 
-  it('a completion of something earlier does not make its own vote count', () => script`
+  it('does not count a candidate’s own vote when only an earlier write has completed', () => script`
     follower term=1
     n2: append-entries entries=1/1
     n2: timeout-now
@@ -45,7 +51,7 @@ describe('what waits for the disk (dissertation §3.8, §10.2.1)', () => {
     = role=leader
   `);
 
-  it('requests for votes that come too late are never sent: the candidate follows already', () => script`
+  it('drops pending RequestVote messages if the candidate has become a follower', () => script`
     pre-candidate
     n2: pre-vote-response nextTerm=1 granted=true
     n3: heartbeat
@@ -53,7 +59,7 @@ describe('what waits for the disk (dissertation §3.8, §10.2.1)', () => {
     > n3: heartbeat-response
   `);
 
-  it('a pre-vote that waited is promised to nobody else once the leader is heard (§4.2.3)', () => script`
+  it('denies a delayed pre-vote if a leader was heard from during the write (§4.2.3)', () => script`
     follower term=1
     n2: request-vote term=2
     n3: pre-vote nextTerm=3
@@ -65,7 +71,7 @@ describe('what waits for the disk (dissertation §3.8, §10.2.1)', () => {
     > n2: heartbeat-response
   `);
 
-  it('a pre-vote that waited is promised if no leader is heard meanwhile', () => script`
+  it('grants a delayed pre-vote if no leader was heard from during the write', () => script`
     follower term=1
     n2: request-vote term=2
     n3: pre-vote nextTerm=3
@@ -74,7 +80,7 @@ describe('what waits for the disk (dissertation §3.8, §10.2.1)', () => {
     > n3: pre-vote-response nextTerm=3 granted=true
   `);
 
-  it('term and vote are one record in one request', () => {
+  it('persists term and vote in a single write', () => {
     const server = new Server({ term: 1 });
     expect(effectsOf(server.receive(n2, requestVote(4)), 'persist')).toEqual([
       {
@@ -88,14 +94,14 @@ describe('what waits for the disk (dissertation §3.8, §10.2.1)', () => {
     ]);
   });
 
-  it('a new term, a truncation and the entries in its place are one request', () => script`
+  it('persists a new term, a truncation and the replacing entries in a single write', () => script`
     follower term=2 log=1,2,2
     n2: append-entries term=3 prevLogIndex=1 prevLogTerm=1 entries=3/2
     > persist term=3 votedFor=none truncateFrom=2 entries=3/2
     > role-changed role=follower leader=n2 reason=leader-found
   `);
 
-  it('an answer that tells a term which is not durable yet waits for it, a refusal too', () => script`
+  it('delays every response, even a rejection, until the term it carries is durable', () => script`
     follower term=1 log=1
     n2: request-vote term=2
     > persist term=2 votedFor=none
@@ -107,7 +113,7 @@ describe('what waits for the disk (dissertation §3.8, §10.2.1)', () => {
     > n3: heartbeat-response
   `);
 
-  it('refusals and heartbeat answers of a durable term go at once, though entries still wait for the disk', () => script`
+  it('sends rejections and heartbeat responses at once while only entries are pending', () => script`
     follower term=1
     n2: append-entries entries=1/1
     n2: heartbeat readSeq=7
@@ -118,7 +124,7 @@ describe('what waits for the disk (dissertation §3.8, §10.2.1)', () => {
     > n3: pre-vote-response nextTerm=1 granted=false
   `);
 
-  it('an acceptance waits for exactly the entries that it accepts', () => script`
+  it('acknowledges each AppendEntries as soon as its own entries are durable', () => script`
     follower term=1
     n2: append-entries entries=1/1
     n2: append-entries prevLogIndex=1 prevLogTerm=1 entries=1/2
@@ -128,7 +134,7 @@ describe('what waits for the disk (dissertation §3.8, §10.2.1)', () => {
     > n2: append-entries-accepted matchIndex=2
   `);
 
-  it('a repeated AppendEntries is not accepted before the disk has what the first one brought', () => script`
+  it('does not acknowledge a duplicate AppendEntries before the entries are durable', () => script`
     follower term=1
     n2: append-entries entries=1/1
     n2: append-entries entries=1/1
@@ -137,7 +143,7 @@ describe('what waits for the disk (dissertation §3.8, §10.2.1)', () => {
     > n2: append-entries-accepted matchIndex=1
   `);
 
-  it('one completion for several requests confirms all, and one acceptance says it', () => script`
+  it('sends one acknowledgement when several writes complete together', () => script`
     follower term=1
     n2: append-entries entries=1/1
     n2: append-entries prevLogIndex=1 prevLogTerm=1 entries=1/2
@@ -146,7 +152,7 @@ describe('what waits for the disk (dissertation §3.8, §10.2.1)', () => {
     = durableIndex=2
   `);
 
-  it('an acceptance of a term that is over is never sent', () => script`
+  it('drops a pending acknowledgement when its term has ended', () => script`
     follower term=1
     n2: append-entries entries=1/1
     n3: request-vote term=2 lastLogIndex=1 lastLogTerm=1 reason=transfer
@@ -154,28 +160,28 @@ describe('what waits for the disk (dissertation §3.8, §10.2.1)', () => {
     > n3: request-vote-response granted=true
   `);
 
-  it('a follower that crashed before its vote was durable may vote again', () => {
+  it('lets a follower vote again if it crashed before its vote was durable', () => {
     const cluster = new Cluster(THREE);
     cluster.disksAnswer = false;
     cluster.step(n1, { kind: 'receive', from: n2, message: requestVote(1) });
-    expect(cluster.letters).toEqual([]);
+    expect(cluster.inTransit).toEqual([]);
     cluster.crash(n1);
     cluster.restart(n1);
     cluster.step(n1, { kind: 'receive', from: n3, message: requestVote(1) });
     cluster.save(n1);
-    expect(cluster.letters).toMatchObject([{ to: n3, message: { granted: true } }]);
+    expect(cluster.inTransit).toMatchObject([{ to: n3, message: { granted: true } }]);
   });
 
-  it('a follower that crashed after its vote was durable remembers it', () => {
+  it('remembers a durable vote across a crash', () => {
     const cluster = new Cluster(THREE);
     cluster.step(n1, { kind: 'receive', from: n2, message: requestVote(1) });
     cluster.crash(n1);
     cluster.restart(n1);
     cluster.step(n1, { kind: 'receive', from: n3, message: requestVote(1) });
-    expect(cluster.letters.at(-1)).toMatchObject({ to: n3, message: { granted: false } });
+    expect(cluster.inTransit.at(-1)).toMatchObject({ to: n3, message: { granted: false } });
   });
 
-  it('a hanging disk does not gather an answer for every heartbeat', () => {
+  it('queues only the latest heartbeat response while the disk hangs', () => {
     const server = new Server({ term: 1 });
     for (let n = 0; n < 1000; n += 1) server.receive(n2, heartbeat(2, 0, n));
     expect(sent(server.disk(), 'heartbeat-response')).toEqual([
@@ -184,8 +190,8 @@ describe('what waits for the disk (dissertation §3.8, §10.2.1)', () => {
   });
 });
 
-describe('the leader and its own disk', () => {
-  it('sends entries while its own disk still writes, and counts itself only when it has answered', () => script`
+describe('the leader’s own disk write', () => {
+  it('counts toward the majority only once it has completed', () => script`
     leader members=5
     n2: append-entries-accepted matchIndex=1
     n3: append-entries-accepted matchIndex=1
@@ -194,14 +200,14 @@ describe('the leader and its own disk', () => {
     = commitIndex=1
   `);
 
-  it('commits by its followers alone before its own disk has answered', () => script`
+  it('is not needed for a commit if the followers alone form a majority', () => script`
     leader
     n2: append-entries-accepted matchIndex=1
     n3: append-entries-accepted matchIndex=1
     = commitIndex=1 durableIndex=0
   `);
 
-  it('in a group of one nothing is committed before its disk has answered', () => script`
+  it('must complete before a single-server cluster commits', () => script`
     follower members=1
     tick 10
     disk
@@ -212,17 +218,17 @@ describe('the leader and its own disk', () => {
     > commit index=2
   `);
 
-  it('steps down when its disk has not answered for the longest election timeout, and does not campaign', () => {
+  it('makes the leader step down, and not campaign, while it hangs past the election timeout', () => {
     const { server } = leader();
-    const tickAndHear = (times: number): void => {
+    const tickWithHeartbeatResponses = (times: number): void => {
       for (let n = 0; n < times; n += 1) {
         server.tick();
         if (server.core.role === 'leader') server.receive(n2, heartbeatAnswer(server));
       }
     };
-    tickAndHear(2 * ELECTION_TICKS - 1);
+    tickWithHeartbeatResponses(2 * ELECTION_TICKS - 1);
     expect(server.core.role).toBe('leader');
-    tickAndHear(1);
+    tickWithHeartbeatResponses(1);
     expect(server.core.role).toBe('follower');
     server.tick(5 * ELECTION_TICKS);
     expect(server.core.role).toBe('follower');
@@ -232,8 +238,8 @@ describe('the leader and its own disk', () => {
   });
 });
 
-describe('the durable mark', () => {
-  it('falls the moment a truncation is asked for, and a late completion of what was cut does not raise it', () => script`
+describe('durableIndex', () => {
+  it('does not advance when the write of since-truncated entries completes late', () => script`
     follower term=1
     n2: append-entries entries=1/1,1/2,1/3
     n3: append-entries term=2 prevLogIndex=1 prevLogTerm=1 entries=2/2
@@ -244,13 +250,13 @@ describe('the durable mark', () => {
     = durableIndex=2
   `);
 
-  it('a leader does not count an entry in place of one that was durable before (ABA)', () => script`
+  it('drops when a durable entry is replaced by another at the same index (ABA)', () => script`
     follower term=1 log=1,1
     n2: append-entries term=2 prevLogIndex=1 prevLogTerm=1 entries=2/2
     = durableIndex=1
   `);
 
-  it('a repeated or late completion changes nothing', () => script`
+  it('is unaffected by a duplicate or late write completion', () => script`
     follower term=1
     n2: append-entries entries=1/1
     disk
@@ -260,19 +266,19 @@ describe('the durable mark', () => {
     > nothing
   `);
 
-  it('a completion of what was never asked for is a broken promise', () => {
+  it('throws on the completion of a write that was never requested', () => {
     expect(() => new Server().step({ kind: 'persisted', ticket: ticket(1) })).toThrow(RaftInvariantError);
   });
 });
 
-describe('promises that, once broken, stop the node', () => {
+describe('invariant checks', () => {
   const follower = (): Server => {
     const server = new Server({ term: 1, log: logOf(1, 1) });
     server.receive(n2, heartbeat(1, 2));
     return server;
   };
 
-  it('a committed entry is never truncated', () => {
+  it('throw instead of truncating a committed entry', () => {
     expect(() =>
       follower().receive(n2, appendEntries(1, { index: 0, term: 0 }, [entryOf(1, 1), entryOf(0, 2)])),
     ).toThrow(RaftInvariantError);
@@ -281,41 +287,41 @@ describe('promises that, once broken, stop the node', () => {
     );
   });
 
-  it('a leader that lacks a committed entry cannot be', () => {
+  it('throw if the leader lacks a committed entry', () => {
     expect(() => follower().receive(n3, appendEntries(2, { index: 2, term: 2 }))).toThrow(
       /lacks the committed/,
     );
   });
 
-  it('two leaders of one term cannot be', () => {
+  it('throw if two leaders appear in the same term', () => {
     expect(() => follower().receive(n3, heartbeat(1))).toThrow(/n2/);
     const { server } = leader();
     expect(() => server.receive(n2, appendEntries(1, { index: 0, term: 0 }))).toThrow(/so does this node/);
   });
 
-  it('a follower cannot accept what its leader does not have', () => {
+  it('throw if a follower acknowledges entries that the leader does not have', () => {
     const { server } = leader();
     expect(() => server.receive(n2, accepted(server, 5))).toThrow(RaftInvariantError);
   });
 
-  it('a leader that knows of durable entries which are gone means a disk that forgot', () => {
+  it('throw if the leader’s heartbeat shows that this server has lost durable entries', () => {
     expect(() => new Server({ term: 1 }).receive(n2, heartbeat(1, 3))).toThrow(/lost entries/);
   });
 
-  it('entries with gaps, with falling terms, or from the future are not taken', () => {
-    const take = (entries: ReturnType<typeof logOf>) => () =>
+  it('throw on entries with index gaps, decreasing terms or a term above the leader’s', () => {
+    const receiveEntries = (entries: ReturnType<typeof logOf>) => () =>
       new Server({ term: 2 }).receive(n2, appendEntries(2, { index: 0, term: 0 }, entries));
-    expect(take([entryOf(1, 2)])).toThrow(RaftInvariantError);
-    expect(take([entryOf(2, 1), entryOf(1, 2)])).toThrow(RaftInvariantError);
-    expect(take([entryOf(3, 1)])).toThrow(RaftInvariantError);
+    expect(receiveEntries([entryOf(1, 2)])).toThrow(RaftInvariantError);
+    expect(receiveEntries([entryOf(2, 1), entryOf(1, 2)])).toThrow(RaftInvariantError);
+    expect(receiveEntries([entryOf(3, 1)])).toThrow(RaftInvariantError);
   });
 
-  it('a log that is ahead of its saved term, or timings that cannot be, are not started with', () => {
+  it('throw at startup on a log ahead of the saved term, or on invalid timeouts', () => {
     expect(() => new Server({ term: 1, log: logOf(1, 2) })).toThrow(/term 2/);
     expect(() => new Server({ options: { electionTicks: 5, heartbeatTicks: 2 } })).toThrow(/electionTicks/);
   });
 
-  it('a candidate keeps its own vote though the disk is slow and others ask', () => script`
+  it('leave a candidate’s vote for itself intact when another candidate requests it', () => script`
     candidate
     n2: request-vote
     = term=1 votedFor=n1

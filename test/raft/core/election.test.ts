@@ -1,18 +1,23 @@
+/*
+ * Tests tagged `script` list the inputs of server n1, its expected effects (`>`) and its expected state
+ * (`=`); support/script.ts has the syntax.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { Cluster } from './support/cluster.ts';
 import { logOf } from './support/entries.ts';
 import { script } from './support/script.ts';
 import { effectsOf, FIVE, n1, n2, n3, THREE } from './support/server.ts';
 
-describe('elections (§5.2)', () => {
-  it('making a core asks for nothing and decides nothing', () => script`
+describe('leader election (§5.2)', () => {
+  it('starts as a follower and produces no effects before the election timeout', () => script`
     follower members=1
     = role=follower
     tick
     > nothing
   `);
 
-  it('a group of one elects itself after its timeout, and only once its disk has answered', () => script`
+  it('elects a single server after its timeout, once its vote is durable', () => script`
     follower members=1 log=1
     tick 10
     = role=candidate
@@ -22,33 +27,33 @@ describe('elections (§5.2)', () => {
     = commitIndex=2
   `);
 
-  it('three nodes elect one leader and agree on its noop', () => {
+  it('elects one leader among three servers, and commits its no-op entry on all', () => {
     const cluster = new Cluster(THREE);
     cluster.pass(60);
     expect(cluster.leaders).toHaveLength(1);
     expect(THREE.map((id) => cluster.core(id).commitIndex)).toEqual([1, 1, 1]);
   });
 
-  it('a vote that arrives twice is one vote', () => script`
+  it('counts a duplicate vote only once', () => script`
     candidate members=5
     n2: request-vote-response granted=true
     n2: request-vote-response granted=true
     = role=candidate
   `);
 
-  it('a vote of an earlier term counts for nothing', () => script`
+  it('ignores a vote from an earlier term', () => script`
     candidate term=4
     n2: request-vote-response term=4 granted=true
     = role=candidate term=5
   `);
 
-  it('a refusal is not a vote', () => script`
+  it('does not count a denied vote', () => script`
     candidate
     n2: request-vote-response granted=false
     = role=candidate
   `);
 
-  it('two of four are no majority; three of five are', () => script`
+  it('requires three votes in a cluster of four', () => script`
     candidate members=4
     n2: request-vote-response granted=true
     = role=candidate
@@ -56,7 +61,7 @@ describe('elections (§5.2)', () => {
     = role=leader
   `);
 
-  it('the vote of a term outlives a step down in that term', () => script`
+  it('keeps votedFor when a candidate steps down within its term', () => script`
     candidate
     n2: append-entries
     = votedFor=n1
@@ -64,7 +69,7 @@ describe('elections (§5.2)', () => {
     > n3: request-vote-response granted=false
   `);
 
-  it('a node with the higher last term is elected though its log is shorter (§5.4.1)', () => {
+  it('elects the server with the higher last term although its log is shorter (§5.4.1)', () => {
     const cluster = new Cluster([n1, n2, n3], (id) => ({
       term: 2,
       log: logOf(...(id === n1 ? [2] : [1, 1, 1])),
@@ -74,7 +79,7 @@ describe('elections (§5.2)', () => {
     expect(cluster.terms(n2)).toEqual([2, 3]);
   });
 
-  it('one who is not in the membership is heard: it may lead a cluster whose changes this node has missed (dissertation §4.1)', () => script`
+  it('follows a leader that is not in this server’s membership (dissertation §4.1)', () => script`
     follower
     n1: heartbeat term=9
     > nothing
@@ -82,13 +87,13 @@ describe('elections (§5.2)', () => {
     = term=9 leader=n5
   `);
 
-  it('tells the driver of every change of role, term or leader, with the reason', () => {
+  it('emits role-changed, with the reason, at each step from follower to leader', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
-    const told = cluster.effects
+    const roleChanges = cluster.effects
       .filter(({ node }) => node === n1)
       .flatMap(({ effect }) => effectsOf([effect], 'role-changed'));
-    expect(told).toEqual([
+    expect(roleChanges).toEqual([
       { kind: 'role-changed', role: 'pre-candidate', term: 0, leader: null, reason: 'election-timeout' },
       { kind: 'role-changed', role: 'candidate', term: 1, leader: null, reason: 'pre-vote-won' },
       { kind: 'role-changed', role: 'leader', term: 1, leader: n1, reason: 'election-won' },
@@ -97,7 +102,7 @@ describe('elections (§5.2)', () => {
 });
 
 describe('pre-vote (dissertation §9.6)', () => {
-  it('asks without touching term or vote, and without asking the disk', () => script`
+  it('sends pre-votes without changing term or vote, and without a disk write', () => script`
     follower term=3 log=3
     tick 10
     > role-changed role=pre-candidate reason=election-timeout
@@ -106,7 +111,7 @@ describe('pre-vote (dissertation §9.6)', () => {
     = term=3 votedFor=none
   `);
 
-  it('a grant changes nothing at the granter: not its term, nor its vote, nor its election timer', () => script`
+  it('grants a pre-vote without changing the voter’s term, vote or election timer', () => script`
     follower
     tick 9
     n2: pre-vote nextTerm=1
@@ -116,13 +121,13 @@ describe('pre-vote (dissertation §9.6)', () => {
     = role=pre-candidate
   `);
 
-  it('a pre-vote is no vote: it does not help a candidate', () => script`
+  it('does not count a pre-vote as a real vote', () => script`
     candidate
     n2: pre-vote-response nextTerm=1 granted=true
     = role=candidate
   `);
 
-  it('a grant of an earlier round counts for nothing', () => script`
+  it('ignores a pre-vote granted for an earlier round', () => script`
     pre-candidate
     n2: pre-vote-response term=5 nextTerm=1 granted=false
     disk
@@ -134,13 +139,13 @@ describe('pre-vote (dissertation §9.6)', () => {
     = role=candidate
   `);
 
-  it('a sender that is behind is answered with the higher term, never with silence', () => script`
+  it('responds to a pre-vote from a stale term with a denial in the current term', () => script`
     follower term=7 log=1
     n2: pre-vote term=5 nextTerm=6 lastLogIndex=5 lastLogTerm=5
     > n2: pre-vote-response nextTerm=6 granted=false
   `);
 
-  it('a long log in a low term and a short log in a high term do not block each other', () => {
+  it('elects a leader when the server with the best log has the lowest term', () => {
     const cluster = new Cluster(THREE, (id) =>
       id === n1 ? { term: 5, log: logOf(1, 5, 5) } : { term: 9, log: logOf(1) },
     );
@@ -150,7 +155,7 @@ describe('pre-vote (dissertation §9.6)', () => {
     expect(cluster.terms(n2).slice(0, 3)).toEqual([1, 5, 5]);
   });
 
-  it('a node that was cut off comes back without disturbing anyone', () => {
+  it('lets a partitioned server rejoin without disrupting the leader', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
     cluster.isolate(n3);
@@ -161,7 +166,7 @@ describe('pre-vote (dissertation §9.6)', () => {
     expect([cluster.leaders, cluster.core(n1).term, cluster.core(n3).role]).toEqual([[n1], 1, 'follower']);
   });
 
-  it('a pre-candidate that grants a real vote gives that candidate time', () => script`
+  it('resets the election timer of a pre-candidate that grants a real vote', () => script`
     pre-candidate
     n2: request-vote term=1
     disk
@@ -173,7 +178,7 @@ describe('pre-vote (dissertation §9.6)', () => {
 });
 
 describe('leader stickiness (dissertation §4.2.3)', () => {
-  it('a node that hears its leader refuses votes, and does not take over the term', () => script`
+  it('denies votes and pre-votes, and keeps the term, while the leader is active', () => script`
     follower term=1
     n2: heartbeat
     tick 9
@@ -184,7 +189,7 @@ describe('leader stickiness (dissertation §4.2.3)', () => {
     = term=1
   `);
 
-  it('it listens to a campaign that the leader itself asked for', () => script`
+  it('grants a vote for a leadership transfer although the leader is active', () => script`
     follower term=1
     n2: heartbeat
     n3: request-vote term=2 reason=transfer
@@ -192,21 +197,21 @@ describe('leader stickiness (dissertation §4.2.3)', () => {
     > n3: request-vote-response granted=true
   `);
 
-  it('it does not hold on to a leader against that leader itself', () => script`
+  it('grants a pre-vote that comes from the current leader itself', () => script`
     follower term=1
     n2: heartbeat
     n2: pre-vote nextTerm=2
     > n2: pre-vote-response nextTerm=2 granted=true
   `);
 
-  it('a leader with a quorum does not listen either', () => script`
+  it('makes a leader in contact with a majority deny votes and keep its term', () => script`
     leader
     n3: request-vote term=5
     > n3: request-vote-response granted=false
     = role=leader term=1
   `);
 
-  it('a candidate stuck in a later term is set free: its answer to a heartbeat makes the leader step down', () => script`
+  it('still makes the leader step down on a heartbeat response with a higher term', () => script`
     leader
     n3: heartbeat-response term=5
     = role=follower term=5
@@ -214,7 +219,7 @@ describe('leader stickiness (dissertation §4.2.3)', () => {
 });
 
 describe('check-quorum (dissertation §6.2)', () => {
-  it('a leader that no majority answers for an election timeout steps down, in its term', () => script`
+  it('makes a leader step down after an election timeout without a majority’s responses', () => script`
     leader
     disk
     tick 9
@@ -223,7 +228,7 @@ describe('check-quorum (dissertation §6.2)', () => {
     = term=1 votedFor=n1
   `);
 
-  it('a leader that a majority answers stays, and old answers do not count for ever', () => script`
+  it('keeps a leader only while a majority has responded within the election timeout', () => script`
     leader members=5
     disk
     tick 9
@@ -236,7 +241,7 @@ describe('check-quorum (dissertation §6.2)', () => {
     = role=follower
   `);
 
-  it('a group of one is its own majority', () => script`
+  it('never makes the leader of a single-server cluster step down', () => script`
     follower members=1
     tick 10
     disk
@@ -245,7 +250,7 @@ describe('check-quorum (dissertation §6.2)', () => {
     = role=leader
   `);
 
-  it('on the other side of a partition a new leader is found, and the old one has stepped down', () => {
+  it('makes a leader in a minority partition step down while the majority elects another', () => {
     const cluster = new Cluster(FIVE);
     cluster.elect(n1);
     cluster.isolate(n1, n2);

@@ -1,3 +1,9 @@
+/*
+ * Figure 13 of the Raft paper. The driver transfers and stores the chunks of a snapshot (steps 2 to 5), and
+ * then passes `snapshot-received` to the core. A number in a title is the step of the receiver
+ * implementation.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { alignLogWithSnapshot } from '../../../src/raft/core/align-log.ts';
 import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
@@ -21,28 +27,29 @@ import {
   THREE,
 } from './support/server.ts';
 
-const received = (meta: SnapshotMeta, inTerm = 2, from: NodeId = n2) =>
+const snapshotReceived = (meta: SnapshotMeta, inTerm = 2, from: NodeId = n2) =>
   ({ kind: 'snapshot-received', from, term: term(inTerm), meta }) as const;
-const at = (index: number, inTerm: number): SnapshotMeta => snapshotOf(index, inTerm, voters(...THREE), 50);
+const snapshotAt = (index: number, inTerm: number): SnapshotMeta =>
+  snapshotOf(index, inTerm, voters(...THREE), 50);
 
-describe('Figure 13, InstallSnapshot RPC: what is left for the core once all chunks are here and durable', () => {
-  it('1. of an earlier term is not answered; but it is installed, for it stands for nothing uncommitted', () => {
+describe('Figure 13, InstallSnapshot RPC', () => {
+  it('1. installs a snapshot from a stale term, as it is committed, but does not respond', () => {
     const server = new Server({ term: 3 });
-    const effects = [...server.step(received(at(5, 2))), ...server.disk()];
+    const effects = [...server.step(snapshotReceived(snapshotAt(5, 2))), ...server.disk()];
     expect(effectsOf(effects, 'send')).toEqual([]);
     expect(effectsOf(effects, 'install-snapshot')).toHaveLength(1);
     expect([server.core.term, server.core.commitIndex]).toEqual([3, 5]);
   });
 
-  it('1. of a later term takes that term over, and its sender for the leader', () => {
+  it('1. adopts a higher term, and follows the sender', () => {
     const server = new Server({ term: 1 });
-    server.step(received(at(5, 2), 4));
+    server.step(snapshotReceived(snapshotAt(5, 2), 4));
     expect([server.core.term, server.core.leader, server.core.role]).toEqual([4, n2, 'follower']);
   });
 
-  it('6. with an entry of the same index and term the log is retained, and the rest of it is applied from there', () => {
+  it('6. retains the log if it has an entry with the snapshot’s last index and term', () => {
     const server = new Server({ term: 2, log: logOf(1, 1, 2, 2) });
-    const effects = server.step(received(at(3, 2)));
+    const effects = server.step(snapshotReceived(snapshotAt(3, 2)));
     expect(effectsOf(effects, 'install-snapshot')).toEqual([]);
     expect(effectsOf(effects, 'persist')).toEqual([]);
     expect(effectsOf(effects, 'commit')).toEqual([{ kind: 'commit', index: 3 }]);
@@ -50,15 +57,15 @@ describe('Figure 13, InstallSnapshot RPC: what is left for the core once all chu
     expect(sent(effects, 'append-entries-accepted', n2)).toMatchObject([{ matchIndex: 3 }]);
   });
 
-  it('6. entries after it that the leader does not have stay as they are: to cut them could take back what was acknowledged', () => {
+  it('6. retains the entries after the snapshot, which may have been acknowledged', () => {
     const server = new Server({ term: 3, log: logOf(1, 2, 3, 3) });
-    server.step(received(at(2, 2), 3));
+    server.step(snapshotReceived(snapshotAt(2, 2), 3));
     expect([server.core.log.lastIndex, server.core.log.lastTerm]).toEqual([4, 3]);
   });
 
-  it('7. with another entry at that index the entire log goes, also what follows', () => {
+  it('7. discards the entire log if it has a conflicting entry at the snapshot’s last index', () => {
     const server = new Server({ term: 2, log: logOf(1, 1, 1, 1, 1) });
-    const effects = server.step(received(at(3, 2)));
+    const effects = server.step(snapshotReceived(snapshotAt(3, 2)));
     expect(effectsOf(effects, 'persist')).toMatchObject([
       { reset: { index: 3, term: 2 }, truncateFrom: null, entries: [] },
     ]);
@@ -67,18 +74,18 @@ describe('Figure 13, InstallSnapshot RPC: what is left for the core once all chu
     ]);
   });
 
-  it('7. with a log that ends before it the entire log goes', () => {
+  it('7. discards the entire log if it ends before the snapshot', () => {
     const server = new Server({ term: 2, log: logOf(1, 1) });
-    expect(effectsOf(server.step(received(at(9, 2))), 'persist')).toMatchObject([
+    expect(effectsOf(server.step(snapshotReceived(snapshotAt(9, 2))), 'persist')).toMatchObject([
       { reset: { index: 9, term: 2 } },
     ]);
     expect([server.core.log.firstIndex, server.core.log.lastIndex]).toEqual([10, 9]);
   });
 
-  it('8. the state machine is replaced, before anything beyond is committed, and the membership is the snapshot’s', () => {
+  it('8. resets the state machine before committing, and loads the snapshot’s membership', () => {
     const server = new Server({ term: 2, log: logOf(1) });
     const meta = snapshotOf(9, 2, voters(n1, n2, n3, n4), 77);
-    const effects = server.step(received(meta));
+    const effects = server.step(snapshotReceived(meta));
     const kinds = effects.map(({ kind }) => kind);
     expect(kinds.indexOf('install-snapshot')).toBeLessThan(kinds.indexOf('commit'));
     expect(effectsOf(effects, 'install-snapshot')).toEqual([{ kind: 'install-snapshot', meta }]);
@@ -88,9 +95,9 @@ describe('Figure 13, InstallSnapshot RPC: what is left for the core once all chu
     expect([server.core.commitIndex, server.core.log.lastClusterTimeMs]).toEqual([9, 77]);
   });
 
-  it('it is accepted only once the log’s new beginning is durable', () => {
+  it('acknowledges the snapshot only once the log reset is durable', () => {
     const server = new Server({ term: 2, log: logOf(1, 1) });
-    expect(sent(server.step(received(at(9, 2))), 'append-entries-accepted')).toEqual([]);
+    expect(sent(server.step(snapshotReceived(snapshotAt(9, 2))), 'append-entries-accepted')).toEqual([]);
     expect(server.core.durableIndex).toBeLessThan(9);
     expect(sent(server.disk(), 'append-entries-accepted', n2)).toEqual([
       { kind: 'append-entries-accepted', term: 2, matchIndex: 9 },
@@ -98,73 +105,73 @@ describe('Figure 13, InstallSnapshot RPC: what is left for the core once all chu
     expect(server.core.durableIndex).toBe(9);
   });
 
-  it('an old completion does not vouch for what a snapshot has replaced', () => {
+  it('does not advance durableIndex when a write from before the snapshot completes', () => {
     const server = new Server({ term: 2 });
     const [append] = effectsOf(
       server.receive(n2, appendEntries(2, { index: 0, term: 0 }, logOf(1, 1, 1))),
       'persist',
     );
     if (append === undefined) throw new Error('nothing to write');
-    server.step(received(at(9, 2)));
+    server.step(snapshotReceived(snapshotAt(9, 2)));
     const effects = server.step({ kind: 'persisted', ticket: append.ticket });
     expect(sent(effects, 'append-entries-accepted')).toMatchObject([{ matchIndex: 3 }]);
     expect(server.core.durableIndex).toBe(0);
   });
 
-  it('one that is late, or comes twice, changes nothing and is answered: everything in it is here', () => {
+  it('acknowledges a late or duplicate snapshot without changing anything', () => {
     const server = new Server({ term: 2, log: logOf(1, 2, 2) });
     server.receive(n2, heartbeat(2, 3));
-    const effects = server.step(received(at(2, 2)));
+    const effects = server.step(snapshotReceived(snapshotAt(2, 2)));
     expect(effects).toMatchObject([{ kind: 'send', to: n2, message: { matchIndex: 3 } }]);
     expect([server.core.commitIndex, server.core.log.firstIndex]).toEqual([3, 1]);
   });
 
-  it('one of less than a later one that came before it takes nothing back', () => {
+  it('ignores a snapshot older than the one already installed', () => {
     const server = new Server({ term: 2, log: logOf(1) });
-    server.step(received(at(9, 2)));
+    server.step(snapshotReceived(snapshotAt(9, 2)));
     server.disk();
-    const effects = server.step(received(at(4, 2)));
+    const effects = server.step(snapshotReceived(snapshotAt(4, 2)));
     expect(effectsOf(effects, 'install-snapshot')).toEqual([]);
     expect([server.core.commitIndex, server.core.log.firstIndex]).toEqual([9, 10]);
   });
 
-  it('entries that follow it are taken as from any log', () => {
+  it('appends entries that follow the snapshot', () => {
     const server = new Server({ term: 2, log: logOf(1) });
-    server.step(received(at(9, 2)));
+    server.step(snapshotReceived(snapshotAt(9, 2)));
     server.receive(n2, appendEntries(2, { index: 9, term: 2 }, [entryOf(2, 10)], 10));
     expect(sent(server.disk(), 'append-entries-accepted')).toMatchObject([{ matchIndex: 10 }]);
     expect(server.core.commitIndex).toBe(10);
   });
 
-  it('shows that its sender leads: a candidate of that term follows, and the election timer starts anew', () => {
+  it('turns a candidate of the same term into a follower of the sender', () => {
     const { server } = candidate({ log: logOf(1), term: 1 });
-    server.step(received(at(9, 1), 2, n3));
+    server.step(snapshotReceived(snapshotAt(9, 1), 2, n3));
     expect([server.core.role, server.core.leader]).toEqual(['follower', n3]);
   });
 
-  it('a leader of a later term, which has what an older one sends, keeps its own log', () => {
+  it('leaves a leader’s log unchanged when the snapshot comes from an earlier term', () => {
     const { server } = candidate({ log: logOf(1, 1, 1), term: 1 });
     server.receive(n2, { kind: 'request-vote-response', term: term(2), granted: true });
-    server.step(received(at(2, 1), 1, n3));
+    server.step(snapshotReceived(snapshotAt(2, 1), 1, n3));
     expect([server.core.role, server.core.log.firstIndex, server.core.commitIndex]).toEqual(['leader', 1, 0]);
   });
 
-  it('the log’s end for the election restriction is then the snapshot’s (§5.4.1)', () => {
+  it('uses the snapshot’s last index and term for the election restriction (§5.4.1)', () => {
     const server = new Server({ term: 2, log: logOf(1) });
-    server.step(received(at(9, 2)));
+    server.step(snapshotReceived(snapshotAt(9, 2)));
     server.disk();
-    const ask = (index: number) =>
+    const requestVoteWithLastIndex = (index: number) =>
       sent(
         server.receiveDurably(n3, requestVote(3, { index, term: 2 }, 'transfer')),
         'request-vote-response',
       );
-    expect(ask(8)).toMatchObject([{ granted: false }]);
-    expect(ask(9)).toMatchObject([{ granted: true }]);
+    expect(requestVoteWithLastIndex(8)).toMatchObject([{ granted: false }]);
+    expect(requestVoteWithLastIndex(9)).toMatchObject([{ granted: true }]);
   });
 });
 
-describe('a start with a snapshot', () => {
-  it('goes on where the snapshot ends: committed, with its term, time and membership', () => {
+describe('startup from a snapshot', () => {
+  it('restores commitIndex, last term, cluster time and membership from the snapshot', () => {
     const server = new Server({ snapshot: snapshotOf(9, 2, voters(...FIVE), 44) });
     const { core } = server;
     expect([core.commitIndex, core.durableIndex, core.log.lastIndex, core.log.lastTerm]).toEqual([
@@ -175,25 +182,25 @@ describe('a start with a snapshot', () => {
     expect(server.tick()).toEqual([]);
   });
 
-  it('goes on where the log ends, if that is later; the membership is the last that either tells', () => {
+  it('restores the entries after the snapshot, and the latest membership among them', () => {
     const log = [entryOf(2, 10), membersEntry(2, 11, voters(n1, n2))];
     const { core } = new Server({ snapshot: snapshotOf(9, 2, voters(...THREE)), log });
     expect([core.log.firstIndex, core.log.lastIndex, core.commitIndex]).toEqual([10, 11, 9]);
     expect([core.membership.members, core.membershipCommitted]).toEqual([voters(n1, n2), false]);
   });
 
-  it('keeps a log that reaches further back than the snapshot', () => {
-    const { core } = new Server({ snapshot: at(2, 1), log: logOf(1, 1, 1), term: 1 });
+  it('keeps entries that the snapshot also covers', () => {
+    const { core } = new Server({ snapshot: snapshotAt(2, 1), log: logOf(1, 1, 1), term: 1 });
     expect([core.log.firstIndex, core.log.lastIndex, core.commitIndex]).toEqual([1, 3, 2]);
   });
 
-  it('takes over the term of a snapshot that became durable before that term did, without a vote', () => {
-    const server = new Server({ snapshot: at(9, 4), term: 3, votedFor: n3 });
+  it('adopts the snapshot’s term, and clears the vote, if the saved term is lower', () => {
+    const server = new Server({ snapshot: snapshotAt(9, 4), term: 3, votedFor: n3 });
     expect([server.core.term, server.core.votedFor]).toEqual([4, null]);
     expect(effectsOf(server.tick(), 'persist')).toMatchObject([{ hardState: { term: 4, votedFor: null } }]);
   });
 
-  it('does not begin with a log that the snapshot does not fit', () => {
+  it('throws if the log does not match the snapshot', () => {
     const start =
       (snapshot: SnapshotMeta | null, base: number, ...terms: readonly number[]) =>
       () =>
@@ -202,47 +209,50 @@ describe('a start with a snapshot', () => {
           snapshot,
           options: {
             base: { index: logIndex(base), term: term(base === 0 ? 0 : 1) },
-            log: terms.map((one, place) => entryOf(one, base + 1 + place)),
+            log: terms.map((entryTerm, offset) => entryOf(entryTerm, base + 1 + offset)),
           },
         });
-    expect(start(at(9, 2), 3, 1, 1)).toThrow(RaftInvariantError);
-    expect(start(at(4, 2), 3, 1, 1)).toThrow(/term 2/);
-    expect(start(at(4, 1), 6, 1)).toThrow(/beyond the snapshot/);
+    expect(start(snapshotAt(9, 2), 3, 1, 1)).toThrow(RaftInvariantError);
+    expect(start(snapshotAt(4, 2), 3, 1, 1)).toThrow(/term 2/);
+    expect(start(snapshotAt(4, 1), 6, 1)).toThrow(/beyond the snapshot/);
     expect(start(null, 6, 1)).toThrow(RaftInvariantError);
-    expect(start(at(4, 1), 3, 1, 1)).not.toThrow();
+    expect(start(snapshotAt(4, 1), 3, 1, 1)).not.toThrow();
   });
 });
 
-describe('a log and a snapshot as a power cut between the two may leave them', () => {
+describe('alignLogWithSnapshot, after a crash between writing the snapshot and the log', () => {
   const origin = { index: logIndex(0), term: term(0) };
 
-  it('stay as they are where they fit', () => {
+  it('keeps a log that matches the snapshot', () => {
     expect(alignLogWithSnapshot(null, origin, logOf(1))).toEqual({
       base: origin,
       log: logOf(1),
       reset: null,
     });
-    expect(alignLogWithSnapshot(at(1, 1), origin, logOf(1, 2))).toMatchObject({ base: origin, reset: null });
+    expect(alignLogWithSnapshot(snapshotAt(1, 1), origin, logOf(1, 2))).toMatchObject({
+      base: origin,
+      reset: null,
+    });
     const base = { index: logIndex(9), term: term(2) };
-    expect(alignLogWithSnapshot(at(9, 2), base, [])).toEqual({ base, log: [], reset: null });
+    expect(alignLogWithSnapshot(snapshotAt(9, 2), base, [])).toEqual({ base, log: [], reset: null });
   });
 
-  it('the log goes, if it ends before the snapshot or has another entry there', () => {
+  it('discards a log that ends before the snapshot or conflicts with it', () => {
     const after = { index: 9, term: 2 };
-    expect(alignLogWithSnapshot(at(9, 2), origin, logOf(1, 1))).toEqual({
+    expect(alignLogWithSnapshot(snapshotAt(9, 2), origin, logOf(1, 1))).toEqual({
       base: after,
       log: [],
       reset: after,
     });
-    expect(alignLogWithSnapshot(at(2, 2), origin, logOf(1, 1, 1))).toMatchObject({
+    expect(alignLogWithSnapshot(snapshotAt(2, 2), origin, logOf(1, 1, 1))).toMatchObject({
       log: [],
       reset: { index: 2, term: 2 },
     });
   });
 
-  it('entries that are missing between them are damage, and nothing to be passed over', () => {
+  it('throws if entries are missing between the snapshot and the log', () => {
     const base = { index: logIndex(9), term: term(2) };
-    expect(() => alignLogWithSnapshot(at(5, 1), base, [])).toThrow(/between are gone/);
+    expect(() => alignLogWithSnapshot(snapshotAt(5, 1), base, [])).toThrow(/between are gone/);
     expect(() => alignLogWithSnapshot(null, base, [])).toThrow(RaftInvariantError);
   });
 });

@@ -1,14 +1,21 @@
+/*
+ * One test for each rule in Figure 2 of the Raft paper; a number in a title is the step of the receiver
+ * implementation. Each `script` lists the inputs of server n1, its expected effects (`>`) and its expected
+ * state (`=`); support/script.ts has the syntax. `log=1,1,5` lists the terms of the entries, and `2/3` is the
+ * entry of term 2 at index 3.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { script } from './support/script.ts';
 import { ELECTION_TICKS, sent, Server } from './support/server.ts';
 
 describe('Figure 2, state', () => {
-  it('persistent state: currentTerm, votedFor and log are taken from what the disk held', () => script`
+  it('persistent state: restores currentTerm, votedFor and the log from stable storage', () => script`
     follower term=7 votedFor=n3 log=1,1,5
     = term=7 votedFor=n3 log=1,1,5
   `);
 
-  it('persistent state: a vote is on stable storage before the RPC is answered', () => script`
+  it('persistent state: stores a vote before responding to RequestVote', () => script`
     follower
     n2: request-vote term=1
     > persist term=1 votedFor=n2
@@ -17,7 +24,7 @@ describe('Figure 2, state', () => {
     > n2: request-vote-response granted=true
   `);
 
-  it('persistent state: entries are on stable storage before they are accepted', () => script`
+  it('persistent state: stores entries before responding to AppendEntries', () => script`
     follower
     n2: append-entries term=1 entries=1/1
     > persist term=1 votedFor=none entries=1/1
@@ -26,12 +33,12 @@ describe('Figure 2, state', () => {
     > n2: append-entries-accepted matchIndex=1
   `);
 
-  it('volatile state: commitIndex begins at 0', () => script`
+  it('volatile state: initializes commitIndex to 0', () => script`
     follower log=1,1
     = commitIndex=0
   `);
 
-  it('volatile state on leaders: nextIndex begins after the last entry, matchIndex at 0', () => script`
+  it('volatile state on leaders: initializes nextIndex to last log index + 1, matchIndex to 0', () => script`
     candidate log=1,1
     n2: request-vote-response granted=true
     > persist entries=2/3:noop
@@ -45,7 +52,7 @@ describe('Figure 2, state', () => {
 });
 
 describe('Figure 2, AppendEntries RPC', () => {
-  it('1. replies false if term < currentTerm, and tells the current one', () => script`
+  it('1. replies false, with currentTerm, if term < currentTerm', () => script`
     follower term=5 log=1
     n2: append-entries term=4 prevLogIndex=1 prevLogTerm=1 entries=4/2
     > n2: append-entries-rejected prevLogIndex=1 conflictIndex=2
@@ -59,7 +66,7 @@ describe('Figure 2, AppendEntries RPC', () => {
     > n2: append-entries-rejected prevLogIndex=3 conflictIndex=2
   `);
 
-  it('2. replies false if the entry at prevLogIndex has another term', () => script`
+  it('2. replies false if the term of the entry at prevLogIndex is not prevLogTerm', () => script`
     follower term=4 log=1,2,2,2
     n2: append-entries prevLogIndex=4 prevLogTerm=3
     > role-changed role=follower leader=n2 reason=leader-found
@@ -74,7 +81,7 @@ describe('Figure 2, AppendEntries RPC', () => {
     = log=1,3
   `);
 
-  it('3. deletes nothing that does not conflict', () => script`
+  it('3. keeps existing entries that do not conflict', () => script`
     follower term=2 log=1,2,2
     n2: append-entries entries=1/1
     > role-changed role=follower leader=n2 reason=leader-found
@@ -82,7 +89,7 @@ describe('Figure 2, AppendEntries RPC', () => {
     = log=1,2,2
   `);
 
-  it('4. appends any new entries that are not in the log yet', () => script`
+  it('4. appends any new entries not already in the log', () => script`
     follower term=2 log=1,2
     n2: append-entries prevLogIndex=1 prevLogTerm=1 entries=2/2,2/3,2/4
     > persist entries=2/3,2/4
@@ -90,7 +97,7 @@ describe('Figure 2, AppendEntries RPC', () => {
     = log=1,2,2,2
   `);
 
-  it('5. sets commitIndex to leaderCommit if that is the smaller', () => script`
+  it('5. sets commitIndex to leaderCommit if that is below the last new entry', () => script`
     follower term=1
     n2: append-entries entries=1/1,1/2,1/3 leaderCommit=2
     > persist entries=1/1,1/2,1/3
@@ -98,7 +105,7 @@ describe('Figure 2, AppendEntries RPC', () => {
     > commit index=2
   `);
 
-  it('5. sets commitIndex to the last new entry if that is the smaller', () => script`
+  it('5. sets commitIndex to the last new entry if that is below leaderCommit', () => script`
     follower term=2 log=1,1,1
     n2: append-entries prevLogIndex=1 prevLogTerm=1 entries=1/2 leaderCommit=9
     = commitIndex=2
@@ -112,7 +119,7 @@ describe('Figure 2, RequestVote RPC', () => {
     > n2: request-vote-response granted=false
   `);
 
-  it('2. grants one vote a term, first come, first served', () => script`
+  it('2. grants its vote to one candidate per term, first come, first served', () => script`
     follower
     n2: request-vote term=1
     disk
@@ -124,7 +131,7 @@ describe('Figure 2, RequestVote RPC', () => {
   `);
 
   it.each([
-    // own log, the candidate's last entry, granted
+    // The terms in the voter's log, the candidate's last entry, and whether the vote is granted.
     ['1', { index: 1, term: 1 }, true],
     ['1', { index: 2, term: 1 }, true],
     ['1,1', { index: 1, term: 1 }, false],
@@ -134,7 +141,7 @@ describe('Figure 2, RequestVote RPC', () => {
     ['2', { index: 9, term: 1 }, false],
     ['', { index: 0, term: 0 }, true],
   ] as const)(
-    '2. with log %j grants a candidate that ends at %j: %s (§5.4.1)',
+    '2. requires an up-to-date log (§5.4.1): own log %j, candidate’s last %j, granted %s',
     (log, last, granted) =>
       script`
       follower term=3 log=${log}
@@ -146,7 +153,7 @@ describe('Figure 2, RequestVote RPC', () => {
 });
 
 describe('Figure 2, rules for all servers', () => {
-  it('applies what is committed: every growth of commitIndex is told once', () => script`
+  it('emits one commit effect for each increase of commitIndex', () => script`
     follower term=1
     n2: append-entries entries=1/1,1/2
     n2: heartbeat commitIndex=2
@@ -157,7 +164,7 @@ describe('Figure 2, rules for all servers', () => {
   `);
 
   it.each(['follower', 'pre-candidate', 'candidate', 'leader'])(
-    'a %s that sees a later term in a request or response takes it over and follows',
+    'converts a %s to follower, and sets currentTerm, on seeing a higher term',
     (role) => script`
       ${role}
       = role=${role}
@@ -170,7 +177,7 @@ describe('Figure 2, rules for all servers', () => {
 });
 
 describe('Figure 2, rules for followers', () => {
-  it('responds to candidates and leaders', () => script`
+  it('responds to RPCs from candidates and leaders', () => script`
     follower term=1
     n2: heartbeat
     > role-changed role=follower leader=n2 reason=leader-found
@@ -179,7 +186,7 @@ describe('Figure 2, rules for followers', () => {
     > n3: request-vote-response granted=false
   `);
 
-  it('campaigns after an election timeout without a word from the leader', () => script`
+  it('starts an election when the election timeout elapses', () => script`
     follower
     tick 9
     = role=follower
@@ -187,7 +194,7 @@ describe('Figure 2, rules for followers', () => {
     = role=pre-candidate
   `);
 
-  it('does not campaign while its leader is heard, or while it grants votes', () => script`
+  it('resets the election timer on hearing from the leader or granting a vote', () => script`
     follower
     tick 9
     n2: request-vote term=1
@@ -202,7 +209,7 @@ describe('Figure 2, rules for followers', () => {
     = role=follower
   `);
 
-  it('is not kept from campaigning by candidates that it refuses, or by leaders of earlier terms', () => script`
+  it('does not reset the election timer on denying a vote or hearing from a stale leader', () => script`
     follower term=3 log=3
     tick 9
     n2: heartbeat term=2
@@ -214,7 +221,7 @@ describe('Figure 2, rules for followers', () => {
 });
 
 describe('Figure 2, rules for candidates', () => {
-  it('on starting an election increments the term, votes for itself, and asks all others', () => script`
+  it('increments currentTerm, votes for itself and sends RequestVote to all other servers', () => script`
     pre-candidate members=5 log=1,1
     n2: pre-vote-response nextTerm=2 granted=true
     n3: pre-vote-response nextTerm=2 granted=true
@@ -227,7 +234,7 @@ describe('Figure 2, rules for candidates', () => {
     > n5: request-vote lastLogIndex=2 lastLogTerm=1 reason=timeout
   `);
 
-  it('draws its election timeout anew, between once and twice electionTicks (§5.2)', () => {
+  it('randomizes each election timeout between 1 and 2 times electionTicks (§5.2)', () => {
     const drawn = [3, 9, 0];
     const below = (bound: number): number => (bound === ELECTION_TICKS ? (drawn.shift() ?? 0) : 0);
     const server = new Server({ options: { random: { below } } });
@@ -238,7 +245,7 @@ describe('Figure 2, rules for candidates', () => {
     expect(sent(server.tick(), 'pre-vote')).toHaveLength(2);
   });
 
-  it('leads once a majority has voted for it', () => script`
+  it('becomes leader on receiving votes from a majority', () => script`
     candidate members=5
     n2: request-vote-response granted=true
     = role=candidate
@@ -246,13 +253,13 @@ describe('Figure 2, rules for candidates', () => {
     = role=leader
   `);
 
-  it('follows a leader of its own term', () => script`
+  it('converts to follower on AppendEntries from a leader of the same term', () => script`
     candidate
     n2: append-entries
     = role=follower leader=n2 votedFor=n1
   `);
 
-  it('starts again after an election timeout', () => script`
+  it('starts a new election when the election timeout elapses', () => script`
     candidate
     tick 10
     > role-changed role=pre-candidate reason=election-timeout
@@ -264,7 +271,7 @@ describe('Figure 2, rules for candidates', () => {
 });
 
 describe('Figure 2, rules for leaders', () => {
-  it('upon election sends to all at once: the noop of its term (§8)', () => script`
+  it('sends a no-op entry to every server upon election (§8)', () => script`
     candidate log=1
     n2: request-vote-response granted=true
     > persist entries=2/2:noop
@@ -274,7 +281,7 @@ describe('Figure 2, rules for leaders', () => {
     = leader=n1
   `);
 
-  it('repeats heartbeats while idle', () => script`
+  it('repeats heartbeats during idle periods', () => script`
     leader
     tick 2
     > n2: heartbeat
@@ -284,7 +291,7 @@ describe('Figure 2, rules for leaders', () => {
     > n3: heartbeat
   `);
 
-  it('appends what a client proposes to its own log', () => script`
+  it('appends a client’s commands to its own log', () => script`
     leader
     propose 10,10
     > persist entries=1/2,1/3
@@ -292,7 +299,7 @@ describe('Figure 2, rules for leaders', () => {
     = log=1,1,1
   `);
 
-  it('sends a follower the entries from nextIndex on', () => script`
+  it('sends a follower the entries starting at nextIndex', () => script`
     leader
     n2: append-entries-accepted matchIndex=1
     propose
@@ -300,19 +307,19 @@ describe('Figure 2, rules for leaders', () => {
     > n2: append-entries prevLogIndex=1 prevLogTerm=1 entries=1/2
   `);
 
-  it('after success advances nextIndex and matchIndex of the follower', () => script`
+  it('updates nextIndex and matchIndex when AppendEntries succeeds', () => script`
     leader
     n2: append-entries-accepted matchIndex=1
     = n2 matchIndex=1 nextIndex=2
   `);
 
-  it('after an inconsistency lowers nextIndex and tries again', () => script`
+  it('lowers nextIndex and retries when AppendEntries fails because of log inconsistency', () => script`
     leader log=1,1,1
     n2: append-entries-rejected prevLogIndex=3 conflictIndex=2
     > n2: append-entries prevLogIndex=1 prevLogTerm=1 entries=1/2,1/3,2/4:noop
   `);
 
-  it('commits an entry of its term that a majority has on disk', () => script`
+  it('commits an entry of its current term once a majority has stored it', () => script`
     leader
     n2: append-entries-accepted matchIndex=1
     > nothing

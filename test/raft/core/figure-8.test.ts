@@ -15,8 +15,8 @@ import {
   n5,
 } from './support/server.ts';
 
-describe('Figure 8: the commit rule (§5.4.2)', () => {
-  it('an entry of an earlier term is not committed by counting, though a majority has it', () => {
+describe('Figure 8, committing entries from previous terms (§5.4.2)', () => {
+  it('does not commit an entry from a previous term by counting replicas', () => {
     const { server } = leader({ members: FIVE, term: 3, log: logOf(1, 2) });
     server.disk();
     server.receive(n2, accepted(server, 2));
@@ -24,7 +24,7 @@ describe('Figure 8: the commit rule (§5.4.2)', () => {
     expect(server.core.commitIndex).toBe(0);
   });
 
-  it('it is committed together with an entry of the leader’s own term', () => {
+  it('commits an entry from a previous term together with one from the current term', () => {
     const { server } = leader({ members: FIVE, term: 3, log: logOf(1, 2) });
     server.disk();
     server.receive(n2, accepted(server, 3));
@@ -33,7 +33,7 @@ describe('Figure 8: the commit rule (§5.4.2)', () => {
     ]);
   });
 
-  it('played through, (a) to (d): what a majority had and nobody committed is overwritten', () => {
+  it('overwrites an uncommitted entry that a majority had stored, as in (c) and (d)', () => {
     const cluster = new Cluster(FIVE, (id) => ({
       term: 3,
       log: logOf(...(id === n5 ? [1, 3] : id === n1 || id === n2 ? [1, 2] : [1])),
@@ -42,10 +42,10 @@ describe('Figure 8: the commit rule (§5.4.2)', () => {
         maxAppendBytes: BYTES_PER_COMMAND - 1,
       },
     }));
-    // (c) S1 leads again and replicates its entry of term 2 to S3, and nothing of its new term.
-    const isOfTheNewTerm = (message: Letter['message']): boolean =>
+    // (c) S1 is reelected, and replicates its entry of term 2 to S3, but no entry of its new term.
+    const carriesEntryOfNewTerm = (message: Letter['message']): boolean =>
       message.kind === 'append-entries' && message.entries.some((entry) => entry.term > 3);
-    cluster.carries = ({ from, to, message }) => from !== n5 && to !== n5 && !isOfTheNewTerm(message);
+    cluster.carries = ({ from, to, message }) => from !== n5 && to !== n5 && !carriesEntryOfNewTerm(message);
     cluster.elect(n1);
     cluster.tick(n1, HEARTBEAT_TICKS);
     cluster.deliverAll();
@@ -58,7 +58,7 @@ describe('Figure 8: the commit rule (§5.4.2)', () => {
     cluster.elect(n5);
     cluster.deliverAll();
     for (const id of [n2, n3, n4]) expect(cluster.terms(id)).toEqual([1, 3, cluster.core(n5).term]);
-    // (e) S1 comes back and follows.
+    // Finally S1 restarts, and follows S5.
     cluster.restart(n1);
     cluster.tick(n5, 2 * HEARTBEAT_TICKS);
     cluster.deliverAll();

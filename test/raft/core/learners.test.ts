@@ -1,3 +1,8 @@
+/*
+ * A learner is a non-voting member. The leader in these tests starts with its no-op entry at index 1, and
+ * `server.disk()` completes its pending writes.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { DifferentHistoryError } from '../../../src/raft/core/errors.ts';
 import { term } from '../../../src/raft/core/ids.ts';
@@ -25,7 +30,7 @@ import { change } from './support/settled-leader.ts';
 describe('learners (dissertation §4.2.1)', () => {
   const members = [voter(n1), voter(n2), learner(n3)];
 
-  it('get the log and count in no majority', () => {
+  it('receive the log but do not count toward a commit', () => {
     const { server } = leader({ members: [n1, n2], snapshot: snapshotOf(0, 0, members) });
     expect(server.core.peers.map(({ id }) => id)).toEqual([n2, n3]);
     server.disk();
@@ -35,7 +40,7 @@ describe('learners (dissertation §4.2.1)', () => {
     expect(server.core.commitIndex).toBe(1);
   });
 
-  it('confirm no reads, and keep no leader in office', () => {
+  it('do not count toward confirming a read or toward check-quorum', () => {
     const { server } = leader({ members: [n1, n2], snapshot: snapshotOf(0, 0, members) });
     server.read(1);
     expect(effectsOf(server.receive(n3, heartbeatAnswer(server, 1)), 'read-ready')).toEqual([]);
@@ -46,7 +51,7 @@ describe('learners (dissertation §4.2.1)', () => {
     expect(server.core.role).toBe('follower');
   });
 
-  it('do not campaign, not even when told to; when the leader is silent they say that there is none', () => {
+  it('never campaign, even on TimeoutNow, but report a lost leader', () => {
     const server = new Server({ id: n3, snapshot: snapshotOf(0, 0, members) });
     server.receive(n1, heartbeat(1));
     server.receive(n1, { kind: 'timeout-now', term: term(1) });
@@ -56,25 +61,25 @@ describe('learners (dissertation §4.2.1)', () => {
     expect(effectsOf(effects, 'role-changed')).toMatchObject([{ leader: null, reason: 'leader-lost' }]);
   });
 
-  it('vote if asked: they may be voters by an entry that has not come to them (raft-rs #57)', () => {
+  it('grant votes, because they may have been promoted without knowing it (raft-rs #57)', () => {
     const server = new Server({ id: n3, snapshot: snapshotOf(0, 0, members) });
     expect(sent(server.receiveDurably(n1, requestVote(1)), 'request-vote-response')).toMatchObject([
       { granted: true },
     ]);
-    const unnamed = new Server({ id: n4 });
-    expect(sent(unnamed.receiveDurably(n1, requestVote(1)), 'request-vote-response')).toMatchObject([
+    const nonMember = new Server({ id: n4 });
+    expect(sent(nonMember.receiveDurably(n1, requestVote(1)), 'request-vote-response')).toMatchObject([
       { granted: true },
     ]);
   });
 
-  it('are handed no leadership', () => {
+  it('cannot be the target of a leadership transfer', () => {
     const { server } = leader({ members: [n1, n2], snapshot: snapshotOf(0, 0, members) });
     server.receive(n3, accepted(server, 1));
     server.step({ kind: 'transfer', to: n3 });
     expect(server.core.transferTarget).toBeNull();
   });
 
-  it('become voters by one more change', () => {
+  it('count toward a commit once a membership change promotes them', () => {
     const { server } = leader({ members: [n1, n2], snapshot: snapshotOf(0, 0, members) });
     server.disk();
     server.receive(n2, accepted(server, 1));
@@ -84,14 +89,14 @@ describe('learners (dissertation §4.2.1)', () => {
     expect(server.core.commitIndex).toBe(2);
   });
 
-  it('begin again with an empty log if the voters have lost what they have', () => {
-    const found = { snapshot: snapshotOf(0, 0, [learner(n1), voter(n2)]), log: logOf(1, 1, 1), term: 1 };
-    const server = new Server(found);
+  it('throw DifferentHistoryError if the leader contradicts their committed entries', () => {
+    const stored = { snapshot: snapshotOf(0, 0, [learner(n1), voter(n2)]), log: logOf(1, 1, 1), term: 1 };
+    const server = new Server(stored);
     server.receive(n2, appendEntries(1, { index: 3, term: 1 }, [], 3));
     const overwrite = appendEntries(2, { index: 1, term: 1 }, [entryOf(2, 2)]);
     expect(() => server.receive(n2, overwrite)).toThrow(DifferentHistoryError);
-    const asked = new Server(found);
-    asked.receive(n2, appendEntries(1, { index: 3, term: 1 }, [], 3));
-    expect(() => asked.receive(n2, appendEntries(2, { index: 3, term: 2 }))).toThrow(DifferentHistoryError);
+    const probed = new Server(stored);
+    probed.receive(n2, appendEntries(1, { index: 3, term: 1 }, [], 3));
+    expect(() => probed.receive(n2, appendEntries(2, { index: 3, term: 2 }))).toThrow(DifferentHistoryError);
   });
 });

@@ -9,8 +9,8 @@ import { majorityOf, reachedByMajority } from '../../../src/raft/core/quorum.ts'
 import { BYTES_PER_COMMAND, entryOf, logOf } from './support/entries.ts';
 import { randomRuns } from '../../support/random-runs.ts';
 
-describe('the log in memory', () => {
-  it('an empty log ends at 0, in term 0', () => {
+describe('Log', () => {
+  it('has last index 0 and last term 0 when empty', () => {
     const log = new Log([]);
     expect([log.lastIndex, log.lastTerm, log.termAt(NO_INDEX), log.termAt(logIndex(1))]).toEqual([
       0,
@@ -20,7 +20,7 @@ describe('the log in memory', () => {
     ]);
   });
 
-  it('slices by bytes, and never to nothing', () => {
+  it('limits a slice by bytes, but returns at least one entry', () => {
     const log = new Log(logOf(1, 1, 1, 1));
     const indexes = (maxBytes: number): readonly number[] =>
       log.slice(logIndex(2), logIndex(4), maxBytes).map(({ index }) => index);
@@ -30,7 +30,7 @@ describe('the log in memory', () => {
     expect(() => log.slice(logIndex(4), logIndex(5), 1000)).toThrow(RaftInvariantError);
   });
 
-  it('counts bytes over any stretch, also after a truncation', () => {
+  it('counts the bytes in an index range, also after a truncation', () => {
     const log = new Log(logOf(1, 1, 1));
     log.truncateFrom(logIndex(2), NO_INDEX);
     log.append([entryOf(2, 2)]);
@@ -39,7 +39,7 @@ describe('the log in memory', () => {
     expect(log.bytesBetween(logIndex(2), logIndex(1))).toBe(0);
   });
 
-  it('lets commands leave memory, and still knows their terms and sizes', () => {
+  it('releases payloads from memory, but keeps their terms and sizes', () => {
     const log = new Log(logOf(1, 1, 2, 2, 2));
     const oldest = log.release(logIndex(4), 2 * BYTES_PER_COMMAND);
     expect(oldest?.index).toBe(3);
@@ -53,31 +53,31 @@ describe('the log in memory', () => {
     expect(() => log.truncateFrom(logIndex(5), NO_INDEX)).toThrow('has left memory');
   });
 
-  it('finds the first conflict, or the first entry that is new', () => {
+  it('finds the first conflicting or new entry', () => {
     const log = new Log(logOf(1, 2, 2));
     expect(log.findConflict(logOf(1, 2))).toBeNull();
     expect(log.findConflict(logOf(1, 3))).toBe(2);
     expect(log.findConflict(logOf(1, 2, 2, 2))).toBe(4);
   });
 
-  it('finds where a term begins and ends', () => {
+  it('finds the first and last index of a term', () => {
     const log = new Log(logOf(1, 1, 3, 3, 3, 7));
     expect([1, 2, 3, 7, 8].map((t) => log.firstIndexFromTerm(term(t)))).toEqual([1, 3, 3, 6, 7]);
     expect([0, 1, 2, 3, 7, 8].map((t) => log.lastIndexOfTerm(term(t)))).toEqual([null, 2, null, 5, 6, null]);
   });
 
-  it('refuses gaps and falling terms', () => {
+  it('throws on index gaps and decreasing terms', () => {
     expect(() => new Log([entryOf(1, 2)])).toThrow(RaftInvariantError);
     expect(() => new Log(logOf(2, 1))).toThrow(RaftInvariantError);
   });
 });
 
-describe('the log after its front was dropped (§7)', () => {
-  const MANY = 5000;
-  const long = (): Log =>
-    new Log(logOf(...Array.from({ length: MANY }, (_, at) => 1 + Math.floor(at / 100))));
+describe('Log after compaction (§7)', () => {
+  const LONG_LOG_LENGTH = 5000;
+  const longLog = (): Log =>
+    new Log(logOf(...Array.from({ length: LONG_LOG_LENGTH }, (_, offset) => 1 + Math.floor(offset / 100))));
 
-  it('still knows index, term and time of the last entry that was dropped, and nothing before it', () => {
+  it('keeps the index and term of the last discarded entry, and nothing earlier', () => {
     const log = new Log(logOf(1, 1, 2, 2));
     log.dropUpTo(logIndex(3));
     expect([log.baseIndex, log.baseTerm, log.firstIndex, log.lastIndex]).toEqual([3, 2, 4, 4]);
@@ -86,7 +86,7 @@ describe('the log after its front was dropped (§7)', () => {
     expect(() => log.slice(logIndex(3), logIndex(4), 1000)).toThrow(RaftInvariantError);
   });
 
-  it('drops nothing twice, and nothing that it does not have', () => {
+  it('ignores a drop below its base, and throws on a drop beyond its end', () => {
     const log = new Log(logOf(1, 1, 1));
     log.dropUpTo(logIndex(2));
     log.dropUpTo(logIndex(1));
@@ -96,25 +96,25 @@ describe('the log after its front was dropped (§7)', () => {
     }).toThrow(RaftInvariantError);
   });
 
-  it('is the same log wherever its front is dropped, its end cut and more appended', () => {
+  it('matches an array model under random drops, truncations and appends', () => {
     const step = fc.record({ kind: fc.constantFrom('drop', 'cut', 'append'), by: fc.nat({ max: 2500 }) });
     fc.assert(
       fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
-        const log = long();
-        const model = Array.from(log.slice(logIndex(1), logIndex(MANY), Infinity));
+        const log = longLog();
+        const model = Array.from(log.slice(logIndex(1), logIndex(LONG_LOG_LENGTH), Infinity));
         for (const { kind, by } of steps) {
           if (kind === 'drop') log.dropUpTo(logIndex(Math.min(log.lastIndex, log.baseIndex + by)));
           if (kind === 'cut')
             log.truncateFrom(logIndex(Math.max(log.firstIndex, log.lastIndex - by)), log.baseIndex);
           if (kind === 'append')
-            log.append(Array.from({ length: by }, (_, at) => entryOf(60, log.lastIndex + 1 + at)));
+            log.append(Array.from({ length: by }, (_, offset) => entryOf(60, log.lastIndex + 1 + offset)));
           model.length = Math.min(model.length, log.lastIndex);
           for (let index = model.length + 1; index <= log.lastIndex; index += 1)
             model.push(log.entryAt(logIndex(index)));
         }
         const entries = log.slice(log.firstIndex, log.lastIndex, Infinity);
         expect(entries.length).toBe(log.lastIndex - log.baseIndex);
-        expect(entries.every((entry, at) => entry === model[log.baseIndex + at])).toBe(true);
+        expect(entries.every((entry, offset) => entry === model[log.baseIndex + offset])).toBe(true);
         expect(log.bytesBetween(log.baseIndex, log.lastIndex)).toBe(
           (log.lastIndex - log.baseIndex) * BYTES_PER_COMMAND,
         );
@@ -123,7 +123,7 @@ describe('the log after its front was dropped (§7)', () => {
     );
   });
 
-  it('lets go of the entries that it dropped', () => {
+  it('no longer holds discarded entries in its EntryChunks', () => {
     const chunks = new EntryChunks(0);
     for (const entry of logOf(...Array.from({ length: 3000 }, () => 1))) chunks.push(entry);
     chunks.dropUpTo(2500);
@@ -134,14 +134,14 @@ describe('the log after its front was dropped (§7)', () => {
     expect(chunks.at(3001)?.index).toBe(3001);
   });
 
-  it('what is covered conflicts with nothing: it is committed, and every leader has the same', () => {
+  it('reports no conflict in the discarded prefix, which is committed', () => {
     const log = new Log(logOf(1, 2, 2));
     log.dropUpTo(logIndex(2));
     expect(log.findConflict(logOf(9, 9, 2))).toBeNull();
     expect(log.findConflict(logOf(1, 2, 3))).toBe(3);
   });
 
-  it('finds where a term begins and ends, as far as it knows', () => {
+  it('finds the first and last index of a term among the remaining entries', () => {
     const log = new Log(logOf(1, 1, 3, 3, 7));
     log.dropUpTo(logIndex(3));
     expect([1, 3, 7, 8].map((t) => log.firstIndexFromTerm(term(t)))).toEqual([4, 4, 5, 6]);
@@ -150,7 +150,7 @@ describe('the log after its front was dropped (§7)', () => {
     expect(log.lastIndexOfTerm(term(3))).toBe(4);
   });
 
-  it('begins anew after a snapshot, empty', () => {
+  it('is empty after a reset to a snapshot, and continues from its index', () => {
     const log = new Log(logOf(1, 1, 1));
     log.reset({ index: logIndex(9), term: term(4) }, 77);
     expect([log.firstIndex, log.lastIndex, log.lastTerm, log.lastClusterTimeMs]).toEqual([10, 9, 4, 77]);
@@ -159,12 +159,12 @@ describe('the log after its front was dropped (§7)', () => {
   });
 });
 
-describe('majorities', () => {
-  it('of one to seven members', () => {
+describe('majority arithmetic', () => {
+  it('majorityOf returns the size of a majority for one to seven voters', () => {
     expect([1, 2, 3, 4, 5, 6, 7].map(majorityOf)).toEqual([1, 2, 2, 3, 3, 4, 4]);
   });
 
-  it('what a majority has reached, in any order', () => {
+  it('reachedByMajority returns the highest value that a majority has reached', () => {
     expect(reachedByMajority([5])).toBe(5);
     expect(reachedByMajority([5, 1, 3])).toBe(3);
     expect(reachedByMajority([4, 1, 2, 3])).toBe(2);

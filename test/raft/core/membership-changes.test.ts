@@ -1,3 +1,9 @@
+/*
+ * Tests tagged `script` list the inputs of server n1, its expected effects (`>`) and its expected state
+ * (`=`); support/script.ts has the syntax. `change n1,n2,~n3` proposes a membership, in which `~` marks a
+ * learner.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { logIndex, type NodeId } from '../../../src/raft/core/ids.ts';
 import type { Member } from '../../../src/raft/core/membership.ts';
@@ -22,11 +28,11 @@ import {
 } from './support/server.ts';
 import { change, settledLeader } from './support/settled-leader.ts';
 
-const refusals = (server: Server, members: readonly Member[]) =>
+const refusalReasons = (server: Server, members: readonly Member[]) =>
   effectsOf(change(server, members), 'change-refused').map(({ reason }) => reason);
 
-describe('changing the membership (dissertation §4.1)', () => {
-  it('one server comes: it is sent the log at once, and the majority is that of the new membership', () => script`
+describe('single-server membership changes (dissertation §4.1)', () => {
+  it('replicates to an added server at once, and commits by a majority of the new membership', () => script`
     settled-leader
     change n1,n2,n3,n4
     > persist entries=1/2:members
@@ -44,7 +50,7 @@ describe('changing the membership (dissertation §4.1)', () => {
     > membership-changed membership=n1,n2,n3,n4 committed=true
   `);
 
-  it('one server goes: the others commit that without it', () => script`
+  it('does not count a removed server toward committing its removal', () => script`
     settled-leader
     change n1,n2
     disk
@@ -54,7 +60,7 @@ describe('changing the membership (dissertation §4.1)', () => {
     = commitIndex=2
   `);
 
-  it('whoever goes is told that its going is committed, and then no more', () => script`
+  it('sends a removed server the commit of its removal, and then stops contacting it', () => script`
     settled-leader
     change n1,n2
     disk
@@ -69,7 +75,7 @@ describe('changing the membership (dissertation §4.1)', () => {
     > n2: heartbeat commitIndex=2
   `);
 
-  it('whoever goes and cannot be told is let go after an election timeout', () => {
+  it('stops contacting an unreachable removed server after an election timeout', () => {
     const server = settledLeader();
     change(server, voters(n1, n2));
     server.disk();
@@ -82,7 +88,7 @@ describe('changing the membership (dissertation §4.1)', () => {
     expect(server.core.peers).toMatchObject([{ id: n2 }]);
   });
 
-  it('whoever goes and lacks what only a snapshot has is let go, though it answers', () => {
+  it('stops contacting a removed server that needs a snapshot, although it responds', () => {
     const { server } = leader({ members: THREE });
     server.disk();
     for (let n = 0; n < 20; n += 1) server.propose();
@@ -98,13 +104,13 @@ describe('changing the membership (dissertation §4.1)', () => {
     server.disk();
     server.receive(n2, accepted(server, 22));
     expect(server.core.peers.map(({ id }) => id)).toEqual([n2, n3]);
-    // The driver has given the snapshot up: that disk is full, say, and was taken out of service for it.
+    // The driver gives up sending the snapshot, for example because n3 was removed for having a full disk.
     server.step({ kind: 'snapshot-not-sent', to: n3 });
     server.receive(n3, heartbeatAnswer(server));
     expect(server.core.peers.map(({ id }) => id)).toEqual([n2]);
   });
 
-  it('is refused by whoever does not lead, and while leadership is handed over', () => script`
+  it('refuses a change during a leadership transfer, and on a follower', () => script`
     settled-leader
     propose
     transfer n2
@@ -115,7 +121,7 @@ describe('changing the membership (dissertation §4.1)', () => {
     > change-refused reason=not-leader
   `);
 
-  it('one change at a time: the next waits until the one before is committed', () => script`
+  it('refuses a change until the previous one is committed', () => script`
     settled-leader
     change n1,n2,n3,n4
     change n1,n2,n3
@@ -130,12 +136,12 @@ describe('changing the membership (dissertation §4.1)', () => {
     > membership-changed membership=n1,n2,n3 committed=false
   `);
 
-  it('a leader of a new term waits also for the change that it found in its log', () => {
+  it('refuses a change while one from a previous leader is uncommitted', () => {
     const { server } = leader({ log: [entryOf(1, 1), membersEntry(1, 2, voters(...THREE))], term: 1 });
-    expect(refusals(server, voters(n1, n2))).toEqual(['another-change-under-way']);
+    expect(refusalReasons(server, voters(n1, n2))).toEqual(['another-change-under-way']);
   });
 
-  it('one voter at a time, in whichever way it comes or goes', () => script`
+  it('refuses to add, remove or demote more than one voter at a time', () => script`
     settled-leader
     change n1,n2,n3,n4,n5
     > change-refused reason=too-many-at-once
@@ -145,7 +151,7 @@ describe('changing the membership (dissertation §4.1)', () => {
     > change-refused reason=too-many-at-once
   `);
 
-  it('somebody stays', () => script`
+  it('refuses a membership without voters', () => script`
     leader members=1
     disk
     change
@@ -154,17 +160,17 @@ describe('changing the membership (dissertation §4.1)', () => {
     > change-refused reason=nobody-left
   `);
 
-  it('nothing that could never be committed: too few of those that would be left are heard and count', () => {
+  it('refuses a change if no majority of the new voters is reachable', () => {
     const server = settledLeader();
     for (let ticks = 0; ticks < ELECTION_TICKS; ticks += 1) {
       server.tick();
       server.receive(n3, heartbeatAnswer(server));
     }
-    expect(refusals(server, voters(n1, n2))).toEqual(['too-few-would-count']);
-    expect(refusals(server, voters(n1, n3))).toEqual([]);
+    expect(refusalReasons(server, voters(n1, n2))).toEqual(['too-few-would-count']);
+    expect(refusalReasons(server, voters(n1, n3))).toEqual([]);
   });
 
-  it('nothing that counts on somebody whom this leader has not heard yet', () => script`
+  it('refuses a change that depends on a voter the new leader has not heard from yet', () => script`
     candidate
     n2: request-vote-response granted=true
     disk
@@ -178,19 +184,19 @@ describe('changing the membership (dissertation §4.1)', () => {
     > membership-changed membership=n1,n3 committed=false
   `);
 
-  it('any number of learners and folders may change at once: they change no majority', () => {
+  it('allows any number of learners and data folder IDs to change at once', () => {
     const server = settledLeader();
     const members = [voter(n1, 'another'), voter(n2, 'another'), voter(n3), learner(n4), learner(n5)];
-    expect(refusals(server, members)).toEqual([]);
+    expect(refusalReasons(server, members)).toEqual([]);
   });
 
-  it('a membership that is proposed like another entry is a mistake of the driver', () => {
+  it('throws if a membership entry is proposed as an ordinary entry', () => {
     expect(() => settledLeader().propose({ ...command(), kind: 'members' })).toThrow(/membership/);
   });
 });
 
-describe('the bug of 2015 in single-server changes', () => {
-  it('a leader changes nothing before an entry of its own term is committed', () => script`
+describe('the 2015 bug in single-server membership changes', () => {
+  it('is avoided by refusing changes until the leader has committed an entry of its term', () => script`
     leader
     disk
     change n1,n2
@@ -202,37 +208,40 @@ describe('the bug of 2015 in single-server changes', () => {
     > membership-changed membership=n1,n2 committed=false
   `);
 
-  it('so the changes of two leaders, neither of which has the other’s, cannot both be committed', () => {
+  it('cannot make two leaders commit competing membership changes', () => {
     const FOUR = [n1, n2, n3, n4];
     const cluster = new Cluster(FIVE, () => ({ members: FOUR }));
     cluster.elect(n1);
     cluster.pass(4);
-    // n1 lets n5 in, and only the two of them get that entry.
+    // n1 adds n5, and only those two receive the entry.
     cluster.carries = ({ from, to }) => [n1, n5].includes(from) && [n1, n5].includes(to);
     cluster.changeMembers(n1, voters(...FIVE));
     cluster.pass(2);
-    // The others elect a second leader, which commits nothing yet. Without the rule it could remove n1 at once...
+    // The others elect a second leader, which commits nothing yet. Without the rule, it could remove n1 at
+    // once.
     const among =
       (...ids: readonly NodeId[]) =>
       ({ from, to }: Letter) =>
         ids.includes(from) && ids.includes(to);
-    cluster.carries = (letter) =>
-      among(n2, n3, n4)(letter) && letter.message.kind !== 'append-entries-accepted';
+    cluster.carries = (envelope) =>
+      among(n2, n3, n4)(envelope) && envelope.message.kind !== 'append-entries-accepted';
     cluster.pass(60);
     const second = cluster.leaders.find((id) => id !== n1) ?? n1;
     const [third = n1, fourth = n1] = [n2, n3, n4].filter((id) => id !== second);
-    const without = voters(n2, n3, n4);
-    expect(effectsOf(cluster.changeMembers(second, without), 'change-refused')).toMatchObject([
+    const withoutN1 = voters(n2, n3, n4);
+    expect(effectsOf(cluster.changeMembers(second, withoutN1), 'change-refused')).toMatchObject([
       { reason: 'leader-too-new' },
     ]);
-    // ...by a majority of its three...
+    // With the rule, it must first commit an entry of its term on three of the four servers. Only then can
+    // two of the remaining three commit the removal.
     cluster.carries = among(second, third, fourth);
     cluster.pass(4);
     cluster.carries = among(second, third);
-    cluster.changeMembers(second, without);
+    cluster.changeMembers(second, withoutN1);
     cluster.pass(2);
     expect(cluster.core(second).membershipCommitted).toBe(true);
-    // ...and n1 lead on by a majority of its five that does not meet it. Now the fourth has an entry of a later term.
+    // Without the rule, n1 could now be reelected by three of its five, none of which has the removal. But
+    // `fourth` has an entry of a later term, and denies its vote.
     cluster.carries = among(n1, fourth, n5);
     cluster.pass(60);
     expect(cluster.leaders).not.toContain(n1);

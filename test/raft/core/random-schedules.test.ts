@@ -1,3 +1,8 @@
+/*
+ * A schedule is a list of random numbers, each of which picks the next event in a simulated cluster. Raft's
+ * safety properties are checked throughout, and `heal` checks that the cluster recovers.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CHOICES, ChangingSchedule, PLAIN_CHOICES } from './support/changing-schedule.ts';
@@ -6,28 +11,28 @@ import { randomRuns } from '../../support/random-runs.ts';
 
 const RUNS = randomRuns(60);
 
-/** No log is compacted, no membership changed, and no disk forgets. */
+/** One event of the basic kinds: no compaction, membership change or lost disk. */
 const choice = fc
   .tuple(fc.nat(1_000), fc.nat(PLAIN_CHOICES - 1))
-  .map(([which, what]) => which * CHOICES + what);
+  .map(([argument, kind]) => argument * CHOICES + kind);
 const choices = fc.array(fc.noBias(choice), { minLength: 300, maxLength: 1500, size: 'max' });
 
-describe('random schedules of loss, repetition, disorder, crashes and slow disks', () => {
+describe('random schedules with lost, duplicated and reordered messages, crashes and slow disks', () => {
   it.each([
     ['three', THREE],
     ['five', FIVE],
-  ] as const)('with %s nodes no promise is broken, and after healing everything goes on', (_, ids) => {
+  ] as const)('stay safe and recover after healing, with %s nodes', (_, ids) => {
     let elections = 0;
     let commits = 0;
     const check = (list: readonly number[]): void => {
       const schedule = new ChangingSchedule(ids, []);
       schedule.play(list);
-      elections += schedule.promises.leaderCount;
-      commits += schedule.promises.committedCount;
+      elections += schedule.safety.leaderCount;
+      commits += schedule.safety.committedCount;
       schedule.heal();
     };
     fc.assert(fc.property(choices, check), { numRuns: RUNS });
-    // A schedule in which nothing happens breaks no promise either: see that things happen.
+    // An idle schedule is trivially safe, so check that elections and commits happened.
     expect([elections > RUNS, commits > RUNS]).toEqual([true, true]);
   });
 });

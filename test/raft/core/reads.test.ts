@@ -1,3 +1,9 @@
+/*
+ * Linearizable reads by ReadIndex. The leader confirms that it still leads with a round of heartbeats,
+ * numbered by `readSeq`. Tests tagged `script` list the inputs of server n1, its expected effects (`>`) and
+ * its expected state (`=`); support/script.ts has the syntax.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { readId } from '../../../src/base/ordered-log.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
@@ -27,29 +33,29 @@ const readRequest = (requestTerm: number, id: number): Message => ({
   id,
 });
 
-const readAnswer = (answerTerm: number, id: number, readIndex: number | null): Message => ({
+const readResponse = (answerTerm: number, id: number, readIndex: number | null): Message => ({
   kind: 'read-index-response',
   term: term(answerTerm),
   id,
   readIndex: readIndex === null ? null : logIndex(readIndex),
 });
 
-/** A leader that has committed its noop at index 1. */
-function established(): Server {
+/** A leader that has committed its no-op entry at index 1. */
+function establishedLeader(): Server {
   const { server } = leader();
   server.disk();
   server.receive(n2, accepted(server, 1));
   return server;
 }
 
-/** A leader that has committed its noop at index 1. */
+/** The same leader as `establishedLeader`, as the first lines of a script. */
 const ESTABLISHED = `
   leader
   disk
   n2: append-entries-accepted matchIndex=1`;
 
 describe('ReadIndex on the leader (dissertation §6.4)', () => {
-  it('asks all at once, and is ready when a majority has answered that round', () => script`
+  it('starts a heartbeat round at once, and confirms the read when a majority responds', () => script`
     ${ESTABLISHED}
     read 1
     > n2: heartbeat commitIndex=1 readSeq=1
@@ -58,7 +64,7 @@ describe('ReadIndex on the leader (dissertation §6.4)', () => {
     > read-ready id=1 index=1
   `);
 
-  it('an answer to an earlier round confirms nothing that was asked after it', () => script`
+  it('does not confirm a read with a response to an earlier round', () => script`
     ${ESTABLISHED}
     read 1
     n2: heartbeat-response readSeq=1
@@ -70,7 +76,7 @@ describe('ReadIndex on the leader (dissertation §6.4)', () => {
     > n3: append-entries leaderCommit=1
   `);
 
-  it('one of four others is no majority of five', () => script`
+  it('counts a duplicate heartbeat response only once', () => script`
     leader members=5
     read 1
     n2: heartbeat-response readSeq=1
@@ -82,7 +88,7 @@ describe('ReadIndex on the leader (dissertation §6.4)', () => {
     > n3: append-entries prevLogIndex=1 prevLogTerm=1
   `);
 
-  it('a new leader’s reads wait for the noop of its own term', () => script`
+  it('uses a new leader’s uncommitted no-op entry as the read index', () => script`
     leader log=1,1,1
     read 1
     n2: heartbeat-response readSeq=1
@@ -91,7 +97,7 @@ describe('ReadIndex on the leader (dissertation §6.4)', () => {
     = commitIndex=0
   `);
 
-  it('many reads share a round: those that come while one is under way wait for the next', () => script`
+  it('batches the reads that arrive during a round into the next round', () => script`
     ${ESTABLISHED}
     read 1
     read 2
@@ -108,8 +114,8 @@ describe('ReadIndex on the leader (dissertation §6.4)', () => {
     > n3: append-entries leaderCommit=1
   `);
 
-  it('answers every follower whose read a round confirms (tikv #4071)', () => {
-    const server = established();
+  it('responds to every follower whose read a round confirms (tikv #4071)', () => {
+    const server = establishedLeader();
     server.read(1);
     for (const follower of [n2, n3]) server.receive(follower, readRequest(server.core.term, 7));
     server.receive(n2, heartbeatAnswer(server, 1));
@@ -120,15 +126,15 @@ describe('ReadIndex on the leader (dissertation §6.4)', () => {
     expect(answers.map(({ to }) => to)).toEqual([n2, n3]);
   });
 
-  it('the only voter answers the read of a learner at once (etcd #10589)', () => {
+  it('responds to a learner’s read at once if the leader is the only voter (etcd #10589)', () => {
     const { server } = leader({ members: [n1], snapshot: snapshotOf(0, 0, [voter(n1), learner(n2)]) });
     server.disk();
     const { term: current } = server.core;
     const effects = effectsOf(server.receive(n2, readRequest(current, 7)), 'send');
-    expect(effects.map(({ message }) => message)).toContainEqual(readAnswer(current, 7, 1));
+    expect(effects.map(({ message }) => message)).toContainEqual(readResponse(current, 7, 1));
   });
 
-  it('if a round’s messages are lost the next heartbeat begins the next', () => script`
+  it('starts a new round with the next heartbeat if a round’s messages are lost', () => script`
     ${ESTABLISHED}
     read 1
     read 2
@@ -140,7 +146,7 @@ describe('ReadIndex on the leader (dissertation §6.4)', () => {
     > read-ready id=2 index=1
   `);
 
-  it('the index is the commit index at the read’s arrival, not at its answer', () => script`
+  it('uses the commit index at the read’s arrival, not at its confirmation', () => script`
     ${ESTABLISHED}
     read 1
     propose
@@ -151,7 +157,7 @@ describe('ReadIndex on the leader (dissertation §6.4)', () => {
     > read-ready id=1 index=1
   `);
 
-  it('a group of one answers at once', () => script`
+  it('confirms a read at once in a single-server cluster', () => script`
     follower members=1
     tick 10
     disk
@@ -159,7 +165,7 @@ describe('ReadIndex on the leader (dissertation §6.4)', () => {
     > read-ready id=1 index=1
   `);
 
-  it('what waits is refused when leadership is lost, to its own driver and to followers', () => script`
+  it('fails pending local and forwarded reads when leadership is lost', () => script`
     ${ESTABLISHED}
     read 1
     n3: read-index-request id=77
@@ -171,7 +177,7 @@ describe('ReadIndex on the leader (dissertation §6.4)', () => {
     > n3: read-index-response id=77
   `);
 
-  it('an answer after leadership was lost and won again confirms nothing of before', () => script`
+  it('does not confirm a read with a response that arrives after stepping down', () => script`
     ${ESTABLISHED}
     read 1
     tick 10
@@ -180,14 +186,14 @@ describe('ReadIndex on the leader (dissertation §6.4)', () => {
     > nothing
   `);
 
-  it('whoever refuses an earlier leader’s heartbeat confirms no round, for its answer may meet a leader of its own term', () => script`
+  it('is not confirmed by a response to a stale heartbeat, which omits readSeq', () => script`
     follower term=5
     n2: heartbeat term=4 readSeq=10
     > n2: heartbeat-response
   `);
 
-  it('does not gather reads without end', () => {
-    const server = established();
+  it('fails further reads once 10,000 are pending', () => {
+    const server = establishedLeader();
     for (let id = 0; id < 10_000; id += 1) server.read(id);
     expect(server.read(10_000)).toEqual([{ kind: 'read-failed', id: 10_000, reason: 'too-many' }]);
     expect(sent(server.receive(n2, readRequest(1, 5)), 'read-index-response')).toMatchObject([
@@ -202,10 +208,10 @@ describe('ReadIndex on a follower', () => {
     server.receive(n2, heartbeat(1));
     return server;
   };
-  const ask = (server: Server, id: number): number =>
+  const sendRead = (server: Server, id: number): number =>
     sent(server.read(id), 'read-index-request', n2)[0]?.id ?? -1;
 
-  it('asks the leader under a number of its own and passes the answer on', () => script`
+  it('requests the read index from the leader under its own request ID', () => script`
     follower term=1
     n2: heartbeat
     read 8
@@ -214,44 +220,44 @@ describe('ReadIndex on a follower', () => {
     > read-ready id=8 index=5
   `);
 
-  it('uses each number once, and other numbers in its next life', () => {
-    const life = (seed: number): Server => {
+  it('uses a new request ID for each read, and a different range after a restart', () => {
+    const followerWithSeed = (seed: number): Server => {
       const server = new Server({ term: 1, options: { random: seededRandom(seed) } });
       server.receive(n2, heartbeat(1));
       return server;
     };
-    const first = life(1);
-    expect(ask(first, 1)).not.toBe(ask(first, 2));
-    const second = life(2);
-    expect(Math.abs(ask(second, 1) - ask(first, 3))).toBeGreaterThan(1_000_000);
+    const first = followerWithSeed(1);
+    expect(sendRead(first, 1)).not.toBe(sendRead(first, 2));
+    const second = followerWithSeed(2);
+    expect(Math.abs(sendRead(second, 1) - sendRead(first, 3))).toBeGreaterThan(1_000_000);
   });
 
-  it('ignores answers that nobody waits for: repeated, from a stranger to the question, or of another number', () => {
+  it('ignores a response that is a duplicate, has an unknown ID or is not from the leader', () => {
     const server = follower();
-    const number = ask(server, 8);
-    expect(server.receive(n2, readAnswer(1, number + 1, 5))).toEqual([]);
-    expect(server.receive(n3, readAnswer(1, number, 5))).toEqual([]);
-    server.receive(n2, readAnswer(1, number, 5));
-    expect(server.receive(n2, readAnswer(1, number, 5))).toEqual([]);
+    const requestId = sendRead(server, 8);
+    expect(server.receive(n2, readResponse(1, requestId + 1, 5))).toEqual([]);
+    expect(server.receive(n3, readResponse(1, requestId, 5))).toEqual([]);
+    server.receive(n2, readResponse(1, requestId, 5));
+    expect(server.receive(n2, readResponse(1, requestId, 5))).toEqual([]);
   });
 
-  it('says so when the leader refuses, when there is none, and when no answer comes', () => {
+  it('fails the read if the leader refuses, does not respond, or is unknown', () => {
     const server = follower();
-    const refused = ask(server, 1);
-    expect(server.receive(n2, readAnswer(1, refused, null))).toMatchObject([
+    const refused = sendRead(server, 1);
+    expect(server.receive(n2, readResponse(1, refused, null))).toMatchObject([
       { id: 1, reason: 'refused-by-leader' },
     ]);
-    const unanswered = ask(server, 2);
+    const unanswered = sendRead(server, 2);
     server.tick(ELECTION_TICKS - 1);
     server.receive(n2, heartbeat(1));
     expect(effectsOf(server.tick(), 'read-failed')).toEqual([
       { kind: 'read-failed', id: 2, reason: 'timed-out' },
     ]);
-    expect(server.receive(n2, readAnswer(1, unanswered, 5))).toEqual([]);
+    expect(server.receive(n2, readResponse(1, unanswered, 5))).toEqual([]);
     expect(new Server().read(3)).toEqual([{ kind: 'read-failed', id: 3, reason: 'no-leader' }]);
   });
 
-  it('gives up what waits when the leader changes, and ignores the old one’s answer', () => script`
+  it('fails pending reads when the leader changes, and ignores the old leader’s response', () => script`
     follower term=1
     n2: heartbeat
     read 1
@@ -264,7 +270,7 @@ describe('ReadIndex on a follower', () => {
     > nothing
   `);
 
-  it('a pre-candidate knows no leader', () => script`
+  it('fails with no-leader once the follower has become a pre-candidate', () => script`
     follower term=1
     n2: heartbeat
     tick 10
@@ -272,7 +278,7 @@ describe('ReadIndex on a follower', () => {
     > read-failed id=1 reason=no-leader
   `);
 
-  it('whoever does not lead refuses at once', () => {
+  it('refuses a read index request sent to a follower, or sent in a stale term', () => {
     expect(sent(follower().receive(n3, readRequest(1, 4)), 'read-index-response')).toEqual([
       { kind: 'read-index-response', term: 1, id: 4, readIndex: null },
     ]);
@@ -281,7 +287,7 @@ describe('ReadIndex on a follower', () => {
     ]);
   });
 
-  it('through a whole cluster: ready at an index that covers what was committed before', () => {
+  it('returns an index that covers all earlier commits in a cluster', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
     cluster.propose(n1);
@@ -293,16 +299,18 @@ describe('ReadIndex on a follower', () => {
     ]);
   });
 
-  it('a leader cut off from its followers serves no read, while the others elect another', () => {
+  it('fails the read of a partitioned leader instead of serving stale data', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
     cluster.isolate(n1);
     cluster.step(n1, { kind: 'read', id: readId(1) });
     cluster.pass(60);
-    const told = cluster.effects.filter(
+    const readResults = cluster.effects.filter(
       ({ effect }) => effect.kind === 'read-ready' || effect.kind === 'read-failed',
     );
-    expect(told).toEqual([{ node: n1, effect: { kind: 'read-failed', id: 1, reason: 'leadership-lost' } }]);
+    expect(readResults).toEqual([
+      { node: n1, effect: { kind: 'read-failed', id: 1, reason: 'leadership-lost' } },
+    ]);
     expect(cluster.leaders).not.toContain(n1);
   });
 });

@@ -1,3 +1,8 @@
+/*
+ * `settledLeader()` is n1 as the leader of n1 to n3, with entry 1 committed, so a membership change becomes
+ * entry 2. `server.disk()` completes its pending writes.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { term } from '../../../src/raft/core/ids.ts';
 import { Cluster } from './support/cluster.ts';
@@ -26,7 +31,7 @@ import {
 import { change, settledLeader } from './support/settled-leader.ts';
 
 describe('a leader that removes itself (dissertation §4.2.2)', () => {
-  it('does not count itself as heard', () => {
+  it('does not count itself for check-quorum', () => {
     const server = settledLeader();
     change(server, voters(n2, n3));
     server.disk();
@@ -37,7 +42,7 @@ describe('a leader that removes itself (dissertation §4.2.2)', () => {
     expect(server.core.role).toBe('follower');
   });
 
-  it('does not count itself from then on', () => {
+  it('does not count itself toward a commit', () => {
     const server = settledLeader();
     change(server, voters(n2, n3));
     server.disk();
@@ -45,7 +50,7 @@ describe('a leader that removes itself (dissertation §4.2.2)', () => {
     expect(server.core.commitIndex).toBe(1);
   });
 
-  it('leads on until that is committed, and then makes way: first it tells the others, and lets the best take over', () => {
+  it('steps down once the removal commits, and hands over to the most up-to-date follower', () => {
     const server = settledLeader();
     change(server, voters(n2, n3));
     server.propose();
@@ -60,7 +65,7 @@ describe('a leader that removes itself (dissertation §4.2.2)', () => {
     expect(sent(effects, 'timeout-now', n2)).toEqual([]);
   });
 
-  it('does the same if it becomes a learner', () => {
+  it('also steps down when it demotes itself to a learner', () => {
     const server = settledLeader();
     change(server, [learner(n1), ...voters(n2, n3)]);
     server.disk();
@@ -69,7 +74,7 @@ describe('a leader that removes itself (dissertation §4.2.2)', () => {
     expect(server.core.role).toBe('follower');
   });
 
-  it('and then never campaigns', () => {
+  it('never campaigns after the removal has committed', () => {
     const server = settledLeader();
     change(server, voters(n2, n3));
     server.receive(n2, accepted(server, 2));
@@ -77,7 +82,7 @@ describe('a leader that removes itself (dissertation §4.2.2)', () => {
     expect(sent(server.tick(10 * ELECTION_TICKS), 'pre-vote')).toEqual([]);
   });
 
-  it('in a cluster the others go on at once', () => {
+  it('is replaced by a new leader without an election timeout', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
     cluster.pass(4);
@@ -87,7 +92,7 @@ describe('a leader that removes itself (dissertation §4.2.2)', () => {
     expect(cluster.leaders).not.toContain(n1);
   });
 
-  it('campaigns as long as its removal is not committed: nobody else may be electable (Figure 4.6)', () => {
+  it('may still be elected while its removal is uncommitted (Figure 4.6)', () => {
     const log = [entryOf(1, 1), membersEntry(1, 2, voters(n2))];
     const server = new Server({ members: [n1, n2], log, term: 1 });
     expect(sent(server.tick(ELECTION_TICKS), 'pre-vote', n2)).toHaveLength(1);
@@ -103,8 +108,8 @@ describe('a leader that removes itself (dissertation §4.2.2)', () => {
   });
 });
 
-describe('servers that were removed and do not know it (dissertation §4.2.3)', () => {
-  it('unseat nobody: whoever hears a leader does not listen, and the leader does not either', () => {
+describe('removed servers that are unaware of their removal (dissertation §4.2.3)', () => {
+  it('cannot depose the leader by requesting votes in a higher term', () => {
     const server = settledLeader();
     change(server, voters(n1, n2));
     server.disk();
@@ -115,7 +120,7 @@ describe('servers that were removed and do not know it (dissertation §4.2.3)', 
     expect([server.core.role, server.core.term]).toEqual(['leader', before]);
   });
 
-  it('count for nothing, whatever they grant', () => {
+  it('do not count toward a majority of pre-votes', () => {
     const log = [membersEntry(1, 1, voters(n1, n2, n3))];
     const server = new Server({ members: FIVE, log, term: 1 });
     server.tick(ELECTION_TICKS);
@@ -128,7 +133,7 @@ describe('servers that were removed and do not know it (dissertation §4.2.3)', 
 });
 
 describe('a candidate that was removed', () => {
-  it('gives up when an old leader’s snapshot shows that this is committed', () => {
+  it('abandons its election when an old leader’s snapshot shows the removal as committed', () => {
     const rest = voters(n2, n3);
     const log = [entryOf(1, 1), membersEntry(1, 2, rest), entryOf(1, 3)];
     const { server } = candidate({ log });
@@ -140,8 +145,8 @@ describe('a candidate that was removed', () => {
   });
 });
 
-describe('a member that is removed and added again before it has heard of either', () => {
-  it('is no longer leaving', () => {
+describe('a member that is removed and re-added before it has received either change', () => {
+  it('is no longer marked as leaving by the leader', () => {
     const server = settledLeader();
     change(server, voters(n1, n2));
     server.disk();

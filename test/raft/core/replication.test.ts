@@ -1,3 +1,9 @@
+/*
+ * Log replication (§5.3). The leader keeps each follower in a progress state: probe, optimistic or replicate.
+ * Tests tagged `script` list the inputs of server n1, its expected effects (`>`) and its expected state
+ * (`=`); support/script.ts has the syntax. `2/3` is the entry of term 2 at index 3.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { logIndex } from '../../../src/raft/core/ids.ts';
 import { Cluster } from './support/cluster.ts';
@@ -6,7 +12,7 @@ import { command } from './support/entries.ts';
 import { HEARTBEAT_TICKS, leader, n1, n2, THREE } from './support/server.ts';
 
 describe('proposals', () => {
-  it('whoever does not lead refuses, and says who does', () => script`
+  it('are refused by a follower, with the leader’s ID if it is known', () => script`
     follower term=1
     propose
     > proposal-refused reason=not-leader
@@ -15,7 +21,7 @@ describe('proposals', () => {
     > proposal-refused reason=not-leader leader=n3
   `);
 
-  it('a leader that cannot commit takes only so many bytes', () => script`
+  it('are refused while the uncommitted entries exceed maxUncommittedBytes', () => script`
     leader maxUncommittedBytes=20
     propose 10,10
     propose
@@ -28,7 +34,7 @@ describe('proposals', () => {
     > n2: append-entries prevLogIndex=4 prevLogTerm=1 entries=1/5 leaderCommit=4
   `);
 
-  it('cluster time never falls from one entry to the next', () => {
+  it('get a cluster time that never decreases from one entry to the next', () => {
     const { server } = leader();
     server.propose({ ...command(), clusterTimeMs: 50 }, { ...command(), clusterTimeMs: 40 });
     server.propose({ ...command(), clusterTimeMs: 45 });
@@ -37,9 +43,9 @@ describe('proposals', () => {
   });
 });
 
-/** Of these leaders n3 is the follower whose vote came too late to count. */
-describe('probe: the leader does not know where the logs part', () => {
-  it('one AppendEntries at a time', () => script`
+/** In these scripts n3's vote arrived after the election was won, so n3 starts in the probe state. */
+describe('the probe state, in which the follower’s last matching entry is unknown', () => {
+  it('allows only one AppendEntries in flight', () => script`
     leader
     propose
     > persist entries=1/2
@@ -47,13 +53,13 @@ describe('probe: the leader does not know where the logs part', () => {
     = n3 progress=probe
   `);
 
-  it('a heartbeat’s answer asks again, with no entries', () => script`
+  it('repeats the probe, without entries, on a heartbeat response', () => script`
     leader
     n3: heartbeat-response
     > n3: append-entries
   `);
 
-  it('an acceptance turns it into replicate, and what waited is sent', () => script`
+  it('changes to replicate on an acknowledgement, and sends the waiting entries', () => script`
     leader
     propose
     n3: append-entries-accepted matchIndex=1
@@ -61,19 +67,19 @@ describe('probe: the leader does not know where the logs part', () => {
     = n3 progress=replicate
   `);
 
-  it('if the leader has the conflicting term too, it goes on after its last entry of it', () => script`
+  it('resumes after the leader’s last entry of the conflicting term, if it has that term', () => script`
     leader log=1,2,2,4,4
     n3: append-entries-rejected prevLogIndex=5 conflictTerm=2 conflictIndex=2
     > n3: append-entries prevLogIndex=3 prevLogTerm=2 entries=4/4,4/5,5/6:noop
   `);
 
-  it('if not, it skips the whole term of the follower', () => script`
+  it('skips the follower’s whole conflicting term if the leader lacks that term', () => script`
     leader log=1,2,4,4,4
     n3: append-entries-rejected prevLogIndex=5 conflictTerm=3 conflictIndex=3
     > n3: append-entries prevLogIndex=2 prevLogTerm=2 entries=4/3,4/4,4/5,5/6:noop
   `);
 
-  it('a rejection of a question that was not the last is ignored', () => script`
+  it('ignores a rejection of any probe but the latest', () => script`
     leader log=1,1,1
     n3: append-entries-rejected prevLogIndex=2 conflictIndex=1
     > nothing
@@ -85,8 +91,8 @@ describe('probe: the leader does not know where the logs part', () => {
   `);
 });
 
-describe('optimistic: who has just voted for the leader most likely has what it has (dissertation §10.2.2)', () => {
-  it('is sent entries ahead, behind the noop of the term, before it has said where its log ends', () => script`
+describe('the optimistic state, for a follower that just voted for the leader (dissertation §10.2.2)', () => {
+  it('sends new entries after the no-op without waiting for an acknowledgement', () => script`
     candidate log=1,1
     n2: request-vote-response granted=true
     > persist entries=2/3:noop
@@ -99,14 +105,14 @@ describe('optimistic: who has just voted for the leader most likely has what it 
     = n2 progress=optimistic matchIndex=0 nextIndex=5
   `);
 
-  it('an acceptance of the first of them turns it into replicate', () => script`
+  it('changes to replicate on the first acknowledgement', () => script`
     leader log=1,1
     propose
     n2: append-entries-accepted matchIndex=3
     = n2 progress=replicate matchIndex=3 nextIndex=5
   `);
 
-  it('a rejection means that it lacked some: they are probed for, and what was sent ahead is sent again', () => script`
+  it('changes to probe on a rejection, and resends the entries', () => script`
     leader log=1,1,1
     propose
     n2: append-entries-rejected prevLogIndex=3 conflictIndex=2
@@ -116,7 +122,7 @@ describe('optimistic: who has just voted for the leader most likely has what it 
     > nothing
   `);
 
-  it('no more bytes than the window takes', () => script`
+  it('keeps at most maxInflightBytes in flight', () => script`
     leader log=1,1 maxInflightBytes=20
     propose 10,10,10,10
     > persist entries=2/4,2/5,2/6,2/7
@@ -126,7 +132,7 @@ describe('optimistic: who has just voted for the leader most likely has what it 
     = n2 nextIndex=6
   `);
 
-  it('a heartbeat’s answer that comes before any acceptance asks whether what was sent has come', () => script`
+  it('sends an empty AppendEntries if a heartbeat response precedes any acknowledgement', () => script`
     leader log=1,1
     propose
     n2: heartbeat-response
@@ -134,8 +140,8 @@ describe('optimistic: who has just voted for the leader most likely has what it 
   `);
 });
 
-describe('replicate: entries are sent ahead of their acknowledgement', () => {
-  it('without waiting for answers', () => script`
+describe('the replicate state, in which entries are pipelined', () => {
+  it('sends entries without waiting for acknowledgements', () => script`
     leader
     n2: append-entries-accepted matchIndex=1
     propose
@@ -150,7 +156,7 @@ describe('replicate: entries are sent ahead of their acknowledgement', () => {
     = n2 matchIndex=1 nextIndex=5
   `);
 
-  it('no more bytes than the window takes, and more as acknowledgements free it', () => script`
+  it('keeps at most maxInflightBytes in flight, and sends more after an acknowledgement', () => script`
     leader maxInflightBytes=30
     n2: append-entries-accepted matchIndex=1
     propose 10,10,10,10,10
@@ -160,7 +166,7 @@ describe('replicate: entries are sent ahead of their acknowledgement', () => {
     > n2: append-entries prevLogIndex=4 prevLogTerm=1 entries=1/5,1/6
   `);
 
-  it('no more bytes in one message than allowed, but always one entry', () => script`
+  it('limits a message to maxAppendBytes, but always includes one entry', () => script`
     leader maxAppendBytes=20
     n2: append-entries-accepted matchIndex=1
     propose 10,10,10,50,10
@@ -171,7 +177,7 @@ describe('replicate: entries are sent ahead of their acknowledgement', () => {
     > n2: append-entries prevLogIndex=5 prevLogTerm=1 entries=1/6
   `);
 
-  it('an entry larger than the window is sent when nothing else is under way', () => script`
+  it('sends an entry larger than maxInflightBytes when nothing else is in flight', () => script`
     leader maxInflightBytes=10
     n2: append-entries-accepted matchIndex=1
     propose 10,50
@@ -181,7 +187,7 @@ describe('replicate: entries are sent ahead of their acknowledgement', () => {
     > n2: append-entries prevLogIndex=2 prevLogTerm=1 entries=1/3
   `);
 
-  it('a rejection says that something was lost: back to probing, from there', () => script`
+  it('changes to probe on a rejection, and resends from the first missing entry', () => script`
     leader
     n2: append-entries-accepted matchIndex=1
     propose
@@ -191,7 +197,7 @@ describe('replicate: entries are sent ahead of their acknowledgement', () => {
     = n2 progress=probe
   `);
 
-  it('who takes nothing of it time and again is sent one entry at a time, until it takes one: its disk may be full', () => script`
+  it('sends one entry at a time to a follower that keeps storing none, as on a full disk', () => script`
     leader
     n2: append-entries-accepted matchIndex=1
     propose 10,10,10
@@ -209,7 +215,7 @@ describe('replicate: entries are sent ahead of their acknowledgement', () => {
     > n2: append-entries prevLogIndex=2 prevLogTerm=1 entries=1/3,1/4,1/5
   `);
 
-  it('a late or repeated rejection never lowers nextIndex to or below matchIndex', () => script`
+  it('never lowers nextIndex to matchIndex or below on a late or duplicate rejection', () => script`
     leader log=1,1,1
     n2: append-entries-accepted matchIndex=4
     n2: append-entries-rejected prevLogIndex=3 conflictIndex=1
@@ -220,7 +226,7 @@ describe('replicate: entries are sent ahead of their acknowledgement', () => {
     = n2 matchIndex=4 nextIndex=5
   `);
 
-  it('matchIndex never falls', () => script`
+  it('never lowers matchIndex', () => script`
     leader
     n2: append-entries-accepted matchIndex=1
     propose
@@ -229,14 +235,14 @@ describe('replicate: entries are sent ahead of their acknowledgement', () => {
     = n2 matchIndex=2 nextIndex=3
   `);
 
-  it('an acceptance of an earlier term counts for nothing', () => script`
+  it('ignores an acknowledgement from an earlier term', () => script`
     leader term=4 log=4
     n2: append-entries-accepted term=4 matchIndex=2
     > nothing
     = n2 matchIndex=0
   `);
 
-  it('when the last message of all was lost, the follower is asked and gets it', () => {
+  it('resends the last entries if their message was lost', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
     cluster.pass(2);
@@ -248,7 +254,7 @@ describe('replicate: entries are sent ahead of their acknowledgement', () => {
     expect(THREE.map((id) => cluster.core(id).commitIndex)).toEqual([2, 2, 2]);
   });
 
-  it('to a follower whose disk is slow nothing is sent twice', () => {
+  it('does not resend entries to a follower whose disk is slow', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
     cluster.pass(2);
@@ -270,7 +276,7 @@ describe('replicate: entries are sent ahead of their acknowledgement', () => {
     expect(THREE.map((id) => cluster.core(id).commitIndex)).toEqual([2, 2, 2]);
   });
 
-  it('a follower that restarts with a shorter log is brought up again', () => {
+  it('catches up a follower that restarts with a shorter log', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
     cluster.pass(2);
@@ -283,28 +289,28 @@ describe('replicate: entries are sent ahead of their acknowledgement', () => {
   });
 });
 
-describe('the follower', () => {
-  it('a late AppendEntries never cuts what came after it', () => script`
+describe('AppendEntries on a follower', () => {
+  it('does not truncate later entries when it arrives late', () => script`
     follower term=1
     n2: append-entries entries=1/1,1/2,1/3
     n2: append-entries entries=1/1
     = log=1,1,1
   `);
 
-  it('accepts what this message verified, not its whole log', () => script`
+  it('is acknowledged up to the last entry that it matched, not the end of the log', () => script`
     follower term=2 log=1,1,1
     n2: append-entries prevLogIndex=1 prevLogTerm=1
     > role-changed role=follower leader=n2 reason=leader-found
     > n2: append-entries-accepted matchIndex=1
   `);
 
-  it('commits no entry that this leader has not verified', () => script`
+  it('commits no entry beyond the last one that it matched', () => script`
     follower term=2 log=1,1,1
     n2: append-entries prevLogIndex=1 prevLogTerm=1 leaderCommit=3
     = commitIndex=1
   `);
 
-  it('messages out of order end in the same log', () => script`
+  it('produces the same log when messages arrive out of order', () => script`
     follower term=1
     n2: append-entries prevLogIndex=1 prevLogTerm=1 entries=1/2
     = log=
@@ -314,8 +320,8 @@ describe('the follower', () => {
   `);
 });
 
-describe('passing the commit index on', () => {
-  it('a follower to which nothing else goes is told at once by a heartbeat, once', () => script`
+describe('commit index propagation', () => {
+  it('sends an idle follower one immediate heartbeat when the commit index advances', () => script`
     leader
     n2: append-entries-accepted matchIndex=1
     disk
@@ -328,7 +334,7 @@ describe('passing the commit index on', () => {
     > nothing
   `);
 
-  it('no follower is told of more than was verified in its log', () => script`
+  it('never sends a follower a commit index above its matchIndex', () => script`
     leader
     n2: append-entries-accepted matchIndex=1
     disk
@@ -338,7 +344,7 @@ describe('passing the commit index on', () => {
     > n3: heartbeat
   `);
 
-  it('a follower that gets entries in the same step is told by them', () => script`
+  it('uses AppendEntries instead of a heartbeat if entries are sent in the same step', () => script`
     leader maxInflightBytes=10
     n2: append-entries-accepted matchIndex=1
     propose 10,10

@@ -11,8 +11,8 @@ import {
   voteGrant,
 } from './support/server.ts';
 
-describe('a disk that takes its time', () => {
-  it('does not take from the voters the time that the candidate’s own disk took', () => {
+describe('a server with a slow disk', () => {
+  it('gives the voters a full election timeout after its own vote becomes durable', () => {
     const server = new Server();
     server.tick(ELECTION_TICKS);
     server.receive(n2, preVoteGrant(1));
@@ -24,7 +24,7 @@ describe('a disk that takes its time', () => {
     expect(server.core.role).toBe('leader');
   });
 
-  it('does not gather reads without end while the term is not on disk', () => {
+  it('queues at most 10,000 read requests while its term is not durable', () => {
     const server = new Server({ term: 1 });
     for (let n = 0; n < 30_000; n += 1) {
       if (n % 1000 === 0) server.receive(n2, heartbeat(2));
@@ -35,15 +35,15 @@ describe('a disk that takes its time', () => {
   });
 });
 
-describe('a pre-vote of a node that is behind in its term', () => {
-  it('counts: it was given for the term that was asked about', () => {
+describe('a pre-vote granted by a server in an earlier term', () => {
+  it('counts if it is for the term being campaigned for', () => {
     const server = new Server({ term: 5, log: logOf(5) });
     server.tick(ELECTION_TICKS);
     server.receive(n2, preVoteGrant(6, 3));
     expect([server.core.role, server.core.term]).toEqual(['candidate', 6]);
   });
 
-  it('counts for nothing if it was given for another term', () => {
+  it('is ignored if it is for another term', () => {
     const server = new Server({ term: 5, log: logOf(5) });
     server.tick(ELECTION_TICKS);
     server.receive(n2, preVoteGrant(5, 3));

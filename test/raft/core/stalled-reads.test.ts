@@ -1,3 +1,9 @@
+/*
+ * `reads-stalled` is the driver's report that reading old entries from the disk hangs, so the leader cannot
+ * catch up a follower. Each `script` lists the inputs of server n1, its expected effects (`>`) and its
+ * expected state (`=`); support/script.ts has the syntax.
+ */
+
 import { describe, it } from 'vitest';
 import { script } from './support/script.ts';
 import { ELECTION_TICKS } from './support/server.ts';
@@ -24,7 +30,7 @@ describe('stalled log reads', () => {
     = role=pre-candidate
   `);
 
-  it('do not depose a leader without which the responsive voters are no majority', () => script`
+  it('do not make a leader step down if no responsive majority remains without it', () => script`
     leader
     disk
     tick ${ELECTION_TICKS - 1}

@@ -1,3 +1,9 @@
+/*
+ * `leader-suspected` is the driver's hint that the leader's process has died. It lets followers start an
+ * election without waiting for the timeout. Tests tagged `script` list the inputs of server n1, its expected
+ * effects (`>`) and its expected state (`=`); support/script.ts has the syntax.
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../../src/raft/core/effect.ts';
 import type { Message } from '../../../src/raft/core/messages.ts';
@@ -20,15 +26,15 @@ import {
 
 const suspect = (server: Server) => server.step({ kind: 'leader-suspected', leader: n2 });
 
-/** A follower of n2 that has just heard it. */
+/** A follower that has just received a heartbeat from its leader, n2. */
 function follower(): Server {
   const server = new Server({ term: 1 });
   server.receive(n2, heartbeat(1));
   return server;
 }
 
-describe('the hint that the leader’s process is gone', () => {
-  it('makes this node ask at once whether it could win', () => script`
+describe('suspecting the leader', () => {
+  it('starts a pre-vote at once', () => script`
     follower term=1
     n2: heartbeat
     suspect n2
@@ -38,7 +44,7 @@ describe('the hint that the leader’s process is gone', () => {
     = role=pre-candidate
   `);
 
-  it('changes no term, no vote and no log', () => script`
+  it('does not change term, vote or log', () => script`
     follower term=1
     n2: heartbeat
     suspect n2
@@ -48,7 +54,7 @@ describe('the hint that the leader’s process is gone', () => {
     = term=1 votedFor=none log=
   `);
 
-  it('makes this node listen to others that ask, before and in the election', () => script`
+  it('turns off leader stickiness, so that other servers are granted pre-votes and votes', () => script`
     follower term=1
     n2: heartbeat
     n3: pre-vote nextTerm=2
@@ -67,34 +73,34 @@ describe('the hint that the leader’s process is gone', () => {
     > n3: request-vote-response granted=true
   `);
 
-  it('a round that fails is soon asked again, as long as the hint stands', () => {
+  it('retries a failed pre-vote before the election timeout', () => {
     const server = follower();
     suspect(server);
     expect(sent(server.tick(ELECTION_TICKS - 1), 'pre-vote').length).toBeGreaterThanOrEqual(2 * 3);
   });
 
-  it('a node that finds no majority asks less and less often, down to once in an election timeout', () => {
+  it('backs off to one pre-vote per election timeout while there is no majority', () => {
     const server = follower();
     suspect(server);
     server.tick(10 * ELECTION_TICKS);
-    const without = new Server({ term: 1 });
-    without.tick(10 * ELECTION_TICKS);
-    const rounds = (one: Server): number => sent(one.tick(20 * ELECTION_TICKS), 'pre-vote').length;
-    expect(rounds(server)).toBeLessThanOrEqual(rounds(without) + 2);
+    const unsuspecting = new Server({ term: 1 });
+    unsuspecting.tick(10 * ELECTION_TICKS);
+    const countPreVotes = (node: Server): number => sent(node.tick(20 * ELECTION_TICKS), 'pre-vote').length;
+    expect(countPreVotes(server)).toBeLessThanOrEqual(countPreVotes(unsuspecting) + 2);
   });
 
-  it('is void as soon as the leader speaks: by a heartbeat, or by entries', () => {
-    for (const word of [heartbeat(1), appendEntries(1, { index: 0, term: 0 })]) {
+  it('ends when the leader sends a heartbeat or AppendEntries', () => {
+    for (const message of [heartbeat(1), appendEntries(1, { index: 0, term: 0 })]) {
       const server = follower();
       suspect(server);
-      server.receive(n2, word);
+      server.receive(n2, message);
       expect([server.core.role, server.core.leader]).toEqual(['follower', n2]);
       expect(sent(server.receive(n3, preVote(2)), 'pre-vote-response')).toMatchObject([{ granted: false }]);
       expect(sent(server.tick(ELECTION_TICKS - 1), 'pre-vote')).toEqual([]);
     }
   });
 
-  it('is void once there is another leader', () => script`
+  it('ends when another server becomes leader', () => script`
     follower term=1
     n2: heartbeat
     suspect n2
@@ -104,7 +110,7 @@ describe('the hint that the leader’s process is gone', () => {
     > n2: pre-vote-response nextTerm=3 granted=false
   `);
 
-  it('about somebody who does not lead, or told to a leader, is nothing', () => {
+  it('has no effect if the suspect is not the leader, or on the leader itself', () => {
     const server = follower();
     expect(server.step({ kind: 'leader-suspected', leader: n3 })).toEqual([]);
     const cluster = new Cluster(THREE);
@@ -113,7 +119,7 @@ describe('the hint that the leader’s process is gone', () => {
     expect(cluster.core(n1).role).toBe('leader');
   });
 
-  it('wins nothing by itself: the others that still hear the leader refuse', () => {
+  it('does not depose a leader that the other followers still hear from', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
     cluster.pass(4);
@@ -123,7 +129,7 @@ describe('the hint that the leader’s process is gone', () => {
     expect([cluster.leaders, cluster.core(n1).term]).toEqual([[n1], term]);
   });
 
-  it('two that have it elect one of them well within an election timeout', () => {
+  it('elects a new leader within one election timeout once both followers suspect it', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
     cluster.pass(4);
@@ -136,7 +142,7 @@ describe('the hint that the leader’s process is gone', () => {
     expect(cluster.leaders.length).toBe(1);
   });
 
-  it('a node that refused for its leader’s sake and then has the hint itself is asked again when it asks', () => script`
+  it('repeats the pre-vote to a less up-to-date server that starts its own pre-vote', () => script`
     follower term=1
     n2: heartbeat
     n2: append-entries entries=1/1
@@ -149,7 +155,7 @@ describe('the hint that the leader’s process is gone', () => {
     = role=candidate
   `);
 
-  it('of two that ask at the same moment one campaigns: with the longer log, or of equal ones with the lesser name', () => {
+  it('breaks a tie between simultaneous pre-votes by the longer log, then the lower ID', () => {
     for (const winner of [n1, n3]) {
       const cluster = new Cluster(THREE);
       cluster.elect(n2);
@@ -170,7 +176,7 @@ describe('the hint that the leader’s process is gone', () => {
     }
   });
 
-  it('an election that it began and that failed is asked for again soon, too', () => script`
+  it('retries a failed election before the election timeout', () => script`
     follower term=1
     n2: heartbeat
     suspect n2
@@ -181,16 +187,17 @@ describe('the hint that the leader’s process is gone', () => {
     = role=pre-candidate
   `);
 
-  it('leaves an election the time that votes take, however far away the voters are, before it is given up', () => {
-    // An answer comes an election timeout after its question, less a tick: without the hint the first election would be won.
+  it('still wins an election when responses take almost an election timeout', () => {
+    // Each response takes one tick less than the election timeout, so without the hint the first election
+    // would succeed.
     const server = follower();
-    const later: { readonly due: number; readonly answer: () => void }[] = [];
+    const delayed: { readonly due: number; readonly answer: () => void }[] = [];
     let now = 0;
     const send = (effects: readonly Effect[]): void => {
       for (const { nextTerm } of sent(effects, 'pre-vote', n3))
-        later.push({ due: now + ELECTION_TICKS - 1, answer: () => answer(preVoteGrant(nextTerm)) });
+        delayed.push({ due: now + ELECTION_TICKS - 1, answer: () => answer(preVoteGrant(nextTerm)) });
       for (const { term } of sent(effects, 'request-vote', n3))
-        later.push({ due: now + ELECTION_TICKS - 1, answer: () => answer(voteGrant(term)) });
+        delayed.push({ due: now + ELECTION_TICKS - 1, answer: () => answer(voteGrant(term)) });
     };
     const answer = (message: Message): void => {
       send(server.receive(n3, message));
@@ -199,7 +206,7 @@ describe('the hint that the leader’s process is gone', () => {
     send(suspect(server));
     for (; now < 10 * ELECTION_TICKS && server.core.role !== 'leader'; now += 1) {
       send(server.tick());
-      for (const { due, answer: give } of later) if (due === now) give();
+      for (const { due, answer: deliver } of delayed) if (due === now) deliver();
     }
     expect(server.core.role).toBe('leader');
   });

@@ -10,7 +10,7 @@ import {
   THREE,
 } from './support/server.ts';
 
-it('shows how far the election timer has run, and that a heartbeat sets it back (§5.2)', () => {
+it('the timer shows a follower’s elapsed election ticks, which a heartbeat resets (§5.2)', () => {
   const server = new Server({ members: THREE });
   server.tick(3);
   expect(server.core.timer.elapsedTicks).toBe(3);
@@ -20,7 +20,7 @@ it('shows how far the election timer has run, and that a heartbeat sets it back 
   expect(server.core.timer.elapsedTicks).toBe(0);
 });
 
-it('says with which tick a server may do more than count, so that it can sleep until then', () => {
+it('ticksUntilDue counts the ticks until the next effect, so the driver can sleep until then', () => {
   const { server } = leader({ members: [n1, n2] });
   for (let beats = 0; beats < 3; beats += 1) {
     const { ticksUntilDue } = server.core;
@@ -35,7 +35,7 @@ it('says with which tick a server may do more than count, so that it can sleep u
   expect(follower.tick()).not.toEqual([]);
 });
 
-it('of a leader it shows when the next heartbeat is due', () => {
+it('the timer shows a leader’s ticks since its last heartbeat', () => {
   const { server } = leader({ members: [n1, n2] });
   const { timeoutTicks } = server.core.timer;
   server.tick(timeoutTicks - 1);

@@ -1,3 +1,9 @@
+/*
+ * Tests tagged `script` list the inputs of server n1, its expected effects (`>`) and its expected state
+ * (`=`); support/script.ts has the syntax. `transfer n2` names a target, and a bare `transfer` lets the
+ * leader choose.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { Cluster } from './support/cluster.ts';
 import { script } from './support/script.ts';
@@ -14,7 +20,7 @@ import {
 } from './support/server.ts';
 
 describe('leadership transfer (dissertation §3.10)', () => {
-  it('a caught-up follower leads in the next term, though the others still hear the old leader', () => {
+  it('makes an up-to-date follower the leader of the next term, despite leader stickiness', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
     cluster.pass(1);
@@ -22,13 +28,13 @@ describe('leadership transfer (dissertation §3.10)', () => {
     cluster.deliverAll();
     expect(cluster.leaders).toEqual([n3]);
     expect(cluster.core(n3).term).toBe(2);
-    const told = cluster.effects.flatMap(({ node, effect }) =>
+    const reasons = cluster.effects.flatMap(({ node, effect }) =>
       node === n1 && effect.kind === 'role-changed' ? [effect.reason] : [],
     );
-    expect(told).toContain('handed-over');
+    expect(reasons).toContain('handed-over');
   });
 
-  it('with nobody named it goes to the one that is furthest ahead', () => script`
+  it('picks the most up-to-date follower if no target is given', () => script`
     leader
     n3: append-entries-accepted matchIndex=1
     transfer
@@ -36,7 +42,7 @@ describe('leadership transfer (dissertation §3.10)', () => {
     = transferTarget=n3
   `);
 
-  it('with nobody named it goes to whoever has everything first, and to nobody else after that', () => script`
+  it('settles on the first follower to catch up if no target is given', () => script`
     leader
     n2: append-entries-accepted matchIndex=1
     propose
@@ -58,7 +64,7 @@ describe('leadership transfer (dissertation §3.10)', () => {
     = transferTarget=n3
   `);
 
-  it('whoever is named is waited for, though another has everything before', () => script`
+  it('waits for the given target even if another follower catches up first', () => script`
     leader
     propose
     transfer
@@ -73,14 +79,14 @@ describe('leadership transfer (dissertation §3.10)', () => {
     > commit index=2
   `);
 
-  it('takes no proposals meanwhile', () => script`
+  it('refuses proposals while it is in progress', () => script`
     leader
     transfer n2
     propose
     > proposal-refused reason=transferring leader=n1
   `);
 
-  it('brings the target up to date first', () => script`
+  it('brings the target up to date before sending TimeoutNow', () => script`
     leader
     n2: append-entries-accepted matchIndex=1
     propose
@@ -90,7 +96,7 @@ describe('leadership transfer (dissertation §3.10)', () => {
     > n2: timeout-now
   `);
 
-  it('gives up after an election timeout, and takes proposals again', () => {
+  it('is aborted after an election timeout, and proposals are accepted again', () => {
     const { server } = leader();
     server.disk();
     server.step({ kind: 'transfer', to: n2 });
@@ -102,7 +108,7 @@ describe('leadership transfer (dissertation §3.10)', () => {
     expect(effectsOf(server.propose(), 'proposal-refused')).toEqual([]);
   });
 
-  it('a lost TimeoutNow is repeated', () => script`
+  it('repeats TimeoutNow with each heartbeat', () => script`
     leader
     n2: append-entries-accepted matchIndex=1
     transfer n2
@@ -113,7 +119,7 @@ describe('leadership transfer (dissertation §3.10)', () => {
     > n2: timeout-now
   `);
 
-  it('the target campaigns at once, without pre-vote, and says why', () => script`
+  it('makes the target campaign at once, without a pre-vote and with reason=transfer', () => script`
     follower term=1
     n2: heartbeat
     n2: timeout-now
@@ -124,7 +130,7 @@ describe('leadership transfer (dissertation §3.10)', () => {
     > n3: request-vote reason=transfer
   `);
 
-  it('only the leader of this term can ask for it', () => script`
+  it('ignores TimeoutNow unless it comes from the leader of the current term', () => script`
     follower term=2
     n2: heartbeat
     n3: timeout-now
@@ -134,7 +140,7 @@ describe('leadership transfer (dissertation §3.10)', () => {
     = role=follower
   `);
 
-  it('a second wish replaces the first; to itself, to a stranger, or from a follower it is nothing', () => {
+  it('switches to a second target, and ignores a transfer to itself or on a follower', () => {
     const { server } = leader();
     server.step({ kind: 'transfer', to: n2 });
     server.step({ kind: 'transfer', to: n3 });
@@ -145,7 +151,7 @@ describe('leadership transfer (dissertation §3.10)', () => {
     expect(new Server().step({ kind: 'transfer', to: n2 })).toEqual([]);
   });
 
-  it('there and back again', () => {
+  it('works several times in a row, also back to a former leader', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
     for (const to of [n2, n1, n3]) {

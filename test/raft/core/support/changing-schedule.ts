@@ -6,8 +6,9 @@ import { BYTES_PER_COMMAND } from './entries.ts';
 import { learner, membersEntry, readMembership, voter } from './memberships.ts';
 import { Promises } from './promises.ts';
 
-/** How many kinds of choice there are; the first ones are loss, disorder, crashes and slow disks. */
+/** The number of event kinds; see `#runEvent`. */
 export const CHOICES = 84;
+/** The kinds below this number exclude compaction, membership changes and lost disks. */
 export const PLAIN_CHOICES = 65;
 
 const LIMITS = {
@@ -16,52 +17,67 @@ const LIMITS = {
   putOffBytes: 3 * BYTES_PER_COMMAND,
 };
 
-/** How many disks may forget. With `none`, the cluster may shrink to one voter. With `any`, it may wait for ever, and must break no promise. */
-type Budget = 'none' | 'bearable' | 'any';
+/**
+ * How many disks may lose data.
+ * - `none`: no disk; the cluster may then shrink to one voter.
+ * - `bearable`: a minority of the voters at a time.
+ * - `any`: any number; the cluster may become unavailable, but must stay safe.
+ */
+type DiskLossBudget = 'none' | 'bearable' | 'any';
 
 /**
- * A schedule in which, beside loss, disorder and crashes, logs are compacted, members come and go, and disks forget. A
- * list of small numbers, each read as a choice among what is possible at that moment, so that every shortened list is a
- * schedule too.
+ * Drives a simulated cluster through a schedule of events: lost and reordered messages, crashes, compaction,
+ * membership changes and lost disks. Safety is checked after each event. A schedule is a list of numbers,
+ * each of which picks one event that is valid in any state, so fast-check can shrink the list freely.
  */
 export class ChangingSchedule {
   readonly cluster: Cluster;
-  readonly promises: Promises;
-  readonly #budget: Budget;
-  /** Numbers of voters that were committed while a leader resized the cluster, and how often a member was removed and added at once. */
+  readonly safety: Promises;
+  readonly #budget: DiskLossBudget;
+  /**
+   * Statistics of `#resize`: each committed number of voters, and how often a member was removed and re-added
+   * at once.
+   */
   readonly resized = { sizes: [] as number[], readded: 0 };
   #reads = 0;
   #commands = 0;
 
-  /** The founders are voters from the start; the others have empty folders, and may be let in. */
-  constructor(founders: readonly NodeId[], joiners: readonly NodeId[], budget: Budget = 'bearable') {
+  /** `joiners` start with empty data folders, and may be added to the cluster later. */
+  constructor(
+    initialVoters: readonly NodeId[],
+    joiners: readonly NodeId[],
+    budget: DiskLossBudget = 'bearable',
+  ) {
     this.#budget = budget;
-    const birth = membersEntry(
+    const bootstrapEntry = membersEntry(
       1,
       1,
-      founders.map((id) => voter(id)),
+      initialVoters.map((id) => voter(id)),
     );
-    this.cluster = new Cluster([...founders, ...joiners], (id) =>
-      founders.includes(id)
-        ? { log: [birth], snapshot: null, options: LIMITS }
+    this.cluster = new Cluster([...initialVoters, ...joiners], (id) =>
+      initialVoters.includes(id)
+        ? { log: [bootstrapEntry], snapshot: null, options: LIMITS }
         : { snapshot: null, options: LIMITS },
     );
     this.cluster.disksAnswer = false;
     this.cluster.checkSteps();
-    this.promises = new Promises(this.cluster);
+    this.safety = new Promises(this.cluster);
   }
 
   play(choices: readonly number[]): void {
-    for (const choice of choices) this.#carryOut(choice);
+    for (const choice of choices) this.#playChoice(choice);
   }
 
-  /** Everything works again: every member counts, a new command commits everywhere, and a read is served. */
+  /**
+   * Ends all faults. Throws unless every member then becomes a voter, a new command commits everywhere, and a
+   * read is served.
+   */
   heal(): void {
-    const { cluster, promises } = this;
+    const { cluster, safety } = this;
     for (const id of cluster.ids) if (!cluster.isUp(id)) cluster.restart(id);
     cluster.disksAnswer = true;
     for (const id of cluster.ids) cluster.save(id);
-    const settled = this.#pass(
+    const settled = this.#tickUntil(
       400,
       (leader) =>
         this.#readmit(leader) &&
@@ -69,13 +85,14 @@ export class ChangingSchedule {
         this.#members(leader).every(({ id }) => cluster.core(id).standing === 'voting'),
     );
     if (settled === undefined) throw new Error(`not all came back: ${this.#describe()}`);
-    const { served } = promises;
-    let asked: Term | null = null;
-    const equal = this.#pass(100, (leader) => {
+    const { readsServed } = safety;
+    let proposedInTerm: Term | null = null;
+    const equal = this.#tickUntil(100, (leader) => {
       const { log, term } = cluster.core(leader);
-      // Another leader may follow, because a node that was alone is in a later term. Then the command and the read may be lost, and are sent again.
-      if (asked !== term) {
-        asked = term;
+      // A node that was isolated may have a later term, and so cause another election. The command and the
+      // read may then be lost, so they are sent again in each term.
+      if (proposedInTerm !== term) {
+        proposedInTerm = term;
         cluster.propose(leader);
         this.#read(leader);
         return false;
@@ -84,59 +101,66 @@ export class ChangingSchedule {
       const isMember = ({ id }: { readonly id: NodeId }): boolean =>
         this.#members(leader).some((one) => one.id === id);
       const isAnyLeaving = cluster.core(leader).peers.some((peer) => peer.leaving && isMember(peer));
-      return isEqual && !isAnyLeaving && promises.served > served;
+      return isEqual && !isAnyLeaving && safety.readsServed > readsServed;
     });
     if (equal === undefined) throw new Error(`not all are equal: ${this.#describe()}`);
   }
 
-  /** Time passes until a leader says that it is well; undefined if that does not come. */
-  #pass(ticks: number, isWell: (leader: NodeId) => boolean): NodeId | undefined {
+  /**
+   * Ticks until `isDone` holds for the newest leader, and returns that leader. Returns undefined if time runs
+   * out.
+   */
+  #tickUntil(ticks: number, isDone: (leader: NodeId) => boolean): NodeId | undefined {
     for (let n = 0; n < ticks; n += 1) {
       this.cluster.pass(1);
-      this.promises.check();
+      this.safety.check();
       const { leaders } = this.cluster;
       const leader = leaders.toSorted((a, b) => this.cluster.core(b).term - this.cluster.core(a).term)[0];
-      if (leader !== undefined && isWell(leader)) return leader;
+      if (leader !== undefined && isDone(leader)) return leader;
     }
     return undefined;
   }
 
-  #carryOut(choice: number): void {
-    this.#choose(choice % CHOICES, Math.floor(choice / CHOICES));
-    this.promises.check();
-  }
-
-  #choose(what: number, which: number): void {
-    const { cluster } = this;
-    const { ids } = cluster;
-    const node = ids[which % ids.length];
-    if (node === undefined) return;
-    const more = Math.floor(which / ids.length);
-    if (what < 34) this.#post(which, what);
-    else if (what < 46) cluster.save(node, what === 34 ? 1 : undefined);
-    else if (what < 52) cluster.tick(node, 2);
-    else if (what < 54) cluster.tick(node, 12);
-    else if (what < 58) cluster.propose(node, (this.#commands += 1) % 256);
-    else if (what < 60) this.#read(node);
-    else if (what === 60) cluster.step(node, { kind: 'transfer', to: null });
-    else if (what === 61) cluster.crash(node);
-    else if (what < PLAIN_CHOICES) this.#restart(node);
-    else if (what < 69) this.#compact(node, more % 4);
-    else if (what < 72) this.#administer(node, more);
-    else if (what < 75) this.#readmit(node);
-    else if (what === 75) this.#forget(node, () => cluster.empty(node));
-    else if (what < 78) this.#forget(node, () => cluster.cut(node, more % 6));
-    else if (what < 80) this.#suspectLeader(node);
-    else if (what < 82) cluster.step(node, { kind: 'arriving', from: ids[more % ids.length] ?? node });
-    else if (this.#budget === 'none') this.#resize(what === 82 ? 'shrink' : 'grow', which);
+  #playChoice(choice: number): void {
+    this.#runEvent(choice % CHOICES, Math.floor(choice / CHOICES));
+    this.safety.check();
   }
 
   /**
-   * The leader changes the voters several times in a row, with only a round trip or less between the changes. Some of those that it
-   * removes have just died, with a read waiting for them; some it adds again at once.
+   * Runs one event. Each event has a range of `kind`, whose width is its weight. `argument` picks the node
+   * and any further parameter.
    */
-  #resize(way: 'shrink' | 'grow', which: number): void {
-    const { cluster, promises } = this;
+  #runEvent(kind: number, argument: number): void {
+    const { cluster } = this;
+    const { ids } = cluster;
+    const node = ids[argument % ids.length];
+    if (node === undefined) return;
+    const parameter = Math.floor(argument / ids.length);
+    if (kind < 34) this.#deliverMessages(argument, kind);
+    else if (kind < 46) cluster.save(node, kind === 34 ? 1 : undefined);
+    else if (kind < 52) cluster.tick(node, 2);
+    else if (kind < 54) cluster.tick(node, 12);
+    else if (kind < 58) cluster.propose(node, (this.#commands += 1) % 256);
+    else if (kind < 60) this.#read(node);
+    else if (kind === 60) cluster.step(node, { kind: 'transfer', to: null });
+    else if (kind === 61) cluster.crash(node);
+    else if (kind < PLAIN_CHOICES) this.#restart(node);
+    else if (kind < 69) this.#compact(node, parameter % 4);
+    else if (kind < 72) this.#changeOneMember(node, parameter);
+    else if (kind < 75) this.#readmit(node);
+    else if (kind === 75) this.#loseDisk(node, () => cluster.empty(node));
+    else if (kind < 78) this.#loseDisk(node, () => cluster.cut(node, parameter % 6));
+    else if (kind < 80) this.#suspectLeader(node);
+    else if (kind < 82) cluster.step(node, { kind: 'arriving', from: ids[parameter % ids.length] ?? node });
+    else if (this.#budget === 'none') this.#resize(kind === 82 ? 'shrink' : 'grow', argument);
+  }
+
+  /**
+   * Makes the leader change the voters several times in a row, at most one round trip apart. Some removed
+   * members have just crashed while a read waits for them, and some are re-added at once.
+   */
+  #resize(direction: 'shrink' | 'grow', argument: number): void {
+    const { cluster, safety } = this;
     const leader = cluster.leaders[0];
     if (leader === undefined) return;
     const change = (members: readonly Member[]): boolean =>
@@ -144,27 +168,27 @@ export class ChangingSchedule {
     const roundTrip = (): void => {
       for (const _ of [1, 2, 3]) {
         for (const id of cluster.ids) cluster.save(id);
-        promises.check();
-        for (const letter of cluster.letters.splice(0)) {
-          cluster.deliver(letter);
-          promises.check();
+        safety.check();
+        for (const envelope of cluster.inTransit.splice(0)) {
+          cluster.deliver(envelope);
+          safety.check();
         }
       }
       const core = cluster.core(leader);
       if (core.membershipCommitted) this.resized.sizes.push(votersOf(core.membership).length);
     };
     roundTrip();
-    for (const [place, id] of cluster.ids.entries()) {
+    for (const [position, id] of cluster.ids.entries()) {
       const members = this.#members(leader);
       const others = members.filter((one) => one.id !== id);
-      const mood = (which >> place) % 8;
+      const variant = (argument >> position) % 8;
       if (id === leader || !cluster.isUp(leader)) continue;
-      if (way === 'grow') change([...others, voter(id)]);
+      if (direction === 'grow') change([...others, voter(id)]);
       else {
-        if (mood < 2) cluster.crash(id);
+        if (variant < 2) cluster.crash(id);
         this.#read(leader);
         const isRemoved = others.length < members.length && change(others);
-        if (isRemoved && mood === 7) {
+        if (isRemoved && variant === 7) {
           cluster.carries = ({ to }) => to !== id;
           roundTrip();
           cluster.heal();
@@ -175,16 +199,19 @@ export class ChangingSchedule {
     }
   }
 
-  /** A letter, any of them, arrives; now and then it is lost, or arrives and comes again later. */
-  #post(which: number, what: number): void {
-    const { letters } = this.cluster;
-    for (let count = what < 24 ? 3 : 1; count > 0 && letters.length > 0; count -= 1) {
-      const [letter] = letters.splice(what < 24 ? 0 : which % letters.length, 1);
-      if (letter === undefined) return;
-      if (what === 33) this.cluster.lose(letter);
+  /**
+   * Delivers the three oldest messages or a random one. For kind 32 the message is duplicated, and for kind
+   * 33 it is lost.
+   */
+  #deliverMessages(argument: number, kind: number): void {
+    const { inTransit } = this.cluster;
+    for (let count = kind < 24 ? 3 : 1; count > 0 && inTransit.length > 0; count -= 1) {
+      const [envelope] = inTransit.splice(kind < 24 ? 0 : argument % inTransit.length, 1);
+      if (envelope === undefined) return;
+      if (kind === 33) this.cluster.lose(envelope);
       else {
-        if (what === 32) letters.push(letter);
-        this.cluster.deliver(letter);
+        if (kind === 32) inTransit.push(envelope);
+        this.cluster.deliver(envelope);
       }
     }
   }
@@ -192,7 +219,7 @@ export class ChangingSchedule {
   #read(node: NodeId): void {
     if (!this.cluster.isUp(node)) return;
     this.#reads += 1;
-    this.promises.readBegan(this.#reads);
+    this.safety.readBegan(this.#reads);
     const effects = this.cluster.step(node, { kind: 'read', id: readId(this.#reads) });
     const { role, membership } = this.cluster.core(node);
     const isAlone = role === 'leader' && votersOf(membership).join() === node;
@@ -206,17 +233,20 @@ export class ChangingSchedule {
 
   #compact(node: NodeId, trailing: number): void {
     const { commitIndex } = this.cluster.core(node);
-    const members = this.promises.committed.slice(0, commitIndex).findLast(({ kind }) => kind === 'members');
+    const members = this.safety.committed.slice(0, commitIndex).findLast(({ kind }) => kind === 'members');
     if (this.cluster.isUp(node) && members !== undefined)
       this.cluster.compact(node, members.payload, trailing);
   }
 
-  /** What an operator or the driver may wish for, at a leader: one comes, one goes, one is promoted. */
-  #administer(node: NodeId, more: number): void {
+  /**
+   * Asks a leader for one membership change, as an operator or the driver would: add a learner, promote it,
+   * or remove a voter.
+   */
+  #changeOneMember(node: NodeId, parameter: number): void {
     const core = this.cluster.core(node);
     if (!this.cluster.isUp(node) || core.role !== 'leader') return;
     const members = this.#members(node);
-    const id = this.cluster.ids[more % this.cluster.ids.length];
+    const id = this.cluster.ids[parameter % this.cluster.ids.length];
     if (id === undefined) return;
     const member = members.find((one) => one.id === id);
     const others = members.filter((one) => one.id !== id);
@@ -225,12 +255,12 @@ export class ChangingSchedule {
       this.cluster.changeMembers(node, [...members, learner(id, this.cluster.folderId(id))]);
     else if (member.role === 'learner' && hasAll)
       this.cluster.changeMembers(node, [...others, { ...member, role: 'voter' }]);
-    else if (member.role === 'voter' && this.#mayGo(id)) this.cluster.changeMembers(node, others);
+    else if (member.role === 'voter' && this.#mayRemove(id)) this.cluster.changeMembers(node, others);
   }
 
   /**
-   * Members that came back with another folder are new servers: the leader has each learn in place of the one that is gone, and vote again when it has
-   * everything. True if there is nothing to be done.
+   * A member that returns with another data folder is a new server. The leader replaces the old member with a
+   * learner, and promotes it once it has caught up. Returns true if nothing is left to do.
    */
   #readmit(node: NodeId): boolean {
     const { cluster } = this;
@@ -245,26 +275,32 @@ export class ChangingSchedule {
     );
     const one = returned ?? ready;
     if (one === undefined) return core.membershipCommitted;
-    const now =
+    const replacement =
       returned === undefined ? voter(one.id, one.folderId) : learner(one.id, cluster.folderId(one.id));
     cluster.changeMembers(
       node,
-      members.map((member) => (member === one ? now : member)),
+      members.map((member) => (member === one ? replacement : member)),
     );
     return false;
   }
 
-  /** An operator removes nobody while that leaves too few that could agree to it. */
-  #mayGo(id: NodeId): boolean {
-    const unsound = this.#unsound().filter((one) => one !== id);
-    return this.#budget === 'none' || (this.#smallest() > 3 && unsound.length <= (this.#smallest() - 2) / 2);
+  /** Whether enough intact voters would remain to commit the removal of `id`. */
+  #mayRemove(id: NodeId): boolean {
+    const otherLostVoters = this.#lostVoters().filter((one) => one !== id);
+    return (
+      this.#budget === 'none' ||
+      (this.#minVoterCount() > 3 && otherLostVoters.length <= (this.#minVoterCount() - 2) / 2)
+    );
   }
 
-  /** Its disk loses something, and it is another server from then on. */
-  #forget(node: NodeId, lose: () => void): void {
+  /**
+   * Crashes the node and makes its disk lose data, if the budget allows. It counts as a different server
+   * afterwards.
+   */
+  #loseDisk(node: NodeId, lose: () => void): void {
     if (this.#budget === 'none') return;
-    if (this.#budget === 'bearable' && !this.#mayForget([...this.#unsound(), node])) return;
-    this.promises.disksRemember = false;
+    if (this.#budget === 'bearable' && !this.#mayLoseDisks([...this.#lostVoters(), node])) return;
+    this.safety.disksRemember = false;
     this.cluster.crash(node);
     lose();
   }
@@ -274,27 +310,30 @@ export class ChangingSchedule {
     if (leader !== null) this.cluster.step(node, { kind: 'leader-suspected', leader });
   }
 
-  /** As many disks may forget at a time as may fail: fewer than half of the smallest membership that anybody knows. */
-  #mayForget(forgetful: readonly NodeId[]): boolean {
-    return new Set(forgetful).size <= (this.#smallest() - 1) / 2;
+  /** Whether these nodes are a minority even of the smallest possible membership. */
+  #mayLoseDisks(nodes: readonly NodeId[]): boolean {
+    return new Set(nodes).size <= (this.#minVoterCount() - 1) / 2;
   }
 
-  /** Of the smallest membership that may count. */
-  #smallest(): number {
-    return Math.min(...this.#electorates().map((membership) => votersOf(membership).length));
+  /** The number of voters in the smallest possible membership. */
+  #minVoterCount(): number {
+    return Math.min(...this.#possibleMemberships().map((membership) => votersOf(membership).length));
   }
 
-  /** Each membership that may count: those that somebody goes by, which may be rolled back again, so the one that was committed last, too. */
-  #electorates(): readonly Membership[] {
+  /**
+   * Every membership that could decide an election: the one in force on each node and, since those can be
+   * rolled back, the last committed one.
+   */
+  #possibleMemberships(): readonly Membership[] {
     const inForce = this.cluster.ids.map((id) => this.cluster.core(id).membership);
-    const committed = this.promises.committed.findLast(({ kind }) => kind === 'members');
+    const committed = this.safety.committed.findLast(({ kind }) => kind === 'members');
     const all = committed === undefined ? inForce : [...inForce, readMembership(committed.payload)];
     return all.filter(({ members }) => members.length > 0);
   }
 
-  /** Voters of any membership that may count which are gone, though their names are not. */
-  #unsound(): readonly NodeId[] {
-    const voters = this.#electorates().flatMap(({ members }) =>
+  /** The voters of any possible membership whose data folder has since been lost. */
+  #lostVoters(): readonly NodeId[] {
+    const voters = this.#possibleMemberships().flatMap(({ members }) =>
       members.filter(({ role }) => role === 'voter'),
     );
     const gone = voters.filter(({ id, folderId }) => folderId !== this.cluster.folderId(id));

@@ -17,51 +17,55 @@ import { command } from './entries.ts';
 import { folderOf, membersPayload, readMembership } from './memberships.ts';
 import { effectsOf, optionsOf, type EffectOf, type Found } from './server.ts';
 
-/** A message, or a whole snapshot; between two folders: those of another life never get it. */
+/** A message or a whole snapshot in transit between two nodes. */
 export interface Letter {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly message: Message | { readonly kind: 'snapshot'; readonly term: Term; readonly meta: SnapshotMeta };
 }
 
-interface Posted extends Letter {
-  readonly fromLife: number;
-  readonly toLife: number;
+/**
+ * An envelope with the folder generations of both ends when it was sent. A node with another generation never
+ * receives it.
+ */
+interface SentEnvelope extends Letter {
+  readonly fromGeneration: number;
+  readonly toGeneration: number;
 }
 
 interface Node {
   core: NodeCore;
-  readonly found: Found;
+  readonly setup: Found;
   disk: Disk;
-  /** Asked of the disk and not answered. */
+  /** Writes that were requested but have not completed. */
   writes: EffectOf<'persist'>[];
   up: boolean;
-  /** Counts its folders, from 1. */
-  life: number;
-  /** With which folder of each peer it is connected. */
-  readonly hears: Map<NodeId, number>;
+  /** Starts at 1, and increases each time the node's data folder is replaced or loses data. */
+  generation: number;
+  /** For each peer, the folder generation that this node is connected to. */
+  readonly peerGenerations: Map<NodeId, number>;
 }
 
-/** Several cores, with a network and disks that do as they are told. */
+/** Several Raft cores, with a network and disks that the test controls. */
 export class Cluster {
   readonly ids: readonly NodeId[];
   readonly effects: Array<{ readonly node: NodeId; readonly effect: Effect }> = [];
-  letters: Posted[] = [];
-  /** Disks answer at once; otherwise `saveAll` or `save` lets them. */
+  inTransit: SentEnvelope[] = [];
+  /** If true, writes complete at once. Otherwise they wait for `save`. */
   disksAnswer = true;
-  /** Which letters arrive. */
-  carries: (letter: Letter) => boolean = () => true;
+  /** Decides which messages are delivered. The others are lost. */
+  carries: (envelope: Letter) => boolean = () => true;
   readonly #nodes: ReadonlyMap<NodeId, Node>;
   readonly #tracer = new Tracer(readMembership, nodeOf);
   #checker: TraceChecker | null = null;
-  #lives = 0;
+  #lastSeed = 0;
 
-  constructor(ids: readonly NodeId[], found: (id: NodeId) => Found = () => ({})) {
+  constructor(ids: readonly NodeId[], setup: (id: NodeId) => Found = () => ({})) {
     this.ids = ids;
-    this.#nodes = new Map(ids.map((id) => [id, this.#newNode({ members: ids, ...found(id), id })]));
+    this.#nodes = new Map(ids.map((id) => [id, this.#newNode({ members: ids, ...setup(id), id })]));
   }
 
-  /** From now on, every step is checked against the paper. To be called before the first step. */
+  /** Checks every later step against the rules of the Raft paper. Call it before the first step. */
   checkSteps(): void {
     this.#checker = new TraceChecker('complete');
     for (const id of this.ids) this.#check(() => this.#tracer.start(id, startOf(this.core(id), 'new')));
@@ -75,7 +79,7 @@ export class Cluster {
     return this.#node(id).up;
   }
 
-  /** What is on the disk of a node, whether it is up or not. */
+  /** The contents of a node's disk, whether or not the node is up. */
   disk(id: NodeId): Disk {
     return this.#node(id).disk;
   }
@@ -101,8 +105,8 @@ export class Cluster {
       throw new Error(`${id} acted on a tick, but had said that nothing is due for ${ticksUntilDue}`);
     for (const effect of effects) {
       this.effects.push({ node: id, effect });
-      if (effect.kind === 'send') this.#post(id, effect.to, effect.message);
-      if (effect.kind === 'send-snapshot') this.#post(id, effect.to, { ...effect, kind: 'snapshot' });
+      if (effect.kind === 'send') this.#send(id, effect.to, effect.message);
+      if (effect.kind === 'send-snapshot') this.#send(id, effect.to, { ...effect, kind: 'snapshot' });
       if (effect.kind === 'persist') node.writes.push(effect);
     }
     return this.disksAnswer && effectsOf(effects, 'persist').length > 0
@@ -110,7 +114,7 @@ export class Cluster {
       : effects;
   }
 
-  /** The disk answers the oldest `count` requests with one completion. */
+  /** Completes the oldest `count` pending writes, with a single `persisted` input. */
   save(id: NodeId, count = Number.POSITIVE_INFINITY): readonly Effect[] {
     const node = this.#node(id);
     const done = node.writes.splice(0, Math.min(count, node.writes.length));
@@ -121,27 +125,33 @@ export class Cluster {
   }
 
   tick(id: NodeId, times = 1): void {
-    for (const peer of this.ids) this.#meet(id, peer);
+    for (const peer of this.ids) this.#connect(id, peer);
     for (let n = 0; n < times; n += 1) this.step(id, { kind: 'tick' });
   }
 
-  /** Delivers everything, and what comes of it, until the network is empty. */
+  /** Delivers messages, including the responses that they cause, until none is in transit. */
   deliverAll(): void {
-    for (let letter = this.letters.shift(); letter !== undefined; letter = this.letters.shift()) {
-      this.deliver(letter);
+    for (let envelope = this.inTransit.shift(); envelope !== undefined; envelope = this.inTransit.shift()) {
+      this.deliver(envelope);
     }
   }
 
-  deliver(letter: Posted): void {
-    const { from, to, message, fromLife, toLife } = letter;
+  deliver(envelope: SentEnvelope): void {
+    const { from, to, message, fromGeneration, toGeneration } = envelope;
     const receiver = this.#nodes.get(to);
-    if (receiver === undefined || !receiver.up || toLife !== receiver.life || !this.carries(letter)) {
-      this.lose(letter);
+    if (
+      receiver === undefined ||
+      !receiver.up ||
+      toGeneration !== receiver.generation ||
+      !this.carries(envelope)
+    ) {
+      this.lose(envelope);
       return;
     }
-    // Only what came over the newest connection counts; and with whom that is, is told first.
-    if (fromLife === this.#node(from).life) this.#meet(to, from);
-    if (fromLife !== receiver.hears.get(from)) return;
+    // Only messages from the newest connection count, and the receiver learns the sender's folder before the
+    // first one.
+    if (fromGeneration === this.#node(from).generation) this.#connect(to, from);
+    if (fromGeneration !== receiver.peerGenerations.get(from)) return;
     if (message.kind !== 'snapshot') this.step(to, { kind: 'receive', from, message });
     else {
       receiver.disk = withSnapshot(receiver.disk, message.meta);
@@ -149,12 +159,12 @@ export class Cluster {
     }
   }
 
-  /** A letter is lost. Of a snapshot, the sender's driver notices that. */
-  lose({ from, to, message }: Posted): void {
+  /** Drops a message. If it is a snapshot, the sender is notified, as its driver would do. */
+  lose({ from, to, message }: SentEnvelope): void {
     if (message.kind === 'snapshot') this.step(from, { kind: 'snapshot-not-sent', to });
   }
 
-  /** Time passes for all: a tick each, then all messages arrive. */
+  /** Advances time. In each round every node ticks once, and then all messages are delivered. */
   pass(ticks: number): void {
     for (let n = 0; n < ticks; n += 1) {
       for (const id of this.ids) this.tick(id);
@@ -162,7 +172,7 @@ export class Cluster {
     }
   }
 
-  /** Lets time pass until exactly this leads, by ticking it alone until its election timer runs out. */
+  /** Makes this node the leader, by ticking only it until it wins an election. */
   elect(id: NodeId): void {
     for (let n = 0; n < 100 && this.core(id).role !== 'leader'; n += 1) {
       this.tick(id);
@@ -171,7 +181,7 @@ export class Cluster {
     if (this.core(id).role !== 'leader') throw new Error(`${id} was not elected`);
   }
 
-  /** Nobody hears these, nor do they hear anybody. */
+  /** Partitions these nodes from the rest. */
   isolate(...ids: readonly NodeId[]): void {
     this.carries = ({ from, to }) => ids.includes(from) === ids.includes(to);
   }
@@ -192,7 +202,10 @@ export class Cluster {
     return this.step(id, { kind: 'change-members', payload: membersPayload(members), clusterTimeMs: 0 });
   }
 
-  /** A snapshot of all that this node has committed is durable; of the log, `trailing` entries stay before it. */
+  /**
+   * Takes a durable snapshot at the node's commit index, and discards the log up to `trailing` entries before
+   * it.
+   */
   compact(id: NodeId, members: Uint8Array, trailing = 0): void {
     const node = this.#node(id);
     const { commitIndex, log } = node.core;
@@ -208,7 +221,7 @@ export class Cluster {
     node.disk = withoutUpTo(node.disk, dropUpTo);
   }
 
-  /** Power fails: what the disk has not answered is lost. */
+  /** Simulates a power failure, in which pending writes are lost. */
   crash(id: NodeId): void {
     const node = this.#node(id);
     this.#check(() => this.#tracer.crash(id, 'power failed'));
@@ -216,36 +229,39 @@ export class Cluster {
     node.writes = [];
   }
 
-  /** While it is down, its folder is replaced by an empty one. */
+  /** Replaces the data folder of a stopped node with an empty one. */
   empty(id: NodeId): void {
     const node = this.#node(id);
-    node.life += 1;
+    node.generation += 1;
     node.disk = EMPTY;
   }
 
-  /** While it is down, its log loses so many entries at the end, which is noticed. */
+  /**
+   * Removes the last `lost` entries from a stopped node's log. The loss is detected, so the node gets a new
+   * folder ID.
+   */
   cut(id: NodeId, lost = 0): void {
     const node = this.#node(id);
-    node.life += 1;
+    node.generation += 1;
     node.disk = cutShort(aligned(node.disk), lost);
   }
 
-  /** As its greeting says. */
+  /** The ID of the node's current data folder, as it would announce it to its peers. */
   folderId(id: NodeId): string {
-    return folderOfLife(id, this.#node(id).life);
+    return folderOfGeneration(id, this.#node(id).generation);
   }
 
   restart(id: NodeId): void {
     const node = this.#node(id);
     node.disk = aligned(node.disk);
-    node.core = this.#newCore(id, node, { ...optionsOf(node.found), random: this.#random(), ...node.disk });
+    node.core = this.#newCore(id, node, { ...optionsOf(node.setup), random: this.#random(), ...node.disk });
     node.writes = [];
     node.up = true;
     this.#check(() => this.#tracer.start(id, startOf(node.core, 'new')));
-    for (const peer of this.ids) node.hears.set(peer, this.#node(peer).life);
+    for (const peer of this.ids) node.peerGenerations.set(peer, this.#node(peer).generation);
   }
 
-  /** Terms of the entries in memory. */
+  /** The terms of the entries in the node's in-memory log. */
   terms(id: NodeId): readonly number[] {
     const { log } = this.core(id);
     return log.slice(log.firstIndex, log.lastIndex, Number.POSITIVE_INFINITY).map((entry) => entry.term);
@@ -256,16 +272,22 @@ export class Cluster {
     if (step !== null) this.#checker?.checkStep(step);
   }
 
-  #post(from: NodeId, to: NodeId, message: Letter['message']): void {
-    const { life, hears } = this.#node(from);
-    this.letters.push({ from, to, message, fromLife: life, toLife: hears.get(to) ?? 0 });
+  #send(from: NodeId, to: NodeId, message: Letter['message']): void {
+    const { generation, peerGenerations } = this.#node(from);
+    this.inTransit.push({
+      from,
+      to,
+      message,
+      fromGeneration: generation,
+      toGeneration: peerGenerations.get(to) ?? 0,
+    });
   }
 
-  /** A connection stands: whoever is at its other end is told before anything else goes over it. */
-  #meet(id: NodeId, peer: NodeId): void {
-    const [node, { up, life }] = [this.#node(id), this.#node(peer)];
-    if (!node.up || !up || node.hears.get(peer) === life) return;
-    node.hears.set(peer, life);
+  /** Connects `id` to the current data folder of `peer`, if both are up. */
+  #connect(id: NodeId, peer: NodeId): void {
+    const [node, { up, generation }] = [this.#node(id), this.#node(peer)];
+    if (!node.up || !up || node.peerGenerations.get(peer) === generation) return;
+    node.peerGenerations.set(peer, generation);
   }
 
   #node(id: NodeId): Node {
@@ -274,27 +296,31 @@ export class Cluster {
     return node;
   }
 
-  #newNode(found: Found): Node {
-    const options = { ...optionsOf(found), random: found.options?.random ?? this.#random() };
-    const hears = new Map(this.ids.map((id) => [id, 1]));
-    const node = { found, disk: diskOf(options), writes: [], up: true, life: 1, hears };
+  #newNode(setup: Found): Node {
+    const options = { ...optionsOf(setup), random: setup.options?.random ?? this.#random() };
+    const peerGenerations = new Map(this.ids.map((id) => [id, 1]));
+    const node = { setup, disk: diskOf(options), writes: [], up: true, generation: 1, peerGenerations };
     return Object.assign(node, { core: this.#newCore(options.id, node, options) });
   }
 
-  #newCore(id: NodeId, { life, hears }: Pick<Node, 'life' | 'hears'>, options: RaftOptions): NodeCore {
-    const folder = (peer: NodeId): string => folderOfLife(peer, hears.get(peer) ?? 0);
+  #newCore(
+    id: NodeId,
+    { generation, peerGenerations }: Pick<Node, 'generation' | 'peerGenerations'>,
+    options: RaftOptions,
+  ): NodeCore {
+    const folder = (peer: NodeId): string => folderOfGeneration(peer, peerGenerations.get(peer) ?? 0);
     return new NodeCore({
       ...options,
-      folderId: folderOfLife(id, life),
+      folderId: folderOfGeneration(id, generation),
       folders: { incomingFolder: folder, outgoingFolder: folder },
     });
   }
 
   #random(): ReturnType<typeof seededRandom> {
-    this.#lives += 1;
-    return seededRandom(this.#lives);
+    this.#lastSeed += 1;
+    return seededRandom(this.#lastSeed);
   }
 }
 
-const folderOfLife = (id: NodeId, life: number): string =>
-  life === 1 ? folderOf(id) : `${folderOf(id)}, number ${life}`;
+const folderOfGeneration = (id: NodeId, generation: number): string =>
+  generation === 1 ? folderOf(id) : `${folderOf(id)}, number ${generation}`;

@@ -1,3 +1,5 @@
+/* The disk of a simulated node as an immutable value, and the operations on it. */
+
 import { alignLogWithSnapshot } from '../../../../src/raft/core/align-log.ts';
 import type { HardState } from '../../../../src/raft/core/effect.ts';
 import type { Entry } from '../../../../src/raft/core/entry.ts';
@@ -6,7 +8,7 @@ import type { RaftOptions } from '../../../../src/raft/core/options.ts';
 import type { LogPosition, SnapshotMeta } from '../../../../src/raft/core/snapshot-meta.ts';
 import type { EffectOf } from './server.ts';
 
-/** What a restart would find. */
+/** The durable state that a restart would load. */
 export interface Disk {
   readonly hardState: HardState;
   readonly snapshot: SnapshotMeta | null;
@@ -21,6 +23,7 @@ export function diskOf(options: RaftOptions): Disk {
   return { hardState, snapshot, base, log };
 }
 
+/** The disk after a `persist` effect has completed. */
 export function written(disk: Disk, write: EffectOf<'persist'>): Disk {
   const base = write.reset ?? disk.base;
   const log = write.reset === null ? disk.log : [];
@@ -29,11 +32,12 @@ export function written(disk: Disk, write: EffectOf<'persist'>): Disk {
   return { ...disk, base, hardState: write.hardState ?? disk.hardState, log: [...kept, ...write.entries] };
 }
 
-/** A newer snapshot is durable; an older one changes nothing. */
+/** The disk after storing a snapshot. One that is not newer than the stored snapshot is ignored. */
 export function withSnapshot(disk: Disk, snapshot: SnapshotMeta): Disk {
   return snapshot.index > (disk.snapshot?.index ?? -1) ? { ...disk, snapshot } : disk;
 }
 
+/** The disk after compaction has discarded the entries up to `dropUpTo`. */
 export function withoutUpTo(disk: Disk, dropUpTo: number): Disk {
   const last = disk.log.findLast(({ index }) => index <= dropUpTo);
   if (last === undefined) return disk;
@@ -44,16 +48,18 @@ export function withoutUpTo(disk: Disk, dropUpTo: number): Disk {
   };
 }
 
-/** As a start finds it: log and snapshot made to fit. */
+/** The disk after startup recovery, which aligns the log and the term with the snapshot. */
 export function aligned(disk: Disk): Disk {
   const { base, log } = alignLogWithSnapshot(disk.snapshot, disk.base, disk.log);
-  const found = disk.snapshot?.term ?? NO_TERM;
+  const snapshotTerm = disk.snapshot?.term ?? NO_TERM;
   const hardState =
-    found > disk.hardState.term ? { ...disk.hardState, term: found, votedFor: null } : disk.hardState;
+    snapshotTerm > disk.hardState.term
+      ? { ...disk.hardState, term: snapshotTerm, votedFor: null }
+      : disk.hardState;
   return { ...disk, hardState, base, log };
 }
 
-/** Of a folder that nobody has used yet. */
+/** The disk of a new node. */
 export const EMPTY: Disk = {
   hardState: { term: NO_TERM, votedFor: null, standing: 'voting' },
   snapshot: null,
@@ -61,7 +67,7 @@ export const EMPTY: Disk = {
   log: [],
 };
 
-/** `lost` entries at the end of its log are gone, and with them the terms and votes that were written among them. */
+/** The disk after losing its last `lost` entries, and the terms and votes that were written among them. */
 export function cutShort(disk: Disk, lost: number): Disk {
   if (lost === 0) return disk;
   const { snapshot, base } = disk;

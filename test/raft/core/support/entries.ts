@@ -1,7 +1,7 @@
 import type { Entry, Proposal, SealEntry } from '../../../../src/raft/core/entry.ts';
 import { logIndex, term } from '../../../../src/raft/core/ids.ts';
 
-/** A stand-in for the codec: the payload is the encoding. */
+/** A stand-in for the entry codec, which uses the payload as the entry's encoded bytes. */
 export const seal: SealEntry = (term, index, proposal) => ({
   ...proposal,
   term,

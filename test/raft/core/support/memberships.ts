@@ -4,7 +4,7 @@ import type { Member, Membership } from '../../../../src/raft/core/membership.ts
 import type { SnapshotMeta } from '../../../../src/raft/core/snapshot-meta.ts';
 import { seal } from './entries.ts';
 
-/** By which folder a node is known that was never replaced. */
+/** The ID of a node's original data folder. */
 export const folderOf = (id: NodeId): string => `folder of ${id}`;
 
 export const voter = (id: NodeId, folderId: string = folderOf(id)): Member => ({
@@ -20,14 +20,14 @@ export const learner = (id: NodeId, folderId: string = folderOf(id)): Member => 
 
 export const voters = (...ids: readonly NodeId[]): readonly Member[] => ids.map((id) => voter(id));
 
-/** A stand-in for the driver's codec. */
+/** A stand-in for the driver's membership codec. */
 export const membersPayload = (members: readonly Member[]): Uint8Array =>
   Buffer.from(JSON.stringify({ members }));
 
 export const readMembership = (payload: Uint8Array): Membership =>
   JSON.parse(Buffer.from(payload).toString()) as Membership;
 
-/** The entry that brings this membership, at this place of the log. */
+/** A membership entry with this term and index. */
 export const membersEntry = (entryTerm: number, index: number, members: readonly Member[]): Entry =>
   seal(term(entryTerm), logIndex(index), {
     kind: 'members',

@@ -6,17 +6,23 @@ import { majorityOf } from '../../../../src/raft/core/quorum.ts';
 import type { Raft } from '../../../../src/raft/core/raft.ts';
 import type { Cluster } from './cluster.ts';
 
-/** Watches a cluster and throws once something happens that Raft promises never to happen (Figure 3). */
+/**
+ * Watches a cluster, and throws when one of Raft's safety properties (Figure 3) is violated or a read is
+ * stale.
+ */
 export class Promises {
   readonly #cluster: Cluster;
   readonly #leaders = new Map<Term, NodeId>();
   readonly #committed: Entry[] = [];
   readonly #reads = new Map<number, LogIndex>();
   #effectsRead = 0;
-  served = 0;
+  readsServed = 0;
   installed = 0;
   changed = 0;
-  /** False once a disk has lost what it acknowledged: then nobody can look for it there. */
+  /**
+   * False once a disk has lost acknowledged writes. Committed entries are then no longer required to be on a
+   * majority of disks.
+   */
   disksRemember = true;
 
   constructor(cluster: Cluster) {
@@ -31,22 +37,22 @@ export class Promises {
     return this.#committed.length;
   }
 
-  /** What any node has committed so far, in order. */
+  /** The entries that any node has committed so far, in log order. */
   get committed(): readonly Entry[] {
     return this.#committed;
   }
 
-  /** A read began: what is committed anywhere now must be covered by its index. */
+  /** Records the start of a read. Its read index must cover every entry that is committed now. */
   readBegan(id: number): void {
     this.#reads.set(id, logIndex(this.#committed.length));
   }
 
-  /** To be called after every step. */
+  /** Call this after every step. */
   check(): void {
     const { effects } = this.#cluster;
     for (; this.#effectsRead < effects.length; this.#effectsRead += 1) {
-      const told = effects[this.#effectsRead];
-      if (told !== undefined) this.#checkEffect(told.node, told.effect);
+      const emitted = effects[this.#effectsRead];
+      if (emitted !== undefined) this.#checkEffect(emitted.node, emitted.effect);
     }
     this.#checkLogMatching();
   }
@@ -62,11 +68,11 @@ export class Promises {
     if (effect.kind === 'read-ready') {
       const floor = this.#reads.get(effect.id) ?? 0;
       if (effect.index < floor) throw new Error(`stale read ${effect.id}: ${effect.index} < ${floor}`);
-      this.served += 1;
+      this.readsServed += 1;
     }
   }
 
-  /** Election Safety, and Leader Completeness. */
+  /** Checks Election Safety and Leader Completeness. */
   #checkElection(node: NodeId, term: Term): void {
     const other = this.#leaders.get(term);
     if (other !== undefined) throw new Error(`${other} and ${node} both led term ${term}`);
@@ -78,7 +84,7 @@ export class Promises {
     }
   }
 
-  /** State Machine Safety, and every committed entry on the disks of a majority. */
+  /** Checks State Machine Safety, and that each newly committed entry is on the disks of a majority. */
   #checkCommit(node: NodeId, upTo: LogIndex): void {
     const core = this.#cluster.core(node);
     const { log } = core;
@@ -101,7 +107,7 @@ export class Promises {
     }
   }
 
-  /** A snapshot stands for nothing but what was committed. */
+  /** Checks that a snapshot ends at a committed entry. */
   #checkAgainstCommitted(node: NodeId, index: LogIndex, term: Term): void {
     if (index === 0) return;
     const entry = this.#committed[index - 1];
@@ -111,7 +117,7 @@ export class Promises {
       );
   }
 
-  /** Log Matching: where two logs have the same term at an index, they are the same up to there. */
+  /** Checks Log Matching: two logs with the same term at an index are identical up to that index. */
   #checkLogMatching(): void {
     const logs = this.#cluster.ids.map((id) => this.#cluster.core(id).log);
     for (const [at, a] of logs.entries()) {

@@ -12,14 +12,14 @@ import { candidate, FIVE, leader, optionsOf, preCandidate, Server, THREE, type F
 import { change, settledLeader } from './settled-leader.ts';
 
 /**
- * A test of one server, n1, as a script. Its first line is the server: its role, and what it found on its disk. Then follow
+ * Runs a test of one server, n1, written as a script. The first line gives the server's role and its stored state. The other lines are:
  *
  *     n2: heartbeat term=1      a message from n2
- *     tick 10, disk, propose    another step, see `step`
- *     > n2: heartbeat-response  an effect of the step before it: a message to n2. All effects are listed, or none
- *     > nothing                 there were none
- *     = role=leader log=1,2     the server's state; log: the terms of its entries
- *     = n2 progress=probe       what the leader knows of n2
+ *     tick 10, disk, propose    other inputs, see `step`
+ *     > n2: heartbeat-response  an expected effect of the preceding input, here a message to n2. List all effects, or none to skip the check
+ *     > nothing                 expects no effects
+ *     = role=leader log=1,2     the expected state; `log` lists the terms of the entries
+ *     = n2 progress=probe       the leader's state for n2
  *     # its disk is behind      a comment
  *     ${A_LEADER}               steps that several tests begin with
  *
@@ -32,69 +32,69 @@ export function script(parts: TemplateStringsArray, ...values: readonly (string 
     .split('\n')
     .map((line) => line.trim())
     .filter((line) => line !== '');
-  const server = begin(start);
-  const played = [start];
+  const server = createServer(start);
+  const actual = [start];
   for (const [at, line] of lines.entries()) {
-    if (line.startsWith('#')) played.push(line);
-    else if (line.startsWith('=')) played.push(stateOf(server, line));
+    if (line.startsWith('#')) actual.push(line);
+    else if (line.startsWith('=')) actual.push(formatState(server, line));
     else if (!line.startsWith('>')) {
       const effects = step(server, line);
       const isListed = lines[at + 1]?.startsWith('>') === true;
-      played.push(line, ...(isListed ? listed(server, effects) : []));
+      actual.push(line, ...(isListed ? formatEffects(server, effects) : []));
     }
   }
-  expect(played.join('\n')).toBe([start, ...lines].join('\n'));
+  expect(actual.join('\n')).toBe([start, ...lines].join('\n'));
 }
 
 type Values = ReadonlyMap<string, string>;
 
-/** `a=1 b=2` */
-const valuesIn = (words: readonly string[]): Values =>
+/** Parses words such as `a=1 b=2`. */
+const parseValues = (words: readonly string[]): Values =>
   new Map(words.map((word): [string, string] => [word.replace(/=.*/, ''), word.replace(/^[^=]*=/, '')]));
 
-const listIn = (text = ''): readonly string[] => text.split(',').filter((it) => it !== '');
+const parseList = (text = ''): readonly string[] => text.split(',').filter((it) => it !== '');
 
-function begin(line: string): Server {
+function createServer(line: string): Server {
   const [role = '', ...words] = line.split(' ');
-  const { term, votedFor, log, members, ...options } = Object.fromEntries(valuesIn(words));
+  const { term, votedFor, log, members, ...options } = Object.fromEntries(parseValues(words));
   const unknown = Object.keys(options).find((name) => !(name in optionsOf({})));
   if (unknown !== undefined) throw new Error(`A server has no option ${unknown}.`);
-  const found: Found = {
+  const setup: Found = {
     ...(term !== undefined && { term: Number(term) }),
     ...(votedFor !== undefined && { votedFor: nodeId(votedFor) }),
-    ...(log !== undefined && { log: logOf(...listIn(log).map(Number)) }),
+    ...(log !== undefined && { log: logOf(...parseList(log).map(Number)) }),
     ...(members !== undefined && { members: FIVE.slice(0, Number(members)) }),
     options: Object.fromEntries(Object.entries(options).map(([name, value]) => [name, Number(value)])),
   };
-  const made: Readonly<Record<string, () => Server>> = {
-    follower: () => new Server(found),
-    'pre-candidate': () => preCandidate(found).server,
-    candidate: () => candidate(found).server,
-    leader: () => leader(found).server,
-    // All others have its noop, and it is committed.
-    'settled-leader': () => settledLeader(found.members),
+  const factories: Readonly<Record<string, () => Server>> = {
+    follower: () => new Server(setup),
+    'pre-candidate': () => preCandidate(setup).server,
+    candidate: () => candidate(setup).server,
+    leader: () => leader(setup).server,
+    // A leader whose no-op entry is committed and stored on all servers.
+    'settled-leader': () => settledLeader(setup.members),
   };
-  const server = made[role]?.();
+  const server = factories[role]?.();
   if (server === undefined) throw new Error(`There is no role ${role}.`);
   return server;
 }
 
-/** Carries out a line that is a step. */
+/** Runs a line that is an input, and returns its effects. */
 function step(server: Server, line: string): readonly Effect[] {
   const [, from, rest = ''] = /^(n\d): (.*)$/.exec(line) ?? [];
-  if (from !== undefined) return server.receive(nodeId(from), messageIn(rest, server));
-  const [what = '', ...words] = line.split(' ');
+  if (from !== undefined) return server.receive(nodeId(from), parseMessage(rest, server));
+  const [verb = '', ...words] = line.split(' ');
   const [first = ''] = words;
-  switch (what) {
+  switch (verb) {
     case 'tick':
       return server.tick(Number(first || 1));
-    // All that was asked of it, or what was asked up to a ticket.
+    // `disk` completes all pending writes; `disk 2` completes those up to write sequence number 2.
     case 'disk':
       return first === '' ? server.disk() : server.step({ kind: 'persisted', ticket: ticket(Number(first)) });
-    // One command, or one for each size.
+    // `propose` proposes one command; `propose 10,50` proposes one of each size in bytes.
     case 'propose':
       return server.propose(
-        ...listIn(first || `${BYTES_PER_COMMAND}`).map((size) => ({
+        ...parseList(first || `${BYTES_PER_COMMAND}`).map((size) => ({
           ...command(),
           payload: new Uint8Array(Number(size)),
         })),
@@ -107,20 +107,20 @@ function step(server: Server, line: string): readonly Effect[] {
       return server.step({ kind: 'log-reads-stalled' });
     case 'suspect':
       return server.step({ kind: 'leader-suspected', leader: nodeId(first) });
-    // `change n1,n2,~n4`: a learner has a ~.
+    // `change n1,n2,~n4` proposes a membership, in which `~` marks a learner.
     case 'change':
       return change(
         server,
-        listIn(first).map((id) => (id.startsWith('~') ? learner(nodeId(id.slice(1))) : voter(nodeId(id)))),
+        parseList(first).map((id) => (id.startsWith('~') ? learner(nodeId(id.slice(1))) : voter(nodeId(id)))),
       );
-    // `snapshot 2/6 dropUpTo=4`: one of its own is durable.
+    // `snapshot 2/6 dropUpTo=4` reports that the server's own snapshot is durable.
     case 'snapshot':
       return server.step({
         kind: 'snapshot-taken',
-        meta: metaIn(first),
-        dropUpTo: logIndex(Number(valuesIn(words).get('dropUpTo') ?? 0)),
+        meta: parseSnapshotMeta(first),
+        dropUpTo: logIndex(Number(parseValues(words).get('dropUpTo') ?? 0)),
       });
-    // `not-sent n3`: its driver gave up sending one there.
+    // `not-sent n3` reports that the driver gave up sending a snapshot to n3.
     case 'not-sent':
       return server.step({ kind: 'snapshot-not-sent', to: nodeId(first) });
     default:
@@ -128,8 +128,8 @@ function step(server: Server, line: string): readonly Effect[] {
   }
 }
 
-/** What a message says if its line does not tell. */
-const UNSAID: {
+/** The values of the message fields that a script line leaves out. */
+const DEFAULT_FIELDS: {
   readonly [Kind in Message['kind']]: Omit<Extract<Message, { kind: Kind }>, 'kind' | 'term'>;
 } = {
   'request-vote': { lastLogIndex: logIndex(0), lastLogTerm: NO_TERM, reason: 'timeout' },
@@ -155,58 +155,58 @@ const UNSAID: {
   'timeout-now': {},
 };
 
-function messageIn(text: string, server: Server): Message {
+function parseMessage(text: string, server: Server): Message {
   const [kind = '', ...words] = text.split(' ');
-  const unsaid: object | undefined = UNSAID[kind as Message['kind']];
-  if (unsaid === undefined) throw new Error(`There is no message ${kind}.`);
-  const said = [...valuesIn(words)].map(([name, value]) => {
-    if (name !== 'term' && !(name in unsaid)) throw new Error(`${kind} has no field ${name}.`);
-    return [name, name === 'entries' ? listIn(value).map(entryIn) : valueIn(value)];
+  const defaults: object | undefined = DEFAULT_FIELDS[kind as Message['kind']];
+  if (defaults === undefined) throw new Error(`There is no message ${kind}.`);
+  const given = [...parseValues(words)].map(([name, value]) => {
+    if (name !== 'term' && !(name in defaults)) throw new Error(`${kind} has no field ${name}.`);
+    return [name, name === 'entries' ? parseList(value).map(parseEntry) : parseValue(value)];
   });
-  return { kind, term: server.core.term, ...unsaid, ...Object.fromEntries(said) } as Message;
+  return { kind, term: server.core.term, ...defaults, ...Object.fromEntries(given) } as Message;
 }
 
-const valueIn = (text: string): unknown =>
+const parseValue = (text: string): unknown =>
   /^\d+$/.test(text) ? Number(text) : text === 'true' || (text === 'false' ? false : text);
 
-/** A snapshot that ends with this entry. */
-function metaIn(text: string): SnapshotMeta {
+/** Parses TERM/INDEX into the metadata of a snapshot that ends with that entry. */
+function parseSnapshotMeta(text: string): SnapshotMeta {
   const [term = 0, index = 0] = text.split('/').map(Number);
   return snapshotOf(index, term, voters(...THREE));
 }
 
-function entryIn(text: string): Entry {
+function parseEntry(text: string): Entry {
   const [term, index] = text.split('/').map(Number);
   return entryOf(term ?? 0, index ?? 0);
 }
 
-function listed(server: Server, effects: readonly Effect[]): readonly string[] {
+function formatEffects(server: Server, effects: readonly Effect[]): readonly string[] {
   if (effects.length === 0) return ['> nothing'];
   return effects.map((effect) => {
-    if (effect.kind === 'send') return `> ${effect.to}: ${described(effect.message, server)}`;
-    if (effect.kind !== 'persist') return `> ${described(effect, server)}`;
+    if (effect.kind === 'send') return `> ${effect.to}: ${formatFields(effect.message, server)}`;
+    if (effect.kind !== 'persist') return `> ${formatFields(effect, server)}`;
     const { kind, hardState, reset, truncateFrom, entries } = effect;
     const saved =
       hardState === null ? '' : ` term=${hardState.term} votedFor=${hardState.votedFor ?? 'none'}`;
     const log = { kind: '', reset, truncateFrom, entries };
-    return `> ${kind}${saved}${described(log, server)}`;
+    return `> ${kind}${saved}${formatFields(log, server)}`;
   });
 }
 
-/** Its kind and the fields that say something. */
-const described = ({ kind, ...fields }: { readonly kind: string }, server: Server): string =>
+/** Formats a message or effect as its kind and its non-default fields. */
+const formatFields = ({ kind, ...fields }: { readonly kind: string }, server: Server): string =>
   [
     kind,
     ...Object.entries(fields)
       .filter(([name, value]) => name !== 'term' || value !== server.core.term)
-      .map(([name, value]) => [name, textOf(value)])
+      .map(([name, value]) => [name, formatValue(value)])
       .filter(([, value]) => !['0', '', 'none'].includes(value ?? ''))
       .map(([name, value]) => `${name}=${value}`),
   ].join(' ');
 
-function textOf(value: unknown): string {
+function formatValue(value: unknown): string {
   if (value === null) return 'none';
-  if (Array.isArray(value)) return value.map(textOf).join(',');
+  if (Array.isArray(value)) return value.map(formatValue).join(',');
   if (typeof value !== 'object') return `${value as string | number | boolean}`;
   const { term, index, kind = 'commands', members } = value as Partial<Entry & Membership>;
   if (term === undefined)
@@ -214,11 +214,11 @@ function textOf(value: unknown): string {
   return `${term}/${index}${kind === 'commands' ? '' : `:${kind}`}`;
 }
 
-/** The same line, as it is. */
-function stateOf(server: Server, line: string): string {
+/** Rewrites an `=` line with the server's actual values, for comparison with the expected line. */
+function formatState(server: Server, line: string): string {
   const [, peer, rest = ''] = /^= (n\d )?(.*)$/.exec(line) ?? [];
   const { core } = server;
-  const about: object =
+  const state: object =
     peer === undefined
       ? {
           role: core.role,
@@ -228,7 +228,7 @@ function stateOf(server: Server, line: string): string {
           commitIndex: core.commitIndex,
           durableIndex: core.durableIndex,
           transferTarget: core.transferTarget,
-          // Where it was compacted, its entries are not all there.
+          // The terms are not listed for a compacted log.
           log: core.log.firstIndex > 1 ? [] : server.terms,
           firstIndex: core.log.firstIndex,
           lastIndex: core.log.lastIndex,
@@ -236,7 +236,7 @@ function stateOf(server: Server, line: string): string {
           peers: core.peers.map(({ id }) => id),
         }
       : (core.peers.find(({ id }) => id === peer.trim()) ?? {});
-  const values = new Map(Object.entries(about));
-  const names = [...valuesIn(rest.split(' ')).keys()];
-  return `= ${peer ?? ''}${names.map((name) => `${name}=${values.has(name) ? textOf(values.get(name)) : '?'}`).join(' ')}`;
+  const values = new Map(Object.entries(state));
+  const names = [...parseValues(rest.split(' ')).keys()];
+  return `= ${peer ?? ''}${names.map((name) => `${name}=${values.has(name) ? formatValue(values.get(name)) : '?'}`).join(' ')}`;
 }

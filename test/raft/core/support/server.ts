@@ -1,3 +1,8 @@
+/*
+ * A single Raft core under test, helpers that bring it into each role, and builders for the messages it
+ * receives.
+ */
+
 import { nodeId, readId } from '../../../../src/base/ordered-log.ts';
 import type { Effect } from '../../../../src/raft/core/effect.ts';
 import type { Entry, Proposal } from '../../../../src/raft/core/entry.ts';
@@ -30,9 +35,13 @@ export const n5 = nodeId('n5');
 export const THREE = [n1, n2, n3] as const;
 export const FIVE = [n1, n2, n3, n4, n5] as const;
 
+/** The ID, stored state and options that a server starts with. */
 export interface Found {
   readonly id?: NodeId;
-  /** All voters, known from the start: as by an empty snapshot at index 0, so that a test's log may hold what it likes. */
+  /**
+   * The initial voters. They are stored in an empty snapshot at index 0, so a test's log needs no membership
+   * entry.
+   */
   readonly members?: readonly NodeId[];
   readonly snapshot?: SnapshotMeta | null;
   readonly term?: number;
@@ -41,11 +50,11 @@ export interface Found {
   readonly options?: Partial<RaftOptions>;
 }
 
-export function optionsOf(found: Found): RaftOptions {
-  const log = found.log ?? [];
-  const id = found.id ?? n1;
-  const members = (found.members ?? THREE).map((member) => voter(member));
-  const snapshot = found.snapshot === undefined ? snapshotOf(0, 0, members) : found.snapshot;
+export function optionsOf(setup: Found): RaftOptions {
+  const log = setup.log ?? [];
+  const id = setup.id ?? n1;
+  const members = (setup.members ?? THREE).map((member) => voter(member));
+  const snapshot = setup.snapshot === undefined ? snapshotOf(0, 0, members) : setup.snapshot;
   const covered = { index: snapshot?.index ?? NO_INDEX, term: snapshot?.term ?? NO_TERM };
   return {
     id,
@@ -54,19 +63,19 @@ export function optionsOf(found: Found): RaftOptions {
     base: log[0]?.index === 1 ? ORIGIN : covered,
     electionTicks: ELECTION_TICKS,
     heartbeatTicks: HEARTBEAT_TICKS,
-    // The shortest timeout, always: a test that needs another gives its own.
+    // Always the shortest election timeout. A test that needs another passes its own `random`.
     random: { below: () => 0 },
     seal,
     hardState: {
-      term: term(found.term ?? log.at(-1)?.term ?? covered.term),
-      votedFor: found.votedFor ?? null,
+      term: term(setup.term ?? log.at(-1)?.term ?? covered.term),
+      votedFor: setup.votedFor ?? null,
       standing: 'voting',
     },
     log,
     maxUncommittedBytes: 1_000_000,
     maxAppendBytes: 1000,
     maxInflightBytes: 4000,
-    ...found.options,
+    ...setup.options,
   };
 }
 
@@ -76,7 +85,7 @@ export type EffectOf<K extends Effect['kind']> = Extract<Effect, { kind: K }>;
 export const effectsOf = <K extends Effect['kind']>(effects: readonly Effect[], kind: K): EffectOf<K>[] =>
   effects.filter((effect): effect is EffectOf<K> => effect.kind === kind);
 
-/** The messages of one kind among the effects, to one receiver or to all. */
+/** The messages of one kind that the effects send, to `to` or to any server. */
 export function sent<K extends Message['kind']>(
   effects: readonly Effect[],
   kind: K,
@@ -88,18 +97,18 @@ export function sent<K extends Message['kind']>(
     .filter((message): message is MessageOf<K> => message.kind === kind);
 }
 
-/** One core with a disk that answers only when told to. */
+/** One Raft core whose writes complete only when the test calls `disk`. */
 export class Server {
   readonly core: Raft;
-  #asked: Ticket = ticket(0);
+  #lastWrite: Ticket = ticket(0);
 
-  constructor(found: Found = {}) {
-    this.core = new Raft(optionsOf(found));
+  constructor(setup: Found = {}) {
+    this.core = new Raft(optionsOf(setup));
   }
 
   step(input: Input): readonly Effect[] {
     const effects = this.core.step(input);
-    for (const persist of effectsOf(effects, 'persist')) this.#asked = persist.ticket;
+    for (const persist of effectsOf(effects, 'persist')) this.#lastWrite = persist.ticket;
     return effects;
   }
 
@@ -119,12 +128,12 @@ export class Server {
     return this.step({ kind: 'read', id: readId(id) });
   }
 
-  /** The disk answers everything that it was asked so far. */
+  /** Completes all pending writes. */
   disk(): readonly Effect[] {
-    return this.step({ kind: 'persisted', ticket: this.#asked });
+    return this.step({ kind: 'persisted', ticket: this.#lastWrite });
   }
 
-  /** Takes a message and lets the disk answer at once. */
+  /** Receives a message, and completes the resulting writes at once. */
   receiveDurably(from: NodeId, message: Message): readonly Effect[] {
     return [...this.receive(from, message), ...this.disk()];
   }
@@ -148,16 +157,16 @@ export const voteGrant = (voteTerm: number): Message => ({
   granted: true,
 });
 
-/** A pre-candidate: its election timer has just run out. */
-export function preCandidate(found: Found = {}): { server: Server; effects: readonly Effect[] } {
-  const server = new Server(found);
+/** A server whose election timeout has just elapsed. */
+export function preCandidate(setup: Found = {}): { server: Server; effects: readonly Effect[] } {
+  const server = new Server(setup);
   return { server, effects: server.tick(ELECTION_TICKS) };
 }
 
-/** A candidate whose own vote is on disk and whose requests are out. */
-export function candidate(found: Found = {}): { server: Server; effects: readonly Effect[] } {
-  const { server, effects } = preCandidate(found);
-  const others = (found.members ?? THREE).filter((id) => id !== server.core.id);
+/** A candidate whose own vote is durable, and which has sent its RequestVote messages. */
+export function candidate(setup: Found = {}): { server: Server; effects: readonly Effect[] } {
+  const { server, effects } = preCandidate(setup);
+  const others = (setup.members ?? THREE).filter((id) => id !== server.core.id);
   const next = server.core.term + 1;
   const granted = others.flatMap((from) =>
     server.core.role === 'pre-candidate' ? server.receive(from, preVoteGrant(next)) : [],
@@ -165,16 +174,16 @@ export function candidate(found: Found = {}): { server: Server; effects: readonl
   return { server, effects: [...effects, ...granted, ...server.disk()] };
 }
 
-/** A leader by the votes of all; what it sent on election is in `effects`. Its noop is on no disk yet. */
-export function leader(found: Found = {}): { server: Server; effects: readonly Effect[] } {
-  const { server, effects } = candidate(found);
-  const others = (found.members ?? THREE).filter((id) => id !== server.core.id);
+/** A newly elected leader, with the effects of its election. Its no-op entry is not yet on any disk. */
+export function leader(setup: Found = {}): { server: Server; effects: readonly Effect[] } {
+  const { server, effects } = candidate(setup);
+  const others = (setup.members ?? THREE).filter((id) => id !== server.core.id);
   const granted = others.flatMap((from) => server.receive(from, voteGrant(server.core.term)));
   if (server.core.role !== 'leader') throw new Error(`not elected but ${server.core.role}`);
   return { server, effects: [...effects, ...granted] };
 }
 
-/** What the follower of this leader would say to an AppendEntries that it has taken and saved. */
+/** A follower's acknowledgement to this leader that it has stored the entries up to `matchIndex`. */
 export const accepted = (server: Server, matchIndex: number): Message => ({
   kind: 'append-entries-accepted',
   term: server.core.term,
