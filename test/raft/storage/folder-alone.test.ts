@@ -1,3 +1,8 @@
+/*
+ * A damaged data folder normally gets a new ID, and its peers refill it. These tests cover the cases in which
+ * there are too few peers for that. `doubt` is the folder's report that it may have lost acknowledged data.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { IdentityError, LogDamagedError, LogSuspectError } from '../../../src/raft/storage/stores.ts';
 import { expectNothingDeleted, FolderLab, lastOf, memberFolder } from './folder-lab.ts';
@@ -5,118 +10,118 @@ import { SimPowerCut } from '../../../src/raft/testing/sim-disk.ts';
 import { becomeAnother, cutLastBatch, flipInTheMiddle, loseTheLog, type Harm } from './harms.ts';
 import { batchOf, entryOf, votes } from './log-lab.ts';
 
-describe('a folder that nobody else could bring back', () => {
-  const alone = (harm: Harm): FolderLab => {
-    const lab = memberFolder();
-    lab.othersConfigured = false;
-    harm(lab);
-    return lab;
+describe('the damaged data folder of a single-node cluster', () => {
+  const damagedSingleNodeFolder = (damage: Harm): FolderLab => {
+    const fixture = memberFolder();
+    fixture.othersConfigured = false;
+    damage(fixture);
+    return fixture;
   };
 
   it.each([
     ['damaged', flipInTheMiddle, LogDamagedError],
     ['lost', loseTheLog, IdentityError],
     ['foreign', becomeAnother, IdentityError],
-  ] as const)('refuses when it is %s, and changes nothing', (_kind, harm, error) => {
-    const lab = alone(harm);
-    const before = lab.everyByte();
-    expect(() => lab.open()).toThrow(error);
-    expect(() => lab.open()).toThrow(/Nothing was changed|nothing was changed/);
-    expect(lab.everyByte()).toEqual(before);
+  ] as const)('fails to open, and stays unchanged, when it is %s', (_kind, damage, error) => {
+    const fixture = damagedSingleNodeFolder(damage);
+    const before = fixture.everyByte();
+    expect(() => fixture.open()).toThrow(error);
+    expect(() => fixture.open()).toThrow(/Nothing was changed|nothing was changed/);
+    expect(fixture.everyByte()).toEqual(before);
   });
 
-  it('opens when its end is suspect, says so, and stays the server that it is', () => {
-    const lab = memberFolder();
-    const { folderId } = lab.folder;
-    lab.othersConfigured = false;
-    cutLastBatch(lab);
-    expect(lab.open().doubt).toMatchObject({
+  it('opens with the same folder ID, and reports the loss, if only the last batch is gone', () => {
+    const fixture = memberFolder();
+    const { folderId } = fixture.folder;
+    fixture.othersConfigured = false;
+    cutLastBatch(fixture);
+    expect(fixture.open().doubt).toMatchObject({
       kind: 'suspect',
       what: expect.stringContaining('continues without the lost entries'),
     });
-    expect([lastOf(lab.folder), lab.folder.folderId]).toEqual([7, folderId]);
+    expect([lastOf(fixture.folder), fixture.folder.folderId]).toEqual([7, folderId]);
   });
 
-  it('never comes to a term again whose end it has lost, whenever the power fails', () => {
+  it('never reuses the term of a lost batch, whenever the power fails', () => {
     for (let steps = 0; steps <= 9; steps += 1) {
-      const lab = memberFolder();
-      lab.othersConfigured = false;
-      lab.append(batchOf({ hardState: votes(7, 'n1'), entries: [entryOf(9, 7)] }));
-      cutLastBatch(lab);
-      lab.open();
-      for (let step = 0; step < steps; step += 1) lab.disk.completeNext();
-      lab.disk.crash(() => false);
-      expect(lab.open().recovered.hardState.term, `cut after ${steps} steps`).toBe(7);
+      const fixture = memberFolder();
+      fixture.othersConfigured = false;
+      fixture.append(batchOf({ hardState: votes(7, 'n1'), entries: [entryOf(9, 7)] }));
+      cutLastBatch(fixture);
+      fixture.open();
+      for (let step = 0; step < steps; step += 1) fixture.disk.completeNext();
+      fixture.disk.crash(() => false);
+      expect(fixture.open().recovered.hardState.term, `cut after ${steps} steps`).toBe(7);
     }
   });
 });
 
-describe('whether there are others to repair a folder', () => {
-  const knowing = (...voters: readonly string[]): FolderLab => {
-    const lab = memberFolder();
-    lab.folder.rememberVoters(voters);
-    return lab;
+describe('the check for peers that can repair a data folder', () => {
+  const folderWithVoters = (...voters: readonly string[]): FolderLab => {
+    const fixture = memberFolder();
+    fixture.folder.rememberVoters(voters);
+    return fixture;
   };
 
-  it('is what is noted of who votes, not what the configuration says', () => {
-    const grown = knowing('n1', 'n2', 'n3');
+  it('uses the recorded voters instead of the configuration', () => {
+    const grown = folderWithVoters('n1', 'n2', 'n3');
     grown.othersConfigured = false;
     flipInTheMiddle(grown);
     const before = grown.everyByte();
     expect(grown.open().doubt?.kind).toBe('damaged');
     expectNothingDeleted(before, grown);
-    const shrunk = knowing('n1');
+    const shrunk = folderWithVoters('n1');
     flipInTheMiddle(shrunk);
     expect(() => shrunk.open()).toThrow(LogDamagedError);
   });
 
-  it('is what the configuration says where nobody has noted who votes', () => {
-    const lab = memberFolder();
-    loseTheLog(lab);
-    lab.othersConfigured = false;
-    expect(() => lab.open()).toThrow(IdentityError);
-    lab.othersConfigured = true;
-    expect(lab.open().doubt?.kind).toBe('lost');
+  it('uses the configuration if no voters were recorded', () => {
+    const fixture = memberFolder();
+    loseTheLog(fixture);
+    fixture.othersConfigured = false;
+    expect(() => fixture.open()).toThrow(IdentityError);
+    fixture.othersConfigured = true;
+    expect(fixture.open().doubt?.kind).toBe('lost');
   });
 
-  it('is not so with one other only, which is no majority: the folder stays as it is', () => {
-    const lab = knowing('n1', 'n2');
-    cutLastBatch(lab);
-    const before = lab.everyByte();
-    expect(() => lab.open()).toThrow(LogSuspectError);
-    expect(() => lab.open()).toThrow(/conclave recover/);
-    expect(lab.everyByte()).toEqual(before);
+  it('fails with a single peer, which is no majority, and leaves the folder unchanged', () => {
+    const fixture = folderWithVoters('n1', 'n2');
+    cutLastBatch(fixture);
+    const before = fixture.everyByte();
+    expect(() => fixture.open()).toThrow(LogSuspectError);
+    expect(() => fixture.open()).toThrow(/conclave recover/);
+    expect(fixture.everyByte()).toEqual(before);
   });
 });
 
-describe('a folder that held a cluster, of which nobody can say whose it was', () => {
-  it('is remembered to have: no cluster is founded with it', () => {
-    const lab = memberFolder();
-    expect(lab.folder.forgotCluster).toBe(false);
-    becomeAnother(lab);
-    expect(lab.open().forgotCluster).toBe(true);
-    lab.disk.completeAll();
-    expect(lab.open().forgotCluster, 'at the next start, too').toBe(true);
+describe('forgotCluster, which stops a folder of unknown origin from bootstrapping a cluster', () => {
+  it('is set, and stays set, when a member’s folder is opened by another node', () => {
+    const fixture = memberFolder();
+    expect(fixture.folder.forgotCluster).toBe(false);
+    becomeAnother(fixture);
+    expect(fixture.open().forgotCluster).toBe(true);
+    fixture.disk.completeAll();
+    expect(fixture.open().forgotCluster, 'at the next start, too').toBe(true);
   });
 
   it.each([
-    ['spoiled', (lab: FolderLab) => lab.flip('identity.json', 3)],
-    ['gone', (lab: FolderLab) => lab.disk.destroy('identity.json')],
-  ] as const)('is remembered if its identity is %s, whenever the power fails', (_what, harm) => {
+    ['corrupt', (fixture: FolderLab) => fixture.flip('identity.json', 3)],
+    ['missing', (fixture: FolderLab) => fixture.disk.destroy('identity.json')],
+  ] as const)('is set if identity.json is %s, whenever the power fails', (_what, damage) => {
     for (let call = 1; ; call += 1) {
-      const lab = memberFolder();
-      harm(lab);
-      lab.disk.cutPowerAt(call, () => false);
+      const fixture = memberFolder();
+      damage(fixture);
+      fixture.disk.cutPowerAt(call, () => false);
       let isCut = false;
       try {
-        lab.open();
+        fixture.open();
       } catch (error) {
         expect(error).toBeInstanceOf(SimPowerCut);
         isCut = true;
-        lab.disk.crash(() => false);
+        fixture.disk.crash(() => false);
       }
-      lab.disk.noPowerCut();
-      expect(lab.open(), `cut at call ${call}`).toMatchObject({ forgotCluster: true });
+      fixture.disk.noPowerCut();
+      expect(fixture.open(), `cut at call ${call}`).toMatchObject({ forgotCluster: true });
       if (!isCut) {
         expect(call).toBeGreaterThan(4);
         return;
@@ -124,14 +129,14 @@ describe('a folder that held a cluster, of which nobody can say whose it was', (
     }
   });
 
-  it('is none if it was only begun with: a machine that was copied before its first start founds with the others', () => {
-    const lab = new FolderLab();
-    lab.open();
-    lab.disk.completeAll();
-    becomeAnother(lab);
-    expect([lab.open().forgotCluster, lab.folder.doubt?.kind]).toEqual([false, 'foreign']);
-    lab.disk.completeAll();
-    lab.nodeId = 'n3';
-    expect(lab.open().forgotCluster, 'copied once more').toBe(false);
+  it('is not set for a folder that was copied before it joined a cluster', () => {
+    const fixture = new FolderLab();
+    fixture.open();
+    fixture.disk.completeAll();
+    becomeAnother(fixture);
+    expect([fixture.open().forgotCluster, fixture.folder.doubt?.kind]).toEqual([false, 'foreign']);
+    fixture.disk.completeAll();
+    fixture.nodeId = 'n3';
+    expect(fixture.open().forgotCluster, 'copied once more').toBe(false);
   });
 });

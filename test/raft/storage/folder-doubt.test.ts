@@ -1,3 +1,8 @@
+/*
+ * A data folder that may have lost acknowledged data reports this in `doubt` when it is opened. It gets a new
+ * folder ID, so that Raft treats it as a new server. Unusable files are set aside (renamed), never deleted.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { DiskError } from '../../../src/disk/disk.ts';
 import { LogFormatError } from '../../../src/raft/storage/stores.ts';
@@ -19,162 +24,165 @@ import {
 import { segmentOfVersion } from './later-version.ts';
 import { batchOf, entryOf, votes } from './log-lab.ts';
 
-const HARMS: readonly (readonly [string, Harm])[] = [
+/** Each kind of `doubt`, and damage that causes it. */
+const DAMAGES: readonly (readonly [string, Harm])[] = [
   ['suspect', cutLastBatch],
   ['damaged', flipInTheMiddle],
   ['lost', loseTheLog],
   ['foreign', becomeAnother],
 ];
 
-describe('a folder that has lost what it had confirmed', () => {
-  it.each(HARMS)('opens when it is %s, says so, and is another server from then on', (kind, harm) => {
-    const lab = memberFolder();
-    const { folderId } = lab.folder;
-    harm(lab);
-    const before = lab.everyByte();
-    const opened = lab.open();
+describe('a data folder that has lost acknowledged data', () => {
+  it.each(DAMAGES)('reports %s once, gets a new folder ID and accepts new writes', (kind, damage) => {
+    const fixture = memberFolder();
+    const { folderId } = fixture.folder;
+    damage(fixture);
+    const before = fixture.everyByte();
+    const opened = fixture.open();
     expect(opened.doubt).toMatchObject({ kind });
     expect(opened.folderId).not.toBe(folderId);
-    expectNothingDeleted(before, lab);
+    expectNothingDeleted(before, fixture);
 
-    lab.disk.completeAll();
-    const again = lab.open();
+    fixture.disk.completeAll();
+    const again = fixture.open();
     expect(again.doubt, 'told once').toBeNull();
     expect(again.folderId).toBe(opened.folderId);
     expect(again.recovered.entries).toEqual(opened.recovered.entries);
     const next = lastOf(again) + 1;
-    lab.append(batchOf({ hardState: votes(2, null, 'voting'), entries: [entryOf(next, 2)] }));
-    expect(lastOf(lab.open())).toBe(next);
-    expect(lab.folder.recovered.hardState).toEqual(votes(2, null, 'voting'));
-    expect(lab.failures).toEqual([]);
+    fixture.append(batchOf({ hardState: votes(2, null, 'voting'), entries: [entryOf(next, 2)] }));
+    expect(lastOf(fixture.open())).toBe(next);
+    expect(fixture.folder.recovered.hardState).toEqual(votes(2, null, 'voting'));
+    expect(fixture.failures).toEqual([]);
   });
 
-  it('is in doubt at the next start if others proved that its disk forgot something, and only then', () => {
-    const lab = memberFolder();
-    const { folderId } = lab.folder;
-    lab.folder.noteForgotten('the leader n2 knows more');
-    // What this process had under way changes nothing of that.
-    lab.folder.rememberVoters(['n1', 'n2', 'n3', 'n4']);
-    const before = lab.everyByte();
-    const opened = lab.open();
+  it('is suspect at the next start after peers have proved the loss', () => {
+    const fixture = memberFolder();
+    const { folderId } = fixture.folder;
+    fixture.folder.noteForgotten('the leader n2 knows more');
+    // A later update of identity.json by the same process must not erase the note.
+    fixture.folder.rememberVoters(['n1', 'n2', 'n3', 'n4']);
+    const before = fixture.everyByte();
+    const opened = fixture.open();
     expect(opened.doubt).toMatchObject({
       kind: 'suspect',
       what: expect.stringMatching(/^the leader n2 knows more\./),
     });
     expect(opened.folderId).not.toBe(folderId);
     expect(lastOf(opened)).toBe(8);
-    expectNothingDeleted(before, lab);
-    lab.disk.completeAll();
-    expect(lab.open().doubt).toBeNull();
+    expectNothingDeleted(before, fixture);
+    fixture.disk.completeAll();
+    expect(fixture.open().doubt).toBeNull();
   });
 
-  it('begins with an empty log if others proved that nothing in it can be relied on, and can still be read', () => {
-    const lab = memberFolder();
-    const { folderId } = lab.folder;
-    lab.folder.noteForgotten('a term was led twice', 'useless');
-    const before = lab.everyByte();
-    const opened = lab.open();
+  it('starts with an empty log, and keeps the old one readable, if peers proved it useless', () => {
+    const fixture = memberFolder();
+    const { folderId } = fixture.folder;
+    fixture.folder.noteForgotten('a term was led twice', 'useless');
+    const before = fixture.everyByte();
+    const opened = fixture.open();
     expect([lastOf(opened), opened.snapshots.newest]).toEqual([0, null]);
     expect(opened.folderId).not.toBe(folderId);
     expect(opened.doubt?.what).toMatch(/^a term was led twice\. The folder's files were renamed/);
-    expectNothingDeleted(before, lab);
-    const found = readFolder(lab.disk)!;
+    expectNothingDeleted(before, fixture);
+    const found = readFolder(fixture.disk)!;
     expect([endOf(found).index, found.problem]).toEqual([8, null]);
-    lab.disk.completeAll();
-    expect(lab.open().doubt).toBeNull();
-    expect(lastOf(lab.folder)).toBe(0);
+    fixture.disk.completeAll();
+    expect(fixture.open().doubt).toBeNull();
+    expect(lastOf(fixture.folder)).toBe(0);
   });
 
-  it('sets the rest aside if the process dies on the way', () => {
-    const lab = memberFolder();
-    lab.folder.noteForgotten('a term was led twice', 'useless');
-    const before = lab.everyByte();
-    const rename = lab.disk.rename.bind(lab.disk);
+  it('finishes setting files aside after a crash halfway through', () => {
+    const fixture = memberFolder();
+    fixture.folder.noteForgotten('a term was led twice', 'useless');
+    const before = fixture.everyByte();
+    const rename = fixture.disk.rename.bind(fixture.disk);
     let renamed = 0;
-    lab.disk.rename = (from, to) => {
+    fixture.disk.rename = (from, to) => {
       if ((renamed += 1) > 2) throw new Error('killed');
       rename(from, to);
     };
-    expect(() => lab.open()).toThrow('killed');
-    lab.disk.rename = rename;
-    expect(lastOf(lab.open())).toBe(0);
-    expectNothingDeleted(before, lab);
-    expect(endOf(readFolder(lab.disk)!).index).toBe(8);
+    expect(() => fixture.open()).toThrow('killed');
+    fixture.disk.rename = rename;
+    expect(lastOf(fixture.open())).toBe(0);
+    expectNothingDeleted(before, fixture);
+    expect(endOf(readFolder(fixture.disk)!).index).toBe(8);
   });
 
-  it('stays in doubt if that is proved while an earlier doubt is noted', () => {
-    const lab = memberFolder();
-    cutLastBatch(lab);
-    lab.open();
-    lab.folder.noteForgotten('the leader n2 knows more');
-    lab.disk.completeAll();
-    expect(lab.open().doubt?.what).toContain('the leader n2 knows more');
+  it('keeps a newly proved loss while an earlier one is being cleared', () => {
+    const fixture = memberFolder();
+    cutLastBatch(fixture);
+    fixture.open();
+    fixture.folder.noteForgotten('the leader n2 knows more');
+    fixture.disk.completeAll();
+    expect(fixture.open().doubt?.what).toContain('the leader n2 knows more');
   });
 
-  it('keeps what is damaged anew while an earlier doubt is still being dealt with', () => {
-    const lab = memberFolder();
-    cutLastBatch(lab);
-    // The process dies before the doubt is forgotten.
-    const { folderId } = lab.open();
-    lab.disk.crash(() => false);
-    flipInTheMiddle(lab);
-    const before = lab.everyByte();
-    expect(lab.open().doubt).toMatchObject({ kind: 'suspect' });
-    expect(lab.folder.folderId, 'no log is cut under an identity that may have spoken').not.toBe(folderId);
-    expectNothingDeleted(before, lab);
+  it('preserves newly damaged data while an earlier loss is being cleared', () => {
+    const fixture = memberFolder();
+    cutLastBatch(fixture);
+    // The process dies before the doubt is cleared from identity.json.
+    const { folderId } = fixture.open();
+    fixture.disk.crash(() => false);
+    flipInTheMiddle(fixture);
+    const before = fixture.everyByte();
+    expect(fixture.open().doubt).toMatchObject({ kind: 'suspect' });
+    expect(fixture.folder.folderId, 'no log is cut under an identity that may have spoken').not.toBe(
+      folderId,
+    );
+    expectNothingDeleted(before, fixture);
   });
 
-  it.each(HARMS)('comes to the same end when it is %s and the power fails at any step', (kind, harm) => {
-    const harmed = (): FolderLab => {
-      const lab = memberFolder();
-      harm(lab);
-      return lab;
+  it.each(DAMAGES)('recovers from %s to the same log if the power fails at any step', (kind, damage) => {
+    const damagedFolder = (): FolderLab => {
+      const fixture = memberFolder();
+      damage(fixture);
+      return fixture;
     };
-    const expected = harmed();
+    const expected = damagedFolder();
     const calls = expected.disk.blockingCalls;
     const end = lastOf(expected.open());
     const steps = expected.disk.blockingCalls - calls;
     expect(steps).toBeGreaterThan(0);
     for (const survive of [true, false]) {
       for (let step = 1; step <= steps; step += 1) {
-        const lab = harmed();
-        const before = lab.everyByte();
-        const { folderId } = readIdentity(lab.disk) ?? { folderId: '' };
-        lab.disk.cutPowerAt(step, (_file, offset) => (offset === 0 ? survive : (offset >> 9) % 2 === 0));
-        expect(() => lab.open()).toThrow(SimPowerCut);
-        lab.disk.crash(() => survive);
-        const opened = lab.open();
+        const fixture = damagedFolder();
+        const before = fixture.everyByte();
+        const { folderId } = readIdentity(fixture.disk) ?? { folderId: '' };
+        fixture.disk.cutPowerAt(step, (_file, offset) => (offset === 0 ? survive : (offset >> 9) % 2 === 0));
+        expect(() => fixture.open()).toThrow(SimPowerCut);
+        fixture.disk.crash(() => survive);
+        const opened = fixture.open();
         expect(opened.doubt, `cut at step ${step}`).not.toBeNull();
         expect(lastOf(opened)).toBe(end);
         expect(opened.folderId).not.toBe(folderId);
         if (kind !== 'foreign') expect(opened.doubt?.kind).toBe(kind);
-        expectNothingDeleted(before, lab);
+        expectNothingDeleted(before, fixture);
       }
     }
   });
 
-  it.each(HARMS)('is told again when it is %s, until that is done with', (kind, harm) => {
+  it.each(DAMAGES)('reports %s again at each start until the repair is durable', (kind, damage) => {
     for (let steps = 0; steps <= 9; steps += 1) {
-      const lab = memberFolder();
-      harm(lab);
-      const first = lab.open();
-      for (let step = 0; step < steps; step += 1) lab.disk.completeNext();
-      const isNoted = readIdentity(lab.disk)?.doubt === null;
-      lab.disk.crash(() => false);
-      const second = lab.open();
+      const fixture = memberFolder();
+      damage(fixture);
+      const first = fixture.open();
+      for (let step = 0; step < steps; step += 1) fixture.disk.completeNext();
+      const isNoted = readIdentity(fixture.disk)?.doubt === null;
+      fixture.disk.crash(() => false);
+      const second = fixture.open();
       expect(second.doubt === null).toBe(isNoted);
-      // A log that is still empty is lost anew; nothing was said under the first identity.
+      // A log that is still empty counts as lost again, and gets another ID. The first ID was never used.
       if (kind !== 'lost') expect(second.folderId).toBe(first.folderId);
       expect(second.recovered.hardState).toEqual(first.recovered.hardState);
       expect(second.recovered.entries).toEqual(first.recovered.entries);
     }
   });
 
-  it('keeps what can be read, and names what is lost', () => {
-    const lab = memberFolder();
-    flipInTheMiddle(lab);
-    const { doubt, recovered } = lab.open();
-    expect(lastOf(lab.folder)).toBe(2);
+  it('keeps the entries before the damage, and names the damaged file', () => {
+    const fixture = memberFolder();
+    flipInTheMiddle(fixture);
+    const { doubt, recovered } = fixture.open();
+    expect(lastOf(fixture.folder)).toBe(2);
     expect(recovered.entries).toHaveLength(2);
     expect(doubt?.file).toBe(`/sim/${SECOND}`);
     expect(doubt?.what).toMatch(
@@ -182,97 +190,94 @@ describe('a folder that has lost what it had confirmed', () => {
     );
   });
 
-  it('names the mark that a suspect log falls short of', () => {
-    const lab = memberFolder();
-    const mark = endOfRecords(lab, LAST);
-    cutLastBatch(lab);
-    expect(lab.open().doubt?.what).toMatch(
+  it('reports how far a suspect log had been durable', () => {
+    const fixture = memberFolder();
+    const mark = endOfRecords(fixture, LAST);
+    cutLastBatch(fixture);
+    expect(fixture.open().doubt?.what).toMatch(
       new RegExp(`were durable up to byte ${mark} \\(entry 8 of term 1\\).* intact up to entry 7 of term 1`),
     );
   });
 
-  it('is suspect when a file was cut at the boundary of a record', () => {
-    const lab = memberFolder();
-    const bytes = lab.disk.readFile(LAST);
-    lab.disk.plant(LAST, bytes.subarray(0, 4096 + Math.floor((endOfRecords(lab, LAST) - 4096) / 2)));
-    expect(lab.open().doubt?.kind).toBe('suspect');
-    lab.disk.completeAll();
-    lab.appendEntries(lastOf(lab.folder) + 1, 12, 2);
-    expect(lastOf(lab.open())).toBe(12);
+  it('is suspect when its last segment is truncated', () => {
+    const fixture = memberFolder();
+    const bytes = fixture.disk.readFile(LAST);
+    fixture.disk.plant(LAST, bytes.subarray(0, 4096 + Math.floor((endOfRecords(fixture, LAST) - 4096) / 2)));
+    expect(fixture.open().doubt?.kind).toBe('suspect');
+    fixture.disk.completeAll();
+    fixture.appendEntries(lastOf(fixture.folder) + 1, 12, 2);
+    expect(lastOf(fixture.open())).toBe(12);
   });
 
   it.each([FIRST, SECOND, LAST])('is damaged when %s is missing', (name) => {
-    const lab = memberFolder();
-    lab.disk.destroy(name);
-    expect(lab.open().doubt).toMatchObject({ kind: 'damaged', file: `/sim/${name}` });
-    expect(lastOf(lab.folder)).toBe({ [FIRST]: 0, [SECOND]: 2, [LAST]: 6 }[name]);
+    const fixture = memberFolder();
+    fixture.disk.destroy(name);
+    expect(fixture.open().doubt).toMatchObject({ kind: 'damaged', file: `/sim/${name}` });
+    expect(lastOf(fixture.folder)).toBe({ [FIRST]: 0, [SECOND]: 2, [LAST]: 6 }[name]);
   });
 
-  it('is damaged when another folder left a segment here', () => {
-    const lab = memberFolder();
+  it('is damaged when it contains a segment from another folder', () => {
+    const fixture = memberFolder();
     const other = new FolderLab(new SimDisk(), 77);
     other.open();
     other.append(batchOf({ entries: [entryOf(1, 1)] }));
-    lab.disk.plant('log-0000000003.seg', other.disk.readFile(FIRST));
-    expect(lab.open().doubt).toMatchObject({ kind: 'damaged', file: '/sim/log-0000000003.seg' });
-    expect(lastOf(lab.folder)).toBe(4);
+    fixture.disk.plant('log-0000000003.seg', other.disk.readFile(FIRST));
+    expect(fixture.open().doubt).toMatchObject({ kind: 'damaged', file: '/sim/log-0000000003.seg' });
+    expect(lastOf(fixture.folder)).toBe(4);
   });
 
-  it.each(['gone', 'unreadable'])(
-    'sets all aside when its identity is %s: nobody can say whose it is',
-    (how) => {
-      const lab = memberFolder();
-      if (how === 'gone') lab.disk.destroy('identity.json');
-      else lab.disk.plant('identity.json', Uint8Array.of(0));
-      const before = lab.everyByte();
-      const { doubt, recovered, clusterId } = lab.open();
-      expect(doubt?.kind).toBe('damaged');
-      expect([recovered.entries, clusterId]).toEqual([[], null]);
-      expectNothingDeleted(before, lab);
-    },
-  );
+  it.each(['gone', 'unreadable'])('sets all files aside when identity.json is %s', (how) => {
+    const fixture = memberFolder();
+    if (how === 'gone') fixture.disk.destroy('identity.json');
+    else fixture.disk.plant('identity.json', Uint8Array.of(0));
+    const before = fixture.everyByte();
+    const { doubt, recovered, clusterId } = fixture.open();
+    expect(doubt?.kind).toBe('damaged');
+    expect([recovered.entries, clusterId]).toEqual([[], null]);
+    expectNothingDeleted(before, fixture);
+  });
 });
 
-describe('who votes', () => {
-  it('is noted, and known at the next start', () => {
-    const lab = memberFolder();
-    expect(lab.folder.rememberVoters(['n1', 'n2'])).toBe('noted');
-    lab.open();
-    expect(readIdentity(lab.disk)?.voters).toEqual(['n1', 'n2']);
+describe('rememberVoters', () => {
+  it('stores the voters for the next start', () => {
+    const fixture = memberFolder();
+    expect(fixture.folder.rememberVoters(['n1', 'n2'])).toBe('noted');
+    fixture.open();
+    expect(readIdentity(fixture.disk)?.voters).toEqual(['n1', 'n2']);
   });
 
-  it('is not noted without room, which stops nobody', () => {
-    const lab = memberFolder();
-    lab.disk.replaceFile = () => {
+  it('returns no-room instead of throwing when the disk is full', () => {
+    const fixture = memberFolder();
+    fixture.disk.replaceFile = () => {
       throw new DiskError('no-space', 'identity.json', 'simulated: no room for a note');
     };
-    expect(lab.folder.rememberVoters(['n1', 'n2'])).toBe('no-room');
-    Reflect.deleteProperty(lab.disk, 'replaceFile');
-    expect(readIdentity(lab.disk)?.voters).toEqual([]);
+    expect(fixture.folder.rememberVoters(['n1', 'n2'])).toBe('no-room');
+    Reflect.deleteProperty(fixture.disk, 'replaceFile');
+    expect(readIdentity(fixture.disk)?.voters).toEqual([]);
   });
 });
 
-describe('a folder without a doubt', () => {
-  it('is an emptied one: it is a new folder', () => {
+describe('a data folder that has lost nothing', () => {
+  it('opens as a new folder when it is empty', () => {
     const { doubt, clusterId, recovered } = new FolderLab().open();
     expect([doubt, clusterId, recovered.hardState]).toEqual([null, null, votes(0, null)]);
   });
 
-  it('is one whose process was killed at any moment', () => {
+  it('reports no loss after its process was killed at any step', () => {
     for (let steps = 0; steps < 12; steps += 1) {
-      const lab = memberFolder(2);
-      lab.folder.store.append(batchOf({ entries: [entryOf(3, 1, 'x'.repeat(3000))] }), () => undefined);
-      for (let step = 0; step < steps; step += 1) lab.disk.completeNext();
-      lab.disk.kill((_file, offset) => (offset >> 9) % 2 === 0);
-      expect(lab.open().doubt).toBeNull();
+      const fixture = memberFolder(2);
+      fixture.folder.store.append(batchOf({ entries: [entryOf(3, 1, 'x'.repeat(3000))] }), () => undefined);
+      for (let step = 0; step < steps; step += 1) fixture.disk.completeNext();
+      fixture.disk.kill((_file, offset) => (offset >> 9) % 2 === 0);
+      expect(fixture.open().doubt).toBeNull();
     }
   });
 
-  it('is refused in a version of the log that this program does not read, even to be repaired', () => {
-    const lab = memberFolder();
-    lab.disk.overwrite(FIRST, 0, segmentOfVersion(lab.disk.readFile(FIRST).subarray(0, 512), 9));
-    const before = lab.everyByte();
-    expect(() => lab.open()).toThrow(LogFormatError);
-    expect(lab.everyByte()).toEqual(before);
+  it('is refused, not repaired, if its log has an unknown format version', () => {
+    const fixture = memberFolder();
+    fixture.disk.overwrite(FIRST, 0, segmentOfVersion(fixture.disk.readFile(FIRST).subarray(0, 512), 9));
+    const before = fixture.everyByte();
+    expect(() => fixture.open()).toThrow(LogFormatError);
+    expect(fixture.everyByte()).toEqual(before);
   });
 });

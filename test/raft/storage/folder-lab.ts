@@ -14,11 +14,12 @@ export const metaOf = (index: number, inTerm: number): SnapshotMeta => ({
   members: new TextEncoder().encode(`members at ${index}`),
 });
 
-/** A whole data folder on a simulated disk. */
+/** A test fixture for a whole data folder (identity, log and snapshots) on a simulated disk. */
 export class FolderLab {
   readonly disk: SimDisk;
   readonly alarms: string[] = [];
   readonly failures: string[] = [];
+  /** Whether the configuration lists three nodes, or only this one. */
   othersConfigured = true;
   nodeId = 'n1';
   acknowledged = 0;
@@ -35,7 +36,7 @@ export class FolderLab {
     return this.#folder;
   }
 
-  /** Starts a process on the disk as it is. Throws what `openFolder` throws. */
+  /** Opens the folder as a newly started process would. Throws whatever `openFolder` throws. */
   open(): OpenedFolder {
     this.#folder = null;
     this.#folder = openFolder({
@@ -61,13 +62,13 @@ export class FolderLab {
     }
   }
 
-  /** Appends entries in one term, a batch each, large enough that a segment holds two. */
+  /** Appends entries `from` to `to`, one per batch. They are so large that a segment holds two. */
   appendEntries(from: number, to: number, inTerm = 1): void {
     for (let index = from; index <= to; index += 1)
       this.append(batchOf({ entries: [entryOf(index, inTerm, `${index} `.repeat(750))] }));
   }
 
-  /** Writes a snapshot that ends there. */
+  /** Writes a snapshot whose last entry has this index and term. */
   takeSnapshot(
     index: number,
     inTerm: number,
@@ -88,7 +89,7 @@ export class FolderLab {
     return stored;
   }
 
-  /** All bytes of all files. */
+  /** The contents of every file, by name. */
   everyByte(): ReadonlyMap<string, Uint8Array> {
     return new Map(this.disk.list().map((name) => [name, this.disk.readFile(name)]));
   }
@@ -98,22 +99,22 @@ export class FolderLab {
   }
 }
 
-/** A member's folder: `count` entries of term 1, two in each segment. */
+/** The folder of a cluster member, with `count` entries of term 1, two in each segment. */
 export const memberFolder = (count = 8): FolderLab => {
-  const lab = new FolderLab();
-  lab.open();
-  lab.append(batchOf({ hardState: votes(1, 'n1'), entries: [] }));
-  lab.folder.rememberCluster(CLUSTER_ID);
-  lab.appendEntries(1, count);
-  return lab;
+  const fixture = new FolderLab();
+  fixture.open();
+  fixture.append(batchOf({ hardState: votes(1, 'n1'), entries: [] }));
+  fixture.folder.rememberCluster(CLUSTER_ID);
+  fixture.appendEntries(1, count);
+  return fixture;
 };
 
 /**
- * Every byte that was there in a log or a snapshot is there still, in place or aside; zeros behind the last record, and what the marks of
- * a segment say, are nothing to keep.
+ * Asserts that the data of every log and snapshot file in `before` still exists, under its own name or an
+ * `aside-` name. Trailing zeros and a segment's durability marks (bytes 512 to 1536) are ignored.
  */
-export const expectNothingDeleted = (before: ReadonlyMap<string, Uint8Array>, lab: FolderLab): void => {
-  const after = lab.everyByte();
+export const expectNothingDeleted = (before: ReadonlyMap<string, Uint8Array>, fixture: FolderLab): void => {
+  const after = fixture.everyByte();
   for (const [name, bytes] of before) {
     const used = bytes.subarray(0, bytes.findLastIndex((byte) => byte !== 0) + 1);
     if (name === 'identity.json' || used.byteLength === 0) continue;
@@ -134,8 +135,8 @@ const sameBytes = (one: Uint8Array = EMPTY, other: Uint8Array = EMPTY): boolean 
 
 const EMPTY = new Uint8Array();
 
-/** The pieces of a snapshot, or why they cannot be read. */
-export const piecesOf = (lab: FolderLab, reader: SnapshotReader): readonly string[] => {
+/** Reads all pieces of a snapshot as text. A failure is appended as "error CODE". */
+export const piecesOf = (fixture: FolderLab, reader: SnapshotReader): readonly string[] => {
   const pieces: string[] = [];
   let more = true;
   while (more) {
@@ -147,12 +148,12 @@ export const piecesOf = (lab: FolderLab, reader: SnapshotReader): readonly strin
         more = true;
       }
     });
-    lab.disk.completeAll();
+    fixture.disk.completeAll();
   }
   reader.close();
   return pieces;
 };
 
-/** Index of the last entry that was recovered. */
+/** The index of the last recovered entry. */
 export const lastOf = ({ recovered }: OpenedFolder): number =>
   recovered.entries.at(-1)?.index ?? recovered.base.index;

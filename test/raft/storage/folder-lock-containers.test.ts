@@ -10,13 +10,19 @@ import { until } from '../../support/until.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
 const PROGRAM = fileURLToPath(new URL('locking-process.js', import.meta.url));
-/** Runs a program as a container does: the first process of a table of its own, which ends with `unshare`. */
+/**
+ * The command prefix that runs a program as a container would: as process 1 of its own PID namespace, ending
+ * when `unshare` ends.
+ */
 const CONTAINER = ['unshare', '--map-root-user', '--pid', '--fork', '--mount-proc', '--kill-child'];
 const mayUnshare = spawnSync('unshare', [...CONTAINER.slice(1), 'true']).status === 0;
-/** Elsewhere nobody can have the number of a running process, as nobody has that of another container's. */
-const A_NUMBER_OF_NOBODY = 2 ** 22 + 1;
+/**
+ * A PID above Linux's maximum. Where `unshare` is not permitted, it stands in for the PID of a process in
+ * another container.
+ */
+const IMPOSSIBLE_PID = 2 ** 22 + 1;
 
-async function lockElsewhere(folder: string): Promise<ChildProcess> {
+async function lockInContainer(folder: string): Promise<ChildProcess> {
   const [program, ...args] = [...(mayUnshare ? CONTAINER : []), process.execPath, PROGRAM, folder];
   const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   onTestFinished(() => void child.kill('SIGKILL'));
@@ -26,17 +32,17 @@ async function lockElsewhere(folder: string): Promise<ChildProcess> {
   else {
     const path = join(folder, 'lock');
     const holder = JSON.parse(readFileSync(path, 'utf8')) as object;
-    const asSeenFromHere = { pid: A_NUMBER_OF_NOBODY, started: null, processes: 'pid:[1]' };
+    const asSeenFromHere = { pid: IMPOSSIBLE_PID, started: null, processes: 'pid:[1]' };
     writeFileSync(path, JSON.stringify({ ...holder, ...asSeenFromHere }));
   }
   return child;
 }
 
-// macOS has no program for it.
-describe.runIf(existsSync('/proc/self/ns/pid'))('two containers on one volume', () => {
-  it('do not both use a data folder, and the second is told who has it, until that one is gone', async () => {
+// Linux only, because macOS has no PID namespaces.
+describe.runIf(existsSync('/proc/self/ns/pid'))('lockFolder with two containers on one volume', () => {
+  it('refuses the second container, naming the holder, until the holder exits', async () => {
     const folder = temporaryFolder();
-    const first = await lockElsewhere(folder);
+    const first = await lockInContainer(folder);
     expect(() => lockFolder(folder)).toThrow(
       expect.objectContaining({
         code: 'locked',
@@ -46,7 +52,7 @@ describe.runIf(existsSync('/proc/self/ns/pid'))('two containers on one volume', 
       }),
     );
     first.kill('SIGKILL');
-    // What ran in the container ends after it.
+    // The process in the container exits shortly after `unshare`.
     const lock = await until('the folder is free', () => {
       try {
         return lockFolder(folder);

@@ -8,11 +8,12 @@ import { lockFolder } from '../../../src/disk/folder-lock.ts';
 import { CLUSTER_ID, memberFolder, metaOf } from './folder-lab.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
-const FIRST = 'log-0000000001.seg';
+const FIRST_SEGMENT = 'log-0000000001.seg';
 
+/** The disk is full as long as the path `unlessGone` exists. An empty string means that it has space. */
 const isFull = vi.hoisted(() => ({ unlessGone: '' }));
 
-// A file can be made on a full disk; it stays empty.
+// Simulates a full disk, on which a file can be created but stays empty.
 vi.mock('node:fs', async (importOriginal) => {
   const real = await importOriginal<typeof fs>();
   const writeFileSync = (...args: Parameters<typeof real.writeFileSync>): void => {
@@ -24,8 +25,8 @@ vi.mock('node:fs', async (importOriginal) => {
   return { ...real, writeFileSync };
 });
 
-describe('the lock of a data folder on a full disk', () => {
-  it('is refused with what to do, and leaves nothing behind', () => {
+describe('locking a data folder on a full disk', () => {
+  it('fails with advice to free space, and leaves no lock file', () => {
     const folder = temporaryFolder();
     isFull.unlessGone = dirname(folder);
     expect(() => lockFolder(folder)).toThrow(
@@ -37,14 +38,14 @@ describe('the lock of a data folder on a full disk', () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  it('finds the room of the log that a snapshot covers', async () => {
-    const lab = memberFolder();
+  it('succeeds in openRaftFolder by first deleting segments that a snapshot covers', async () => {
+    const fixture = memberFolder();
     const members = encodeMembers({ clusterId: CLUSTER_ID, members: [], genesis: new Uint8Array() });
-    lab.takeSnapshot(8, 1, ['a'], { ...metaOf(8, 1), members });
+    fixture.takeSnapshot(8, 1, ['a'], { ...metaOf(8, 1), members });
     const path = temporaryFolder();
     isFull.unlessGone = '';
-    for (const name of lab.disk.list()) writeFileSync(join(path, name), lab.disk.readFile(name));
-    isFull.unlessGone = join(path, FIRST);
+    for (const name of fixture.disk.list()) writeFileSync(join(path, name), fixture.disk.readFile(name));
+    isFull.unlessGone = join(path, FIRST_SEGMENT);
     const folder = await openRaftFolder({
       path,
       nodeId: 'n1',

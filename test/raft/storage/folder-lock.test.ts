@@ -6,13 +6,13 @@ import { describe, expect, it } from 'vitest';
 import { lockFolder, processStart } from '../../../src/disk/folder-lock.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
-const lockOf = (folder: string): string => join(folder, 'lock');
-const write = (folder: string, holder: unknown): void =>
-  writeFileSync(lockOf(folder), JSON.stringify(holder));
-const holderOf = (folder: string): unknown => JSON.parse(readFileSync(lockOf(folder), 'utf8'));
+const lockPath = (folder: string): string => join(folder, 'lock');
+const writeLock = (folder: string, holder: unknown): void =>
+  writeFileSync(lockPath(folder), JSON.stringify(holder));
+const holderOf = (folder: string): unknown => JSON.parse(readFileSync(lockPath(folder), 'utf8'));
 
-describe('the lock of a data folder', () => {
-  it('is there until it is released, and then may be taken again', () => {
+describe('lockFolder', () => {
+  it('holds a lock file until release, after which the folder can be locked again', () => {
     const folder = join(temporaryFolder(), 'new');
     const lock = lockFolder(folder);
     expect(holderOf(folder)).toMatchObject({ pid: process.pid });
@@ -21,7 +21,7 @@ describe('the lock of a data folder', () => {
     lockFolder(folder).release();
   });
 
-  it('is refused while a living process holds it, naming the folder and the process', () => {
+  it('fails, naming the folder and the process, while a live process holds the lock', () => {
     const folder = temporaryFolder();
     const lock = lockFolder(folder);
     expect(() => lockFolder(folder)).toThrow(
@@ -35,12 +35,12 @@ describe('the lock of a data folder', () => {
     lock.release();
   });
 
-  it('is refused while another process holds it, and taken over once that one has been killed', async () => {
+  it('fails while another process holds the lock, and succeeds once that process is killed', async () => {
     const folder = temporaryFolder();
     const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)'], { stdio: 'ignore' });
     await once(child, 'spawn');
     const pid = child.pid ?? 0;
-    write(folder, { pid, started: processStart(pid) });
+    writeLock(folder, { pid, started: processStart(pid) });
     expect(() => lockFolder(folder)).toThrow(expect.objectContaining({ code: 'locked' }));
     const exited = once(child, 'exit');
     child.kill('SIGKILL');
@@ -48,39 +48,39 @@ describe('the lock of a data folder', () => {
     lockFolder(folder).release();
   });
 
-  it('is taken over from an earlier process whose number another one has now, this one even', () => {
+  it('takes over a stale lock whose PID has been reused', () => {
     const folder = temporaryFolder();
-    write(folder, { pid: process.pid, started: 'an earlier boot 1234' });
+    writeLock(folder, { pid: process.pid, started: 'an earlier boot 1234' });
     const lock = lockFolder(folder);
     expect(holderOf(folder)).toMatchObject({ pid: process.pid, started: processStart(process.pid) });
     lock.release();
   });
 
-  it('is not taken from a living process whose start is not known', () => {
+  it('does not take over from a live process whose start time is unknown', () => {
     const folder = temporaryFolder();
-    write(folder, { pid: process.pid, started: null });
+    writeLock(folder, { pid: process.pid, started: null });
     expect(() => lockFolder(folder)).toThrow(/already/);
   });
 
   it.each(['', '{', '{"pid":"x"}', '{"pid":-1}', 'null'])(
-    'is taken over when it holds nothing that can be understood: %j',
+    'takes over a lock file with the invalid contents %j',
     (text) => {
       const folder = temporaryFolder();
-      writeFileSync(lockOf(folder), text);
+      writeFileSync(lockPath(folder), text);
       lockFolder(folder).release();
-      expect(existsSync(lockOf(folder))).toBe(false);
+      expect(existsSync(lockPath(folder))).toBe(false);
     },
   );
 
-  it('is left alone at its release when another process has it by then', () => {
+  it('does not remove on release a lock that another process has taken over', () => {
     const folder = temporaryFolder();
     const lock = lockFolder(folder);
-    write(folder, { pid: 1, started: null });
+    writeLock(folder, { pid: 1, started: null });
     lock.release();
     expect(holderOf(folder)).toEqual({ pid: 1, started: null });
   });
 
-  it('says which folder is none', () => {
+  it('fails if the path is a file', () => {
     const file = join(temporaryFolder(), 'file');
     writeFileSync(file, '');
     expect(() => lockFolder(file)).toThrow(`${file} is a file, not a folder`);

@@ -1,3 +1,8 @@
+/*
+ * `GuardedDisk` keeps the files of a data folder open, so that it can restore them if they are deleted while
+ * the node runs. These tests use the real file system.
+ */
+
 import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
@@ -8,8 +13,8 @@ import { NodeDisk } from '../../../src/disk/node-disk.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
-const asked = (ask: (done: (error: DiskError | null) => void) => void): Promise<DiskError | null> =>
-  new Promise(ask);
+const errorOf = (operation: (done: (error: DiskError | null) => void) => void): Promise<DiskError | null> =>
+  new Promise(operation);
 
 let folder: string;
 let disk: GuardedDisk;
@@ -21,7 +26,10 @@ const filesIn = (path: string): Readonly<Record<string, string>> =>
       .map((name) => [name, readFileSync(join(path, name), 'utf8')]),
   );
 
-/** An identity, a file of an earlier run that was never opened since, and one that is written to. */
+/**
+ * Each test starts with three files: the identity, `earlier` (from a previous run and not used since) and
+ * `log` (being written).
+ */
 beforeEach(async () => {
   folder = join(temporaryFolder(), 'data', 'n1');
   mkdirSync(folder, { recursive: true });
@@ -30,50 +38,52 @@ beforeEach(async () => {
   onTestFinished(() => disk.close());
   disk.replaceFile(IDENTITY_FILE, bytes('{"folderId":"ours"}'));
   disk.guard();
-  expect(await asked((done) => disk.reserve('log', 8, done))).toBeNull();
+  expect(await errorOf((done) => disk.reserve('log', 8, done))).toBeNull();
   expect(
-    await asked((done) => disk.writeInOrder('log', [{ offset: 0, chunks: [bytes('said')] }], done)),
+    await errorOf((done) => disk.writeInOrder('log', [{ offset: 0, chunks: [bytes('said')] }], done)),
   ).toBeNull();
 });
 
-describe('a data folder under a running process', () => {
-  it('is written again when it is removed, with all that was in it, and goes on there', async () => {
+describe('GuardedDisk', () => {
+  it('restores a deleted data folder with all its files, and continues writing there', async () => {
     const before = filesIn(folder);
     expect(disk.checkFolder().kind).toBe('there');
     rmSync(join(folder, '..'), { recursive: true });
     expect(disk.checkFolder().kind).toBe('written-again');
     expect(filesIn(folder)).toEqual(before);
     expect(readdirSync(folder)).toContain('lock');
-    await asked((done) => disk.writeInOrder('log', [{ offset: 4, chunks: [bytes('more')] }], done));
+    await errorOf((done) => disk.writeInOrder('log', [{ offset: 4, chunks: [bytes('more')] }], done));
     expect(filesIn(folder)).toEqual({ ...before, log: 'saidmore' });
     expect(disk.checkFolder().kind).toBe('there');
   });
 
-  it('gets back the one file that was removed', () => {
+  it('restores a single deleted file', () => {
     rmSync(join(folder, 'earlier'));
     expect(disk.checkFolder().kind).toBe('written-again');
     expect(filesIn(folder)).toHaveProperty('earlier', '0000');
   });
 
-  it('does not get back what the process itself has removed, renamed or replaced', async () => {
+  it('does not restore files that it removed, renamed or replaced itself', async () => {
     disk.remove('earlier');
     disk.replaceFile(IDENTITY_FILE, bytes('{"folderId":"ours","more":1}'));
-    await asked((done) => disk.create('part', done));
-    await asked((done) => disk.publish('part', 'whole', done));
+    await errorOf((done) => disk.create('part', done));
+    await errorOf((done) => disk.publish('part', 'whole', done));
     expect(disk.checkFolder().kind).toBe('there');
     rmSync(folder, { recursive: true });
     expect(disk.checkFolder().kind).toBe('written-again');
     expect(Object.keys(filesIn(folder)).toSorted()).toEqual([IDENTITY_FILE, 'log', 'whole']);
   });
 
-  it('is there again for a write that finds it gone before anybody has looked', async () => {
+  it('restores the folder when a write finds it missing before the next check', async () => {
     rmSync(folder, { recursive: true });
-    const write = asked((done) => disk.writeInOrder('earlier', [{ offset: 0, chunks: [bytes('1')] }], done));
+    const write = errorOf((done) =>
+      disk.writeInOrder('earlier', [{ offset: 0, chunks: [bytes('1')] }], done),
+    );
     expect(await write).toBeNull();
     expect(filesIn(folder)).toMatchObject({ earlier: '1000', log: 'said\0\0\0\0' });
   });
 
-  it('is not made anew while it only lies elsewhere, and nothing is written in its place until it is back', async () => {
+  it('reports a moved folder, and creates no files at the old path until it is moved back', async () => {
     const elsewhere = `${folder}-moved`;
     renameSync(folder, elsewhere);
     expect(disk.checkFolder()).toEqual({
@@ -81,15 +91,15 @@ describe('a data folder under a running process', () => {
       what: `the data folder ${folder} was moved to ${elsewhere}. Move it back. If this node stops before that, do not start it until the folder is back`,
     });
     mkdirSync(folder);
-    const refused = await asked((done) => disk.reserve('log-2', 8, done));
+    const refused = await errorOf((done) => disk.reserve('log-2', 8, done));
     expect([refused?.code, readdirSync(folder)]).toEqual(['not-found', []]);
     rmSync(folder, { recursive: true });
     renameSync(elsewhere, folder);
     expect(disk.checkFolder().kind).toBe('there');
-    expect(await asked((done) => disk.reserve('log-2', 8, done))).toBeNull();
+    expect(await errorOf((done) => disk.reserve('log-2', 8, done))).toBeNull();
   });
 
-  it('is not written over another one that was put in its place', () => {
+  it('does not overwrite another node’s folder at the same path', () => {
     rmSync(folder, { recursive: true });
     mkdirSync(folder);
     writeFileSync(join(folder, IDENTITY_FILE), '{"folderId":"theirs"}');
@@ -102,10 +112,10 @@ describe('a data folder under a running process', () => {
     expect(disk.checkFolder().kind).toBe('written-again');
   });
 
-  it('is written over a copy of itself that somebody has put back', async () => {
+  it('overwrites an older copy of the folder that was put at its path', async () => {
     const copy = `${folder}-copy`;
     cpSync(folder, copy, { recursive: true });
-    await asked((done) => disk.writeInOrder('log', [{ offset: 4, chunks: [bytes('more')] }], done));
+    await errorOf((done) => disk.writeInOrder('log', [{ offset: 4, chunks: [bytes('more')] }], done));
     rmSync(folder, { recursive: true });
     renameSync(copy, folder);
     rmSync(join(folder, 'lock'));
@@ -113,7 +123,7 @@ describe('a data folder under a running process', () => {
     expect(filesIn(folder)).toMatchObject({ log: 'saidmore' });
   });
 
-  it('is told of when it cannot be written again, and is as soon as it can', () => {
+  it('reports a folder that cannot be restored, and restores it once that is possible', () => {
     rmSync(join(folder, '..'), { recursive: true });
     writeFileSync(join(folder, '..'), 'a file in the way');
     expect(disk.checkFolder()).toMatchObject({
@@ -124,7 +134,7 @@ describe('a data folder under a running process', () => {
     expect(disk.checkFolder().kind).toBe('written-again');
   });
 
-  it('is left to another process that has taken it since its lock was removed', () => {
+  it('throws if the lock file was deleted and the folder has been locked again', () => {
     rmSync(join(folder, 'lock'));
     const other = lockFolder(folder);
     onTestFinished(() => other.release());

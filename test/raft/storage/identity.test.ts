@@ -8,10 +8,10 @@ const CLUSTER_ID = 'c'.repeat(32);
 const FOLDER_ID = 'f'.repeat(32);
 const FORMER_ID = 'e'.repeat(32);
 
-const put = (disk: SimDisk, text: string): void =>
+const writeRawIdentity = (disk: SimDisk, text: string): void =>
   disk.replaceFile('identity.json', new TextEncoder().encode(text));
 
-const WHOLE: Identity = {
+const IDENTITY: Identity = {
   nodeId: 'n1',
   folderId: FOLDER_ID,
   pastFolderIds: [FORMER_ID],
@@ -21,25 +21,25 @@ const WHOLE: Identity = {
   doubt: { kind: 'suspect', what: 'a sentence', file: '/a/file', offset: 4096, aside: 1 },
 };
 
-describe('the identity of a data folder', () => {
-  it('is none in an empty folder', () => {
+describe('readIdentity and writeIdentity', () => {
+  it('return null for an empty folder', () => {
     expect(readIdentity(new SimDisk())).toBeNull();
   });
 
-  it('is read as it was written, after any crash', () => {
+  it('round-trip an identity across a power failure', () => {
     const disk = new SimDisk();
-    writeIdentity(disk, WHOLE);
+    writeIdentity(disk, IDENTITY);
     disk.crash(() => false);
-    expect(readIdentity(disk)).toEqual(WHOLE);
+    expect(readIdentity(disk)).toEqual(IDENTITY);
   });
 
-  it('is read as it was or refused, whichever bit of the file is flipped', () => {
+  it('never return a different identity after a single bit flip', () => {
     const written = new SimDisk();
-    writeIdentity(written, WHOLE);
+    writeIdentity(written, IDENTITY);
     const bytes = written.readFile('identity.json');
-    const read = (harmed: Uint8Array): Identity | null | 'refused' => {
+    const read = (damaged: Uint8Array): Identity | null | 'refused' => {
       const disk = new SimDisk();
-      disk.replaceFile('identity.json', harmed);
+      disk.replaceFile('identity.json', damaged);
       try {
         return readIdentity(disk);
       } catch (error) {
@@ -49,25 +49,25 @@ describe('the identity of a data folder', () => {
     };
     const wrong: number[] = [];
     for (let bit = 0; bit < 8 * bytes.length; bit += 1) {
-      const harmed = bytes.slice();
-      harmed[bit >> 3] = (harmed[bit >> 3] ?? 0) ^ (1 << (bit & 7));
-      const found = read(harmed);
-      if (found !== 'refused' && JSON.stringify(found) !== JSON.stringify(WHOLE)) wrong.push(bit);
+      const damaged = bytes.slice();
+      damaged[bit >> 3] = (damaged[bit >> 3] ?? 0) ^ (1 << (bit & 7));
+      const found = read(damaged);
+      if (found !== 'refused' && JSON.stringify(found) !== JSON.stringify(IDENTITY)) wrong.push(bit);
     }
     expect(wrong).toEqual([]);
   });
 
-  it('has what releases 0.1 and 0.2 look for', () => {
+  it('write the obsolete fields that releases 0.1 and 0.2 require', () => {
     const disk = new SimDisk();
-    writeIdentity(disk, WHOLE);
+    writeIdentity(disk, IDENTITY);
     const fields = JSON.parse(new TextDecoder().decode(disk.readFile('identity.json')));
     expect(fields).toMatchObject({ formerFolderIds: [], membersIndex: 0, settledMembersIndex: 0 });
   });
 
-  it('is refused in a format that this program does not read', () => {
+  it('reject an unknown format version', () => {
     const disk = new SimDisk();
-    const fields = { ...WHOLE, format: 3 };
-    put(disk, JSON.stringify({ ...fields, check: crc32(JSON.stringify(fields)) }));
+    const fields = { ...IDENTITY, format: 3 };
+    writeRawIdentity(disk, JSON.stringify({ ...fields, check: crc32(JSON.stringify(fields)) }));
     expect(() => readIdentity(disk)).toThrow(LogFormatError);
     expect(() => readIdentity(disk)).toThrow(/has format version 3; this program reads version 2/);
   });
@@ -80,11 +80,11 @@ describe('the identity of a data folder', () => {
     '{"format":1}',
     '{"format":1,"nodeId":"n1","folderId":"short","clusterId":null}',
     `{"format":1,"nodeId":"n1","folderId":"${CLUSTER_ID}"}`,
-    JSON.stringify({ ...WHOLE, format: 2, pastFolderIds: ['short'] }),
-    JSON.stringify({ ...WHOLE, format: 2, doubt: { kind: 'tired' } }),
-  ])('is refused when it cannot be understood: %s', (text) => {
+    JSON.stringify({ ...IDENTITY, format: 2, pastFolderIds: ['short'] }),
+    JSON.stringify({ ...IDENTITY, format: 2, doubt: { kind: 'tired' } }),
+  ])('throw IdentityError for the malformed file %s', (text) => {
     const disk = new SimDisk();
-    put(disk, text);
+    writeRawIdentity(disk, text);
     expect(() => readIdentity(disk)).toThrow(IdentityError);
   });
 });

@@ -1,4 +1,5 @@
-// A process that locks a folder, says so or why it cannot, and keeps it: `node locking-process.js FOLDER`.
+// Usage: `node locking-process.js FOLDER`. Locks the folder, prints its PID and keeps running, or prints the
+// error.
 import { registerTypeScript } from '../../../bin/typescript.js';
 
 registerTypeScript();

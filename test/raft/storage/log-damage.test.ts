@@ -5,41 +5,41 @@ import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import { batchOf, contentsOf, entryOf, FOLDER_ID, LogLab, votes } from './log-lab.ts';
 
 /*
- * What is promised of a log whose batches were all acknowledged: if any one byte of it changes, a start either finds
- * the very same log, or refuses with an error. It never finds a shorter or another one. A changed byte of a record is
- * always noticed; paddings, unused bytes and marks hold nothing that a single change could take away.
+ * If any single byte of a fully acknowledged log changes, recovery must return exactly the same log or throw.
+ * It must never return a shorter or different one. A change in a record is always detected. A change in
+ * padding, unused space or one of a segment's two durability marks is harmless.
  */
 const FILES = ['log-0000000001.seg', 'log-0000000002.seg'] as const;
 
-const sound = (): LogLab => {
-  const lab = new LogLab(5120);
-  lab.open();
-  lab.appendDurably(
+const intactLog = (): LogLab => {
+  const fixture = new LogLab(5120);
+  fixture.open();
+  fixture.appendDurably(
     batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1), entryOf(2, 1)] }),
     batchOf({ entries: [entryOf(3, 1, 'x'.repeat(300))] }),
     batchOf({ hardState: votes(2, null), truncateFrom: 3, entries: [entryOf(3, 2, 'y'.repeat(301))] }),
     batchOf({ hardState: votes(3, 'n2') }),
     batchOf({ entries: [entryOf(4, 3)] }),
   );
-  return lab;
+  return fixture;
 };
 
-const copyOf = (lab: LogLab): SimDisk => {
+const copyOf = (fixture: LogLab): SimDisk => {
   const disk = new SimDisk();
-  for (const name of lab.disk.list()) disk.replaceFile(name, lab.disk.readFile(name));
+  for (const name of fixture.disk.list()) disk.replaceFile(name, fixture.disk.readFile(name));
   return disk;
 };
 
-describe('one changed byte', () => {
-  const lab = sound();
-  const expected = contentsOf(recoverLog({ disk: lab.disk, folderIds: [FOLDER_ID], snapshot: null }).log);
+describe('log recovery after one changed byte', () => {
+  const fixture = intactLog();
+  const expected = contentsOf(recoverLog({ disk: fixture.disk, folderIds: [FOLDER_ID], snapshot: null }).log);
 
   const outcomeOf = (name: string, offset: number, mask: number): 'same' | 'refused' => {
-    const disk = copyOf(lab);
+    const disk = copyOf(fixture);
     disk.overwrite(name, offset, Uint8Array.of((disk.readFile(name)[offset] ?? 0) ^ mask));
     try {
       expect(
-        contentsOf(recoverLog({ disk: disk, folderIds: [FOLDER_ID], snapshot: null }).log),
+        contentsOf(recoverLog({ disk, folderIds: [FOLDER_ID], snapshot: null }).log),
         `byte ${offset} of ${name}`,
       ).toEqual(expected);
       return 'same';
@@ -50,61 +50,61 @@ describe('one changed byte', () => {
     }
   };
 
-  it('is a test of two segments in use', () => {
+  it('is tested on a log with four entries in two segments', () => {
     expect(expected.entries).toHaveLength(4);
-    expect(FILES.map((name) => lab.disk.readFile(name)[0])).not.toContain(0);
+    expect(FILES.map((name) => fixture.disk.readFile(name)[0])).not.toContain(0);
   });
 
-  it.each(FILES)('of %s never leaves another log than the one that was acknowledged', (name) => {
-    const { byteLength } = lab.disk.readFile(name);
+  it.each(FILES)('returns the same log or throws, for any byte of %s', (name) => {
+    const { byteLength } = fixture.disk.readFile(name);
     for (let offset = 0; offset < byteLength; offset += 1) {
       const unused = offset > 1100 && offset < 4096;
       if (!unused || offset % 64 === 0) outcomeOf(name, offset, 1 << (offset % 8));
     }
   });
 
-  it.each(FILES)('of a record of %s is always noticed', (name) => {
-    const bytes = lab.disk.readFile(name);
-    const silent: number[] = [];
-    let live = 0;
+  it.each(FILES)('throws if the byte is in a record of %s', (name) => {
+    const bytes = fixture.disk.readFile(name);
+    const undetected: number[] = [];
+    let recordBytes = 0;
     for (let offset = 4096; offset < bytes.byteLength; offset += 1) {
       if (bytes[offset] === 0) continue;
-      live += 1;
-      if (outcomeOf(name, offset, 0x80) === 'same') silent.push(offset);
+      recordBytes += 1;
+      if (outcomeOf(name, offset, 0x80) === 'same') undetected.push(offset);
     }
-    expect(live).toBeGreaterThan(100);
-    expect(silent).toEqual([]);
+    expect(recordBytes).toBeGreaterThan(100);
+    expect(undetected).toEqual([]);
   });
 
-  it.each(FILES)('of the header of %s is always noticed', (name) => {
+  it.each(FILES)('throws if the byte is in the header of %s', (name) => {
     for (let offset = 0; offset < 512; offset += 1)
       expect(outcomeOf(name, offset, 4), `byte ${offset}`).toBe('refused');
   });
 
-  it('of either mark is survived', () => {
+  it('returns the same log if the byte is in a durability mark', () => {
     for (let offset = 512; offset < 1088; offset += 1) expect(outcomeOf(FILES[1], offset, 2)).toBe('same');
   });
 });
 
-describe('a segment that is gone', () => {
+describe('log recovery with a missing last segment', () => {
   const large = (index: number) => batchOf({ entries: [entryOf(index, 1, 'x'.repeat(700))] });
 
-  it('is missed, at whichever moment of its beginning the power had failed', () => {
+  it('throws, even if the power had failed at any step of starting that segment', () => {
     let cuts = 0;
     for (let completed = 0; ; completed += 1) {
-      const lab = new LogLab(5120);
-      lab.open();
-      lab.appendDurably(batchOf({ hardState: votes(1, 'n1') }), large(1));
-      // There is no room for it in the first segment.
-      lab.append(large(2));
-      for (let n = 0; n < completed; n += 1) lab.disk.completeNext();
-      if (lab.disk.pending.length === 0) break;
-      lab.disk.crash(() => true);
-      const { entries } = lab.open();
-      lab.appendDurably(large(entries.length + 1));
-      lab.disk.destroy('log-0000000002.seg');
-      for (const name of lab.disk.list()) if (name > 'log-0000000002.seg') lab.disk.destroy(name);
-      expect(() => lab.open(), `cut after ${completed} calls`).toThrow(LogDamagedError);
+      const fixture = new LogLab(5120);
+      fixture.open();
+      fixture.appendDurably(batchOf({ hardState: votes(1, 'n1') }), large(1));
+      // This batch does not fit into the first segment.
+      fixture.append(large(2));
+      for (let n = 0; n < completed; n += 1) fixture.disk.completeNext();
+      if (fixture.disk.pending.length === 0) break;
+      fixture.disk.crash(() => true);
+      const { entries } = fixture.open();
+      fixture.appendDurably(large(entries.length + 1));
+      fixture.disk.destroy('log-0000000002.seg');
+      for (const name of fixture.disk.list()) if (name > 'log-0000000002.seg') fixture.disk.destroy(name);
+      expect(() => fixture.open(), `cut after ${completed} calls`).toThrow(LogDamagedError);
       cuts += 1;
     }
     expect(cuts).toBeGreaterThan(3);

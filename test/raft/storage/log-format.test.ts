@@ -6,7 +6,11 @@ import { at, batchOf, contentsOf, entryOf, FOLDER_ID, LogLab, votes } from './lo
 
 const SEGMENT = 'log-0000000001.seg';
 
-/** A segment of format version 2: a standing beside the vote, the previous term beside a truncation, and a reset. */
+/**
+ * A segment in format version 2, as "offset: hex" rows without the all-zero ones. It covers each feature of
+ * that version: the voting status (`standing`) stored with a vote, the previous term stored with a
+ * truncation, and a reset.
+ */
 const VERSION_2 = [
   '0: 434e434c564c4f4702000000be932fe20100000000000000200813b4369d036f',
   '32: 000102030405060708090a0b0c0d0e0f01000000000000000000000000000000',
@@ -60,10 +64,10 @@ const fromRows = (rows: readonly string[]): SimDisk => {
 const recovered = (disk: SimDisk, snapshot: LogPosition | null): FoundLog =>
   recoverLog({ disk, folderIds: [FOLDER_ID], snapshot });
 
-const lab = (): LogLab => {
-  const lab = new LogLab(8192, 42);
-  lab.open();
-  lab.appendDurably(
+const sampleLog = (): LogLab => {
+  const fixture = new LogLab(8192, 42);
+  fixture.open();
+  fixture.appendDurably(
     batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1, 'first')] }),
     batchOf({
       hardState: votes(2, null),
@@ -71,23 +75,23 @@ const lab = (): LogLab => {
       entries: [entryOf(1, 2, 'other'), entryOf(2, 2, '')],
     }),
   );
-  lab.appendDurably(
+  fixture.appendDurably(
     batchOf({
       hardState: votes(3, 'n2', 'recovering'),
       reset: at(9, 3),
       entries: [entryOf(10, 3, 'after')],
     }),
   );
-  return lab;
+  return fixture;
 };
 
-describe('format version 2', () => {
-  it('is written with these bytes: a program that changes them must call it another version', () => {
-    expect(rowsOf(lab().disk.readFile(SEGMENT))).toEqual(VERSION_2);
+describe('segment format version 2', () => {
+  it('is written byte for byte as released; any change needs a new format version', () => {
+    expect(rowsOf(sampleLog().disk.readFile(SEGMENT))).toEqual(VERSION_2);
   });
 
-  it('is read from these bytes, by every program that claims to read it', () => {
+  it('is read back from the released bytes', () => {
     const { log } = recovered(fromRows(VERSION_2), at(9, 3));
-    expect(contentsOf(log)).toEqual(lab().states.at(-1));
+    expect(contentsOf(log)).toEqual(sampleLog().states.at(-1));
   });
 });

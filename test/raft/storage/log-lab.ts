@@ -12,10 +12,10 @@ import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 
 export const FOLDER_ID = '000102030405060708090a0b0c0d0e0f';
 
-/** The contents of a log, in a form that compares. */
+/** The contents of a log, in a form that `toEqual` can compare. */
 export interface LogContents {
   readonly hardState: HardState;
-  /** Index and term. */
+  /** The position before the first entry, as "index@term". */
   readonly base: string;
   readonly entries: readonly string[];
 }
@@ -31,10 +31,10 @@ export const NOTHING: LogContents = {
 export const contentsOf = (log: Pick<RecoveredLog, 'hardState' | 'base' | 'entries'>): LogContents => ({
   hardState: log.hardState,
   base: `${log.base.index}@${log.base.term}`,
-  entries: log.entries.map(describe),
+  entries: log.entries.map(formatEntry),
 });
 
-const describe = ({ index, term, kind, bytes }: Entry): string =>
+const formatEntry = ({ index, term, kind, bytes }: Entry): string =>
   `${index}@${term} ${kind} ${Buffer.from(bytes).toString('base64')}`;
 
 export const entryOf = (
@@ -48,10 +48,14 @@ export const entryOf = (
     payload: typeof payload === 'string' ? new TextEncoder().encode(payload) : payload,
   });
 
-export const votes = (inTerm: number, votedFor: string | null, standing: Standing = 'voting'): HardState => ({
+export const votes = (
+  inTerm: number,
+  votedFor: string | null,
+  votingStatus: Standing = 'voting',
+): HardState => ({
   term: term(inTerm),
   votedFor: votedFor === null ? null : nodeId(votedFor),
-  standing,
+  standing: votingStatus,
 });
 
 export const at = (index: number, inTerm: number): LogPosition => ({
@@ -71,14 +75,16 @@ export const batchOf = (fields: {
   entries: fields.entries ?? [],
 });
 
-/** A log on a simulated disk, and a record of all that was asked of it and promised by it. */
+/**
+ * A test fixture for a log on a simulated disk. It records every appended batch and every acknowledgement.
+ */
 export class LogLab {
   readonly disk = new SimDisk();
   readonly alarms: string[] = [];
   readonly failures: string[] = [];
-  /** What the log holds after each batch that was appended, the first being what was recovered. */
+  /** The expected contents: first those recovered by `open`, then one state for each appended batch. */
   states: LogContents[] = [NOTHING];
-  /** How many of them have been acknowledged. */
+  /** The number of batches acknowledged since `open`. */
   acknowledged = 0;
   recovered: RecoveredLog | null = null;
   readonly #segmentBytes: number;
@@ -98,7 +104,10 @@ export class LogLab {
     return this.#store;
   }
 
-  /** Starts a process on the disk as it is, beside a snapshot that ends there. Throws what `openLog` throws. */
+  /**
+   * Opens the log as a newly started process would, given where its snapshot ends. Throws whatever `openLog`
+   * throws.
+   */
   open(snapshot: LogPosition | null = null): RecoveredLog {
     this.#store = null;
     const { recovered, store } = openLog({
@@ -136,7 +145,7 @@ export class LogLab {
     });
   }
 
-  /** Appends batches and lets the disk complete each, and its mark. */
+  /** Appends each batch, and completes its writes and its durability mark. */
   appendDurably(...batches: readonly LogBatch[]): void {
     for (const batch of batches) {
       this.append(batch);
@@ -146,7 +155,10 @@ export class LogLab {
     }
   }
 
-  /** A random batch that a Raft core could ask for here: votes, truncations and entries of sizes up to `maxPayload`. */
+  /**
+   * A random batch that a Raft core could request next: a vote, a truncation, and entries smaller than
+   * `maxPayload` bytes.
+   */
   randomBatch(random: Random, maxPayload: number): LogBatch {
     const current = this.#hardState.term;
     const hardState =

@@ -1,3 +1,9 @@
+/*
+ * Opening a log after a crash or damage, on a simulated disk. Each segment has two marks that record how far
+ * it is durable. An incomplete batch beyond the mark is a torn tail, which is cut off. A log that ends before
+ * its mark is suspect, and one that is broken in the middle is damaged.
+ */
+
 import { describe, expect, it } from 'vitest';
 import {
   LogDamagedError,
@@ -15,58 +21,64 @@ const FIRST = 'log-0000000001.seg';
 const SECOND = 'log-0000000002.seg';
 const THIRD = 'log-0000000003.seg';
 
-const everything = (): boolean => true;
-const nothing = (): boolean => false;
+const keepAllSectors = (): boolean => true;
+const keepNoSectors = (): boolean => false;
 
-const endOf = (lab: LogLab, name = FIRST): number => {
-  const bytes = lab.disk.readFile(name);
+/** The offset at which the segment's durable records end, according to its newest mark. */
+const endOf = (fixture: LogLab, name = FIRST): number => {
+  const bytes = fixture.disk.readFile(name);
   const found = readHeader(bytes);
   if (found.kind !== 'header') throw new Error(`${name} has no header`);
   return newestMark(bytes, found.header.identity)?.position ?? 4096;
 };
 
-const flip = (lab: LogLab, offset: number, name = FIRST): void => {
-  const byte = lab.disk.readFile(name)[offset] ?? 0;
-  lab.disk.overwrite(name, offset, Uint8Array.of(byte ^ 0x10));
+const flipBit = (fixture: LogLab, offset: number, name = FIRST): void => {
+  const byte = fixture.disk.readFile(name)[offset] ?? 0;
+  fixture.disk.overwrite(name, offset, Uint8Array.of(byte ^ 0x10));
 };
 
-const errorOf = (lab: LogLab): unknown => {
-  const everyByte = (): string[] =>
-    lab.disk.list().map((name) => `${name} ${Buffer.from(lab.disk.readFile(name)).toString('base64')}`);
-  const before = everyByte();
+/** Opens the log and returns the error, or null. Asserts that a failed open changes no file. */
+const openError = (fixture: LogLab): unknown => {
+  const fileContents = (): string[] =>
+    fixture.disk
+      .list()
+      .map((name) => `${name} ${Buffer.from(fixture.disk.readFile(name)).toString('base64')}`);
+  const before = fileContents();
   try {
-    lab.open();
+    fixture.open();
   } catch (error) {
-    expect(everyByte(), 'nothing was changed').toEqual(before);
+    expect(fileContents(), 'nothing was changed').toEqual(before);
     return error;
   }
   return null;
 };
 
-/** A log of three batches, with the places where each ends. */
-const three = (): { lab: LogLab; ends: number[] } => {
-  const lab = new LogLab();
-  lab.open();
+/** A log of three batches, and the offset at which each ends. */
+const threeBatchLog = (): { lab: LogLab; ends: number[] } => {
+  const fixture = new LogLab();
+  fixture.open();
   const ends = [1, 2, 3].map((index) => {
-    lab.appendDurably(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(index, 1)] }));
-    return endOf(lab);
+    fixture.appendDurably(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(index, 1)] }));
+    return endOf(fixture);
   });
-  return { lab, ends };
+  return { lab: fixture, ends };
 };
 
 /** A log of several segments, two entries in each. */
-const long = (entries = 8): LogLab => {
-  const lab = new LogLab();
-  lab.open();
+const longLog = (entries = 8): LogLab => {
+  const fixture = new LogLab();
+  fixture.open();
   for (let index = 1; index <= entries; index += 1) {
-    lab.appendDurably(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(index, 1, 'x'.repeat(1500))] }));
+    fixture.appendDurably(
+      batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(index, 1, 'x'.repeat(1500))] }),
+    );
   }
-  return lab;
+  return fixture;
 };
 
-describe('the memory of a start', () => {
-  it('holds no commands of a long log if asked to, and recovers everything else unchanged', () => {
-    const { disk } = long();
+describe('recoverLog with keptCommands: of-short-log', () => {
+  it('keeps no command payloads of a long log in memory, and recovers the rest unchanged', () => {
+    const { disk } = longLog();
     const options = { disk, folderIds: [FOLDER_ID], snapshot: null };
     const all = recoverLog(options);
     const { log, current, older, end } = recoverLog({ ...options, keptCommands: 'of-short-log' });
@@ -74,8 +86,8 @@ describe('the memory of a start', () => {
     expect({ current, older, end }).toEqual({ current: all.current, older: all.older, end: all.end });
   });
 
-  it('holds the commands of the last segments of a short log, and the sizes of all others', () => {
-    const { disk } = long(4);
+  it('keeps the payloads of a short log’s last segments, and only the sizes of the others', () => {
+    const { disk } = longLog(4);
     const options = { disk, folderIds: [FOLDER_ID], snapshot: null };
     const all = recoverLog(options).log.entries;
     const { entries } = recoverLog({ ...options, keptCommands: 'of-short-log' }).log;
@@ -88,93 +100,95 @@ describe('the memory of a start', () => {
 });
 
 describe('a torn tail', () => {
-  /** Kills the process while the records of a fourth batch are on their way. */
-  const torn = (keep: (offset: number) => boolean): { lab: LogLab; end: number } => {
-    const { lab, ends } = three();
-    lab.append(batchOf({ entries: [4, 5, 6].map((index) => entryOf(index, 1, 'y'.repeat(600))) }));
-    lab.disk.kill((_file, offset) => keep(offset));
-    return { lab, end: ends[2] ?? 0 };
+  /** Kills the process while it writes a fourth batch. `keep` selects the sectors that survive. */
+  const logWithTornBatch = (keep: (offset: number) => boolean): { lab: LogLab; end: number } => {
+    const { lab: fixture, ends } = threeBatchLog();
+    fixture.append(batchOf({ entries: [4, 5, 6].map((index) => entryOf(index, 1, 'y'.repeat(600))) }));
+    fixture.disk.kill((_file, offset) => keep(offset));
+    return { lab: fixture, end: ends[2] ?? 0 };
   };
 
-  it('is cut, and said to be, when the last record was torn', () => {
-    const { lab, end } = torn((offset) => offset < 5000);
-    const recovered = lab.open();
+  it('is cut off and reported when the end of the batch is missing', () => {
+    const { lab: fixture, end } = logWithTornBatch((offset) => offset < 5000);
+    const recovered = fixture.open();
     expect(recovered.entries).toHaveLength(3);
     expect(recovered.tornTail).toMatchObject({ file: `/sim/${FIRST}`, offset: end });
     expect(recovered.tornTail?.bytes).toBeGreaterThan(500);
   });
 
-  it('is cut when the beginning of the batch is missing and its end is there', () => {
-    const { lab, end } = torn((offset) => offset > 5000);
-    expect(lab.open().tornTail).toMatchObject({ offset: end });
+  it('is cut off when the start of the batch is missing but its end survived', () => {
+    const { lab: fixture, end } = logWithTornBatch((offset) => offset > 5000);
+    expect(fixture.open().tornTail).toMatchObject({ offset: end });
   });
 
-  it('is cut when the power failed in mid-batch and of its records only some are there: nobody was promised them', () => {
-    const { lab, ends } = three();
-    lab.append(batchOf({ entries: [entryOf(4, 1, 'y'.repeat(3000))] }));
-    while (lab.disk.pending[0]?.kind === 'write') lab.disk.completeNext();
-    lab.disk.crash((_file, offset) => offset < 4096 || offset > 6000);
-    const recovered = lab.open();
+  it('is cut off when a power failure keeps only part of an unacknowledged batch', () => {
+    const { lab: fixture, ends } = threeBatchLog();
+    fixture.append(batchOf({ entries: [entryOf(4, 1, 'y'.repeat(3000))] }));
+    while (fixture.disk.pending[0]?.kind === 'write') fixture.disk.completeNext();
+    fixture.disk.crash((_file, offset) => offset < 4096 || offset > 6000);
+    const recovered = fixture.open();
     expect(recovered.entries).toHaveLength(3);
     expect(recovered.tornTail).toMatchObject({ offset: ends[2] });
   });
 
-  it('is told once, not at every start', () => {
-    const { lab } = torn((offset) => offset < 5000);
-    lab.open();
-    expect(lab.open().tornTail).toBeNull();
-    lab.appendDurably(batchOf({ entries: [entryOf(4, 1)] }));
-    expect(lab.open().tornTail).toBeNull();
+  it('is reported only at the first start', () => {
+    const { lab: fixture } = logWithTornBatch((offset) => offset < 5000);
+    fixture.open();
+    expect(fixture.open().tornTail).toBeNull();
+    fixture.appendDurably(batchOf({ entries: [entryOf(4, 1)] }));
+    expect(fixture.open().tornTail).toBeNull();
   });
 
-  it('is overwritten by what comes next, and its remains behind that never parse', () => {
-    const { lab } = torn((offset) => offset > 5000);
-    lab.open();
+  it('is overwritten by the next batch, and its leftover bytes are never read as records', () => {
+    const { lab: fixture } = logWithTornBatch((offset) => offset > 5000);
+    fixture.open();
     const recordThatLooksLikeTheNext = entryOf(4, 1, 'y'.repeat(600));
-    lab.appendDurably(batchOf({ entries: [recordThatLooksLikeTheNext] }));
-    const expected = lab.states.at(-1);
-    expect(contentsOf(lab.open())).toEqual(expected);
+    fixture.appendDurably(batchOf({ entries: [recordThatLooksLikeTheNext] }));
+    const expected = fixture.states.at(-1);
+    expect(contentsOf(fixture.open())).toEqual(expected);
   });
 
-  it('is never mixed with the remains of an earlier one', () => {
-    const { lab, ends } = three();
+  it('is never combined with the leftovers of an earlier torn tail', () => {
+    const { lab: fixture, ends } = threeBatchLog();
     const [, , end = 0] = ends;
     const boundary = 6144;
     const payload = 'y'.repeat(boundary - end - 74);
-    lab.append(batchOf({ entries: [entryOf(4, 1, payload), entryOf(5, 1)] }));
-    lab.disk.kill((_file, offset) => offset >= boundary);
-    lab.open();
-    lab.append(batchOf({ entries: [entryOf(4, 1, payload.toUpperCase()), entryOf(5, 1)] }));
-    lab.disk.kill((_file, offset) => offset < boundary);
-    expect(lab.open().entries).toHaveLength(3);
+    fixture.append(batchOf({ entries: [entryOf(4, 1, payload), entryOf(5, 1)] }));
+    fixture.disk.kill((_file, offset) => offset >= boundary);
+    fixture.open();
+    fixture.append(batchOf({ entries: [entryOf(4, 1, payload.toUpperCase()), entryOf(5, 1)] }));
+    fixture.disk.kill((_file, offset) => offset < boundary);
+    expect(fixture.open().entries).toHaveLength(3);
   });
 
-  it('is none when a batch was complete though its mark was not yet written', () => {
-    const { lab } = torn(everything);
-    const recovered = lab.open();
+  it('is not reported for a complete batch whose mark was not yet written', () => {
+    const { lab: fixture } = logWithTornBatch(keepAllSectors);
+    const recovered = fixture.open();
     expect(recovered.tornTail).toBeNull();
     expect(recovered.entries).toHaveLength(6);
   });
 
-  it('is none in a log that ended well', () => {
-    expect(three().lab.open().tornTail).toBeNull();
+  it('is not reported for an intact log', () => {
+    expect(threeBatchLog().lab.open().tornTail).toBeNull();
   });
 
-  it('may be torn again and again', () => {
-    const { lab } = three();
+  it('is cut off after each of ten kills in a row', () => {
+    const { lab: fixture } = threeBatchLog();
     for (let i = 0; i < 10; i += 1) {
-      lab.append(batchOf({ entries: [4, 5, 6].map((index) => entryOf(index, 1, 'z'.repeat(300 + 37 * i))) }));
-      lab.disk.kill((_file, offset) => (offset >> 9) % 3 !== i % 3);
-      expect(lab.open().entries).toHaveLength(3);
+      fixture.append(
+        batchOf({ entries: [4, 5, 6].map((index) => entryOf(index, 1, 'z'.repeat(300 + 37 * i))) }),
+      );
+      fixture.disk.kill((_file, offset) => (offset >> 9) % 3 !== i % 3);
+      expect(fixture.open().entries).toHaveLength(3);
     }
   });
 });
 
 describe('a damaged log', () => {
-  it('is told with file and offset when a later batch is still there', () => {
-    const { lab, ends } = three();
-    flip(lab, (ends[1] ?? 0) - 10);
-    const error = errorOf(lab);
+  it('is reported with file and offset when a batch before the last is corrupt', () => {
+    const { lab: fixture, ends } = threeBatchLog();
+    flipBit(fixture, (ends[1] ?? 0) - 10);
+    const error = openError(fixture);
     expect(error).toBeInstanceOf(LogDamagedError);
     expect(error).toMatchObject({ code: 'LOG_DAMAGED', file: `/sim/${FIRST}`, offset: ends[0] });
     expect(String(error)).toMatch(
@@ -182,178 +196,180 @@ describe('a damaged log', () => {
     );
   });
 
-  it('is told when an earlier segment has lost its end', () => {
-    const lab = long();
-    const end = endOf(lab);
-    flip(lab, end - 10);
-    expect(errorOf(lab)).toMatchObject({ code: 'LOG_DAMAGED', file: `/sim/${FIRST}` });
-    lab.disk.overwrite(FIRST, end - 2000, new Uint8Array(2000));
-    expect(String(errorOf(lab))).toMatch(/though the next segment was started after batch/);
+  it('is reported when an earlier segment has lost its end', () => {
+    const fixture = longLog();
+    const end = endOf(fixture);
+    flipBit(fixture, end - 10);
+    expect(openError(fixture)).toMatchObject({ code: 'LOG_DAMAGED', file: `/sim/${FIRST}` });
+    fixture.disk.overwrite(FIRST, end - 2000, new Uint8Array(2000));
+    expect(String(openError(fixture))).toMatch(/though the next segment was started after batch/);
   });
 
-  it.each([FIRST, SECOND])('is told when %s, in the middle, is missing', (name) => {
-    const lab = long();
-    lab.disk.destroy(name);
-    expect(errorOf(lab)).toMatchObject({ code: 'LOG_DAMAGED', file: `/sim/${name}`, offset: 0 });
+  it.each([FIRST, SECOND])('is reported when the earlier segment %s is missing', (name) => {
+    const fixture = longLog();
+    fixture.disk.destroy(name);
+    expect(openError(fixture)).toMatchObject({ code: 'LOG_DAMAGED', file: `/sim/${name}`, offset: 0 });
   });
 
-  it('is told when the last segment is missing', () => {
-    const lab = long();
-    const used = lab.disk.list().filter((name) => lab.disk.readFile(name)[0] !== 0);
-    for (const name of lab.disk.list()) {
-      if (name >= (used.at(-1) ?? '')) lab.disk.destroy(name);
+  it('is reported when the last segment is missing', () => {
+    const fixture = longLog();
+    const used = fixture.disk.list().filter((name) => fixture.disk.readFile(name)[0] !== 0);
+    for (const name of fixture.disk.list()) {
+      if (name >= (used.at(-1) ?? '')) fixture.disk.destroy(name);
     }
-    expect(errorOf(lab)).toMatchObject({ code: 'LOG_DAMAGED', file: `/sim/${used.at(-1)}` });
+    expect(openError(fixture)).toMatchObject({ code: 'LOG_DAMAGED', file: `/sim/${used.at(-1)}` });
   });
 
-  it('is told when the last segment was emptied', () => {
-    const lab = long();
-    const [spare = '', last = ''] = lab.disk.list().toReversed();
-    lab.disk.destroy(spare);
-    lab.disk.replaceFile(last, new Uint8Array(8192));
-    expect(String(errorOf(lab))).toMatch(/says that the log continues here/);
+  it('is reported when the last segment was zeroed', () => {
+    const fixture = longLog();
+    const [spare = '', last = ''] = fixture.disk.list().toReversed();
+    fixture.disk.destroy(spare);
+    fixture.disk.replaceFile(last, new Uint8Array(8192));
+    expect(String(openError(fixture))).toMatch(/says that the log continues here/);
   });
 
-  it('is told when a header is gone and its records are not', () => {
-    const { lab } = three();
-    lab.disk.overwrite(FIRST, 0, new Uint8Array(512));
-    expect(errorOf(lab)).toMatchObject({ code: 'LOG_DAMAGED', file: `/sim/${FIRST}`, offset: 0 });
+  it('is reported when a segment has records but no header', () => {
+    const { lab: fixture } = threeBatchLog();
+    fixture.disk.overwrite(FIRST, 0, new Uint8Array(512));
+    expect(openError(fixture)).toMatchObject({ code: 'LOG_DAMAGED', file: `/sim/${FIRST}`, offset: 0 });
   });
 
-  it('is told when a file was cut to less than its header', () => {
-    const { lab } = three();
-    lab.disk.replaceFile(FIRST, new Uint8Array(100));
-    expect(String(errorOf(lab))).toMatch(/was cut to 100 bytes/);
+  it('is reported when a segment is shorter than its header', () => {
+    const { lab: fixture } = threeBatchLog();
+    fixture.disk.replaceFile(FIRST, new Uint8Array(100));
+    expect(String(openError(fixture))).toMatch(/was cut to 100 bytes/);
   });
 
-  it('is told when a segment has another name than it was made with', () => {
-    const lab = long();
-    lab.disk.replaceFile(SECOND, lab.disk.readFile(THIRD));
-    expect(String(errorOf(lab))).toMatch(/was created as log-0000000003\.seg/);
+  it('is reported when a segment’s file name does not match its header', () => {
+    const fixture = longLog();
+    fixture.disk.replaceFile(SECOND, fixture.disk.readFile(THIRD));
+    expect(String(openError(fixture))).toMatch(/was created as log-0000000003\.seg/);
   });
 
-  it('is told when both marks are gone', () => {
-    const { lab } = three();
-    lab.disk.overwrite(FIRST, 512, new Uint8Array(1024));
-    expect(String(errorOf(lab))).toMatch(/the mark of batch 1 cannot be read any more/);
+  it('is reported when both marks of a segment are zeroed', () => {
+    const { lab: fixture } = threeBatchLog();
+    fixture.disk.overwrite(FIRST, 512, new Uint8Array(1024));
+    expect(String(openError(fixture))).toMatch(/the mark of batch 1 cannot be read any more/);
   });
 });
 
 describe('a suspect log', () => {
-  it('is told when the last acknowledged batch is gone', () => {
-    const { lab, ends } = three();
+  it('is reported when the last acknowledged batch is missing', () => {
+    const { lab: fixture, ends } = threeBatchLog();
     const [, end = 0, marked = 0] = ends;
-    lab.disk.overwrite(FIRST, end, new Uint8Array(marked - end));
-    const error = errorOf(lab);
+    fixture.disk.overwrite(FIRST, end, new Uint8Array(marked - end));
+    const error = openError(fixture);
     expect(error).toBeInstanceOf(LogSuspectError);
     expect(error).toMatchObject({ code: 'LOG_SUSPECT', file: `/sim/${FIRST}`, offset: end });
     expect(error).toMatchObject({ mark: { position: marked, index: 3, term: 1, batch: 3 } });
   });
 
-  it('is told when the file was cut', () => {
-    const { lab, ends } = three();
-    lab.disk.replaceFile(FIRST, lab.disk.readFile(FIRST).subarray(0, (ends[2] ?? 0) - 20));
-    expect(errorOf(lab)).toMatchObject({ code: 'LOG_SUSPECT', offset: ends[1] });
+  it('is reported when the file was truncated within the last batch', () => {
+    const { lab: fixture, ends } = threeBatchLog();
+    fixture.disk.replaceFile(FIRST, fixture.disk.readFile(FIRST).subarray(0, (ends[2] ?? 0) - 20));
+    expect(openError(fixture)).toMatchObject({ code: 'LOG_SUSPECT', offset: ends[1] });
   });
 
-  it('is told when votes alone are lost', () => {
-    const { lab, ends } = three();
-    lab.appendDurably(batchOf({ hardState: votes(2, 'n2') }));
-    lab.disk.overwrite(FIRST, ends[2] ?? 0, new Uint8Array(200));
-    expect(errorOf(lab)).toBeInstanceOf(LogSuspectError);
+  it('is reported when only a vote is lost', () => {
+    const { lab: fixture, ends } = threeBatchLog();
+    fixture.appendDurably(batchOf({ hardState: votes(2, 'n2') }));
+    fixture.disk.overwrite(FIRST, ends[2] ?? 0, new Uint8Array(200));
+    expect(openError(fixture)).toBeInstanceOf(LogSuspectError);
   });
 
-  it('is told when the disk loses a batch that a killed process had written without its mark', () => {
-    const { lab, ends } = three();
-    lab.append(batchOf({ entries: [entryOf(4, 1)] }));
-    lab.disk.kill(everything);
-    expect(lab.open().entries).toHaveLength(4);
-    lab.disk.overwrite(FIRST, ends[2] ?? 0, new Uint8Array(200));
-    expect(errorOf(lab)).toBeInstanceOf(LogSuspectError);
+  it('is reported when an unmarked batch is lost after a restart had recovered it', () => {
+    const { lab: fixture, ends } = threeBatchLog();
+    fixture.append(batchOf({ entries: [entryOf(4, 1)] }));
+    fixture.disk.kill(keepAllSectors);
+    expect(fixture.open().entries).toHaveLength(4);
+    fixture.disk.overwrite(FIRST, ends[2] ?? 0, new Uint8Array(200));
+    expect(openError(fixture)).toBeInstanceOf(LogSuspectError);
   });
 });
 
-describe('a log that is not ours to read', () => {
-  it('is refused when its format version is unknown, saying which is read', () => {
-    const { lab } = three();
-    lab.disk.overwrite(FIRST, 0, segmentOfVersion(lab.disk.readFile(FIRST).subarray(0, 512), 7));
-    const error = errorOf(lab);
+describe('an incompatible log', () => {
+  it('is refused if its format version is unknown, naming both versions', () => {
+    const { lab: fixture } = threeBatchLog();
+    fixture.disk.overwrite(FIRST, 0, segmentOfVersion(fixture.disk.readFile(FIRST).subarray(0, 512), 7));
+    const error = openError(fixture);
     expect(error).toBeInstanceOf(LogFormatError);
     expect(String(error)).toMatch(/has format version 7; this program reads version 2/);
   });
 
-  it('is refused when a segment belongs to another folder, naming both', () => {
-    const { lab } = three();
+  it('is refused if a segment belongs to another folder, naming both folder IDs', () => {
+    const { lab: fixture } = threeBatchLog();
     const other = 'f'.repeat(32);
-    expect(() => recoverLog({ disk: lab.disk, folderIds: [other], snapshot: null })).toThrow(LogForeignError);
-    expect(() => recoverLog({ disk: lab.disk, folderIds: [other], snapshot: null })).toThrow(
+    expect(() => recoverLog({ disk: fixture.disk, folderIds: [other], snapshot: null })).toThrow(
+      LogForeignError,
+    );
+    expect(() => recoverLog({ disk: fixture.disk, folderIds: [other], snapshot: null })).toThrow(
       `identity ${FOLDER_ID}; this one has ${other}`,
     );
   });
 });
 
 describe('the last segment', () => {
-  it('may be reserved and never used', () => {
-    const lab = long();
-    const spare = lab.disk.list().filter((name) => lab.disk.readFile(name)[0] === 0);
+  it('may be reserved but unused', () => {
+    const fixture = longLog();
+    const spare = fixture.disk.list().filter((name) => fixture.disk.readFile(name)[0] === 0);
     expect(spare).toHaveLength(1);
-    expect(lab.open().entries).toHaveLength(8);
+    expect(fixture.open().entries).toHaveLength(8);
   });
 
-  it.each([1, 2, 3, 4, 5])('may have been begun when the process died (after %s steps)', (steps) => {
-    const lab = new LogLab();
-    lab.open();
-    lab.appendDurably(batchOf({ entries: [entryOf(1, 1, 'x'.repeat(3000))] }));
-    lab.append(batchOf({ entries: [entryOf(2, 1, 'x'.repeat(3000))] }));
-    for (let i = 0; i < steps; i += 1) lab.disk.completeNext();
-    lab.disk.crash(nothing);
-    expect(lab.open().entries).toHaveLength(1);
-    lab.appendDurably(batchOf({ entries: [entryOf(2, 1, 'x'.repeat(3000))] }));
-    expect(lab.open().entries).toHaveLength(2);
+  it.each([1, 2, 3, 4, 5])('is recovered if the power fails after %s steps of starting it', (steps) => {
+    const fixture = new LogLab();
+    fixture.open();
+    fixture.appendDurably(batchOf({ entries: [entryOf(1, 1, 'x'.repeat(3000))] }));
+    fixture.append(batchOf({ entries: [entryOf(2, 1, 'x'.repeat(3000))] }));
+    for (let i = 0; i < steps; i += 1) fixture.disk.completeNext();
+    fixture.disk.crash(keepNoSectors);
+    expect(fixture.open().entries).toHaveLength(1);
+    fixture.appendDurably(batchOf({ entries: [entryOf(2, 1, 'x'.repeat(3000))] }));
+    expect(fixture.open().entries).toHaveLength(2);
   });
 });
 
 describe('a log whose last sync failed', () => {
-  const failed = (): LogLab => {
-    const lab = new LogLab();
-    lab.open();
-    lab.disk.completeAll();
-    lab.appendDurably(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1)] }));
-    lab.disk.failNext('sync');
-    lab.append(batchOf({ entries: [entryOf(2, 1)] }));
-    lab.disk.completeAll();
-    expect(lab.failures).toEqual(['io']);
-    lab.disk.kill(() => true);
-    return lab;
+  const logWithFailedSync = (): LogLab => {
+    const fixture = new LogLab();
+    fixture.open();
+    fixture.disk.completeAll();
+    fixture.appendDurably(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1)] }));
+    fixture.disk.failNext('sync');
+    fixture.append(batchOf({ entries: [entryOf(2, 1)] }));
+    fixture.disk.completeAll();
+    expect(fixture.failures).toEqual(['io']);
+    fixture.disk.kill(() => true);
+    return fixture;
   };
 
-  it('is read from the system’s cache, and written again before anybody relies on it', () => {
-    const lab = failed();
-    expect(lab.open().entries).toHaveLength(2);
-    lab.appendDurably(batchOf({ entries: [entryOf(3, 1)] }));
-    lab.disk.crash(() => false);
-    expect(lab.open().entries).toHaveLength(3);
+  it('is recovered from the page cache, and written again so that it is durable', () => {
+    const fixture = logWithFailedSync();
+    expect(fixture.open().entries).toHaveLength(2);
+    fixture.appendDurably(batchOf({ entries: [entryOf(3, 1)] }));
+    fixture.disk.crash(() => false);
+    expect(fixture.open().entries).toHaveLength(3);
   });
 
-  it('has lost only what was never acknowledged if the power fails first', () => {
-    const lab = failed();
-    lab.disk.crash(() => false);
-    expect(lab.open().entries).toHaveLength(1);
+  it('loses only the unacknowledged batch if the power fails before the restart', () => {
+    const fixture = logWithFailedSync();
+    fixture.disk.crash(() => false);
+    expect(fixture.open().entries).toHaveLength(1);
   });
 
-  it('is made good, too, where a segment had just been begun', () => {
-    const lab = new LogLab();
-    lab.open();
-    lab.disk.completeAll();
+  it('is also repaired if the failed sync was that of a new segment’s header', () => {
+    const fixture = new LogLab();
+    fixture.open();
+    fixture.disk.completeAll();
     // The first sync is that of the segment’s header.
-    lab.disk.failNext('sync');
-    lab.append(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1)] }));
-    lab.disk.completeAll();
-    expect(lab.failures).toEqual(['io']);
-    lab.disk.kill(() => true);
-    lab.open();
-    lab.appendDurably(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1)] }));
-    lab.disk.crash(() => false);
-    expect(lab.open().entries).toHaveLength(1);
+    fixture.disk.failNext('sync');
+    fixture.append(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1)] }));
+    fixture.disk.completeAll();
+    expect(fixture.failures).toEqual(['io']);
+    fixture.disk.kill(() => true);
+    fixture.open();
+    fixture.appendDurably(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1)] }));
+    fixture.disk.crash(() => false);
+    expect(fixture.open().entries).toHaveLength(1);
   });
 });

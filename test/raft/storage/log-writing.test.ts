@@ -1,43 +1,50 @@
+/*
+ * The log is a series of segment files, each reserved (preallocated) before use. A mark in each segment
+ * records how far it is durable. Operations on the simulated disk stay pending until a test completes them.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
 import { newestMark, readHeader } from '../../../src/raft/storage/segments.ts';
 import { batchOf, contentsOf, entryOf, LogLab, NOTHING, votes } from './log-lab.ts';
 
-const kindsPending = (lab: LogLab): string[] => lab.disk.pending.map(({ kind, file }) => `${kind} ${file}`);
+const pendingOperations = (fixture: LogLab): string[] =>
+  fixture.disk.pending.map(({ kind, file }) => `${kind} ${file}`);
 const SEGMENT = 'log-0000000001.seg';
 
-/** A lab whose first segment is in use, with one entry in it. */
-const begun = (segmentBytes?: number): LogLab => {
-  const lab = new LogLab(segmentBytes);
-  lab.open();
-  lab.appendDurably(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1)] }));
-  return lab;
+/** A log with one durable entry in its first segment. */
+const logWithOneEntry = (segmentBytes?: number): LogLab => {
+  const fixture = new LogLab(segmentBytes);
+  fixture.open();
+  fixture.appendDurably(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1)] }));
+  return fixture;
 };
 
-const identityOf = (lab: LogLab): Uint8Array => {
-  const found = readHeader(lab.disk.readFile(SEGMENT));
+const identityOf = (fixture: LogLab): Uint8Array => {
+  const found = readHeader(fixture.disk.readFile(SEGMENT));
   if (found.kind !== 'header') throw new Error('the segment has no header');
   return found.header.identity;
 };
 
-const reopened = (lab: LogLab): ReturnType<typeof contentsOf> => {
-  const expected = lab.states.at(-1);
-  lab.disk.crash(() => false);
-  const found = contentsOf(lab.open());
+/** Cuts the power, reopens the log, and asserts that it contains everything that was appended. */
+const expectSurvivesCrash = (fixture: LogLab): ReturnType<typeof contentsOf> => {
+  const expected = fixture.states.at(-1);
+  fixture.disk.crash(() => false);
+  const found = contentsOf(fixture.open());
   expect(found).toEqual(expected);
   return found;
 };
 
-describe('the log on disk', () => {
-  it('is empty in an empty folder, and reserves its first segment in the background', () => {
-    const lab = new LogLab();
-    expect(contentsOf(lab.open())).toEqual(NOTHING);
-    expect(kindsPending(lab)).toEqual([`reserve ${SEGMENT}`]);
+describe('DiskLogStore', () => {
+  it('starts empty in an empty folder, and reserves its first segment in the background', () => {
+    const fixture = new LogLab();
+    expect(contentsOf(fixture.open())).toEqual(NOTHING);
+    expect(pendingOperations(fixture)).toEqual([`reserve ${SEGMENT}`]);
   });
 
-  it('gives back entries, term and vote, and truncations', () => {
-    const lab = begun();
-    lab.appendDurably(
+  it('restores entries, term, vote and truncations after a power failure', () => {
+    const fixture = logWithOneEntry();
+    fixture.appendDurably(
       batchOf({ entries: [entryOf(2, 1), entryOf(3, 1)] }),
       batchOf({
         hardState: votes(2, null),
@@ -46,275 +53,289 @@ describe('the log on disk', () => {
       }),
       batchOf({ hardState: votes(3, 'n3') }),
     );
-    const found = reopened(lab);
+    const found = expectSurvivesCrash(fixture);
     expect(found.hardState).toEqual(votes(3, 'n3'));
     expect(found.entries).toHaveLength(4);
   });
 
-  it('gives back entries whose bytes are the very bytes that were appended', () => {
-    const lab = begun();
+  it('restores an entry byte for byte', () => {
+    const fixture = logWithOneEntry();
     const entry = entryOf(2, 1, 'a payload');
-    lab.appendDurably(batchOf({ entries: [entry] }));
-    expect(lab.open().entries[1]).toEqual(entry);
+    fixture.appendDurably(batchOf({ entries: [entry] }));
+    expect(fixture.open().entries[1]).toEqual(entry);
   });
 
-  it('writes the records, syncs them, and only then acknowledges', () => {
-    const lab = begun();
-    lab.append(batchOf({ entries: [entryOf(2, 1)] }));
+  it('acknowledges a batch only after writing and syncing it', () => {
+    const fixture = logWithOneEntry();
+    fixture.append(batchOf({ entries: [entryOf(2, 1)] }));
     for (const kind of ['write', 'sync']) {
-      expect(kindsPending(lab)).toEqual([`${kind} ${SEGMENT}`]);
-      expect(lab.acknowledged).toBe(1);
-      lab.disk.completeNext();
+      expect(pendingOperations(fixture)).toEqual([`${kind} ${SEGMENT}`]);
+      expect(fixture.acknowledged).toBe(1);
+      fixture.disk.completeNext();
     }
-    expect(lab.acknowledged).toBe(2);
-    expect(kindsPending(lab)).toEqual([]);
+    expect(fixture.acknowledged).toBe(2);
+    expect(pendingOperations(fixture)).toEqual([]);
   });
 
-  it('marks what is durable when it is told that there is time, or with the next batch, and never syncs for it', () => {
-    const lab = begun();
-    lab.store.markEnd();
-    expect(kindsPending(lab), 'nothing is new').toEqual([]);
-    lab.append(batchOf({ entries: [entryOf(2, 1)] }));
-    lab.disk.completeAll();
-    lab.store.markEnd();
-    expect(kindsPending(lab)).toEqual([`write ${SEGMENT}`]);
-    lab.disk.completeAll();
-    expect(newestMark(lab.disk.readFile(SEGMENT), identityOf(lab))).toMatchObject({ index: 2 });
-    lab.append(batchOf({ entries: [entryOf(3, 1)] }));
-    lab.disk.completeAll();
-    lab.append(batchOf({ entries: [entryOf(4, 1)] }));
-    lab.disk.completeAll();
-    expect(newestMark(lab.disk.readFile(SEGMENT), identityOf(lab))).toMatchObject({ index: 3 });
-    reopened(lab);
+  it('writes the durability mark on markEnd() or with the next batch, without an extra sync', () => {
+    const fixture = logWithOneEntry();
+    fixture.store.markEnd();
+    expect(pendingOperations(fixture), 'nothing is new').toEqual([]);
+    fixture.append(batchOf({ entries: [entryOf(2, 1)] }));
+    fixture.disk.completeAll();
+    fixture.store.markEnd();
+    expect(pendingOperations(fixture)).toEqual([`write ${SEGMENT}`]);
+    fixture.disk.completeAll();
+    expect(newestMark(fixture.disk.readFile(SEGMENT), identityOf(fixture))).toMatchObject({ index: 2 });
+    fixture.append(batchOf({ entries: [entryOf(3, 1)] }));
+    fixture.disk.completeAll();
+    fixture.append(batchOf({ entries: [entryOf(4, 1)] }));
+    fixture.disk.completeAll();
+    expect(newestMark(fixture.disk.readFile(SEGMENT), identityOf(fixture))).toMatchObject({ index: 3 });
+    expectSurvivesCrash(fixture);
   });
 
-  it('gathers batches while a sync runs, and makes them durable with one more', () => {
-    const lab = begun(32_768);
-    for (let index = 2; index <= 30; index += 1) lab.append(batchOf({ entries: [entryOf(index, 1)] }));
+  it('groups the batches that arrive during a sync into one further sync', () => {
+    const fixture = logWithOneEntry(32_768);
+    for (let index = 2; index <= 30; index += 1) fixture.append(batchOf({ entries: [entryOf(index, 1)] }));
     const completed: string[] = [];
-    while (lab.disk.pending.length > 0) {
-      completed.push(lab.disk.pending[0]?.kind ?? '');
-      lab.disk.completeNext();
-      expect([1, 2, 30]).toContain(lab.acknowledged);
+    while (fixture.disk.pending.length > 0) {
+      completed.push(fixture.disk.pending[0]?.kind ?? '');
+      fixture.disk.completeNext();
+      expect([1, 2, 30]).toContain(fixture.acknowledged);
     }
     expect(completed).toEqual(['write', 'sync', 'write', 'write', 'sync']);
-    reopened(lab);
+    expectSurvivesCrash(fixture);
   });
 
-  it('acknowledges a batch without any change, after those before it', () => {
-    const lab = begun();
-    lab.append(batchOf({ entries: [entryOf(2, 1)] }));
-    lab.append(batchOf({}));
-    expect(lab.acknowledged).toBe(1);
-    lab.disk.completeAll();
-    expect(lab.acknowledged).toBe(3);
-    reopened(lab);
+  it('acknowledges an empty batch after the batches before it', () => {
+    const fixture = logWithOneEntry();
+    fixture.append(batchOf({ entries: [entryOf(2, 1)] }));
+    fixture.append(batchOf({}));
+    expect(fixture.acknowledged).toBe(1);
+    fixture.disk.completeAll();
+    expect(fixture.acknowledged).toBe(3);
+    expectSurvivesCrash(fixture);
   });
 
-  it('goes on in the next segment when one is full, which begins with the term and vote', () => {
-    const lab = begun();
+  it('continues in a new segment when one is full, carrying over term and vote', () => {
+    const fixture = logWithOneEntry();
     for (let index = 2; index <= 40; index += 1) {
-      lab.appendDurably(batchOf({ entries: [entryOf(index, 1, 'x'.repeat(500))] }));
+      fixture.appendDurably(batchOf({ entries: [entryOf(index, 1, 'x'.repeat(500))] }));
     }
-    expect(lab.disk.list().length).toBeGreaterThan(4);
-    const found = reopened(lab);
+    expect(fixture.disk.list().length).toBeGreaterThan(4);
+    const found = expectSurvivesCrash(fixture);
     expect(found.hardState).toEqual(votes(1, 'n1'));
     expect(found.entries).toHaveLength(40);
   });
 
-  it('reserves the next segment in the background as soon as one is begun', () => {
-    const lab = new LogLab();
-    lab.open();
-    lab.disk.completeAll();
-    lab.append(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1)] }));
+  it('reserves the next segment as soon as the current one’s header is durable', () => {
+    const fixture = new LogLab();
+    fixture.open();
+    fixture.disk.completeAll();
+    fixture.append(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1)] }));
     for (const kind of ['write', 'sync']) {
-      expect(kindsPending(lab), 'not before its header is durable').toEqual([`${kind} ${SEGMENT}`]);
-      lab.disk.completeNext();
+      expect(pendingOperations(fixture), 'not before its header is durable').toEqual([`${kind} ${SEGMENT}`]);
+      fixture.disk.completeNext();
     }
-    expect(kindsPending(lab)).toEqual(['reserve log-0000000002.seg', `write ${SEGMENT}`]);
+    expect(pendingOperations(fixture)).toEqual(['reserve log-0000000002.seg', `write ${SEGMENT}`]);
   });
 
-  it('gives a batch that is larger than a segment a segment of its own size', () => {
-    const lab = begun();
-    lab.appendDurably(
+  it('stores a batch that is larger than a segment', () => {
+    const fixture = logWithOneEntry();
+    fixture.appendDurably(
       batchOf({ entries: [entryOf(2, 1, 'x'.repeat(100_000))] }),
       batchOf({ entries: [entryOf(3, 1)] }),
     );
-    expect(lab.acknowledged).toBe(3);
-    reopened(lab);
+    expect(fixture.acknowledged).toBe(3);
+    expectSurvivesCrash(fixture);
   });
 
-  it('goes on writing after a restart, in the same segment', () => {
-    const lab = begun();
-    reopened(lab);
-    lab.appendDurably(batchOf({ entries: [entryOf(2, 1)] }));
-    expect(lab.disk.list()).toEqual([SEGMENT, 'log-0000000002.seg']);
-    reopened(lab);
+  it('continues in the same segment after a restart', () => {
+    const fixture = logWithOneEntry();
+    expectSurvivesCrash(fixture);
+    fixture.appendDurably(batchOf({ entries: [entryOf(2, 1)] }));
+    expect(fixture.disk.list()).toEqual([SEGMENT, 'log-0000000002.seg']);
+    expectSurvivesCrash(fixture);
   });
 
   it('uses the segment that was reserved before a restart', () => {
-    const lab = begun();
-    lab.appendDurably(batchOf({ entries: [entryOf(2, 1, 'x'.repeat(2000))] }));
-    expect(lab.disk.list()).toEqual([SEGMENT, 'log-0000000002.seg']);
-    reopened(lab);
-    lab.disk.freeBytes = 0;
-    lab.appendDurably(batchOf({ entries: [entryOf(3, 1, 'x'.repeat(2000))] }));
-    expect(lab.acknowledged).toBe(1);
-    reopened(lab);
+    const fixture = logWithOneEntry();
+    fixture.appendDurably(batchOf({ entries: [entryOf(2, 1, 'x'.repeat(2000))] }));
+    expect(fixture.disk.list()).toEqual([SEGMENT, 'log-0000000002.seg']);
+    expectSurvivesCrash(fixture);
+    fixture.disk.freeBytes = 0;
+    fixture.appendDurably(batchOf({ entries: [entryOf(3, 1, 'x'.repeat(2000))] }));
+    expect(fixture.acknowledged).toBe(1);
+    expectSurvivesCrash(fixture);
   });
 
-  it('refuses entries that do not follow, rather than write them', () => {
-    const lab = begun();
-    expect(() => lab.store.append(batchOf({ entries: [entryOf(3, 1)] }), () => undefined)).toThrow(
+  it('throws on an entry or truncation beyond the end of the log', () => {
+    const fixture = logWithOneEntry();
+    expect(() => fixture.store.append(batchOf({ entries: [entryOf(3, 1)] }), () => undefined)).toThrow(
       RaftInvariantError,
     );
-    expect(() => lab.store.append(batchOf({ truncateFrom: 5 }), () => undefined)).toThrow(RaftInvariantError);
+    expect(() => fixture.store.append(batchOf({ truncateFrom: 5 }), () => undefined)).toThrow(
+      RaftInvariantError,
+    );
   });
 });
 
-describe('a disk that runs out of space', () => {
-  it('raises an alarm once, keeps batches waiting, and goes on when there is room again', () => {
-    const lab = begun();
-    lab.disk.freeBytes = 0;
+describe('DiskLogStore when the disk runs out of space', () => {
+  it('raises one alarm, queues batches, and resumes when space is freed', () => {
+    const fixture = logWithOneEntry();
+    fixture.disk.freeBytes = 0;
     for (let index = 2; index <= 7; index += 1) {
-      lab.append(batchOf({ entries: [entryOf(index, 1, 'x'.repeat(1500))] }));
-      lab.disk.completeAll();
+      fixture.append(batchOf({ entries: [entryOf(index, 1, 'x'.repeat(1500))] }));
+      fixture.disk.completeAll();
     }
-    expect(lab.acknowledged).toBe(5);
-    lab.store.retryReserve();
-    lab.disk.completeAll();
-    expect(lab.alarms).toEqual(['no-space']);
-    expect(lab.failures).toEqual([]);
+    expect(fixture.acknowledged).toBe(5);
+    fixture.store.retryReserve();
+    fixture.disk.completeAll();
+    expect(fixture.alarms).toEqual(['no-space']);
+    expect(fixture.failures).toEqual([]);
 
-    lab.disk.freeBytes = 1_000_000;
-    lab.store.retryReserve();
-    lab.disk.completeAll();
-    expect(lab.alarms).toEqual(['no-space', 'room-again']);
-    expect(lab.acknowledged).toBe(7);
-    reopened(lab);
+    fixture.disk.freeBytes = 1_000_000;
+    fixture.store.retryReserve();
+    fixture.disk.completeAll();
+    expect(fixture.alarms).toEqual(['no-space', 'room-again']);
+    expect(fixture.acknowledged).toBe(7);
+    expectSurvivesCrash(fixture);
   });
 
-  it('holds back the first batch of an empty folder until there is room', () => {
-    const lab = new LogLab();
-    lab.disk.freeBytes = 0;
-    lab.open();
-    lab.append(batchOf({ hardState: votes(1, 'n1') }));
-    lab.disk.completeAll();
-    expect([lab.alarms, lab.acknowledged]).toEqual([['no-space'], 0]);
-    lab.disk.freeBytes = 1_000_000;
-    lab.store.retryReserve();
-    lab.disk.completeAll();
-    expect([lab.alarms, lab.acknowledged]).toEqual([['no-space', 'room-again'], 1]);
+  it('queues the first batch of an empty folder until space is freed', () => {
+    const fixture = new LogLab();
+    fixture.disk.freeBytes = 0;
+    fixture.open();
+    fixture.append(batchOf({ hardState: votes(1, 'n1') }));
+    fixture.disk.completeAll();
+    expect([fixture.alarms, fixture.acknowledged]).toEqual([['no-space'], 0]);
+    fixture.disk.freeBytes = 1_000_000;
+    fixture.store.retryReserve();
+    fixture.disk.completeAll();
+    expect([fixture.alarms, fixture.acknowledged]).toEqual([['no-space', 'room-again'], 1]);
   });
 
-  it('does nothing when asked to try again without need', () => {
-    const lab = begun();
-    lab.store.retryReserve();
-    expect(lab.disk.pending).toEqual([]);
+  it('ignores retryReserve() while no space is lacking', () => {
+    const fixture = logWithOneEntry();
+    fixture.store.retryReserve();
+    expect(fixture.disk.pending).toEqual([]);
   });
 });
 
-describe('a disk that fails', () => {
+describe('DiskLogStore when the disk fails', () => {
   it.each(['write', 'sync'] as const)(
-    'has the failure of a %s told once, and nothing acknowledged ever after',
+    'reports a failed %s once, and acknowledges nothing afterwards',
     (kind) => {
-      const lab = begun();
-      lab.disk.failNext(kind);
-      lab.append(batchOf({ entries: [entryOf(2, 1)] }));
-      lab.append(batchOf({ entries: [entryOf(3, 1)] }));
-      lab.disk.completeAll();
-      expect([lab.failures, lab.acknowledged]).toEqual([['io'], 1]);
-      lab.append(batchOf({ entries: [entryOf(4, 1)] }));
-      lab.store.retryReserve();
-      expect(lab.disk.pending).toEqual([]);
-      expect(lab.failures).toEqual(['io']);
+      const fixture = logWithOneEntry();
+      fixture.disk.failNext(kind);
+      fixture.append(batchOf({ entries: [entryOf(2, 1)] }));
+      fixture.append(batchOf({ entries: [entryOf(3, 1)] }));
+      fixture.disk.completeAll();
+      expect([fixture.failures, fixture.acknowledged]).toEqual([['io'], 1]);
+      fixture.append(batchOf({ entries: [entryOf(4, 1)] }));
+      fixture.store.retryReserve();
+      expect(fixture.disk.pending).toEqual([]);
+      expect(fixture.failures).toEqual(['io']);
     },
   );
 
-  it('takes a lack of space while it syncs for a failure: nobody knows what was written', () => {
-    const lab = begun();
-    lab.disk.failNext('sync', 'no-space');
-    lab.appendDurably(batchOf({ entries: [entryOf(2, 1)] }));
-    expect([lab.failures, lab.alarms]).toEqual([['io'], []]);
+  it('treats no-space during a sync as fatal, because the written data is unknown', () => {
+    const fixture = logWithOneEntry();
+    fixture.disk.failNext('sync', 'no-space');
+    fixture.appendDurably(batchOf({ entries: [entryOf(2, 1)] }));
+    expect([fixture.failures, fixture.alarms]).toEqual([['io'], []]);
   });
 
-  it('takes any other failure to reserve for a failure', () => {
-    const lab = new LogLab();
-    lab.disk.failNext('reserve', 'not-allowed');
-    lab.open();
-    lab.disk.completeAll();
-    expect([lab.failures, lab.alarms]).toEqual([['not-allowed'], []]);
+  it('treats a reservation that is not permitted as fatal', () => {
+    const fixture = new LogLab();
+    fixture.disk.failNext('reserve', 'not-allowed');
+    fixture.open();
+    fixture.disk.completeAll();
+    expect([fixture.failures, fixture.alarms]).toEqual([['not-allowed'], []]);
   });
 });
 
-describe('a disk that needs room to write over what is there', () => {
-  it('has a batch written again, at the same place, when there is room', () => {
-    const lab = begun();
-    lab.disk.copiesOnWrite = true;
-    lab.disk.freeBytes = 0;
-    lab.append(batchOf({ entries: [entryOf(2, 1)] }));
-    lab.append(batchOf({ entries: [entryOf(3, 1)] }));
-    lab.disk.completeAll();
-    lab.store.retryReserve();
-    lab.disk.completeAll();
-    expect([lab.failures, lab.alarms, lab.acknowledged]).toEqual([[], ['no-space'], 1]);
-    expect([lab.store.lacks, lab.store.roomBytes, lab.store.reserveBytes]).toEqual(['space', 0, 0]);
-    lab.disk.freeBytes = 1_000_000;
-    lab.store.retryReserve();
-    // A second try while the first is under way would write over what comes next.
-    lab.store.retryReserve();
-    lab.disk.completeAll();
-    expect([lab.failures, lab.alarms, lab.acknowledged]).toEqual([[], ['no-space', 'room-again'], 3]);
-    expect(lab.store.roomBytes).toBeGreaterThan(0);
-    lab.disk.crash(() => false);
-    expect(lab.open().entries).toHaveLength(3);
+describe('DiskLogStore on a full copy-on-write file system', () => {
+  it('retries a batch at the same offset when space is freed', () => {
+    const fixture = logWithOneEntry();
+    fixture.disk.copiesOnWrite = true;
+    fixture.disk.freeBytes = 0;
+    fixture.append(batchOf({ entries: [entryOf(2, 1)] }));
+    fixture.append(batchOf({ entries: [entryOf(3, 1)] }));
+    fixture.disk.completeAll();
+    fixture.store.retryReserve();
+    fixture.disk.completeAll();
+    expect([fixture.failures, fixture.alarms, fixture.acknowledged]).toEqual([[], ['no-space'], 1]);
+    expect([fixture.store.lacks, fixture.store.roomBytes, fixture.store.reserveBytes]).toEqual([
+      'space',
+      0,
+      0,
+    ]);
+    fixture.disk.freeBytes = 1_000_000;
+    fixture.store.retryReserve();
+    // If this second call started another retry, that would overwrite the next batch.
+    fixture.store.retryReserve();
+    fixture.disk.completeAll();
+    expect([fixture.failures, fixture.alarms, fixture.acknowledged]).toEqual([
+      [],
+      ['no-space', 'room-again'],
+      3,
+    ]);
+    expect(fixture.store.roomBytes).toBeGreaterThan(0);
+    fixture.disk.crash(() => false);
+    expect(fixture.open().entries).toHaveLength(3);
   });
 
-  it('is noticed to be full by the mark already, which nobody waits for', () => {
-    const lab = begun();
-    lab.append(batchOf({ entries: [entryOf(2, 1)] }));
-    lab.disk.completeAll();
-    lab.disk.copiesOnWrite = true;
-    lab.disk.freeBytes = 0;
-    lab.store.markEnd();
-    lab.disk.completeAll();
-    expect([lab.alarms, lab.store.roomBytes]).toEqual([['no-space'], 0]);
-    lab.disk.freeBytes = 1_000_000;
-    lab.append(batchOf({ entries: [entryOf(3, 1)] }));
-    lab.disk.completeAll();
-    expect([lab.failures, lab.alarms, lab.acknowledged]).toEqual([[], ['no-space', 'room-again'], 3]);
+  it('raises the alarm when writing the durability mark fails', () => {
+    const fixture = logWithOneEntry();
+    fixture.append(batchOf({ entries: [entryOf(2, 1)] }));
+    fixture.disk.completeAll();
+    fixture.disk.copiesOnWrite = true;
+    fixture.disk.freeBytes = 0;
+    fixture.store.markEnd();
+    fixture.disk.completeAll();
+    expect([fixture.alarms, fixture.store.roomBytes]).toEqual([['no-space'], 0]);
+    fixture.disk.freeBytes = 1_000_000;
+    fixture.append(batchOf({ entries: [entryOf(3, 1)] }));
+    fixture.disk.completeAll();
+    expect([fixture.failures, fixture.alarms, fixture.acknowledged]).toEqual([
+      [],
+      ['no-space', 'room-again'],
+      3,
+    ]);
   });
 
-  it('begins the next segment when there is room for its header', () => {
-    const lab = begun();
-    lab.disk.copiesOnWrite = true;
-    lab.appendDurably(batchOf({ entries: [entryOf(2, 1, 'x'.repeat(3_000))] }));
-    lab.disk.freeBytes = 0;
-    lab.append(batchOf({ entries: [entryOf(3, 1, 'x'.repeat(3_000))] }));
-    lab.disk.completeAll();
-    expect([lab.alarms, lab.acknowledged]).toEqual([['no-space'], 2]);
-    lab.disk.freeBytes = 1_000_000;
-    lab.store.retryReserve();
-    lab.disk.completeAll();
-    expect([lab.alarms.at(-1), lab.acknowledged]).toEqual(['room-again', 3]);
-    lab.disk.crash(() => false);
-    expect(lab.open().entries).toHaveLength(3);
+  it('starts the next segment once there is space for its header', () => {
+    const fixture = logWithOneEntry();
+    fixture.disk.copiesOnWrite = true;
+    fixture.appendDurably(batchOf({ entries: [entryOf(2, 1, 'x'.repeat(3_000))] }));
+    fixture.disk.freeBytes = 0;
+    fixture.append(batchOf({ entries: [entryOf(3, 1, 'x'.repeat(3_000))] }));
+    fixture.disk.completeAll();
+    expect([fixture.alarms, fixture.acknowledged]).toEqual([['no-space'], 2]);
+    fixture.disk.freeBytes = 1_000_000;
+    fixture.store.retryReserve();
+    fixture.disk.completeAll();
+    expect([fixture.alarms.at(-1), fixture.acknowledged]).toEqual(['room-again', 3]);
+    fixture.disk.crash(() => false);
+    expect(fixture.open().entries).toHaveLength(3);
   });
 
-  it('lets a log be opened without room if no mark is missing, and not if something must be written again', () => {
-    const lab = begun();
-    lab.appendDurably(batchOf({ entries: [entryOf(2, 1)] }));
-    lab.disk.copiesOnWrite = true;
-    lab.disk.freeBytes = 0;
-    lab.disk.kill(() => true);
-    expect(lab.open().entries).toHaveLength(2);
-    lab.disk.freeBytes = 1_000_000;
-    lab.append(batchOf({ entries: [entryOf(3, 1)] }));
-    lab.disk.completeAll();
-    lab.disk.kill(() => true);
-    lab.disk.freeBytes = 0;
-    expect(() => lab.open()).toThrow(/no room/);
-    lab.disk.freeBytes = 1_000_000;
-    expect(lab.open().entries).toHaveLength(3);
+  it('opens without free space, unless an unmarked batch must be written again', () => {
+    const fixture = logWithOneEntry();
+    fixture.appendDurably(batchOf({ entries: [entryOf(2, 1)] }));
+    fixture.disk.copiesOnWrite = true;
+    fixture.disk.freeBytes = 0;
+    fixture.disk.kill(() => true);
+    expect(fixture.open().entries).toHaveLength(2);
+    fixture.disk.freeBytes = 1_000_000;
+    fixture.append(batchOf({ entries: [entryOf(3, 1)] }));
+    fixture.disk.completeAll();
+    fixture.disk.kill(() => true);
+    fixture.disk.freeBytes = 0;
+    expect(() => fixture.open()).toThrow(/no room/);
+    fixture.disk.freeBytes = 1_000_000;
+    expect(fixture.open().entries).toHaveLength(3);
   });
 });

@@ -9,7 +9,10 @@ import { openLog } from '../../../src/raft/storage/log-writer.ts';
 import { batchOf, BEGINNING, contentsOf, entryOf, FOLDER_ID, votes } from './log-lab.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
-/** Waits for one operation, and checks that it did not answer from within the call. */
+/**
+ * Runs one disk operation and resolves with its error, or null. Rejects if the callback is called
+ * synchronously.
+ */
 const finished = (operate: (done: DiskDone) => void): Promise<DiskError | null> =>
   new Promise((resolve, reject) => {
     let called = false;
@@ -20,57 +23,57 @@ const finished = (operate: (done: DiskDone) => void): Promise<DiskError | null> 
     called = true;
   });
 
-const text = (value: string): Uint8Array => new TextEncoder().encode(value);
+const encode = (value: string): Uint8Array => new TextEncoder().encode(value);
 
-describe('a folder of the real file system', () => {
-  it('is made, with those above it, and lists its files without those that were never finished', () => {
+describe('NodeDisk', () => {
+  it('creates its folder with any parents, and lists files except temporary ones', () => {
     const folder = join(temporaryFolder(), 'a', 'b');
     const disk = new NodeDisk(folder);
     expect(disk.list()).toEqual([]);
-    disk.replaceFile('two', text('2'));
-    disk.replaceFile('one', text('1'));
+    disk.replaceFile('two', encode('2'));
+    disk.replaceFile('one', encode('1'));
     writeFileSync(join(folder, 'three.tmp'), '');
     expect(disk.list()).toEqual(['one', 'two']);
     expect(disk.pathOf('one')).toBe(join(folder, 'one'));
   });
 
-  it('replaces a small file as a whole', () => {
+  it('replaces the whole contents of a file', () => {
     const disk = new NodeDisk(temporaryFolder());
-    disk.replaceFile('file', text('a longer text'));
-    disk.replaceFile('file', text('short'));
-    expect(disk.readFile('file')).toEqual(text('short'));
+    disk.replaceFile('file', encode('a longer text'));
+    disk.replaceFile('file', encode('short'));
+    expect(disk.readFile('file')).toEqual(encode('short'));
   });
 
-  it('reserves a file of zeros, and writes chunks into it at their place', async () => {
+  it('reserves a zero-filled file, and writes chunks at the given offset', async () => {
     const disk = new NodeDisk(temporaryFolder());
     expect(await finished((done) => disk.reserve('file', 3_000_000, done))).toBeNull();
     expect(
-      await finished((done) => disk.write('file', 10, [text('ab'), text(''), text('cd')], done)),
+      await finished((done) => disk.write('file', 10, [encode('ab'), encode(''), encode('cd')], done)),
     ).toBeNull();
     expect(await finished((done) => disk.sync('file', done))).toBeNull();
     const bytes = disk.readFile('file');
     expect(bytes.byteLength).toBe(3_000_000);
     expect(bytes.subarray(9, 15)).toEqual(Uint8Array.of(0, 97, 98, 99, 100, 0));
-    disk.writeDurably('file', 11, text('X'));
-    expect(disk.readFile('file').subarray(10, 14)).toEqual(text('aXcd'));
+    disk.writeDurably('file', 11, encode('X'));
+    expect(disk.readFile('file').subarray(10, 14)).toEqual(encode('aXcd'));
     await disk.close();
   });
 
-  it('writes nothing where there is nothing to write, and does not mind', async () => {
+  it('accepts an empty write', async () => {
     const disk = new NodeDisk(temporaryFolder());
     expect(await finished((done) => disk.create('file', done))).toBeNull();
-    expect(await finished((done) => disk.write('file', 0, [text('')], done))).toBeNull();
-    expect(disk.readFile('file')).toEqual(text(''));
+    expect(await finished((done) => disk.write('file', 0, [encode('')], done))).toBeNull();
+    expect(disk.readFile('file')).toEqual(encode(''));
     await disk.close();
   });
 
-  it('writes parts of a file in their order, and has done so when it returns: only the sync is on its way', async () => {
+  it('writes the parts of writeInOrder synchronously and in order, and syncs afterwards', async () => {
     const disk = new NodeDisk(temporaryFolder());
     await finished((done) => disk.reserve('file', 6, done));
     const parts = [
-      { offset: 4, chunks: [text('a'), text('b')] },
-      { offset: 0, chunks: [text('cd')] },
-      { offset: 1, chunks: [text('e')] },
+      { offset: 4, chunks: [encode('a'), encode('b')] },
+      { offset: 0, chunks: [encode('cd')] },
+      { offset: 1, chunks: [encode('e')] },
     ];
     const isDone = finished((done) => disk.writeInOrder('file', parts, done));
     expect(Buffer.from(disk.readFile('file')).toString()).toBe('ce\0\0ab');
@@ -81,9 +84,9 @@ describe('a folder of the real file system', () => {
     await disk.close();
   });
 
-  it('reads ranges, as much as there is, at the start and later', async () => {
+  it('reads a byte range up to the end of the file, synchronously or asynchronously', async () => {
     const disk = new NodeDisk(temporaryFolder());
-    disk.replaceFile('file', text('0123456789'));
+    disk.replaceFile('file', encode('0123456789'));
     const read = (offset: number, bytes: number): Promise<string | null> =>
       new Promise((resolve) =>
         disk.read('file', offset, new Uint8Array(bytes), (_error, found) =>
@@ -96,18 +99,18 @@ describe('a folder of the real file system', () => {
     await disk.close();
   });
 
-  it('lets a file grow aside, and gives it its name when it is whole', async () => {
+  it('replaces a file with another one on publish, and writes to the new one afterwards', async () => {
     const disk = new NodeDisk(temporaryFolder());
-    disk.replaceFile('lasting', text('before'));
+    disk.replaceFile('lasting', encode('before'));
     expect(await finished((done) => disk.create('growing', done))).toBeNull();
-    expect(await finished((done) => disk.write('growing', 0, [text('one ')], done))).toBeNull();
-    expect(await finished((done) => disk.write('growing', 4, [text('two')], done))).toBeNull();
+    expect(await finished((done) => disk.write('growing', 0, [encode('one ')], done))).toBeNull();
+    expect(await finished((done) => disk.write('growing', 4, [encode('two')], done))).toBeNull();
     expect(await finished((done) => disk.sync('growing', done))).toBeNull();
     expect(Buffer.from(disk.readFile('lasting')).toString()).toBe('before');
     expect(await finished((done) => disk.publish('growing', 'lasting', done))).toBeNull();
     expect(disk.list()).toEqual(['lasting']);
     expect(Buffer.from(disk.readFile('lasting')).toString()).toBe('one two');
-    expect(await finished((done) => disk.write('lasting', 0, [text('ONE')], done))).toBeNull();
+    expect(await finished((done) => disk.write('lasting', 0, [encode('ONE')], done))).toBeNull();
     expect(Buffer.from(disk.readFile('lasting')).toString(), 'not the file that had the name').toBe(
       'ONE two',
     );
@@ -117,19 +120,19 @@ describe('a folder of the real file system', () => {
     await disk.close();
   });
 
-  it('gives a file another name, and writes to it under that one', async () => {
+  it('renames a file, after which writes to the old name fail', async () => {
     const disk = new NodeDisk(temporaryFolder());
     await finished((done) => disk.reserve('file', 10, done));
     disk.rename('file', 'other');
     expect(disk.list()).toEqual(['other']);
-    expect(await finished((done) => disk.write('file', 0, [text('x')], done))).toMatchObject({
+    expect(await finished((done) => disk.write('file', 0, [encode('x')], done))).toMatchObject({
       code: 'not-found',
     });
     expect(() => disk.rename('none', 'other')).toThrow(DiskError);
     await disk.close();
   });
 
-  it('removes a file in the background, and does not mind if there is none', async () => {
+  it('removes a file in the background, and ignores a missing one', async () => {
     const disk = new NodeDisk(temporaryFolder());
     await finished((done) => disk.reserve('file', 10, done));
     disk.remove('file');
@@ -138,9 +141,9 @@ describe('a folder of the real file system', () => {
     expect(disk.list()).toEqual([]);
   });
 
-  it('writes more chunks with one call than the system takes at once', async () => {
+  it('writes more chunks in one call than a single system call accepts', async () => {
     const disk = new NodeDisk(temporaryFolder());
-    const chunks = Array.from({ length: 5000 }, (_, i) => text(`${i},`));
+    const chunks = Array.from({ length: 5000 }, (_, i) => encode(`${i},`));
     await finished((done) => disk.reserve('file', 100_000, done));
     expect(await finished((done) => disk.write('file', 0, chunks, done))).toBeNull();
     expect(
@@ -151,31 +154,31 @@ describe('a folder of the real file system', () => {
     await disk.close();
   });
 
-  it('writes to the new file after one was reserved in place of another', async () => {
+  it('writes to the new file after a name is reserved a second time', async () => {
     const disk = new NodeDisk(temporaryFolder());
     await finished((done) => disk.reserve('file', 10, done));
-    await finished((done) => disk.write('file', 0, [text('old')], done));
+    await finished((done) => disk.write('file', 0, [encode('old')], done));
     await finished((done) => disk.reserve('file', 20, done));
-    await finished((done) => disk.write('file', 5, [text('new')], done));
+    await finished((done) => disk.write('file', 5, [encode('new')], done));
     expect(Buffer.from(disk.readFile('file')).toString()).toBe(`${'\0'.repeat(5)}new${'\0'.repeat(12)}`);
     await disk.close();
   });
 
-  it('goes on writing to a file that it had closed because many others were open', async () => {
+  it('reopens a file that it closed because too many were open', async () => {
     const disk = new NodeDisk(temporaryFolder());
     const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
     for (const name of names) await finished((done) => disk.reserve(name, 10, done));
     for (const name of names)
-      expect(await finished((done) => disk.write(name, 0, [text(name)], done))).toBeNull();
+      expect(await finished((done) => disk.write(name, 0, [encode(name)], done))).toBeNull();
     expect(names.map((name) => disk.readFile(name)[0])).toEqual(names.map((name) => name.charCodeAt(0)));
     await disk.close();
   });
 
-  it('keeps a file open that it has just opened, while there is something on its way to many others', async () => {
+  it('does not close a file that is in use while many others are being written', async () => {
     const disk = new NodeDisk(temporaryFolder());
-    const names = Array.from({ length: 20 }, (_, place) => `file-${place}`);
+    const names = Array.from({ length: 20 }, (_, i) => `file-${i}`);
     for (const name of names) await finished((done) => disk.reserve(name, 10, done));
-    const parts = [{ offset: 0, chunks: [text('x')] }];
+    const parts = [{ offset: 0, chunks: [encode('x')] }];
     const errors = await Promise.all(
       names.map((name) => finished((done) => disk.writeInOrder(name, parts, done))),
     );
@@ -183,18 +186,18 @@ describe('a folder of the real file system', () => {
     await disk.close();
   });
 
-  it('closes only when what is on its way has ended, and takes nothing more', async () => {
+  it('waits for pending operations on close, and rejects later ones', async () => {
     const disk = new NodeDisk(temporaryFolder());
     await finished((done) => disk.reserve('file', 10, done));
-    const order: string[] = [];
-    disk.write('file', 0, [text('x')], () => order.push('written'));
-    disk.reserve('other', 10, () => order.push('reserved'));
+    const completed: string[] = [];
+    disk.write('file', 0, [encode('x')], () => completed.push('written'));
+    disk.reserve('other', 10, () => completed.push('reserved'));
     await disk.close();
-    expect(order.sort()).toEqual(['reserved', 'written']);
-    expect(await finished((done) => disk.write('file', 0, [text('x')], done))).toBeInstanceOf(DiskError);
+    expect(completed.sort()).toEqual(['reserved', 'written']);
+    expect(await finished((done) => disk.write('file', 0, [encode('x')], done))).toBeInstanceOf(DiskError);
   });
 
-  it('begins nothing once it is being closed, not even what the last to end asks for', async () => {
+  it('rejects operations that a callback starts while it is closing', async () => {
     const folder = temporaryFolder();
     const disk = new NodeDisk(folder);
     await finished((done) => disk.create('kept', done));
@@ -217,7 +220,7 @@ describe('a folder of the real file system', () => {
     expect(refused.map((error) => error?.message)).toEqual(
       refused.map(() => expect.stringContaining('the disk has been closed')),
     );
-    // For whatever may be on its way in the thread pool all the same.
+    // Give any stray operation in the thread pool time to finish.
     await finished((done) => new NodeDisk(folder).create('last', done));
     expect([names, readdirSync(folder)]).toEqual([
       ['kept', 'last'],
@@ -225,30 +228,33 @@ describe('a folder of the real file system', () => {
     ]);
   });
 
-  it('says which file is missing', async () => {
+  it('reports not-found, with the path, for a missing file', async () => {
     const disk = new NodeDisk(temporaryFolder());
     expect(() => disk.readFile('none')).toThrow(
       expect.objectContaining({ code: 'not-found', file: disk.pathOf('none') }),
     );
-    expect(await finished((done) => disk.write('none', 0, [text('x')], done))).toMatchObject({
+    expect(await finished((done) => disk.write('none', 0, [encode('x')], done))).toMatchObject({
       code: 'not-found',
     });
     expect(await finished((done) => disk.sync('none', done))).toMatchObject({ code: 'not-found' });
   });
 
-  it.runIf(existsSync('/dev/full'))('tells a lack of space, and leaves nothing behind', async () => {
-    const folder = temporaryFolder();
-    symlinkSync('/dev/full', join(folder, 'file.tmp'));
-    const disk = new NodeDisk(folder);
-    expect(await finished((done) => disk.reserve('file', 10_000, done))).toMatchObject({
-      code: 'no-space',
-      file: join(folder, 'file'),
-    });
-    expect(readdirSync(folder)).toEqual([]);
-  });
+  it.runIf(existsSync('/dev/full'))(
+    'reports no-space for a failed reservation, and leaves no file behind',
+    async () => {
+      const folder = temporaryFolder();
+      symlinkSync('/dev/full', join(folder, 'file.tmp'));
+      const disk = new NodeDisk(folder);
+      expect(await finished((done) => disk.reserve('file', 10_000, done))).toMatchObject({
+        code: 'no-space',
+        file: join(folder, 'file'),
+      });
+      expect(readdirSync(folder)).toEqual([]);
+    },
+  );
 });
 
-describe('a log on the real file system', () => {
+describe('the Raft log on NodeDisk', () => {
   const open = (disk: Disk) =>
     openLog({
       disk,
@@ -265,7 +271,7 @@ describe('a log on the real file system', () => {
   const appended = (store: ReturnType<typeof open>['store'], batch: LogBatch): Promise<void> =>
     new Promise((resolve) => store.append(batch, resolve));
 
-  it('is found again after the process ended, and its torn tail is cut', async () => {
+  it('restores its entries after each reopening', async () => {
     const folder = temporaryFolder();
     const first = new NodeDisk(folder);
     const { store } = open(first);
@@ -291,7 +297,7 @@ describe('a log on the real file system', () => {
     await again.close();
   });
 
-  it('names the real path when a file was cut', async () => {
+  it('names the real path in the error for a truncated segment', async () => {
     const folder = temporaryFolder();
     const disk = new NodeDisk(folder);
     const { store } = open(disk);

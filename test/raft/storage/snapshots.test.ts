@@ -1,3 +1,9 @@
+/*
+ * Snapshot files in a data folder, on a simulated disk. A snapshot consists of metadata and the pieces (byte
+ * arrays) that the state machine produced. `doubt` is the folder's report that it may have lost acknowledged
+ * data.
+ */
+
 import { describe, expect, it } from 'vitest';
 import {
   LogDamagedError,
@@ -17,67 +23,70 @@ const idOf = ({ meta, bytes, checksum }: StoredSnapshot): SnapshotFileId => ({
   checksum,
 });
 
-const snapshotsOf = (lab: FolderLab): readonly string[] =>
-  lab.disk.list().filter((name) => name.startsWith('snapshot-'));
+const snapshotFiles = (fixture: FolderLab): readonly string[] =>
+  fixture.disk.list().filter((name) => name.startsWith('snapshot-'));
 
 /** The bytes of a stored snapshot's file. */
-const bytesOf = (lab: FolderLab, stored: StoredSnapshot): Uint8Array => {
-  const file = lab.folder.snapshots.open(stored);
+const bytesOf = (fixture: FolderLab, stored: StoredSnapshot): Uint8Array => {
+  const file = fixture.folder.snapshots.open(stored);
   let read = new Uint8Array();
   file.read(0, stored.bytes, (_error, bytes) => {
     read = Uint8Array.from(bytes ?? []);
   });
-  lab.disk.completeAll();
+  fixture.disk.completeAll();
   file.close();
   return read;
 };
 
-const newestPieces = (lab: FolderLab): readonly string[] => {
-  const { newest } = lab.folder.snapshots;
-  return newest === null ? [] : piecesOf(lab, lab.folder.snapshots.read(newest));
+const newestPieces = (fixture: FolderLab): readonly string[] => {
+  const { newest } = fixture.folder.snapshots;
+  return newest === null ? [] : piecesOf(fixture, fixture.folder.snapshots.read(newest));
 };
 
-/** Sends a file's bytes in chunks to another folder. */
+/**
+ * Feeds a snapshot file to this folder in chunks, as a leader would. Returns the stored snapshot, null if it
+ * was rejected, or 'nothing' if `finish` never called back.
+ */
 const receive = (
-  lab: FolderLab,
+  fixture: FolderLab,
   file: SnapshotFileId,
   bytes: Uint8Array,
   chunk = 7,
 ): StoredSnapshot | null | 'nothing' => {
-  const receiver = lab.folder.snapshots.receive(file);
+  const receiver = fixture.folder.snapshots.receive(file);
   for (let from = 0; from < bytes.byteLength; from += chunk) {
     receiver.add(bytes.subarray(from, from + chunk), () => undefined);
-    lab.disk.completeAll();
+    fixture.disk.completeAll();
   }
   let result: StoredSnapshot | null | 'nothing' = 'nothing';
   receiver.finish((_error, stored) => {
     result = stored;
   });
-  lab.disk.completeAll();
+  fixture.disk.completeAll();
   return result;
 };
 
 const newFolder = (): FolderLab => {
-  const lab = new FolderLab();
-  lab.open();
-  lab.disk.completeAll();
-  return lab;
+  const fixture = new FolderLab();
+  fixture.open();
+  fixture.disk.completeAll();
+  return fixture;
 };
 
-describe('a snapshot of this node', () => {
-  it('gives back its pieces as they were, and what it stands for, after a power cut', () => {
-    const lab = memberFolder();
+describe('writing a snapshot', () => {
+  it('preserves its pieces and metadata across a power failure', () => {
+    const fixture = memberFolder();
     const pieces = ['first', '', 'x'.repeat(65_536), 'last'];
-    const stored = lab.takeSnapshot(5, 1, pieces);
-    lab.disk.crash(() => false);
-    lab.open();
-    expect(lab.folder.snapshots.newest).toEqual(stored);
+    const stored = fixture.takeSnapshot(5, 1, pieces);
+    fixture.disk.crash(() => false);
+    fixture.open();
+    expect(fixture.folder.snapshots.newest).toEqual(stored);
     expect(stored.meta).toEqual(metaOf(5, 1));
-    expect(newestPieces(lab)).toEqual(pieces);
+    expect(newestPieces(fixture)).toEqual(pieces);
   });
 
-  it('takes each piece before it asks for the next, which may lie in the same memory', () => {
-    const lab = memberFolder();
+  it('copies each piece before requesting the next, which may reuse the buffer', () => {
+    const fixture = memberFolder();
     const texts = ['first', 'x'.repeat(65_536), 'y'.repeat(300), '', 'last'];
     const memory = Buffer.alloc(65_536);
     function* pieces(): Generator<Uint8Array> {
@@ -86,250 +95,256 @@ describe('a snapshot of this node', () => {
         yield memory.subarray(0, memory.write(text));
       }
     }
-    const writer = lab.folder.snapshots.write(metaOf(5, 1));
+    const writer = fixture.folder.snapshots.write(metaOf(5, 1));
     writer.add(pieces(), () => writer.add(pieces(), () => writer.finish(() => undefined)));
-    lab.disk.completeAll();
-    lab.open();
-    expect(newestPieces(lab)).toEqual([...texts, ...texts]);
+    fixture.disk.completeAll();
+    fixture.open();
+    expect(newestPieces(fixture)).toEqual([...texts, ...texts]);
   });
 
-  it('may have no pieces at all', () => {
-    const lab = memberFolder();
-    lab.takeSnapshot(5, 1, []);
-    lab.open();
-    expect(newestPieces(lab)).toEqual([]);
-    expect(lab.folder.snapshots.newest?.meta.index).toBe(5);
+  it('accepts a snapshot without pieces', () => {
+    const fixture = memberFolder();
+    fixture.takeSnapshot(5, 1, []);
+    fixture.open();
+    expect(newestPieces(fixture)).toEqual([]);
+    expect(fixture.folder.snapshots.newest?.meta.index).toBe(5);
   });
 
-  it('refuses a piece of more than 64 KiB', () => {
-    const lab = memberFolder();
-    const writer = lab.folder.snapshots.write(metaOf(5, 1));
+  it('rejects a piece larger than 64 KiB', () => {
+    const fixture = memberFolder();
+    const writer = fixture.folder.snapshots.write(metaOf(5, 1));
     expect(() => writer.add([new Uint8Array(65_537)], () => undefined)).toThrow(RangeError);
   });
 
-  it('takes the place of the one before, which is kept until then', () => {
-    const lab = memberFolder();
-    lab.takeSnapshot(3, 1);
-    const [before] = snapshotsOf(lab);
-    const writer = lab.folder.snapshots.write(metaOf(6, 1));
+  it('deletes the previous snapshot only after the new one is complete', () => {
+    const fixture = memberFolder();
+    fixture.takeSnapshot(3, 1);
+    const [before] = snapshotFiles(fixture);
+    const writer = fixture.folder.snapshots.write(metaOf(6, 1));
     writer.add([new TextEncoder().encode('piece')], () => undefined);
-    lab.disk.completeAll();
+    fixture.disk.completeAll();
     writer.finish(() => undefined);
-    while (lab.folder.snapshots.newest?.meta.index === 3) {
-      expect(lab.disk.list()).toContain(before);
-      lab.disk.completeNext();
+    while (fixture.folder.snapshots.newest?.meta.index === 3) {
+      expect(fixture.disk.list()).toContain(before);
+      fixture.disk.completeNext();
     }
-    lab.disk.completeAll();
-    expect(snapshotsOf(lab)).toHaveLength(1);
-    expect(lab.open().snapshots.newest?.meta.index).toBe(6);
+    fixture.disk.completeAll();
+    expect(snapshotFiles(fixture)).toHaveLength(1);
+    expect(fixture.open().snapshots.newest?.meta.index).toBe(6);
   });
 
-  it('is there as a whole or not at all, whenever the power fails', () => {
+  it('is atomic, whenever the power fails', () => {
     for (const survive of [true, false]) {
       for (let steps = 0; steps <= 14; steps += 1) {
-        const lab = memberFolder();
-        lab.takeSnapshot(3, 1);
-        const writer = lab.folder.snapshots.write(metaOf(6, 1));
+        const fixture = memberFolder();
+        fixture.takeSnapshot(3, 1);
+        const writer = fixture.folder.snapshots.write(metaOf(6, 1));
         let published = false;
         writer.add([new TextEncoder().encode('c'.repeat(3000))], () =>
           writer.finish(() => {
             published = true;
           }),
         );
-        for (let step = 0; step < steps; step += 1) lab.disk.completeNext();
-        lab.disk.crash((_file, offset) => (offset === 0 ? survive : (offset >> 9) % 2 === 0));
-        const { snapshots, doubt } = lab.open();
+        for (let step = 0; step < steps; step += 1) fixture.disk.completeNext();
+        fixture.disk.crash((_file, offset) => (offset === 0 ? survive : (offset >> 9) % 2 === 0));
+        const { snapshots, doubt } = fixture.open();
         expect(doubt).toBeNull();
         expect([3, 6]).toContain(snapshots.newest?.meta.index);
         if (published) expect(snapshots.newest?.meta.index).toBe(6);
-        expect(newestPieces(lab)).toEqual(
+        expect(newestPieces(fixture)).toEqual(
           snapshots.newest?.meta.index === 6 ? ['c'.repeat(3000)] : ['a', 'b'],
         );
-        lab.disk.completeAll();
-        expect(snapshotsOf(lab), 'nothing unfinished is left').toHaveLength(1);
+        fixture.disk.completeAll();
+        expect(snapshotFiles(fixture), 'nothing unfinished is left').toHaveLength(1);
       }
     }
   });
 
-  it('leaves nothing behind when it is abandoned, at any moment', () => {
+  it('leaves no file behind when it is abandoned at any step', () => {
     for (let steps = 0; steps <= 6; steps += 1) {
-      const lab = memberFolder();
-      const writer = lab.folder.snapshots.write(metaOf(6, 1));
+      const fixture = memberFolder();
+      const writer = fixture.folder.snapshots.write(metaOf(6, 1));
       let calls = 0;
       writer.add([new TextEncoder().encode('piece')], () => {
         calls += 1;
         writer.finish(() => (calls += 1));
       });
-      for (let step = 0; step < steps && lab.folder.snapshots.newest === null; step += 1)
-        lab.disk.completeNext();
+      for (let step = 0; step < steps && fixture.folder.snapshots.newest === null; step += 1)
+        fixture.disk.completeNext();
       const before = calls;
       writer.abandon();
-      lab.disk.completeAll();
+      fixture.disk.completeAll();
       expect(calls, 'nothing is called after it').toBe(before);
-      if (lab.folder.snapshots.newest === null) expect(snapshotsOf(lab)).toEqual([]);
+      if (fixture.folder.snapshots.newest === null) expect(snapshotFiles(fixture)).toEqual([]);
     }
   });
 
-  it('that was begun before is abandoned when another begins', () => {
-    const lab = memberFolder();
-    lab.folder.snapshots.write(metaOf(4, 1)).add([new Uint8Array(10)], () => undefined);
-    lab.takeSnapshot(6, 1);
-    expect(snapshotsOf(lab)).toHaveLength(1);
+  it('abandons an unfinished snapshot when another one begins', () => {
+    const fixture = memberFolder();
+    fixture.folder.snapshots.write(metaOf(4, 1)).add([new Uint8Array(10)], () => undefined);
+    fixture.takeSnapshot(6, 1);
+    expect(snapshotFiles(fixture)).toHaveLength(1);
   });
 });
 
-describe('a snapshot that is sent', () => {
-  it('arrives as the very same file, whatever the chunks', () => {
+describe('snapshot transfer', () => {
+  it('produces an identical file for any chunk size', () => {
     const sender = memberFolder();
     const stored = sender.takeSnapshot(5, 1, ['a', 'b'.repeat(60_000)]);
     const bytes = bytesOf(sender, stored);
     for (const chunk of [999, 65_536]) {
-      const lab = newFolder();
-      expect(receive(lab, idOf(stored), bytes, chunk)).toEqual(stored);
-      expect(newestPieces(lab)).toEqual(['a', 'b'.repeat(60_000)]);
-      lab.append(batchOf({ reset: at(5, 1), entries: [entryOf(6, 1)] }));
-      lab.disk.crash(() => false);
-      expect(lab.open().snapshots.newest).toEqual(stored);
-      expect(lab.folder.recovered.base).toEqual(at(5, 1));
-      expect(bytesOf(lab, stored)).toEqual(bytes);
+      const fixture = newFolder();
+      expect(receive(fixture, idOf(stored), bytes, chunk)).toEqual(stored);
+      expect(newestPieces(fixture)).toEqual(['a', 'b'.repeat(60_000)]);
+      fixture.append(batchOf({ reset: at(5, 1), entries: [entryOf(6, 1)] }));
+      fixture.disk.crash(() => false);
+      expect(fixture.open().snapshots.newest).toEqual(stored);
+      expect(fixture.folder.recovered.base).toEqual(at(5, 1));
+      expect(bytesOf(fixture, stored)).toEqual(bytes);
     }
   });
 
-  it('does not count if a byte of it is not what was announced', () => {
+  it('rejects a file with any one byte changed', () => {
     const sender = memberFolder();
     const stored = sender.takeSnapshot(5, 1);
     const bytes = bytesOf(sender, stored);
     for (let offset = 0; offset < bytes.byteLength; offset += 1) {
       const wrong = Uint8Array.from(bytes);
       wrong[offset] = (wrong[offset] ?? 0) ^ 1;
-      const lab = newFolder();
-      expect(receive(lab, idOf(stored), wrong), `byte ${offset}`).toBeNull();
-      expect(snapshotsOf(lab)).toEqual([]);
+      const fixture = newFolder();
+      expect(receive(fixture, idOf(stored), wrong), `byte ${offset}`).toBeNull();
+      expect(snapshotFiles(fixture)).toEqual([]);
     }
   });
 
   it.each([
-    ['ends too soon', (file: SnapshotFileId) => ({ ...file, bytes: file.bytes + 1 })],
-    ['goes on too long', (file: SnapshotFileId) => ({ ...file, bytes: file.bytes - 1 })],
-    ['has another checksum', (file: SnapshotFileId) => ({ ...file, checksum: file.checksum ^ 1 })],
-    ['is of another index', (file: SnapshotFileId) => ({ ...file, index: file.index + 1 })],
-  ])('does not count if it %s', (_how, announce) => {
+    ['is shorter than announced', (file: SnapshotFileId) => ({ ...file, bytes: file.bytes + 1 })],
+    ['is longer than announced', (file: SnapshotFileId) => ({ ...file, bytes: file.bytes - 1 })],
+    [
+      'has a different checksum than announced',
+      (file: SnapshotFileId) => ({ ...file, checksum: file.checksum ^ 1 }),
+    ],
+    ['has a different index than announced', (file: SnapshotFileId) => ({ ...file, index: file.index + 1 })],
+  ])('rejects a file that %s', (_how, announce) => {
     const sender = memberFolder();
     const stored = sender.takeSnapshot(5, 1);
-    const lab = newFolder();
-    expect(receive(lab, announce(idOf(stored)), bytesOf(sender, stored))).toBeNull();
-    expect(snapshotsOf(lab)).toEqual([]);
+    const fixture = newFolder();
+    expect(receive(fixture, announce(idOf(stored)), bytesOf(sender, stored))).toBeNull();
+    expect(snapshotFiles(fixture)).toEqual([]);
   });
 
-  it('is not mixed up with one that an earlier process left behind, and that is removed late', () => {
+  it('is unaffected by the late removal of a previous process’s partial file', () => {
     const sender = memberFolder();
     const stored = sender.takeSnapshot(4, 1);
     const bytes = bytesOf(sender, stored);
-    const lab = new FolderLab(Object.assign(new SimDisk(), { removeNow: undefined }));
-    lab
+    const fixture = new FolderLab(Object.assign(new SimDisk(), { removeNow: undefined }));
+    fixture
       .open()
       .snapshots.receive(idOf(stored))
       .add(bytes.subarray(0, 10), () => undefined);
-    lab.disk.completeAll();
-    lab.disk.kill(() => true);
-    const left = snapshotsOf(lab);
+    fixture.disk.completeAll();
+    fixture.disk.kill(() => true);
+    const left = snapshotFiles(fixture);
     expect(left).toHaveLength(1);
-    const partial = lab.open().snapshots.receive(idOf(stored));
+    const partial = fixture.open().snapshots.receive(idOf(stored));
     partial.add(bytes, () => undefined);
-    // The disk takes its time with what was left behind.
-    lab.disk.complete(lab.disk.pending.findIndex(({ kind }) => kind !== 'remove'));
-    expect(snapshotsOf(lab)).toHaveLength(2);
-    lab.disk.completeAll();
-    expect(snapshotsOf(lab)).not.toContain(left[0]);
+    // Delay the removal of the leftover file.
+    fixture.disk.complete(fixture.disk.pending.findIndex(({ kind }) => kind !== 'remove'));
+    expect(snapshotFiles(fixture)).toHaveLength(2);
+    fixture.disk.completeAll();
+    expect(snapshotFiles(fixture)).not.toContain(left[0]);
     expect(partial.received).toBe(bytes.length);
   });
 
-  it('says how far it has come, so that it can be gone on with', () => {
+  it('reports how many bytes are written, so that it can be resumed', () => {
     const sender = memberFolder();
     const stored = sender.takeSnapshot(5, 1);
-    const lab = newFolder();
-    const receiver = lab.folder.snapshots.receive(idOf(stored));
+    const fixture = newFolder();
+    const receiver = fixture.folder.snapshots.receive(idOf(stored));
     expect(receiver.received).toBe(0);
     receiver.add(bytesOf(sender, stored).subarray(0, 30), () => undefined);
     expect(receiver.received, 'only what the disk has taken').toBe(0);
-    lab.disk.completeAll();
+    fixture.disk.completeAll();
     expect(receiver.received).toBe(30);
   });
 
-  it('that takes its own place again, while it is still being read, is not removed when it has been', () => {
-    const lab = newFolder();
-    const first = lab.takeSnapshot(10, 1, ['a']);
-    const bytes = bytesOf(lab, first);
-    const reader = lab.folder.snapshots.open(first);
-    lab.takeSnapshot(10, 1, ['the same state, in other pieces']);
-    expect(receive(lab, idOf(first), bytes)).toEqual(first);
+  it('keeps a replaced snapshot that is received again before its last reader closes', () => {
+    const fixture = newFolder();
+    const first = fixture.takeSnapshot(10, 1, ['a']);
+    const bytes = bytesOf(fixture, first);
+    const reader = fixture.folder.snapshots.open(first);
+    fixture.takeSnapshot(10, 1, ['the same state, in other pieces']);
+    expect(receive(fixture, idOf(first), bytes)).toEqual(first);
     reader.close();
-    lab.disk.completeAll();
-    expect(snapshotsOf(lab)).toHaveLength(1);
-    expect(newestPieces(lab)).toEqual(['a']);
+    fixture.disk.completeAll();
+    expect(snapshotFiles(fixture)).toHaveLength(1);
+    expect(newestPieces(fixture)).toEqual(['a']);
   });
 
-  it('is kept while it is being read, though a newer one has taken its place', () => {
-    const lab = memberFolder();
-    const stored = lab.takeSnapshot(3, 1);
-    const file = lab.folder.snapshots.open(stored);
-    const reader = lab.folder.snapshots.read(stored);
-    lab.takeSnapshot(6, 1);
+  it('keeps a replaced snapshot until its last reader closes', () => {
+    const fixture = memberFolder();
+    const stored = fixture.takeSnapshot(3, 1);
+    const file = fixture.folder.snapshots.open(stored);
+    const reader = fixture.folder.snapshots.read(stored);
+    fixture.takeSnapshot(6, 1);
     file.close();
     file.close();
-    lab.disk.completeAll();
-    expect(snapshotsOf(lab)).toHaveLength(2);
-    expect(piecesOf(lab, reader)).toEqual(['a', 'b']);
-    lab.disk.completeAll();
-    expect(snapshotsOf(lab)).toHaveLength(1);
+    fixture.disk.completeAll();
+    expect(snapshotFiles(fixture)).toHaveLength(2);
+    expect(piecesOf(fixture, reader)).toEqual(['a', 'b']);
+    fixture.disk.completeAll();
+    expect(snapshotFiles(fixture)).toHaveLength(1);
     let answer: string | null = null;
-    lab.folder.snapshots.open(stored).read(0, 1, (error) => {
+    fixture.folder.snapshots.open(stored).read(0, 1, (error) => {
       answer = error?.code ?? null;
     });
-    lab.disk.completeAll();
+    fixture.disk.completeAll();
     expect(answer).toBe('not-found');
   });
 });
 
-describe('a snapshot that is damaged', () => {
-  /** A snapshot that covers 5 entries, and a log that begins after 4 or after none. */
+describe('a damaged snapshot', () => {
+  /**
+   * A folder whose snapshot of 5 entries has a flipped bit at `offset`. With 'dropped' the log starts after
+   * entry 4, and with 'whole' it is complete.
+   */
   const damagedAt = (offset: number, dropped: 'dropped' | 'whole'): FolderLab => {
-    const lab = memberFolder();
-    lab.takeSnapshot(5, 1);
-    if (dropped === 'dropped') lab.folder.store.dropUpTo(at(5, 1).index);
-    lab.disk.completeAll();
-    lab.flip(snapshotsOf(lab)[0] ?? '', offset);
-    return lab;
+    const fixture = memberFolder();
+    fixture.takeSnapshot(5, 1);
+    if (dropped === 'dropped') fixture.folder.store.dropUpTo(at(5, 1).index);
+    fixture.disk.completeAll();
+    fixture.flip(snapshotFiles(fixture)[0] ?? '', offset);
+    return fixture;
   };
   const size = ((): number => memberFolder().takeSnapshot(5, 1).bytes)();
 
-  it('is noticed at any byte, and no harm while the log reaches below it', () => {
+  it('is detected at any byte, and set aside without loss if the log is complete', () => {
     for (let offset = 0; offset < size; offset += 1) {
-      const lab = damagedAt(offset, 'whole');
-      const { doubt, snapshots } = lab.open();
+      const fixture = damagedAt(offset, 'whole');
+      const { doubt, snapshots } = fixture.open();
       expect([doubt, snapshots.newest], `byte ${offset}`).toEqual([null, null]);
-      expect(lastOf(lab.folder)).toBe(8);
-      expect(snapshotsOf(lab)).toEqual([]);
-      expect(lab.disk.list().filter((name) => name.startsWith('aside-0001-damaged-snapshot-'))).toHaveLength(
-        1,
-      );
+      expect(lastOf(fixture.folder)).toBe(8);
+      expect(snapshotFiles(fixture)).toEqual([]);
+      expect(
+        fixture.disk.list().filter((name) => name.startsWith('aside-0001-damaged-snapshot-')),
+      ).toHaveLength(1);
     }
   });
 
-  it('is not what one of a later version is: that is refused, and kept as it is', () => {
-    const lab = memberFolder();
-    lab.takeSnapshot(5, 1);
-    const [name = ''] = snapshotsOf(lab);
-    lab.disk.plant(name, snapshotOfVersion(lab.disk.readFile(name), 2));
-    const before = lab.everyByte();
-    expect(() => lab.open()).toThrow(LogFormatError);
-    expect(() => lab.open()).toThrow(/has format version 2; this program reads version 1/);
-    expect(lab.everyByte()).toEqual(before);
+  it('is distinguished from a later format version, which is refused and left unchanged', () => {
+    const fixture = memberFolder();
+    fixture.takeSnapshot(5, 1);
+    const [name = ''] = snapshotFiles(fixture);
+    fixture.disk.plant(name, snapshotOfVersion(fixture.disk.readFile(name), 2));
+    const before = fixture.everyByte();
+    expect(() => fixture.open()).toThrow(LogFormatError);
+    expect(() => fixture.open()).toThrow(/has format version 2; this program reads version 1/);
+    expect(fixture.everyByte()).toEqual(before);
   });
 
-  it('is damage if the log does not reach below it', () => {
-    const lab = damagedAt(60, 'dropped');
-    const { doubt, recovered } = lab.open();
+  it('makes the folder report damage if the log was compacted', () => {
+    const fixture = damagedAt(60, 'dropped');
+    const { doubt, recovered } = fixture.open();
     expect(doubt?.kind).toBe('damaged');
     expect(doubt?.what).toMatch(
       /The snapshot snapshot-\S+ cannot be used: .* No part of the log is readable/,
@@ -337,63 +352,63 @@ describe('a snapshot that is damaged', () => {
     expect([recovered.base.index, recovered.entries]).toEqual([0, []]);
   });
 
-  it('is refused by a node that nobody else could bring back', () => {
-    const lab = damagedAt(60, 'dropped');
-    lab.othersConfigured = false;
-    const before = lab.everyByte();
-    expect(() => lab.open()).toThrow(LogDamagedError);
-    expect(lab.everyByte()).toEqual(before);
+  it('prevents a single-node cluster with a compacted log from starting', () => {
+    const fixture = damagedAt(60, 'dropped');
+    fixture.othersConfigured = false;
+    const before = fixture.everyByte();
+    expect(() => fixture.open()).toThrow(LogDamagedError);
+    expect(fixture.everyByte()).toEqual(before);
   });
 
-  it('falls back to the one before, if a crash has left it', () => {
-    const lab = memberFolder();
-    lab.takeSnapshot(3, 1);
-    const [older = ''] = snapshotsOf(lab);
-    const bytes = lab.disk.readFile(older);
-    lab.takeSnapshot(6, 1);
-    const [newer = ''] = snapshotsOf(lab);
-    lab.disk.plant(older, bytes);
-    lab.flip(newer, 60);
-    expect(lab.open()).toMatchObject({ doubt: null, snapshots: { newest: { meta: { index: 3 } } } });
-    expect(lastOf(lab.folder)).toBe(8);
+  it('is replaced by the previous snapshot if that still exists', () => {
+    const fixture = memberFolder();
+    fixture.takeSnapshot(3, 1);
+    const [older = ''] = snapshotFiles(fixture);
+    const bytes = fixture.disk.readFile(older);
+    fixture.takeSnapshot(6, 1);
+    const [newer = ''] = snapshotFiles(fixture);
+    fixture.disk.plant(older, bytes);
+    fixture.flip(newer, 60);
+    expect(fixture.open()).toMatchObject({ doubt: null, snapshots: { newest: { meta: { index: 3 } } } });
+    expect(lastOf(fixture.folder)).toBe(8);
   });
 
-  it('is told while it is read, too', () => {
-    const lab = memberFolder();
-    const stored = lab.takeSnapshot(5, 1, ['a piece', 'another']);
-    const reader = lab.folder.snapshots.read(stored);
-    lab.flip(snapshotsOf(lab)[0] ?? '', stored.bytes - 22);
-    expect(piecesOf(lab, reader)).toEqual(['error io']);
+  it('causes a read error if the damage happens after the folder was opened', () => {
+    const fixture = memberFolder();
+    const stored = fixture.takeSnapshot(5, 1, ['a piece', 'another']);
+    const reader = fixture.folder.snapshots.read(stored);
+    fixture.flip(snapshotFiles(fixture)[0] ?? '', stored.bytes - 22);
+    expect(piecesOf(fixture, reader)).toEqual(['error io']);
   });
 
-  it('gives what lies in the blocks before', () => {
-    const lab = memberFolder();
+  it('yields the pieces before the damaged block, and then an error', () => {
+    const fixture = memberFolder();
     const pieces = Array.from({ length: 18 }, (_, n) => n.toString(36).repeat(64 * 1024));
-    const stored = lab.takeSnapshot(5, 1, pieces);
-    const whole = lab.folder.snapshots.read(stored);
-    expect(piecesOf(lab, whole)).toEqual(pieces);
-    const reader = lab.folder.snapshots.read(stored);
-    lab.flip(snapshotsOf(lab)[0] ?? '', stored.bytes - 22);
-    expect(piecesOf(lab, reader)).toEqual([...pieces.slice(0, 16), 'error io']);
+    const stored = fixture.takeSnapshot(5, 1, pieces);
+    const whole = fixture.folder.snapshots.read(stored);
+    expect(piecesOf(fixture, whole)).toEqual(pieces);
+    const reader = fixture.folder.snapshots.read(stored);
+    fixture.flip(snapshotFiles(fixture)[0] ?? '', stored.bytes - 22);
+    expect(piecesOf(fixture, reader)).toEqual([...pieces.slice(0, 16), 'error io']);
   });
 });
 
-describe('a snapshot and a full disk', () => {
-  it('abandons it with an alarm, and says so when one is written again', () => {
-    const lab = memberFolder();
-    lab.takeSnapshot(3, 1);
-    lab.disk.freeBytes = 500;
-    const writer = lab.folder.snapshots.write(metaOf(6, 1));
+describe('writing a snapshot to a full disk', () => {
+  it('abandons the snapshot with an alarm, which the next successful snapshot clears', () => {
+    const fixture = memberFolder();
+    fixture.takeSnapshot(3, 1);
+    fixture.disk.freeBytes = 500;
+    const writer = fixture.folder.snapshots.write(metaOf(6, 1));
     const codes: unknown[] = [];
     writer.add([new Uint8Array(1000)], (error) => codes.push(error?.code));
-    lab.disk.completeAll();
+    fixture.disk.completeAll();
     expect(codes).toEqual(['no-space']);
-    expect(lab.alarms).toEqual(['no-space-for-snapshot']);
-    expect(snapshotsOf(lab)).toHaveLength(1);
-    expect(lab.disk.freeBytes).toBe(500);
-    lab.disk.freeBytes = 100_000;
-    lab.takeSnapshot(6, 1);
-    expect(lab.alarms).toEqual(['no-space-for-snapshot', 'snapshot-written-again']);
-    expect(lab.failures).toEqual([]);
+    expect(fixture.alarms).toEqual(['no-space-for-snapshot']);
+    expect(snapshotFiles(fixture)).toHaveLength(1);
+    expect(fixture.disk.freeBytes).toBe(500);
+    fixture.disk.freeBytes = 100_000;
+    fixture.takeSnapshot(6, 1);
+    expect(fixture.alarms).toEqual(['no-space-for-snapshot', 'snapshot-written-again']);
+    expect(fixture.failures).toEqual([]);
   });
 });

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 
-/** A folder of its own for the running test, removed at its end. */
+/** Creates an empty folder that is deleted when the current test ends. */
 export function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));

@@ -1,3 +1,8 @@
+/*
+ * The log and snapshots on a simulated disk that fails with "too many open files". `roomBytes` is how many
+ * bytes of commands the log can accept.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { diskErrorCode } from '../../../src/disk/disk.ts';
 import { memberFolder, metaOf } from './folder-lab.ts';
@@ -5,37 +10,40 @@ import { batchOf, LogLab, votes } from './log-lab.ts';
 
 const SEGMENT_BYTES = 32_768;
 
-describe('a process that may open no more files', () => {
-  it('takes no commands while the next segment cannot be reserved, says why, and goes on when it can', () => {
-    const lab = new LogLab(SEGMENT_BYTES);
-    lab.open();
-    lab.append(batchOf({ hardState: votes(1, 'n1') }));
-    while (lab.acknowledged === 0) lab.disk.complete(lab.disk.pending.length - 1);
+describe('storage at the limit of open files', () => {
+  it('refuses commands, with an alarm, until the next segment can be reserved', () => {
+    const fixture = new LogLab(SEGMENT_BYTES);
+    fixture.open();
+    fixture.append(batchOf({ hardState: votes(1, 'n1') }));
+    while (fixture.acknowledged === 0) fixture.disk.complete(fixture.disk.pending.length - 1);
     for (let tries = 0; tries < 2; tries += 1) {
-      lab.disk.failNext('reserve', 'too-many-files');
-      lab.store.retryReserve();
-      lab.disk.completeAll();
+      fixture.disk.failNext('reserve', 'too-many-files');
+      fixture.store.retryReserve();
+      fixture.disk.completeAll();
     }
-    expect([lab.alarms, lab.failures]).toEqual([['no-files'], []]);
-    expect([lab.store.roomBytes, lab.store.lacks]).toEqual([0, 'files']);
-    lab.appendDurably(batchOf({ hardState: votes(2, 'n2') }));
-    expect(lab.acknowledged).toBe(2);
-    lab.store.retryReserve();
-    lab.disk.completeAll();
-    expect(lab.alarms).toEqual(['no-files', 'room-again']);
-    expect(lab.store.roomBytes).toBeGreaterThan(SEGMENT_BYTES);
+    expect([fixture.alarms, fixture.failures]).toEqual([['no-files'], []]);
+    expect([fixture.store.roomBytes, fixture.store.lacks]).toEqual([0, 'files']);
+    fixture.appendDurably(batchOf({ hardState: votes(2, 'n2') }));
+    expect(fixture.acknowledged).toBe(2);
+    fixture.store.retryReserve();
+    fixture.disk.completeAll();
+    expect(fixture.alarms).toEqual(['no-files', 'room-again']);
+    expect(fixture.store.roomBytes).toBeGreaterThan(SEGMENT_BYTES);
   });
 
-  it.each(['EMFILE', 'ENFILE'])('is known by %s', (code) => {
+  it.each(['EMFILE', 'ENFILE'])('maps %s to the error code too-many-files', (code) => {
     expect(diskErrorCode(Object.assign(new Error('too many open files'), { code }))).toBe('too-many-files');
   });
 
-  it('writes no snapshot, with an alarm of its own, and goes on with the next one', () => {
-    const lab = memberFolder();
-    lab.disk.failNext('create', 'too-many-files');
-    lab.folder.snapshots.write(metaOf(3, 1)).add([new Uint8Array(1000)], () => undefined);
-    lab.disk.completeAll();
-    lab.takeSnapshot(6, 1);
-    expect([lab.alarms, lab.failures]).toEqual([['no-files-for-snapshot', 'snapshot-written-again'], []]);
+  it('abandons a snapshot with an alarm, which the next successful snapshot clears', () => {
+    const fixture = memberFolder();
+    fixture.disk.failNext('create', 'too-many-files');
+    fixture.folder.snapshots.write(metaOf(3, 1)).add([new Uint8Array(1000)], () => undefined);
+    fixture.disk.completeAll();
+    fixture.takeSnapshot(6, 1);
+    expect([fixture.alarms, fixture.failures]).toEqual([
+      ['no-files-for-snapshot', 'snapshot-written-again'],
+      [],
+    ]);
   });
 });
