@@ -50,8 +50,8 @@ function verdict({ ChangingSchedule, CHOICES }: typeof Schedules): string {
         ? new ChangingSchedule(FIVE, [], budget)
         : new ChangingSchedule(THREE, FIVE.slice(3, 3 + (seed % 3)), budget);
     // The schedules need to know what is committed, but their own checks must not come first.
-    const check = schedule.promises.check.bind(schedule.promises);
-    schedule.promises.check = () => {
+    const check = schedule.safety.check.bind(schedule.safety);
+    schedule.safety.check = () => {
       try {
         check();
       } catch {

@@ -17,9 +17,10 @@ import {
 import { Notes } from './driver/support/notes.ts';
 import { temporaryFolder } from './storage/temporary-folder.ts';
 
-// Written as a program for 0.3 was: the compiler checks these as much as the test.
+// These tests use the public API as a program written for version 0.3 would. That they still compile matters
+// as much as that they pass.
 
-it('a driver of the bare core still compiles and runs with the options and effects of earlier releases', () => {
+it('Raft still accepts the options and effect types of earlier releases', () => {
   const options: RaftOptions = {
     id: nodeId('n1'),
     folderId: 'ab',
@@ -39,7 +40,7 @@ it('a driver of the bare core still compiles and runs with the options and effec
     maxInflightBytes: 1_000,
   };
   const raft: Raft = new Raft(options);
-  const nameOf = (effect: Effect): string => {
+  const effectLabel = (effect: Effect): string => {
     switch (effect.kind) {
       case 'standing-changed':
         return effect.standing;
@@ -47,12 +48,12 @@ it('a driver of the bare core still compiles and runs with the options and effec
         return effect.kind;
     }
   };
-  expect(raft.step({ kind: 'tick' }).map(nameOf)).toEqual([]);
+  expect(raft.step({ kind: 'tick' }).map(effectLabel)).toEqual([]);
   expect(raft).toBeInstanceOf(Raft);
 });
 
-it('a node of its own still takes what its folder no longer has to say', async () => {
-  const failed = (error: Error): never => {
+it('ClusterNode still accepts the obsolete folder fields of earlier releases', async () => {
+  const rethrow = (error: Error): never => {
     throw error;
   };
   const folder = await openRaftFolder({
@@ -61,7 +62,7 @@ it('a node of its own still takes what its folder no longer has to say', async (
     segmentBytes: 65_536,
     configured: ['n1'],
     onAlarm: () => undefined,
-    onFailure: failed,
+    onFailure: rethrow,
   });
   const machine = new Notes();
   const id = nodeId('n1');

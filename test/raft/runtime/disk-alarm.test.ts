@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { describe, expect, it } from 'vitest';
 import { diskAlarm, reportDiskAlarm, type DiskAlarm } from '../../../src/raft/runtime/raft-folder.ts';
 
-describe('an alarm of the disk', () => {
+describe('disk alarms', () => {
   it.each([
     ['no-space', 'room-again', 'log'],
     ['no-files', 'room-again', 'log'],
@@ -13,23 +13,23 @@ describe('an alarm of the disk', () => {
     ['no-space-for-snapshot', 'snapshot-written-again', 'snapshot'],
     ['no-files-for-snapshot', 'snapshot-written-again', 'snapshot'],
     ['no-folder-for-snapshot', 'snapshot-written-again', 'snapshot'],
-  ] as const)('%s is over with %s', (begun, over, about) => {
-    expect(diskAlarm(begun)).toMatchObject({ code: begun, about, state: 'begun' });
-    expect(diskAlarm(over)).toMatchObject({ code: over, about, state: 'over' });
+  ] as const)('%s is cleared by %s', (raisedCode, clearedCode, about) => {
+    expect(diskAlarm(raisedCode)).toMatchObject({ code: raisedCode, about, state: 'begun' });
+    expect(diskAlarm(clearedCode)).toMatchObject({ code: clearedCode, about, state: 'over' });
   });
 
-  it('says what to do', () => {
+  it('include the remedy in their message', () => {
     expect(diskAlarm('no-space').message).toContain('Free disk space');
     expect(diskAlarm('no-files-for-snapshot').message).toContain('ulimit -n');
   });
 
-  it('reaches whoever asked for it, and else is a warning of the process', async () => {
-    const told: DiskAlarm[] = [];
-    reportDiskAlarm('no-space', (alarm) => told.push(alarm));
-    reportDiskAlarm('room-again', (alarm) => told.push(alarm));
-    expect(told.map(({ state }) => state)).toEqual(['begun', 'over']);
+  it('go to the given listener, or become a process warning without one', async () => {
+    const received: DiskAlarm[] = [];
+    reportDiskAlarm('no-space', (alarm) => received.push(alarm));
+    reportDiskAlarm('room-again', (alarm) => received.push(alarm));
+    expect(received.map(({ state }) => state)).toEqual(['begun', 'over']);
     const warned = once(process, 'warning');
     reportDiskAlarm('no-space');
-    expect(await warned).toMatchObject([{ name: 'ConclaveDiskWarning', message: told[0]!.message }]);
+    expect(await warned).toMatchObject([{ name: 'ConclaveDiskWarning', message: received[0]!.message }]);
   });
 });

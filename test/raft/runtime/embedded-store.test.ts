@@ -1,3 +1,8 @@
+/*
+ * Uses the public Raft library (`startReplica`, `recoverReplica`) as an application would, with a small state
+ * machine on real folders.
+ */
+
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,8 +21,8 @@ import {
 import { tcpNetwork } from '../../../src/transport/peers/index.ts';
 import { until, within } from '../../support/until.ts';
 
-/** Everything in one piece, however large: what people write first. */
-class Store implements ReplicaMachine<number> {
+/** A list of strings. Its snapshot is a single piece of any size, as in a naive application. */
+class TextStore implements ReplicaMachine<number> {
   texts: string[] = [];
   apply(command: Parameters<ReplicaMachine<number>['apply']>[0]): number {
     return this.texts.push(new TextDecoder().decode(bodyOf(command)));
@@ -35,7 +40,7 @@ class Store implements ReplicaMachine<number> {
 }
 
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
-const nowhere = () => ({ send: () => undefined, setPeers: () => undefined });
+const disconnectedNetwork = () => ({ send: () => undefined, setPeers: () => undefined });
 
 let folder: string;
 let running: RunningReplica<number>[];
@@ -60,31 +65,34 @@ async function start(
     nodes: [id],
     folder: join(folder, id),
     machine,
-    network: nowhere,
+    network: disconnectedNetwork,
     ...options,
   });
   running.push(replica);
   return replica;
 }
 
-describe('a snapshot in one piece', () => {
-  it('may be larger than 64 KiB: it comes back as it was', async () => {
-    const store = new Store();
+describe('a snapshot with a single piece', () => {
+  it('is restored intact when the piece is larger than 64 KiB', async () => {
+    const store = new TextStore();
     const first = await start('n1', store);
     for (let n = 0; n < 3; n += 1) await first.propose(encode(`${n}`.repeat(100_000)));
     await first.takeSnapshot();
     await first.propose(encode('after'));
     await first.stop();
-    const again = new Store();
+    const again = new TextStore();
     const second = await start('n1', again);
     await second.read();
     expect(again.texts).toEqual(store.texts);
   });
 });
 
-describe('a majority that is lost', () => {
-  /** What others prove to a node whose log is not the cluster's: at its next start it begins with an empty one. */
-  async function becomesUseless(id: string): Promise<void> {
+describe('recoverReplica after a lost majority', () => {
+  /**
+   * Marks the node's log as untrustworthy, as happens when peers prove that it differs from the cluster's.
+   * Then reopens the folder, which renames the old files and starts an empty log.
+   */
+  async function setLogAside(id: string): Promise<void> {
     const open = () =>
       openRaftFolder({
         path: join(folder, id),
@@ -103,23 +111,23 @@ describe('a majority that is lost', () => {
     await after.close();
   }
 
-  it('can be recovered from a folder whose log was set aside: two of three are in doubt, and one is gone', async () => {
+  it('restores all commands from the files that were set aside', async () => {
     for (const [id, count] of [
       ['n1', 3],
       ['n2', 5],
     ] as const) {
-      const replica = await start(id, new Store());
+      const replica = await start(id, new TextStore());
       for (let n = 1; n <= count; n += 1) await replica.propose(encode(`${n}`));
       if (id === 'n1') await replica.takeSnapshot();
       await replica.kill();
-      await becomesUseless(id);
+      await setLogAside(id);
     }
     for (const [id, count] of [
       ['n1', 3],
       ['n2', 5],
     ] as const) {
-      const store = new Store();
-      // A shell completes the name of a folder with a slash.
+      const store = new TextStore();
+      // The trailing slash is what a shell's tab completion adds.
       const options = { id, nodes: ['n1', 'n2', 'n3'], folder: join(folder, id, '/'), machine: store };
       expect(await recoverReplica(options)).toMatchObject({ problem: null });
       expect(store.texts).toHaveLength(count);
@@ -128,8 +136,8 @@ describe('a majority that is lost', () => {
 });
 
 describe('a read without a leader', () => {
-  it('waits, as a proposal does, and is answered when the replica stops', async () => {
-    const replica = await start('n1', new Store(), { nodes: ['n1', 'n2', 'n3'] });
+  it('waits, and rejects with NOT_DONE when the replica stops', async () => {
+    const replica = await start('n1', new TextStore(), { nodes: ['n1', 'n2', 'n3'] });
     const answer = expect(replica.read()).rejects.toMatchObject({
       code: 'NOT_DONE',
       message: expect.stringContaining('stopped'),
@@ -139,9 +147,9 @@ describe('a read without a leader', () => {
   });
 });
 
-describe('a replica whose commands are not committed', () => {
-  it('says how full its queue is before it refuses, and when there is room again', async () => {
-    const replica = await start('n1', new Store(), { nodes: ['n1', 'n2', 'n3'] });
+describe('backpressure on a replica that cannot commit', () => {
+  it('raises pressure as proposals queue up, and resolves drained() when they are aborted', async () => {
+    const replica = await start('n1', new TextStore(), { nodes: ['n1', 'n2', 'n3'] });
     const controller = new AbortController();
     const large = new Uint8Array(16 * 1024 * 1024);
     expect(replica.pressure).toBe(0);
@@ -156,12 +164,12 @@ describe('a replica whose commands are not committed', () => {
 });
 
 describe('a cluster of replicas over TCP', () => {
-  it('grows, hands over, shrinks, and begins again with what one node has', async () => {
+  it('adds a member, transfers leadership, removes a member and recovers from one folder', async () => {
     const [one, two, three] = await findFreePorts(3);
     const addresses = { n1: `127.0.0.1:${one}`, n2: `127.0.0.1:${two}`, n3: `127.0.0.1:${three}` };
     const pair = { n1: addresses.n1, n2: addresses.n2 };
     const first = { nodes: ['n1', 'n2'], network: tcpNetwork(pair) };
-    const stores = [new Store(), new Store(), new Store()] as const;
+    const stores = [new TextStore(), new TextStore(), new TextStore()] as const;
     const [n1, n2] = await Promise.all([start('n1', stores[0], first), start('n2', stores[1], first)]);
     await n1.propose(encode('one'));
     const leaderOf = (replicas: readonly RunningReplica<number>[]) =>
@@ -191,10 +199,10 @@ describe('a cluster of replicas over TCP', () => {
     await Promise.all([n1, n2, n3].map((replica) => replica.kill()));
 
     const options = { id: 'n3', nodes: ['n3'], folder: join(folder, 'n3') };
-    const recovered = await recoverReplica({ ...options, machine: new Store() });
+    const recovered = await recoverReplica({ ...options, machine: new TextStore() });
     expect(recovered.problem).toBeNull();
     expect(existsSync(recovered.oldFolder)).toBe(true);
-    const store = new Store();
+    const store = new TextStore();
     const again = await start('n3', store);
     expect(await again.propose(encode('three'))).toBe(3);
     expect(store.texts).toEqual(['one', 'two', 'three']);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Monitor } from '../../../src/raft/library/monitor.ts';
 
-it('a failed snapshot causes a warning, unless the replica has stopped', async () => {
+it('Monitor warns about a failed snapshot, unless the replica has stopped', async () => {
   const warnings: string[] = [];
   const monitor = new Monitor({ onWarning: ({ message }) => void warnings.push(message) });
   monitor.observe({ kind: 'snapshot-failed', why: 'the disk is full' });

@@ -1,10 +1,16 @@
+/*
+ * `PromisedLog` wraps the callback-based log in promises. A rejection has the code NOT_DONE if the command
+ * certainly had no effect, and IN_DOUBT if it may still be applied.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { readId, submissionId, type OrderedLog, type SubmitAnswer } from '../../../src/base/ordered-log.ts';
 import { PromisedAdmin, PromisedLog, ProposalError } from '../../../src/raft/library/promises.ts';
 
-/** A log that takes everything, or nothing, and answers only when the test says so. */
-class SilentLog implements OrderedLog {
+/** A stub log that never reports results itself; the tests do that by calling `PromisedLog`. */
+class StubLog implements OrderedLog {
   answer: SubmitAnswer['kind'] = 'accepted';
+  /** Whether a submitted command counts as already sent, so that it cannot be withdrawn. */
   numbered = false;
   submitted = 0;
   #reads = 0;
@@ -30,24 +36,24 @@ class SilentLog implements OrderedLog {
 }
 
 const command = Uint8Array.of(1);
-const codeOf = (promise: Promise<unknown>): Promise<string> =>
+const outcomeOf = (promise: Promise<unknown>): Promise<string> =>
   promise.then(
     () => 'resolved',
     (error: unknown) => (error instanceof ProposalError ? error.code : String(error)),
   );
 
-it('does not say that nothing was done where that is not known', async () => {
+it('PromisedAdmin does not claim that nothing changed when a refusal’s outcome is unknown', async () => {
   const why = 'leadership changed: it may have been made or not';
-  const admin = new PromisedAdmin((_wish, done) => done({ kind: 'refused', why }));
+  const admin = new PromisedAdmin((_request, done) => done({ kind: 'refused', why }));
   await expect(admin.removeMember('n1')).rejects.toMatchObject({
     code: 'REFUSED',
     message: `Refused: ${why}.`,
   });
 });
 
-describe('the ordered log as promises', () => {
-  it('resolves a proposal with the result of applying it, and a read when it is safe', async () => {
-    const log = new PromisedLog<string>(new SilentLog());
+describe('PromisedLog', () => {
+  it('resolves a proposal with its result, and a read once it is safe', async () => {
+    const log = new PromisedLog<string>(new StubLog());
     const [proposal, read] = [log.propose(command), log.read()];
     log.applied(submissionId(1), 7, 'done');
     log.readSafe(readId(1));
@@ -55,22 +61,22 @@ describe('the ordered log as promises', () => {
     await read;
   });
 
-  it('says NOT_DONE of what the log did not take, of what was voided, and of a read that failed', async () => {
-    const silent = new SilentLog();
-    const log = new PromisedLog<string>(silent);
+  it('rejects with NOT_DONE for a refused command, a voided command and a failed read', async () => {
+    const stub = new StubLog();
+    const log = new PromisedLog<string>(stub);
     const [voided, read] = [log.propose(command), log.read()];
     log.voided(submissionId(1));
     log.readFailed(readId(1), 'no-leader');
-    silent.answer = 'refused';
-    expect(await Promise.all([voided, read, log.propose(command)].map(codeOf))).toEqual([
+    stub.answer = 'refused';
+    expect(await Promise.all([voided, read, log.propose(command)].map(outcomeOf))).toEqual([
       'NOT_DONE',
       'NOT_DONE',
       'NOT_DONE',
     ]);
   });
 
-  it('asks for a read again until it is safe, or a signal ends that', async () => {
-    const log = new PromisedLog<string>(new SilentLog());
+  it('retries readWhenSafe until it succeeds or its signal aborts', async () => {
+    const log = new PromisedLog<string>(new StubLog());
     const read = log.readWhenSafe();
     log.readFailed(readId(1), 'no-leader');
     await Promise.resolve();
@@ -89,34 +95,34 @@ describe('the ordered log as promises', () => {
     });
   });
 
-  it('says IN_DOUBT of what a snapshot jumped over', async () => {
-    const log = new PromisedLog<string>(new SilentLog());
+  it('rejects with IN_DOUBT if a snapshot skipped over the command', async () => {
+    const log = new PromisedLog<string>(new StubLog());
     const proposal = log.propose(command);
     log.lost(submissionId(1));
-    expect(await codeOf(proposal)).toBe('IN_DOUBT');
+    expect(await outcomeOf(proposal)).toBe('IN_DOUBT');
   });
 
   it.each([
     { numbered: false, code: 'NOT_DONE' },
     { numbered: true, code: 'IN_DOUBT' },
   ])(
-    'answers everything when the replica has stopped, what comes later too: $code if numbered is $numbered',
+    'rejects all calls after a stop; a pending proposal gets $code if sent is $numbered',
     async ({ numbered, code }) => {
-      const silent = new SilentLog();
-      silent.numbered = numbered;
-      const log = new PromisedLog<string>(silent);
+      const stub = new StubLog();
+      stub.numbered = numbered;
+      const log = new PromisedLog<string>(stub);
       const [proposal, read] = [log.propose(command), log.read()];
       log.end();
-      expect(await codeOf(proposal)).toBe(code);
-      expect(await codeOf(read)).toBe('NOT_DONE');
-      expect(await codeOf(log.propose(command))).toBe('NOT_DONE');
-      expect(await codeOf(log.read())).toBe('NOT_DONE');
+      expect(await outcomeOf(proposal)).toBe(code);
+      expect(await outcomeOf(read)).toBe('NOT_DONE');
+      expect(await outcomeOf(log.propose(command))).toBe('NOT_DONE');
+      expect(await outcomeOf(log.read())).toBe('NOT_DONE');
     },
   );
 
-  it('answers everything when the replica was removed from its cluster, and works again if it is taken back', async () => {
-    const silent = new SilentLog();
-    const log = new PromisedLog<string>(silent);
+  it('rejects all calls while the replica is removed, and works again once it is re-added', async () => {
+    const stub = new StubLog();
+    const log = new PromisedLog<string>(stub);
     const [proposal, read] = [log.propose(command), log.readWhenSafe()];
     log.setLeftOut(true);
     const refused = { code: 'NOT_DONE', message: expect.stringContaining('removed from its cluster') };
@@ -126,40 +132,40 @@ describe('the ordered log as promises', () => {
     await expect(log.readWhenSafe()).rejects.toMatchObject(refused);
     log.setLeftOut(false);
     const again = log.propose(command);
-    log.applied(submissionId(silent.submitted), 7, 'done');
+    log.applied(submissionId(stub.submitted), 7, 'done');
     expect(await again).toBe('done');
     log.end();
     log.setLeftOut(false);
     await expect(log.propose(command)).rejects.toThrow('has stopped');
   });
 
-  it('refuses what is no command, and says how to make one', async () => {
-    const log = new PromisedLog<string>(new SilentLog());
+  it('rejects a command that is not a Uint8Array, or an invalid signal, with BAD_ARGUMENT', async () => {
+    const log = new PromisedLog<string>(new StubLog());
     const text = log.propose('hi' as unknown as Uint8Array);
     await expect(text).rejects.toThrow('must be a Uint8Array, not "hi"; encode it');
-    expect(await codeOf(log.propose([1] as unknown as Uint8Array))).toBe('BAD_ARGUMENT');
-    expect(await codeOf(log.read({ signal: 5 as never }))).toBe('BAD_ARGUMENT');
+    expect(await outcomeOf(log.propose([1] as unknown as Uint8Array))).toBe('BAD_ARGUMENT');
+    expect(await outcomeOf(log.read({ signal: 5 as never }))).toBe('BAD_ARGUMENT');
   });
 
-  it('waits no longer than a signal says, and tells what became of the command', async () => {
-    const silent = new SilentLog();
-    const log = new PromisedLog<string>(silent);
+  it('rejects on abort with IN_DOUBT for a sent command, and NOT_DONE otherwise', async () => {
+    const stub = new StubLog();
+    const log = new PromisedLog<string>(stub);
     const controller = new AbortController();
     const { signal } = controller;
-    silent.numbered = true;
+    stub.numbered = true;
     const [sent, read] = [log.propose(command, { signal }), log.read({ signal })];
     controller.abort(new Error('enough'));
     await expect(sent).rejects.toMatchObject({ code: 'IN_DOUBT', cause: { message: 'enough' } });
     await expect(read).rejects.toMatchObject({ code: 'NOT_DONE', cause: { message: 'enough' } });
     await expect(log.propose(command, { signal })).rejects.toMatchObject({ code: 'NOT_DONE' });
-    expect(silent.submitted).toBe(1);
+    expect(stub.submitted).toBe(1);
   });
 
-  it('takes back what was not sent when the signal came', async () => {
-    const log = new PromisedLog<string>(new SilentLog());
+  it('withdraws an unsent command on abort, and rejects with NOT_DONE', async () => {
+    const log = new PromisedLog<string>(new StubLog());
     const controller = new AbortController();
     const waiting = log.propose(command, { signal: controller.signal });
     controller.abort();
-    expect(await codeOf(waiting)).toBe('NOT_DONE');
+    expect(await outcomeOf(waiting)).toBe('NOT_DONE');
   });
 });

@@ -8,8 +8,8 @@ import { releaseRecoveredLog } from '../../../src/raft/runtime/raft-folder.ts';
 import { batchOf, entryOf, votes } from '../storage/log-lab.ts';
 import { temporaryFolder } from '../storage/temporary-folder.ts';
 
-describe('the folder of a replica', () => {
-  it('does not count as failed for what its log still asks of it when it has been closed', async () => {
+describe('openRaftFolder', () => {
+  it('reports no failure for appends that are pending when the folder is closed', async () => {
     const failures: DiskError[] = [];
     const folder = await openRaftFolder({
       path: temporaryFolder(),
@@ -24,7 +24,7 @@ describe('the folder of a replica', () => {
         folder.store.append(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(index, 1)] }), resolve),
       );
     await append(1);
-    // One is on its way to the disk; the other follows when that has ended.
+    // The first append starts a write at once, and the second is queued behind it.
     void append(2);
     void append(3);
     await folder.close();
@@ -32,7 +32,7 @@ describe('the folder of a replica', () => {
     expect(failures).toEqual([]);
   });
 
-  it('keeps nothing of a log in memory once a node has it; what stays there for good has memory of its own', async () => {
+  it('copies non-command entries out of the segment buffer, and can release the recovered log', async () => {
     const options = {
       path: temporaryFolder(),
       nodeId: 'n1',
@@ -62,7 +62,7 @@ describe('the folder of a replica', () => {
     await folder.close();
   });
 
-  it('gives a program the bytes of all commands, also of older segments', async () => {
+  it('returns the payloads of all entries, including those in older segments', async () => {
     const options = {
       path: temporaryFolder(),
       nodeId: 'n1',
@@ -80,7 +80,7 @@ describe('the folder of a replica', () => {
     await first.close();
     const folder = await openRaftFolder(options);
     await folder.close();
-    const lengths = (of: readonly Entry[]): number[] => of.map(({ payload }) => payload.length);
+    const lengths = (list: readonly Entry[]): number[] => list.map(({ payload }) => payload.length);
     expect(lengths(folder.recovered.entries)).toEqual(lengths(entries));
   });
 });

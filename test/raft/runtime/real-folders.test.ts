@@ -14,7 +14,7 @@ import {
 import { until } from '../../support/until.ts';
 import { Notes } from '../driver/support/notes.ts';
 
-/** Carries frames between the replicas of this process; one that starts anew takes the place of the one before. */
+/** An in-process network between replicas. A restarted replica replaces the earlier one with the same ID. */
 class Network {
   readonly #listeners = new Map<NodeId, PeerNetworkListener>();
 
@@ -54,7 +54,7 @@ interface Running {
 }
 
 const nodes = ['n1', 'n2', 'n3'];
-const text = (words: string): Uint8Array => new TextEncoder().encode(words);
+const encode = (words: string): Uint8Array => new TextEncoder().encode(words);
 let folder: string;
 let network: Network;
 let running: Map<string, Running>;
@@ -71,9 +71,9 @@ async function start(id: string): Promise<Running> {
     observer: (event) => events.push(event),
     snapshotEveryBytes: 100_000,
   });
-  const one = { replica, machine, events };
-  running.set(id, one);
-  return one;
+  const node = { replica, machine, events };
+  running.set(id, node);
+  return node;
 }
 
 async function kill(id: string): Promise<void> {
@@ -82,10 +82,10 @@ async function kill(id: string): Promise<void> {
   running.delete(id);
 }
 
-async function proposeMany(one: Running, count: number): Promise<void> {
+async function proposeMany(node: Running, count: number): Promise<void> {
   for (let n = 0; n < count; n += 10) {
-    const commands = Array.from({ length: 10 }, (_, m) => text(`${n + m} `.padEnd(2_000)));
-    await Promise.all(commands.map((command) => one.replica.propose(command)));
+    const commands = Array.from({ length: 10 }, (_, m) => encode(`${n + m} `.padEnd(2_000)));
+    await Promise.all(commands.map((command) => node.replica.propose(command)));
   }
 }
 
@@ -100,8 +100,8 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
-describe('replicas on real folders', () => {
-  it('take snapshots, drop the log behind them, and start from them again', async () => {
+describe('a cluster of replicas on real data folders', () => {
+  it('takes snapshots, compacts its logs and restarts from the snapshots', async () => {
     const all = await Promise.all(nodes.map(start));
     await proposeMany(all[0]!, 200);
     await until('all have a snapshot', () =>
@@ -112,7 +112,7 @@ describe('replicas on real folders', () => {
     );
     for (const id of nodes) await kill(id);
     const again = await Promise.all(nodes.map(start));
-    await again[0]!.replica.propose(text('after'));
+    await again[0]!.replica.propose(encode('after'));
     await until('everything is everywhere', () =>
       again.every(({ machine }) => machine.bodies.length === 201),
     );
@@ -120,7 +120,7 @@ describe('replicas on real folders', () => {
       expect(events.some(({ kind }) => kind === 'snapshot-installed')).toBe(true);
   });
 
-  it('take an emptied one in again, which is sent a snapshot, and votes', async () => {
+  it('readmits a replica whose folder was deleted, which catches up and votes again', async () => {
     const all = await Promise.all(nodes.map(start));
     await proposeMany(all[0]!, 200);
     await until('all have a shorter log', () =>
@@ -129,13 +129,14 @@ describe('replicas on real folders', () => {
     await kill('n2');
     rmSync(join(folder, 'n2'), { recursive: true });
     const emptied = await start('n2');
-    // Its standing alone does not say so: before the cluster has taken it in there is nothing that it could have forgotten.
+    // Wait for the event, not the status: an empty replica does not know that it has lost data until the
+    // cluster readmits it.
     await until('it votes again', () => emptied.events.some(({ kind }) => kind === 'readmitted'));
     await until('it has everything', () => emptied.machine.bodies.length === 200);
-    // Its vote counts: with the third gone the two are a majority.
+    // With n3 gone, a commit needs n2, which proves that it is a voter again.
     await kill('n3');
     await until('it has an incarnation', () => emptied.replica.snapshot().incarnation !== null);
-    await emptied.replica.propose(text('after'));
+    await emptied.replica.propose(encode('after'));
     expect(emptied.machine.bodies).toHaveLength(201);
   });
 });

@@ -12,12 +12,12 @@ beforeEach(() => {
 
 afterEach(() => rmSync(folder, { recursive: true }));
 
-describe('the Raft module by itself: a replicated counter', () => {
-  it('applies each command once on every replica, whichever took it', async () => {
+describe('the replicated counter example', () => {
+  it('applies each command once on every replica, regardless of where it was proposed', async () => {
     expect(await countTogether(folder)).toEqual([55, 55, 55]);
   });
 
-  it('goes on from where it stood after all replicas were stopped', async () => {
+  it('continues from its stored value after all replicas restart', async () => {
     await countTogether(folder);
     expect(await countTogether(folder)).toEqual([110, 110, 110]);
   });

@@ -30,7 +30,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** A cluster of one, unless it is told otherwise. */
+/** Starts a replica, by default as a single-node cluster. */
 async function start(options: Partial<ReplicaOptions<number>> = {}): Promise<RunningReplica<number>> {
   const replica = await startReplica<number>({
     id: 'n1',
@@ -44,7 +44,7 @@ async function start(options: Partial<ReplicaOptions<number>> = {}): Promise<Run
   return replica;
 }
 
-class Unable extends Notes {
+class ThrowingMachine extends Notes {
   override apply(): never {
     throw new Error('this machine cannot add');
   }
@@ -52,8 +52,8 @@ class Unable extends Notes {
 
 const command = Uint8Array.of(1);
 
-/** What becomes of it: never nothing. */
-const codeOf = (what: string, promise: Promise<unknown>): Promise<string> =>
+/** The promise's error code, or 'resolved'. Fails the test if the promise does not settle in time. */
+const outcomeOf = (what: string, promise: Promise<unknown>): Promise<string> =>
   within(
     what,
     promise.then(
@@ -62,39 +62,41 @@ const codeOf = (what: string, promise: Promise<unknown>): Promise<string> =>
     ),
   );
 
-describe('a replica that has ended', () => {
-  it('answers what comes after it was killed', async () => {
+describe('replica shutdown', () => {
+  it('rejects proposals and reads with NOT_DONE after kill()', async () => {
     const replica = await start();
     await replica.propose(command);
     await replica.kill();
-    expect(await codeOf('the proposal is answered', replica.propose(command))).toBe('NOT_DONE');
-    expect(await codeOf('the read is answered', replica.read())).toBe('NOT_DONE');
+    expect(await outcomeOf('the proposal is answered', replica.propose(command))).toBe('NOT_DONE');
+    expect(await outcomeOf('the read is answered', replica.read())).toBe('NOT_DONE');
   });
 
-  it('answers what comes after it was stopped', async () => {
+  it('rejects proposals and reads with NOT_DONE after stop()', async () => {
     const replica = await start();
     await replica.stop();
-    expect(await codeOf('the proposal is answered', replica.propose(command))).toBe('NOT_DONE');
-    expect(await codeOf('the read is answered', replica.read())).toBe('NOT_DONE');
+    expect(await outcomeOf('the proposal is answered', replica.propose(command))).toBe('NOT_DONE');
+    expect(await outcomeOf('the read is answered', replica.read())).toBe('NOT_DONE');
   });
 
-  it('answers what waited when its machine threw, and what comes after', async () => {
-    const replica = await start({ machine: new Unable() });
+  it('rejects pending and later calls after the state machine throws', async () => {
+    const replica = await start({ machine: new ThrowingMachine() });
     const waiting = replica.propose(command);
-    expect(await codeOf('the proposal is answered', waiting)).toBe('IN_DOUBT');
-    expect(await within('it says why', replica.failed)).toMatchObject({ message: 'this machine cannot add' });
-    expect(await codeOf('the proposal is answered', replica.propose(command))).toBe('NOT_DONE');
-    expect(await codeOf('the read is answered', replica.read())).toBe('NOT_DONE');
+    expect(await outcomeOf('the proposal is answered', waiting)).toBe('IN_DOUBT');
+    expect(await within('it says why', replica.failed)).toMatchObject({
+      message: 'this machine cannot add',
+    });
+    expect(await outcomeOf('the proposal is answered', replica.propose(command))).toBe('NOT_DONE');
+    expect(await outcomeOf('the read is answered', replica.read())).toBe('NOT_DONE');
     await within('it stops', replica.stop());
   });
 
-  it('may be killed and stopped again, in any order and at once', async () => {
+  it('allows repeated and concurrent calls of stop() and kill()', async () => {
     const replica = await start();
     await within('all of them end', Promise.all([replica.stop(), replica.kill(), replica.stop()]));
     await within('so does one more of each', Promise.all([replica.kill(), replica.stop()]));
   });
 
-  it('has given its folder free, also when it could not be started', async () => {
+  it('releases the data folder when startup fails', async () => {
     const network = (): never => {
       throw new Error('no network');
     };
@@ -104,8 +106,8 @@ describe('a replica that has ended', () => {
   });
 });
 
-describe('a state machine for a replica', () => {
-  it('needs no methods in which it has nothing to do', async () => {
+describe('the machine option of startReplica', () => {
+  it('needs only apply, takeSnapshot and beginRestore', async () => {
     const applied: number[] = [];
     const replica = await start({
       machine: {
@@ -119,8 +121,8 @@ describe('a state machine for a replica', () => {
   });
 });
 
-describe('the network of a replica', () => {
-  it('ends with the replica if it can be ended, once', async () => {
+describe('the network option of startReplica', () => {
+  it('is disposed exactly once when the replica shuts down', async () => {
     let ended = 0;
     const network = async () => ({
       send: () => undefined,
@@ -133,55 +135,79 @@ describe('the network of a replica', () => {
     expect(ended).toBe(1);
   });
 
-  it('must be one', async () => {
+  it('is rejected without the methods send and setPeers', async () => {
     await expect(start({ network: () => ({}) as never })).rejects.toThrow('the methods send and setPeers');
   });
 });
 
-describe('options with which no replica can run', () => {
-  it.each<{ what: string; options: Partial<ReplicaOptions<number>>; says: string }>([
-    { what: 'nobody', options: { nodes: [] }, says: '1 to 7 nodes, not 0' },
+describe('option validation in startReplica', () => {
+  it.each<{ what: string; options: Partial<ReplicaOptions<number>>; expectedText: string }>([
+    { what: 'an empty list of nodes', options: { nodes: [] }, expectedText: '1 to 7 nodes, not 0' },
     {
       what: 'eight nodes',
       options: { nodes: ['1', '2', '3', '4', '5', '6', '7', '8'] },
-      says: '1 to 7 nodes, not 8',
+      expectedText: '1 to 7 nodes, not 8',
     },
-    { what: 'a name twice', options: { nodes: ['n1', 'n1'] }, says: 'twice: n1, n1' },
-    { what: 'no name', options: { nodes: ['n1', ''] }, says: '1 to 256 characters, not 0' },
-    { what: 'a stranger', options: { id: 'n4' }, says: 'must be one of nodes (n1), not n4' },
-    { what: 'no tick', options: { tickMs: 0 }, says: 'tickMs must be at least 1, not 0' },
-    { what: 'a tick in words', options: { tickMs: '10' as never }, says: 'at least 1, not "10"' },
-    { what: 'nodes in a string', options: { nodes: 'n1' as never }, says: 'an array with the names' },
-    { what: 'no folder', options: { folder: undefined as never }, says: 'folder must be the path' },
+    { what: 'a duplicate node name', options: { nodes: ['n1', 'n1'] }, expectedText: 'twice: n1, n1' },
     {
-      what: 'no machine',
+      what: 'an empty node name',
+      options: { nodes: ['n1', ''] },
+      expectedText: '1 to 256 characters, not 0',
+    },
+    {
+      what: 'an id that is not in nodes',
+      options: { id: 'n4' },
+      expectedText: 'must be one of nodes (n1), not n4',
+    },
+    { what: 'a tickMs of 0', options: { tickMs: 0 }, expectedText: 'tickMs must be at least 1, not 0' },
+    { what: 'tickMs as a string', options: { tickMs: '10' as never }, expectedText: 'at least 1, not "10"' },
+    { what: 'nodes as a string', options: { nodes: 'n1' as never }, expectedText: 'an array with the names' },
+    {
+      what: 'a missing folder',
+      options: { folder: undefined as never },
+      expectedText: 'folder must be the path',
+    },
+    {
+      what: 'a missing machine',
       options: { machine: undefined as never },
-      says: 'machine must be the state machine',
+      expectedText: 'machine must be the state machine',
     },
     {
-      what: 'a machine that takes no snapshots',
+      what: 'a machine without takeSnapshot',
       options: { machine: { apply: () => 1, beginRestore: () => undefined } as never },
-      says: 'machine must have a method takeSnapshot',
+      expectedText: 'machine must have a method takeSnapshot',
     },
-    { what: 'text to begin with', options: { genesis: 'a' as never }, says: 'genesis must be a Uint8Array' },
-    { what: 'no network', options: { network: undefined as never }, says: 'network must be a function' },
-    { what: 'no size', options: { snapshotEveryBytes: NaN }, says: 'snapshotEveryBytes must be at least 1' },
-  ])('are refused before anything is touched: $what', async ({ options, says }) => {
+    {
+      what: 'genesis as a string',
+      options: { genesis: 'a' as never },
+      expectedText: 'genesis must be a Uint8Array',
+    },
+    {
+      what: 'a missing network',
+      options: { network: undefined as never },
+      expectedText: 'network must be a function',
+    },
+    {
+      what: 'a snapshotEveryBytes of NaN',
+      options: { snapshotEveryBytes: NaN },
+      expectedText: 'snapshotEveryBytes must be at least 1',
+    },
+  ])('throws ReplicaOptionsError for $what', async ({ options, expectedText }) => {
     const refusal = await start(options).catch((error: unknown) => error);
     expect(refusal).toBeInstanceOf(ReplicaOptionsError);
-    expect(String(refusal)).toContain(says);
+    expect(String(refusal)).toContain(expectedText);
   });
 });
 
 describe('a replica that stops with an invariant error', () => {
-  it('leaves its recording in its folder: the first two, and the latest', async () => {
+  it('saves a recording in its folder, keeping the first two and the latest', async () => {
     for (const [round, number] of [1, 2, 3, 3].entries()) {
       let listener!: PeerNetworkListener;
       const replica = await start({
         network: (given) => ((listener = given), { send: () => undefined, setPeers: () => undefined }),
       });
       await replica.propose(command);
-      // A leader that lacks the first entry, which is committed.
+      // Provoke the error with a leader that lacks the committed first entry.
       const position = { prevLogIndex: logIndex(1), prevLogTerm: term(9), leaderCommit: logIndex(0) };
       const message = { kind: 'append-entries', term: term(100 + round), entries: [], ...position } as const;
       listener.received(nodeId('n2'), [encodeFrame({ kind: 'raft', message })]);

@@ -1,8 +1,13 @@
-import { setImmediate as nextCheck } from 'node:timers/promises';
+/*
+ * `Turns` schedules a callback on the event loop, and merges repeated requests. One run of the callback is a
+ * turn.
+ */
+
+import { setImmediate as nextImmediate } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import { Turns } from '../../../src/raft/runtime/ticks-and-turns.ts';
 
-function counted(): { readonly turns: Turns; readonly count: () => number } {
+function countingTurns(): { readonly turns: Turns; readonly count: () => number } {
   let count = 0;
   const turns = new Turns(() => {
     count += 1;
@@ -10,43 +15,43 @@ function counted(): { readonly turns: Turns; readonly count: () => number } {
   return { turns, count: () => count };
 }
 
-describe('turns', () => {
-  it('come once, however often one was asked for, and not from within the asking', async () => {
-    const { turns, count } = counted();
+describe('Turns', () => {
+  it('runs one asynchronous turn for several calls of schedule()', async () => {
+    const { turns, count } = countingTurns();
     turns.schedule();
     turns.schedule();
     expect(count()).toBe(0);
-    await nextCheck();
+    await nextImmediate();
     expect(count()).toBe(1);
-    await nextCheck();
+    await nextImmediate();
     expect(count()).toBe(1);
   });
 
-  it('come at once for who cannot wait, in place of the one that was on its way', async () => {
-    const { turns, count } = counted();
+  it('runs a scheduled turn synchronously on runNow(), and not again afterwards', async () => {
+    const { turns, count } = countingTurns();
     turns.schedule();
     turns.runNow();
     expect(count()).toBe(1);
-    await nextCheck();
+    await nextImmediate();
     expect(count()).toBe(1);
     turns.runNow();
     expect(count()).toBe(1);
   });
 
-  it('may ask for the next one', async () => {
-    const asked: string[] = [];
+  it('lets a turn schedule the next one', async () => {
+    const runs: string[] = [];
     const turns: Turns = new Turns(() => {
-      asked.push('turn');
-      if (asked.length < 3) turns.schedule();
+      runs.push('turn');
+      if (runs.length < 3) turns.schedule();
     });
     turns.schedule();
     turns.runNow();
-    await nextCheck();
-    await nextCheck();
-    expect(asked).toHaveLength(3);
+    await nextImmediate();
+    await nextImmediate();
+    expect(runs).toHaveLength(3);
   });
 
-  it('leave the event loop a round between one turn and the next that it has scheduled', async () => {
+  it('yields to the event loop before a turn that the previous turn scheduled', async () => {
     let count = 0;
     const turns: Turns = new Turns(() => {
       count += 1;
@@ -56,25 +61,25 @@ describe('turns', () => {
     turns.runNow();
     turns.runNow();
     expect(count).toBe(1);
-    await nextCheck();
+    await nextImmediate();
     expect(count).toBe(2);
   });
 
-  it('come later by themselves, and once, if nothing asks for one before', async () => {
-    const { turns, count } = counted();
+  it('runs one delayed turn for several calls of scheduleLater()', async () => {
+    const { turns, count } = countingTurns();
     turns.scheduleLater();
     turns.scheduleLater();
-    await nextCheck();
+    await nextImmediate();
     expect(count()).toBeLessThanOrEqual(1);
-    while (count() === 0) await nextCheck();
+    while (count() === 0) await nextImmediate();
     turns.schedule();
-    await nextCheck();
+    await nextImmediate();
     expect(count()).toBe(2);
   });
 
-  it('that were to come later come with what is asked for before', async () => {
+  it('cancels the timer of scheduleLater() on an earlier turn or on stop()', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-    const { turns, count } = counted();
+    const { turns, count } = countingTurns();
     turns.scheduleLater();
     turns.schedule();
     turns.runNow();
@@ -86,17 +91,17 @@ describe('turns', () => {
     turns.scheduleLater();
     expect(vi.getTimerCount()).toBe(0);
     vi.useRealTimers();
-    await nextCheck();
+    await nextImmediate();
     expect(count()).toBe(1);
   });
 
-  it('do not come any more once they are stopped', async () => {
-    const { turns, count } = counted();
+  it('runs no turns after stop()', async () => {
+    const { turns, count } = countingTurns();
     turns.schedule();
     turns.stop();
     turns.schedule();
     turns.runNow();
-    await nextCheck();
+    await nextImmediate();
     expect(count()).toBe(0);
   });
 });

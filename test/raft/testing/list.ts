@@ -5,7 +5,7 @@ import {
   type StateRestore,
 } from '../../../src/raft/index.ts';
 
-/** Keeps the first byte of each command. */
+/** A minimal state machine that keeps a list of the first byte of each command. */
 export class List implements ReplicaMachine<number> {
   items: number[] = [];
 

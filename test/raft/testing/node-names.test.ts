@@ -1,3 +1,8 @@
+/*
+ * Log entries can encode node names of up to 255 Latin-1 characters. A node that is configured with another
+ * name starts with a warning, and cannot propose commands.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { CodecError } from '../../../src/raft/codec/bytes.ts';
@@ -24,8 +29,8 @@ async function clusterWith(name: string) {
 describe.each([
   { what: 'Latin-1 letters', name: 'Zürich ÿ' },
   { what: '255 characters', name: 'é'.repeat(255) },
-])('a node name of $what', ({ name }) => {
-  it('proposes as follower and as leader, without a warning', async () => {
+])('a supported node name ($what)', ({ name }) => {
+  it('lets the node propose as follower and as leader, without a warning', async () => {
     const { cluster, warnings, makeLeader } = await clusterWith(name);
     for (const leader of ['n1', name]) {
       await makeLeader(leader);
@@ -43,7 +48,7 @@ describe.each([
 describe.each([
   { what: 'letters beyond Latin-1', name: '東京' },
   { what: '256 characters', name: 'x'.repeat(256) },
-])('a node name of $what', ({ name }) => {
+])('an unsupported node name ($what)', ({ name }) => {
   const cause = expect.stringContaining('1 to 255 Latin-1 characters');
 
   it('makes the encoders throw', () => {
@@ -61,12 +66,12 @@ describe.each([
     expect(leader.snapshot().members).toHaveLength(3);
   });
 
-  it('starts with a warning on every node', async () => {
+  it('causes a warning on every node at startup', async () => {
     const { warnings } = await clusterWith(name);
     expect(warnings).toEqual(Array.from({ length: 3 }, () => ({ code: 'node-name', message: cause })));
   });
 
-  it('rejects propose with the cause, and still reads', async () => {
+  it('makes propose() reject with the reason, while read() still works', async () => {
     const { cluster } = await clusterWith(name);
     const replica = cluster.replica(name);
     await expect(cluster.until(replica.propose(COMMAND))).rejects.toMatchObject({
@@ -76,7 +81,7 @@ describe.each([
     await expect(cluster.until(replica.read())).resolves.toBeUndefined();
   });
 
-  it('leads without writing an unreadable entry', async () => {
+  it('lets the node lead without writing an unreadable entry', async () => {
     const { cluster, makeLeader } = await clusterWith(name);
     await makeLeader(name);
     await cluster.until(cluster.replica('n1').propose(COMMAND));
@@ -85,7 +90,7 @@ describe.each([
     expect(cluster.running.map((id) => cluster.machine(id).items)).toEqual([[1], [1], [1]]);
   });
 
-  it.each(['follower', 'leader'])('can be removed as %s', async (role) => {
+  it.each(['follower', 'leader'])('does not prevent removing the node while it is %s', async (role) => {
     const { cluster, makeLeader } = await clusterWith(name);
     await makeLeader(role === 'leader' ? name : 'n1');
     await cluster.until(cluster.replica(cluster.leader!).removeMember(name));

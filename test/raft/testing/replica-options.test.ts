@@ -1,3 +1,5 @@
+/* The options and status reports of the public replica API, tested on a simulated cluster. */
+
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { foundCluster, startReplica, type ReplicaWarning } from '../../../src/raft/index.ts';
@@ -6,7 +8,7 @@ import { temporaryFolder } from '../storage/temporary-folder.ts';
 import { List } from './list.ts';
 
 const machine = (): List => new List();
-const ONE = Uint8Array.of(1);
+const COMMAND = Uint8Array.of(1);
 
 function warnings(): {
   readonly seen: ReplicaWarning[];
@@ -17,15 +19,15 @@ function warnings(): {
 }
 
 describe('a replica', () => {
-  it('reports each change of the leader, and counts', async () => {
+  it('calls onLeaderChanged for each change of leader, and updates its counters', async () => {
     const cluster = await TestCluster.start({ machine });
     const old = cluster.leader!;
-    const id = cluster.running.find((one) => one !== old)!;
+    const id = cluster.running.find((other) => other !== old)!;
     const leaders: (string | null)[] = [];
     await cluster.restart(id, { onLeaderChanged: (leader) => leaders.push(leader) });
     await cluster.settle();
     await cluster.crash(old);
-    await cluster.until(cluster.replica(id).propose(ONE));
+    await cluster.until(cluster.replica(id).propose(COMMAND));
     expect(leaders).toEqual([old, null, cluster.leader]);
     const counters = cluster.replica(id).counters();
     expect(counters).toMatchObject({
@@ -38,7 +40,7 @@ describe('a replica', () => {
     expect(cluster.replica(cluster.leader!).counters().elections).toBeGreaterThan(0);
   });
 
-  it('waits for its election timeout, and warns of a peer with another', async () => {
+  it('honors electionTimeoutMs, and warns about a peer with different timeouts', async () => {
     const { seen, onWarning } = warnings();
     const cluster = await TestCluster.start({
       machine,
@@ -63,11 +65,11 @@ describe('a replica', () => {
     [{ electionTimeoutMs: 200, heartbeatMs: 100 }, 'at least three heartbeats (300), not 200'],
     [{ heartbeatMs: 5 }, 'heartbeatMs must be from tickMs (10)'],
     [{ electionTimeoutMs: Number.NaN }, 'electionTimeoutMs must be from'],
-  ])('refuses %o', async (options, message) => {
+  ])('rejects the invalid timeouts %o', async (options, message) => {
     await expect(TestCluster.start({ machine, ...options })).rejects.toThrow(message);
   });
 
-  it('warns once of an async apply', async () => {
+  it('warns once if apply() is async', async () => {
     const { seen, onWarning } = warnings();
     const cluster = await TestCluster.start({
       nodes: ['n1'],
@@ -78,7 +80,7 @@ describe('a replica', () => {
         beginRestore: () => new List().beginRestore(),
       }),
     });
-    for (const _ of [1, 2]) await cluster.until(cluster.replica('n1').propose(ONE));
+    for (const _ of [1, 2]) await cluster.until(cluster.replica('n1').propose(COMMAND));
     expect(seen.map(({ code }) => code)).toEqual(['async-apply']);
   });
 
@@ -87,19 +89,19 @@ describe('a replica', () => {
     [
       'throws at a later piece',
       function* () {
-        yield ONE;
+        yield COMMAND;
         throw new Error('no more');
       },
     ],
     ['yields a string', () => ['text']],
-    ['is async', async () => [ONE]],
-  ])('continues if takeSnapshot %s, and takes one when it works again', async (_, takeSnapshot) => {
+    ['is async', async () => [COMMAND]],
+  ])('keeps running if takeSnapshot %s, and retries later', async (_, takeSnapshot) => {
     const { seen, onWarning } = warnings();
     const cluster = await TestCluster.start({ machine, nodes: ['n1'], snapshotEveryBytes: 500, onWarning });
     const replica = cluster.replica('n1');
     Object.assign(cluster.machine('n1'), { takeSnapshot });
     for (let count = 1; count <= 30; count += 1)
-      expect(await cluster.until(replica.propose(ONE))).toBe(count);
+      expect(await cluster.until(replica.propose(COMMAND))).toBe(count);
     await expect(cluster.until(replica.takeSnapshot())).rejects.toThrow('takeSnapshot threw');
     expect(seen.map(({ code }) => code)).toEqual(['snapshot-failed']);
     Reflect.deleteProperty(cluster.machine('n1'), 'takeSnapshot');
@@ -109,9 +111,9 @@ describe('a replica', () => {
     expect(cluster.machine('n1').items).toHaveLength(30);
   });
 
-  it('says that it was removed, also after a restart', async () => {
+  it('reports its removal in its status, also after a restart', async () => {
     const cluster = await TestCluster.start({ machine });
-    const id = cluster.running.find((one) => one !== cluster.leader)!;
+    const id = cluster.running.find((other) => other !== cluster.leader)!;
     await cluster.until(cluster.replica(cluster.leader!).removeMember(id));
     for (const restarts of [false, true]) {
       if (restarts) await cluster.restart(id);
@@ -124,8 +126,8 @@ describe('a replica', () => {
   });
 });
 
-describe('a member without a vote', () => {
-  it('serves commands and reads, counts in no majority, survives a lost disk, and can be made a voter', async () => {
+describe('a non-voting member', () => {
+  it('serves commands and reads without a vote, survives a lost disk, and can be promoted', async () => {
     const cluster = await TestCluster.start({ machine, nodes: ['n1'] });
     const roles = () =>
       cluster
@@ -136,11 +138,11 @@ describe('a member without a vote', () => {
     for (const count of [1, 3]) {
       await cluster.restart('n2');
       await cluster.advance(2_000);
-      expect(await cluster.until(cluster.replica('n2').propose(ONE))).toBe(count);
+      expect(await cluster.until(cluster.replica('n2').propose(COMMAND))).toBe(count);
       await cluster.until(cluster.replica('n2').read());
       expect([roles(), cluster.replica('n2').snapshot().doubt]).toEqual([['voter', 'learner'], null]);
       await cluster.wipe('n2');
-      await cluster.until(cluster.replica('n1').propose(ONE));
+      await cluster.until(cluster.replica('n1').propose(COMMAND));
     }
     await cluster.restart('n2');
     await cluster.until(cluster.replica('n1').addMember('n2'));
@@ -150,7 +152,7 @@ describe('a member without a vote', () => {
 });
 
 describe('foundCluster', () => {
-  it('starts a cluster with the state of a machine, and never overwrites a folder', async () => {
+  it('bootstraps a cluster from a machine’s state, and never overwrites a folder', async () => {
     const options = { id: 'n1', nodes: ['n1', 'n2'], folder: join(temporaryFolder(), 'new', 'n1') };
     await foundCluster({ ...options, machine: Object.assign(new List(), { items: [7, 8] }) });
     const list = new List();
@@ -159,7 +161,7 @@ describe('foundCluster', () => {
       machine: list,
       network: () => ({ send() {}, setPeers() {} }),
     });
-    await replica.propose(ONE);
+    await replica.propose(COMMAND);
     await replica.stop();
     expect(list.items).toEqual([7, 8, 1]);
     await expect(foundCluster({ ...options, machine: list })).rejects.toThrow('already exists');

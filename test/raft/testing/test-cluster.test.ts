@@ -6,8 +6,11 @@ import { List } from './list.ts';
 
 const machine = (): List => new List();
 
-/** Proposes under random faults. Returns the state in the end, and the commands that were acknowledged. */
-async function stormy(
+/**
+ * Proposes 60 commands under random faults. Returns the final state, the acknowledged commands and the
+ * simulated time at the end.
+ */
+async function runWithFaults(
   seed: number,
 ): Promise<{ items: readonly number[]; done: readonly number[]; endMs: number }> {
   const cluster = await TestCluster.start({ machine, seed, snapshotEveryBytes: 500 });
@@ -30,7 +33,8 @@ async function stormy(
     await cluster.advance(cluster.random.below(120));
   }
   cluster.network.heal();
-  // A failure that is still armed strikes first.
+  // A disk failure that was injected but has not happened yet can still stop a node, so restart nodes for
+  // several rounds.
   for (let round = 0; round < 8; round += 1) {
     for (const id of ['n1', 'n2', 'n3']) if (!cluster.running.includes(id)) await cluster.restart(id);
     await cluster.advance(100);
@@ -39,22 +43,22 @@ async function stormy(
   return { items: cluster.machine(cluster.leader!).items, done, endMs: cluster.clock.nowMs };
 }
 
-describe('a test cluster', () => {
+describe('TestCluster', () => {
   it.each(Array.from({ length: randomRuns(24) }, (_, seed) => seed))(
     'applies each acknowledged command once under faults, seed %i',
     async (seed) => {
-      const { items, done } = await stormy(seed);
+      const { items, done } = await runWithFaults(seed);
       expect(done.length).toBeGreaterThan(10);
       expect(items).toEqual(expect.arrayContaining([...done]));
       expect(new Set(items).size).toBe(items.length);
     },
   );
 
-  it('repeats a run for the same seed', async () => {
-    expect(await stormy(99)).toEqual(await stormy(99));
+  it('repeats a run exactly for the same seed', async () => {
+    expect(await runWithFaults(99)).toEqual(await runWithFaults(99));
   });
 
-  it('times out in simulated time, and says what the nodes are doing', async () => {
+  it('times out in simulated time, and describes each node in the error', async () => {
     const cluster = await TestCluster.start({ machine });
     cluster.network.isolate('n1');
     const read = cluster.replica('n1').read({ signal: cluster.clock.timeout(500) });
@@ -62,7 +66,7 @@ describe('a test cluster', () => {
     await expect(cluster.until(() => false, 100)).rejects.toThrow(/after 100 simulated ms. n1: /);
   });
 
-  it('stalls, fills and fails disks', async () => {
+  it('simulates stalled, full and failing disks', async () => {
     const cluster = await TestCluster.start({ machine, nodes: ['n1'] });
     const replica = cluster.replica('n1');
     cluster.stalledDisks.add('n1');
@@ -93,15 +97,17 @@ describe('a test cluster', () => {
     await expect(cluster.settle(10)).rejects.toThrow('n1: down.');
   });
 
-  it('fails the test if a machine throws, or is not deterministic', async () => {
-    const odd = await TestCluster.start({
+  it('fails the test if a state machine throws or is not deterministic', async () => {
+    const divergent = await TestCluster.start({
       machine: (id) => Object.assign(new List(), id === 'n2' ? { apply: () => 0 } : {}),
     });
-    await odd.until(odd.replica('n1').propose(Uint8Array.of(1)));
-    await expect(odd.settle()).rejects.toThrow('their states differ');
-    odd.machine('n1').apply = () => {
+    await divergent.until(divergent.replica('n1').propose(Uint8Array.of(1)));
+    await expect(divergent.settle()).rejects.toThrow('their states differ');
+    divergent.machine('n1').apply = () => {
       throw new Error('cannot apply');
     };
-    await expect(odd.until(odd.replica('n1').propose(Uint8Array.of(1)))).rejects.toThrow('cannot apply');
+    await expect(divergent.until(divergent.replica('n1').propose(Uint8Array.of(1)))).rejects.toThrow(
+      'cannot apply',
+    );
   });
 });
