@@ -1,3 +1,8 @@
+/*
+ * Helpers with which the public libraries (client and Raft) check their callers' arguments and handle abort
+ * signals.
+ */
+
 /** The part of `AbortSignal` that the libraries use. It is declared here so that their users need neither DOM nor Node types. */
 export interface AbortSignalLike {
   readonly aborted: boolean;

@@ -1,4 +1,7 @@
-/** Keeps rarely read bytes on disk instead of in memory. They last only as long as the process runs. */
+/**
+ * Keeps rarely read ("cold") bytes on disk instead of in memory. They last only as long as the process runs.
+ * `HistoryFile` implements it, for the chat's old messages.
+ */
 export interface ColdStore {
   /** The size of the slabs (blocks of messages) that callers fill before they store them. */
   readonly slabBytes: number;
@@ -12,8 +15,9 @@ export interface ColdStore {
 }
 
 /**
- * A handle to bytes in a `ColdStore`. Their space is reclaimed when the handle is garbage-collected, or when `retain` has not been called for several
- * sweeps of the store. A failed read is fatal for the process. Blocking reads then throw, and asynchronous reads never call back.
+ * A handle to bytes in a `ColdStore`. Their space is reclaimed when the handle is garbage-collected, or when
+ * `retain` has not been called for several of the store's periodic sweeps.
+ * A failed read is fatal for the process. Blocking reads then throw, and asynchronous reads never call back.
  */
 export interface ColdBytes {
   /** Returns a view of at least `bytes` bytes from offset `at`. Blocks on the disk unless they are cached. */
@@ -28,7 +32,10 @@ export interface ColdBytes {
   retain(): void;
 }
 
-/** The requested bytes begin at offset `start` of the view. Use them immediately. */
+/**
+ * The result of `ColdBytes.window`. The requested bytes begin at offset `start` of the view. Use them
+ * immediately.
+ */
 export interface ColdWindow {
   readonly view: DataView;
   readonly start: number;

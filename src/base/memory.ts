@@ -2,7 +2,7 @@
 
 /** The size of a slab: a block of memory that is allocated at once and then cut into pieces. */
 export const SLAB_BYTES = 256 * 1024;
-/** Of this many bytes from `allocateUncounted`, V8 counts one. */
+/** The share of `allocateUncounted`'s bytes that V8 still counts: one in this many. */
 const COUNTED_ONE_IN = 4;
 
 let allocatedBytes = 0;
@@ -30,19 +30,19 @@ const scratch = new Uint8Array(SCRATCH_BYTES + WORD_BYTES);
 
 /** Copies a large array into memory from `allocateUncounted`. */
 export function copyToUncounted(from: Uint8Array, to: Uint8Array, at: number): void {
-  copyThrough((to.byteOffset + at) % WORD_BYTES, from, to, at);
+  copyViaScratch((to.byteOffset + at) % WORD_BYTES, from, to, at);
 }
 
 /** Copies a large array out of memory from `allocateUncounted`. */
 export function copyFromUncounted(from: Uint8Array, to: Uint8Array, at: number): void {
-  copyThrough(from.byteOffset % WORD_BYTES, from, to, at);
+  copyViaScratch(from.byteOffset % WORD_BYTES, from, to, at);
 }
 
 /**
  * V8 copies to and from shared memory word by word only if source and target have the same alignment. Otherwise it copies single bytes, which takes
  * six times as long. So the bytes pass through a scratch buffer at offset `shift`, which matches the shared side's alignment.
  */
-function copyThrough(shift: number, from: Uint8Array, to: Uint8Array, at: number): void {
+function copyViaScratch(shift: number, from: Uint8Array, to: Uint8Array, at: number): void {
   for (let done = 0; done < from.length; done += SCRATCH_BYTES) {
     const part = from.subarray(done, done + SCRATCH_BYTES);
     scratch.set(part, shift);
@@ -87,7 +87,7 @@ export class SlabAllocator {
 const REUSED_SLAB_BYTES = 2 * 1024 * 1024;
 /** A piece larger than this fraction of a slab gets its own allocation. */
 const LARGE_FRACTION = 1 / 4;
-const MAX_SPARE = 4;
+const MAX_SPARE_SLABS = 4;
 
 /**
  * A bump allocator that reuses freed slabs, because first touching fresh memory costs more than any later use. A piece that is kept after its slab
@@ -144,7 +144,7 @@ export class ReusedSlabs {
     for (const slab of this.#slabs.splice(0, Math.max(0, kept))) {
       // Detaches the buffer, which empties every view of it.
       const free = structuredClone(slab, { transfer: [slab] });
-      if (this.#spare.length < MAX_SPARE) this.#spare.push(free);
+      if (this.#spare.length < MAX_SPARE_SLABS) this.#spare.push(free);
     }
   }
 }

@@ -11,8 +11,9 @@ export interface OrderedLog {
    */
   submit(command: Uint8Array): SubmitAnswer;
   /**
-   * Cancels a command that has no sequence number yet, and returns `withdrawn`: it will never be applied. Otherwise returns `in-doubt`: it may still
-   * be applied, and the listener is notified if it is.
+   * Cancels a command that is still queued on this node, and returns `withdrawn`: it will never be applied.
+   * Once the command has been numbered for sending, returns `in-doubt`. It may then still be applied, and the
+   * listener is notified if it is.
    */
   withdraw(id: SubmissionId): 'withdrawn' | 'in-doubt';
   /** Requests a linearizable read of the local replica (ReadIndex). The listener then receives `readSafe` or `readFailed`. */
@@ -25,8 +26,8 @@ export interface OrderedLog {
 export type SubmitAnswer =
   | { readonly kind: 'accepted'; readonly id: SubmissionId }
   /**
-   * The command will not be applied. `full`: too many commands are queued. `stopping`: this node is shutting down. `no-room`: so many nodes have full
-   * disks that nothing can be committed.
+   * The command will not be applied. `full`: too many commands are queued. `stopping`: this node is shutting
+   * down. `no-room`: so many nodes have full disks that nothing can be committed.
    */
   | { readonly kind: 'refused'; readonly reason: 'full' | 'stopping' | 'no-room' };
 
@@ -66,7 +67,10 @@ export interface IncarnationChange {
   readonly clusterTimeMs: number;
 }
 
-/** Applies committed commands. Deterministic and total: the same calls give the same state and results on any machine, and none throws. */
+/**
+ * Applies committed commands. It must be deterministic: the same calls give the same state and results on any
+ * machine. No call may throw.
+ */
 export interface StateMachine<Result> {
   /** Called once, before anything else, with the initial data that the cluster was created with. */
   genesis(body: Uint8Array): void;
@@ -77,8 +81,8 @@ export interface StateMachine<Result> {
   /** Returns a hash of the whole state, maintained incrementally. It is equal on replicas that have applied the same log. */
   stateHash(): string;
   /**
-   * Switches to this version of the rules for all later commands. The version starts at 1, without a call, and only grows. Each switch is a log
-   * entry, so every replica switches at the same index.
+   * Switches to this version of the state machine's rules for all later commands. The version starts at 1,
+   * without a call, and only grows. Each switch is a log entry, so every replica switches at the same index.
    */
   behaviourChanged(version: number): void;
   /**
@@ -105,17 +109,21 @@ export interface StateRestore {
    */
   add(piece: Uint8Array): void;
   /**
-   * Does a few milliseconds of the work that has to wait for the last piece, such as building indexes. A replica calls it until it is `done`, and serves
-   * others in between. `finish` must do whatever is left. Throws like `finish`.
+   * Does a few milliseconds of the work that has to wait for the last piece, such as building indexes. A
+   * replica calls it until it returns `done`, and does other work in between. `finish` must do whatever is
+   * left. Throws like `finish`.
    */
   derive?(): 'more' | 'done';
   /** Switches the state machine to the restored state. Throws, and changes nothing, if the pieces do not form a complete state. */
   finish(): void;
 }
 
-/** Receives the outcomes of this node's submissions and reads. Called between turns of the log, never from within a call to `OrderedLog`. */
+/**
+ * Receives the outcomes of this node's submissions and reads. It is called from the log's turns (its units of
+ * work on the event loop), never from within a call to `OrderedLog`.
+ */
 export interface LogListener<Result> {
-  /** The command was applied, on this replica, with this result. In order of submission. */
+  /** The command was applied on this replica, with this result. Calls come in the order of submission. */
   applied(id: SubmissionId, index: number, result: Result): void;
   /** The command was never applied and never will be. */
   voided(id: SubmissionId): void;

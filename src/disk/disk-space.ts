@@ -27,6 +27,7 @@ const blockBytesByFolder = new Map<string, number>();
 export function diskSpace(folder: string, counts: BlockCounts = statfsSync(folder)): DiskSpace {
   const { bavail, blocks, bsize, frsize = 0 } = counts;
   if (blocks === 0) return { freeBytes: Infinity, sizeBytes: Infinity };
+  // Without `frsize`, trust a `bsize` of the usual size. A larger one is used only if `stat` fails too.
   const blockBytes = frsize || (bsize > USUAL_BLOCK_BYTES && blockBytesFromStat(folder)) || bsize;
   return { freeBytes: bavail * blockBytes, sizeBytes: blocks * blockBytes };
 }

@@ -1,9 +1,10 @@
 /**
- * The log's interface to one folder. It is kept small so that the simulator can replace it and tear unsynced writes. Names are plain file names
- * within the folder.
+ * The Raft log's interface to one folder. It is kept small so that the simulator can replace it and tear
+ * unsynced writes. Names are plain file names within the folder.
  *
- * Methods without a callback that are marked "startup only" block, and are used while nothing else runs. Asynchronous methods call `done` exactly
- * once, and never synchronously. Calls on one file may overlap. Until `sync`, they may complete and reach the disk in any order.
+ * Methods without a callback that are marked "startup only" block, and are used while nothing else runs.
+ * Asynchronous methods call `done` exactly once, and never synchronously. Calls on one file may overlap.
+ * Until `sync`, they may complete and reach the disk in any order.
  */
 export interface Disk {
   /** Returns the sorted names of the folder's files, after making those names durable. Creates the folder if it is missing. */
@@ -92,8 +93,8 @@ export class DiskError extends Error {
 }
 
 /**
- * The resource that a data folder is short of. `space`: the disk is full. `files`: the process or system has reached its limit of open files.
- * `folder`: the folder is missing, see `GuardedDisk`.
+ * The resource that a data folder is short of, or `nothing`. `space`: the disk is full. `files`: the process
+ * or system has reached its limit of open files. `folder`: the folder is missing, see `GuardedDisk`.
  */
 export type Lack = 'nothing' | 'space' | 'files' | 'folder';
 
@@ -113,7 +114,7 @@ export const JOINED_FILE = 'joined.json';
 /** The subfolder of a data folder for small files that get replaced. `GuardedDisk` and all releases ignore subfolders when they scan a data folder. */
 export const NOTES_FOLDER = 'notes';
 
-const codes: ReadonlyMap<string, DiskErrorCode> = new Map([
+const CODES_BY_SYSTEM_CODE: ReadonlyMap<string, DiskErrorCode> = new Map([
   ['ENOSPC', 'no-space'],
   ['EDQUOT', 'no-space'],
   ['EMFILE', 'too-many-files'],
@@ -126,7 +127,7 @@ const codes: ReadonlyMap<string, DiskErrorCode> = new Map([
 
 /** Maps a system error to a `DiskErrorCode`. */
 export function diskErrorCode(error: unknown): DiskErrorCode {
-  return codes.get(systemCode(error)) ?? 'io';
+  return CODES_BY_SYSTEM_CODE.get(systemCode(error)) ?? 'io';
 }
 
 /** Whether the error means that the file or its parent folder does not exist. */

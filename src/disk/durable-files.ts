@@ -1,4 +1,7 @@
-/* Crash-safe writes of small files. See `node-disk.ts` for the log's disk, and `folder-lock.ts` for locking. */
+/*
+ * Crash-safe writes of small files, ownership of files that root creates, and polling of files for changes.
+ * See `node-disk.ts` for the log's disk, and `folder-lock.ts` for locking.
+ */
 
 import {
   closeSync,
@@ -61,9 +64,9 @@ export function publishFile(from: string, to: string): void {
 
 /** Gives an open file the owner and permissions of the file `to`, which it is about to replace. */
 function copyPermissions(file: number, from: string, to: string): void {
-  const before = lstatSync(to, { throwIfNoEntry: false });
-  adoptFile(file, from, before);
-  if (before?.isFile() === true) fchmodSync(file, before.mode & 0o777);
+  const replaced = lstatSync(to, { throwIfNoEntry: false });
+  adoptFile(file, from, replaced);
+  if (replaced?.isFile() === true) fchmodSync(file, replaced.mode & 0o777);
 }
 
 /** Makes the names in a folder durable. */
@@ -94,10 +97,10 @@ function withFile(path: string, flags: string, work: (file: number) => void): vo
 export function makeFolder(path: string): void {
   const missing: string[] = [];
   for (let folder = resolve(path); !isFolder(folder); folder = dirname(folder)) missing.push(folder);
-  for (const folder of missing.toReversed()) make(folder);
+  for (const folder of missing.toReversed()) makeOneFolder(folder);
 }
 
-function make(folder: string): void {
+function makeOneFolder(folder: string): void {
   try {
     mkdirSync(folder);
     adoptPath(folder);
@@ -136,7 +139,8 @@ const isRoot = (): boolean => process.getuid?.() === 0;
 /** Changes the owner of an open file just created at `path` to `owner`, by default the folder's owner. Never changes the target of a symlink. */
 export function adoptFile(file: number, path: string, owner?: Owner): void {
   if (!isRoot()) return;
-  const [opened, atPath] = [fstatSync(file), lstatSync(path)];
+  const opened = fstatSync(file);
+  const atPath = lstatSync(path);
   if (opened.ino !== atPath.ino || opened.dev !== atPath.dev) return;
   ignoringRefusal(() => fchownSync(file, ...idsOf(owner ?? lstatSync(dirname(path)))));
 }
@@ -146,10 +150,10 @@ export function adoptPath(path: string, owner?: Owner): void {
   if (isRoot()) ignoringRefusal(() => lchownSync(path, ...idsOf(owner ?? lstatSync(dirname(path)))));
 }
 
-/** Recursively changes the owner of a folder to the owner of `like`. */
-export function adoptTree(path: string, like: string): void {
+/** Recursively gives a folder the same owner as the path `reference`. */
+export function adoptTree(path: string, reference: string): void {
   if (!isRoot()) return;
-  const owner = lstatSync(like);
+  const owner = lstatSync(reference);
   for (const entry of readdirSync(path, { withFileTypes: true, recursive: true }))
     adoptPath(join(entry.parentPath, entry.name), owner);
   adoptPath(path, owner);

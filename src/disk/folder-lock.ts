@@ -18,7 +18,7 @@ import { spawnSync } from 'node:child_process';
 import { adoptFile, makeFolder } from './durable-files.ts';
 import { DiskError, diskErrorCode, isNotFound } from './disk.ts';
 
-const LOCK = 'lock';
+const LOCK_FILE = 'lock';
 const ATTEMPTS = 5;
 
 export interface FolderLock {
@@ -30,36 +30,37 @@ export interface FolderLock {
 }
 
 /**
- * Locks a data folder against other processes. The lock file identifies its holder, which also keeps a kernel lock on it. A stale lock is taken over,
- * even if its PID has been reused. Throws `DiskError` `locked`, naming the folder and the holder, or another `DiskError` if the lock cannot be
- * written.
+ * Locks a data folder against other processes. The lock file identifies its holder, which also keeps a kernel
+ * lock on it. A stale lock is taken over, even if its PID has been reused. Throws `DiskError` `locked`,
+ * naming the folder and the holder, or another `DiskError` if the lock cannot be written.
  *
- * If the disk is full, calls `makeRoom` and retries. The folder is probably unused at that moment, but that is not guaranteed.
+ * If the disk is full, calls `freeSpace` and retries. The folder is probably unused at that moment, but that
+ * is not guaranteed.
  *
- * Where kernel locks work (see `takeKernelLock`), processes in other containers are excluded too. Elsewhere, only processes whose PIDs are visible
- * from here are excluded.
+ * Where kernel locks work (see `takeKernelLock`), processes in other containers are excluded too. Elsewhere,
+ * only processes whose PIDs are visible from here are excluded.
  */
-export function lockFolder(folder: string, makeRoom: () => void = () => undefined): FolderLock {
-  const path = join(resolve(folder), LOCK);
-  let taken = acquireFreeingSpace(folder, path, makeRoom);
+export function lockFolder(folder: string, freeSpace: () => void = () => undefined): FolderLock {
+  const path = join(resolve(folder), LOCK_FILE);
+  let held = acquireFreeingSpace(folder, path, freeSpace);
   return {
-    name: LOCK,
+    name: LOCK_FILE,
     renew: () => {
-      if (readIfThere(path) === taken.text) return;
-      const again = acquire(folder, path);
-      closeSync(taken.file);
-      taken = again;
+      if (readIfThere(path) === held.text) return;
+      const renewed = acquire(folder, path);
+      closeSync(held.file);
+      held = renewed;
     },
-    release: () => release(path, taken),
+    release: () => release(path, held),
   };
 }
 
-function acquireFreeingSpace(folder: string, path: string, makeRoom: () => void): HeldLock {
+function acquireFreeingSpace(folder: string, path: string, freeSpace: () => void): HeldLock {
   try {
     return acquire(folder, path);
   } catch (error) {
     if (!(error instanceof DiskError) || error.code !== 'no-space') throw error;
-    makeRoom();
+    freeSpace();
     return acquire(folder, path);
   }
 }
@@ -92,12 +93,12 @@ function acquire(folder: string, path: string): HeldLock {
 }
 
 /** Atomically creates the lock file, already written and locked. @returns its descriptor, or null if a lock file exists. */
-function claim(path: string, mine: string): number | null {
+function claim(path: string, text: string): number | null {
   const tempPath = tempPathOf(path);
   const file = openSync(tempPath, 'wx+', 0o600);
   try {
     adoptFile(file, tempPath);
-    writeFileSync(file, mine);
+    writeFileSync(file, text);
     takeKernelLock(file);
     linkSync(tempPath, path);
     return file;
@@ -117,8 +118,9 @@ function takeOver(folder: string, path: string, file: number): void {
     const isHeld = takeKernelLock(file) === 'held-by-another';
     const text = readFileSync(file, 'utf8');
     const holder = parseHolder(text);
-    const isSeen = holder !== null && isRunning(holder);
-    if (isSeen || (isHeld && holder !== null && isElsewhere(holder))) throw lockedError(folder, path, holder);
+    const isVisiblyRunning = holder !== null && isRunning(holder);
+    if (isVisiblyRunning || (isHeld && holder !== null && isElsewhere(holder)))
+      throw lockedError(folder, path, holder);
     // Another process is taking over this stale lock.
     if (isHeld) throw lockedError(folder, path, null);
     // Only the process that has the file locked removes it. It may have been removed before we locked it.
@@ -180,9 +182,9 @@ function nullIfMissing<T>(operation: () => T): T | null {
 }
 
 function lockedError(folder: string, path: string, holder: Holder | null): DiskError {
-  const who = holder === null ? 'another process that is just starting' : nameOf(holder);
-  const at = holder?.since ?? null;
-  const since = at === null ? '' : `, since ${at.slice(0, 16).replace('T', ' ')} UTC`;
+  const who = holder === null ? 'another process that is just starting' : describeHolder(holder);
+  const lockedAt = holder?.since ?? null;
+  const since = lockedAt === null ? '' : `, since ${lockedAt.slice(0, 16).replace('T', ' ')} UTC`;
   return new DiskError(
     'locked',
     path,
@@ -207,7 +209,7 @@ interface Holder {
   readonly host: string | null;
   /** The PID namespace, which differs between containers. Null if unavailable. */
   readonly processes: string | null;
-  /** ISO 8601. */
+  /** When it took the lock, in ISO 8601. */
   readonly since: string | null;
 }
 
@@ -229,9 +231,9 @@ function parseHolder(text: string): Holder | null {
     return {
       pid,
       started: started ?? null,
-      host: matching(host, /^[\w.-]{1,255}$/),
-      processes: matching(processes, /^pid:\[\d+\]$/),
-      since: matching(since, /^\d{4}-\d\d-\d\dT\d\d:\d\d:[\d.]+Z$/),
+      host: stringIfMatches(host, /^[\w.-]{1,255}$/),
+      processes: stringIfMatches(processes, /^pid:\[\d+\]$/),
+      since: stringIfMatches(since, /^\d{4}-\d\d-\d\dT\d\d:\d\d:[\d.]+Z$/),
     };
   } catch {
     return null;
@@ -250,8 +252,10 @@ function isElsewhere({ host, processes }: Holder): boolean {
   return host !== null && (host !== hostname() || processes !== pidNamespace());
 }
 
-/** `process 7 on 3fa8c1d2 (another container or machine)` */
-function nameOf(holder: Holder): string {
+/**
+ * Describes the holder for an error message, such as `process 7 on 3fa8c1d2 (another container or machine)`.
+ */
+function describeHolder(holder: Holder): string {
   return isElsewhere(holder)
     ? `process ${holder.pid} on ${holder.host} (another container or machine)`
     : `process ${holder.pid}`;
@@ -265,12 +269,12 @@ function pidNamespace(): string | null {
   }
 }
 
-const matching = (value: unknown, pattern: RegExp): string | null =>
+const stringIfMatches = (value: unknown, pattern: RegExp): string | null =>
   typeof value === 'string' && pattern.test(value) ? value : null;
 
 /** Field positions in /proc/PID/stat, counted after the name in parentheses. */
-const STATE = 0;
-const START_TIME = 19;
+const STAT_STATE_FIELD = 0;
+const STAT_START_TIME_FIELD = 19;
 
 /**
  * Returns the machine's boot ID and the process's start time, which distinguish processes with the same PID. Returns null if there is no /proc or no
@@ -278,14 +282,14 @@ const START_TIME = 19;
  */
 export function processStart(pid: number): string | null {
   const fields = statOf(pid);
-  const startTime = fields?.[START_TIME];
+  const startTime = fields?.[STAT_START_TIME_FIELD];
   if (startTime === undefined) return null;
   return `${readText('/proc/sys/kernel/random/boot_id') ?? 'unknown boot'} ${startTime}`;
 }
 
 /** Whether a process with this PID is running. Zombies do not count. */
 export function isAlive(pid: number): boolean {
-  const state = statOf(pid)?.[STATE];
+  const state = statOf(pid)?.[STAT_STATE_FIELD];
   if (state === 'Z' || state === 'X') return false;
   try {
     process.kill(pid, 0);
@@ -309,9 +313,9 @@ function readText(path: string): string | null {
 }
 
 /** Locking can be slow on a network file system. */
-const TIMEOUT_MS = 5_000;
+const FLOCK_TIMEOUT_MS = 5_000;
 /** The first descriptor after standard error. */
-const INHERITED = 3;
+const INHERITED_DESCRIPTOR = 3;
 
 /** `impossible`: the `flock` program is missing, or the file system does not support such locks. */
 type KernelLock = 'taken' | 'held-by-another' | 'impossible';
@@ -324,9 +328,9 @@ type KernelLock = 'taken' | 'held-by-another' | 'impossible';
  * open file, not to the process that took it. No other child inherits the descriptor, so the lock cannot outlive this process.
  */
 function takeKernelLock(file: number): KernelLock {
-  const { status, stderr } = spawnSync('flock', ['-x', '-n', String(INHERITED)], {
+  const { status, stderr } = spawnSync('flock', ['-x', '-n', String(INHERITED_DESCRIPTOR)], {
     stdio: ['ignore', 'ignore', 'pipe', file],
-    timeout: TIMEOUT_MS,
+    timeout: FLOCK_TIMEOUT_MS,
     killSignal: 'SIGKILL',
   });
   if (status === 0) return 'taken';

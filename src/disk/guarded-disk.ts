@@ -15,15 +15,16 @@ import {
 import type { NodeDisk } from './node-disk.ts';
 
 /**
- * `written-again`: files were deleted and have been restored. `gone`: the folder is missing, and this node cannot restore it. `what` describes the
- * problem and any fix for the operator.
+ * The result of a folder check. `there`: the folder is intact. `written-again`: files were deleted and have
+ * been restored. `gone`: the folder is missing, and this node cannot restore it. `what` describes the problem
+ * and any fix for the operator.
  */
 export type FolderState =
   | { readonly kind: 'there' }
   | { readonly kind: 'written-again'; readonly what: string }
   | { readonly kind: 'gone'; readonly what: string };
 
-const THERE: FolderState = { kind: 'there' };
+const INTACT: FolderState = { kind: 'there' };
 
 /**
  * A disk that detects when its folder is deleted, moved or replaced while in use. Otherwise that would go unnoticed until the next start, and all
@@ -45,25 +46,25 @@ export class GuardedDisk implements Disk {
 
   /** Starts guarding the node's own files. `isData` recognizes its log and snapshots. Operators may delete any other file, and get the space back. */
   guard(isData: (name: string) => boolean = (name) => name !== this.#lock.name): void {
-    this.#state = THERE;
+    this.#state = INTACT;
     for (const name of this.#disk.list())
       if (isData(name) || name === IDENTITY_FILE || name === JOINED_FILE) this.#hold(name);
   }
 
   /** Checks the folder; call it periodically. Blocks while it restores files. Throws `DiskError` `locked` if another process has taken the folder. */
   checkFolder(): FolderState {
-    if (this.#state === 'unguarded') return THERE;
+    if (this.#state === 'unguarded') return INTACT;
     // Editors save by replacing the file, and that must not be undone.
     if (fs.existsSync(this.pathOf(JOINED_FILE))) this.#hold(JOINED_FILE);
     const missing = this.#held.missing();
     if (missing.length === 0) {
       this.#renewLock();
-      this.#state = THERE;
-      return THERE;
+      this.#state = INTACT;
+      return INTACT;
     }
-    const what = this.#restoreBlocker(missing) ?? this.#restore(missing);
-    this.#state = what === null ? THERE : { kind: 'gone', what };
-    return what === null
+    const problem = this.#restoreBlocker(missing) ?? this.#restore(missing);
+    this.#state = problem === null ? INTACT : { kind: 'gone', what: problem };
+    return problem === null
       ? {
           kind: 'written-again',
           what: `files in the data folder ${this.#folder} were deleted while this node was running`,
@@ -128,29 +129,29 @@ export class GuardedDisk implements Disk {
   }
 
   replaceFile(name: string, bytes: Uint8Array): void {
-    if (this.#isGone) throw this.#refusal(name);
+    if (this.#isGone) throw this.#folderGoneError(name);
     this.#disk.replaceFile(name, bytes);
     this.#hold(name);
   }
 
   rename(from: string, to: string): void {
-    if (this.#isGone) throw this.#refusal(to);
+    if (this.#isGone) throw this.#folderGoneError(to);
     this.#disk.rename(from, to);
     this.#held.drop(this.pathOf(from));
     this.#hold(to);
   }
 
   create(name: string, done: DiskDone): void {
-    this.#make(name, done, (made) => this.#disk.create(name, made));
+    this.#createGuarded(name, done, (made) => this.#disk.create(name, made));
   }
 
   publish(from: string, to: string, done: DiskDone): void {
     this.#held.drop(this.pathOf(from));
-    this.#make(to, done, (made) => this.#disk.publish(from, to, made));
+    this.#createGuarded(to, done, (made) => this.#disk.publish(from, to, made));
   }
 
   reserve(name: string, bytes: number, done: DiskDone): void {
-    this.#make(name, done, (made) => this.#disk.reserve(name, bytes, made));
+    this.#createGuarded(name, done, (made) => this.#disk.reserve(name, bytes, made));
   }
 
   remove(name: string): void {
@@ -167,14 +168,14 @@ export class GuardedDisk implements Disk {
   }
 
   #hold(name: string): void {
-    // Files that a repair sets aside are the operator's to delete.
+    // A repair renames damaged files to `aside-…`. The operator may delete those, so they are not guarded.
     if (this.#state !== 'unguarded' && !name.startsWith('aside-')) this.#held.hold(this.pathOf(name));
   }
 
   /** Creates a file. The name is unguarded meanwhile, because the old file is about to be replaced and the new one does not exist yet. */
-  #make(name: string, done: DiskDone, make: (made: DiskDone) => void): void {
+  #createGuarded(name: string, done: DiskDone, make: (made: DiskDone) => void): void {
     // The folder now at this path may belong to another process.
-    if (this.#isGone) return void setImmediate(done, this.#refusal(name));
+    if (this.#isGone) return void setImmediate(done, this.#folderGoneError(name));
     this.#held.drop(this.pathOf(name));
     make((error) => {
       if (error === null) this.#hold(name);
@@ -182,7 +183,7 @@ export class GuardedDisk implements Disk {
     });
   }
 
-  #refusal(name: string): DiskError {
+  #folderGoneError(name: string): DiskError {
     const path = this.pathOf(name);
     return new DiskError('not-found', path, `cannot write ${path}: the data folder is not there`);
   }
@@ -200,10 +201,10 @@ export class GuardedDisk implements Disk {
   #restoreBlocker(missing: readonly string[]): string | null {
     const currentPath = missing.map((path) => this.#held.currentPath(path)).find((found) => found !== null);
     if (currentPath !== undefined) {
-      const back = 'If this node stops before that, do not start it until the folder is back';
+      const advice = 'If this node stops before that, do not start it until the folder is back';
       return fs.statSync(currentPath, { throwIfNoEntry: false }) === undefined
-        ? `the volume of the data folder ${this.#folder} is no longer mounted. Mount it again. ${back}`
-        : `the data folder ${this.#folder} was moved to ${dirname(currentPath)}. Move it back. ${back}`;
+        ? `the volume of the data folder ${this.#folder} is no longer mounted. Mount it again. ${advice}`
+        : `the data folder ${this.#folder} was moved to ${dirname(currentPath)}. Move it back. ${advice}`;
     }
     const identity = this.pathOf(IDENTITY_FILE);
     if (!missing.includes(identity) || !isOtherFolder(identity, this.#held.read(identity))) return null;

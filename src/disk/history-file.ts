@@ -6,6 +6,7 @@ import type { RawFile } from './unnamed-file.ts';
 export interface HistoryFileSizes {
   /** The size of a slab, which is a block of messages outside the JavaScript heap. */
   readonly slabBytes: number;
+  /** How many bytes of the newest slabs callers keep in memory. */
   readonly warmBytes: number;
   /** The unit of allocation, checksums and caching. */
   readonly pageBytes: number;
@@ -19,10 +20,10 @@ const SIZES: HistoryFileSizes = {
   cachedPages: 512,
 };
 
-/** The log needs the other threads of libuv's pool. */
+/** The limit of concurrent reads. The log needs the other threads of libuv's pool. */
 const MAX_READS = 2;
 /** Above this many queued writes, `put` blocks until one is written. That bounds the memory while a snapshot is loaded. */
-const MAX_QUEUED = 32;
+const MAX_QUEUED_WRITES = 32;
 /** Bytes are released after this many sweeps without a `retain` call. The delay lets a reader that is already running finish. */
 const GRACE_SWEEPS = 6;
 
@@ -75,7 +76,7 @@ class Extent {
 }
 
 /** A read of an extent's pages from `from` up to, but excluding, `to`. */
-interface Read {
+interface PageRead {
   readonly extent: Extent;
   from: number;
   to: number;
@@ -94,19 +95,19 @@ export class HistoryFile implements ColdStore {
   readonly #file: RawFile;
   readonly #onFailure: (error: HistoryReadError) => void;
   readonly #extents = new Set<Extent>();
-  readonly #collected = new FinalizationRegistry<Extent>((extent) => this.#release(extent));
+  readonly #finalizer = new FinalizationRegistry<Extent>((extent) => this.#release(extent));
   /** Space for reuse. Maps a length in pages to the first pages of released and zeroed extents of that length. */
   readonly #free = new Map<number, number[]>();
   /** Cached pages, keyed by their number in the file. */
   readonly #cache: RecentMap<number, DataView>;
   /** Extents to write, and released ones to overwrite with zeros. */
   readonly #writes = new Set<Extent>();
-  readonly #reads: Read[] = [];
+  readonly #reads: PageRead[] = [];
   /** The page that `prefetch` last marked as recently used. */
-  #refreshed: DataView | null = null;
+  #lastTouchedPage: DataView | null = null;
   #writing: Extent | null = null;
-  #reading = 0;
-  #pages = 0;
+  #activeReads = 0;
+  #allocatedPages = 0;
   readonly #status: { -readonly [Key in keyof HistoryFileStatus]: HistoryFileStatus[Key] } = {
     fileBytes: 0,
     unwrittenBytes: 0,
@@ -133,7 +134,7 @@ export class HistoryFile implements ColdStore {
     const extent = new Extent(bytes, onFree);
     this.#extents.add(extent);
     this.#status.unwrittenBytes += extent.length;
-    if (this.#writes.size >= MAX_QUEUED && this.#status.writeError === null) this.#writeSync(extent);
+    if (this.#writes.size >= MAX_QUEUED_WRITES && this.#status.writeError === null) this.#writeSync(extent);
     else this.#writes.add(extent);
     this.#writeNext();
     return this.#handleOf(extent);
@@ -181,7 +182,7 @@ export class HistoryFile implements ColdStore {
         extent.idleSweeps = 0;
       },
     };
-    this.#collected.register(handle, extent);
+    this.#finalizer.register(handle, extent);
     return handle;
   }
 
@@ -239,8 +240,8 @@ export class HistoryFile implements ColdStore {
     const size = this.#pageBytes;
     if (extent.firstPage === null) {
       const pages = this.#pagesOf(extent.length);
-      extent.firstPage = this.#free.get(pages)?.pop() ?? this.#pages;
-      this.#pages = Math.max(this.#pages, extent.firstPage + pages);
+      extent.firstPage = this.#free.get(pages)?.pop() ?? this.#allocatedPages;
+      this.#allocatedPages = Math.max(this.#allocatedPages, extent.firstPage + pages);
       extent.checksums = Array.from({ length: pages }, (_, page) =>
         crc32(extent.bytes?.subarray(page * size, (page + 1) * size) ?? ''),
       );
@@ -275,8 +276,9 @@ export class HistoryFile implements ColdStore {
     const start = at - page * size;
     if (start + bytes <= size) return { view: this.#page(extent, page), start };
     const joined = new Uint8Array(bytes);
-    for (let done = 0, next = page, from = start; done < bytes; next += 1, from = 0) {
+    for (let done = 0, next = page; done < bytes; next += 1) {
       const view = this.#page(extent, next);
+      const from = next === page ? start : 0;
       const count = Math.min(size - from, bytes - done);
       joined.set(new Uint8Array(view.buffer, from, count), done);
       done += count;
@@ -320,8 +322,8 @@ export class HistoryFile implements ColdStore {
       const cached = this.#cached(extent, page);
       if (cached !== undefined) {
         // Mark the page as recently used, so that this caller's other reads do not evict it.
-        if (cached !== this.#refreshed) this.#cache.set((extent.firstPage ?? 0) + page, cached);
-        this.#refreshed = cached;
+        if (cached !== this.#lastTouchedPage) this.#cache.set((extent.firstPage ?? 0) + page, cached);
+        this.#lastTouchedPage = cached;
         continue;
       }
       isCached = false;
@@ -339,19 +341,19 @@ export class HistoryFile implements ColdStore {
   }
 
   #readNext(): void {
-    while (this.#reading < MAX_READS) {
+    while (this.#activeReads < MAX_READS) {
       const read = this.#reads.shift();
       if (read === undefined) return;
       const { into, position } = this.#prepareRead(read.extent, read.from, read.to);
-      this.#reading += 1;
+      this.#activeReads += 1;
       this.#file.read(into, position, (error) => {
-        this.#reading -= 1;
+        this.#activeReads -= 1;
         this.#finishRead(read, into, error);
       });
     }
   }
 
-  #finishRead({ extent, from, isForCache, waiting }: Read, bytes: Uint8Array, error: Error | null): void {
+  #finishRead({ extent, from, isForCache, waiting }: PageRead, bytes: Uint8Array, error: Error | null): void {
     // The slab of a prefetch may have been replaced and collected meanwhile.
     if (!isForCache || !extent.isReleased) {
       const problem = error ?? this.#verifyPages(extent, from, bytes);

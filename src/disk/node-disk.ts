@@ -163,7 +163,7 @@ export class NodeDisk implements Disk {
       this.#handles.forget(path);
       this.#handles.forget(this.pathOf(to));
       fs.rename(path, this.pathOf(to), (error) => {
-        if (error === null) syncFolderLater(this.#folder, finish);
+        if (error === null) syncFolderAsync(this.#folder, finish);
         else finish(error);
       });
     });
@@ -248,8 +248,8 @@ export class NodeDisk implements Disk {
 /** Reads until `into` is full or the file ends. */
 function readAll(file: number, offset: number, into: Uint8Array): Uint8Array {
   let read = 0;
-  for (let more = 1; more > 0 && read < into.byteLength; read += more) {
-    more = fs.readSync(file, into, read, into.byteLength - read, offset + read);
+  for (let lastRead = 1; lastRead > 0 && read < into.byteLength; read += lastRead) {
+    lastRead = fs.readSync(file, into, read, into.byteLength - read, offset + read);
   }
   return into.subarray(0, read);
 }
@@ -315,23 +315,23 @@ function diskError(verb: string, path: string, cause: unknown): DiskError {
  */
 const ZEROS = new Uint8Array(256 * 1024);
 
-type Reserved = (error: Error | null, descriptor: number | null) => void;
+type ReserveDone = (error: Error | null, descriptor: number | null) => void;
 
 /**
  * Creates a file of zeros. They are really written, so that later writes neither need space nor change the file's size. The file is filled and synced
  * under a temporary name and then renamed, so it is either complete or absent. Calls back with its open descriptor, or with an error after cleaning
  * up.
  */
-function fillWithZeros(tempPath: string, path: string, bytes: number, reserved: Reserved): void {
+function fillWithZeros(tempPath: string, path: string, bytes: number, done: ReserveDone): void {
   fs.open(tempPath, 'w+', 0o600, (error, file) => {
-    if (error !== null) return reserved(error, null);
+    if (error !== null) return done(error, null);
     const giveUp = (error: Error): void => {
-      fs.close(file, () => fs.unlink(tempPath, () => reserved(error, null)));
+      fs.close(file, () => fs.unlink(tempPath, () => done(error, null)));
     };
     const publish = (): void => {
       fs.rename(tempPath, path, (error) => {
         if (error !== null) return giveUp(error);
-        syncFolderLater(dirname(path), (error) => (error === null ? reserved(null, file) : giveUp(error)));
+        syncFolderAsync(dirname(path), (error) => (error === null ? done(null, file) : giveUp(error)));
       });
     };
     const fill = (from: number): void => {
@@ -356,7 +356,7 @@ function fillWithZeros(tempPath: string, path: string, bytes: number, reserved: 
 }
 
 /** Makes the names in a folder durable, in the background. */
-function syncFolderLater(folder: string, done: (error: Error | null) => void): void {
+function syncFolderAsync(folder: string, done: (error: Error | null) => void): void {
   fs.open(folder, 'r', (error, file) => {
     if (error !== null) return done(error);
     fs.fsync(file, (error) => fs.close(file, () => done(error)));
@@ -371,7 +371,7 @@ interface Handle {
   retired: boolean;
 }
 
-const KEPT_OPEN = 8;
+const MAX_CACHED_DESCRIPTORS = 8;
 
 /** A small LRU cache of open descriptors. A descriptor is closed only when it has no pending operation. */
 class FileHandles {
@@ -459,7 +459,7 @@ class FileHandles {
 
   #closeOldest(): void {
     for (const [path, handle] of this.#handles) {
-      if (this.#handles.size < KEPT_OPEN) return;
+      if (this.#handles.size < MAX_CACHED_DESCRIPTORS) return;
       if (handle.inFlight > 0) continue;
       this.#handles.delete(path);
       this.#retire(handle);

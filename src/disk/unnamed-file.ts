@@ -6,9 +6,9 @@ type Done = (error: Error | null) => void;
 export interface RawFile {
   readSync(into: Uint8Array, position: number): void;
   writeSync(bytes: Uint8Array, position: number): void;
-  /** Never calls back during the call. */
+  /** Asynchronous. `done` is never called synchronously. */
   read(into: Uint8Array, position: number, done: Done): void;
-  /** Never calls back during the call. */
+  /** Asynchronous. `done` is never called synchronously. */
   write(bytes: Uint8Array, position: number, done: Done): void;
   close(): void;
 }
@@ -19,7 +19,7 @@ export class UnnamedFile implements RawFile {
   readonly #beforeGrowing: (toBytes: number) => void;
   #size = 0;
   #descriptor: number | null = null;
-  #running = 0;
+  #pendingCalls = 0;
   #isClosed = false;
 
   /** @param beforeGrowing is called before a write past the end. If it throws, the write fails with that error. */
@@ -29,13 +29,13 @@ export class UnnamedFile implements RawFile {
   }
 
   readSync(into: Uint8Array, position: number): void {
-    const error = shortfall(readSync(this.#open(), into, 0, into.length, position), into);
+    const error = shortTransferError(readSync(this.#open(), into, 0, into.length, position), into);
     if (error !== null) throw error;
   }
 
   writeSync(bytes: Uint8Array, position: number): void {
     this.#growTo(position + bytes.length);
-    const error = shortfall(writeSync(this.#open(), bytes, 0, bytes.length, position), bytes);
+    const error = shortTransferError(writeSync(this.#open(), bytes, 0, bytes.length, position), bytes);
     if (error !== null) throw error;
   }
 
@@ -53,7 +53,7 @@ export class UnnamedFile implements RawFile {
   /** The descriptor stays open until running calls have finished, because its number could be reused for the log. */
   close(): void {
     this.#isClosed = true;
-    if (this.#running > 0 || this.#descriptor === null) return;
+    if (this.#pendingCalls > 0 || this.#descriptor === null) return;
     closeSync(this.#descriptor);
     this.#descriptor = null;
   }
@@ -70,11 +70,11 @@ export class UnnamedFile implements RawFile {
     call: (descriptor: number, finish: (error: Error | null, count: number) => void) => void,
   ): void {
     const finish = (error: Error | null, count: number): void => {
-      this.#running -= 1;
+      this.#pendingCalls -= 1;
       if (this.#isClosed) this.close();
-      else done(error ?? shortfall(count, buffer));
+      else done(error ?? shortTransferError(count, buffer));
     };
-    this.#running += 1;
+    this.#pendingCalls += 1;
     try {
       call(this.#open(), finish);
     } catch (error) {
@@ -93,5 +93,5 @@ export class UnnamedFile implements RawFile {
   }
 }
 
-const shortfall = (count: number, { length }: Uint8Array): Error | null =>
+const shortTransferError = (count: number, { length }: Uint8Array): Error | null =>
   count === length ? null : new Error(`only ${count} of ${length} bytes were transferred`);
