@@ -1,3 +1,5 @@
+/* Binary encoding of numbers, bytes and strings, and CRC-32 helpers. */
+
 import { crc32 } from 'node:zlib';
 
 /** Data cannot be encoded or decoded, because it is cut short, damaged, of an unknown kind, or out of range. */
@@ -197,7 +199,7 @@ export function continueChecksum(checksum: number, bytes: Uint8Array): number {
 const POLYNOMIAL = 0xedb8_8320;
 
 /** Multiplies two remainders as polynomials over GF(2), modulo the CRC-32 polynomial. The highest bit is x^0. */
-function product(a: number, b: number): number {
+function multiplyModPolynomial(a: number, b: number): number {
   let sum = 0;
   let shifted = b;
   for (let bit = 0x8000_0000; bit !== 0; bit >>>= 1) {
@@ -207,21 +209,24 @@ function product(a: number, b: number): number {
   return sum >>> 0;
 }
 
-/** x^8, x^16, x^32, ... are the factors by which 1, 2, 4, ... appended zero bytes multiply a remainder. */
-const ZERO_BYTES: readonly number[] = Array.from({ length: 52 }).reduce<number[]>(
-  (powers) => [...powers, product(powers.at(-1) ?? 0, powers.at(-1) ?? 0)],
+/**
+ * Entry `n` is the factor by which appending 2^n zero bytes multiplies a CRC remainder: x^8, x^16, x^32 and
+ * so on. Each is the square of the one before, as in zlib's `crc32_combine`.
+ */
+const ZERO_BYTE_FACTORS: readonly number[] = Array.from({ length: 52 }).reduce<number[]>(
+  (powers) => [...powers, multiplyModPolynomial(powers.at(-1) ?? 0, powers.at(-1) ?? 0)],
   [0x0080_0000],
 );
 
 /** Returns the CRC-32 of two concatenated blocks from their CRCs, without reading them again. `bytes` is the second block's length. */
 export function joinChecksums(first: number, second: number, bytes: number): number {
-  let moved = first;
+  let shifted = first;
   for (let rest = bytes, power = 0; rest > 0; rest = Math.floor(rest / 2), power += 1)
-    if (rest % 2 === 1) moved = product(moved, ZERO_BYTES[power] ?? 0);
-  return (moved ^ second) >>> 0;
+    if (rest % 2 === 1) shifted = multiplyModPolynomial(shifted, ZERO_BYTE_FACTORS[power] ?? 0);
+  return (shifted ^ second) >>> 0;
 }
 
-const TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
+const CRC_TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
   let remainder = byte;
   for (let bit = 0; bit < 8; bit += 1)
     remainder = (remainder & 1) === 1 ? (remainder >>> 1) ^ POLYNOMIAL : remainder >>> 1;
@@ -232,6 +237,6 @@ const TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
 export function shortChecksum(bytes: Uint8Array, from: number, to: number): number {
   let remainder = 0xffff_ffff;
   for (let at = from; at < to; at += 1)
-    remainder = (remainder >>> 8) ^ (TABLE[(remainder ^ (bytes[at] ?? 0)) & 0xff] ?? 0);
+    remainder = (remainder >>> 8) ^ (CRC_TABLE[(remainder ^ (bytes[at] ?? 0)) & 0xff] ?? 0);
   return (remainder ^ 0xffff_ffff) >>> 0;
 }

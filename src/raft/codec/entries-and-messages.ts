@@ -163,12 +163,12 @@ export function writeMessage(writer: ByteWriter, message: Message): ByteWriter {
         .u64(message.lastLogTerm)
         .u8(message.reason === 'transfer' ? 1 : 0);
     case 'request-vote-response':
-      return writeStanding(writer.u8(message.granted ? 1 : 0));
+      return writeLegacyStatus(writer.u8(message.granted ? 1 : 0));
     case 'pre-vote':
       return writer.u64(message.nextTerm).u64(message.lastLogIndex).u64(message.lastLogTerm);
     case 'pre-vote-response':
       writer.u64(message.nextTerm).u8(message.granted ? 1 : 0);
-      return writeStanding(writer);
+      return writeLegacyStatus(writer);
     case 'append-entries':
       writer
         .u64(message.prevLogIndex)
@@ -178,7 +178,7 @@ export function writeMessage(writer: ByteWriter, message: Message): ByteWriter {
       for (const entry of message.entries) writer.raw(entry.bytes);
       return writer;
     case 'append-entries-accepted':
-      return writeStanding(writer.u64(message.matchIndex));
+      return writeLegacyStatus(writer.u64(message.matchIndex));
     case 'append-entries-rejected':
       return writer.u64(message.prevLogIndex).u64(message.conflictTerm).u64(message.conflictIndex);
     case 'heartbeat':
@@ -218,7 +218,7 @@ function readFields(code: number, term: Term, reader: ByteReader, memory: Alloca
     }
     case KIND['request-vote-response']: {
       const granted = reader.boolean();
-      skipStanding(reader);
+      skipLegacyStatus(reader);
       return { kind: 'request-vote-response', term, granted };
     }
     case KIND['pre-vote']:
@@ -231,14 +231,14 @@ function readFields(code: number, term: Term, reader: ByteReader, memory: Alloca
       };
     case KIND['pre-vote-response']: {
       const answer = { nextTerm: readTerm(reader), granted: reader.boolean() };
-      skipStanding(reader);
+      skipLegacyStatus(reader);
       return { kind: 'pre-vote-response', term, ...answer };
     }
     case KIND['append-entries']:
       return readAppendEntries(term, reader, memory);
     case KIND['append-entries-accepted']: {
       const matchIndex = readIndex(reader);
-      skipStanding(reader);
+      skipLegacyStatus(reader);
       return { kind: 'append-entries-accepted', term, matchIndex };
     }
     case KIND['append-entries-rejected']:
@@ -282,20 +282,23 @@ function readAppendEntries(term: Term, reader: ByteReader, memory: Allocator): A
   const bytes = memory.copy(reader.raw(reader.remaining));
   const entries: Entry[] = [];
   let offset = 0;
-  let before: { readonly index: number; readonly term: number } = { index: prevLogIndex, term: prevLogTerm };
+  let previous: { readonly index: number; readonly term: number } = {
+    index: prevLogIndex,
+    term: prevLogTerm,
+  };
   for (let i = 0; i < count; i += 1) {
     const entry = decodeEntry(bytes, offset);
-    if (entry.index !== before.index + 1)
-      throw new CodecError(`entry ${entry.index} is sent to follow ${before.index}`);
-    if (entry.term < before.term || entry.term > term) {
+    if (entry.index !== previous.index + 1)
+      throw new CodecError(`entry ${entry.index} is sent to follow ${previous.index}`);
+    if (entry.term < previous.term || entry.term > term) {
       throw new CodecError(
-        `entry ${entry.index} has term ${entry.term}; from ${before.term} to ${term} is possible here`,
+        `entry ${entry.index} has term ${entry.term}; from ${previous.term} to ${term} is possible here`,
       );
     }
-    const canStayInPlace = entry.kind === 'commands' || memory === receivedEntries;
-    entries.push(canStayInPlace ? entry : decodeEntry(receivedEntries.copy(entry.bytes), 0));
+    const needsNoCopy = entry.kind === 'commands' || memory === receivedEntries;
+    entries.push(needsNoCopy ? entry : decodeEntry(receivedEntries.copy(entry.bytes), 0));
     offset += entry.bytes.byteLength;
-    before = entry;
+    previous = entry;
   }
   if (offset !== bytes.byteLength)
     throw new CodecError(`${bytes.byteLength - offset} bytes too many after the last entry`);
@@ -303,14 +306,14 @@ function readAppendEntries(term: Term, reader: ByteReader, memory: Allocator): A
 }
 
 /**
- * Writes a legacy status byte that releases 0.1 and 0.2 expect, where 1 means a trusted disk. It is always 1, because a node with an untrusted disk
- * has a new folder ID and is not a member.
+ * Writes a legacy status byte that releases 0.1 and 0.2 expect, where 1 means a trusted disk. It is always 1,
+ * because a node with an untrusted disk has a new folder ID and is not a member.
  */
-function writeStanding(writer: ByteWriter): ByteWriter {
+function writeLegacyStatus(writer: ByteWriter): ByteWriter {
   return writer.u8(1);
 }
 
-function skipStanding(reader: ByteReader): void {
+function skipLegacyStatus(reader: ByteReader): void {
   reader.boolean();
 }
 

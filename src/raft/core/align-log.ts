@@ -20,15 +20,15 @@ export function alignLogWithSnapshot(
   base: LogPosition,
   log: readonly Entry[],
 ): AlignedLog {
-  const covered = snapshot?.index ?? 0;
-  if (base.index > covered) {
+  const snapshotIndex = snapshot?.index ?? 0;
+  if (base.index > snapshotIndex) {
     invariantViolated(
-      `the log on disk begins after entry ${base.index}, and the newest snapshot ends at ${covered}: the entries between are gone`,
+      `the log on disk begins after entry ${base.index}, and the newest snapshot ends at ${snapshotIndex}: the entries between are gone`,
     );
   }
   if (snapshot === null) return { base, log, reset: null };
   const { index, term } = snapshot;
-  const termThere = index === base.index ? base.term : log[index - base.index - 1]?.term;
-  if (termThere === term) return { base, log, reset: null };
+  const termAtSnapshot = index === base.index ? base.term : log[index - base.index - 1]?.term;
+  if (termAtSnapshot === term) return { base, log, reset: null };
   return { base: { index, term }, log: [], reset: { index, term } };
 }

@@ -11,15 +11,16 @@ import type { RaftState } from './state.ts';
  * that is no longer a voter does not count itself (dissertation §4.2.2).
  */
 export function advanceCommitIndex(state: RaftState, role: Leader): void {
-  const durable = state.membership.inForce.voters.map((voter) => {
+  const durableIndexes = state.membership.inForce.voters.map((voter) => {
     if (voter === state.id) return state.durability.durableIndex;
     return role.peers.get(voter)?.matchIndex ?? NO_INDEX;
   });
-  const durableOnMajority = reachedByMajority(durable);
+  const durableOnMajority = reachedByMajority(durableIndexes);
   if (durableOnMajority <= state.commitIndex) return;
   if (state.log.termAt(durableOnMajority) === role.term) state.commitTo(durableOnMajority);
-  // Remember which voters formed this majority. Sending to the others may be deferred.
+  // Remember which voters formed this majority. New entries go to them first, and may be deferred for the
+  // others.
   role.quickest = state.membership.inForce.voters.filter(
-    (_, position) => (durable[position] ?? NO_INDEX) >= durableOnMajority,
+    (_, position) => (durableIndexes[position] ?? NO_INDEX) >= durableOnMajority,
   );
 }

@@ -10,10 +10,10 @@ export function onSnapshotTaken(
   if (meta.index > state.commitIndex) {
     invariantViolated(`a snapshot was taken at ${meta.index}, but only ${state.commitIndex} is committed`);
   }
-  const termThere = state.log.termAt(meta.index);
-  if (termThere !== undefined && termThere !== meta.term) {
+  const termAtSnapshot = state.log.termAt(meta.index);
+  if (termAtSnapshot !== undefined && termAtSnapshot !== meta.term) {
     invariantViolated(
-      `a snapshot was taken at ${meta.index} in term ${meta.term}, but that entry is of term ${termThere}`,
+      `a snapshot was taken at ${meta.index} in term ${meta.term}, but that entry is of term ${termAtSnapshot}`,
     );
   }
   if (meta.index > (state.snapshot?.index ?? -1)) state.snapshot = meta;

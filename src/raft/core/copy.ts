@@ -1,4 +1,7 @@
-/* Serializes a core's state as JSON. Of the log it includes only the terms, not the entries' contents or sizes. */
+/*
+ * Helpers that serialize a core's state as JSON for `Raft.copy`, so that a recorded run can be replayed from
+ * it. Of the log the JSON includes only the terms, not the entries' contents or sizes.
+ */
 
 import type { LogIndex, Term } from './ids.ts';
 import { ReadRounds } from './read-rounds.ts';
@@ -16,7 +19,10 @@ export function jsonReplacer(_key: string, value: unknown): unknown {
   return value instanceof Set ? { set: [...value] } : value;
 }
 
-/** The reviver for `JSON.parse`, which restores maps, sets and `ReadRounds`. */
+/**
+ * The reviver for `JSON.parse`. It restores maps, sets, and a leader's `ReadRounds`, which it recognizes by
+ * the field `confirmedSeq`.
+ */
 export function jsonReviver(_key: string, value: unknown): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
   if ('map' in value) return new Map(value.map as [unknown, unknown][]);

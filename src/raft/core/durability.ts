@@ -23,21 +23,23 @@ interface Staged {
   readonly entries: Entry[];
 }
 
-const NO_TICKET = ticket(0);
+/** Precedes the first write, so it always counts as confirmed. */
+const NO_WRITE = ticket(0);
 
 /**
- * Tracks which writes were requested and which the disk has confirmed. Each write has a *ticket*, an increasing sequence number. Confirmations are
- * matched by ticket, never by index or term, so that an old confirmation cannot count for entries that were overwritten later.
+ * Tracks which writes were requested and which the disk has confirmed. Each write has an increasing sequence
+ * number, which effects and recordings call `ticket`. Confirmations are matched by that number, never by
+ * index or term, so that an old confirmation cannot count for entries that were overwritten later.
  */
 export class Durability {
-  #issued = NO_TICKET;
-  #confirmed = NO_TICKET;
+  #issued = NO_WRITE;
+  #confirmed = NO_WRITE;
   #open: OpenWrite[] = [];
   #staged: Staged | null = null;
   #durableIndex: LogIndex;
   #hardState: HardState;
-  #termTicket = NO_TICKET;
-  #voteTicket = NO_TICKET;
+  #termWriteSeq = NO_WRITE;
+  #voteWriteSeq = NO_WRITE;
   #ticks = 0;
 
   constructor(hardState: HardState, lastIndex: LogIndex) {
@@ -45,7 +47,10 @@ export class Durability {
     this.#durableIndex = lastIndex;
   }
 
-  /** Omits `#staged`, which is always null between steps. */
+  /**
+   * Returns the state for recordings, so the keys must not change. Omits `#staged`, which is always null
+   * between steps.
+   */
   toJSON() {
     return {
       issued: this.#issued,
@@ -53,8 +58,8 @@ export class Durability {
       open: this.#open,
       durableIndex: this.#durableIndex,
       hardState: this.#hardState,
-      termTicket: this.#termTicket,
-      voteTicket: this.#voteTicket,
+      termTicket: this.#termWriteSeq,
+      voteTicket: this.#voteWriteSeq,
       ticks: this.#ticks,
     };
   }
@@ -66,8 +71,8 @@ export class Durability {
     this.#open = copy.open;
     this.#durableIndex = copy.durableIndex;
     this.#hardState = copy.hardState;
-    this.#termTicket = copy.termTicket;
-    this.#voteTicket = copy.voteTicket;
+    this.#termWriteSeq = copy.termTicket;
+    this.#voteWriteSeq = copy.voteTicket;
     this.#ticks = copy.ticks;
   }
 
@@ -76,14 +81,17 @@ export class Durability {
     return this.#durableIndex;
   }
 
-  /** The ticket of the write that makes the current term durable. */
+  /** The sequence number of the write that makes the current term durable. */
   get termTicket(): Ticket {
-    return this.#termTicket;
+    return this.#termWriteSeq;
   }
 
-  /** The ticket of the write that makes the current term and vote durable, along with all earlier writes. */
+  /**
+   * The sequence number of the write that makes the current term and vote durable, along with all earlier
+   * writes.
+   */
   get voteTicket(): Ticket {
-    return this.#voteTicket;
+    return this.#voteWriteSeq;
   }
 
   /** The age in ticks of the oldest unconfirmed write, or 0 if there is none. */
@@ -96,21 +104,21 @@ export class Durability {
     this.#ticks += 1;
   }
 
-  isConfirmed(ticket: Ticket): boolean {
-    return ticket <= this.#confirmed;
+  isConfirmed(seq: Ticket): boolean {
+    return seq <= this.#confirmed;
   }
 
-  /** Returns the ticket of the write that makes this entry durable. */
+  /** Returns the sequence number of the write that makes this entry durable. */
   ticketFor(index: LogIndex): Ticket {
-    if (index <= this.#durableIndex) return NO_TICKET;
+    if (index <= this.#durableIndex) return NO_WRITE;
     const write = this.#open.find((write) => write.upTo >= index);
     return write?.ticket ?? invariantViolated(`the disk was never asked for entry ${index}`);
   }
 
   stageHardState(hardState: HardState): void {
     const staged = this.#stage();
-    if (hardState.term > this.#hardState.term) this.#termTicket = staged.write.ticket;
-    this.#voteTicket = staged.write.ticket;
+    if (hardState.term > this.#hardState.term) this.#termWriteSeq = staged.write.ticket;
+    this.#voteWriteSeq = staged.write.ticket;
     this.#hardState = hardState;
     staged.hardState = hardState;
   }
@@ -150,7 +158,10 @@ export class Durability {
     return { kind: 'persist', ticket: write.ticket, hardState, reset, truncateFrom, entries };
   }
 
-  /** The disk has confirmed everything up to this ticket. A late or repeated confirmation changes nothing. */
+  /**
+   * Records that the disk has confirmed all writes up to this sequence number. A late or repeated
+   * confirmation changes nothing.
+   */
   confirm(upTo: Ticket): void {
     if (upTo > this.#issued)
       invariantViolated(`the disk confirmed ticket ${upTo}, but only ${this.#issued} were issued`);
@@ -162,6 +173,7 @@ export class Durability {
     if (last !== undefined && last.upTo > this.#durableIndex) this.#durableIndex = last.upTo;
   }
 
+  /** Returns this step's staged write, and starts one with the next sequence number if there is none. */
   #stage(): Staged {
     if (this.#staged !== null) return this.#staged;
     this.#issued = ticket(this.#issued + 1);

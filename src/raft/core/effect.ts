@@ -9,7 +9,10 @@ import type { LogPosition, SnapshotMeta } from './snapshot-meta.ts';
 export interface HardState {
   readonly term: Term;
   readonly votedFor: NodeId | null;
-  /** Always `voting`, because a server whose disk has lost data rejoins as a different server. */
+  /**
+   * The server's voting status. It is always `voting`, because a server whose disk has lost data rejoins as a
+   * different server.
+   */
   readonly standing: Standing;
 }
 
@@ -38,7 +41,10 @@ export type ChangeRefusal =
   | 'transferring'
   /** An earlier change is not committed yet, and only one is allowed at a time (dissertation §4.1). */
   | 'another-change-under-way'
-  /** No entry of this leader's term is committed yet, which makes a change unsafe (see `refusalOf`). Or too few voters have responded to it yet. */
+  /**
+   * No entry of this leader's term is committed yet, which makes a change unsafe (see
+   * `membership-leader.ts`). Or too few voters have responded to it yet.
+   */
   | 'leader-too-new'
   /** More than one voter would be added or removed (dissertation §4.1). */
   | 'too-many-at-once'
@@ -48,11 +54,15 @@ export type ChangeRefusal =
   | 'too-few-would-count';
 export type ReadFailure = 'no-leader' | 'leadership-lost' | 'refused-by-leader' | 'timed-out' | 'too-many';
 
-/** An action that the core asks the driver to perform. Effects must be performed in order. */
+/**
+ * An action that the Raft core, which does no I/O, returns for its caller (the driver) to perform. Effects
+ * must be performed in order.
+ */
 export type Effect =
   | { readonly kind: 'send'; readonly to: NodeId; readonly message: Message }
   /**
-   * Write this atomically and durably, then send the input `persisted` with the ticket. The order is:
+   * Write this atomically and durably, then send the input `persisted` with the same `ticket`, which is the
+   * write's sequence number. The order is:
    * 1. `reset`: drop every entry. The log continues after this position, which a snapshot covers.
    * 2. `truncateFrom`: drop every entry from this index on.
    * 3. `entries`: append them.

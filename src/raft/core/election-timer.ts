@@ -11,8 +11,12 @@ export function drawElectionTimer({ electionTicks, random }: RaftOptions): Elect
   return { elapsedTicks: 0, timeoutTicks: electionTicks + random.below(electionTicks) };
 }
 
-/** The interval between the first pre-vote rounds while the leader is suspected to be down. */
+/**
+ * The interval between the first pre-vote rounds while the leader is suspected to be down. A leader is
+ * suspected when its connection was reset and a new one was refused.
+ */
 const RETRY_TICKS = 2;
+/** The number of rounds after which that interval starts to double. */
 const QUICK_ROUNDS = 4;
 
 /**

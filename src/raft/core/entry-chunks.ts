@@ -2,9 +2,9 @@ import { sizeOf, withoutContent, type Entry } from './entry.ts';
 import { invariantViolated } from './errors.ts';
 
 /** Entries per chunk. Dropping the front of the log clears at most this many entries one by one. */
-const CHUNK = 1024;
+const CHUNK_SIZE = 1024;
 
-/** The entries whose positions (index - 1) start at `number * CHUNK`. */
+/** Up to `CHUNK_SIZE` consecutive entries. The first slot belongs to the index `number * CHUNK_SIZE + 1`. */
 interface Chunk {
   readonly number: number;
   /** Null where an entry was dropped, so that the chunk does not keep its bytes alive. */
@@ -44,17 +44,17 @@ export class EntryChunks {
 
   at(index: number): Entry | undefined {
     if (index <= this.#base || index > this.#last) return undefined;
-    return this.#chunkOf(index).entries[(index - 1) % CHUNK] ?? undefined;
+    return this.#chunkOf(index).entries[(index - 1) % CHUNK_SIZE] ?? undefined;
   }
 
   push(entry: Entry): void {
     const bytesUpTo = this.#bytesUpTo(this.#last) + sizeOf(entry);
     const position = entry.index - 1;
     let chunk = this.#chunks.at(-1);
-    if (chunk === undefined || chunk.number !== Math.floor(position / CHUNK)) {
-      // Chunks start at multiples of `CHUNK`, so pad the slots before the very first entry.
-      chunk = { number: Math.floor(position / CHUNK), entries: [], bytesUpTo: [] };
-      for (let empty = 0; empty < position % CHUNK; empty += 1) {
+    if (chunk === undefined || chunk.number !== Math.floor(position / CHUNK_SIZE)) {
+      // Chunks start at multiples of `CHUNK_SIZE`, so pad the slots before the very first entry.
+      chunk = { number: Math.floor(position / CHUNK_SIZE), entries: [], bytesUpTo: [] };
+      for (let empty = 0; empty < position % CHUNK_SIZE; empty += 1) {
         chunk.entries.push(null);
         chunk.bytesUpTo.push(0);
       }
@@ -79,7 +79,7 @@ export class EntryChunks {
   release(index: number): void {
     for (let next = this.#released + 1; next <= index; next += 1) {
       const { entries } = this.#chunkOf(next);
-      const position = (next - 1) % CHUNK;
+      const position = (next - 1) % CHUNK_SIZE;
       const entry = entries[position];
       if (entry?.kind === 'commands') entries[position] = withoutContent(entry);
     }
@@ -104,7 +104,7 @@ export class EntryChunks {
     if (index >= this.#last) return;
     this.#last = index;
     for (let chunk = this.#chunks.at(-1); chunk !== undefined; chunk = this.#chunks.at(-1)) {
-      const keep = index - chunk.number * CHUNK;
+      const keep = index - chunk.number * CHUNK_SIZE;
       if (keep > 0) {
         chunk.entries.length = Math.min(keep, chunk.entries.length);
         chunk.bytesUpTo.length = chunk.entries.length;
@@ -120,12 +120,12 @@ export class EntryChunks {
     if (index > this.#last)
       invariantViolated(`entries up to ${index} are to be dropped, but the log ends at ${this.#last}`);
     this.#bytesUpToBase = this.#bytesUpTo(index);
-    const whole = this.#chunks.findIndex((chunk) => (chunk.number + 1) * CHUNK > index);
-    this.#chunks.splice(0, whole === -1 ? this.#chunks.length : whole);
+    const firstKeptChunk = this.#chunks.findIndex((chunk) => (chunk.number + 1) * CHUNK_SIZE > index);
+    this.#chunks.splice(0, firstKeptChunk === -1 ? this.#chunks.length : firstKeptChunk);
     const first = this.#chunks[0];
     if (first !== undefined) {
-      const from = Math.max(0, this.#base - first.number * CHUNK);
-      first.entries.fill(null, from, index - first.number * CHUNK);
+      const from = Math.max(0, this.#base - first.number * CHUNK_SIZE);
+      first.entries.fill(null, from, index - first.number * CHUNK_SIZE);
     }
     this.#base = index;
     this.#released = Math.max(this.#released, index);
@@ -134,14 +134,15 @@ export class EntryChunks {
   #bytesUpTo(index: number): number {
     if (index <= this.#base) return this.#bytesUpToBase;
     return (
-      this.#chunkOf(Math.min(index, this.#last)).bytesUpTo[(Math.min(index, this.#last) - 1) % CHUNK] ?? 0
+      this.#chunkOf(Math.min(index, this.#last)).bytesUpTo[(Math.min(index, this.#last) - 1) % CHUNK_SIZE] ??
+      0
     );
   }
 
   #chunkOf(index: number): Chunk {
     const first = this.#chunks[0]?.number ?? 0;
     return (
-      this.#chunks[Math.floor((index - 1) / CHUNK) - first] ??
+      this.#chunks[Math.floor((index - 1) / CHUNK_SIZE) - first] ??
       invariantViolated(`no chunk holds entry ${index}`)
     );
   }

@@ -16,17 +16,17 @@ export class DiskForgotError extends RaftInvariantError {}
  */
 export class DifferentHistoryError extends DiskForgotError {}
 
-/** Throws `DifferentHistoryError`. `what` is the evidence that this log differs from the cluster's. */
-export function throwDifferentHistory(what: string): never {
-  throw new DifferentHistoryError(what);
+/** Throws `DifferentHistoryError`. `message` gives the evidence that this log differs from the cluster's. */
+export function throwDifferentHistory(message: string): never {
+  throw new DifferentHistoryError(message);
 }
 
-/** Throws `DiskForgotError`. `what` describes the confirmed data that this node lost. */
-export function throwDiskForgot(what: string): never {
-  throw new DiskForgotError(what);
+/** Throws `DiskForgotError`. `message` describes the confirmed data that this node lost. */
+export function throwDiskForgot(message: string): never {
+  throw new DiskForgotError(message);
 }
 
-/** Throws `RaftInvariantError`. `what` describes the violated invariant. */
-export function invariantViolated(what: string): never {
-  throw new RaftInvariantError(what);
+/** Throws `RaftInvariantError`. `message` describes the violated invariant. */
+export function invariantViolated(message: string): never {
+  throw new RaftInvariantError(message);
 }

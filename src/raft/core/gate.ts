@@ -5,7 +5,10 @@ import type { Message } from './messages.ts';
 /** Above this many withheld messages, read requests and responses are dropped, as a network might drop them. The reader retries. */
 const MAX_WITHHELD_WITH_READS = 10_000;
 
-/** A message that waits until the disk confirms the write with this ticket (sequence number). */
+/**
+ * A message that waits until the disk confirms the write with the sequence number `ticket`. Recordings store
+ * these field names.
+ */
 interface Withheld {
   readonly ticket: Ticket;
   readonly to: NodeId;
@@ -19,18 +22,19 @@ interface Withheld {
 export class Gate {
   #withheld: Withheld[] = [];
 
-  withhold(ticket: Ticket, to: NodeId, message: Message): void {
-    if (isAboutRead(message) && this.#withheld.length >= MAX_WITHHELD_WITH_READS) return;
-    const duplicateIndex = isAboutRead(message)
+  withhold(seq: Ticket, to: NodeId, message: Message): void {
+    if (isReadMessage(message) && this.#withheld.length >= MAX_WITHHELD_WITH_READS) return;
+    const duplicateIndex = isReadMessage(message)
       ? -1
       : this.#withheld.findIndex(
-          (held) => held.ticket === ticket && held.to === to && held.message.kind === message.kind,
+          (held) => held.ticket === seq && held.to === to && held.message.kind === message.kind,
         );
-    // Keep one message per kind, peer and ticket, so that a stalled disk does not accumulate a response for every heartbeat.
-    if (duplicateIndex === -1) this.#withheld.push({ ticket, to, message });
+    // Keep one message per kind, peer and write, so that a stalled disk does not accumulate a response for
+    // every heartbeat.
+    if (duplicateIndex === -1) this.#withheld.push({ ticket: seq, to, message });
     else
       this.#withheld[duplicateIndex] = {
-        ticket,
+        ticket: seq,
         to,
         message: supersedingMessage(this.#withheld[duplicateIndex]?.message, message),
       };
@@ -62,8 +66,9 @@ export class Gate {
 }
 
 /**
- * Returns the ticket that must be confirmed before this message is sent. Every message waits until its term is durable. A granted vote or a
- * candidate's RequestVote also waits for the vote, and an acceptance waits for the accepted entries.
+ * Returns the sequence number of the write that must be confirmed before this message is sent. Every message
+ * waits until its term is durable. A granted vote or a candidate's RequestVote also waits for the vote, and
+ * an acceptance waits for the accepted entries.
  */
 export function requiredTicket(message: Message, durability: Durability): Ticket {
   switch (message.kind) {
@@ -72,8 +77,8 @@ export function requiredTicket(message: Message, durability: Durability): Ticket
     case 'request-vote-response':
       return message.granted ? durability.voteTicket : durability.termTicket;
     case 'append-entries-accepted': {
-      const entries = durability.ticketFor(message.matchIndex);
-      return entries > durability.termTicket ? entries : durability.termTicket;
+      const entriesSeq = durability.ticketFor(message.matchIndex);
+      return entriesSeq > durability.termTicket ? entriesSeq : durability.termTicket;
     }
     case 'pre-vote':
     case 'pre-vote-response':
@@ -91,7 +96,7 @@ export function requiredTicket(message: Message, durability: Durability): Ticket
 }
 
 /** Read requests and responses have IDs, so each one matters. For other kinds, the newest message is enough. */
-const isAboutRead = ({ kind }: Message): boolean =>
+const isReadMessage = ({ kind }: Message): boolean =>
   kind === 'read-index-request' || kind === 'read-index-response';
 
 function supersedingMessage(held: Message | undefined, message: Message): Message {

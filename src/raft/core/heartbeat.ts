@@ -3,9 +3,12 @@ import type { Peer } from './progress.ts';
 import type { Leader } from './role.ts';
 import type { RaftState } from './state.ts';
 
-/** Sends one heartbeat (§5.2). It carries the newest read round, and the commit index capped at this follower's `matchIndex`. */
+/**
+ * Sends one heartbeat (§5.2). It carries the number of the newest round of leadership checks for reads (see
+ * `ReadRounds`), and the commit index capped at this follower's `matchIndex`.
+ */
 export function sendHeartbeat(state: RaftState, role: Leader, peer: Peer): void {
-  const commitIndex = knownCommitIndex(state, peer);
+  const commitIndex = commitIndexFor(state, peer);
   state.send(peer.id, {
     kind: 'heartbeat',
     term: role.term,
@@ -19,12 +22,15 @@ export function broadcastHeartbeats(state: RaftState, role: Leader): void {
   for (const peer of role.peers.values()) sendHeartbeat(state, role, peer);
 }
 
-/** Sends the new commit index to followers that did not get it with an AppendEntries, because their clients are waiting for it. */
+/**
+ * Sends the new commit index to followers that did not get it with an AppendEntries, because their clients
+ * are waiting for it. `commitTold` is the highest commit index that a follower was sent.
+ */
 export function broadcastCommit(state: RaftState, role: Leader): void {
   for (const peer of role.peers.values()) {
-    if (knownCommitIndex(state, peer) > peer.commitTold) sendHeartbeat(state, role, peer);
+    if (commitIndexFor(state, peer) > peer.commitTold) sendHeartbeat(state, role, peer);
   }
 }
 
-const knownCommitIndex = (state: RaftState, peer: Peer): LogIndex =>
+const commitIndexFor = (state: RaftState, peer: Peer): LogIndex =>
   state.commitIndex < peer.matchIndex ? state.commitIndex : peer.matchIndex;

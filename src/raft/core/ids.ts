@@ -4,14 +4,17 @@ export type { NodeId } from '../../base/ordered-log.ts';
 
 declare const termBrand: unique symbol;
 declare const logIndexBrand: unique symbol;
-declare const ticketBrand: unique symbol;
+declare const writeSeqBrand: unique symbol;
 
 /** A Raft term (§5.1). 0 before the first election; at most 2^53 - 1, in 8 bytes on the wire and on disk. */
 export type Term = number & { readonly [termBrand]: true };
 /** A position in the log. The first entry has index 1; 0 stands for "before the first". */
 export type LogIndex = number & { readonly [logIndexBrand]: true };
-/** The strictly increasing number of a write that the core requests. Confirming a ticket also confirms all earlier ones. */
-export type Ticket = number & { readonly [ticketBrand]: true };
+/**
+ * A write sequence number: the strictly increasing number of a write that the core requests. Confirming one
+ * also confirms all earlier ones. The public API and recordings call it a `ticket`.
+ */
+export type Ticket = number & { readonly [writeSeqBrand]: true };
 
 const checkWholeNumber = (what: string, n: number): number => {
   if (!Number.isSafeInteger(n) || n < 0)
@@ -19,7 +22,7 @@ const checkWholeNumber = (what: string, n: number): number => {
   return n;
 };
 
-/** `term`, `logIndex` and `ticket` throw `RaftInvariantError` unless `n` is a non-negative safe integer. */
+/** `term`, `logIndex` and `writeSeq` throw `RaftInvariantError` unless `n` is a non-negative safe integer. */
 export const term = (n: number): Term => checkWholeNumber('a term', n) as Term;
 export const logIndex = (n: number): LogIndex => checkWholeNumber('a log index', n) as LogIndex;
 export const ticket = (n: number): Ticket => checkWholeNumber('a ticket', n) as Ticket;

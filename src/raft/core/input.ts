@@ -4,7 +4,7 @@ import type { LogIndex, NodeId, Term, Ticket } from './ids.ts';
 import type { Message } from './messages.ts';
 import type { SnapshotMeta } from './snapshot-meta.ts';
 
-/** An event that the driver passes to the core, one at a time. */
+/** An event that the driver (the code that does the I/O) passes to the Raft core, one at a time. */
 export type Input =
   /** One tick of the driver's clock has passed. All of the core's timings are counted in ticks. */
   | { readonly kind: 'tick' }
@@ -18,11 +18,12 @@ export type Input =
       readonly awaited?: 'here' | 'anywhere';
     }
   /**
-   * A client of this follower is waiting, so send it the missing entries and the commit index now. With null, send the deferred entries to all
-   * followers, because the expected majority has not responded yet.
+   * A client of this follower is waiting, so send it the missing entries and the commit index now. A leader
+   * may otherwise defer them until the next tick. With null, send the deferred entries to all followers,
+   * because the expected majority has not responded yet.
    */
   | { readonly kind: 'hurry'; readonly to: NodeId | null }
-  /** Everything up to this ticket is on disk. */
+  /** All writes up to the sequence number `ticket` are on disk. */
   | { readonly kind: 'persisted'; readonly ticket: Ticket }
   /** Ask for a ReadIndex; answered by `read-ready` or `read-failed`. */
   | { readonly kind: 'read'; readonly id: ReadId }

@@ -27,7 +27,10 @@ import type { RaftState } from './state.ts';
 import { continueTransfer, tickTransfer } from './transfer.ts';
 import { countResponsive } from './voters.ts';
 
-/** The extra election timeouts that a leader with stalled reads gives the others to elect a successor. */
+/**
+ * The extra election timeouts that a leader with stalled log reads waits after stepping down, so that the
+ * others can elect a successor.
+ */
 const ABSTAIN_TIMEOUTS = 4;
 
 /** Becomes leader, appends the term's noop (§8) and sends it to all peers, which also announces the new leader. */
@@ -68,8 +71,9 @@ export function tickLeader(state: RaftState, role: Leader): void {
 }
 
 /**
- * Steps down if the other voters can form a majority without this node. It then delays its own campaign,
- * because its log may be the longest and would win again.
+ * Handles a disk that does not return entries that a follower needs. The leader steps down if the other
+ * voters can form a majority without it. It then delays its own campaign, because its log may be the longest
+ * and would win again.
  */
 export function onLogReadsStalled(state: RaftState): void {
   const { role, membership, options } = state;

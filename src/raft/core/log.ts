@@ -19,7 +19,10 @@ export class Log implements LogView {
   #entries: EntryChunks;
   readonly #measured: (value: number) => number;
 
-  /** `baseTimeMs` is the cluster time of the entry at the base, in milliseconds. For `measured`, see `RaftOptions`. */
+  /**
+   * `baseTimeMs` is the cluster time of the entry at the base, in milliseconds. Every result that depends on
+   * entry sizes passes through `measured`, so that it can be recorded and replayed (see `RaftOptions`).
+   */
   constructor(
     entries: readonly Entry[],
     base: LogPosition = ORIGIN,
@@ -76,13 +79,13 @@ export class Log implements LogView {
   }
 
   entryAt(index: LogIndex): Entry {
-    return this.#entries.at(index) ?? invariantViolated(`no entry at ${index}: ${this.#extent()}`);
+    return this.#entries.at(index) ?? invariantViolated(`no entry at ${index}: ${this.#describeRange()}`);
   }
 
   slice(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
     if (from > to) return [];
     if (from <= this.#base.index || to > this.lastIndex)
-      invariantViolated(`no entries ${from} to ${to}: ${this.#extent()}`);
+      invariantViolated(`no entries ${from} to ${to}: ${this.#describeRange()}`);
     // Binary search for the last entry that fits into `maxBytes`.
     let last: number = from;
     for (let high: number = to; last < high;) {
@@ -192,7 +195,7 @@ export class Log implements LogView {
     return this.#entries.at(this.#entries.last);
   }
 
-  #extent(): string {
+  #describeRange(): string {
     return `the log goes from ${this.#base.index + 1} to ${this.lastIndex}`;
   }
 }

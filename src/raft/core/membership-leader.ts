@@ -21,7 +21,7 @@ export function changeMembers(
   { payload, clusterTimeMs }: Extract<Input, { kind: 'change-members' }>,
 ): void {
   const { role } = state;
-  const reason = role.kind === 'leader' ? refusalOf(state, role, payload) : 'not-leader';
+  const reason = role.kind === 'leader' ? changeRefusalReason(state, role, payload) : 'not-leader';
   if (role.kind !== 'leader' || reason !== null) {
     state.emit({ kind: 'change-refused', reason: reason ?? 'not-leader' });
     return;
@@ -51,15 +51,16 @@ export function setGuests(state: RaftState, ids: readonly NodeId[]): void {
 }
 
 /**
- * Stops replicating to a removed node once it was sent the commit of its removal, is unreachable, or would need a snapshot. Removed nodes get no
- * snapshots. Call this last in a step.
+ * Stops replicating to a removed node once it was sent the commit of its removal, is unreachable, or would
+ * need a snapshot. Removed nodes get no snapshots. `leavingAt` is the index of the removal. Call this last in
+ * a step.
  */
 export function dropRemovedPeers(state: RaftState, role: Leader): void {
   for (const peer of role.peers.values()) {
     const { id, leavingAt, commitTold, ticksSinceHeard, progress } = peer;
     if (leavingAt === null || leavingAt > state.commitIndex) continue;
-    const cannotLearn = progress.kind !== 'snapshot' && needsSnapshot(state, peer);
-    if (commitTold >= leavingAt || cannotLearn || ticksSinceHeard >= state.options.electionTicks)
+    const wouldNeedSnapshot = progress.kind !== 'snapshot' && needsSnapshot(state, peer);
+    if (commitTold >= leavingAt || wouldNeedSnapshot || ticksSinceHeard >= state.options.electionTicks)
       role.peers.delete(id);
   }
 }
@@ -76,11 +77,13 @@ export function stepDownIfRemoved(state: RaftState, role: Leader): void {
   becomeFollower(state, state.term, null, 'removed');
 }
 
-function refusalOf(state: RaftState, role: Leader, payload: Uint8Array): ChangeRefusal | null {
+/** Returns why this membership change is not allowed now, or null if it is. */
+function changeRefusalReason(state: RaftState, role: Leader, payload: Uint8Array): ChangeRefusal | null {
   if (role.transfer !== null) return 'transferring';
   if (!state.membershipCommitted) return 'another-change-under-way';
-  // Until an entry of this term is committed, an earlier leader's change that is missing here could still be committed. The two memberships could
-  // then differ by two voters, and have disjoint majorities (the bug of 2015).
+  // Until an entry of this term is committed, an earlier leader's change that is missing here could still be
+  // committed. The two memberships could then differ by two voters, and have disjoint majorities. This is the
+  // bug in single-server changes that Ongaro reported in 2015.
   if (state.commitIndex < role.noopIndex) return 'leader-too-new';
   const before = state.membership.inForce.voters;
   const after = votersOf(state.options.readMembership(payload));

@@ -19,7 +19,7 @@ const NO_MEMBERS: Configuration = { index: NO_INDEX, members: [], voters: [] };
 export class MembershipTracker {
   readonly #self: NodeId;
   readonly #read: ReadMembership;
-  /** The last one that is known to be committed, and all that follow it in the log. */
+  /** The last membership that is known to be committed, and all that follow it in the log. */
   #configurations: Configuration[] = [];
   #others: readonly NodeId[] = [];
 
@@ -27,8 +27,8 @@ export class MembershipTracker {
     this.#self = self;
     this.#read = read;
     this.reset(snapshot);
-    const known = snapshot?.index ?? NO_INDEX;
-    for (let index = logIndex(known + 1); index <= log.lastIndex; index = logIndex(index + 1)) {
+    const snapshotIndex = snapshot?.index ?? NO_INDEX;
+    for (let index = logIndex(snapshotIndex + 1); index <= log.lastIndex; index = logIndex(index + 1)) {
       this.appended([log.entryAt(index)]);
     }
   }

@@ -22,8 +22,10 @@ export const votersOf = ({ members }: Membership): readonly NodeId[] =>
 export type ReadMembership = (payload: Uint8Array) => Membership;
 
 /**
- * Whether a node is a member with its current data folder. A `recovering` node has a new or emptied folder, and has not been readmitted yet.
- * The core assumes that a server never loses data, because a node with another folder counts as another server (see `NodeCore`). So the core fills in
- * `voting` wherever earlier releases expect this value.
+ * Whether a node is a member with its current data folder. A `recovering` node has a new or emptied folder,
+ * and has not been readmitted yet. The public API calls this `Standing`, and fields of this type `standing`.
+ *
+ * The core assumes that a server never loses data, because a node with another folder counts as another
+ * server (see `NodeCore`). So the core fills in `voting` wherever earlier releases expect this value.
  */
 export type Standing = 'voting' | 'recovering';

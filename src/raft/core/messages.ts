@@ -16,7 +16,7 @@ export interface RequestVoteResponse {
   readonly kind: 'request-vote-response';
   readonly term: Term;
   readonly granted: boolean;
-  /** Obsolete. Neither set nor read. */
+  /** The sender's voting status in earlier releases. Obsolete: neither set nor read. */
   readonly standing?: Standing;
 }
 
@@ -41,7 +41,7 @@ export interface PreVoteResponse {
    */
   readonly nextTerm: Term;
   readonly granted: boolean;
-  /** Obsolete. Neither set nor read. */
+  /** The sender's voting status in earlier releases. Obsolete: neither set nor read. */
   readonly standing?: Standing;
 }
 
@@ -64,7 +64,7 @@ export interface AppendEntriesAccepted {
    * entries, or in response to a snapshot, it is the follower's commit index.
    */
   readonly matchIndex: LogIndex;
-  /** Obsolete. Neither set nor read. */
+  /** The sender's voting status in earlier releases. Obsolete: neither set nor read. */
   readonly standing?: Standing;
 }
 

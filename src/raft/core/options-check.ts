@@ -24,14 +24,14 @@ export function assertOptions(options: RaftOptions): void {
 
 /** Throws unless the log continues from the snapshot or overlaps it. `alignLogWithSnapshot` ensures that beforehand. */
 function assertSnapshotFits({ snapshot, base, log }: RaftOptions): void {
-  const covered = snapshot?.index ?? NO_INDEX;
-  if (base.index > covered)
-    invariantViolated(`the log begins after ${base.index}, beyond the snapshot at ${covered}`);
+  const snapshotIndex = snapshot?.index ?? NO_INDEX;
+  if (base.index > snapshotIndex)
+    invariantViolated(`the log begins after ${base.index}, beyond the snapshot at ${snapshotIndex}`);
   if (snapshot === null) return;
-  const termThere = covered === base.index ? base.term : log[covered - base.index - 1]?.term;
-  if (termThere !== snapshot.term) {
+  const termAtSnapshot = snapshotIndex === base.index ? base.term : log[snapshotIndex - base.index - 1]?.term;
+  if (termAtSnapshot !== snapshot.term) {
     invariantViolated(
-      `the snapshot ends with entry ${covered} of term ${snapshot.term}; the log has ${termThere ?? 'none'} there`,
+      `the snapshot ends with entry ${snapshotIndex} of term ${snapshot.term}; the log has ${termAtSnapshot ?? 'none'} there`,
     );
   }
 }

@@ -7,7 +7,7 @@ import type { LogPosition, SnapshotMeta } from './snapshot-meta.ts';
 import type { Input } from './input.ts';
 import type { StateCopy } from './state.ts';
 
-/** The settings and initial state of a core. Times are in ticks. */
+/** The settings and initial state of a Raft core. Times are in ticks of the caller's clock. */
 export interface RaftOptions {
   /**
    * The ID of this server, which is tied to the contents of its disk. A server that has lost any confirmed data must return under a new ID, and be
@@ -32,11 +32,17 @@ export interface RaftOptions {
   readonly base: LogPosition;
   /** The entries after `base`, as found on disk. */
   readonly log: readonly Entry[];
-  /** Resumes from this result of `Raft.copy`. `log`, `base`, `snapshot` and `hardState` must match it. */
+  /**
+   * Resumes from this serialized state, the parsed result of `Raft.copy`. `log`, `base`, `snapshot` and
+   * `hardState` must match it.
+   */
   readonly copy?: StateCopy;
-  /** Called with each input before the core processes it, so that the input can be recorded. */
+  /** A hook for recording. It is called with each input before the core processes it. */
   readonly hears?: (input: Input) => void;
-  /** Called with every number that depends on entry sizes. The core uses the returned value. A recording stores these values, and a replay supplies them. */
+  /**
+   * A hook for recording and replay. It is called with every number that depends on entry sizes, and the core
+   * uses the returned value. A recording stores these values, and a replay supplies them.
+   */
   readonly measured?: (value: number) => number;
   /** Uncommitted bytes above which a leader refuses proposals. */
   readonly maxUncommittedBytes: number;

@@ -17,7 +17,10 @@ export type Progress =
   | { readonly kind: 'replicate'; ticksWithoutAck: number }
   | { readonly kind: 'snapshot'; readonly sent: LogPosition };
 
-/** What a leader knows of one follower (Figure 2, volatile state on leaders). */
+/**
+ * A leader's state for one follower (Figure 2, volatile state on leaders). Recordings store these field
+ * names.
+ */
 export interface Peer {
   readonly id: NodeId;
   /** The highest index known to be durable on the follower. Never decreases. */
@@ -37,7 +40,10 @@ export interface Peer {
   ticksSinceHeard: number;
   /** Whether it has sent this leader a vote or any other message. */
   hasAnswered: boolean;
-  /** The number of consecutive times that it rejected pipelined entries without making progress. */
+  /**
+   * Failed rounds: the number of consecutive times that it rejected pipelined entries without making
+   * progress.
+   */
   vainRounds: number;
 }
 

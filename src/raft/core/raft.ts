@@ -166,7 +166,7 @@ export class Raft {
     return this.#state.membership.isVoter(this.#state.id);
   }
 
-  /** `recovering` while this server is not a voter in the latest membership. */
+  /** The voting status. It is `recovering` while this server is not a voter in the latest membership. */
   get standing(): Standing {
     return this.isVoter ? 'voting' : 'recovering';
   }
@@ -191,7 +191,10 @@ export class Raft {
     return this.#followers.filter(({ isGuest }) => isGuest).map(progressOf);
   }
 
-  /** Whether this node leads, has uncommitted entries, and has deferred entries for some follower. */
+  /**
+   * Whether this node leads, has uncommitted entries, and has deferred ("put off") sending entries to some
+   * follower.
+   */
   get hasPutOff(): boolean {
     const { role, log, commitIndex } = this.#state;
     if (role.kind !== 'leader' || commitIndex === log.lastIndex) return false;
@@ -280,9 +283,9 @@ export class Raft {
     else tickElectionTimer(this.#state, role);
   }
 
-  #onPersisted(ticket: Ticket): void {
+  #onPersisted(seq: Ticket): void {
     const state = this.#state;
-    state.durability.confirm(ticket);
+    state.durability.confirm(seq);
     state.sendReleased();
     if (state.role.kind === 'candidate') countOwnVote(state, state.role);
     if (state.role.kind === 'leader') advanceCommitIndex(state, state.role);

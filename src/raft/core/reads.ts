@@ -9,7 +9,10 @@ import type { PendingRead, Reader } from './read-rounds.ts';
 import type { Follower, Leader, Role } from './role.ts';
 import type { RaftState } from './state.ts';
 
-/** ReadIndex (dissertation §6.4). The leader serves reads, and followers forward theirs to it. */
+/**
+ * ReadIndex (dissertation §6.4). The leader serves reads, and followers forward theirs to it. A read is
+ * served once a majority has confirmed a *round*, which is a numbered heartbeat broadcast (see `ReadRounds`).
+ */
 
 const MAX_FORWARDED_READS = 10_000;
 
@@ -44,18 +47,18 @@ export function onReadIndexRequest(state: RaftState, from: NodeId, request: Read
 
 /** Refuses explicitly, so that the follower does not have to wait for its timeout. */
 export function refuseReadIndexRequest(state: RaftState, to: NodeId, { id }: ReadIndexRequest): void {
-  answer(state, { kind: 'remote', peer: to, id }, null);
+  respondToFollower(state, { kind: 'remote', peer: to, id }, null);
 }
 
 /** Handles the leader's response to a forwarded read. A response to a read that has already failed is ignored. */
-export function onReadIndexResponse(state: RaftState, from: NodeId, answer: ReadIndexResponse): void {
+export function onReadIndexResponse(state: RaftState, from: NodeId, response: ReadIndexResponse): void {
   const { role } = state;
   if (role.kind !== 'follower' || role.leader !== from) return;
-  const waiting = role.reads.get(answer.id);
+  const waiting = role.reads.get(response.id);
   if (waiting === undefined) return;
-  role.reads.delete(answer.id);
-  if (answer.readIndex === null) fail(state, waiting.id, 'refused-by-leader');
-  else state.emit({ kind: 'read-ready', id: waiting.id, index: answer.readIndex });
+  role.reads.delete(response.id);
+  if (response.readIndex === null) fail(state, waiting.id, 'refused-by-leader');
+  else state.emit({ kind: 'read-ready', id: waiting.id, index: response.readIndex });
 }
 
 /** Serves the reads whose round a majority has confirmed. Then starts the next round, if reads are waiting for one. */
@@ -83,10 +86,10 @@ export function beginWaitingRound(role: Leader): void {
 
 /** Fails forwarded reads after an election timeout, because the request or response may have been lost. */
 export function tickForwardedReads(state: RaftState, role: Follower): void {
-  for (const [number, waiting] of role.reads) {
+  for (const [requestId, waiting] of role.reads) {
     waiting.waitedTicks += 1;
     if (waiting.waitedTicks < state.options.electionTicks) continue;
-    role.reads.delete(number);
+    role.reads.delete(requestId);
     fail(state, waiting.id, 'timed-out');
   }
 }
@@ -131,22 +134,22 @@ function forwardRead(state: RaftState, role: Follower, id: ReadId): void {
     fail(state, id, 'too-many');
     return;
   }
-  const number = state.takeReadRequestNumber();
-  role.reads.set(number, { id, waitedTicks: 0 });
-  state.send(role.leader, { kind: 'read-index-request', term: state.term, id: number });
+  const requestId = state.takeReadRequestNumber();
+  role.reads.set(requestId, { id, waitedTicks: 0 });
+  state.send(role.leader, { kind: 'read-index-request', term: state.term, id: requestId });
 }
 
 function serve(state: RaftState, { reader, readIndex }: PendingRead): void {
   if (reader.kind === 'local') state.emit({ kind: 'read-ready', id: reader.id, index: readIndex });
-  else answer(state, reader, readIndex);
+  else respondToFollower(state, reader, readIndex);
 }
 
 function refuse(state: RaftState, reader: Reader, reason: ReadFailure): void {
   if (reader.kind === 'local') fail(state, reader.id, reason);
-  else answer(state, reader, null);
+  else respondToFollower(state, reader, null);
 }
 
-function answer(
+function respondToFollower(
   state: RaftState,
   reader: Extract<Reader, { kind: 'remote' }>,
   readIndex: LogIndex | null,

@@ -51,8 +51,9 @@ export function propose(
 }
 
 /**
- * Whether this follower's new entries may be deferred until the next tick, and sent as one batch. They may if the voters that were fastest last time
- * form a majority without it. See the comment at the top of this file.
+ * Whether this follower's new entries may be deferred until the next tick, and sent as one batch. They may if
+ * the voters that were fastest last time (`quickest`) form a majority without it. See the comment at the top
+ * of this file.
  */
 function mayDefer({ log, options }: RaftState, role: Leader, peer: Peer): boolean {
   const { putOffBytes = 0 } = options;
@@ -61,7 +62,10 @@ function mayDefer({ log, options }: RaftState, role: Leader, peer: Peer): boolea
   return log.bytesBetween(logIndex(peer.nextIndex - 1), log.lastIndex) <= putOffBytes;
 }
 
-/** Sends all deferred entries. Called on every tick. */
+/**
+ * Sends all deferred entries, and makes the next entries go to all followers (`asksAll`). Called on every
+ * tick.
+ */
 export function sendDeferred(state: RaftState, role: Leader): void {
   role.asksAll = true;
   for (const peer of role.peers.values()) if (hasDeferred(state, peer)) replicateTo(state, role, peer);

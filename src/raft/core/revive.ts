@@ -9,26 +9,29 @@ import type { StateCopy } from './state.ts';
 const MAX_ENTRIES = 20_000_000;
 const NO_BYTES = new Uint8Array();
 
-/** Creates a core that resumes from the result of `Raft.copy`. `outside` holds the functions that the core calls during a step. */
+/**
+ * Creates a core that resumes from the JSON of `Raft.copy`, to replay a recording. `callbacks` holds the
+ * functions that the core calls during a step.
+ */
 export function restoreCore(
   copy: string,
-  outside: Pick<RaftOptions, 'random' | 'seal' | 'readMembership' | 'measured'>,
+  callbacks: Pick<RaftOptions, 'random' | 'seal' | 'readMembership' | 'measured'>,
 ): Raft {
   const state = JSON.parse(copy, jsonReviver) as StateCopy;
   const { settings, term, votedFor, snapshot, log } = state;
   return new Raft({
     ...settings,
-    ...outside,
+    ...callbacks,
     hardState: { term, votedFor, standing: 'voting' },
     snapshot: snapshot === null ? null : { ...snapshot, clusterTimeMs: 0, members: NO_BYTES },
     base: log.base,
-    log: entriesOf(log),
+    log: placeholderEntries(log),
     copy: state,
   });
 }
 
 /** Builds empty placeholder entries with the recorded terms, because a copy holds no entry contents. */
-function entriesOf({ base, terms }: LogOutline): readonly Entry[] {
+function placeholderEntries({ base, terms }: LogOutline): readonly Entry[] {
   const entries: Entry[] = [];
   for (const [term, upTo] of terms) {
     if (upTo - base.index > MAX_ENTRIES)

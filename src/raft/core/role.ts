@@ -4,7 +4,10 @@ import { NO_INDEX, type LogIndex, type NodeId, type Term } from './ids.ts';
 import type { Peer } from './progress.ts';
 import type { ReadRounds } from './read-rounds.ts';
 
-/** Each role holds its own state, so that this state is discarded when the role changes. */
+/**
+ * Each role holds its own state, so that this state is discarded when the role changes. Recordings store the
+ * field names of these types.
+ */
 export type Role = Follower | PreCandidate | Candidate | Leader;
 
 export interface Follower {
@@ -55,9 +58,14 @@ export interface Leader {
   /** All other members, the guests (see `Peer.isGuest`), and the removed nodes that have not been notified yet. */
   readonly peers: Map<NodeId, Peer>;
   readonly reads: ReadRounds;
-  /** The voters that formed the last commit's majority. See `mayDefer`. Empty before the first commit. */
+  /**
+   * The voters that formed the last commit's majority. New entries go to them first (see `mayDefer`). Empty
+   * before the first commit.
+   */
   quickest: readonly NodeId[];
-  /** Set on each tick. The next entries then go to all followers, which shows whose disks are fastest now. */
+  /**
+   * Whether the next entries go to all followers, which shows whose disks are fastest now. Set on each tick.
+   */
   asksAll: boolean;
   ticksSinceHeartbeat: number;
   /** The transfer in progress, or null. Proposals are refused during a transfer. */

@@ -73,6 +73,7 @@ export class RaftState {
     if (options.copy !== undefined) this.#restore(options.copy);
   }
 
+  /** Returns the state for `Raft.copy`. Recordings store these keys. */
   toJSON() {
     const { commitIndex, snapshot, suspectedLeader, log, membership, durability, gate, role } = this;
     const { id, electionTicks, heartbeatTicks, putOffBytes = 0 } = this.options;
@@ -167,11 +168,11 @@ export class RaftState {
     this.#effects.push(effect);
   }
 
-  /** Sends a message at once, or withholds it until the write that it depends on is durable. A ticket is the sequence number of a write. */
+  /** Sends a message at once, or withholds it until the write that it depends on is durable. */
   send(to: NodeId, message: Message): void {
-    const ticket = requiredTicket(message, this.durability);
-    if (this.durability.isConfirmed(ticket)) this.emit({ kind: 'send', to, message });
-    else this.gate.withhold(ticket, to, message);
+    const seq = requiredTicket(message, this.durability);
+    if (this.durability.isConfirmed(seq)) this.emit({ kind: 'send', to, message });
+    else this.gate.withhold(seq, to, message);
   }
 
   /** Sends the withheld messages whose writes are now confirmed. */

@@ -24,8 +24,8 @@ export function ticksUntilDue(state: RaftState): number {
   const { electionTicks, heartbeatTicks } = options;
   if (role.kind !== 'leader') {
     // The map is in request order, so the first read is the oldest.
-    const [oldest] = role.kind === 'follower' ? role.reads.values() : [];
-    const readTicks = oldest === undefined ? Infinity : electionTicks - oldest.waitedTicks;
+    const [oldestRead] = role.kind === 'follower' ? role.reads.values() : [];
+    const readTicks = oldestRead === undefined ? Infinity : electionTicks - oldestRead.waitedTicks;
     return Math.max(1, Math.min(role.timer.timeoutTicks - role.timer.elapsedTicks, readTicks));
   }
   for (const peer of role.peers.values()) if (hasDeferred(state, peer)) return 1;

@@ -15,7 +15,10 @@ export function startTransfer(state: RaftState, to: NodeId | null): void {
   continueTransfer(state, role);
 }
 
-/** Sends TimeoutNow once the target has the whole log. If no node was named, the target is the first that has it, and does not change after that. */
+/**
+ * Sends TimeoutNow once the target has the whole log. If no node was requested (`wished` is null), the target
+ * is the first that has it, and does not change after that.
+ */
 export function continueTransfer(state: RaftState, role: Leader): void {
   const { transfer } = role;
   if (transfer === null) return;
