@@ -1,3 +1,8 @@
+/*
+ * Part of the trace checker (`TraceChecker`), which verifies recorded runs of Raft. A trace has one line for
+ * each event, and `reject` throws for a line that breaks a rule.
+ */
+
 import type { NodeModel } from './node-model.ts';
 import type { TermLog } from './term-log.ts';
 import { reject, type TraceEntry, type TraceLine, type TraceMessage } from './trace-file.ts';
@@ -6,14 +11,19 @@ import { reject, type TraceEntry, type TraceLine, type TraceMessage } from './tr
 export class ClusterModel {
   readonly #leaders = new Map<number, string>();
   /** For each term, the log with which its leader was elected. */
-  readonly #elected = new Map<number, TermLog>();
-  /** For each term, the index and term of the entry just before its first one, as text. */
-  readonly #starts = new Map<number, string>();
-  /** The index range known to be committed, by the entries' term. */
-  readonly #committed = new Map<number, { from: number; upTo: number }>();
-  /** The last entry committed during each term, by the committing node's term. */
-  readonly #committedIn = new Map<number, TraceEntry>();
-  /** Every message that was sent, with the terms of its entries. The network may lose, delay and repeat messages, and nothing else. */
+  readonly #logsAtElection = new Map<number, TermLog>();
+  /**
+   * For each term, a description of the entry just before its first one, such as `after entry 7 of term 2`.
+   */
+  readonly #termStarts = new Map<number, string>();
+  /** For each term, the range of its entries that is known to be committed. */
+  readonly #committedRanges = new Map<number, { from: number; upTo: number }>();
+  /** For each term, the last entry that a node committed while it was in that term. */
+  readonly #lastCommittedInTerm = new Map<number, TraceEntry>();
+  /**
+   * Every message that was sent. It maps the other fields to the entries' terms, once for each variant (see
+   * `splitMessage`). The network may lose, delay and repeat messages, but not invent them.
+   */
   readonly #sent = new Map<string, string[]>();
   #commit = 0;
 
@@ -31,19 +41,20 @@ export class ClusterModel {
 
   /** Records an election, and checks Leader Completeness. Each commit repeats the check, so the order of different nodes' steps does not matter. */
   recordElection({ log, term }: NodeModel, line: TraceLine): void {
-    this.#elected.set(term, log);
-    for (const [inTerm, entry] of this.#committedIn) if (inTerm < term) assertHas(line, term, log, entry);
+    this.#logsAtElection.set(term, log);
+    for (const [inTerm, entry] of this.#lastCommittedInTerm)
+      if (inTerm < term) assertLeaderHasEntry(line, term, log, entry);
   }
 
   /** Checks Log Matching. One leader appends all entries of a term, so it is enough that each term starts at the same position in all logs. */
   checkLogMatching({ log }: NodeModel, line: TraceLine): void {
     for (const [position, [term]] of log.runs.entries()) {
-      const before = log.runs[position - 1];
-      if (before === undefined) continue;
-      const start = `after entry ${before[1]} of term ${before[0]}`;
-      const known = this.#starts.get(term) ?? start;
+      const previousRun = log.runs[position - 1];
+      if (previousRun === undefined) continue;
+      const start = `after entry ${previousRun[1]} of term ${previousRun[0]}`;
+      const known = this.#termStarts.get(term) ?? start;
       if (known !== start) reject(line, `Log Matching: term ${term} begins ${start}, and elsewhere ${known}`);
-      this.#starts.set(term, start);
+      this.#termStarts.set(term, start);
     }
   }
 
@@ -57,37 +68,43 @@ export class ClusterModel {
       const upTo = Math.min(end, commit);
       if (upTo < from) continue;
       // Terms never decrease along a log, so committed ranges of earlier terms must end before this one, and later ones must start after it.
-      for (const [other, known] of this.#committed)
-        if (other < term ? known.upTo >= from : other > term && known.from <= upTo)
+      for (const [other, known] of this.#committedRanges)
+        if ((other < term && known.upTo >= from) || (other > term && known.from <= upTo))
           reject(
             line,
             `State Machine Safety: it commits entries ${from} to ${upTo} of term ${term}, where others committed term ${other}`,
           );
-      const known = this.#committed.get(term) ?? { from, upTo };
-      this.#committed.set(term, { from: Math.min(known.from, from), upTo: Math.max(known.upTo, upTo) });
+      const known = this.#committedRanges.get(term) ?? { from, upTo };
+      this.#committedRanges.set(term, { from: Math.min(known.from, from), upTo: Math.max(known.upTo, upTo) });
       from = upTo + 1;
     }
     this.#commit = Math.max(this.#commit, commit);
-    if (inTerm === null || commit <= (this.#committedIn.get(inTerm)?.index ?? 0)) return;
+    if (inTerm === null || commit <= (this.#lastCommittedInTerm.get(inTerm)?.index ?? 0)) return;
     const entry = { index: commit, term: log.termAt(commit) ?? 0 };
-    this.#committedIn.set(inTerm, entry);
-    for (const [term, elected] of this.#elected) if (term > inTerm) assertHas(line, term, elected, entry);
+    this.#lastCommittedInTerm.set(inTerm, entry);
+    for (const [term, elected] of this.#logsAtElection)
+      if (term > inTerm) assertLeaderHasEntry(line, term, elected, entry);
   }
 
   recordSent(message: TraceMessage): void {
-    const [key, terms] = keyOf(message);
+    const [key, terms] = splitMessage(message);
     const known = this.#sent.get(key) ?? [];
     if (!known.includes(terms)) this.#sent.set(key, [...known, terms]);
   }
 
   /** Whether the message was sent. A prefix of the sent entries also matches, because a receiver with a full disk may accept only the first ones. */
   wasSent(message: TraceMessage): boolean {
-    const [key, terms] = keyOf(message);
+    const [key, terms] = splitMessage(message);
     return this.#sent.get(key)?.some((sent) => sent.startsWith(terms)) === true;
   }
 }
 
-function assertHas(line: TraceLine, leaderTerm: number, log: TermLog, { index, term }: TraceEntry): void {
+function assertLeaderHasEntry(
+  line: TraceLine,
+  leaderTerm: number,
+  log: TermLog,
+  { index, term }: TraceEntry,
+): void {
   if (index >= log.base && log.termAt(index) !== term)
     reject(
       line,
@@ -95,7 +112,8 @@ function assertHas(line: TraceLine, leaderTerm: number, log: TermLog, { index, t
     );
 }
 
-const keyOf = ({ entries = [], ...rest }: TraceMessage): readonly [string, string] => [
+/** Splits a message into a key made of its other fields, and its entries' terms as text, such as `2,2,3,`. */
+const splitMessage = ({ entries = [], ...rest }: TraceMessage): readonly [string, string] => [
   JSON.stringify(rest),
   entries.map(({ term }) => `${term},`).join(''),
 ];

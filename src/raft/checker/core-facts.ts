@@ -20,7 +20,10 @@ export interface ObservedState {
   /** The index and term just before the log's first entry. A snapshot covers everything up to there. */
   readonly base: number;
   readonly baseTerm: number;
-  /** The voters of the current membership. `standing` is `voting` if this node is one of them. */
+  /**
+   * The voters of the current membership. `standing` is the node's voting status, which is `voting` if it is
+   * one of them.
+   */
   readonly voters: readonly NodeId[];
   readonly standing: Standing;
 }
@@ -44,11 +47,11 @@ export interface CoreStart {
   readonly facts: ObservedState;
   /** The server ID, which identifies both the node and its data folder. */
   readonly server: NodeId;
-  /** The terms of the entries after the log's base. */
+  /** The term of each entry after the log's base. */
   readonly terms: readonly number[];
   /** The last index that its snapshot covers. */
   readonly snapshot: number;
-  /** The memberships in its snapshot and log, oldest first. */
+  /** The memberships ("configurations") in its snapshot and log, oldest first. */
   readonly confs: readonly { readonly index: number; readonly voters: readonly NodeId[] }[];
   /** The volatile state, if the trace begins while the core is running. */
   readonly resumes?: Resumed;
@@ -56,6 +59,7 @@ export interface CoreStart {
 
 /** Captures a core's state for the start of a trace. `age` is `running` if the core has already taken steps. */
 export function startOf(core: Raft, age: 'new' | 'running'): CoreStart {
+  // `gate` holds the outgoing messages that wait for a disk write, and `durability` the unconfirmed writes.
   const { settings, log, membership, role, durability, gate } = JSON.parse(
     core.copy(),
     jsonReviver,
@@ -63,7 +67,7 @@ export function startOf(core: Raft, age: 'new' | 'running'): CoreStart {
   const terms: number[] = [];
   for (const [term, upTo] of log.terms) while (log.base.index + terms.length < upTo) terms.push(term);
   const confs = membership.map(({ index, voters }) => ({ index, voters }));
-  const start = {
+  const start: CoreStart = {
     facts: observedStateOf(core),
     server: settings.id,
     terms,
@@ -71,8 +75,10 @@ export function startOf(core: Raft, age: 'new' | 'running'): CoreStart {
     confs,
   };
   if (age === 'new') return start;
+  // `Resumed` describes each field and its text format.
   const resumes: Resumed = {
-    // An acceptance may still wait for the disk after the node has left the follower role in which it compared those entries.
+    // An acceptance may still be withheld until the disk confirms its entries, even after the node has left
+    // the follower role in which it verified them.
     verified: Math.max(
       role.kind === 'follower' ? role.comparedIndex : 0,
       ...gate.map(({ message }) => (message.kind === 'append-entries-accepted' ? message.matchIndex : 0)),

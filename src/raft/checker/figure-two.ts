@@ -6,8 +6,12 @@ import { TermLog } from './term-log.ts';
 import { reject, type TraceLine, type TraceStep } from './trace-file.ts';
 
 /**
- * Checks a trace step by step against Figures 2, 3 and 13 of the Raft paper, and against the dissertation for membership, reads, pre-votes and
- * transfers. It shares no code with the core. It does not check timers, flow control or progress.
+ * Checks a trace step by step against Figures 2, 3 and 13 of the Raft paper, and against the dissertation for
+ * membership, reads, pre-votes and transfers. It shares no code with the core. It does not check timers, flow
+ * control or progress.
+ *
+ * A step is one input of one node (its `cause`) with the `events` that followed. `reject` throws with the
+ * broken rule, and "it" in those messages means the node. `trace-file.ts` describes the fields.
  */
 export class TraceChecker {
   readonly #nodes = new Map<string, NodeModel>();
@@ -31,16 +35,17 @@ export class TraceChecker {
       node.isRunning = false;
       return;
     }
-    const ledBefore = node.role === 'leader' && node.term === cause.state.term;
-    const leads = ledBefore || cause.role === 'leader';
+    const wasLeader = node.role === 'leader' && node.term === cause.state.term;
+    const leads = wasLeader || cause.role === 'leader';
     this.#checkRoleChange(node, step);
     const expected = checkReceive(node, cause);
     if (cause.msg !== undefined && this.#isComplete && !this.#cluster.wasSent(cause.msg))
       reject(cause, 'nobody has sent that');
     node.reads.recordInput(node, cause);
     if (events.some(({ name }) => name === 'BecomeCandidate')) checkCampaign(node, cause);
+    // `Ready` is the disk's confirmation of all writes up to the sequence number `ticket`.
     if (cause.name === 'Ready') node.confirmWrites(cause.ticket ?? 0);
-    if (leads && !ledBefore) this.#checkElection(node, cause);
+    if (leads && !wasLeader) this.#checkElection(node, cause);
     this.#checkLogChange(node, step, expected);
     if (cause.state.commit !== node.commit) this.#checkCommit(node, cause, leads);
     if (node.role === 'leader' && node.isConfCommitted && !node.voters.includes(nid))
@@ -82,19 +87,20 @@ export class TraceChecker {
     if (term === node.term && node.vote !== null && vote !== node.vote)
       reject(cause, 'it votes again in one term');
     const receivedTerm = cause.msg?.term ?? cause.ofTerm ?? 0;
-    if (
-      term > node.term &&
-      term !== receivedTerm &&
-      !(campaigns && term === Math.max(node.term, receivedTerm) + 1)
-    )
+    const isOwnNextTerm = campaigns && term === Math.max(node.term, receivedTerm) + 1;
+    if (term > node.term && term !== receivedTerm && !isOwnNextTerm)
       reject(cause, `it goes from term ${node.term} to ${term}`);
     if (campaigns && vote !== node.nid) reject(cause, 'a candidate votes for itself');
-    // Until its removal is committed, a node may be needed to commit it (dissertation §4.2.2).
+    // Until its removal is committed, a node may be needed to commit it (dissertation §4.2.2). So the
+    // previous membership counts too while the latest is uncommitted.
     const confs = node.confs.slice(node.isConfCommitted ? -1 : -2);
     if (campaigns && !confs.some(({ voters }) => voters.includes(node.nid)))
       reject(cause, 'it campaigns and is not a voter');
-    const become = events.findLast(({ name }) => name.startsWith('Become'));
-    if ((become !== undefined || cause.role !== node.role) && become?.name !== BECOME.get(cause.role))
+    const roleEvent = events.findLast(({ name }) => name.startsWith('Become'));
+    if (
+      (roleEvent !== undefined || cause.role !== node.role) &&
+      roleEvent?.name !== EVENT_FOR_ROLE.get(cause.role)
+    )
       reject(cause, `it was ${node.role} and is ${cause.role}`);
     const isWritten = events.some(({ hardState }) => hardState?.term === term && hardState.vote === vote);
     if ((term !== node.term || vote !== node.vote) && !isWritten)
@@ -117,7 +123,7 @@ export class TraceChecker {
 
   /** Checks and records the step's log changes. `expected` is the log that Raft's rules for receivers require, see `checkReceive`. */
   #checkLogChange(node: NodeModel, { cause, events }: TraceStep, expected: TermLog | null): void {
-    const changes = events.filter(({ name }) => CHANGES.has(name));
+    const changes = events.filter(({ name }) => LOG_CHANGE_EVENTS.has(name));
     for (const change of changes) {
       if (change.name !== 'Replicate' && expected === null)
         reject(change, "a follower's log changes on its own");
@@ -176,9 +182,9 @@ export class TraceChecker {
 
 /** An election needs a majority of pre-votes, or the leader's request (dissertation §9.6, §3.10). */
 function checkCampaign({ nid, voters, preVotes, term }: NodeModel, cause: TraceLine): void {
-  const { length } = voters.filter((voter) => voter === nid || preVotes.has(`${voter}@${term}`));
-  if (cause.name !== 'ReceiveTimeoutNow' && 2 * length <= voters.length)
-    reject(cause, `it campaigns with ${length} pre-votes of ${voters.length}`);
+  const { length: granted } = voters.filter((voter) => voter === nid || preVotes.has(`${voter}@${term}`));
+  if (cause.name !== 'ReceiveTimeoutNow' && 2 * granted <= voters.length)
+    reject(cause, `it campaigns with ${granted} pre-votes of ${voters.length}`);
 }
 
 /** A snapshot replaces the whole log and its memberships (Figure 13, rules 7 and 8). */
@@ -194,17 +200,17 @@ function installSnapshot(
 
 function checkAppend(node: NodeModel, change: TraceLine): void {
   const { keep = 0, entries = [] } = change;
-  const isOwn = change.name === 'Replicate';
+  const isLeaderAppend = change.name === 'Replicate';
   if (keep > node.log.lastIndex || keep < node.commit) reject(change, `it keeps ${keep} entries of its log`);
-  if (isOwn && keep !== node.log.lastIndex) reject(change, 'a leader overwrites entries');
+  if (isLeaderAppend && keep !== node.log.lastIndex) reject(change, 'a leader overwrites entries');
   node.truncate(keep);
   node.confs = node.confs.filter(({ index }) => index <= keep);
   for (const [position, { index, term, voters }] of entries.entries()) {
     if (index !== keep + position + 1) reject(change, `entry ${index} is at ${keep + position + 1}`);
-    if (isOwn && term !== node.term)
+    if (isLeaderAppend && term !== node.term)
       reject(change, `a leader of term ${node.term} appends an entry of term ${term}`);
     if (voters === undefined) continue;
-    if (isOwn) checkVoterChange(node, change, voters);
+    if (isLeaderAppend) checkVoterChange(node, change, voters);
     node.confs = [...node.confs, { index, voters }];
   }
   const terms = entries.map(({ term }) => term);
@@ -236,9 +242,9 @@ function couldRestart({ possibleDisks }: NodeModel, { log, term, vote, commit }:
   });
 }
 
-const CHANGES = new Set(['Replicate', 'Append', 'InstallSnapshot']);
+const LOG_CHANGE_EVENTS = new Set(['Replicate', 'Append', 'InstallSnapshot']);
 
-const BECOME = new Map([
+const EVENT_FOR_ROLE = new Map([
   ['follower', 'BecomeFollower'],
   ['pre-candidate', 'BecomePreCandidate'],
   ['candidate', 'BecomeCandidate'],

@@ -9,15 +9,22 @@ interface OnDisk {
   readonly vote: string | null;
 }
 
-/** An unconfirmed write. `ticket` is its sequence number. `disk` is the disk's content after it, or null if it was requested before the trace began. */
+/**
+ * An unconfirmed write. `seq` is its write sequence number, and it makes the log durable up to `upTo`. `disk`
+ * is the disk's content after it, or null if it was requested before the trace began.
+ */
 interface Write {
-  readonly ticket: number;
+  readonly seq: number;
   upTo: number;
   readonly disk: OnDisk | null;
 }
 
-/** The checker's model of one run of a node, built from the trace. */
+/**
+ * The trace checker's model of one node, from a start to a crash. It is built only from the trace, which
+ * calls a write sequence number `ticket`.
+ */
 export class NodeModel {
+  /** The node's name. `server` is its server ID, which also identifies its data folder. */
   readonly nid: string;
   readonly server: string | undefined;
   isRunning = true;
@@ -43,14 +50,21 @@ export class NodeModel {
   verified: number;
   /** Vote requests, as `type/candidate@term`, from candidates whose log was at least as up-to-date as its own. */
   readonly upToDate: Set<string>;
+  /** The disk's content after the confirmed writes, or null if it is unknown. */
   #disk: OnDisk | null;
   #writes: Write[];
-  /** The ticket of the write that makes the term and vote durable; 0 once it is confirmed. */
-  #voteTicket: number;
-  /** The first write of the current term: 0 once it is confirmed, null before it is requested. */
-  #termTicket: number | null = 0;
+  /** The sequence number of the write that makes the term and vote durable; 0 once it is confirmed. */
+  #voteWriteSeq: number;
+  /**
+   * The sequence number of the current term's first write: 0 once it is confirmed, null before it is
+   * requested.
+   */
+  #termWriteSeq: number | null = 0;
 
-  /** `line` is an `InitState` line. */
+  /**
+   * `line` is the `InitState` line with which the node's trace begins. It has `resumes` if the node was
+   * already running.
+   */
   constructor(line: TraceLine) {
     const { nid, server, state, role, base, baseTerm = 0, terms = [], durable, confs = [], resumes } = line;
     this.server = server;
@@ -69,9 +83,9 @@ export class NodeModel {
     this.match = new Map(Object.entries(resumes?.match ?? {}));
     this.verified = resumes?.verified ?? 0;
     this.upToDate = new Set(resumes?.granted);
-    this.#writes = resumes?.writes.map(({ ticket, upTo }) => ({ ticket, upTo, disk: null })) ?? [];
+    this.#writes = resumes?.writes.map(({ ticket: seq, upTo }) => ({ seq, upTo, disk: null })) ?? [];
     this.#disk = this.#writes.length === 0 ? this.#currentState : null;
-    this.#voteTicket = resumes?.voteTicket ?? 0;
+    this.#voteWriteSeq = resumes?.voteTicket ?? 0;
   }
 
   get voters(): readonly string[] {
@@ -84,11 +98,11 @@ export class NodeModel {
 
   /** Whether its current term and vote are on its disk. */
   get isVoteDurable(): boolean {
-    return this.#voteTicket === 0;
+    return this.#voteWriteSeq === 0;
   }
 
   get isTermDurable(): boolean {
-    return this.#termTicket === 0;
+    return this.#termWriteSeq === 0;
   }
 
   /** The possible disk contents after a crash: all confirmed writes plus any prefix of the others. Null stands for an unknown state. */
@@ -101,33 +115,33 @@ export class NodeModel {
     this.match.clear();
     this.verified = 0;
     this.reads = new ReadModel();
-    this.#termTicket = null;
+    this.#termWriteSeq = null;
   }
 
-  /** Entries after `keep` are no longer durable, whatever the disk confirms. */
+  /** Records a truncation. Entries after index `keep` are no longer durable, whatever the disk confirms. */
   truncate(keep: number): void {
     this.durable = Math.min(this.durable, keep);
     for (const write of this.#writes) write.upTo = Math.min(write.upTo, keep);
   }
 
   /** Records an unconfirmed write of the node's state after this step. */
-  recordWrite({ ticket = 0, hardState }: TraceLine, changesLog: boolean): void {
+  recordWrite({ ticket: seq = 0, hardState }: TraceLine, changesLog: boolean): void {
     const upTo = changesLog ? this.log.lastIndex : (this.#writes.at(-1)?.upTo ?? this.durable);
-    this.#writes.push({ ticket, upTo, disk: this.#currentState });
+    this.#writes.push({ seq, upTo, disk: this.#currentState });
     if (hardState === undefined) return;
-    this.#voteTicket = ticket;
-    this.#termTicket ??= ticket;
+    this.#voteWriteSeq = seq;
+    this.#termWriteSeq ??= seq;
   }
 
-  /** Records that the disk has confirmed all writes up to this ticket. */
-  confirmWrites(ticket: number): void {
-    const last = this.#writes.findLast((write) => write.ticket <= ticket);
+  /** Records that the disk has confirmed all writes up to this sequence number. */
+  confirmWrites(seq: number): void {
+    const last = this.#writes.findLast((write) => write.seq <= seq);
     if (last === undefined) return;
-    this.#writes = this.#writes.filter((write) => write.ticket > ticket);
+    this.#writes = this.#writes.filter((write) => write.seq > seq);
     this.#disk = last.disk;
     this.durable = Math.max(this.durable, last.upTo);
-    if (this.#voteTicket <= ticket) this.#voteTicket = 0;
-    if ((this.#termTicket ?? Infinity) <= ticket) this.#termTicket = 0;
+    if (this.#voteWriteSeq <= seq) this.#voteWriteSeq = 0;
+    if ((this.#termWriteSeq ?? Infinity) <= seq) this.#termWriteSeq = 0;
   }
 
   get #currentState(): OnDisk {

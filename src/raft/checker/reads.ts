@@ -1,8 +1,13 @@
+/*
+ * The trace checker's rules for linearizable reads. `reject` throws for a trace line that breaks one, and
+ * "it" in its messages means the node.
+ */
+
 import type { TermLog } from './term-log.ts';
 import { reject, type TraceLine } from './trace-file.ts';
 
 /** The part of a node's state that the read checks need. */
-interface Reader {
+interface NodeState {
   readonly nid: string;
   readonly role: string;
   readonly term: number;
@@ -25,7 +30,7 @@ export class ReadModel {
   /** The received reads, keyed by `node/id`. A repeated request counts from its first arrival. */
   readonly #requests = new Map<string, ReadRequest>();
   /** The newest round that each node has confirmed. */
-  readonly #confirmed = new Map<string, number>();
+  readonly #confirmedRounds = new Map<string, number>();
   #round = 0;
 
   /** `waiting`: the keys of reads that arrived before the trace began. */
@@ -34,17 +39,20 @@ export class ReadModel {
   }
 
   /** Records the read request or heartbeat response that caused a step. */
-  recordInput(node: Reader, { name, msg, readId }: TraceLine): void {
+  recordInput(node: NodeState, { name, msg, readId }: TraceLine): void {
     if (node.role !== 'leader') return;
     if (name === 'ReadRequest') this.#recordRequest(`${node.nid}/${readId}`, node);
     if (msg?.term !== node.term) return;
     if (name === 'ReceiveReadIndexRequest') this.#recordRequest(`${msg.from}/${msg.readId}`, node);
     if (name === 'ReceiveHeartbeatResponse')
-      this.#confirmed.set(msg.from, Math.max(this.#confirmed.get(msg.from) ?? 0, msg.readSeq ?? 0));
+      this.#confirmedRounds.set(
+        msg.from,
+        Math.max(this.#confirmedRounds.get(msg.from) ?? 0, msg.readSeq ?? 0),
+      );
   }
 
   /** Checks one event that followed from `cause`. `leads` is true if the node is the leader at some moment of this step. */
-  checkEvent(node: Reader, line: TraceLine, cause: TraceLine, leads: boolean): void {
+  checkEvent(node: NodeState, line: TraceLine, cause: TraceLine, leads: boolean): void {
     const { name, msg } = line;
     if (name === 'SendHeartbeatRequest') this.#round = Math.max(this.#round, msg?.readSeq ?? 0);
     else if (name === 'SendReadIndexResponse' && msg?.reject === false) {
@@ -59,19 +67,24 @@ export class ReadModel {
       reject(line, 'it serves a read without a read index from its leader');
   }
 
-  #recordRequest(key: string, { commit }: Reader): void {
+  #recordRequest(key: string, { commit }: NodeState): void {
     if (!this.#requests.has(key)) this.#requests.set(key, { commit, round: this.#round });
   }
 
-  #checkServed({ nid, voters, log, term }: Reader, line: TraceLine, key: string, index: number): void {
+  #checkServed({ nid, voters, log, term }: NodeState, line: TraceLine, key: string, index: number): void {
     if ((log.termAt(index) ?? term) !== term)
       reject(line, `its read index ${index} is an entry of an earlier term`);
     const request = this.#requests.get(key);
     if (request === undefined) return;
     if (index < request.commit)
       reject(line, `its read index is ${index}, and ${request.commit} was committed before the read`);
-    const { length } = voters.filter((id) => id === nid || (this.#confirmed.get(id) ?? 0) > request.round);
-    if (2 * length <= voters.length)
-      reject(line, `it serves a read after ${length} of ${voters.length} voters confirmed its leadership`);
+    const { length: confirmations } = voters.filter(
+      (id) => id === nid || (this.#confirmedRounds.get(id) ?? 0) > request.round,
+    );
+    if (2 * confirmations <= voters.length)
+      reject(
+        line,
+        `it serves a read after ${confirmations} of ${voters.length} voters confirmed its leadership`,
+      );
   }
 }

@@ -1,3 +1,9 @@
+/*
+ * The trace checker's rules for received messages. `reject` throws for a trace line that breaks one, and "it"
+ * in its messages means the node. A message's `index` and `logTerm` are prevLogIndex and prevLogTerm in
+ * AppendEntries, and the candidate's last entry in a vote request.
+ */
+
 import type { NodeModel } from './node-model.ts';
 import { TermLog } from './term-log.ts';
 import { reject, type TraceLine, type TraceMessage } from './trace-file.ts';
@@ -20,6 +26,7 @@ export function checkReceive(node: NodeModel, line: TraceLine): TermLog | null {
   switch (name) {
     case 'ReceiveRequestVoteRequest':
     case 'ReceivePreVoteRequest':
+      // A candidate whose log is less up-to-date than this one must be refused (§5.4.1).
       if (logTerm < log.lastTerm || (logTerm === log.lastTerm && index < log.lastIndex)) return log;
       node.upToDate.add(`${msg.type}/${msg.from}@${msg.nextTerm ?? msg.term}`);
       if (msg.type === 'request-vote' && isCurrent && node.vote === null && line.leader === null)

@@ -1,3 +1,8 @@
+/*
+ * The trace checker's rules for sent messages. `reject` throws for a trace line that breaks one, and "it" in
+ * its messages means the node. `msg.reject` is unrelated, and marks a negative response.
+ */
+
 import type { NodeModel } from './node-model.ts';
 import { reject, type TraceLine, type TraceMessage } from './trace-file.ts';
 
@@ -31,6 +36,7 @@ export function checkSend(node: NodeModel, line: TraceLine, msg: TraceMessage, l
     case 'SendAppendEntriesRequest':
       if (!leads) reject(line, 'it does not lead');
       if (commit > node.commit) reject(line, `it announces commit index ${commit}, and has ${node.commit}`);
+      // The leader's log must hold the entry at prevLogIndex (position 0), and each entry that it sends.
       for (const [position, entry] of [{ index, term: logTerm }, ...(msg.entries ?? [])].entries()) {
         // After sending a snapshot, a leader may probe at its last index, even if it has compacted that entry away since.
         if (position === 0 && index < node.base && msg.entries?.length === 0) continue;

@@ -1,4 +1,7 @@
-/* The trace format, documented in test/simulation/trace/README.md. It is the checker's only interface to the core. */
+/*
+ * The format of a trace, which lists the events of a run of Raft for the checker. It is documented in
+ * test/simulation/trace/README.md, follows etcd's traces, and is the checker's only interface to the core.
+ */
 
 export interface TraceEntry {
   readonly term: number;
@@ -23,7 +26,7 @@ export interface TraceMessage {
   readonly readId?: number;
 }
 
-/** The voters from this index on. */
+/** A membership ("configuration"): the voters from this index on. */
 export interface TraceConf {
   readonly index: number;
   readonly voters: readonly string[];
@@ -33,15 +36,18 @@ export interface TraceConf {
 export interface Resumed {
   /** The index up to which its log is known to match its leader's. */
   readonly verified: number;
+  /** On a leader, each follower's match index. */
   readonly match: Readonly<Record<string, number>>;
   readonly votes: readonly string[];
   /** As `voter@term`. */
   readonly preVotes: readonly string[];
-  /** Other nodes' reads that wait for a round, as `node/id`. */
+  /** Other nodes' reads that wait for a majority to confirm this node's leadership, as `node/id`. */
   readonly reads: readonly string[];
-  /** Unconfirmed writes. Each has a sequence number (`ticket`), and makes the log durable up to `upTo`. */
+  /**
+   * Unconfirmed writes. Each has a write sequence number (`ticket`), and makes the log durable up to `upTo`.
+   */
   readonly writes: readonly { readonly ticket: number; readonly upTo: number }[];
-  /** The ticket of the write that makes the term and vote durable; 0 if they already are. */
+  /** The sequence number of the write that makes the term and vote durable; 0 if they already are. */
   readonly voteTicket: number;
   /** Requests that it has granted, as `type/candidate@term`, whose response waits for the disk. */
   readonly granted: readonly string[];
@@ -56,8 +62,10 @@ export interface TraceLine {
   readonly role: string;
   readonly leader?: string | null;
   readonly log: number;
+  /** The last index that is on the node's disk. `base` is the last index that was dropped from its log. */
   readonly durable: number;
   readonly base: number;
+  /** The voters, and an empty list where etcd has the second half of a joint configuration. */
   readonly conf: readonly [readonly string[], readonly string[]];
   readonly msg?: TraceMessage;
   readonly readId?: number;
@@ -74,7 +82,10 @@ export interface TraceLine {
   readonly voters?: readonly string[];
   readonly from?: string | number;
   readonly ofTerm?: number;
-  /* Only in lines for log changes and writes. */
+  /*
+   * Only in lines for log changes and writes. `keep` is the last index before the change, and `ticket` is the
+   * write sequence number.
+   */
   readonly keep?: number;
   readonly entries?: readonly TraceEntry[];
   readonly ticket?: number;

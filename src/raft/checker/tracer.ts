@@ -13,52 +13,68 @@ interface TraceEvent {
   readonly [field: string]: unknown;
 }
 
-/** Turns the steps of cores into a trace. The format is documented in test/simulation/trace/README.md. */
+/**
+ * Turns the steps of Raft cores into a trace for `TraceChecker`. The format is documented in
+ * test/simulation/trace/README.md. `nid` is always a node's name.
+ */
 export class Tracer {
   readonly #readMembership: ReadMembership;
-  readonly #nameOf: (server: NodeId) => NodeId;
-  readonly #last = new Map<string, ObservedState>();
+  readonly #toNodeName: (server: NodeId) => NodeId;
+  readonly #lastStates = new Map<string, ObservedState>();
   #steps = 0;
 
-  /** `nameOf` maps a server ID to its node's name, for cores that report names but store server IDs. */
-  constructor(readMembership: ReadMembership, nameOf = (server: NodeId): NodeId => server) {
+  /**
+   * `toNodeName` maps a server ID (a node name plus a data folder ID) to the name, for cores that report
+   * names but store server IDs.
+   */
+  constructor(readMembership: ReadMembership, toNodeName = (server: NodeId): NodeId => server) {
     this.#readMembership = readMembership;
-    this.#nameOf = nameOf;
+    this.#toNodeName = toNodeName;
   }
 
-  start(nid: string, { facts, confs, ...start }: CoreStart): TraceStep {
-    const named = confs.map(({ index, voters }) => ({ index, voters: voters.map(this.#nameOf) }));
-    return this.#step(nid, facts, { name: 'InitState', ...start, baseTerm: facts.baseTerm, confs: named });
+  /** Traces the start of a node. */
+  start(nid: string, { facts: observed, confs, ...start }: CoreStart): TraceStep {
+    const namedConfs = confs.map(({ index, voters }) => ({ index, voters: voters.map(this.#toNodeName) }));
+    return this.#buildStep(nid, observed, {
+      name: 'InitState',
+      ...start,
+      baseTerm: observed.baseTerm,
+      confs: namedConfs,
+    });
   }
 
   /** Traces a crash. Returns null if the node was not running. */
   crash(nid: string, why: string): TraceStep | null {
-    const facts = this.#last.get(nid);
-    const step = facts === undefined ? null : this.#step(nid, facts, { name: 'Crash', why });
-    this.#last.delete(nid);
+    const observed = this.#lastStates.get(nid);
+    const step = observed === undefined ? null : this.#buildStep(nid, observed, { name: 'Crash', why });
+    this.#lastStates.delete(nid);
     return step;
   }
 
   /** Traces a step in this order: cause, state changes, sent messages. Returns null for a tick or request that had no effect. */
   step(nid: string, { input, effects, after }: CoreStep): TraceStep | null {
-    const before = this.#last.get(nid) ?? after;
+    const before = this.#lastStates.get(nid) ?? after;
     const events: TraceEvent[] = [];
     for (const effect of effects)
       if (effect.kind === 'role-changed')
-        events.push({ name: BECOME[effect.role], ofTerm: effect.term, reason: effect.reason });
+        events.push({ name: EVENT_FOR_ROLE[effect.role], ofTerm: effect.term, reason: effect.reason });
     for (const effect of effects)
-      if (effect.kind === 'persist') events.push(...this.#writes(effect, before, after));
+      if (effect.kind === 'persist') events.push(...this.#writeEvents(effect, before, after));
     if (after.commit > before.commit) events.push({ name: 'Commit', from: before.commit, to: after.commit });
-    for (const effect of effects) if (effect.kind === 'send') events.push(sendOf(nid, effect));
+    for (const effect of effects) if (effect.kind === 'send') events.push(sendEvent(nid, effect));
     for (const effect of effects)
       if (effect.kind === 'read-ready')
         events.push({ name: 'ReadReady', readId: effect.id, index: effect.index });
     if (events.length === 0 && !ALWAYS_TRACED.has(input.kind) && isSame(before, after)) return null;
     const voters = input.kind === 'snapshot-received' ? this.#voters(input.meta.members) : {};
-    return this.#step(nid, after, { ...causeOf(nid, input), ...voters }, events);
+    return this.#buildStep(nid, after, { ...inputEvent(nid, input), ...voters }, events);
   }
 
-  #writes(
+  /**
+   * Returns the events for one `persist` effect: the log changes, then the write itself. `ticket` is its
+   * sequence number.
+   */
+  #writeEvents(
     effect: Extract<Effect, { kind: 'persist' }>,
     before: ObservedState,
     after: ObservedState,
@@ -77,7 +93,7 @@ export class Tracer {
       });
     if (hardState === null) return [...events, { name: 'Persist', ticket }];
     const { term, votedFor } = hardState;
-    const vote = votedFor === null ? null : this.#nameOf(votedFor);
+    const vote = votedFor === null ? null : this.#toNodeName(votedFor);
     return [...events, { name: 'Persist', ticket, hardState: { term, vote } }];
   }
 
@@ -86,10 +102,15 @@ export class Tracer {
   }
 
   /** Builds a step's lines. A step is atomic, so every line carries the state after the whole step. */
-  #step(nid: string, facts: ObservedState, cause: TraceEvent, events: readonly TraceEvent[] = []): TraceStep {
+  #buildStep(
+    nid: string,
+    observed: ObservedState,
+    cause: TraceEvent,
+    events: readonly TraceEvent[] = [],
+  ): TraceStep {
     this.#steps += 1;
-    this.#last.set(nid, facts);
-    const { term, vote, commit, role, leader, log, durable, base, standing, voters } = facts;
+    this.#lastStates.set(nid, observed);
+    const { term, vote, commit, role, leader, log, durable, base, standing, voters } = observed;
     const common = {
       step: this.#steps,
       nid,
@@ -106,6 +127,7 @@ export class Tracer {
   }
 }
 
+/** The inputs that are traced even if they had no visible effect. */
 const ALWAYS_TRACED = new Set<Input['kind']>([
   'receive',
   'read',
@@ -117,13 +139,17 @@ const ALWAYS_TRACED = new Set<Input['kind']>([
 const isSame = (a: ObservedState, b: ObservedState): boolean =>
   a.term === b.term && a.vote === b.vote && a.commit === b.commit && a.role === b.role && a.log === b.log;
 
-function causeOf(node: string, input: Input): TraceEvent {
+/** Returns the first event of a step, which describes its input. */
+function inputEvent(node: string, input: Input): TraceEvent {
   switch (input.kind) {
     case 'tick':
       return { name: 'Tick' };
     case 'receive': {
       const { from, message } = input;
-      return { name: `Receive${NAMES[message.kind]}`, msg: { from, to: node, ...fieldsOf(message) } };
+      return {
+        name: `Receive${MESSAGE_NAMES[message.kind]}`,
+        msg: { from, to: node, ...traceFields(message) },
+      };
     }
     case 'arriving':
       return { name: 'Arriving', from: input.from };
@@ -162,18 +188,18 @@ function causeOf(node: string, input: Input): TraceEvent {
   }
 }
 
-function sendOf(node: string, { to, message }: Extract<Effect, { kind: 'send' }>): TraceEvent {
-  return { name: `Send${NAMES[message.kind]}`, msg: { from: node, to, ...fieldsOf(message) } };
+function sendEvent(node: string, { to, message }: Extract<Effect, { kind: 'send' }>): TraceEvent {
+  return { name: `Send${MESSAGE_NAMES[message.kind]}`, msg: { from: node, to, ...traceFields(message) } };
 }
 
-const BECOME = {
+const EVENT_FOR_ROLE = {
   follower: 'BecomeFollower',
   'pre-candidate': 'BecomePreCandidate',
   candidate: 'BecomeCandidate',
   leader: 'BecomeLeader',
 } as const;
 
-const NAMES: Readonly<Record<Message['kind'], string>> = {
+const MESSAGE_NAMES: Readonly<Record<Message['kind'], string>> = {
   'request-vote': 'RequestVoteRequest',
   'request-vote-response': 'RequestVoteResponse',
   'pre-vote': 'PreVoteRequest',
@@ -191,7 +217,7 @@ const NAMES: Readonly<Record<Message['kind'], string>> = {
 const summarizeEntry = ({ term, index, kind }: Entry) => ({ term, index, kind });
 
 /** The message's fields under the names that the traces of etcd's specification use. */
-function fieldsOf(message: Message): object {
+function traceFields(message: Message): object {
   const { kind: type, term } = message;
   switch (message.kind) {
     case 'request-vote':
