@@ -1,6 +1,9 @@
 /**
- * Raft for Node: a replicated state machine over a log on disk. Imports nothing beyond Node. Begin with `startReplica`; build on
- * `ClusterNode` for versions and limits of your own, or on `Raft` for the bare algorithm. See docs/embedding.md.
+ * Raft for Node: a replicated state machine over a log on disk. Imports nothing beyond Node. Begin with
+ * `startReplica`; build on `ClusterNode` for versions and limits of your own, or on `Raft` for the bare
+ * algorithm. See docs/embedding.md.
+ *
+ * An export with `as` keeps the name under which it was released.
  */
 export { startReplica } from './library/start-replica.ts';
 export type { RunningReplica } from './library/start-replica.ts';

@@ -21,7 +21,7 @@ import type { OpenedFolder as Opened } from './storage/open-folder.ts';
 /** An action that the core asks the driver to perform. Effects must be performed in order. */
 export type Effect =
   | CoreEffect
-  /** Obsolete. Never emitted. */
+  /** A change of the voting status. Obsolete, and never emitted. */
   | { readonly kind: 'standing-changed'; readonly standing: Standing };
 
 /** The settings and initial state of a core. Times are in ticks. */
@@ -57,14 +57,17 @@ export interface ClusterNodeParts<Result> extends NodeParts<Result> {
 }
 
 /**
- * One node of a cluster, without I/O: call `turn` when it has asked for one. `library/start-replica.ts` shows how to assemble one.
- * `replicaSettings()` returns the settings of `startReplica`, and `PromisedLog` turns its answers into promises.
+ * One node of a cluster, without I/O. It queues its inputs, and processes them when you call `turn`, so call
+ * that whenever it has called `schedule`. `library/start-replica.ts` shows how to assemble one.
+ * `replicaSettings()` returns the settings of `startReplica`, and `PromisedLog` turns its results into
+ * promises.
  *
- * Given `tickMs`, it sleeps while nothing is due: call `tick` at `nextTickMs`, which each turn may change. A `Ticker` does that if you give it
- * `() => node.nextTickMs` and call its `look` after each turn.
+ * Given `tickMs`, it sleeps while nothing is due: call `tick` at `nextTickMs`, which each turn may change. A
+ * `Ticker` does that if you give it `() => node.nextTickMs` and call its `look` after each turn.
  *
- * If a later release of your program applies commands differently, give it a `program`. Once all members support the new rules and an
- * operator asks for `raise-version`, `behaviourChanged` is called at the same index everywhere.
+ * If a later release of your program applies commands differently, declare its versions in `program`. Once
+ * all members support the new rules and an operator requests `raise-version`, `behaviourChanged` is called at
+ * the same index everywhere.
  */
 export type ClusterNode<Result> = Node<Result>;
 export const ClusterNode: new <Result>(
@@ -86,11 +89,11 @@ export interface RaftFolder extends Folder, ObsoleteMembers {}
  * Each error has a message for the operator.
  */
 export async function openRaftFolder(options: RaftFolderOptions): Promise<RaftFolder> {
-  const former: ObsoleteMembers = {
+  const obsolete: ObsoleteMembers = {
     formerFolderIds: [],
     settledMembersIndex: 0,
     rememberSettledMembers: () => undefined,
   };
   // Keep all commands in memory, because a program may take them from `recovered`, or use a store that cannot read them back.
-  return { ...(await open(options, 'all')), ...former };
+  return { ...(await open(options, 'all')), ...obsolete };
 }

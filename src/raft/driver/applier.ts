@@ -1,3 +1,9 @@
+/*
+ * Applies the committed log to the state machine. A *turn* is one pass of a replica over its queued inputs,
+ * and has a time budget. An *incarnation* is one run of a node's process, within which that node numbers its
+ * commands.
+ */
+
 import type { Incarnation, NodeId, ReadId, StateMachine } from '../../base/ordered-log.ts';
 import type { Entry } from '../core/entry.ts';
 import { NO_INDEX, NO_TERM, logIndex, type LogIndex } from '../core/ids.ts';
@@ -28,7 +34,7 @@ import type { Replica } from './replica.ts';
 
 /** Receives the outcomes of applied entries. */
 export interface ApplyVisitor<Result> {
-  /** A command of some node took effect. */
+  /** A command of some node took effect. `seq` is its number within that node's incarnation. */
   command(node: NodeId, incarnation: Incarnation, seq: number, index: LogIndex, result: Result): void;
   /** A node has a new incarnation. `nonce` identifies the process that holds it. */
   incarnationChanged(node: NodeId, incarnation: Incarnation, nonce: Nonce): void;
@@ -46,7 +52,7 @@ const NOTHING_APPLIED: SnapshotMeta = {
 };
 
 /** The parts of the state at `appliedIndex` by which replicas are compared. */
-interface Comparable {
+interface ComparableState {
   readonly machineHash: string;
   readonly sessions: Sessions;
 }
@@ -58,7 +64,7 @@ interface Comparable {
 export class Applier<Result> {
   readonly #machine: StateMachine<Result>;
   readonly #program: Program;
-  readonly #names = new Map<NodeId, NodeId>();
+  readonly #internedNames = new Map<NodeId, NodeId>();
   #sessions = new Sessions();
   #versions: Versions = FIRST_VERSIONS;
   #lastApplied = NOTHING_APPLIED;
@@ -66,7 +72,7 @@ export class Applier<Result> {
   /** Milliseconds spent applying since the last snapshot, as counted by `ApplyTurn`. A restart would need about as long to replay those entries. */
   msSinceSnapshot = 0;
   /** The state at `appliedIndex` while the next entry is partly applied. Null otherwise. */
-  #beforeEntry: Comparable | null = null;
+  #beforeEntry: ComparableState | null = null;
 
   constructor(machine: StateMachine<Result>, program: Program) {
     this.#machine = machine;
@@ -91,17 +97,20 @@ export class Applier<Result> {
     return this.#lastApplied.index;
   }
 
-  /** Whether the entry after `appliedIndex` is partly applied. The state belongs to no index then, and cannot be frozen. */
+  /**
+   * Whether the entry after `appliedIndex` is partly applied. The state belongs to no index then, and no
+   * snapshot can be taken.
+   */
   get isMidEntry(): boolean {
     return this.#beforeEntry !== null;
   }
 
   /** The state at `appliedIndex`, also while the next entry is partly applied. */
-  get comparable(): Comparable {
+  get comparable(): ComparableState {
     return this.#beforeEntry ?? { machineHash: this.#machine.stateHash(), sessions: this.#sessions };
   }
 
-  /** The size on disk of the entries applied since the last snapshot was frozen or installed. */
+  /** The size on disk of the entries applied since the last snapshot was started or installed. */
   get bytesSinceSnapshot(): number {
     return this.#bytesSinceSnapshot;
   }
@@ -112,8 +121,10 @@ export class Applier<Result> {
   }
 
   /**
-   * Applies the entry. If `time` runs out between two commands, `appliedIndex` stays, and the next call with the same entry continues. Throws `VersionError`
-   * when an entry raises the cluster's version beyond what this program reads, `CodecError` if one cannot be read.
+   * Applies the entry. If `time` runs out between two commands, `appliedIndex` stays, and the next call with
+   * the same entry continues. With a null `time`, it applies the whole entry. Throws `VersionError` when an
+   * entry raises the cluster's version beyond what this release reads, and `CodecError` if an entry cannot be
+   * read.
    */
   apply(entry: Entry, visitor: ApplyVisitor<Result>, time: Budget | null = null): void {
     if (entry.index !== this.appliedIndex + 1) {
@@ -127,7 +138,7 @@ export class Applier<Result> {
         break;
       case 'members':
         members = entry.payload;
-        // The first `members` entry founds the cluster. Later ones only change the membership.
+        // The first `members` entry bootstraps the cluster. Later ones only change the membership.
         if (entry.index === 1) this.#machine.genesis(decodeMembers(entry.payload).genesis);
         break;
       case 'commands':
@@ -158,7 +169,10 @@ export class Applier<Result> {
     return { meta: this.#lastApplied, pieces: headFirst(head, this.#machine.takeSnapshot()) };
   }
 
-  /** Replaces the sessions, the versions and the state machine at once. The loader has checked that this program can read the snapshot. */
+  /**
+   * Replaces the sessions, the versions and the state machine at once. The loader has checked that this
+   * release can read the snapshot.
+   */
   install({ stored, head, swap }: LoadedSnapshot): void {
     swap();
     this.#sessions = head.sessions;
@@ -203,9 +217,9 @@ export class Applier<Result> {
 
   /** Interns a node's name. It is a lookup key for every command, and lookups are faster with the identical string. */
   #intern(node: NodeId): NodeId {
-    const known = this.#names.get(node);
+    const known = this.#internedNames.get(node);
     if (known !== undefined) return known;
-    this.#names.set(node, node);
+    this.#internedNames.set(node, node);
     return node;
   }
 
@@ -302,10 +316,10 @@ export class ApplyTurn<Result> {
     const time = settings.splitsEntries === true ? this.#time : null;
     const beganMs = settings.snapshots.everyApplyMs === undefined ? null : nowMs();
     // A turn that finishes a partly applied entry starts no other. Otherwise a busy node would never be between entries, where snapshots are taken.
-    const continues = applier.isMidEntry;
+    const resumesEntry = applier.isMidEntry;
     for (const entry of entries) {
       applier.apply(memory === null ? entry : this.#copies.copy(entry), this.#ownSession, time);
-      if (continues || applier.isMidEntry || !this.#time.hasTimeLeft) break;
+      if (resumesEntry || applier.isMidEntry || !this.#time.hasTimeLeft) break;
     }
     if (beganMs !== null) applier.msSinceSnapshot += nowMs() - beganMs;
     for (const node of applier.takeConcerned()) this.#runner.markDirty(node);

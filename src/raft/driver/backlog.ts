@@ -34,13 +34,16 @@ interface BacklogParts {
 }
 
 /**
- * Supplies the committed entries that are not applied yet. On a node that applies more slowly than the majority commits, they would fill the memory.
- * So the excess is evicted like applied entries, and read back from disk when needed, as is a long log after a start.
- * The node keeps following, voting and acknowledging meanwhile.
+ * Supplies the committed entries that are not applied yet.
  *
- * A leader needs each node's last sequence number in the log (its `Session`). The backlog computes the sessions before it evicts entries, so that the
- * node can lead at once. That is impossible while a snapshot is loading, and for commands that a start left on disk. If the node is elected and
- * cannot apply such entries within an election timeout, it transfers leadership.
+ * On a node that applies more slowly than the majority commits, they would fill the memory. So the excess is
+ * evicted like applied entries, and read back from disk when needed. So is a long log after a start. The node
+ * keeps following, voting and acknowledging meanwhile.
+ *
+ * To drop duplicate commands, a leader needs each node's *session*: the number of its last command in the
+ * log. The backlog computes the sessions before it evicts entries, so that the node can lead at once. That is
+ * impossible while a snapshot is loading, and for commands that a start left on disk. If the node is elected
+ * and cannot apply such entries within an election timeout, it transfers leadership.
  */
 export class Backlog {
   readonly #parts: BacklogParts;
@@ -94,6 +97,7 @@ export class Backlog {
     const { appliedIndex } = applier;
     const entries = this.#unapplied(MAX_ENTRIES, maxBytes);
     this.#readBack.dropUpTo(appliedIndex);
+    // `isStored` is true for an evicted entry, whose bytes are only on disk.
     if (!entries.some(isStored)) return entries;
     if (this.#failures >= MAX_READ_ATTEMPTS) throw unreadableEntriesError(appliedIndex);
     const loaded = entries.map((entry) =>
@@ -118,10 +122,11 @@ export class Backlog {
     const { store, schedule } = this.#parts;
     if (this.#readState !== 'idle') return;
     const ahead = this.#unapplied(READ_AHEAD_ENTRIES, READ_AHEAD_BYTES);
-    const stored = ahead.filter(isStored);
-    const missing = stored.filter(({ index }) => this.#readBack.get(index) === undefined);
-    // Unless the first stored entry is missing, wait until half of the read-ahead window can be refilled at once.
-    if (missing.length === 0 || (missing[0] !== stored[0] && 2 * missing.length < ahead.length)) return;
+    const evicted = ahead.filter(isStored);
+    const missing = evicted.filter(({ index }) => this.#readBack.get(index) === undefined);
+    // Unless the first evicted entry is missing, wait until half of the read-ahead window can be refilled at
+    // once.
+    if (missing.length === 0 || (missing[0] !== evicted[0] && 2 * missing.length < ahead.length)) return;
     this.#readState = 'reading';
     store.readEntries?.(missing, (read, transient) => {
       this.#readState = read === null ? 'retry-on-tick' : 'idle';

@@ -1,4 +1,7 @@
-/* A node of a Raft cluster without I/O. It uses `founding.ts` until it belongs to a cluster, and `replica.ts` from then on. */
+/*
+ * A node of a Raft cluster without I/O. It uses `bootstrap.ts` until it belongs to a cluster, and
+ * `replica.ts` from then on.
+ */
 
 import {
   readId,
@@ -48,7 +51,7 @@ export const PEER_PROTOCOL = { lowest: 1, highest: 1 } as const;
 const DUPLICATE_MEMORY_TIMEOUTS = 10;
 
 type Phase<Result> =
-  | { readonly kind: 'founding'; waitingFor: string | null }
+  | { readonly kind: 'bootstrapping'; waitingFor: string | null }
   /** The cluster's first record is being written to disk. */
   | { readonly kind: 'storing-first-entry' }
   | {
@@ -59,8 +62,11 @@ type Phase<Result> =
     };
 
 /**
- * One node of a cluster, and the ordered log that the chat is built on. It founds a cluster, joins an existing one, or resumes from its log. It does
- * no I/O itself. Call `turn` whenever it has scheduled one.
+ * One node of a cluster, and the ordered log that the chat is built on. It bootstraps a cluster, joins an
+ * existing one, or resumes from its log.
+ *
+ * It does no I/O itself. It queues its inputs, and processes them in *turns*. Call `turn` whenever it has
+ * scheduled one.
  */
 export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   readonly #parts: ClusterNodeParts<Result>;
@@ -75,8 +81,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   /** Peers whose unfinished frames were reported to the core in this tick. */
   readonly #arriving = new Set<NodeId>();
   #failedReads: ReadId[] = [];
-  #phase: Phase<Result> = { kind: 'founding', waitingFor: null };
-  /** Why a cluster that names this node as a founder was not joined. */
+  #phase: Phase<Result> = { kind: 'bootstrapping', waitingFor: null };
+  /** Why this node did not join a new cluster that lists it as an initial member. */
   #configMismatch: string | null = null;
   #startFailure: unknown = null;
   #nextRead = 1;
@@ -99,13 +105,17 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     const { hardState, base, entries: log } = recovered;
     if (log.length > 0 || snapshots.newest !== null || clusterId !== null)
       this.#startReplica(clusterId, { hardState, base, log });
-    // In the first turn, a cluster of one founds itself, and a node of a larger one reports what it waits for.
+    // In the first turn, a single node bootstraps its cluster, and a node of a larger one reports what it
+    // waits for.
     parts.schedule();
   }
 
   // The ordered log, for the services built on it.
 
-  /** A node whose name the log cannot store refuses like a stopping one, with the cause in `why`. */
+  /**
+   * Submits a command. If the log cannot store this node's name, the refusal has the reason `stopping`, and
+   * the real cause in `why`.
+   */
   submit(command: Uint8Array): SubmitAnswer & { readonly why?: string } {
     if (this.#nameProblem !== null) return { kind: 'refused', reason: 'stopping', why: this.#nameProblem };
     if (this.#stopping) return { kind: 'refused', reason: 'stopping' };
@@ -233,7 +243,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       if (this.#phase.kind === 'running') {
         this.#peers.joined(from, this.#phase.clusterId);
         this.#phase.replica.enqueue({ kind: 'frame', from, folderId, bytes });
-      } else if (this.#phase.kind === 'founding') this.#onFrameWhileFounding(from, bytes);
+      } else if (this.#phase.kind === 'bootstrapping') this.#onFrameWhileBootstrapping(from, bytes);
     }
   }
 
@@ -256,7 +266,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     return this.#passedTicks.nextMs;
   }
 
-  /** Milliseconds since the last tick that was counted for the core. */
+  /** Milliseconds since the last tick that was delivered to the core. */
   get uncountedMs(): number {
     return this.#passedTicks.uncountedMs(this.#parts.nowMs());
   }
@@ -294,7 +304,10 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     else done({ kind: 'refused', why: 'this node does not belong to a cluster yet' });
   }
 
-  /** Starts a graceful stop, which transfers leadership, lets commands settle and ends this node's incarnation. See `stopped`. */
+  /**
+   * Starts a graceful stop. It transfers leadership, lets pending commands finish, and records in the log
+   * that this process has ended. See `stopped`.
+   */
   stop(): void {
     this.#stopping = true;
     this.#replica?.stop();
@@ -315,15 +328,16 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#failedReads = [];
     for (const id of failedReads) this.#listener.readFailed(id, 'no-leader');
     this.#runTicks(this.#passedTicks.takeBeforeMessage(this.#parts.nowMs()));
-    if (this.#phase.kind === 'founding') this.#tryFounding(this.#phase);
+    if (this.#phase.kind === 'bootstrapping') this.#tryBootstrap(this.#phase);
     if (this.#phase.kind === 'running') this.#runReplica(this.#phase.replica);
     this.#passedTicks.plan(this.#replica?.ticksUntilDue ?? this.#parts.settings.heartbeatTicks);
   }
 
+  /** Returns this node's status. Unrelated to the snapshots of the state machine. */
   snapshot(): NodeSnapshot {
     const { self, machine, snapshots, doubt } = this.#parts;
     if (this.#phase.kind !== 'running') {
-      const waitingFor = this.#phase.kind === 'founding' ? this.#phase.waitingFor : 'its disk';
+      const waitingFor = this.#phase.kind === 'bootstrapping' ? this.#phase.waitingFor : 'its disk';
       return emptyStatus(self, machine.stateHash(), waitingFor, this.#program.reads.highest);
     }
     const { replica, applier, clusterId } = this.#phase;
@@ -371,20 +385,25 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
    */
   #admitUnlessDuplicate(replica: Replica<Result>, greeting: Greeting): Admission {
     const { from, folderId } = greeting;
-    const member = replica.members.inForce?.members.find(({ id }) => id === from)?.folderId;
+    const memberFolderId = replica.members.inForce?.members.find(({ id }) => id === from)?.folderId;
     const isSilent = (replica.leadership.ticksSinceHeard(from) ?? 0) >= this.#parts.settings.silenceTicks;
-    if (folderId === member) {
+    if (folderId === memberFolderId) {
       if (isSilent || !this.#duplicates.isSuperseded(greeting)) return { kind: 'admitted' };
     } else {
-      if (member === undefined || this.#peers.outgoingFolder(from) !== member) return { kind: 'admitted' };
+      if (memberFolderId === undefined || this.#peers.outgoingFolder(from) !== memberFolderId)
+        return { kind: 'admitted' };
       if (replica.core.role === 'leader' && isSilent) return { kind: 'admitted' };
     }
-    const what = this.#duplicates.recordRejected(from, member, folderId);
-    if (what !== null) this.#parts.observer({ kind: 'twins-seen', node: from, what });
-    return { kind: 'refused', why: duplicateRefusal(from, member, folderId) };
+    const message = this.#duplicates.recordRejected(from, memberFolderId, folderId);
+    if (message !== null) this.#parts.observer({ kind: 'twins-seen', node: from, what: message });
+    return { kind: 'refused', why: duplicateRefusal(from, memberFolderId, folderId) };
   }
 
-  #tryFounding(phase: Extract<Phase<Result>, { kind: 'founding' }>): void {
+  /**
+   * Bootstraps the cluster if that is this node's job and all nodes are ready. Otherwise reports what it
+   * waits for.
+   */
+  #tryBootstrap(phase: Extract<Phase<Result>, { kind: 'bootstrapping' }>): void {
     const status = foundingStatus(this.#parts.self, this.#peers.greetings, this.#peers.refusals);
     if (status.kind === 'wait') {
       const waitingFor = this.#configMismatch ?? status.for;
@@ -394,7 +413,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       return;
     }
     const clusterId = Buffer.from(this.#parts.randomBytes(16)).toString('hex');
-    this.#startAsFounder(
+    this.#startAsInitialMember(
       firstEntryOf(clusterId, status.members, this.#parts.genesis),
       clusterId,
       this.#parts.self.id,
@@ -402,11 +421,12 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   }
 
   /** Handles a frame that arrives while the folder is empty. The frame may identify the cluster that this node is to join. */
-  #onFrameWhileFounding(from: NodeId, bytes: Uint8Array): void {
+  #onFrameWhileBootstrapping(from: NodeId, bytes: Uint8Array): void {
     try {
       const cluster = clusterIn(this.#parts.self, bytes);
       if (cluster.kind === 'misfit') this.#configMismatch = cluster.why;
-      else if (cluster.kind === 'founder') this.#startAsFounder(cluster.firstEntry, cluster.clusterId, from);
+      else if (cluster.kind === 'founder')
+        this.#startAsInitialMember(cluster.firstEntry, cluster.clusterId, from);
       else if (cluster.kind === 'member') this.#startAsMember(cluster.clusterId);
       this.#parts.schedule();
     } catch (error) {
@@ -415,12 +435,13 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     }
   }
 
-  #startAsFounder(firstEntry: Entry, clusterId: string, by: NodeId): void {
+  /** Starts as an initial member of a new cluster, whose first entry `bootstrapNode` has created. */
+  #startAsInitialMember(firstEntry: Entry, clusterId: string, bootstrapNode: NodeId): void {
     const hardState: HardState = { term: firstEntry.term, votedFor: null, standing: 'voting' };
     this.#persistAndStart(
       clusterId,
       { hardState, base: { index: NO_INDEX, term: NO_TERM }, log: [firstEntry] },
-      () => this.#parts.observer({ kind: 'cluster-founded', clusterId, by }),
+      () => this.#parts.observer({ kind: 'cluster-founded', clusterId, by: bootstrapNode }),
     );
   }
 
@@ -453,12 +474,15 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     });
   }
 
-  /** Starts the replica. `noted` is the cluster ID stored in the folder, which is used if the log has no membership yet. */
-  #startReplica(noted: string | null, start: ReplicaStart): void {
+  /**
+   * Starts the replica. `storedClusterId` comes from the folder, and is used if the log has no membership
+   * yet.
+   */
+  #startReplica(storedClusterId: string | null, start: ReplicaStart): void {
     const { self, observer, doubt } = this.#parts;
     const run = { submitter: this.#submitter, peers: this.#peers, listener: this.#listener };
     const { replica, applier } = makeReplica(this.#parts, this.#program, start, run);
-    const clusterId = replica.members.inForce?.clusterId ?? noted;
+    const clusterId = replica.members.inForce?.clusterId ?? storedClusterId;
     if (clusterId === null) throw new CodecError('the log does not begin with a members entry');
     this.#phase = { kind: 'running', clusterId, replica, applier };
     const why = recoveringReason(replica.membershipNotifier.votingStatus, doubt?.what ?? null, self);

@@ -31,16 +31,19 @@ export class CoreRunner<Result> {
   readonly #outbox = new Outbox();
   readonly #batcher = new PersistBatcher();
   readonly #diskBackedSends: DiskBackedSends;
-  /** The last ticket passed to the store, and the last one that it confirmed. A ticket is the sequence number of a write. */
-  #requestedTicket = 0;
-  #confirmedTicket = 0;
+  /** The sequence numbers of the last write passed to the store, and of the last one that it confirmed. */
+  #requestedWriteSeq = 0;
+  #confirmedWriteSeq = 0;
   #hasWrittenSinceTick = false;
-  /** Followers whose clients wait for what this turn has applied. */
-  readonly #dirtyNodes = new Set<NodeId>();
+  /** Followers whose clients wait for what this turn has applied. They are sent the commit index at once. */
+  readonly #nodesToNotify = new Set<NodeId>();
   /** When `hedge` stops waiting for a commit beyond `commitIndex`. Null if no follower has deferred entries. */
   #hedgeDeadline: { readonly commitIndex: LogIndex; readonly endsAtMs: number } | null = null;
-  /** Memory of evicted commands that waits to be reused. Writes up to `afterTicket` may still read truncated entries from it. */
-  #pendingFree: { readonly oldestKept: Entry; readonly afterTicket: number } | null = null;
+  /**
+   * Memory of evicted commands that waits to be reused. Writes up to the sequence number `afterSeq` may still
+   * read truncated entries from it.
+   */
+  #pendingFree: { readonly oldestKept: Entry; readonly afterSeq: number } | null = null;
 
   constructor(replica: Replica<Result>, parts: ReplicaParts<Result>) {
     this.#replica = replica;
@@ -81,10 +84,13 @@ export class CoreRunner<Result> {
     this.#diskBackedSends.forget(peer);
   }
 
-  /** Evicts old commands once twice `keptLogBytes` are in memory, as far as the backlog allows. A later call frees their memory for reuse. */
+  /**
+   * Evicts old commands from memory once it holds twice `keptLogBytes`, as far as the backlog of unapplied
+   * entries allows. A later call frees their memory for reuse.
+   */
   evictCommands(backlog: Pick<Backlog, 'evictableUpTo'>): void {
     const { core, store, keptLogBytes, memory } = this.#parts;
-    if (this.#pendingFree !== null && this.#pendingFree.afterTicket <= this.#confirmedTicket) {
+    if (this.#pendingFree !== null && this.#pendingFree.afterSeq <= this.#confirmedWriteSeq) {
       memory?.freeBefore(this.#pendingFree.oldestKept.bytes);
       this.#pendingFree = null;
     }
@@ -92,7 +98,7 @@ export class CoreRunner<Result> {
     if (this.#pendingFree !== null) return;
     const oldestKept = core.release(backlog.evictableUpTo(), keptLogBytes);
     if (oldestKept !== null && memory !== null)
-      this.#pendingFree = { oldestKept, afterTicket: this.#requestedTicket };
+      this.#pendingFree = { oldestKept, afterSeq: this.#requestedWriteSeq };
   }
 
   tick(): void {
@@ -125,19 +131,19 @@ export class CoreRunner<Result> {
 
   /** Marks a node that must learn of this turn's commits at once, because they include its commands or updates for its connections. */
   markDirty(node: NodeId): void {
-    if (node !== this.#parts.id) this.#dirtyNodes.add(node);
+    if (node !== this.#parts.id) this.#nodesToNotify.add(node);
   }
 
-  /** On the leader, sends the commit index at once to the nodes marked by `markDirty`. */
+  /** On the leader, sends the commit index at once to the nodes marked by `notifyAfterApply`. */
   notifyDirtyNodes(): void {
-    if (this.#dirtyNodes.size === 0) return;
+    if (this.#nodesToNotify.size === 0) return;
     const { core, network } = this.#parts;
     if (core.role === 'leader')
-      for (const to of this.#dirtyNodes) {
+      for (const to of this.#nodesToNotify) {
         this.step({ kind: 'hurry', to });
         this.#outbox.release(network, to);
       }
-    this.#dirtyNodes.clear();
+    this.#nodesToNotify.clear();
   }
 
   /** Passes the turn's batch to the store, if there is one. */
@@ -145,14 +151,14 @@ export class CoreRunner<Result> {
     const gathered = this.#batcher.take();
     if (gathered === null) return;
     const { store, observer, nowMs } = this.#parts;
-    const { batch, ticket } = gathered;
+    const { batch, ticket: seq } = gathered;
     const startedMs = nowMs();
-    this.#requestedTicket = ticket;
+    this.#requestedWriteSeq = seq;
     this.#hasWrittenSinceTick = true;
     store.append(batch, () => {
-      this.#confirmedTicket = ticket;
+      this.#confirmedWriteSeq = seq;
       observer({ kind: 'persisted', entries: batch.entries.length, tookMs: nowMs() - startedMs });
-      this.#replica.persisted(ticket);
+      this.#replica.persisted(seq);
     });
   }
 

@@ -11,23 +11,27 @@ const MAX_READ_ATTEMPTS = 4;
 const MAX_TRACKED_FAILURES = 100;
 
 /**
- * Sends AppendEntries whose commands must first be read from disk. Later AppendEntries to the same peer queue behind them, because a follower rejects
- * entries that arrive out of order. To Raft this is a slow network, and a failed read is a lost message. A queued message belongs to its term, and
- * must not be sent after that term ends.
+ * Sends AppendEntries whose commands were evicted from memory, and must first be read from disk. Later
+ * AppendEntries to the same peer queue behind them, because a follower rejects entries that arrive out of
+ * order. To Raft this is a slow network, and a failed read is a lost message. A queued message belongs to its
+ * term, and must not be sent after that term ends.
  */
 export class DiskBackedSends {
   readonly #store: Pick<ReplicaStore, 'readEntries'>;
   readonly #send: (to: NodeId, message: AppendEntries) => void;
   readonly #onUnreadable: (upTo: LogIndex) => void;
   /** The queued messages for each peer. The first of each queue is being read. */
-  readonly #waiting = new Map<NodeId, AppendEntries[]>();
+  readonly #queues = new Map<NodeId, AppendEntries[]>();
 
-  /** The number of failed reads, by an index that they all include. */
+  /** The number of failed reads of a range of entries, keyed by an index that all those reads include. */
   readonly #failures = new Map<LogIndex, number>();
-  /** For each peer, the last entry of the reads that are pending or failed temporarily, and for how long. */
-  readonly #unread = new Map<NodeId, { readonly index: number; ticks: number }>();
+  /**
+   * For each peer with a read that is pending or failed temporarily: the last index to read, and the ticks
+   * for which that has blocked commits.
+   */
+  readonly #outstandingReads = new Map<NodeId, { readonly index: number; ticks: number }>();
   #commitIndexAtLastTick = 0;
-  /** Step-downs since a read last succeeded in time. */
+  /** How often this node has stepped down as leader since a read last succeeded. */
   #stepDowns = 0;
 
   /** `send` sends a complete message in the next turn. `onUnreadable` reports that some entry up to that index is permanently unreadable. */
@@ -44,12 +48,12 @@ export class DiskBackedSends {
   /** Queues the message and returns true if it needs a disk read, or must wait behind one that does. */
   queueIfNeeded(to: NodeId, message: Message): boolean {
     if (message.kind !== 'append-entries') return false;
-    const waiting = this.#waiting.get(to);
+    const waiting = this.#queues.get(to);
     if (waiting !== undefined) waiting.push(message);
-    else if (!hasStored(message)) return false;
+    else if (!needsDiskRead(message)) return false;
     else {
       const queue = [message];
-      this.#waiting.set(to, queue);
+      this.#queues.set(to, queue);
       this.#read(to, queue);
     }
     return true;
@@ -57,15 +61,15 @@ export class DiskBackedSends {
 
   /** Drops the messages queued for this peer. */
   forget(peer: NodeId): void {
-    this.#waiting.delete(peer);
-    this.#unread.delete(peer);
+    this.#queues.delete(peer);
+    this.#outstandingReads.delete(peer);
   }
 
   /** Drops all queued messages. */
   forgetAll(): void {
-    this.#waiting.clear();
+    this.#queues.clear();
     this.#failures.clear();
-    this.#unread.clear();
+    this.#outstandingReads.clear();
   }
 
   /**
@@ -77,11 +81,11 @@ export class DiskBackedSends {
     const isStuck = commitIndex === this.#commitIndexAtLastTick && commitIndex < log.lastIndex;
     this.#commitIndexAtLastTick = commitIndex;
     let longestWait = 0;
-    for (const [to, read] of this.#unread) {
+    for (const [to, read] of this.#outstandingReads) {
       const peer = core.peers.find(({ id }) => id === to);
-      const waits =
+      const isWaiting =
         peer !== undefined && peer.matchIndex < read.index && peer.ticksSinceHeard < electionTicks;
-      read.ticks = isStuck && waits ? read.ticks + 1 : 0;
+      read.ticks = isStuck && isWaiting ? read.ticks + 1 : 0;
       longestWait = Math.max(longestWait, read.ticks);
     }
     if (longestWait < 2 * electionTicks * 2 ** this.#stepDowns) return;
@@ -92,18 +96,18 @@ export class DiskBackedSends {
   /** Reads the evicted commands of the queue's first message. */
   #read(to: NodeId, queue: AppendEntries[]): void {
     const [message] = queue;
-    const stored = message?.entries.filter(isStored) ?? [];
-    const lastIndex = stored.at(-1)?.index ?? 0;
-    const { index, ticks } = this.#unread.get(to) ?? { index: 0, ticks: 0 };
-    this.#unread.set(to, { index: Math.max(index, lastIndex), ticks });
-    this.#store.readEntries?.(stored, (read, transient) => {
-      if (this.#waiting.get(to) !== queue || message === undefined) return;
+    const evicted = message?.entries.filter(isStored) ?? [];
+    const lastIndex = evicted.at(-1)?.index ?? 0;
+    const { index, ticks } = this.#outstandingReads.get(to) ?? { index: 0, ticks: 0 };
+    this.#outstandingReads.set(to, { index: Math.max(index, lastIndex), ticks });
+    this.#store.readEntries?.(evicted, (read, transient) => {
+      if (this.#queues.get(to) !== queue || message === undefined) return;
       // A shorter read may succeed between failures. That does not end the wait.
-      if (transient === undefined && lastIndex >= index) this.#unread.delete(to);
+      if (transient === undefined && lastIndex >= index) this.#outstandingReads.delete(to);
       if (read === null) {
         // Treat the whole queue as lost in transit. The leader will probe this follower again.
-        this.#waiting.delete(to);
-        if (transient === undefined) this.#countFailure(stored);
+        this.#queues.delete(to);
+        if (transient === undefined) this.#countFailure(evicted);
         return;
       }
       this.#stepDowns = 0;
@@ -114,9 +118,9 @@ export class DiskBackedSends {
     });
   }
 
-  #countFailure(stored: readonly Entry[]): void {
-    const [first] = stored;
-    const last = stored.at(-1);
+  #countFailure(evicted: readonly Entry[]): void {
+    const [first] = evicted;
+    const last = evicted.at(-1);
     if (first === undefined || last === undefined) return;
     // A follower advances by one entry between failures, so overlapping reads count as the same read.
     const key = [...this.#failures.keys()].find((at) => at >= first.index && at <= last.index) ?? last.index;
@@ -128,14 +132,14 @@ export class DiskBackedSends {
 
   /** Sends the complete messages at the front of the queue, and starts reading for the next one. */
   #drain(to: NodeId, queue: AppendEntries[]): void {
-    for (let next = queue[0]; next !== undefined && !hasStored(next); next = queue[0]) {
+    for (let next = queue[0]; next !== undefined && !needsDiskRead(next); next = queue[0]) {
       queue.shift();
       this.#send(to, next);
     }
-    if (queue.length === 0) this.#waiting.delete(to);
+    if (queue.length === 0) this.#queues.delete(to);
     else this.#read(to, queue);
   }
 }
 
 /** Whether the message has entries whose commands are only on disk. */
-const hasStored = ({ entries }: AppendEntries): boolean => entries.some(isStored);
+const needsDiskRead = ({ entries }: AppendEntries): boolean => entries.some(isStored);

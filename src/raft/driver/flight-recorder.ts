@@ -1,3 +1,8 @@
+/*
+ * The flight recorder keeps the recent inputs of a Raft core. The core is deterministic, so `conclave replay`
+ * can reproduce a failure from them.
+ */
+
 import type { NodeId, Term } from '../core/ids.ts';
 import type { Input } from '../core/input.ts';
 import type { ReadMembership } from '../core/membership.ts';
@@ -6,9 +11,12 @@ import { Tape, type Recorded } from './tape.ts';
 /** Changes when an earlier release could no longer read a recording. */
 export const RECORDING_FORMAT = 1;
 
-/** One part of a recording. It holds the core's state at its start, the inputs, and the resulting state. */
+/**
+ * One part of a recording. It holds the core's state at its start (as JSON), the encoded inputs (the `tape`),
+ * and the resulting state.
+ */
 export interface Segment {
-  /** Counted from the start of the process. A missing number was dropped. */
+  /** Counted from the start of the process. A gap in the numbers means that segments were dropped. */
   readonly number: number;
   readonly start: string;
   readonly tape: Recorded;
@@ -55,7 +63,7 @@ export class FlightRecorder {
   #stepTape: Tape | null = null;
   #term = 0;
   #segmentsSinceTermChange = SEGMENTS_AFTER_TERM_CHANGE;
-  /** The start time of this turn, and whether the tape has recorded it. */
+  /** The start time of this turn (one pass over the queued inputs), and whether the tape has recorded it. */
   #turnMs = 0;
   #isTimeRecorded = false;
 
@@ -103,6 +111,7 @@ export class FlightRecorder {
     this.#segments.at(-1)?.tape.close();
   }
 
+  /** Returns the kept segments. For `clockMs` and `error`, see `Recording`. */
   recording(clockMs: number, error: string | null = null): Recording {
     const segments = [...new Set([...this.#aroundTermChange, ...this.#segments])].map(
       ({ number, start, tape, end }) => ({

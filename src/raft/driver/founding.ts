@@ -1,3 +1,9 @@
+/*
+ * Decides how a node with an empty data folder bootstraps a new cluster or joins an existing one, and which
+ * peers a node admits. It also detects two processes that run under one name. A *greeting* is the handshake
+ * on a peer connection.
+ */
+
 import type { NodeId } from '../../base/ordered-log.ts';
 import {
   decodeMembers,
@@ -19,39 +25,51 @@ import { decodeFrame, type Frame } from './frames.ts';
 export interface NodeSelf {
   readonly id: NodeId;
   readonly folderId: string;
-  /** All configured nodes, including this one. They are a new cluster's founders, and the first contacts for an existing one. */
+  /**
+   * All configured nodes, including this one. They are a new cluster's initial members, and the first
+   * contacts for an existing one.
+   */
   readonly nodes: readonly MemberAddresses[];
-  /** True if it only joins an existing cluster, and never founds one. */
+  /** True if it only joins an existing cluster, and never bootstraps one. */
   readonly joining: boolean;
-  /** True if its folder held a cluster's log that was set aside (renamed and no longer used). It then takes no part in founding another cluster. */
+  /**
+   * True if its folder held a cluster's log that was set aside (renamed and no longer used). It then takes no
+   * part in bootstrapping another cluster.
+   */
   readonly forgotCluster: boolean;
 }
 
-type FoundingStatus =
-  /** All configured nodes are connected with empty folders, and this node is the one to found the cluster. */
+type BootstrapDecision =
+  /**
+   * This node is to bootstrap the cluster now, because all configured nodes are connected with empty folders.
+   */
   | { readonly kind: 'found'; readonly members: readonly ClusterMember[] }
   | { readonly kind: 'wait'; readonly for: string };
 
-/** The founding node is the first by name, so that there is exactly one. */
-function founderOf(nodes: readonly NodeId[]): NodeId | undefined {
+/** The node that bootstraps the cluster is the first by name, so that there is exactly one. */
+function bootstrapNodeOf(nodes: readonly NodeId[]): NodeId | undefined {
   return nodes.toSorted()[0];
 }
 
 /**
- * Decides whether a cluster may be founded now. That requires every configured node to be connected and empty. Two wiped disks therefore never look
- * like a first start, because the third node is not empty.
+ * Decides whether this node may bootstrap a cluster now. That requires every configured node to be connected
+ * and empty. Two wiped disks therefore never look like a first start, because the third node is not empty.
+ *
+ * `refusals` holds the peers that refused this node, with their reasons. The text in `for` completes the
+ * message "waiting for …".
  */
 export function foundingStatus(
   self: NodeSelf,
   greetings: ReadonlyMap<NodeId, Greeting>,
   refusals: ReadonlyMap<NodeId, string>,
-): FoundingStatus {
+): BootstrapDecision {
   const nodes = self.nodes.map(({ id }) => id);
   const [refusal] = refusals;
   if (refusal !== undefined)
     return { kind: 'wait', for: `${refusal[0]} to admit this node, which was refused: ${refusal[1]}` };
   if (self.joining) return { kind: 'wait', for: 'the cluster to admit it' };
-  if (self.forgotCluster) return { kind: 'wait', for: `its cluster to admit it: ${cannotFoundReason(self)}` };
+  if (self.forgotCluster)
+    return { kind: 'wait', for: `its cluster to admit it: ${cannotBootstrapReason(self)}` };
   const others = nodes.filter((node) => node !== self.id);
   const clustered = others.filter((node) => (greetings.get(node)?.clusterId ?? null) !== null);
   if (clustered.length > 0) {
@@ -66,8 +84,8 @@ export function foundingStatus(
       kind: 'wait',
       for: `${missing.join(' and ')} (a first start needs all nodes: ${nodes.join(', ')})`,
     };
-  const founder = founderOf(nodes);
-  if (founder !== self.id) return { kind: 'wait', for: `${founder} to start the cluster` };
+  const bootstrapNode = bootstrapNodeOf(nodes);
+  if (bootstrapNode !== self.id) return { kind: 'wait', for: `${bootstrapNode} to start the cluster` };
   const folderOf = (node: NodeId): string =>
     node === self.id ? self.folderId : (greetings.get(node)?.folderId ?? '');
   const addressesOf = (node: MemberAddresses): MemberAddresses => {
@@ -81,22 +99,25 @@ export function foundingStatus(
   };
 }
 
-const cannotFoundReason = ({ id }: NodeSelf): string =>
+const cannotBootstrapReason = ({ id }: NodeSelf): string =>
   `the data folder of ${id} held data of a cluster, which was set aside, so it does not start a new cluster`;
 
-/** Whether this node, with its current folder, is among the founders. */
+/** Whether this node, with its current folder, is among the members of a cluster's first entry. */
 export function isFounder(self: NodeSelf, members: MembersPayload): boolean {
   return members.members.some(({ id, folderId }) => id === self.id && folderId === self.folderId);
 }
 
-/** Describes the mismatch if a founder's configured nodes differ from the founding members. Returns null if they match. */
+/**
+ * Describes the mismatch if this node's configured nodes differ from the cluster's initial members. Returns
+ * null if they match.
+ */
 function configurationMismatch(self: NodeSelf, { members }: MembersPayload): string | null {
-  const founded = members.map(({ id }) => id).toSorted();
+  const initial = members.map(({ id }) => id).toSorted();
   const configured = self.nodes.map(({ id }) => id).toSorted();
-  if (founded.join() === configured.join()) return null;
+  if (initial.join() === configured.join()) return null;
   return (
     `a matching configuration: this node's lists ${configured.join(', ')}, ` +
-    `but the cluster was founded with ${founded.join(', ')}`
+    `but the cluster was founded with ${initial.join(', ')}`
   );
 }
 
@@ -105,7 +126,7 @@ export type Admission = { readonly kind: 'admitted' } | { readonly kind: 'refuse
 /** Decides whether a node with an empty folder admits a peer. It admits its configured nodes and the nodes of any existing cluster. */
 export function admitToFounding(self: NodeSelf, greeting: Greeting): Admission {
   if (greeting.clusterId !== null) return { kind: 'admitted' };
-  if (self.forgotCluster) return { kind: 'refused', why: cannotFoundReason(self) };
+  if (self.forgotCluster) return { kind: 'refused', why: cannotBootstrapReason(self) };
   if (self.nodes.some(({ id }) => id === greeting.from)) return { kind: 'admitted' };
   const nodes = self.nodes.map(({ id }) => id).join(', ');
   return { kind: 'refused', why: `${greeting.from} is not among the configured nodes (${nodes})` };
@@ -141,9 +162,9 @@ export function admitToCluster(
 
 /** What a node with an empty folder learns about its cluster from a frame. */
 export type ClusterFound =
-  /** It is among the founders, with its current folder. */
+  /** It is an initial member of the cluster, with its current folder. */
   | { readonly kind: 'founder'; readonly firstEntry: Entry; readonly clusterId: string }
-  /** It is named as a founder, but its configuration describes another cluster. */
+  /** It is listed as an initial member, but its configuration describes another cluster. */
   | { readonly kind: 'misfit'; readonly why: string }
   /** An existing cluster has a member with its name. It copies everything from the leader. */
   | { readonly kind: 'member'; readonly clusterId: string }
@@ -162,13 +183,13 @@ export function firstEntryOf(
 /** Interprets a frame that a node with an empty folder received. Throws `CodecError`. */
 export function clusterIn(self: NodeSelf, bytes: Uint8Array): ClusterFound {
   const frame = decodeFrame(bytes);
-  if (frame.kind === 'first-entry') return clusterFoundedBy(self, frame.entry);
+  if (frame.kind === 'first-entry') return clusterFromFirstEntry(self, frame.entry);
   if (frame.kind !== 'cluster') return { kind: 'nothing' };
   const { clusterId, members } = decodeMembers(frame.report.members);
   return members.some(({ id }) => id === self.id) ? { kind: 'member', clusterId } : { kind: 'nothing' };
 }
 
-function clusterFoundedBy(self: NodeSelf, bytes: Uint8Array): ClusterFound {
+function clusterFromFirstEntry(self: NodeSelf, bytes: Uint8Array): ClusterFound {
   const firstEntry = decodeEntry(bytes, 0);
   if (firstEntry.index !== 1 || firstEntry.kind !== 'members')
     throw new CodecError('the first entry of a cluster must name its members, at index 1');
@@ -181,11 +202,12 @@ function clusterFoundedBy(self: NodeSelf, bytes: Uint8Array): ClusterFound {
 }
 
 /**
- * Returns the frame that lets a peer with an empty folder join. That is the first entry, if it names the peer's folder and is still in the log.
- * Otherwise it is the membership, or null for a non-member.
+ * Returns the frame that lets a peer with an empty folder join. That is the first entry, if it names the
+ * peer's folder and is still in the log. Otherwise it is the membership, or null for a non-member.
  *
- * While there is no leader, a node with a wiped folder gets no frame, because no node could send it the log. If most folders are lost, it thus stays
- * free to join the cluster that an operator recovers. A founder gets the frame even then, because its vote counts.
+ * While there is no leader, a node with a wiped folder gets no frame, because no node could send it the log.
+ * If most folders are lost, it thus stays free to join the cluster that an operator recovers. An initial
+ * member gets the frame even then, because its vote counts.
  */
 export function frameForEmptyNode(
   { log, commitIndex, leader }: Raft,
@@ -194,7 +216,10 @@ export function frameForEmptyNode(
   { from, folderId }: Greeting,
 ): Frame | null {
   const firstEntry = log.baseIndex === 0 && log.lastIndex > 0 ? log.entryAt(logIndex(1)) : null;
-  if (firstEntry?.kind === 'members' && isNamedIn(decodeMembers(firstEntry.payload), from, folderId))
+  if (
+    firstEntry?.kind === 'members' &&
+    hasMemberWithFolder(decodeMembers(firstEntry.payload), from, folderId)
+  )
     return { kind: 'first-entry', entry: firstEntry.bytes };
   if (!members.some(({ id }) => id === from)) return null;
   if (leader === null && !members.some(({ id, folderId: known }) => id === from && known === folderId))
@@ -202,7 +227,7 @@ export function frameForEmptyNode(
   return { kind: 'cluster', report: { commitIndex, members: payload } };
 }
 
-const isNamedIn = ({ members }: MembersPayload, node: NodeId, folder: string): boolean =>
+const hasMemberWithFolder = ({ members }: MembersPayload, node: NodeId, folder: string): boolean =>
   members.some(({ id, folderId }) => id === node && folderId === folder);
 
 /** The processes that connected with one name and folder. */
@@ -213,7 +238,7 @@ interface Processes {
 }
 
 /** How many earlier processes of a name are remembered. */
-const MAX_EARLIER = 16;
+const MAX_EARLIER_PROCESSES = 16;
 
 /** A recently seen duplicate process. */
 interface Duplicate {
@@ -239,12 +264,15 @@ export class DuplicateNodes {
       this.#processes.set(from, { folderId, newest: process, earlier: [] });
     } else if (known.newest !== process) {
       known.earlier.push(known.newest);
-      if (known.earlier.length > MAX_EARLIER) known.earlier.shift();
+      if (known.earlier.length > MAX_EARLIER_PROCESSES) known.earlier.shift();
       known.newest = process;
     }
   }
 
-  /** Whether a newer process has connected with the same folder. If this older one still greets, both are running. */
+  /**
+   * Whether a newer process has connected with the same folder. If this older one still connects, both are
+   * running.
+   */
   isSuperseded({ from, folderId, process }: Greeting): boolean {
     const known = this.#processes.get(from);
     if (process === undefined || known?.folderId !== folderId || known.newest === process) return false;

@@ -1,3 +1,8 @@
+/*
+ * The frames that nodes send each other, their encoding, and the `Outbox` that batches them. A frame is one
+ * tag byte and a body.
+ */
+
 import type { Allocator } from '../../base/memory.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import { ByteReader, ByteWriter, CodecError } from '../codec/bytes.ts';
@@ -26,6 +31,7 @@ export type Frame =
   | { readonly kind: 'raft'; readonly message: Message }
   /** A follower forwards its commands to the leader. */
   | { readonly kind: 'commands'; readonly batch: CommandBatch }
+  /** A node's request to start or end an incarnation, which is one run of its process. */
   | { readonly kind: 'incarnation'; readonly payload: IncarnationPayload }
   | { readonly kind: 'refusal'; readonly refusal: Refusal }
   /** The first entry of a new cluster's log, for a node whose folder is empty and named in it. */
@@ -45,7 +51,9 @@ export interface MembershipReport {
   readonly members: Uint8Array;
 }
 
-/** A node's disk space. `short` means that the disk is full. */
+/**
+ * Whether a node has disk space. `short` means that the disk is full. The public API calls this type `Room`.
+ */
 export type Room = 'short' | 'enough';
 
 /**
@@ -55,7 +63,7 @@ export type Room = 'short' | 'enough';
  * - `no-room`: its disk is full.
  * - `not-leader`: it is no longer the leader, is transferring leadership, or is not ready yet.
  */
-export type RefusalReason = (typeof REASONS)[number];
+export type RefusalReason = (typeof REFUSAL_REASONS)[number];
 
 /** A leader's refusal of a node's commands. */
 export interface Refusal {
@@ -76,9 +84,9 @@ const TAGS = {
   'snapshot-progress': 8,
   room: 9,
 } as const;
-/** In the order of their numbers on the wire. */
-const REASONS = ['gap', 'too-much-uncommitted', 'not-leader', 'no-room'] as const;
-const ROOMS: readonly Room[] = ['enough', 'short'];
+/** A reason's position in this list is its code on the wire. */
+const REFUSAL_REASONS = ['gap', 'too-much-uncommitted', 'not-leader', 'no-room'] as const;
+const DISK_SPACE_STATUSES: readonly Room[] = ['enough', 'short'];
 
 function tagged(tag: number, body: Uint8Array): Uint8Array {
   const frame = Buffer.allocUnsafeSlow(1 + body.length);
@@ -100,7 +108,7 @@ export function encodeFrame(frame: Frame): Uint8Array {
       return tagged(TAGS.incarnation, encodeIncarnation(frame.payload));
     case 'refusal': {
       const body = Buffer.alloc(13);
-      body[0] = REASONS.indexOf(frame.refusal.reason);
+      body[0] = REFUSAL_REASONS.indexOf(frame.refusal.reason);
       body.writeUInt32LE(frame.refusal.incarnation, 1);
       body.writeBigUInt64LE(BigInt(frame.refusal.expected), 5);
       return tagged(TAGS.refusal, body);
@@ -120,7 +128,7 @@ export function encodeFrame(frame: Frame): Uint8Array {
     case 'snapshot-progress':
       return tagged(TAGS['snapshot-progress'], encodeSnapshotProgress(frame.progress));
     case 'room':
-      return tagged(TAGS.room, Uint8Array.of(ROOMS.indexOf(frame.room)));
+      return tagged(TAGS.room, Uint8Array.of(DISK_SPACE_STATUSES.indexOf(frame.room)));
     default:
       return frame satisfies never;
   }
@@ -135,7 +143,7 @@ export const mayOvertake = (frame: Uint8Array): boolean =>
 
 function decodeRefusal(body: Uint8Array): Refusal {
   const bytes = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
-  const reason = REASONS[bytes[0] ?? -1];
+  const reason = REFUSAL_REASONS[bytes[0] ?? -1];
   if (bytes.length !== 13 || reason === undefined)
     throw new CodecError('a refusal has the wrong length or reason');
   return { reason, incarnation: bytes.readUInt32LE(1), expected: Number(bytes.readBigUInt64LE(5)) };
@@ -146,10 +154,10 @@ function decodeMembershipReport(body: Uint8Array): MembershipReport {
   return { commitIndex: reader.u64(), members: reader.raw(reader.remaining) };
 }
 
-function decodeRoom(body: Uint8Array): Room {
-  const room = body.length === 1 ? ROOMS[body[0] ?? -1] : undefined;
-  if (room === undefined) throw new CodecError('a disk space frame has an unknown value');
-  return room;
+function decodeDiskSpace(body: Uint8Array): Room {
+  const status = body.length === 1 ? DISK_SPACE_STATUSES[body[0] ?? -1] : undefined;
+  if (status === undefined) throw new CodecError('a disk space frame has an unknown value');
+  return status;
 }
 
 /** Throws `CodecError`. */
@@ -177,7 +185,7 @@ export function decodeFrame(
     case TAGS['snapshot-progress']:
       return { kind: 'snapshot-progress', progress: decodeSnapshotProgress(body) };
     case TAGS.room:
-      return { kind: 'room', room: decodeRoom(body) };
+      return { kind: 'room', room: decodeDiskSpace(body) };
     default:
       throw new CodecError(`a peer frame has the unknown kind ${bytes[0]}`);
   }
@@ -226,7 +234,7 @@ export const MAX_CHUNK_BYTES = 64 * 1024;
 
 export function encodeSnapshotChunk({ term, file, offset, bytes }: SnapshotChunk): Uint8Array {
   const writer = new ByteWriter(bytes.length + 48).u64(term);
-  return putFile(writer, file).u64(offset).bytes(bytes).finish();
+  return writeFileId(writer, file).u64(offset).bytes(bytes).finish();
 }
 
 /** Throws `CodecError`. The chunk's bytes are a view. */
@@ -234,7 +242,7 @@ export function decodeSnapshotChunk(body: Uint8Array): SnapshotChunk {
   const reader = new ByteReader(body);
   const chunk = {
     term: term(reader.u64()),
-    file: getFile(reader),
+    file: readFileId(reader),
     offset: reader.u64(),
     bytes: reader.bytes(MAX_CHUNK_BYTES),
   };
@@ -245,13 +253,13 @@ export function decodeSnapshotChunk(body: Uint8Array): SnapshotChunk {
 }
 
 export function encodeSnapshotProgress({ term, file, received }: SnapshotProgress): Uint8Array {
-  return putFile(new ByteWriter().u64(term), file).u64(received).finish();
+  return writeFileId(new ByteWriter().u64(term), file).u64(received).finish();
 }
 
 /** Throws `CodecError`. */
 export function decodeSnapshotProgress(body: Uint8Array): SnapshotProgress {
   const reader = new ByteReader(body);
-  const progress = { term: term(reader.u64()), file: getFile(reader), received: reader.u64() };
+  const progress = { term: term(reader.u64()), file: readFileId(reader), received: reader.u64() };
   reader.end();
   if (progress.received > progress.file.bytes) throw new CodecError("a snapshot's progress exceeds its size");
   return progress;
@@ -260,10 +268,10 @@ export function decodeSnapshotProgress(body: Uint8Array): SnapshotProgress {
 export const isSameFile = (a: SnapshotFileId, b: SnapshotFileId): boolean =>
   a.index === b.index && a.term === b.term && a.bytes === b.bytes && a.checksum === b.checksum;
 
-const putFile = (writer: ByteWriter, { index, term, bytes, checksum }: SnapshotFileId): ByteWriter =>
+const writeFileId = (writer: ByteWriter, { index, term, bytes, checksum }: SnapshotFileId): ByteWriter =>
   writer.u64(index).u64(term).u64(bytes).u32(checksum);
 
-function getFile(reader: ByteReader): SnapshotFileId {
+function readFileId(reader: ByteReader): SnapshotFileId {
   return { index: reader.u64(), term: reader.u64(), bytes: reader.u64(), checksum: reader.u32() };
 }
 
@@ -271,8 +279,9 @@ type Heartbeat = Extract<Message, { kind: 'heartbeat' }>;
 type AppendEntries = Extract<Message, { kind: 'append-entries' }>;
 
 /**
- * Collects a turn's frames for each peer, to send them with one write. A heartbeat that carries only a new commit index is held back until the next
- * frame for that peer or the next tick. Most peers do not need it urgently.
+ * Collects the frames of a turn (one pass over the queued inputs) for each peer, to send them with one write.
+ * A heartbeat that carries only a new commit index is held back until the next frame for that peer or the
+ * next tick. Most peers do not need it urgently.
  */
 export class Outbox {
   readonly #frames = new Map<NodeId, Frame[]>();
@@ -280,7 +289,7 @@ export class Outbox {
   readonly #lastHeartbeats = new Map<NodeId, Heartbeat>();
   /** The AppendEntries that was encoded last in this turn. */
   #encoded: { readonly message: AppendEntries; readonly bytes: Uint8Array } | null = null;
-  #next: 'everything' | 'all-but-held-back' = 'all-but-held-back';
+  #nextFlush: 'everything' | 'all-but-held-back' = 'all-but-held-back';
 
   add(to: NodeId, frame: Frame): void {
     const frames = this.#frames.get(to);
@@ -298,7 +307,7 @@ export class Outbox {
 
   /** Makes the next flush include the held-back frames. */
   tick(): void {
-    this.#next = 'everything';
+    this.#nextFlush = 'everything';
   }
 
   /** True if frames wait for another frame or for the next tick. */
@@ -310,7 +319,7 @@ export class Outbox {
   flush(network: PeerNetwork): void {
     for (const [to, frames] of this.#frames)
       if (!this.#isHeldBack(to, frames)) this.#send(network, to, frames);
-    this.#next = 'all-but-held-back';
+    this.#nextFlush = 'all-but-held-back';
     this.#encoded = null;
   }
 
@@ -358,7 +367,7 @@ export class Outbox {
    * peer is alive. A heartbeat is answered at once, whereas an AppendEntries that replaced it would wait for the peer's disk.
    */
   #isHeldBack(to: NodeId, frames: readonly Frame[]): boolean {
-    return this.#next === 'all-but-held-back' && this.#isCommitOnlyHeartbeat(to, frames);
+    return this.#nextFlush === 'all-but-held-back' && this.#isCommitOnlyHeartbeat(to, frames);
   }
 
   /** Whether the only queued frame is a heartbeat that differs from the last one at most in its commit index. */

@@ -20,7 +20,13 @@ import type { ReplicaParts } from './make-replica.ts';
 import type { Replica } from './replica.ts';
 import { ClusterClock, LeaderIntake, LogEndSessions, FailureDetector } from './leader-intake.ts';
 
-/** The leader's work outside the core. Accepts the nodes' commands, detects silent nodes, and changes the membership. */
+/**
+ * The leader's work outside the Raft core. It accepts the nodes' commands, detects silent nodes, changes the
+ * membership, and runs admin requests.
+ *
+ * Each node numbers its commands within an *incarnation*, which is one run of its process. Its *session* is
+ * that incarnation and its last number. The leader ends the incarnation of a silent or removed node.
+ */
 export class LeaderDuties<Result> {
   readonly #replica: Replica<Result>;
   readonly #parts: ReplicaParts<Result>;
@@ -33,14 +39,22 @@ export class LeaderDuties<Result> {
   #policy: MembershipPolicy | null = null;
   #newFolders = new NewFolders();
   #areMembersSettled = false;
-  /** Null until a leader can accept commands. It may still be loading a snapshot, or scanning its log. */
+  /**
+   * Collects the accepted commands. Null until a leader can accept any, because it may still be loading a
+   * snapshot, or scanning its log.
+   */
   #intake: LeaderIntake | null = null;
-  #logEnd: LogEndSessions | null = null;
+  /** The scan that computes the sessions at the end of the log, which `#intake` needs. */
+  #logEndScan: LogEndSessions | null = null;
   /** Each node's latest incarnation request that arrived while `#intake` was null. Its sender would repeat it only after an election timeout. */
   readonly #earlyRequests = new Map<NodeId, IncarnationPayload>();
   /** Nodes that sent commands or requested an incarnation while `#intake` was null. */
   readonly #readyNodes = new Set<NodeId>();
   #lagging: readonly NodeId[] = [];
+  /**
+   * The core's refusals of the last proposal and the last membership change. `step` sets them through
+   * callbacks.
+   */
   #proposalRefusal: ProposalRefusal | null = null;
   #changeRefusal: ChangeRefusal | null = null;
   /** The operator's `raise-version` request whose entry has not been applied yet. */
@@ -93,7 +107,7 @@ export class LeaderDuties<Result> {
     this.#policy = null;
     this.#lagging = [];
     this.#intake = null;
-    this.#logEnd = null;
+    this.#logEndScan = null;
     this.#earlyRequests.clear();
     this.#readyNodes.clear();
     this.#ticksUnready = 0;
@@ -114,9 +128,9 @@ export class LeaderDuties<Result> {
     this.#failureDetector.tick();
     if (this.#policy === null) return;
     this.#changeMembers(this.#policy);
-    this.#reportRaised();
+    this.#completePendingRaise();
     const intake = this.#readyIntake();
-    const isUnready = this.#isLoading || (intake === null && this.#logEnd?.isBlocked === true);
+    const isUnready = this.#isLoading || (intake === null && this.#logEndScan?.isBlocked === true);
     this.#ticksUnready = isUnready ? this.#ticksUnready + 1 : 0;
     this.#transferIfUnable();
     if (intake === null || this.#isDiskFull) return;
@@ -127,6 +141,10 @@ export class LeaderDuties<Result> {
     this.#endNonMembers(intake);
   }
 
+  /**
+   * Accepts a node's batch of commands, or sends it a refusal. The last argument of `refuse` matters only for
+   * a `gap`.
+   */
   onCommands(from: NodeId, batch: CommandBatch): void {
     const intake = this.#readyIntake();
     if (intake === null) this.#readyNodes.add(from);
@@ -167,7 +185,7 @@ export class LeaderDuties<Result> {
 
   /** Proposes all accepted payloads in one append. If the core refuses them, sends the reason to each submitting node. */
   proposeAccepted(): void {
-    if (this.#logEnd !== null) this.#scanToLogEnd();
+    if (this.#logEndScan !== null) this.#scanToLogEnd();
     const intake = this.#readyIntake();
     if (intake?.hasPending !== true) return;
     const { proposals, from } = intake.take(this.#parts.nowMs());
@@ -199,7 +217,7 @@ export class LeaderDuties<Result> {
   #readyIntake(): LeaderIntake | null {
     if (this.#policy === null || this.#isLoading) return null;
     // Scan the first slice at once, which covers most logs. Each further slice takes a turn.
-    if (this.#logEnd === null) this.#scanToLogEnd();
+    if (this.#logEndScan === null) this.#scanToLogEnd();
     return this.#intake;
   }
 
@@ -207,11 +225,11 @@ export class LeaderDuties<Result> {
   #scanToLogEnd(): void {
     const { core, backlog, program, nowMs, schedule } = this.#parts;
     if (this.#policy === null || this.#isLoading || this.#intake !== null) return;
-    this.#logEnd ??= new LogEndSessions(backlog.sessions);
-    const sessions = this.#logEnd.scan(core.log, backlog.sessions, program.batches);
+    this.#logEndScan ??= new LogEndSessions(backlog.sessions);
+    const sessions = this.#logEndScan.scan(core.log, backlog.sessions, program.batches);
     if (sessions === null) {
       // A blocked scan needs no scheduling, because applying entries triggers turns.
-      if (!this.#logEnd.isBlocked) schedule();
+      if (!this.#logEndScan.isBlocked) schedule();
     } else {
       this.#clock.observe(core.log.lastClusterTimeMs, nowMs());
       this.#intake = new LeaderIntake(sessions, this.#clock);
@@ -254,11 +272,13 @@ export class LeaderDuties<Result> {
       this.#lagging = [];
       return;
     }
-    // First send the log to voters that came back with a new folder. They are "guests" until they have copied it (see `NewFolders`).
+    // First send the log to voters that came back with a new folder. They are "guests", which get the log
+    // without being members, until they have copied it (see `NewFolders`).
     const folders = new Map<NodeId, string>([[id, folderId]]);
     for (const [peer, greeting] of peers.greetings) folders.set(peer, greeting.folderId);
-    const matchesOf = (some: typeof core.peers) => new Map(some.map((peer) => [peer.id, peer.matchIndex]));
-    const copied = matchesOf(core.guests);
+    const matchIndexesOf = (followers: typeof core.peers) =>
+      new Map(followers.map((peer) => [peer.id, peer.matchIndex]));
+    const copied = matchIndexesOf(core.guests);
     const { lastIndex } = core.log;
     const filling = this.#newFolders.tick({ members: members.members, folders, copied, lastIndex });
     const { guests } = this.#newFolders;
@@ -268,7 +288,7 @@ export class LeaderDuties<Result> {
       members,
       committed: core.membershipCommitted,
       lastIndex,
-      matchIndexes: matchesOf(core.peers),
+      matchIndexes: matchIndexesOf(core.peers),
       folders,
       filling,
       addresses: new Map(members.members.map((member) => [member.id, this.#addressesOf(member)])),
@@ -285,9 +305,9 @@ export class LeaderDuties<Result> {
   }
 
   /** Whether the change may be proposed. Before a sole voter adds another, its folder must record that it no longer votes alone. See `rememberVoters`. */
-  #recordVotersBeforeGrowing(now: MembersPayload, wanted: MembersPayload): boolean {
+  #recordVotersBeforeGrowing(current: MembersPayload, wanted: MembersPayload): boolean {
     const voters = votersOf(wanted);
-    if (votersOf(now).length > 1 || voters.length === 1) return true;
+    if (votersOf(current).length > 1 || voters.length === 1) return true;
     return this.#parts.rememberVoters?.(voters) !== 'no-room';
   }
 
@@ -315,8 +335,8 @@ export class LeaderDuties<Result> {
     const isSettled = (member: ClusterMember): boolean => {
       const { id, role, promote, replaces, folderId: known } = member;
       const folder = id === self ? folderId : (peers.outgoingFolder(id) ?? known);
-      const isAsKnown = folder === known && hasSameAddresses(member, this.#addressesOf(member));
-      return (role === 'voter' || !promote) && replaces === null && isAsKnown;
+      const matchesLog = folder === known && hasSameAddresses(member, this.#addressesOf(member));
+      return (role === 'voter' || !promote) && replaces === null && matchesLog;
     };
     return members.every(isSettled);
   }
@@ -353,13 +373,13 @@ export class LeaderDuties<Result> {
     );
     if (votersWithSpace.length < majorityOf(voters.length)) return;
     const ownIndex = voters.indexOf(core.id);
-    const next = [...voters.slice(ownIndex + 1), ...voters.slice(0, ownIndex + 1)];
+    const rotation = [...voters.slice(ownIndex + 1), ...voters.slice(0, ownIndex + 1)];
     const targets = core.peers.filter(({ id }) => votersWithSpace.includes(id) && peers.greetings.has(id));
     const [best] = targets
       .filter(
         ({ id }) => this.#isDiskFull || ready.has(id) || !targets.some((target) => ready.has(target.id)),
       )
-      .toSorted((a, b) => b.matchIndex - a.matchIndex || next.indexOf(a.id) - next.indexOf(b.id));
+      .toSorted((a, b) => b.matchIndex - a.matchIndex || rotation.indexOf(a.id) - rotation.indexOf(b.id));
     if (best === undefined) return;
     this.#ticksUntilTransfer = settings.electionTicks;
     this.#runner.step({ kind: 'transfer', to: best.id });
@@ -384,16 +404,20 @@ export class LeaderDuties<Result> {
       });
   }
 
+  /**
+   * Proposes the newest versions that this release supports. `writes` is the version of the data format, and
+   * `behaviour` that of the rules.
+   */
   #raiseVersion(done: AdminDone): void {
     const { applier, core, program, peers, id } = this.#parts;
     const intake = this.#readyIntake();
     const target = { writes: program.reads.highest, behaviour: program.behaviour };
     const { writes, behaviour } = applier.versions;
-    const readers = { self: id, membership: core.membership, greetings: peers.greetings };
+    const memberVersions = { self: id, membership: core.membership, greetings: peers.greetings };
     const nothingToRaise = writes >= target.writes && behaviour >= target.behaviour;
     const why = nothingToRaise
-      ? outdatedLeaderReason(target.writes, readers)
-      : raiseRefusalReason(target.writes, readers);
+      ? outdatedLeaderReason(target.writes, memberVersions)
+      : raiseRefusalReason(target.writes, memberVersions);
     if (nothingToRaise && why === null)
       done({ kind: 'done', what: `the cluster writes version ${writes} already` });
     else if (why !== null) done({ kind: 'refused', why });
@@ -409,7 +433,7 @@ export class LeaderDuties<Result> {
   }
 
   /** Completes a `raise-version` request once its entry has been applied here. */
-  #reportRaised(): void {
+  #completePendingRaise(): void {
     const { writes } = this.#parts.applier.versions;
     if (this.#pendingRaise === null || writes < this.#pendingRaise.writes) return;
     this.#pendingRaise.done({ kind: 'done', what: `the cluster writes version ${writes} from now on` });

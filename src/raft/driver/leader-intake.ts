@@ -1,3 +1,9 @@
+/*
+ * Helpers of `LeaderDuties`: the intake of commands, the failure detector, the sessions at the end of the
+ * log, and the cluster clock. A node's *session* is its incarnation (one run of its process) and the sequence
+ * number of its last command.
+ */
+
 import type { NodeId } from '../../base/ordered-log.ts';
 import { isStored, type EntryKind, type Proposal } from '../core/entry.ts';
 import {
@@ -26,10 +32,10 @@ interface PendingPayload {
  * retries do not grow the log. A duplicate that slips through has no effect when applied. One instance lasts for one leadership.
  */
 export class LeaderIntake {
-  /** Each node's session (its incarnation and last sequence number), including the payloads that are not appended yet. */
+  /** Each node's session, including the payloads that are not appended yet. */
   #sessions: Sessions;
   /** Each node's session at the end of the log. */
-  #inLog: Sessions;
+  #sessionsInLog: Sessions;
   readonly #clock: ClusterClock;
   #pending: PendingPayload[] = [];
   #pendingBytes = 0;
@@ -37,7 +43,7 @@ export class LeaderIntake {
   /** Takes ownership of `sessions`, which must be as of the end of the log. */
   constructor(sessions: Sessions, clock: ClusterClock) {
     this.#sessions = sessions;
-    this.#inLog = sessions.copy();
+    this.#sessionsInLog = sessions.copy();
     this.#clock = clock;
   }
 
@@ -79,6 +85,7 @@ export class LeaderIntake {
     }
   }
 
+  /** Accepts the start or end of an incarnation, unless the one that it replaces is no longer current. */
   acceptIncarnation(from: NodeId, payload: IncarnationPayload): 'taken' | 'outdated' {
     if (!this.#sessions.replace(payload)) return 'outdated';
     this.#enqueue(from, 'incarnation', encodeIncarnation(payload));
@@ -109,12 +116,12 @@ export class LeaderIntake {
 
   /** Called when the result of `take` was appended to the log. */
   appended(): void {
-    this.#inLog = this.#sessions.copy();
+    this.#sessionsInLog = this.#sessions.copy();
   }
 
   /** Rolls the sessions back, because the result of `take` was not appended. */
   rollBack(): void {
-    this.#sessions = this.#inLog.copy();
+    this.#sessions = this.#sessionsInLog.copy();
   }
 
   #enqueue(from: NodeId, kind: EntryKind, payload: Uint8Array): void {
@@ -212,17 +219,17 @@ export interface AppliedSessions {
  * the log, but may have been evicted from memory.
  */
 export class LogEndSessions implements AppliedSessions {
-  #table: Sessions;
+  #sessions: Sessions;
   #scannedIndex: LogIndex;
   #isBlocked = false;
 
   constructor({ sessions, appliedIndex }: AppliedSessions) {
-    this.#table = sessions.copy();
+    this.#sessions = sessions.copy();
     this.#scannedIndex = appliedIndex;
   }
 
   get sessions(): Sessions {
-    return this.#table;
+    return this.#sessions;
   }
 
   get appliedIndex(): LogIndex {
@@ -243,7 +250,7 @@ export class LogEndSessions implements AppliedSessions {
   ): Sessions | null {
     // The applier has overtaken the scan, so continue from its sessions.
     if (applied.appliedIndex > this.#scannedIndex) {
-      this.#table = applied.sessions.copy();
+      this.#sessions = applied.sessions.copy();
       this.#scannedIndex = applied.appliedIndex;
     }
     this.#isBlocked = false;
@@ -254,11 +261,11 @@ export class LogEndSessions implements AppliedSessions {
         this.#isBlocked = true;
         return null;
       }
-      if (entry.kind === 'commands') this.#table.advance(batches.decode(entry.payload));
-      else if (entry.kind === 'incarnation') this.#table.replace(decodeIncarnation(entry.payload));
+      if (entry.kind === 'commands') this.#sessions.advance(batches.decode(entry.payload));
+      else if (entry.kind === 'incarnation') this.#sessions.replace(decodeIncarnation(entry.payload));
       this.#scannedIndex = entry.index;
     }
-    return this.#scannedIndex >= upTo ? this.#table : null;
+    return this.#scannedIndex >= upTo ? this.#sessions : null;
   }
 }
 

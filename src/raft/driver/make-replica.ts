@@ -1,3 +1,8 @@
+/*
+ * Assembles a `Replica`, and declares its settings, dependencies and inputs. A replica queues its inputs, and
+ * processes them in *turns*.
+ */
+
 import { ReusedSlabs } from '../../base/memory.ts';
 import type { LogListener, NodeId, StateMachine } from '../../base/ordered-log.ts';
 import { sealEntry, sealEntryIn } from '../codec/entries-and-messages.ts';
@@ -37,14 +42,14 @@ export interface ReplicaStart {
 }
 
 /**
- * Builds a replica from the contents of its folder. Throws `VersionError` if the log uses a version that this program cannot read, and
- * `RaftInvariantError` or `CodecError` if the log is invalid.
+ * Builds a replica from the contents of its folder. Throws `VersionError` if the log uses a version that this
+ * release cannot read, and `RaftInvariantError` or `CodecError` if the log is invalid.
  */
 export function makeReplica<Result>(
   parts: ClusterNodeParts<Result>,
   program: Program,
   start: ReplicaStart,
-  run: {
+  components: {
     readonly submitter: Submitter;
     readonly peers: Peers;
     readonly listener: LogListener<Result>;
@@ -59,7 +64,7 @@ export function makeReplica<Result>(
     ...start,
     id: self.id,
     folderId: self.folderId,
-    folders: run.peers,
+    folders: components.peers,
     random,
     seal: memory === null ? sealEntry : sealEntryIn(memory),
     readMembership: decodeMembers,
@@ -70,7 +75,7 @@ export function makeReplica<Result>(
   const waitingLogBytes = settings.waitingLogBytes ?? WAITING_LOG_BYTES;
   const replica = new Replica<Result>({
     ...parts,
-    ...run,
+    ...components,
     id: self.id,
     folderId: self.folderId,
     nodes: self.nodes,
@@ -98,7 +103,10 @@ export interface RaftSettings extends ReplicaTimings {
   readonly maxAppendBytes: number;
   /** Bytes of entries that were sent to one follower and are not yet acknowledged. */
   readonly maxInflightBytes: number;
-  /** Bytes of entries that may be withheld until the next tick from a follower that the majority does not need. Default 0, which sends at once. */
+  /**
+   * Bytes of entries that may be deferred until the next tick for a follower that the majority does not need.
+   * Default 0, which sends at once.
+   */
   readonly putOffBytes?: number;
   /**
    * Bytes of applied commands kept in memory for followers that are slightly behind. Default 4 MiB. Usage may reach twice this value. Followers that
@@ -125,7 +133,7 @@ export interface ClusterNodeParts<Result> {
   readonly self: NodeSelf;
   /** The contents of the log at startup. */
   readonly recovered: RecoveredLog;
-  /** The problem found with the folder, if any. */
+  /** The data loss or damage found in the folder at startup, if any. */
   readonly doubt: Doubt | null;
   /** The cluster ID stored in the folder, or null for an empty folder. */
   readonly clusterId: string | null;
@@ -135,7 +143,9 @@ export interface ClusterNodeParts<Result> {
   readonly snapshots: SnapshotStore;
   /** The replicated state machine. */
   readonly machine: StateMachine<Result>;
-  /** The initial state of a new cluster's state machine. Only the founding node uses it. */
+  /**
+   * The initial state of a new cluster's state machine. Only the node that bootstraps the cluster uses it.
+   */
   readonly genesis: Uint8Array;
   /** The connections to the other nodes. */
   readonly network: PeerNetwork;
@@ -145,7 +155,7 @@ export interface ClusterNodeParts<Result> {
   readonly settings: RaftSettings;
   /** Milliseconds per tick. If set, the node sleeps until `nextTickMs` while nothing is due. If not, `tick` must be called for every tick. */
   readonly tickMs?: number;
-  /** The supported versions. Only tests override this, to act as another release. */
+  /** The versions of the data format and the rules that this node supports. Default: version 1 of both. */
   readonly program?: Program;
   /** Spreads elections and snapshots, so that nodes do not act in step. */
   readonly random: Random;
@@ -159,9 +169,9 @@ export interface ClusterNodeParts<Result> {
    */
   readonly rememberVoters?: (voters: readonly NodeId[]) => 'noted' | 'no-room';
   /**
-   * Durably records in the folder that its disk has lost acknowledged data, with the evidence in `what`. At the next start the node rejoins as a new
-   * server. It keeps its log, unless `log` is `useless`. Throws `DiskError`. Without this callback the node still stops, but restarts as the same
-   * server.
+   * Durably records in the folder that its disk has lost acknowledged data, with the evidence in `what`. At
+   * the next start the node rejoins as a new server. It keeps its log, unless `log` is `useless`. Throws
+   * `DiskError`. Without this callback the node still stops, but restarts as the same server.
    */
   readonly noteForgotten?: (what: string, log: ForgottenLog) => void;
   /** Stores the core's recording when the node stops with a `RaftInvariantError`. Returns the file, or null if it could not be written. */
@@ -181,7 +191,10 @@ export interface ClusterNodeParts<Result> {
 /** Times in ticks. */
 export interface ReplicaTimings {
   readonly electionTicks: number;
-  /** The leader ends a node's incarnation after this long without a message from it. */
+  /**
+   * After this long without a message from a node, the leader declares its current run (its incarnation)
+   * ended.
+   */
   readonly silenceTicks: number;
   /** How long each phase of a graceful stop may take. */
   readonly stopPhaseTicks: number;
@@ -246,6 +259,7 @@ export type ReplicaInput =
     }
   | { readonly kind: 'arriving'; readonly from: NodeId }
   | { readonly kind: 'peer-connected'; readonly peer: NodeId }
+  /** All writes up to the sequence number `ticket` are durable. */
   | { readonly kind: 'persisted'; readonly ticket: Ticket }
   | { readonly kind: 'transfer'; readonly to: NodeId | null }
   | { readonly kind: 'administer'; readonly wish: AdminWish; readonly done: AdminDone }

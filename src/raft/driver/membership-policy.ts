@@ -9,7 +9,7 @@ export interface NewMember extends MemberAddresses {
   readonly folderId: string | null;
 }
 
-/** A requested membership change. */
+/** A requested membership change. The public API calls this type `MembersWish`. */
 export type MembersWish =
   /** The node joins as a learner, and votes once it has caught up. With `voter: false` it stays a learner until a later `add-member` promotes it. */
   | { readonly kind: 'add-member'; readonly member: NewMember; readonly voter?: boolean }
@@ -17,12 +17,15 @@ export type MembersWish =
   /** The new node joins as a learner. Once it votes, the old one is removed. */
   | { readonly kind: 'replace-member'; readonly old: NodeId; readonly member: NewMember };
 
-/** An operator's request to a node. All but `take-snapshot` must go to the leader. */
+/**
+ * An operator's request to a node. All but `take-snapshot` must go to the leader. The public API calls this
+ * type `AdminWish`.
+ */
 export type AdminWish =
   | MembersWish
   /** Transfer leadership to `to`, or with null to the first voter that is up to date. */
   | { readonly kind: 'transfer'; readonly to: NodeId | null }
-  /** Switch the cluster to the newest format and rules that this program supports. This cannot be undone. */
+  /** Switch the cluster to the newest format and rules that this release supports. This cannot be undone. */
   | { readonly kind: 'raise-version' }
   /** Take a snapshot of this node's own state now. `dropLogUpTo`: then drop the log up to this index, even if it would be kept for slow followers. */
   | { readonly kind: 'take-snapshot'; readonly dropLogUpTo?: number };
@@ -58,7 +61,7 @@ interface PendingRequest {
 }
 
 /** The limit of queued requests. Each takes a round trip, or waits as long as there is no majority. */
-const MAX_WAITING = 64;
+const MAX_WAITING_REQUESTS = 64;
 
 /** Messages for the refusals that fail a request. All other refusals are transient, and the change is retried. */
 const FINAL_REFUSALS: ReadonlyMap<ChangeRefusal, string> = new Map([
@@ -82,8 +85,11 @@ export class MembershipPolicy {
   #proposed: PendingRequest | null = null;
   /** Ticks until the next proposal, after a refusal. */
   #ticksUntilRetry = 0;
-  /** The moved members and their addresses as one string, and for how many ticks that has been unchanged. */
-  #moved = { who: '', ticks: 0 };
+  /**
+   * The members whose addresses have changed, as a `key` for comparison, and for how many ticks that key has
+   * been the same.
+   */
+  #moved = { key: '', ticks: 0 };
 
   constructor(electionTicks: number) {
     this.#retryTicks = electionTicks;
@@ -97,7 +103,7 @@ export class MembershipPolicy {
   }
 
   request(request: MembersWish, done: AdminDone): void {
-    if (this.#waiting.length < MAX_WAITING) this.#waiting.push({ request, done });
+    if (this.#waiting.length < MAX_WAITING_REQUESTS) this.#waiting.push({ request, done });
     else done({ kind: 'refused', why: 'too many membership changes are pending; try again later' });
   }
 
@@ -183,34 +189,36 @@ export class MembershipPolicy {
     const withNewFolder = members.members.filter(
       ({ id, folderId }) => (folders.get(id) ?? folderId) !== folderId && filling?.has(id) !== true,
     );
-    const one = withNewFolder.find(({ role }) => role === 'learner') ?? withNewFolder[0];
-    if (one === undefined) return null;
-    this.#catchUp.forget(one.id);
+    const demoted = withNewFolder.find(({ role }) => role === 'learner') ?? withNewFolder[0];
+    if (demoted === undefined) return null;
+    this.#catchUp.forget(demoted.id);
     const learner: ClusterMember = {
-      ...one,
-      folderId: folders.get(one.id) ?? one.folderId,
+      ...demoted,
+      folderId: folders.get(demoted.id) ?? demoted.folderId,
       role: 'learner',
-      promote: one.promote || one.role === 'voter',
+      promote: demoted.promote || demoted.role === 'voter',
     };
     return withMembers(
       members,
-      members.members.map((member) => (member === one ? learner : member)),
+      members.members.map((member) => (member === demoted ? learner : member)),
     );
   }
 
   /**
    * Promotes a learner that has caught up (dissertation §4.2.1).
-   * With an even number of voters, a learner is promoted after one election timeout, however far behind it is. One more voter then does not raise the
-   * majority, and lets the cluster survive one more failure.
-   * That shortcut does not apply to a learner that replaces another node, because that node has the whole log. Such a learner waits until it has
-   * caught up or used up its rounds.
+   *
+   * With an even number of voters, a learner is promoted after one election timeout, however far behind it
+   * is. One more voter then does not raise the majority, and lets the cluster survive one more failure. That
+   * shortcut does not apply to a learner that replaces another node, because that node has the whole log.
+   * Such a learner waits until it has caught up or used up its rounds.
    */
   #promotion(input: PolicyInput): MembersPayload | null {
     const { members } = input.members;
-    const isEven = members.filter(({ role }) => role === 'voter').length % 2 === 0;
+    const hasEvenVoters = members.filter(({ role }) => role === 'voter').length % 2 === 0;
     const mayVote = (status: CatchUpStatus, { id, replaces }: ClusterMember): boolean =>
       status === 'caught-up' ||
-      (isEven && (status === 'lagging' || (replaces === null && this.#catchUp.hasWaitedOneTimeout(id))));
+      (hasEvenVoters &&
+        (status === 'lagging' || (replaces === null && this.#catchUp.hasWaitedOneTimeout(id))));
     const ready = members.filter(
       (member) =>
         member.role === 'learner' &&
@@ -234,8 +242,8 @@ export class MembershipPolicy {
   #relocation({ members, folders, addresses }: PolicyInput): MembersPayload | null {
     const known = members.members.filter(({ id, folderId }) => folders.get(id) === folderId);
     const moved = movedMembers(known, addresses);
-    const who = moved.map(({ id, peer, client, http }) => [id, peer, client, http].join()).join(' ');
-    this.#moved = { who, ticks: who === this.#moved.who ? this.#moved.ticks + 1 : 0 };
+    const key = moved.map(({ id, peer, client, http }) => [id, peer, client, http].join()).join(' ');
+    this.#moved = { key, ticks: key === this.#moved.key ? this.#moved.ticks + 1 : 0 };
     if (moved.length === 0 || this.#moved.ticks < this.#retryTicks) return null;
     return withMembers(
       members,
@@ -307,6 +315,7 @@ function withMembers(current: MembersPayload, members: readonly ClusterMember[])
   return { clusterId: current.clusterId, members, genesis: new Uint8Array() };
 }
 
+/** Marks an existing non-voting member for promotion, or else adds the node. */
 function promotionOrAddition(member: NewMember, current: MembersPayload): MembersChange {
   const known = current.members.find(
     ({ id, role, promote }) => id === member.id && role === 'learner' && !promote,
@@ -316,6 +325,9 @@ function promotionOrAddition(member: NewMember, current: MembersPayload): Member
   return { kind: 'change', members: withMembers(current, members) };
 }
 
+/**
+ * Adds a learner. `replaces` is the member to remove once it votes. Without `promote`, it stays a learner.
+ */
 function addition(
   member: NewMember,
   replaces: NodeId | null,
@@ -414,8 +426,9 @@ export class NewFolders {
       const folderId = folders.get(id) ?? '';
       if (this.#copying.get(id)?.folderId !== folderId) this.#copying.set(id, { folderId, upTo: lastIndex });
     }
-    const lacks = ([id, { upTo }]: readonly [NodeId, CopyingFolder]): boolean => (copied.get(id) ?? 0) < upTo;
-    return new Set([...this.#copying].filter(lacks).map(([id]) => id));
+    const isStillCopying = ([id, { upTo }]: readonly [NodeId, CopyingFolder]): boolean =>
+      (copied.get(id) ?? 0) < upTo;
+    return new Set([...this.#copying].filter(isStillCopying).map(([id]) => id));
   }
 }
 
@@ -444,7 +457,7 @@ interface Round {
 export class CatchUpTracker {
   readonly #electionTicks: number;
   readonly #rounds = new Map<NodeId, Round>();
-  readonly #done = new Set<NodeId>();
+  readonly #caughtUp = new Set<NodeId>();
   readonly #lagging = new Set<NodeId>();
 
   constructor(electionTicks: number) {
@@ -463,18 +476,18 @@ export class CatchUpTracker {
 
   /** Advances the learner's round by one tick, and returns its status. */
   tick(id: NodeId, matchIndex: number, lastIndex: number): CatchUpStatus {
-    if (this.#done.has(id)) return 'caught-up';
+    if (this.#caughtUp.has(id)) return 'caught-up';
     const round = this.#rounds.get(id) ?? { end: lastIndex, number: 1, ticks: 0 };
     this.#rounds.set(id, round);
     round.ticks += 1;
     if (matchIndex >= round.end) this.#finish(id, round, lastIndex);
-    if (this.#done.has(id)) return 'caught-up';
+    if (this.#caughtUp.has(id)) return 'caught-up';
     return this.#lagging.has(id) ? 'lagging' : 'catching-up';
   }
 
   #finish(id: NodeId, { number, ticks }: Round, lastIndex: number): void {
     if (ticks <= this.#electionTicks) {
-      this.#done.add(id);
+      this.#caughtUp.add(id);
       this.#lagging.delete(id);
       return;
     }
@@ -484,7 +497,7 @@ export class CatchUpTracker {
 
   forget(id: NodeId): void {
     this.#rounds.delete(id);
-    this.#done.delete(id);
+    this.#caughtUp.delete(id);
     this.#lagging.delete(id);
   }
 }

@@ -1,3 +1,8 @@
+/*
+ * The Raft core as a node uses it (`NodeCore`), and the checks and operator messages for data folders that
+ * have lost data.
+ */
+
 import { nodeId, type NodeId } from '../../base/ordered-log.ts';
 import type { Effect } from '../core/effect.ts';
 import type { Input } from '../core/input.ts';
@@ -38,12 +43,13 @@ export class NodeCore extends Raft {
   readonly #leaders: TermLeaders;
   readonly recorder: FlightRecorder;
   #members: readonly Member[] = [];
-  #named: Membership = { members: [] };
+  #membershipByName: Membership = { members: [] };
 
   constructor({ folders, ...options }: NodeCoreOptions) {
     const leaders = new TermLeaders();
     const self = serverOf(options.id, options.folderId);
-    const readMembership = (payload: Uint8Array): Membership => serversIn(options.readMembership(payload));
+    const readMembership = (payload: Uint8Array): Membership =>
+      withServerIds(options.readMembership(payload));
     const recorder = new FlightRecorder(self, readMembership);
     super({
       ...options,
@@ -97,15 +103,16 @@ export class NodeCore extends Raft {
     const { members } = super.membership;
     if (members !== this.#members) {
       this.#members = members;
-      this.#named = { members: members.map(withName) };
+      this.#membershipByName = { members: members.map(withName) };
     }
-    return this.#named;
+    return this.#membershipByName;
   }
 
   /** A node with a new folder, or one that was added again, may briefly appear as several servers. Only the newest is returned. */
   override get peers(): readonly PeerProgress[] {
     const { guests } = this;
     const peers = super.peers.map(withName).filter(({ id }) => !guests.some((guest) => guest.id === id));
+    // Drop a removed (`leaving`) server if its node also appears as a member, or later in the list.
     return peers.filter(
       ({ id, leaving }, position) =>
         !leaving || !peers.some((peer, at) => peer.id === id && (!peer.leaving || at > position)),
@@ -129,11 +136,11 @@ export class NodeCore extends Raft {
         return { ...input, from: isFromThatLeader ? leader : this.#incomingServer(input.from) };
       }
       case 'transfer':
-        return input.to === null ? input : { ...input, to: this.#member(input.to) };
+        return input.to === null ? input : { ...input, to: this.#memberServer(input.to) };
       case 'hurry':
-        return input.to === null ? input : { ...input, to: this.#follower(input.to) };
+        return input.to === null ? input : { ...input, to: this.#followerServer(input.to) };
       case 'snapshot-not-sent':
-        return { ...input, to: this.#follower(input.to) };
+        return { ...input, to: this.#followerServer(input.to) };
       case 'guests':
         return { ...input, ids: input.ids.flatMap((id) => this.#outgoingServer(id) ?? []) };
       case 'leader-suspected':
@@ -201,11 +208,11 @@ export class NodeCore extends Raft {
   }
 
   /** Returns the server to which the leader sends the log under this node name. */
-  #follower(node: NodeId): NodeId {
+  #followerServer(node: NodeId): NodeId {
     const connected = this.#outgoingServer(node);
     return connected !== null && [...super.guests, ...super.peers].some(({ id }) => id === connected)
       ? connected
-      : this.#member(node);
+      : this.#memberServer(node);
   }
 
   #outgoingServer(node: NodeId): NodeId | null {
@@ -215,16 +222,16 @@ export class NodeCore extends Raft {
 
   #incomingServer(node: NodeId): NodeId {
     const folder = this.#folders.incomingFolder(node);
-    return folder === undefined ? this.#member(node) : serverOf(node, folder);
+    return folder === undefined ? this.#memberServer(node) : serverOf(node, folder);
   }
 
   /** The server that the latest membership has under this name. */
-  #member(node: NodeId): NodeId {
+  #memberServer(node: NodeId): NodeId {
     return super.membership.members.find(({ id }) => nodeOf(id) === node)?.id ?? node;
   }
 }
 
-const serversIn = ({ members }: Membership): Membership => ({
+const withServerIds = ({ members }: Membership): Membership => ({
   members: members.map(({ id, folderId, role }) => ({ id: serverOf(id, folderId), folderId, role })),
 });
 
@@ -232,17 +239,17 @@ const serversIn = ({ members }: Membership): Membership => ({
 const serverOf = (node: NodeId, folderId: string): NodeId => nodeId(`${node}@${folderId}`);
 
 /** Cache for `nodeOf`. There are few servers, and every message needs lookups. */
-const names = new Map<NodeId, NodeId>();
-const MAX_NAMES = 1_000;
+const nodeNames = new Map<NodeId, NodeId>();
+const MAX_CACHED_NAMES = 1_000;
 
 /** Returns the node name in a server ID. */
 export function nodeOf(server: NodeId): NodeId {
-  const known = names.get(server);
+  const known = nodeNames.get(server);
   if (known !== undefined) return known;
   const end = server.lastIndexOf('@');
   const name = end === -1 ? server : nodeId(server.slice(0, end));
-  if (names.size === MAX_NAMES) names.clear();
-  names.set(server, name);
+  if (nodeNames.size === MAX_CACHED_NAMES) nodeNames.clear();
+  nodeNames.set(server, name);
   return name;
 }
 
@@ -250,8 +257,11 @@ const nodeOrNull = (server: NodeId | null): NodeId | null => (server === null ? 
 
 const withName = <T extends { readonly id: NodeId }>(one: T): T => ({ ...one, id: nodeOf(one.id) });
 
-/** The content of a no-op. It names its term's leader and, if known, the leader of the previous entry's term. */
-interface Leaders {
+/**
+ * The content of a no-op, the first entry of a term. It names its term's leader and, if known, the leader of
+ * the previous entry's term.
+ */
+interface NoopLeaders {
   readonly leader: NodeId;
   readonly before: { readonly term: Term; readonly leader: NodeId } | null;
 }
@@ -319,12 +329,12 @@ function assertSameLeaders(log: LogView, entries: readonly Entry[]): void {
   for (const entry of entries) {
     const named = leadersIn(entry);
     if (named === null) continue;
-    assertSame(log, entry.term, named.leader);
-    if (named.before !== null) assertSame(log, named.before.term, named.before.leader);
+    assertLeaderOfTerm(log, entry.term, named.leader);
+    if (named.before !== null) assertLeaderOfTerm(log, named.before.term, named.before.leader);
   }
 }
 
-function assertSame(log: LogView, term: Term, leader: NodeId): void {
+function assertLeaderOfTerm(log: LogView, term: Term, leader: NodeId): void {
   const known = leaderNamedIn(log, term);
   if (known !== null && known !== leader) throwTwoLeaders(term, known, leader);
 }
@@ -354,7 +364,7 @@ function leaderNamedIn(log: LogView, term: Term): NodeId | null {
   return first.term === term ? (leadersIn(first)?.leader ?? null) : null;
 }
 
-function leadersIn({ kind, payload }: Entry): Leaders | null {
+function leadersIn({ kind, payload }: Entry): NoopLeaders | null {
   if (kind !== 'noop' || payload.byteLength === 0) return null;
   try {
     const [leader, term, before] = JSON.parse(new TextDecoder().decode(payload)) as [NodeId, Term, NodeId?];
@@ -373,14 +383,17 @@ export const SUPERSEDED_REASON = `its data folder is outdated: the cluster knows
 /** The message for a node that was removed from the cluster. */
 export const REMOVED_REASON = 'it was removed from the cluster, and does not vote';
 
-/** Explains why a node is `recovering`, or returns null. `found` describes the problem found with its folder at this start, if any. */
+/**
+ * Explains why a node cannot vote yet, or returns null. `standing` is its voting status, and `folderProblem`
+ * describes the problem found with its folder at this start, if any.
+ */
 export function recoveringReason(
   {
     standing,
     isRemoved,
     neverVotes,
   }: { readonly standing: Standing; readonly isRemoved: boolean; readonly neverVotes: boolean },
-  found: string | null,
+  folderProblem: string | null,
   { joining }: { readonly joining: boolean },
 ): string | null {
   if (standing === 'voting' || neverVotes) return null;
@@ -388,8 +401,8 @@ export function recoveringReason(
   const defaultReason = joining
     ? 'it is new to this cluster, or has a new data folder'
     : 'its data folder is new, outdated or damaged';
-  // `found` is already a complete explanation.
-  return found ?? `${defaultReason}; ${CANNOT_VOTE_YET}`;
+  // `folderProblem` is already a complete explanation.
+  return folderProblem ?? `${defaultReason}; ${CANNOT_VOTE_YET}`;
 }
 
 const DATA_LOSS_CAUSES =
@@ -402,17 +415,18 @@ const START_EMPTY =
   `Also check the disks of all nodes: one has lost data that it had confirmed. ${DATA_LOSS_CAUSES}`;
 
 /**
- * Records that other nodes have proved that this node's disk lost data. Otherwise the next start would trust the disk again, and an acknowledged
- * command could be lost while those nodes are down. Always throws a `DiskForgotError` that says what to do.
+ * Durably records, through `note`, that other nodes have proved that this node's disk lost data. Otherwise
+ * the next start would trust the disk again, and an acknowledged command could be lost while those nodes are
+ * down. Always throws a `DiskForgotError` with advice for the operator.
  */
 export function recordDataLoss(
   error: DiskForgotError,
   note: ((what: string, log: ForgottenLog) => void) | undefined,
 ): never {
-  const isUseless = error instanceof DifferentHistoryError;
+  const mustDiscardLog = error instanceof DifferentHistoryError;
   if (note === undefined) throw error;
   try {
-    note(error.message, isUseless ? 'useless' : 'incomplete');
+    note(error.message, mustDiscardLog ? 'useless' : 'incomplete');
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
     throw new DiskForgotError(
@@ -421,7 +435,9 @@ export function recordDataLoss(
       { cause },
     );
   }
-  throw new DiskForgotError(`${error.message}. ${isUseless ? START_EMPTY : START_AGAIN}`, { cause: error });
+  throw new DiskForgotError(`${error.message}. ${mustDiscardLog ? START_EMPTY : START_AGAIN}`, {
+    cause: error,
+  });
 }
 
 /** A lost majority is reported only after this many election timeouts without a leader. */
@@ -433,9 +449,9 @@ export class LostMajorityWatch {
   #consecutiveChecks = 0;
   #reason: string | null = null;
 
-  /** `recoverWords` is the operator's instruction for restarting from the data of one node. */
-  constructor(recoverWords = 'run conclave recover') {
-    this.#recoveryAdvice = recoverWords;
+  /** `recoveryAdvice` is the operator's instruction for restarting from the data of one node. */
+  constructor(recoveryAdvice = 'run conclave recover') {
+    this.#recoveryAdvice = recoveryAdvice;
   }
 
   /** A message for the operator, or null while enough voters have their data. */
@@ -463,17 +479,19 @@ export class LostMajorityWatch {
 function lostMajorityReason(
   members: readonly ClusterMember[],
   folderOf: (node: NodeId) => string | undefined,
-  recoverWords: string,
+  recoveryAdvice: string,
 ): string | null {
   const voters = members.filter(({ role }) => role === 'voter');
   const lost = voters.filter(({ id, folderId }) => (folderOf(id) ?? folderId) !== folderId);
-  const left = voters.filter((voter) => !lost.includes(voter));
-  if (lost.length === 0 || left.length >= majorityOf(voters.length)) return null;
-  const names = (list: readonly ClusterMember[]): string => list.map(({ id }) => id).join(' and ');
-  const data =
-    left.length === 0 ? 'no node here has' : `only ${names(left)} ${left.length === 1 ? 'has' : 'have'}`;
+  const remaining = voters.filter((voter) => !lost.includes(voter));
+  if (lost.length === 0 || remaining.length >= majorityOf(voters.length)) return null;
+  const nodeNames = (list: readonly ClusterMember[]): string => list.map(({ id }) => id).join(' and ');
+  const whoHasData =
+    remaining.length === 0
+      ? 'no node here has'
+      : `only ${nodeNames(remaining)} ${remaining.length === 1 ? 'has' : 'have'}`;
   return (
-    `an operator: ${names(lost)} came back with other data folders, and ${data} the data of this cluster, which is not a majority of ${voters.length}. ` +
-    `If a volume is not mounted, mount it and start its node again. If the data is lost, ${recoverWords}: it starts a new cluster from the data of one node`
+    `an operator: ${nodeNames(lost)} came back with other data folders, and ${whoHasData} the data of this cluster, which is not a majority of ${voters.length}. ` +
+    `If a volume is not mounted, mount it and start its node again. If the data is lost, ${recoveryAdvice}: it starts a new cluster from the data of one node`
   );
 }

@@ -7,8 +7,9 @@ const BEYOND_LATIN_1 = /[\u0100-\uffff]/;
 export const MAX_NAME_CHARACTERS = 256;
 
 /**
- * Decides what a node name may be. Earlier releases accepted `unencodable` names, so such a member still
- * starts, votes, leads and can be removed. It cannot submit commands, and no new one can be added.
+ * Classifies a node name. An `unencodable` name does not fit into a batch of commands. Earlier releases
+ * accepted such names, so such a member still starts, votes, leads and can be removed. It cannot submit
+ * commands, and no new one can be added.
  */
 export function classifyNodeName(name: string): 'valid' | 'unencodable' | 'invalid' {
   if (name === '' || name.length > MAX_NAME_CHARACTERS) return 'invalid';

@@ -1,3 +1,8 @@
+/*
+ * The events and the status that a node reports. These types are public, so their field names are fixed. An
+ * *incarnation* is one run of a node's process.
+ */
+
 import { crc32 } from 'node:zlib';
 import type { Incarnation, NodeId } from '../../base/ordered-log.ts';
 import type { Effect, RoleName } from '../core/effect.ts';
@@ -18,10 +23,14 @@ export type RaftEvent =
   | Extract<Effect, { kind: 'role-changed' | 'persist' | 'commit' }>
   /** The membership in force changed, or was committed. */
   | Extract<Effect, { kind: 'membership-changed' }>
-  /** The cluster has started or stopped recognizing this node's data folder. `readmitted` or `recovering` follows. */
+  /**
+   * The voting status has changed, because the cluster has started or stopped recognizing this node's data
+   * folder. `readmitted` or `recovering` follows.
+   */
   | { readonly kind: 'standing-changed'; readonly standing: Standing }
   | { readonly kind: 'sent'; readonly to: NodeId; readonly message: Message }
   | { readonly kind: 'received'; readonly from: NodeId; readonly message: Message }
+  /** The node `by` has bootstrapped the cluster, and its first entry is durable here. */
   | { readonly kind: 'cluster-founded'; readonly clusterId: string; readonly by: NodeId }
   | { readonly kind: 'waiting'; readonly for: string }
   | { readonly kind: 'peer-connected'; readonly peer: NodeId }
@@ -71,8 +80,9 @@ export type RaftEvent =
       readonly bytes: number;
       readonly tookMs: number;
     }
+  /** The cluster now uses these versions of the data format (`writes`) and the rules (`behaviour`). */
   | { readonly kind: 'version-raised'; readonly writes: number; readonly behaviour: number }
-  /** A node's disk is full, or has room again. */
+  /** A node's disk is full (`short`), or has space again. */
   | { readonly kind: 'disk-room'; readonly node: NodeId; readonly room: Room };
 
 /** Called synchronously for each event. It must not throw or call the node. */
@@ -82,7 +92,7 @@ export type Observer = (event: RaftEvent) => void;
 export interface NodeSnapshot {
   /** Its own name. */
   readonly node: NodeId;
-  /** Random identity of the cluster; null until it is founded. */
+  /** The random ID of the cluster; null until it is bootstrapped. */
   readonly clusterId: string | null;
   /** Its role in the current term (§5.1). */
   readonly role: RoleName;
@@ -102,17 +112,19 @@ export interface NodeSnapshot {
   readonly lastIndex: number;
   /** The highest index that is durable on its disk. */
   readonly durableIndex: number;
-  /** A hash of the state machine and the sessions at `appliedIndex`. */
+  /**
+   * A hash of the replicated state at `appliedIndex`, which includes the number of each node's last command.
+   */
   readonly stateHash: string;
   /** The incarnation under which its commands are numbered; null while it has none. */
   readonly incarnation: Incarnation | null;
-  /** Whether its disk is trusted, so that it may vote. */
+  /** Its voting status, which is `voting` if its disk is trusted. */
   readonly standing: Standing;
   /** A human-readable reason why its disk is not trusted, or null if it is. */
   readonly doubt: string | null;
-  /** The members in force. */
+  /** The current members. */
   readonly members: readonly ClusterMember[];
-  /** Whether the members in force are committed. */
+  /** Whether the current membership is committed. */
   readonly membershipCommitted: boolean;
   /** Whether it has been removed, according to its log or to a peer. */
   readonly removed: boolean;
@@ -122,7 +134,7 @@ export interface NodeSnapshot {
   readonly damagedSnapshotAt: number | null;
   /** Set if, since this process started, a follower needed an entry up to this index that could not be read from disk. */
   readonly unreadableLogAt: number | null;
-  /** The cluster's format and rules versions, and the newest version that this program reads. */
+  /** The cluster's format and rules versions, and the newest version that this release reads. */
   readonly versions: Versions & { readonly highestReadable: number };
   /** Nodes whose disks are full, as far as is known. */
   readonly shortOfRoom: readonly NodeId[];
@@ -130,7 +142,7 @@ export interface NodeSnapshot {
   readonly lagging: readonly NodeId[];
   /** The other members, as this node sees them. */
   readonly peers: readonly PeerSnapshot[];
-  /** One message for each name under which this node has seen two processes. */
+  /** One message for each name under which this node has seen two processes (duplicates). */
   readonly twins: readonly string[];
   /** A human-readable description of what it waits for, if it has no cluster yet or too few other nodes still have their data. */
   readonly waitingFor: string | null;

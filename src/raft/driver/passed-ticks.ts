@@ -1,17 +1,18 @@
 /**
- * Counts the ticks that pass while a node sleeps because nothing is due.
+ * Counts the ticks (the Raft core's units of time) that pass while a node sleeps because nothing is due.
  *
- * If a message wakes the node late, the elapsed ticks are counted before the message, except for the planned tick. That one waits until all messages
- * are read, so a heartbeat that arrived in time is processed in time.
+ * If a message wakes the node late, the elapsed ticks are counted before the message, except for the planned
+ * tick. That one waits until all messages are read, so a heartbeat that arrived in time is processed in time.
  *
- * A sleep never counts for more ticks than were planned. A paused process must not mistake its pause for silence of its peers.
+ * A sleep never counts for more ticks than were planned. A paused process must not mistake its pause for
+ * silence of its peers.
  */
 export class PassedTicks {
-  /** Null if the driver is called for every tick. */
+  /** Null if the node never sleeps, and its owner calls it for every tick. */
   readonly #tickMs: number | null;
   #countedUpToMs: number;
   /** The number of ticks from the last counted tick to the planned wake-up. */
-  #planned = 1;
+  #plannedTicks = 1;
 
   constructor(tickMs: number | undefined, nowMs: number) {
     this.#tickMs = tickMs ?? null;
@@ -20,12 +21,12 @@ export class PassedTicks {
 
   /** Plans the next wake-up, `ticks` after the last counted tick. */
   plan(ticks: number): void {
-    if (this.#tickMs !== null) this.#planned = ticks;
+    if (this.#tickMs !== null) this.#plannedTicks = ticks;
   }
 
-  /** When the planned tick is due, or null if the driver is called for every tick. */
+  /** When the planned tick is due, or null if the node never sleeps. */
   get nextMs(): number | null {
-    return this.#tickMs === null ? null : this.#countedUpToMs + this.#planned * this.#tickMs;
+    return this.#tickMs === null ? null : this.#countedUpToMs + this.#plannedTicks * this.#tickMs;
   }
 
   /** Milliseconds since the last counted tick. */
@@ -35,10 +36,10 @@ export class PassedTicks {
 
   /** Called when a message arrives. Returns how many ticks to count before it. */
   takeBeforeMessage(nowMs: number): number {
-    if (this.#tickMs === null || this.#planned === 1) return 0;
+    if (this.#tickMs === null || this.#plannedTicks === 1) return 0;
     const passed = Math.floor((nowMs - this.#countedUpToMs) / this.#tickMs);
-    const count = Math.max(0, Math.min(passed, this.#planned - 1));
-    this.#planned -= count;
+    const count = Math.max(0, Math.min(passed, this.#plannedTicks - 1));
+    this.#plannedTicks -= count;
     // If more ticks have passed than were counted, the next one is due at once.
     this.#countedUpToMs = passed > count ? nowMs - this.#tickMs : this.#countedUpToMs + count * this.#tickMs;
     return count;
@@ -49,8 +50,8 @@ export class PassedTicks {
     if (this.#tickMs === null) return 1;
     // Timers may run a little early.
     const passed = Math.round((nowMs - this.#countedUpToMs) / this.#tickMs);
-    const count = Math.max(1, Math.min(passed, this.#planned));
-    this.#planned = 1;
+    const count = Math.max(1, Math.min(passed, this.#plannedTicks));
+    this.#plannedTicks = 1;
     this.#countedUpToMs = passed > count ? nowMs : this.#countedUpToMs + count * this.#tickMs;
     return count;
   }

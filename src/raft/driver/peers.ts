@@ -1,3 +1,8 @@
+/*
+ * A node's view of its peers: the interface of the network, the state of the connections, the members and
+ * their addresses, and each node's disk space.
+ */
+
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { MembershipReport, Room } from './frames.ts';
 import type { PeerFolders } from './node-core.ts';
@@ -54,7 +59,10 @@ export interface PeerAddress {
   readonly id: NodeId;
   /** Its address in the log. */
   readonly address: string;
-  /** Candidate addresses, likeliest first, since `address` may be stale. The node that answers must greet as `id`. Defaults to only `address`. */
+  /**
+   * Candidate addresses, likeliest first, since `address` may be stale. The node at such an address must
+   * identify itself as `id`. Defaults to only `address`.
+   */
   readonly places?: readonly string[];
 }
 
@@ -107,8 +115,9 @@ export interface PeerNetworkListener {
   /** Bytes of an unfinished frame have arrived. Without this sign of life, a frame that takes longer than an election timeout causes an election. */
   arriving?(from: NodeId): void;
   /**
-   * Whether this outgoing frame is short and urgent, like a heartbeat. A network may send a copy ahead of its backlog, and may ask from within `send`.
-   * It must drop such copies while the backlog does not move, or a leader that cannot replicate stays in office.
+   * Whether this outgoing frame is short and urgent, like a heartbeat. A network may send a copy ahead of its
+   * backlog, and may call this from within `send`. It must drop such copies while the backlog does not move,
+   * or a leader that cannot replicate would stay leader.
    */
   mayOvertake?(frame: Uint8Array): boolean;
 }
@@ -173,9 +182,9 @@ export class Peers implements PeerFolders {
   }
 
   /** Records a node's report of its disk space. Returns whether the state changed. */
-  recordDiskSpace(node: NodeId, room: Room): boolean {
+  recordDiskSpace(node: NodeId, status: Room): boolean {
     const before = this.#withFullDisk.has(node);
-    if (room === 'short') this.#withFullDisk.add(node);
+    if (status === 'short') this.#withFullDisk.add(node);
     else this.#withFullDisk.delete(node);
     return before !== this.#withFullDisk.has(node);
   }
@@ -202,15 +211,18 @@ export const hasSameAddresses = (one: MemberAddresses, other: MemberAddresses): 
 /** Returns the members whose announced addresses differ from the log, with the new addresses. */
 export function movedMembers(
   members: readonly ClusterMember[],
-  places: ReadonlyMap<NodeId, MemberAddresses>,
+  announced: ReadonlyMap<NodeId, MemberAddresses>,
 ): readonly ClusterMember[] {
   return members.flatMap((member) => {
-    const address = places.get(member.id);
+    const address = announced.get(member.id);
     return address === undefined || hasSameAddresses(member, address) ? [] : [{ ...member, ...address }];
   });
 }
 
-/** Decodes and caches the full membership in force in the core. It is null until an entry defines one. */
+/**
+ * Decodes and caches the core's current membership (`inForce`), including the addresses. It is null until an
+ * entry defines one.
+ */
 export class ClusterMembers {
   readonly #core: Raft;
   #payload: Uint8Array | null = null;
@@ -300,9 +312,9 @@ export class MembershipNotifier<Result> {
     return { standing: core.standing, isRemoved, neverVotes: own?.role === 'learner' && !own.promote };
   }
 
-  /** Called when the membership in force changes or is committed. */
+  /** Called when the current membership changes or is committed. */
   changed(committed: boolean): void {
-    this.#keepLeaving();
+    this.#keepRemovedConnected();
     this.#updateNetwork();
     const members = this.#members.inForce;
     if (!committed || members === null) return;
@@ -360,8 +372,9 @@ export class MembershipNotifier<Result> {
     const peers = new Map<NodeId, PeerAddress>();
     for (const [id, { address }] of this.#leaving) peers.set(id, { id, address });
     for (const { id, peer } of members) {
-      const places = this.#candidateAddresses(id, peer);
-      if (id !== self) peers.set(id, { id, address: peer === '' ? (places[0] ?? '') : peer, places });
+      const candidates = this.#candidateAddresses(id, peer);
+      if (id !== self)
+        peers.set(id, { id, address: peer === '' ? (candidates[0] ?? '') : peer, places: candidates });
     }
     // If no address is known, keep the network's own list. A cluster of one is the exception, because it really has no peers.
     const isAnyKnown = [...peers.values()].some(({ address }) => address !== '');
@@ -375,32 +388,33 @@ export class MembershipNotifier<Result> {
   #candidateAddresses(id: NodeId, inLog: string): readonly string[] {
     const configured = this.#parts.nodes.find((node) => node.id === id)?.peer ?? '';
     const hasChanged = this.#addressesAtStart.get(id) !== inLog;
-    const places = hasChanged ? [inLog, configured] : [configured, inLog];
-    return [...new Set(places)].filter((address) => address !== '');
+    const candidates = hasChanged ? [inLog, configured] : [configured, inLog];
+    return [...new Set(candidates)].filter((address) => address !== '');
   }
 
-  /** Keeps the connections to removed nodes for a while. */
-  #keepLeaving(): void {
-    const now = this.#members.inForce?.members ?? [];
+  /** Keeps the connections to removed nodes for a while, so that they learn of their removal. */
+  #keepRemovedConnected(): void {
+    const current = this.#members.inForce?.members ?? [];
     const ticks = 2 * this.#parts.settings.electionTicks;
     for (const { id, peer } of this.#reported?.members ?? []) {
-      if (id === this.#parts.id || now.some((member) => member.id === id)) continue;
+      if (id === this.#parts.id || current.some((member) => member.id === id)) continue;
       this.#leaving.set(id, { address: peer, ticks });
     }
-    for (const { id } of now) this.#leaving.delete(id);
+    for (const { id } of current) this.#leaving.delete(id);
   }
 
-  #reportChanges(before: MembersPayload | null, now: MembersPayload): void {
+  #reportChanges(before: MembersPayload | null, current: MembersPayload): void {
     if (before === null) return;
     const { observer } = this.#parts;
     const roleBefore = new Map(before.members.map(({ id, role }) => [id, role]));
-    for (const { id, role } of now.members) {
-      const was = roleBefore.get(id);
-      if (was === undefined) observer({ kind: 'member-added', node: id });
-      else if (was === 'learner' && role === 'voter') observer({ kind: 'member-promoted', node: id });
+    for (const { id, role } of current.members) {
+      const previousRole = roleBefore.get(id);
+      if (previousRole === undefined) observer({ kind: 'member-added', node: id });
+      else if (previousRole === 'learner' && role === 'voter')
+        observer({ kind: 'member-promoted', node: id });
     }
     for (const id of roleBefore.keys()) {
-      if (now.members.some((member) => member.id === id)) continue;
+      if (current.members.some((member) => member.id === id)) continue;
       observer({ kind: 'member-removed', node: id });
       this.informPeer(id);
     }
@@ -474,6 +488,7 @@ export class DiskSpace<Result> {
     this.#reservedBytes = 0;
   }
 
+  /** Checks this node's disk, and reports its status if that has changed or a report is due. */
   tick(): void {
     const { id, peers, store, settings } = this.#parts;
     // Space is also short while a slow disk preallocates the next segment. Commands wait then, but that is temporary.

@@ -6,16 +6,19 @@ import type { LogBatch } from '../storage/stores.ts';
 
 export type Persist = Extract<Effect, { kind: 'persist' }>;
 
-/** Merges the persist effects of one turn into one batch. It takes one write and one sync, and is confirmed by the highest ticket (the core's number for a write). */
+/**
+ * Merges the core's persist effects of one turn (one pass over the queued inputs) into one batch. It takes
+ * one write and one sync, and is confirmed by the highest write sequence number, which effects call `ticket`.
+ */
 export class PersistBatcher {
-  #ticket: Ticket | null = null;
+  #writeSeq: Ticket | null = null;
   #hardState: HardState | null = null;
   #reset: LogPosition | null = null;
   #truncateFrom: LogIndex | null = null;
   #entries: Entry[] = [];
 
   add(effect: Persist): void {
-    this.#ticket = effect.ticket;
+    this.#writeSeq = effect.ticket;
     if (effect.hardState !== null) this.#hardState = effect.hardState;
     if (effect.reset !== null) this.#resetTo(effect.reset);
     if (effect.truncateFrom !== null) this.#truncate(effect.truncateFrom);
@@ -24,20 +27,20 @@ export class PersistBatcher {
 
   /** Returns the batch and starts a new one. Returns null if there is nothing to persist. */
   take(): { readonly batch: LogBatch; readonly ticket: Ticket } | null {
-    if (this.#ticket === null) return null;
+    if (this.#writeSeq === null) return null;
     const batch = {
       hardState: this.#hardState,
       reset: this.#reset,
       truncateFrom: this.#truncateFrom,
       entries: this.#entries,
     };
-    const ticket = this.#ticket;
-    this.#ticket = null;
+    const seq = this.#writeSeq;
+    this.#writeSeq = null;
     this.#hardState = null;
     this.#reset = null;
     this.#truncateFrom = null;
     this.#entries = [];
-    return { batch, ticket };
+    return { batch, ticket: seq };
   }
 
   /** Resets the log to continue after this position. That discards all collected and stored entries. */

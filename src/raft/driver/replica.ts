@@ -26,7 +26,7 @@ export class Replica<Result> {
   readonly #core: NodeCore;
   #inbox: ReplicaInput[] = [];
   #leader: NodeId | null = null;
-  #stopping: Stopping | null = null;
+  #stopping: GracefulStop | null = null;
   /** The voting status last reported to the observer. */
   #reportedStatus: Standing;
   /** Whether a tick has passed in this turn. */
@@ -94,7 +94,7 @@ export class Replica<Result> {
 
   /** Starts a graceful stop. `stopped` becomes true some turns later, at the latest when every phase has timed out. */
   stop(): void {
-    this.#stopping ??= new Stopping(this.#parts.settings.stopPhaseTicks);
+    this.#stopping ??= new GracefulStop(this.#parts.settings.stopPhaseTicks);
     this.#parts.schedule();
   }
 
@@ -123,9 +123,9 @@ export class Replica<Result> {
     this.#markEnd();
   }
 
-  /** Called when all writes up to this ticket are durable. */
-  persisted(ticket: Ticket): void {
-    this.#inbox.push({ kind: 'persisted', ticket });
+  /** Called when all writes up to this sequence number are durable. */
+  persisted(seq: Ticket): void {
+    this.#inbox.push({ kind: 'persisted', ticket: seq });
     if (!this.#waitsForFollowers) this.#parts.schedule();
   }
 
@@ -159,8 +159,8 @@ export class Replica<Result> {
   }
 
   /**
-   * Records on disk how far the log is durable (the "mark"), but only in turns with a tick. Usually the next batch is written sooner, and includes
-   * the mark more cheaply.
+   * Records on disk how far the log is durable (the "mark"), but only in turns with a tick. Usually the next
+   * batch is written sooner, and includes the mark more cheaply.
    */
   #markEnd(): void {
     if (!this.#hasTicked) return;
@@ -352,23 +352,29 @@ export class Replica<Result> {
 
   /** Reports to the observer when the cluster starts or stops recognizing this node's folder. */
   #reportVotingStatus(): void {
-    const { standing } = this.#core;
-    if (standing === this.#reportedStatus) return;
-    this.#reportedStatus = standing;
-    this.#parts.observer({ kind: 'standing-changed', standing });
+    const { standing: status } = this.#core;
+    if (status === this.#reportedStatus) return;
+    this.#reportedStatus = status;
+    this.#parts.observer({ kind: 'standing-changed', standing: status });
     const isMember = this.#core.membership.members.some(({ id }) => id === this.#parts.id);
     const why = isMember ? SUPERSEDED_REASON : REMOVED_REASON;
-    this.#parts.observer(standing === 'voting' ? { kind: 'readmitted' } : { kind: 'recovering', why });
+    this.#parts.observer(status === 'voting' ? { kind: 'readmitted' } : { kind: 'recovering', why });
   }
 
-  /** Sends this node's commands or incarnation request to the leader, which may be this node. */
+  /**
+   * Sends this node's commands, or its request for an incarnation (a numbered run of its process), to the
+   * leader. The leader may be this node.
+   */
   sendToLeader(leader: NodeId, message: LeaderMessage): void {
     if (leader !== this.#parts.id) this.runner.send(leader, message);
     else if (message.kind === 'commands') this.leadership.onCommands(leader, message.batch);
     else this.leadership.onIncarnationRequest(leader, message.payload);
   }
 
-  /** On the leader, reports to a node that its commands were refused. */
+  /**
+   * On the leader, reports to a node that its commands were refused. For a `gap`, `expected` is the first
+   * missing sequence number.
+   */
   refuse(to: NodeId, reason: RefusalReason, incarnation: Incarnation, expected: number): void {
     const refusal = { reason, incarnation, expected };
     if (to === this.#parts.id) this.ownSession.refused(to, refusal);
@@ -390,7 +396,7 @@ export class Replica<Result> {
     });
     if (action === 'transfer' && this.#core.transferTarget === null)
       this.runner.step({ kind: 'transfer', to: null });
-    if (action === 'farewell') this.ownSession.endIncarnation();
+    if (action === 'end-incarnation') this.ownSession.endIncarnation();
   }
 }
 
@@ -408,12 +414,12 @@ interface StopProgress {
 }
 
 /** The next action of a stop, unless it is already in progress. A failed transfer is retried. */
-type StopAction = 'transfer' | 'farewell' | 'nothing';
+type StopAction = 'transfer' | 'end-incarnation' | 'nothing';
 
-const ORDER: readonly StopPhase[] = ['handing-over', 'settling', 'ending', 'stopped'];
+const STOP_PHASES: readonly StopPhase[] = ['handing-over', 'settling', 'ending', 'stopped'];
 
 /** Tracks the phases of a graceful stop. Each phase has a deadline in ticks, so a node that cannot stop cleanly still stops. */
-class Stopping {
+class GracefulStop {
   readonly #ticksPerPhase: number;
   #phase: StopPhase = 'handing-over';
   #ticksLeft: number;
@@ -437,13 +443,13 @@ class Stopping {
     if (this.#phase === 'handing-over' && !leadsOthers) this.#next();
     if (this.#phase === 'settling' && settled) this.#next();
     if (this.#phase === 'ending' && ended) this.#next();
-    if (this.#phase === 'ending') return 'farewell';
+    if (this.#phase === 'ending') return 'end-incarnation';
     return this.#phase === 'handing-over' ? 'transfer' : 'nothing';
   }
 
   /** Moves to the next phase, because this one is done or has timed out. */
   #next(): void {
-    this.#phase = ORDER[ORDER.indexOf(this.#phase) + 1] ?? 'stopped';
+    this.#phase = STOP_PHASES[STOP_PHASES.indexOf(this.#phase) + 1] ?? 'stopped';
     this.#ticksLeft = this.#ticksPerPhase;
   }
 }

@@ -1,3 +1,9 @@
+/*
+ * Makes each command take effect exactly once. A node numbers its commands within an *incarnation*, which is
+ * one run of its process. `Sessions` records each node's last number, and `OwnSession` sends and resends this
+ * node's commands.
+ */
+
 import type { Incarnation, LogListener, NodeId } from '../../base/ordered-log.ts';
 import { ENDED, type CommandBatch, type IncarnationPayload, type Nonce, type Versions } from './payloads.ts';
 import type { LogIndex } from '../core/ids.ts';
@@ -21,7 +27,7 @@ export interface Session {
   readonly lastSeq: number;
 }
 
-const NONE: Session = { incarnation: 0, nonce: ENDED, lastSeq: 0 };
+const NO_SESSION: Session = { incarnation: 0, nonce: ENDED, lastSeq: 0 };
 
 /** Where a batch lies relative to its session's next sequence number. */
 type BatchPosition =
@@ -40,7 +46,7 @@ export class Sessions {
   readonly #byNode = new Map<NodeId, Session>();
 
   get(node: NodeId): Session {
-    return this.#byNode.get(node) ?? NONE;
+    return this.#byNode.get(node) ?? NO_SESSION;
   }
 
   /** Classifies a batch against its node's session. */
@@ -98,7 +104,7 @@ export type LeaderMessage =
   | { readonly kind: 'commands'; readonly batch: CommandBatch }
   | { readonly kind: 'incarnation'; readonly payload: IncarnationPayload };
 
-/** Resent commands get one election timeout per this many bytes before the next probe. */
+/** After a resend, the next probe waits one election timeout for each this many resent bytes. */
 const BYTES_PER_TIMEOUT = 256 * 1024;
 
 /**
@@ -111,9 +117,10 @@ const PROBE_SEQ = Number.MAX_SAFE_INTEGER;
 const FIRST_BACKOFF_TICKS = 2;
 
 /**
- * Sends this node's commands to the leader under its current incarnation, and delivers their results to the listener. Whenever a send may have been
- * lost, it probes for the first command that the leader lacks, and resends in order from there. A new leader
- * or connection gets all commands that are not seen applied.
+ * Sends this node's commands to the leader under its current incarnation, and delivers their results to the
+ * listener. Whenever a send may have been lost, it probes for the first command that the leader lacks, and
+ * resends in order from there. A new leader or connection gets all commands that have not been applied here
+ * yet.
  */
 export class OwnSession<Result> implements ApplyVisitor<Result> {
   readonly #replica: Replica<Result>;
@@ -127,6 +134,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   #backoffTicks = 0;
   #nextBackoffTicks = FIRST_BACKOFF_TICKS;
   #ticksWithoutProgress = 0;
+  /** The last applied sequence number as of the previous tick. */
   #progressSeq = 0;
   /** The start of the last gap that was resent. Late refusals for the same gap are ignored. */
   #lastResentGap = 0;
@@ -163,13 +171,17 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     this.#ticksWithoutProgress = isStalled ? this.#ticksWithoutProgress + 1 : 0;
     if (!isStalled) this.#nextBackoffTicks = FIRST_BACKOFF_TICKS;
     this.#progressSeq = appliedSeq;
-    // After a resend, refusals of earlier batches may still arrive. They look like the answer to a probe.
+    // After a resend, refusals of earlier batches may still arrive, and would look like the response to a
+    // probe. So wait until the resent bytes have had time to get through.
     const resentBytes = this.#lastResentGap > appliedSeq ? this.#resentBytes : 0;
     const timeouts = Math.max(1, resentBytes / BYTES_PER_TIMEOUT);
     if (this.#ticksWithoutProgress >= timeouts * this.#resendTicks) this.#startProbe();
   }
 
-  /** On a slow link, a resend would only queue copies behind commands that are still on their way. */
+  /**
+   * Schedules a probe instead of a resend. On a slow link, a resend would only queue copies behind commands
+   * that are still on their way.
+   */
   #startProbe(): void {
     this.#probe = 'due';
     this.#ticksWithoutProgress = 0;
@@ -186,6 +198,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     this.#probe = 'none';
   }
 
+  /** Handles the leader's refusal. Resends from a gap, and backs off for any other reason. */
   refused(from: NodeId, refusal: Refusal): void {
     if (from !== this.#parts.core.leader || refusal.incarnation !== this.#ownIncarnation.current) return;
     if (refusal.reason === 'gap') {
@@ -206,7 +219,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     const { leader } = core;
     if (leader === null) return;
     // A lagging replica would ask to replace an outdated incarnation. Without an incarnation, it has no commands to send either.
-    if (this.incarnation === null && (this.#lags || state === 'leaving' || !this.#hasValidName)) return;
+    if (this.incarnation === null && (this.#mayLag || state === 'leaving' || !this.#hasValidName)) return;
     const nonce = this.#ownIncarnation.takeRequestNonce();
     if (nonce !== null) {
       const { incarnation: replaces } = applier.sessions.get(this.#id);
@@ -230,8 +243,11 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     }
   }
 
-  /** Whether committed entries may be unapplied. The commit index is current only in this term. */
-  get #lags(): boolean {
+  /**
+   * Whether committed entries may be unapplied. The commit index is known to be current only once it reaches
+   * an entry of this term.
+   */
+  get #mayLag(): boolean {
     const { core, applier } = this.#parts;
     return applier.appliedIndex < core.commitIndex || core.log.termAt(core.commitIndex) !== core.term;
   }
@@ -303,7 +319,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   }
 }
 
-type Phase =
+type IncarnationPhase =
   | { readonly kind: 'wanted'; readonly ticksUntilRequest: number }
   | { readonly kind: 'live'; readonly incarnation: Incarnation };
 
@@ -318,7 +334,7 @@ class OwnIncarnation {
   readonly #retryTicks: number;
   readonly #newNonce: () => Nonce;
   #nonce: Nonce;
-  #phase: Phase = { kind: 'wanted', ticksUntilRequest: 0 };
+  #phase: IncarnationPhase = { kind: 'wanted', ticksUntilRequest: 0 };
 
   constructor(retryTicks: number, newNonce: () => Nonce) {
     this.#retryTicks = retryTicks;

@@ -1,3 +1,8 @@
+/*
+ * Writes the replicated state to a snapshot, and loads it from one. Both work in *turns*, which are short
+ * units of work on the event loop. A snapshot is a sequence of byte chunks, called *pieces*.
+ */
+
 import { isUint8Array } from 'node:util/types';
 import type { SnapshotMeta } from '../core/snapshot-meta.ts';
 import type { SnapshotReader, SnapshotStore, SnapshotWriter, StoredSnapshot } from '../storage/stores.ts';
@@ -10,9 +15,9 @@ import { Sessions, type Session } from './sessions.ts';
 import { describeValue } from '../../base/arguments.ts';
 
 /** Bytes of snapshot pieces produced per turn, if time allows. With one piece per turn, the turns would cost more than the pieces. */
-const WRITE_BYTES = 256 * 1024;
+const WRITE_BYTES_PER_TURN = 256 * 1024;
 
-/** The replicated state at one moment, as a sequence of byte chunks ("pieces"). The driver's `SnapshotHead` comes first. */
+/** The replicated state at one moment, as a sequence of pieces. The driver's `SnapshotHead` comes first. */
 export interface FrozenReplica {
   readonly meta: SnapshotMeta;
   readonly pieces: Iterator<Uint8Array, undefined>;
@@ -36,8 +41,8 @@ interface SnapshotInProgress extends FrozenReplica {
 }
 
 /**
- * Writes a snapshot of this node's frozen state while commands continue to be applied. It writes a few pieces at a time and waits for each write, so
- * it blocks neither the turns nor the disk for long.
+ * Writes a point-in-time snapshot of this node's state while commands continue to be applied. It writes a few
+ * pieces at a time and waits for each write, so it blocks neither the turns nor the disk for long.
  */
 export class SnapshotTaker {
   readonly #parts: SnapshotTakerParts;
@@ -104,7 +109,7 @@ export class SnapshotTaker {
     for (let piece: Uint8Array | undefined = first; piece !== undefined; piece = nextPiece(current)) {
       bytes += piece.byteLength;
       yield piece;
-      if (bytes >= WRITE_BYTES || !this.#parts.time.hasTimeLeft) return;
+      if (bytes >= WRITE_BYTES_PER_TURN || !this.#parts.time.hasTimeLeft) return;
     }
   }
 
@@ -275,7 +280,10 @@ export class SnapshotLoader<Result> {
   }
 }
 
-/** The driver's part of a snapshot, stored before the state machine's pieces. Index, term, cluster time and membership are in `SnapshotMeta`. */
+/**
+ * The driver's part of a snapshot, stored before the state machine's pieces. `sessions` holds the number of
+ * each node's last command. Index, term, cluster time and membership are in `SnapshotMeta`.
+ */
 export interface SnapshotHead {
   readonly versions: Versions;
   readonly sessions: Sessions;
@@ -283,16 +291,16 @@ export interface SnapshotHead {
 
 type SessionOfNode = readonly [NodeId, Session];
 
-const FORMAT = 1;
+const HEAD_FORMAT = 1;
 /** The most bytes of sessions in one piece, including separators. The margin is for the other fields. */
-const SESSION_BYTES = MAX_PIECE_BYTES - 1_024;
+const MAX_SESSION_BYTES_PER_PIECE = MAX_PIECE_BYTES - 1_024;
 
 /** Encodes the head as JSON. It takes about 100 bytes per past or present member, so one piece holds hundreds of nodes. */
 export function encodeSnapshotHead({ versions, sessions }: SnapshotHead): readonly Uint8Array[] {
   const groups = splitSessions(sessions.entries());
   return groups.map((sessions, position) => {
     const more = position < groups.length - 1 ? { more: true } : {};
-    return Buffer.from(JSON.stringify({ format: FORMAT, versions, sessions, ...more }), 'utf8');
+    return Buffer.from(JSON.stringify({ format: HEAD_FORMAT, versions, sessions, ...more }), 'utf8');
   });
 }
 
@@ -302,7 +310,7 @@ function splitSessions(sessions: readonly SessionOfNode[]): readonly (readonly S
   let bytes = 0;
   for (const session of sessions) {
     const length = Buffer.byteLength(JSON.stringify(session)) + 1;
-    if (bytes + length > SESSION_BYTES) {
+    if (bytes + length > MAX_SESSION_BYTES_PER_PIECE) {
       groups.push([]);
       bytes = 0;
     }
@@ -318,14 +326,16 @@ export class SnapshotHeadReader {
 
   /** Adds the next piece. `whole` is null until the head is complete. Throws `CodecError`. */
   add(piece: Uint8Array): { readonly versions: Versions; readonly whole: SnapshotHead | null } {
-    const { writes, behaviour, sessions, more } = decodePiece(piece);
+    const { writes, behaviour, sessions, more } = decodeHeadPiece(piece);
     this.#sessions.push(...sessions);
     const versions = { writes, behaviour };
     return { versions, whole: more ? null : { versions, sessions: Sessions.of(this.#sessions) } };
   }
 }
 
-function decodePiece(piece: Uint8Array): Versions & { sessions: readonly SessionOfNode[]; more: boolean } {
+function decodeHeadPiece(
+  piece: Uint8Array,
+): Versions & { sessions: readonly SessionOfNode[]; more: boolean } {
   let head: unknown;
   try {
     head = JSON.parse(Buffer.from(piece.buffer, piece.byteOffset, piece.byteLength).toString('utf8'));
@@ -333,9 +343,9 @@ function decodePiece(piece: Uint8Array): Versions & { sessions: readonly Session
     throw new CodecError('the first piece of a snapshot is not readable', { cause });
   }
   const { format, versions, sessions, more } = (head ?? {}) as Readonly<Record<string, unknown>>;
-  if (format !== FORMAT)
+  if (format !== HEAD_FORMAT)
     throw new CodecError(
-      `a snapshot's first piece has format ${String(format)}; this program reads format ${FORMAT}`,
+      `a snapshot's first piece has format ${String(format)}; this program reads format ${HEAD_FORMAT}`,
     );
   if (!isVersions(versions) || !Array.isArray(sessions) || !sessions.every(isSession))
     throw new CodecError('the first piece of a snapshot lacks its versions or its sessions');

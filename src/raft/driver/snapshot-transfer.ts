@@ -1,3 +1,8 @@
+/*
+ * Transfers snapshots from a leader to its followers in chunks. `SnapshotOutbox` and `SnapshotSender` run on
+ * the leader, and `SnapshotReceiver` on a follower.
+ */
+
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { LogIndex, Term } from '../core/ids.ts';
 import type { Raft } from '../core/raft.ts';
@@ -101,10 +106,13 @@ export class SnapshotOutbox {
     }
   }
 
-  /** Advances every transfer, and ends those that the core no longer waits for. */
-  turn(wanted: (peer: NodeId) => boolean): void {
+  /**
+   * Advances every transfer, and ends those that the core no longer waits for. Called on each pass over the
+   * replica's inputs.
+   */
+  turn(isWanted: (peer: NodeId) => boolean): void {
     for (const [to, transfer] of this.#transfers) {
-      if (!wanted(to)) {
+      if (!isWanted(to)) {
         this.#reportSent(to, transfer);
         this.#end(to);
       } else if (transfer.sender.isOverdue) {
@@ -404,7 +412,7 @@ export class SnapshotReceiver {
       if (error !== null) this.#fail(error.code, error.message);
       else if (stored === null) {
         this.#parts.onFailed('the received snapshot does not match the announced file; requesting it again');
-        this.#answer(partial.file, 0);
+        this.#acknowledge(partial.file, 0);
       } else {
         this.#lastComplete = stored;
         this.#complete(stored);
@@ -414,7 +422,7 @@ export class SnapshotReceiver {
 
   #complete(stored: StoredSnapshot): void {
     this.#failure = null;
-    this.#answer(idOf(stored), stored.bytes);
+    this.#acknowledge(idOf(stored), stored.bytes);
     if (this.#from !== null && this.#term !== null)
       this.#parts.received(this.#from, this.#term, stored, stored.bytes);
   }
@@ -427,10 +435,10 @@ export class SnapshotReceiver {
   }
 
   #sendProgress(partial: IncomingSnapshot): void {
-    this.#answer(partial.file, partial.disk.received);
+    this.#acknowledge(partial.file, partial.disk.received);
   }
 
-  #answer(file: SnapshotFileId, received: number): void {
+  #acknowledge(file: SnapshotFileId, received: number): void {
     if (this.#from !== null && this.#term !== null)
       this.#parts.sendProgress(this.#from, { term: this.#term, file, received });
   }

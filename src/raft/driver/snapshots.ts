@@ -15,7 +15,7 @@ import { SnapshotOutbox, SnapshotReceiver } from './snapshot-transfer.ts';
 
 /** A replica that has more committed entries than this still to apply is catching up. */
 const CATCHING_UP_ENTRIES = 64;
-/** While it catches up, a snapshot is due only after this many times as much log. */
+/** While it catches up, the log size that triggers a snapshot is multiplied by this factor. */
 const CATCH_UP_FACTOR = 2;
 /** The resolution of the random `jitter`. */
 const JITTER_STEPS = 1_024;
@@ -36,9 +36,12 @@ export class Snapshots<Result> {
   /** Some entry up to this index cannot be read back from the log on disk. */
   #unreadableLogAt: LogIndex | null = null;
   /** After a failed snapshot, the ticks until the retry, which does not wait for the usual thresholds. */
-  #ticksToRetry: number | null = null;
-  /** After a long start, the ticks until the apply time may trigger a snapshot. Other nodes may still be starting, and clients are reconnecting. */
-  #ticksToSettle = 0;
+  #ticksUntilRetry: number | null = null;
+  /**
+   * After a start that spent a long time applying, the ticks until that time may trigger a snapshot. Other
+   * nodes may still be starting, and clients are reconnecting.
+   */
+  #startupGraceTicks = 0;
   /** The fraction by which the next snapshot's thresholds are raised. See `SnapshotSettings.jitter`. */
   #jitter: number;
   #lastTookMs = 0;
@@ -57,7 +60,7 @@ export class Snapshots<Result> {
       schedule,
       onTaken: (stored, tookMs) => this.#onTaken(stored, tookMs),
       onFailed: (why) => {
-        this.#ticksToRetry = settings.stallTicks;
+        this.#ticksUntilRetry = settings.stallTicks;
         this.#onNotTaken(why);
       },
     });
@@ -117,10 +120,12 @@ export class Snapshots<Result> {
     const { core, snapshots, observer, schedule } = this.#parts;
     const { newest } = snapshots;
     if (upTo <= core.log.baseIndex || upTo <= (this.#unreadableLogAt ?? 0)) return;
-    // The snapshot came from an earlier leader, and is beyond this leader's commit index. The follower will ask again.
+    // The snapshot came from an earlier leader, and is beyond this leader's commit index. The read for that
+    // follower will be retried.
     if (newest !== null && newest.meta.index > core.commitIndex) return;
     this.#unreadableLogAt = upTo;
     observer({ kind: 'log-damaged', index: upTo });
+    // If the newest snapshot already covers the entry, reporting it again makes the core drop the log.
     if (newest !== null && !this.#hasUncoveredLogDamage)
       this.#replica.enqueue({ kind: 'snapshot-taken', meta: newest.meta, dropUpTo: upTo });
     schedule();
@@ -155,27 +160,32 @@ export class Snapshots<Result> {
       if (progress === 'snapshot' && !this.#outbox.isSendingTo(id))
         this.#replica.enqueue({ kind: 'snapshot-not-sent', to: id });
     this.#receiver.tick(this.#parts.settings.snapshots.stallTicks);
-    if (this.#ticksToRetry !== null) this.#ticksToRetry = Math.max(0, this.#ticksToRetry - 1);
-    this.#ticksToSettle = Math.max(0, this.#ticksToSettle - 1);
+    if (this.#ticksUntilRetry !== null) this.#ticksUntilRetry = Math.max(0, this.#ticksUntilRetry - 1);
+    this.#startupGraceTicks = Math.max(0, this.#startupGraceTicks - 1);
   }
 
   /**
-   * Advances taking, sending and loading. Returns a snapshot that has finished loading. Throws if a stored snapshot cannot be read, or an uncommitted
-   * entry that a follower needs. No snapshot can replace such an entry, and this leader's heartbeats would keep the others from electing another.
+   * Advances taking, sending and loading, once for each pass over the replica's inputs. Returns a snapshot
+   * that has finished loading.
+   *
+   * Throws if a stored snapshot cannot be read, or an uncommitted entry that a follower needs. No snapshot
+   * can replace such an entry, and this leader's heartbeats would keep the others from electing another.
    */
   turn(): LoadedSnapshot | null {
     const { core, settings } = this.#parts;
     if ((this.#unreadableLogAt ?? 0) > core.commitIndex) throw unreadableEntriesError(core.commitIndex);
-    if (this.#isStarting && this.#hasAppliedLong) this.#ticksToSettle = settings.snapshots.stallTicks;
+    if (this.#isStarting && this.#isApplyTimeReached) this.#startupGraceTicks = settings.snapshots.stallTicks;
     if (this.#isDue) {
-      this.#ticksToRetry = null;
+      this.#ticksUntilRetry = null;
       this.#jitter = this.#drawJitter();
       this.#taker.begin(() => this.#parts.applier.freeze());
     }
     this.#taker.turn();
-    const waits = ({ id, progress }: PeerProgress, to: NodeId): boolean =>
+    const awaitsSnapshot = ({ id, progress }: PeerProgress, to: NodeId): boolean =>
       id === to && progress === 'snapshot';
-    this.#outbox.turn((to) => [...core.guests, ...core.peers].some((follower) => waits(follower, to)));
+    this.#outbox.turn((to) =>
+      [...core.guests, ...core.peers].some((follower) => awaitsSnapshot(follower, to)),
+    );
     return this.#loader.turn();
   }
 
@@ -231,13 +241,14 @@ export class Snapshots<Result> {
       return false;
     }
     if (this.#requests.length > 0) return true;
-    if (this.#ticksToRetry !== null) return this.#ticksToRetry === 0;
+    if (this.#ticksUntilRetry !== null) return this.#ticksUntilRetry === 0;
+    if (isDamaged) return true;
+    // A leader may be far behind with applying. A snapshot can replace the unreadable entry only once that is applied.
+    if (this.#hasUncoveredLogDamage && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)) return true;
+    const factor = this.#isCatchingUp ? CATCH_UP_FACTOR : 1;
+    if (applier.bytesSinceSnapshot >= this.#logBytesThreshold * factor) return true;
     return (
-      isDamaged ||
-      // A leader may be far behind with applying. A snapshot can replace the unreadable entry only once that is applied.
-      (this.#hasUncoveredLogDamage && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)) ||
-      applier.bytesSinceSnapshot >= this.#logBytesThreshold * (this.#isCatchingUp ? CATCH_UP_FACTOR : 1) ||
-      (this.#hasAppliedLong && !this.#isCatchingUp && !this.#isStarting && this.#ticksToSettle === 0)
+      this.#isApplyTimeReached && !this.#isCatchingUp && !this.#isStarting && this.#startupGraceTicks === 0
     );
   }
 
@@ -264,7 +275,7 @@ export class Snapshots<Result> {
   }
 
   /** True if applying has taken long enough for a snapshot. That is at least the last snapshot's duration, so a slow machine is not kept busy with them. */
-  get #hasAppliedLong(): boolean {
+  get #isApplyTimeReached(): boolean {
     const { applier, settings } = this.#parts;
     const { everyApplyMs = Infinity } = settings.snapshots;
     return applier.msSinceSnapshot >= (1 + this.#jitter) * Math.max(everyApplyMs, this.#lastTookMs);
@@ -290,11 +301,11 @@ export class Snapshots<Result> {
     this.#lastTookMs = tookMs;
     this.#parts.observer({ kind: 'snapshot-taken', index: meta.index, bytes, tookMs });
     const { log, peers } = this.#parts.core;
-    const trailing = trailingFrom(log, meta.index, this.#parts.settings.snapshots.trailingBytes);
+    const droppable = dropIndexKeeping(log, meta.index, this.#parts.settings.snapshots.trailingBytes);
     const unreadable = this.#unreadableLogAt ?? 0;
     const dropUpTo = Math.max(
       log.baseIndex,
-      this.#outbox.droppableUpTo(trailing, peers),
+      this.#outbox.droppableUpTo(droppable, peers),
       unreadable <= meta.index ? unreadable : 0,
     );
     this.#replica.enqueue({ kind: 'snapshot-taken', meta, dropUpTo: logIndex(dropUpTo) });
@@ -324,7 +335,7 @@ export class Snapshots<Result> {
 }
 
 /** Returns the index up to which to drop the log, so that at most `trailingBytes` on disk remain up to `index`. */
-function trailingFrom(log: LogView, index: LogIndex, trailingBytes: number): LogIndex {
+function dropIndexKeeping(log: LogView, index: LogIndex, trailingBytes: number): LogIndex {
   let low: number = log.baseIndex;
   let high: number = index;
   while (low < high) {

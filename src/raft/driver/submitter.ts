@@ -19,9 +19,11 @@ export interface SubmitterLimits extends BatchLimits {
 }
 
 /**
- * The ordered queue of this node's commands. A command first waits without a sequence number, and can be withdrawn with the guarantee that it has no
- * effect. It then enters the window and gets a number, and can no longer be withdrawn. If a send may have been lost, the window is resent in order
- * from the first command not seen applied.
+ * The ordered queue of this node's commands for the leader.
+ *
+ * A command first waits without a sequence number, and can be withdrawn with the guarantee that it has no
+ * effect. It then enters the window and gets a number, and can no longer be withdrawn. If a send may have
+ * been lost, the window is resent in order from the first command that has not been applied here.
  */
 export class Submitter {
   readonly #node: NodeId;
@@ -90,7 +92,10 @@ export class Submitter {
     return 'withdrawn';
   }
 
-  /** From now on commands are numbered under this incarnation, from 1. */
+  /**
+   * Starts an incarnation, which is one run of this node as recorded in the log. Commands are numbered within
+   * it, from 1.
+   */
   begin(incarnation: Incarnation): void {
     this.#incarnation = incarnation;
     this.#appliedSeq = 0;
@@ -134,7 +139,10 @@ export class Submitter {
     this.#pacing.resendAfter(this.#sentSeq);
   }
 
-  /** Rewinds to `expected`, the first number that the leader lacks. Returns the most bytes that are resent. */
+  /**
+   * Rewinds to `expected`, the first number that the leader lacks. Returns an upper bound of the bytes to
+   * resend.
+   */
   resendFrom(expected: number): number {
     this.#sentSeq = Math.max(this.#appliedSeq, Math.min(this.#sentSeq, expected - 1));
     this.#pacing.resendAfter(this.#sentSeq);
@@ -151,7 +159,7 @@ export class Submitter {
     return unseen;
   }
 
-  /** The submissions that are numbered and not seen applied, in order. */
+  /** The submissions that are numbered and not applied here yet, in order. */
   get numbered(): readonly SubmissionId[] {
     return this.#window.items().map(({ id }) => id);
   }
@@ -283,8 +291,8 @@ export class BatchPacing {
 
 const SLAB_BYTES = 64 * 1024;
 const LENGTH_BYTES = 4;
-/** The most empty slabs kept for reuse. */
-const MAX_SPARE = 64;
+/** The limit of empty slabs kept for reuse. */
+const MAX_SPARE_SLABS = 64;
 
 /** A buffer that holds consecutive commands. */
 interface CommandSlab {
@@ -333,7 +341,7 @@ export class CommandPool {
   release({ slab }: QueuedCommand): void {
     slab.commands -= 1;
     const isFree = slab.commands === 0 && slab !== this.#slab && slab.bytes.length === SLAB_BYTES;
-    if (isFree && this.#spare.length < MAX_SPARE) this.#spare.push(slab);
+    if (isFree && this.#spare.length < MAX_SPARE_SLABS) this.#spare.push(slab);
   }
 
   #allocate(bytes: number): number {

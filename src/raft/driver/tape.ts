@@ -1,12 +1,20 @@
+/*
+ * A *tape* is the compact encoding of a Raft core's inputs, which `FlightRecorder` writes and
+ * `conclave replay` reads.
+ */
+
 import type { Proposal } from '../core/entry.ts';
 import type { Input } from '../core/input.ts';
 import type { Membership, ReadMembership } from '../core/membership.ts';
 import type { Message } from '../core/messages.ts';
 
 /**
- * The core's inputs encoded as numbers, because thousands of long-lived objects would make garbage collection the main cost. A value that is not a
- * number is called a "word". It is stored once in `words`, and encoded as -1 minus its index there.
- * Each input begins with a word. The numbers between an input and the next word are those that the core read from outside during that step.
+ * The contents of a tape. The inputs are encoded as numbers, because thousands of long-lived objects would
+ * make garbage collection the main cost.
+ *
+ * A value that is not a number is called a "word". It is stored once in `words`, and encoded as -1 minus its
+ * index there. Each input begins with a word. The numbers between an input and the next word are those that
+ * the core read from outside during that step, such as random draws.
  */
 export interface Recorded {
   readonly numbers: readonly number[];
@@ -31,10 +39,11 @@ const FIELDS: Fields = {
   'timeout-now': ['term'],
 };
 
+/** The word that precedes a timestamp. */
 const TIME = 'time';
 const INITIAL_LENGTH = 16_384;
 /** The free slots at which a tape counts as full. They are usually enough for one step, and a tape grows if they are not. */
-const MARGIN = 1_024;
+const FULL_MARGIN = 1_024;
 const NO_BYTES = new Uint8Array();
 
 /** Decodes the `members` payloads that `TapeReader` produces. */
@@ -46,7 +55,7 @@ export class Tape {
   #numbers = new Float64Array(INITIAL_LENGTH);
   readonly #words = new Map<unknown, number>();
   #used = 0;
-  #fullAt = INITIAL_LENGTH - MARGIN;
+  #fullAt = INITIAL_LENGTH - FULL_MARGIN;
 
   get isFull(): boolean {
     return this.#used > this.#fullAt;
@@ -77,6 +86,7 @@ export class Tape {
       case 'tick':
         return this.#word('tick');
       case 'persisted':
+        // `ticket` is the write's sequence number.
         this.#word('persisted');
         return this.number(input.ticket);
       case 'read':
@@ -103,7 +113,7 @@ export class Tape {
         this.#word({ ...input, meta: { ...input.meta, members: null } });
         return this.#members(input.meta.members);
       default:
-        // These are rare.
+        // The other inputs are rare, so each is stored whole as one word.
         return this.#word(input);
     }
   }
@@ -212,7 +222,8 @@ export class TapeReader {
     const fields = Object.fromEntries(FIELDS[kind].map((field) => [field, this.#nextValue()]));
     if (kind !== 'append-entries') return { kind, ...fields } as unknown as Message;
     const entries = Array.from({ length: this.number() }, (_, position) => {
-      const [kind, term] = [this.#nextValue(), this.number()];
+      const kind = this.#nextValue();
+      const term = this.number();
       const payload = kind === 'members' ? this.#members() : NO_BYTES;
       const index = (fields['prevLogIndex'] as number) + position + 1;
       return { term, index, kind, clusterTimeMs: 0, payload, bytes: NO_BYTES };

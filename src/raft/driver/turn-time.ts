@@ -1,6 +1,7 @@
 /**
- * The time budget of a turn in milliseconds, so that heartbeats and sockets are not starved. The entries after a snapshot arrive in
- * megabytes, and a freshly started process needs ten times as long for them.
+ * The time budget of a turn (one pass of a replica over its queued inputs) in milliseconds, so that
+ * heartbeats and sockets are not starved. A limit in bytes is not enough. The entries after a snapshot arrive
+ * in megabytes, and a freshly started process needs ten times as long for them.
  */
 const TURN_MS = 8;
 /** The part of `TURN_MS` for processing inputs. The rest is for the work that they cause. */

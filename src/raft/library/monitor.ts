@@ -59,8 +59,8 @@ export class Monitor {
   }
 
   /**
-   * Reports a warning, unless it repeats the last one with this code. The listener runs after the turn, so that neither its calls nor its errors
-   * happen inside the replica.
+   * Reports a warning, unless it repeats the last one with this code. The listener runs in a microtask, so
+   * that neither its calls nor its errors happen inside the replica.
    */
   warn(code: ReplicaWarning['code'], message: string): void {
     if (this.#hasEnded || this.#lastWarnings.get(code) === message) return;

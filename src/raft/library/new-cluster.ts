@@ -8,7 +8,7 @@ import { sealEntry } from '../codec/entries-and-messages.ts';
 import { logIndex, term } from '../core/ids.ts';
 import { Applier } from '../driver/applier.ts';
 import { PROGRAM } from '../driver/payloads.ts';
-import { IGNORE_RESULTS, foundWithState, replay } from '../runtime/raft-folder.ts';
+import { IGNORE_RESULTS, foundWithState, type NewCluster, replay } from '../runtime/raft-folder.ts';
 import { endOf, readFolder } from '../storage/open-folder.ts';
 import {
   ReplicaOptionsError,
@@ -20,7 +20,10 @@ import {
   type ReplicaOptions,
 } from './replica-options.ts';
 
-/** The options of `recoverReplica` and `foundCluster`, a subset of those of `startReplica`. */
+/**
+ * The options of `recoverReplica` and `foundCluster` (which bootstraps a cluster), a subset of those of
+ * `startReplica`.
+ */
 export type RecoverOptions<Result> = Pick<ReplicaOptions<Result>, 'id' | 'nodes' | 'folder' | 'machine'>;
 
 /** The result of `recoverReplica`. */
@@ -57,15 +60,15 @@ export async function recoverReplica<Result>(options: RecoverOptions<Result>): P
       `${newFolder} is left over from an interrupted recovery. Remove that folder and try again.`,
     );
   const disk = new NodeDisk(folder);
-  let found: Pick<RecoveredReplica, 'index' | 'problem'>;
+  let recovered: Pick<RecoveredReplica, 'index' | 'problem'>;
   try {
     const contents = readFolder(disk);
     if (contents === null || endOf(contents).index === 0)
       throw new ReplicaOptionsError(`${folder} holds no state to recover.`);
     const applier = await replay(contents, withDefaultMethods(machine), PROGRAM);
     const problem = contents.problem?.summary ?? null;
-    found = { index: applier.appliedIndex, problem };
-    await foundWithState(applier, clusterAt(newFolder, options));
+    recovered = { index: applier.appliedIndex, problem };
+    await foundWithState(applier, newClusterOptions(newFolder, options));
   } finally {
     await disk.close();
   }
@@ -73,7 +76,7 @@ export async function recoverReplica<Result>(options: RecoverOptions<Result>): P
   renameSync(folder, oldFolder);
   renameSync(newFolder, folder);
   syncFolder(dirname(folder));
-  return { ...found, oldFolder };
+  return { ...recovered, oldFolder };
 }
 
 function unusedOldFolderName(folder: string): string {
@@ -84,8 +87,9 @@ function unusedOldFolderName(folder: string): string {
 }
 
 /**
- * Creates the folder of a new cluster's first node, with the current state of `machine`: for a migration, or to restore a backup. Then start
- * that node as usual, with an empty machine, and the others with empty folders. They copy the state and become voters.
+ * Bootstraps a cluster with the current state of `machine`, for a migration or to restore a backup. It
+ * creates the folder of the first node. Then start that node as usual, with an empty machine, and the others
+ * with empty folders. They copy the state and become voters. The library exports this as `foundCluster`.
  *
  * Throws `ReplicaOptionsError` if the folder exists, `DiskError`, and what `takeSnapshot` throws.
  */
@@ -105,10 +109,13 @@ export async function foundCluster<Result>(options: RecoverOptions<Result>): Pro
   });
   const applier = new Applier(withDefaultMethods(machine), PROGRAM);
   applier.apply(first, IGNORE_RESULTS);
-  await foundWithState(applier, clusterAt(resolve(folder), options));
+  await foundWithState(applier, newClusterOptions(resolve(folder), options));
 }
 
-const clusterAt = (path: string, { id, nodes }: Pick<RecoverOptions<unknown>, 'id' | 'nodes'>) => ({
+const newClusterOptions = (
+  path: string,
+  { id, nodes }: Pick<RecoverOptions<unknown>, 'id' | 'nodes'>,
+): NewCluster => ({
   path,
   founder: nodeId(id),
   nodes: nodes.map((node) => ({ id: nodeId(node), peer: '', client: '', http: '' })),

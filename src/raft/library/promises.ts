@@ -327,37 +327,37 @@ export class PromisedAdmin implements ReplicaAdmin {
   readonly #waiting = new Set<(error: AdminError) => void>();
   #ended = false;
 
-  /** `takesAddress`: whether an address is valid for a new node. By default, all are. */
+  /** `isValidAddress`: whether an address is valid for a new node. By default, all are. */
   constructor(
     administer: (request: AdminWish, done: AdminDone) => void,
-    takesAddress: (id: string, address: string) => boolean = () => true,
+    isValidAddress: (id: string, address: string) => boolean = () => true,
   ) {
     this.#administer = administer;
-    this.#isValidAddress = takesAddress;
+    this.#isValidAddress = isValidAddress;
   }
 
   addMember(id: string, address = '', { voter = true }: MemberOptions = {}): Promise<void> {
     return this.#request(() => {
       if (typeof voter !== 'boolean')
         throw new AdminError('REFUSED', `voter must be true or false, not ${describeValue(voter)}.`);
-      return { kind: 'add-member', member: this.#memberOf(id, address), ...(voter ? {} : { voter }) };
+      return { kind: 'add-member', member: this.#newMember(id, address), ...(voter ? {} : { voter }) };
     });
   }
 
   replaceMember(old: string, id: string, address = ''): Promise<void> {
     return this.#request(() => ({
       kind: 'replace-member',
-      old: nameOf(old),
-      member: this.#memberOf(id, address),
+      old: checkedNodeId(old),
+      member: this.#newMember(id, address),
     }));
   }
 
   removeMember(id: string): Promise<void> {
-    return this.#request(() => ({ kind: 'remove-member', id: nameOf(id) }));
+    return this.#request(() => ({ kind: 'remove-member', id: checkedNodeId(id) }));
   }
 
   transferLeadership(to?: string): Promise<void> {
-    return this.#request(() => ({ kind: 'transfer', to: to === undefined ? null : nameOf(to) }));
+    return this.#request(() => ({ kind: 'transfer', to: to === undefined ? null : checkedNodeId(to) }));
   }
 
   takeSnapshot(): Promise<void> {
@@ -371,21 +371,21 @@ export class PromisedAdmin implements ReplicaAdmin {
     this.#waiting.clear();
   }
 
-  #memberOf(id: string, peer: string): NewMember {
-    const name = nameOf(id);
+  #newMember(id: string, peer: string): NewMember {
+    const name = checkedNodeId(id);
     if (typeof peer !== 'string' || (peer !== '' && !this.#isValidAddress(name, peer)))
       throw new AdminError('REFUSED', `An address must be host:port, not ${describeValue(peer)}.`);
     return { id: name, peer, client: '', http: '', folderId: null };
   }
 
-  #request(requestOf: () => AdminWish): Promise<void> {
+  #request(buildRequest: () => AdminWish): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#ended) throw stoppedError();
-      const request = requestOf();
+      const request = buildRequest();
       this.#waiting.add(reject);
       this.#administer(request, (answer) => {
         this.#waiting.delete(reject);
-        const error = errorOf(answer);
+        const error = toAdminError(answer);
         if (error === null) resolve();
         else reject(error);
       });
@@ -396,7 +396,7 @@ export class PromisedAdmin implements ReplicaAdmin {
 const stoppedError = (): AdminError =>
   new AdminError('STOPPED', 'The replica has stopped. The outcome of pending requests is unknown.');
 
-function errorOf(answer: AdminAnswer): AdminError | null {
+function toAdminError(answer: AdminAnswer): AdminError | null {
   switch (answer.kind) {
     case 'done':
       return null;
@@ -412,7 +412,7 @@ function errorOf(answer: AdminAnswer): AdminError | null {
   }
 }
 
-function nameOf(id: unknown): NodeId {
+function checkedNodeId(id: unknown): NodeId {
   if (typeof id !== 'string' || classifyNodeName(id) === 'invalid')
     throw new AdminError(
       'REFUSED',

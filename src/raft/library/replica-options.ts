@@ -54,7 +54,10 @@ export interface ReplicaOptions<Result> {
   readonly observer?: Observer;
   /** Called when disk writes fail temporarily, and when they work again. By default, a process warning is emitted. */
   readonly onDiskAlarm?: (alarm: DiskAlarm) => void;
-  /** Called with the new leader, or with null when none is known. It is called between turns, so it may call the replica. */
+  /**
+   * Called with the new leader, or with null when none is known. It is never called from inside the replica,
+   * so it may call the replica.
+   */
   readonly onLeaderChanged?: (leader: string | null, term: number) => void;
   /** Called with problems that do not stop the replica. By default, each is emitted as a process warning. */
   readonly onWarning?: (warning: ReplicaWarning) => void;
@@ -102,7 +105,10 @@ export function assertReplicaOptions<Result>(options: ReplicaOptions<Result>): v
 
 export const DEFAULT_TICK_MS = 10;
 
-/** The settings for these options. Waits that depend on the network grow with the election timeout. Throws `ReplicaOptionsError`. */
+/**
+ * The settings for these options. Waits that depend on the network grow with the election timeout. Throws
+ * `ReplicaOptionsError`.
+ */
 export function settingsOf<Result>(options: ReplicaOptions<Result>): RaftSettings {
   const { tickMs = DEFAULT_TICK_MS } = options;
   const ticksOf = (name: 'electionTimeoutMs' | 'heartbeatMs'): number | undefined => {
@@ -210,8 +216,9 @@ export const replicaSettings = (snapshotEveryBytes: number = SNAPSHOT_EVERY_BYTE
 export type OptionalMethod = 'genesis' | 'incarnationChanged' | 'stateHash' | 'behaviourChanged';
 
 /**
- * The state machine that `startReplica` needs. Only `apply`, `takeSnapshot` and `beginRestore` are required. Without `stateHash`, replicas cannot be
- * compared. Each `snapshot()` calls `stateHash`, so maintain the hash incrementally instead of recomputing it.
+ * The state machine that `startReplica` needs. Only `apply`, `takeSnapshot` and `beginRestore` are required.
+ * Without `stateHash`, replicas cannot be compared. Each read of the replica's status (`snapshot()`) calls
+ * `stateHash`, so maintain the hash incrementally instead of recomputing it.
  */
 export interface ReplicaMachine<Result>
   extends
@@ -224,8 +231,8 @@ export interface ReplicaMachine<Result>
   takeSnapshot(): Iterable<Uint8Array> | Iterator<Uint8Array, unknown>;
 }
 
-const REQUIRED = ['apply', 'takeSnapshot', 'beginRestore'] as const;
-const OPTIONAL: readonly OptionalMethod[] = [
+const REQUIRED_METHODS = ['apply', 'takeSnapshot', 'beginRestore'] as const;
+const OPTIONAL_METHODS: readonly OptionalMethod[] = [
   'genesis',
   'incarnationChanged',
   'stateHash',
@@ -236,15 +243,15 @@ const OPTIONAL: readonly OptionalMethod[] = [
 export function assertReplicaMachine(machine: unknown): void {
   if (typeof machine !== 'object' || machine === null)
     throw new ReplicaOptionsError(
-      `machine must be the state machine to replicate, an object with ${REQUIRED.join(', ')}, not ${describeValue(machine)}.`,
+      `machine must be the state machine to replicate, an object with ${REQUIRED_METHODS.join(', ')}, not ${describeValue(machine)}.`,
     );
   const methods = machine as Readonly<Record<string, unknown>>;
-  for (const name of REQUIRED)
+  for (const name of REQUIRED_METHODS)
     if (typeof methods[name] !== 'function')
       throw new ReplicaOptionsError(
         `machine must have a method ${name}, but ${name} is ${describeValue(methods[name])}.`,
       );
-  for (const name of [...OPTIONAL, 'takeConcerned'])
+  for (const name of [...OPTIONAL_METHODS, 'takeConcerned'])
     if (methods[name] !== undefined && typeof methods[name] !== 'function')
       throw new ReplicaOptionsError(`machine.${name} must be a method, not ${describeValue(methods[name])}.`);
 }
@@ -264,7 +271,7 @@ export function withDefaultMethods<Result>(
     incarnationChanged: (change) => machine.incarnationChanged?.(change),
     stateHash: () => machine.stateHash?.() ?? '',
     behaviourChanged: (version) => machine.behaviourChanged?.(version),
-    takeSnapshot: () => piecesOf(machine.takeSnapshot()),
+    takeSnapshot: () => startIteration(machine.takeSnapshot()),
     beginRestore: () => machine.beginRestore(),
   };
   return machine.takeConcerned === undefined
@@ -273,12 +280,13 @@ export function withDefaultMethods<Result>(
 }
 
 /** Requests the first piece immediately. A generator starts only then, and it must start before another command is applied. */
-function piecesOf(
-  taken: Iterable<Uint8Array> | Iterator<Uint8Array, unknown>,
+function startIteration(
+  snapshot: Iterable<Uint8Array> | Iterator<Uint8Array, unknown>,
 ): Iterator<Uint8Array, undefined> {
-  if (isPromise(taken) || Symbol.asyncIterator in taken)
+  if (isPromise(snapshot) || Symbol.asyncIterator in snapshot)
     throw new TypeError('takeSnapshot must not be async');
-  const pieces: Iterator<Uint8Array, unknown> = Symbol.iterator in taken ? taken[Symbol.iterator]() : taken;
+  const pieces: Iterator<Uint8Array, unknown> =
+    Symbol.iterator in snapshot ? snapshot[Symbol.iterator]() : snapshot;
   return continueIteration(pieces, pieces.next());
 }
 

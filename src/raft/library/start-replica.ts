@@ -29,7 +29,10 @@ import {
 
 type Folder = OpenedFolder & Pick<RaftFolder, 'tend' | 'close' | 'keepRecording'>;
 
-/** The disk, time and randomness of a replica. `conclave/raft/testing` simulates them. */
+/**
+ * The disk, time and randomness of a replica. `conclave/raft/testing` simulates them. `turns` schedules the
+ * replica's units of work on the event loop, and `ticker` delivers its timer ticks.
+ */
 export interface Platform extends Pick<ClusterNodeParts<unknown>, 'nowMs' | 'randomBytes'> {
   readonly after?: After;
   seed(): number;
@@ -47,7 +50,7 @@ const THIS_PROCESS: Platform = {
   ticker: (tickMs, tick, nextMs) => new Ticker(tickMs, tick, nextMs),
 };
 
-const ASYNC_APPLY =
+const ASYNC_APPLY_WARNING =
   'apply returned a promise. It must be synchronous, or replicas may apply commands in different orders.';
 
 /** The interval between maintenance runs on the data folder. */
@@ -135,7 +138,7 @@ export async function startOn<Result>(
 ): Promise<RunningReplica<Result>> {
   assertReplicaOptions(options);
   const failure = new Failure();
-  const folder = await openFolderOf(platform, options, failure);
+  const folder = await openDataFolder(platform, options, failure);
   try {
     return await run(platform, options, folder, failure);
   } catch (error) {
@@ -145,7 +148,7 @@ export async function startOn<Result>(
   }
 }
 
-async function openFolderOf<Result>(
+async function openDataFolder<Result>(
   platform: Platform,
   { folder: path, id, ...options }: ReplicaOptions<Result>,
   failure: Failure,
@@ -166,7 +169,7 @@ async function openFolderOf<Result>(
 
 const asError = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)));
 
-function partsOf<Result>(
+function buildNodeParts<Result>(
   platform: Platform,
   options: ReplicaOptions<Result>,
   folder: Folder,
@@ -188,14 +191,14 @@ function partsOf<Result>(
     clusterId,
     store,
     snapshots,
-    machine: withDefaultMethods(options.machine, () => monitor.warn('async-apply', ASYNC_APPLY)),
+    machine: withDefaultMethods(options.machine, () => monitor.warn('async-apply', ASYNC_APPLY_WARNING)),
     genesis: options.genesis ?? new Uint8Array(),
     network,
     observer: monitor.observe,
     timingsDiffer: (message) => monitor.warn('timings-differ', message),
     settings: settingsOf(options),
     tickMs: options.tickMs ?? DEFAULT_TICK_MS,
-    recoverWords: RECOVER_TEXT,
+    recoverWords: RECOVERY_ADVICE,
     random: seededRandom(platform.seed()),
     randomBytes: platform.randomBytes,
     rememberCluster: (id) => folder.rememberCluster(id),
@@ -224,9 +227,10 @@ async function run<Result>(
     try {
       node.turn();
       promised.setLeftOut(node.isLeftOut);
-      drain.look();
+      drain.check();
       if (node.stopped) onStopped();
       maintainFolder();
+      // The turn may have changed when the next tick is due.
       ticker?.look();
     } catch (error) {
       failure.record(asError(error));
@@ -238,7 +242,7 @@ async function run<Result>(
     if (problem !== null) monitor.warn('node-name', `A node cannot propose commands, because ${problem}.`);
   let log: PromisedLog<Result> | undefined;
   const node = new ClusterNode<Result>(
-    partsOf(platform, options, folder, network, monitor, turns),
+    buildNodeParts(platform, options, folder, network, monitor, turns),
     (orderedLog) =>
       (log = new PromisedLog<Result>(orderedLog, () => network.maxCommandBytes, platform.after)),
   );
@@ -313,7 +317,7 @@ async function run<Result>(
 }
 
 /** `drained()` resolves at or below this pressure. */
-const DRAINED = 0.5;
+const DRAINED_PRESSURE = 0.5;
 
 /** Implements `drained()`, which waits until the command queue is at most half full. */
 class Drain {
@@ -326,13 +330,13 @@ class Drain {
   }
 
   wait(): Promise<void> {
-    if (this.#ended || this.#pressure() <= DRAINED) return Promise.resolve();
+    if (this.#ended || this.#pressure() <= DRAINED_PRESSURE) return Promise.resolve();
     return new Promise((resolve) => void this.#waiting.push(resolve));
   }
 
   /** Resolves the waiting callers if the queue has drained. */
-  look(): void {
-    if (this.#waiting.length > 0 && this.#pressure() <= DRAINED) this.#release();
+  check(): void {
+    if (this.#waiting.length > 0 && this.#pressure() <= DRAINED_PRESSURE) this.#release();
   }
 
   end(): void {
@@ -348,7 +352,7 @@ class Drain {
 }
 
 /** The advice that error messages give to library users after a majority is lost. */
-const RECOVER_TEXT = 'call recoverReplica of conclave/raft';
+const RECOVERY_ADVICE = 'call recoverReplica of conclave/raft';
 
 /** Rewrites a folder error for library users, so that it names `recoverReplica` instead of the chat server's command. */
 function forLibraryCallers(error: unknown): unknown {

@@ -1,3 +1,8 @@
+/*
+ * Opens and monitors a node's data folder on the real file system. It also has the offline operations on a
+ * folder: replaying its state, and bootstrapping a new cluster from that state.
+ */
+
 import { randomBytes } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
@@ -50,11 +55,17 @@ export interface RaftFolder extends OpenedFolder {
   readonly members: MembersPayload | null;
   /** Counts the files that are set aside, which means renamed to `aside-…` after damage was found. */
   aside(): AsideFiles;
-  /** Checks that the folder is in place, rewrites it if it was removed, and retries writes that lacked space. Call it about once a second. */
+  /**
+   * Periodic maintenance. Checks that the folder is at its path, rewrites it if it was removed, and retries
+   * writes that lacked space. Call it about once a second.
+   */
   tend(): void;
   /** Whether the folder is missing from its path. Data written now may be lost when the process ends. */
   isGone(): boolean;
-  /** Stores a recording of the core in the folder. See `ClusterNodeParts.keepRecording`. */
+  /**
+   * Stores a recording of the core's last inputs in the folder, for a bug report. See
+   * `ClusterNodeParts.keepRecording`.
+   */
   readonly keepRecording?: (json: string) => string | null;
   /** Closes the files and releases the lock. The log's remaining operations are refused without calling `onFailure`. */
   close(): Promise<void>;
@@ -67,14 +78,17 @@ export interface RaftFolderOptions extends Omit<FolderOptions, 'disk' | 'randomB
 }
 
 /**
- * Opens a data folder, and creates it if it is missing. Throws `DiskError` if another process uses it, and the errors of `openFolder`. Each has a
- * message for the operator.
- * @param keptCommands with `of-short-log`, the caller may have to read commands from the store.
+ * Opens a data folder, and creates it if it is missing. Throws `DiskError` if another process uses it, and
+ * the errors of `openFolder`. Each has a message for the operator.
+ *
+ * @param keptCommands which commands stay in memory. With `of-short-log`, only a short log keeps any, and the
+ * caller may have to read commands from the store.
  */
 export async function openRaftFolder(
   options: RaftFolderOptions,
   keptCommands: FolderOptions['keptCommands'] = 'of-short-log',
 ): Promise<RaftFolder> {
+  // If the disk is too full even for the lock file, delete the log segments that the snapshot covers.
   const lock = lockFolder(options.path, () => {
     const unlocked = new NodeDisk(options.path);
     dropCoveredLog(unlocked, options.nodeId);
@@ -94,7 +108,7 @@ export async function openRaftFolder(
     disk.guard(isLogOrSnapshot);
     const monitor = new FolderMonitor({ disk, onAlarm: options.onFolder ?? (() => undefined), onFailure });
     const tend = (): void => {
-      monitor.tend();
+      monitor.check();
       folder.store.retryReserve();
     };
     const clusterId = folder.clusterId ?? members?.clusterId ?? null;
@@ -151,8 +165,8 @@ class FolderMonitor {
     return this.#alarmMessage !== null;
   }
 
-  /** To be called about once a second. */
-  tend(): void {
+  /** Checks the folder, and reports a change. Call it about once a second. */
+  check(): void {
     const state = this.#checkFolder();
     if (state === null) return;
     switch (state.kind) {
@@ -212,9 +226,13 @@ const NO_LOG = 'the log cannot grow, so this node accepts no new entries; retryi
 const NO_IDENTITY = 'identity.json cannot be written, so this node acknowledges nothing; retrying';
 const NO_SNAPSHOT = 'no snapshot can be written, so the log cannot be compacted; retrying';
 
-type Row = readonly [about: DiskAlarm['about'], state: DiskAlarm['state'], message: string];
+type AlarmRow = readonly [about: DiskAlarm['about'], state: DiskAlarm['state'], message: string];
 
-const ALARMS: Readonly<Record<LogStoreAlarm, Row>> = {
+/**
+ * The subject, state and default message of each alarm. `note` in a code means identity.json, and `room`
+ * means disk space.
+ */
+const ALARMS: Readonly<Record<LogStoreAlarm, AlarmRow>> = {
   'no-space': [
     'log',
     'begun',
@@ -251,10 +269,10 @@ export function reportDiskAlarm(
   else if (alarm.state === 'begun') process.emitWarning(alarm.message, 'ConclaveDiskWarning');
 }
 
-/** Builds the `DiskAlarm` for a code. `words` overrides the default message. */
-export function diskAlarm(code: LogStoreAlarm, words?: string): DiskAlarm {
+/** Builds the `DiskAlarm` for a code. `customMessage` overrides the default message. */
+export function diskAlarm(code: LogStoreAlarm, customMessage?: string): DiskAlarm {
   const [about, state, message] = ALARMS[code];
-  return { code, about, state, message: words ?? message };
+  return { code, about, state, message: customMessage ?? message };
 }
 
 /** A replica's state as stored on disk, for use without a running node. */
@@ -286,12 +304,13 @@ export async function replay<Result>(
   program: Program,
 ): Promise<Applier<Result>> {
   const applier = new Applier(machine, program);
-  if (saved.snapshot !== null) applier.install(await load(saved.disk, saved.snapshot, machine, program));
+  if (saved.snapshot !== null)
+    applier.install(await loadSnapshot(saved.disk, saved.snapshot, machine, program));
   for (const entry of saved.entries) applier.apply(entry, IGNORE_RESULTS);
   return applier;
 }
 
-function load<Result>(
+function loadSnapshot<Result>(
   disk: DiskReader,
   { name, stored }: NonNullable<SavedState['snapshot']>,
   machine: StateMachine<Result>,
@@ -318,10 +337,10 @@ function load<Result>(
   });
 }
 
-interface NewCluster {
+export interface NewCluster {
   /** The first node's data folder, which must not hold anything yet. */
   readonly path: string;
-  /** The first node. */
+  /** The first node, which bootstraps the cluster. */
   readonly founder: NodeId;
   /** All members, including the first node. */
   readonly nodes: readonly MemberAddresses[];
@@ -329,18 +348,19 @@ interface NewCluster {
 }
 
 /**
- * Founds a cluster from an existing state. Its first node is the only voter. The others start as learners, are admitted with any empty folder, and
- * vote once they have copied everything.
+ * Bootstraps a cluster from an existing state. Its first node is the only voter. The others start as
+ * learners, are admitted with any empty folder, and vote once they have copied everything.
  *
- * The sessions of all old nodes are ended. None of them can take part, because the new cluster has its own ID. The folder is built under another name
- * and renamed once it is complete and durable, so it appears atomically.
+ * The sessions of all old nodes are ended. None of them can take part, because the new cluster has its own
+ * ID. The folder is built under another name and renamed once it is complete and durable, so it appears
+ * atomically.
  */
 export async function foundWithState(applier: Applier<unknown>, cluster: NewCluster): Promise<void> {
-  const { path, founder, nodes, segmentBytes } = cluster;
+  const { path, founder: firstNode, nodes, segmentBytes } = cluster;
   const clusterId = newFolderId(randomBytes);
   const folderId = newFolderId(randomBytes);
   const members = nodes.map((node) =>
-    node.id === founder ? foundingMember(node, folderId) : promotableLearner(node),
+    node.id === firstNode ? foundingMember(node, folderId) : promotableLearner(node),
   );
   endIncarnations(applier);
   const { meta, pieces } = applier.freeze();
@@ -349,14 +369,14 @@ export async function foundWithState(applier: Applier<unknown>, cluster: NewClus
   await rm(unfinished, { recursive: true, force: true });
   const disk = new NodeDisk(unfinished);
   try {
-    const snapshot = await write(disk, { meta: newMeta, pieces });
+    const snapshot = await writeSnapshot(disk, { meta: newMeta, pieces });
     await beginLog(disk, folderId, snapshot, segmentBytes);
     writeIdentity(disk, {
-      nodeId: founder,
+      nodeId: firstNode,
       folderId,
       pastFolderIds: [],
       clusterId,
-      voters: [founder],
+      voters: [firstNode],
       forgotCluster: false,
       doubt: null,
     });
@@ -373,7 +393,10 @@ const promotableLearner = (node: MemberAddresses): ClusterMember => ({
   promote: true,
 });
 
-/** Ends every node's incarnation, and with it that node's client connections. */
+/**
+ * Ends every node's incarnation (its current run, as recorded in the log), and with it that node's client
+ * connections.
+ */
 function endIncarnations(applier: Applier<unknown>): void {
   for (const [node, { incarnation, nonce }] of applier.sessions.entries()) {
     if (nonce === ENDED) continue;
@@ -384,7 +407,7 @@ function endIncarnations(applier: Applier<unknown>): void {
   }
 }
 
-function write(disk: NodeDisk, frozen: FrozenReplica): Promise<StoredSnapshot> {
+function writeSnapshot(disk: NodeDisk, frozen: FrozenReplica): Promise<StoredSnapshot> {
   return new Promise((resolve, reject) => {
     const taker: SnapshotTaker = new SnapshotTaker({
       store: new SnapshotFolder(disk, null, () => undefined),

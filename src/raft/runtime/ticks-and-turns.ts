@@ -2,9 +2,10 @@
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
- * Delivers ticks so that a stalled event loop cannot bunch them up. Timers run before sockets are read. After a stall, an overdue tick would precede
- * the heartbeats waiting in the socket, and depose a healthy leader. So the timer only marks the tick as due, and it is delivered after one more
- * poll. At most one tick is pending.
+ * Delivers ticks, the Raft core's units of time, so that a stalled event loop cannot bunch them up. Timers
+ * run before sockets are read. After a stall, an overdue tick would precede the heartbeats waiting in the
+ * socket, and depose a healthy leader. So the timer only marks the tick as due, and it is delivered after one
+ * more poll. At most one tick is pending.
  */
 export class Ticker {
   readonly #tickMs: number;
@@ -12,9 +13,9 @@ export class Ticker {
   readonly #nextMs: () => number | null;
   #timer: NodeJS.Timeout | null = null;
   /** The time that the timer was requested for, by `performance.now`, or null if there is no timer. */
-  #atMs: number | null = null;
+  #requestedAtMs: number | null = null;
   /** When the timer is due to fire. */
-  #endsAtMs = 0;
+  #firesAtMs = 0;
   #state: 'idle' | 'due' | 'stopped' = 'idle';
   #lateMs = 0;
 
@@ -34,7 +35,7 @@ export class Ticker {
   /** Resets the timer if the result of `nextMs` has changed. */
   look(): void {
     const nextMs = this.#nextMs();
-    if (this.#state === 'idle' && nextMs !== null && nextMs !== this.#atMs) this.#sleepUntil(nextMs);
+    if (this.#state === 'idle' && nextMs !== null && nextMs !== this.#requestedAtMs) this.#sleepUntil(nextMs);
   }
 
   stop(): void {
@@ -45,15 +46,15 @@ export class Ticker {
   #sleepUntil(atMs: number): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     const nowMs = performance.now();
-    this.#atMs = atMs;
-    this.#endsAtMs = Math.max(atMs, nowMs + 1);
-    this.#timer = setTimeout(() => this.#onTimer(), Math.min(this.#endsAtMs - nowMs, MAX_TIMER_MS));
+    this.#requestedAtMs = atMs;
+    this.#firesAtMs = Math.max(atMs, nowMs + 1);
+    this.#timer = setTimeout(() => this.#onTimer(), Math.min(this.#firesAtMs - nowMs, MAX_TIMER_MS));
   }
 
   #onTimer(): void {
     this.#state = 'due';
-    this.#lateMs = Math.max(0, performance.now() - this.#endsAtMs);
-    this.#atMs = null;
+    this.#lateMs = Math.max(0, performance.now() - this.#firesAtMs);
+    this.#requestedAtMs = null;
     // After a pause there may be much to read, so allow a second poll.
     if (this.#lateMs < this.#tickMs) setImmediate(() => this.#deliver());
     else setImmediate(() => setImmediate(() => this.#deliver()));
@@ -62,7 +63,8 @@ export class Ticker {
   #deliver(): void {
     if (this.#state !== 'due') return;
     this.#state = 'idle';
-    // Postponing a timer still wakes the process, so none is set until the length of the sleep is known.
+    // Postponing a timer still wakes the process. So with `nextMs`, the timer is set only after the tick,
+    // when the length of the sleep is known.
     if (this.#nextMs() === null) this.#sleepUntil(performance.now() + this.#tickMs);
     this.#tick();
     this.look();

@@ -28,7 +28,7 @@ export interface PendingOperation {
 
 interface Operation extends PendingOperation {
   /** The disk space that it consumes, in bytes. */
-  readonly takes: number;
+  readonly spaceBytes: number;
   /** Applies the operation's effect when it completes successfully. */
   readonly finish: () => void;
   /** Applies the effect of a failure, after a full disk or a failed sync. */
@@ -38,9 +38,9 @@ interface Operation extends PendingOperation {
   readonly done: DiskDone;
 }
 
-type SideEffects = Pick<Operation, 'takes' | 'fail' | 'interrupt'>;
+type SideEffects = Pick<Operation, 'spaceBytes' | 'fail' | 'interrupt'>;
 
-const NO_SIDE_EFFECTS: SideEffects = { takes: 0, fail: () => undefined, interrupt: null };
+const NO_SIDE_EFFECTS: SideEffects = { spaceBytes: 0, fail: () => undefined, interrupt: null };
 
 /**
  * A deterministic in-memory disk that loses what a real one may lose. Nothing completes by itself. The simulator completes the `pending` calls in any
@@ -60,7 +60,7 @@ export class SimDisk implements Disk {
   readonly #files = new Map<string, SimFile>();
   /** Files that were created but not published. A power failure may lose them. */
   readonly #unpublished = new Set<string>();
-  /** Files removed since the folder was last synced. A power failure may bring them back. */
+  /** Files removed since the folder was last synced. A power failure may restore them. */
   readonly #removed = new Map<string, SimFile>();
   readonly #failures: { readonly kind: PendingKind; readonly code: DiskErrorCode }[] = [];
   #pending: Operation[] = [];
@@ -87,7 +87,7 @@ export class SimDisk implements Disk {
     if (operation === undefined) return false;
     const code = this.#failureFor(operation);
     if (code === null) {
-      this.#consumeSpace(operation.takes);
+      this.#consumeSpace(operation.spaceBytes);
       operation.finish();
     } else if (code === 'no-space' || operation.kind === 'sync') operation.fail();
     operation.done(
@@ -191,7 +191,7 @@ export class SimDisk implements Disk {
     const before = file.size;
     const write = file.write(offset, chunks);
     this.#enqueue('write', name, write.bytes.byteLength, () => write.complete(), done, {
-      takes: file.size - before,
+      spaceBytes: file.size - before,
       fail: () => file.dropWrite(write.bytes),
       interrupt: null,
     });
@@ -221,7 +221,7 @@ export class SimDisk implements Disk {
       this.#consumeSpace(bytes);
       finish();
     };
-    this.#enqueue('reserve', name, bytes, finish, done, { ...NO_SIDE_EFFECTS, takes: bytes, interrupt });
+    this.#enqueue('reserve', name, bytes, finish, done, { ...NO_SIDE_EFFECTS, spaceBytes: bytes, interrupt });
   }
 
   read(name: string, offset: number, into: Uint8Array, done: DiskReadDone): void {
@@ -311,10 +311,10 @@ export class SimDisk implements Disk {
   }
 
   /** Runs a blocking call. If `cutPowerAt` scheduled a power failure for this call, runs `cut` instead and throws `SimPowerCut`. */
-  #runBlocking(carryOut: () => void, cut: (keep: KeepSector) => void): void {
+  #runBlocking(complete: () => void, cut: (keep: KeepSector) => void): void {
     this.blockingCalls += 1;
     if (this.#scheduledPowerCut?.call !== this.blockingCalls) {
-      carryOut();
+      complete();
       return;
     }
     const { keep } = this.#scheduledPowerCut;
@@ -348,8 +348,8 @@ export class SimDisk implements Disk {
   }
 
   #failureFor(operation: Operation): DiskErrorCode | null {
-    const { kind, bytes, takes } = operation;
-    const needed = kind === 'write' && this.copiesOnWrite ? Math.max(bytes, takes) : takes;
+    const { kind, bytes, spaceBytes } = operation;
+    const needed = kind === 'write' && this.copiesOnWrite ? Math.max(bytes, spaceBytes) : spaceBytes;
     if (needed > this.freeBytes) return 'no-space';
     const at = this.#failures.findIndex(({ kind }) => kind === operation.kind);
     return at < 0 ? null : (this.#failures.splice(at, 1)[0]?.code ?? null);

@@ -47,7 +47,7 @@ export class SimFile {
   write(offset: number, chunks: readonly Uint8Array[]): SimWrite {
     const write: UnsyncedWrite = { offset, bytes: joined(chunks), completed: false };
     this.#unsynced.push(write);
-    this.#visible = put(this.#visible, offset, write.bytes);
+    this.#visible = writeInto(this.#visible, offset, write.bytes);
     return {
       bytes: write.bytes,
       complete: () => {
@@ -71,7 +71,7 @@ export class SimFile {
   failSync(writes: ReadonlySet<object>): void {
     this.#cached ??= this.#durable.slice();
     for (const write of this.#unsynced) {
-      if (writes.has(write)) this.#cached = put(this.#cached, write.offset, write.bytes);
+      if (writes.has(write)) this.#cached = writeInto(this.#cached, write.offset, write.bytes);
     }
     this.#unsynced = this.#unsynced.filter((write) => !writes.has(write));
   }
@@ -95,13 +95,13 @@ export class SimFile {
   dropWrite(bytes: Uint8Array): void {
     this.#unsynced = this.#unsynced.filter((write) => write.bytes !== bytes);
     this.#visible = this.#cleanContent();
-    for (const write of this.#unsynced) this.#visible = put(this.#visible, write.offset, write.bytes);
+    for (const write of this.#unsynced) this.#visible = writeInto(this.#visible, write.offset, write.bytes);
   }
 
   losePower(keep: KeepSector): void {
     for (const write of this.#unsynced) {
       for (const piece of this.#survivingParts(write, keep))
-        this.#durable = put(this.#durable, piece.offset, piece.bytes);
+        this.#durable = writeInto(this.#durable, piece.offset, piece.bytes);
     }
     this.#unsynced = [];
     this.#cached = null;
@@ -114,12 +114,12 @@ export class SimFile {
       write.completed ? [write] : this.#survivingParts(write, keep),
     );
     this.#visible = this.#cleanContent();
-    for (const { offset, bytes } of this.#unsynced) this.#visible = put(this.#visible, offset, bytes);
+    for (const { offset, bytes } of this.#unsynced) this.#visible = writeInto(this.#visible, offset, bytes);
   }
 
   #persist(offset: number, bytes: Uint8Array): void {
-    this.#durable = put(this.#durable, offset, bytes);
-    if (this.#cached !== null) this.#cached = put(this.#cached, offset, bytes);
+    this.#durable = writeInto(this.#durable, offset, bytes);
+    if (this.#cached !== null) this.#cached = writeInto(this.#cached, offset, bytes);
   }
 
   /** Returns the readable content without the unsynced writes. */
@@ -157,7 +157,7 @@ function joined(chunks: readonly Uint8Array[]): Uint8Array {
 }
 
 /** Changes the bytes in place, or grows the file if the write goes past its end. */
-function put(file: Uint8Array, offset: number, bytes: Uint8Array): Uint8Array {
+function writeInto(file: Uint8Array, offset: number, bytes: Uint8Array): Uint8Array {
   const end = offset + bytes.byteLength;
   let target = file;
   if (end > file.byteLength) {

@@ -46,7 +46,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   /** The seeded generator, for a test's own choices. */
   readonly random: Random;
   readonly #options: TestClusterOptions<Machine>;
-  readonly #founders: readonly string[];
+  readonly #initialNodes: readonly string[];
   readonly #disks = new Map<string, SimDisk>();
   readonly #running = new Map<string, Process<Machine>>();
   /** The reason why each stopped node is down. */
@@ -55,7 +55,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
 
   private constructor(options: TestClusterOptions<Machine>) {
     this.#options = options;
-    this.#founders = options.nodes ?? ['n1', 'n2', 'n3'];
+    this.#initialNodes = options.nodes ?? ['n1', 'n2', 'n3'];
     this.random = seededRandom(options.seed ?? 1);
     this.network = new TestNetwork(this.clock, this.random);
   }
@@ -65,7 +65,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
     options: TestClusterOptions<Machine>,
   ): Promise<TestCluster<Machine>> {
     const cluster = new TestCluster(options);
-    for (const id of cluster.#founders) await cluster.restart(id);
+    for (const id of cluster.#initialNodes) await cluster.restart(id);
     await cluster.settle();
     return cluster;
   }
@@ -118,13 +118,13 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   async restart(id: string, options: TestReplicaOptions = {}): Promise<void> {
     await this.crash(id);
     const machine = this.#options.machine(id);
-    const joining = !this.#founders.includes(id);
+    const joining = !this.#initialNodes.includes(id);
     const replica = await startOn(this.#platformOf(this.disk(id)), {
       joining,
       ...this.#options,
       ...options,
       id,
-      nodes: joining ? [id] : this.#founders,
+      nodes: joining ? [id] : this.#initialNodes,
       folder: id,
       machine: machine as ReplicaMachine<ResultOf<Machine>>,
       network: (listener) => this.network.attach(id, listener),
