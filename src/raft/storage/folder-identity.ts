@@ -1,3 +1,9 @@
+/*
+ * identity.json records which node and cluster own a data folder. It also records a *doubt*, which is a sign
+ * that the folder has lost data. A repair deletes nothing: files are *set aside*, which means renamed to
+ * `aside-…`.
+ */
+
 import { crc32 } from 'node:zlib';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -24,7 +30,10 @@ export interface Identity {
   readonly clusterId: string | null;
   /** The names of the last known voters, or empty if unknown. */
   readonly voters: readonly string[];
-  /** True if the folder held a cluster's data that was set aside (renamed to `aside-…`). Its node then never founds another cluster. */
+  /**
+   * True if the folder held a cluster's data that was set aside. Its node then never bootstraps another
+   * cluster.
+   */
   readonly forgotCluster: boolean;
   /** A problem with the folder's data whose repair is not finished, or null. See `Doubt`. */
   readonly doubt: StoredDoubt | null;
@@ -62,7 +71,7 @@ export function readIdentity(disk: DiskReader): Identity | null {
     if (error instanceof DiskError && error.code === 'not-found') return null;
     throw error;
   }
-  return parse(disk.pathOf(IDENTITY_FILE), new TextDecoder().decode(bytes));
+  return parseIdentity(disk.pathOf(IDENTITY_FILE), new TextDecoder().decode(bytes));
 }
 
 /** Creates or replaces identity.json, atomically and durably. */
@@ -72,7 +81,7 @@ export function writeIdentity(disk: Disk, identity: Identity): void {
   disk.replaceFile(IDENTITY_FILE, new TextEncoder().encode(text));
 }
 
-function parse(path: string, text: string): Identity {
+function parseIdentity(path: string, text: string): Identity {
   let value: unknown;
   try {
     value = JSON.parse(text);
@@ -87,11 +96,11 @@ function parse(path: string, text: string): Identity {
   if (check !== checksumOf(fields))
     throw new IdentityError(path, `it does not match its checksum. ${RESTORE_ADVICE}`);
   if (typeof format === 'number' && format !== FORMAT) throw new LogFormatError(path, format, FORMAT);
-  const names = typeof format === 'number' && typeof nodeId === 'string' && nodeId !== '';
-  const ids = isId(folderId) && (clusterId === null || isId(clusterId));
-  const lists = isIdList(pastFolderIds) && isNameList(voters);
+  const hasValidName = typeof format === 'number' && typeof nodeId === 'string' && nodeId !== '';
+  const hasValidIds = isId(folderId) && (clusterId === null || isId(clusterId));
+  const hasValidLists = isIdList(pastFolderIds) && isNameList(voters);
   const hasValidDoubt = doubt === null || isStoredDoubt(doubt);
-  if (!names || !ids || !lists || !hasValidDoubt) {
+  if (!hasValidName || !hasValidIds || !hasValidLists || !hasValidDoubt) {
     throw new IdentityError(path, `it does not hold a node, a folder and a cluster. ${RESTORE_ADVICE}`);
   }
   return { nodeId, folderId, pastFolderIds, clusterId, voters, forgotCluster, doubt };
@@ -117,14 +126,15 @@ function isId(value: unknown): value is string {
 function isStoredDoubt(value: unknown): value is StoredDoubt {
   const { kind, what, file, offset, aside } = (value ?? {}) as Readonly<Record<string, unknown>>;
   const isKnown = DOUBT_KINDS.some((known) => known === kind);
-  const numbers = Number.isSafeInteger(offset) && Number.isSafeInteger(aside);
-  return isKnown && typeof what === 'string' && typeof file === 'string' && numbers;
+  const hasValidNumbers = Number.isSafeInteger(offset) && Number.isSafeInteger(aside);
+  return isKnown && typeof what === 'string' && typeof file === 'string' && hasValidNumbers;
 }
 
 /**
  * Why a folder may lack data that this node has acknowledged.
  * - `suspect`: the log ends before its mark, which records how far it was durable. So the disk lost its tail.
- * - `damaged`: data is damaged or missing in the middle of the log, or in the snapshot that the log continues from.
+ * - `damaged`: data is damaged or missing in the middle of the log, or in the snapshot that the log continues
+ *   from.
  * - `lost`: the folder belongs to a cluster, and its log is gone.
  * - `foreign`: the folder is another node's.
  */
@@ -155,9 +165,9 @@ export function identifyFolder(options: FolderOptions): Identity {
   const found = findIdentity(disk, nodeId);
   if (found.kind === 'own') return found.identity;
   if (found.kind === 'none') {
-    const made = newIdentity(nodeId, newFolderId(randomBytes), EMPTY_FOLDER);
-    writeIdentity(disk, made);
-    return made;
+    const identity = newIdentity(nodeId, newFolderId(randomBytes), EMPTY_FOLDER);
+    writeIdentity(disk, identity);
+    return identity;
   }
   if (!areMajorityWithout(nodeId, configured)) throw found.error;
   const forgotCluster = found.isOfCluster;
@@ -171,9 +181,9 @@ export function identifyFolder(options: FolderOptions): Identity {
     `${found.summary} ${asideMessage(aside)} ` +
     'Nothing was deleted. This node starts with an empty folder. It cannot vote until it has copied everything from the others.';
   const doubt: StoredDoubt = { kind: found.doubt, what, file, offset: 0, aside };
-  const made = newIdentity(nodeId, newFolderId(randomBytes), { forgotCluster, doubt });
-  writeIdentity(disk, made);
-  return made;
+  const identity = newIdentity(nodeId, newFolderId(randomBytes), { forgotCluster, doubt });
+  writeIdentity(disk, identity);
+  return identity;
 }
 
 /** Whether the other voters form a majority without this node. They can then restore everything that it acknowledged. */

@@ -1,3 +1,9 @@
+/*
+ * Reads the log's files, called *segments*: whole at startup (`readSegment`, `LogReplay`), and entry by entry
+ * while the node runs (`EntryReader`). A segment's `identity` is a random ID that each of its records
+ * repeats.
+ */
+
 import { NO_INDEX, NO_TERM, logIndex, type LogIndex, type Term } from '../core/ids.ts';
 import { RaftInvariantError } from '../core/errors.ts';
 import type { LogPosition } from '../core/snapshot-meta.ts';
@@ -196,26 +202,29 @@ export interface SegmentReading {
   readonly highestBatch: number;
   /** Why reading stopped at `end`. */
   readonly stopReason: string;
-  /** The first record after `end` that follows an unreadable batch, or null. */
+  /**
+   * The first record after `end` that proves that an unreadable batch was once complete, or null. The log is
+   * then damaged, not merely torn.
+   */
   readonly laterRecord: { readonly offset: number; readonly batch: number } | null;
 }
 
 /**
- * Reads the complete batches that follow `batchBefore` in a segment, and passes each to `found`. A batch is complete only with its last record. The
- * work is linear in the segment's size.
+ * Reads the complete batches that follow `batchBefore` in a segment, and passes each to `onBatch`. A batch is
+ * complete only with its last record. The work is linear in the segment's size.
  */
 export function readSegment(
   segment: Uint8Array,
   identity: Uint8Array,
   batchBefore: number,
-  found: (batch: FoundBatch) => void,
+  onBatch: (batch: FoundBatch) => void,
 ): SegmentReading {
   const file: RecordFile = { bytes: segment, view: viewOf(segment) };
   let end = RECORDS_START;
   let lastBatch = batchBefore;
   let next = readBatch(file, end, identity, lastBatch);
   while (next.kind === 'batch') {
-    found(next.batch);
+    onBatch(next.batch);
     end = next.batch.end;
     lastBatch = next.batch.batch;
     next = readBatch(file, end, identity, lastBatch);
@@ -233,41 +242,46 @@ type BatchReading =
   | { readonly kind: 'batch'; readonly batch: FoundBatch }
   | { readonly kind: 'none'; readonly stopReason: string };
 
-function readBatch(file: RecordFile, start: number, identity: Uint8Array, before: number): BatchReading {
+function readBatch(
+  file: RecordFile,
+  start: number,
+  identity: Uint8Array,
+  previousBatch: number,
+): BatchReading {
   const records: LogRecord[] = [];
   let batch: number | null = null;
   let at = start;
   for (;;) {
     const header = readRecordHeader(file, at, identity);
-    if (header === null) return none(`no valid record begins at byte ${at}`);
+    if (header === null) return noBatch(`no valid record begins at byte ${at}`);
     if (
-      header.previousBatch !== before ||
-      header.batch <= before ||
+      header.previousBatch !== previousBatch ||
+      header.batch <= previousBatch ||
       (batch !== null && header.batch !== batch)
     ) {
-      return none(
-        `the record at byte ${at} belongs to batch ${header.batch}, not to the one that follows batch ${before}`,
+      return noBatch(
+        `the record at byte ${at} belongs to batch ${header.batch}, not to the one that follows batch ${previousBatch}`,
       );
     }
     const bodyStart = at + RECORD_HEADER_BYTES;
     const bodyEnd = bodyStart + header.length;
     if (bodyEnd > file.bytes.byteLength)
-      return none(`the record at byte ${at} goes past the end of the file`);
+      return noBatch(`the record at byte ${at} goes past the end of the file`);
     try {
       records.push(decodeBody(file, bodyStart, header));
     } catch (error) {
       if (!(error instanceof CodecError)) throw error;
-      return none(`the record at byte ${at} cannot be read: ${error.message}`);
+      return noBatch(`the record at byte ${at} cannot be read: ${error.message}`);
     }
     batch = header.batch;
     at += recordBytes(header.length);
     if (header.last) {
-      return { kind: 'batch', batch: { batch, previousBatch: before, records, start, end: at } };
+      return { kind: 'batch', batch: { batch, previousBatch, records, start, end: at } };
     }
   }
 }
 
-function none(why: string): BatchReading {
+function noBatch(why: string): BatchReading {
   return { kind: 'none', stopReason: why };
 }
 
@@ -281,7 +295,7 @@ export type EntriesRead = (entries: readonly Entry[] | null, transient?: 'for-no
 
 const BLOCK_BYTES = 256 * 1024;
 /** How many read positions are cached, so that each follower's next read continues where its last one ended. */
-const MAX_POSITIONS = 16;
+const MAX_CACHED_POSITIONS = 16;
 const TERM_OFFSET = 8;
 const INDEX_OFFSET = 16;
 
@@ -297,7 +311,7 @@ export class EntryReader {
   readonly #disk: Pick<Disk, 'read'>;
   readonly #segmentOf: (index: number) => string | null;
   /** Where each reader's last read ended, oldest first. Two readers may be at the same entry. */
-  readonly #positions: { readonly nextIndex: number; readonly place: ReadPosition }[] = [];
+  readonly #positions: { readonly nextIndex: number; readonly end: ReadPosition }[] = [];
 
   /** `segmentOf` returns the name of the segment that holds an entry. */
   constructor(disk: Pick<Disk, 'read'>, segmentOf: (index: number) => string | null) {
@@ -322,7 +336,7 @@ export class EntryReader {
       done(null, 'for-now');
       return;
     }
-    const known = this.#positions.findLast(({ nextIndex }) => nextIndex === next.index)?.place;
+    const known = this.#positions.findLast(({ nextIndex }) => nextIndex === next.index)?.end;
     if (known?.name === name) {
       this.#scan(known, wanted, found, done);
       return;
@@ -339,47 +353,52 @@ export class EntryReader {
     });
   }
 
-  /** Reads a segment block by block from `place`, until all wanted entries are found or its records end. */
+  /** Reads a segment block by block from `start`, until all wanted entries are found or its records end. */
   #scan(
-    place: ReadPosition,
+    start: ReadPosition,
     wanted: readonly EntryId[],
     found: readonly Entry[],
     done: EntriesRead,
     blockBytes = BLOCK_BYTES,
   ): void {
-    this.#disk.read(place.name, place.position, new Uint8Array(blockBytes), (error, bytes) => {
+    this.#disk.read(start.name, start.position, new Uint8Array(blockBytes), (error, bytes) => {
       if (bytes === null) {
         failRead(done, error);
         return;
       }
-      const block = tryScanBlock(bytes, place.identity, wanted.slice(found.length));
+      const block = tryScanBlock(bytes, start.identity, wanted.slice(found.length));
       if (block === null) {
         done(null);
         return;
       }
       const all = [...found, ...block.entries];
-      const next = { ...place, position: place.position + block.end };
+      const next = { ...start, position: start.position + block.end };
       if (all.length === wanted.length) {
         this.#advancePosition(wanted, next);
         done(all);
       } else if (block.neededBytes === 'nothing' || bytes.byteLength < blockBytes)
-        this.#openNext(place.name, wanted, all, done);
+        this.#openNext(start.name, wanted, all, done);
       else this.#scan(next, wanted, all, done, Math.max(BLOCK_BYTES, block.neededBytes));
     });
   }
 
   /** Replaces the position where a read began with its end, so that one reader cannot evict the others. */
-  #advancePosition(read: readonly EntryId[], place: ReadPosition): void {
+  #advancePosition(read: readonly EntryId[], end: ReadPosition): void {
     const used = this.#positions.findIndex(({ nextIndex }) => nextIndex === read[0]?.index);
     if (used !== -1) this.#positions.splice(used, 1);
-    this.#positions.push({ nextIndex: (read.at(-1)?.index ?? 0) + 1, place });
-    if (this.#positions.length > MAX_POSITIONS) this.#positions.shift();
+    this.#positions.push({ nextIndex: (read.at(-1)?.index ?? 0) + 1, end });
+    if (this.#positions.length > MAX_CACHED_POSITIONS) this.#positions.shift();
   }
 
   /** Called at the end of a segment. The missing entries must be in another one. */
-  #openNext(before: string, wanted: readonly EntryId[], found: readonly Entry[], done: EntriesRead): void {
+  #openNext(
+    finishedSegment: string,
+    wanted: readonly EntryId[],
+    found: readonly Entry[],
+    done: EntriesRead,
+  ): void {
     const next = wanted[found.length];
-    if (next === undefined || this.#segmentOf(next.index) === before) done(null);
+    if (next === undefined || this.#segmentOf(next.index) === finishedSegment) done(null);
     else this.#open(wanted, found, done);
   }
 }

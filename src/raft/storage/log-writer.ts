@@ -1,3 +1,8 @@
+/*
+ * Appends to the log on disk. The log is a series of preallocated files, called *segments*. A *mark* in each
+ * segment records how far it is durable, and a *sealed* mark adds that the log continues in the next segment.
+ */
+
 import { alignLogWithSnapshot } from '../core/align-log.ts';
 import type { HardState } from '../core/effect.ts';
 import { NO_TERM, term, type LogIndex, type Term } from '../core/ids.ts';
@@ -43,9 +48,9 @@ export function openLog(options: LogOptions): OpenedLog {
   return startLog(options, recoverLog({ disk, folderIds: [folderId, ...pastFolderIds], snapshot }));
 }
 
-/** What the caller has found out about a log's possible data loss. The log itself does not record it. */
-interface LogHistory {
-  /** True if the log may just have been truncated, so that even its zeros may not be durable. */
+/** The caller's findings about a log's possible data loss. The log itself does not record them. */
+interface RepairOptions {
+  /** True if a repair may just have truncated the log, so that even its zeros may not be durable. */
   readonly isInDoubt: boolean;
   /** The term of entries that the log may have lost. The node's next term must be later. */
   readonly termAbove: Term;
@@ -53,41 +58,36 @@ interface LogHistory {
   readonly done: () => void;
 }
 
-const INTACT_HISTORY: LogHistory = { isInDoubt: false, termAbove: NO_TERM, done: () => undefined };
+const NO_REPAIR: RepairOptions = { isInDoubt: false, termAbove: NO_TERM, done: () => undefined };
 
 /**
  * Opens a recovered log for appending. The returned state is durable, or follows from durable data. A log that does not match the snapshot is reset.
  * That reset, and any term that the log lacks, are written before all later appends.
  */
-export function startLog(
-  options: LogOptions,
-  found: FoundLog,
-  history: LogHistory = INTACT_HISTORY,
-): OpenedLog {
+export function startLog(options: LogOptions, found: FoundLog, repair: RepairOptions = NO_REPAIR): OpenedLog {
   const { snapshot, disk } = options;
   if (found.current !== null) {
     const { name, capacity } = found.current;
-    rewriteUnmarked(disk, name, history.isInDoubt ? { from: 0, to: capacity } : found.unmarked);
+    rewriteUnmarked(disk, name, repair.isInDoubt ? { from: 0, to: capacity } : found.unmarked);
   }
   const settled = makeDurable(disk, found);
   const store = new LogWriter(options, settled);
   const { hardState, tornTail } = settled.log;
   const { base, log, reset } = alignLogWithSnapshot(snapshot, settled.log.base, settled.log.entries);
   // The snapshot's term may be newer than the log's. That term had a leader, and this node did not vote in it, or the vote would be on disk.
-  const known = term(Math.max(snapshot?.term ?? 0, history.termAbove));
-  const isBehind = hardState.term < known;
+  const latestKnownTerm = term(Math.max(snapshot?.term ?? 0, repair.termAbove));
+  const isBehind = hardState.term < latestKnownTerm;
   const state: HardState = isBehind
-    ? { term: known, votedFor: null, standing: 'voting' }
+    ? { term: latestKnownTerm, votedFor: null, standing: 'voting' }
     : { ...hardState, standing: 'voting' };
-  if (reset !== null || isBehind || history.isInDoubt)
-    store.append({ hardState: state, reset, truncateFrom: null, entries: [] }, history.done);
+  if (reset !== null || isBehind || repair.isInDoubt)
+    store.append({ hardState: state, reset, truncateFrom: null, entries: [] }, repair.done);
   return { recovered: { hardState: state, base, entries: log, tornTail }, store };
 }
 
 /**
- * Rewrites the bytes that no mark covers. A mark is a segment's record of how far the log is durable.
- * A failed sync can leave pages in the system's cache that count as written but never reached the disk. They read normally, and no later sync writes
- * them.
+ * Rewrites the bytes that no mark covers. A failed sync can leave pages in the system's cache that count as
+ * written but never reached the disk. They read normally, and no later sync writes them.
  */
 function rewriteUnmarked(disk: Disk, name: string, { from, to }: FoundLog['unmarked']): void {
   for (let at = from; at < to; at += REWRITE_BLOCK_BYTES) {
@@ -170,9 +170,9 @@ class LogWriter implements DiskLogStore {
   /** Bytes being written after the segment's position, which advances only once they are durable. */
   #writingBytes = 0;
   #state: 'idle' | 'busy' | 'failed' = 'idle';
-  #refused: RefusedWrite | null = null;
-  /** The lack reported by the last alarm. */
-  #reportedLack: Lack = 'nothing';
+  #refusedWrite: RefusedWrite | null = null;
+  /** The shortage reported by the last alarm. */
+  #reportedShortage: Lack = 'nothing';
   #segment: OpenSegment | null;
   /** Whether the newest mark names the end of the segment's records. */
   #isMarked = true;
@@ -203,9 +203,10 @@ class LogWriter implements DiskLogStore {
       segmentBytes: options.segmentBytes,
       spareBytes: found.spare?.bytes ?? 0,
       onReady: () => this.#writeNext(),
-      onShortageChange: () => this.#reportLack(),
+      onShortageChange: () => this.#reportShortage(),
       onFailure: (error) => this.#fail(error),
     });
+    // Reserve the next segment. A minimum of 0 bytes gives it the usual size.
     this.#reserver.prepare(0);
     this.#reader = new EntryReader(
       options.disk,
@@ -286,28 +287,31 @@ class LogWriter implements DiskLogStore {
     return this.lacks === 'nothing' ? this.reserveBytes : 0;
   }
 
-  /** The bytes still available for commands, including the rest of the last segment when the disk is full. */
+  /**
+   * The bytes still available for commands, including the rest of the last segment when the disk is full.
+   * `roomBytes` is the same, but 0 during a shortage.
+   */
   get reserveBytes(): number {
     const spareBytes = this.#reserver.readyBytes;
-    if (this.#state === 'failed' || this.#refused !== null) return 0;
+    if (this.#state === 'failed' || this.#refusedWrite !== null) return 0;
     if (spareBytes > 0 && this.#waitingBytes === 0 && this.lacks === 'nothing')
       return Number.MAX_SAFE_INTEGER;
     const { capacity = 0, position = 0 } = this.#segment ?? {};
     const freeBytes = spareBytes > 0 ? spareBytes - RECORDS_START : capacity - position - this.#writingBytes;
     const { bytes, ofSegment } = ESSENTIAL_RESERVE;
-    const kept = Math.min(bytes, this.#options.segmentBytes * ofSegment);
-    return Math.max(0, Math.floor(freeBytes - kept - this.#waitingBytes));
+    const essentialBytes = Math.min(bytes, this.#options.segmentBytes * ofSegment);
+    return Math.max(0, Math.floor(freeBytes - essentialBytes - this.#waitingBytes));
   }
 
   get lacks(): Lack {
-    return this.#refused?.lack ?? this.#reserver.lacks;
+    return this.#refusedWrite?.lack ?? this.#reserver.lacks;
   }
 
   retryReserve(): void {
     if (this.#state === 'failed') return;
-    if (this.#refused !== null) {
-      const { lack, retry } = this.#refused;
-      this.#refused = { lack, retry: null };
+    if (this.#refusedWrite !== null) {
+      const { lack, retry } = this.#refusedWrite;
+      this.#refusedWrite = { lack, retry: null };
       retry?.();
     }
     this.#reserver.retry();
@@ -318,9 +322,10 @@ class LogWriter implements DiskLogStore {
     const [first] = this.#waiting;
     if (this.#state !== 'idle' || first === undefined) return;
     const segment = this.#segment;
-    const ends = this.#endsSegment && this.#reserver.readyBytes > 0 && segment?.position !== RECORDS_START;
+    const startsNewSegment =
+      this.#endsSegment && this.#reserver.readyBytes > 0 && segment?.position !== RECORDS_START;
     this.#endsSegment = false;
-    const count = segment === null || ends ? 0 : this.#countThatFit(segment);
+    const count = segment === null || startsNewSegment ? 0 : this.#countThatFit(segment);
     if (segment !== null && count > 0) {
       this.#state = 'busy';
       const group = this.#waiting.splice(0, count);
@@ -402,10 +407,10 @@ class LogWriter implements DiskLogStore {
       this.#reserver.prepare(0);
       this.#writeNext();
     };
-    const before = this.#segment;
+    const previous = this.#segment;
     this.#write(name, [{ offset: 0, chunks: [header] }], () => {
-      if (before === null) proceed();
-      else this.#write(before.name, [partOf(nextMark(before, this.#end, 'sealed'))], proceed);
+      if (previous === null) proceed();
+      else this.#write(previous.name, [partOf(nextMark(previous, this.#end, 'sealed'))], proceed);
     });
   }
 
@@ -433,14 +438,14 @@ class LogWriter implements DiskLogStore {
   }
 
   #setRefusedWrite(refused: RefusedWrite | null): void {
-    this.#refused = refused;
-    this.#reportLack();
+    this.#refusedWrite = refused;
+    this.#reportShortage();
   }
 
-  #reportLack(): void {
+  #reportShortage(): void {
     const { lacks } = this;
-    if (lacks === this.#reportedLack) return;
-    this.#reportedLack = lacks;
+    if (lacks === this.#reportedShortage) return;
+    this.#reportedShortage = lacks;
     this.#options.onAlarm(lacks === 'nothing' ? 'room-again' : `no-${lacks}`);
   }
 

@@ -80,22 +80,28 @@ export interface OpenedFolder {
 /**
  * Opens a data folder, and loads its identity, its newest snapshot and the log after it.
  *
- * A folder that has lost acknowledged data becomes a new server. It gets a new ID, keeps what is intact, and is readmitted by the other nodes.
- *   1. identity.json records the new ID and the doubt (the problem found). Nothing is changed before this.
- *   2. Data that is cut off or does not belong to the log is set aside (kept under another file name), and the log is truncated.
- *   3. The doubt is removed from identity.json.
- * After a crash, the next start repeats these steps with the same result (see `truncateLog`). A log is never truncated under an ID that has
- * sent messages. Another node's folder has no ID of this node, and is handled by `identifyFolder`.
+ * A folder that has lost acknowledged data becomes a new server. It gets a new ID, keeps what is intact, and
+ * is readmitted by the other nodes. The repair has three steps:
+ * 1. identity.json records the new ID and the *doubt* (the problem found). Nothing is changed before this.
+ * 2. Data that is cut off or does not belong to the log is *set aside* (kept under another file name), and
+ *    the log is truncated.
+ * 3. The doubt is removed from identity.json.
  *
- * A sole voter keeps its ID if the log has lost its tail, because no other node remembers the lost entries. The voters are those of the newest
- * membership that the folder has known, which identity.json records too, because its entry may be what was lost.
+ * After a crash, the next start repeats these steps with the same result (see `truncateLog`). A log is never
+ * truncated under an ID that has sent messages.
  *
- * A folder that has lost its identity never takes part in founding a cluster, so two empty disks and a damaged one do not look like a first start.
- * A damaged format version is recognized by its checksum. Segments that the snapshot covers are dropped before anything is written,
- * because the disk may be full. `conclave recover` reads the log in place or one that was set aside, whichever ends later.
+ * Special cases:
+ * - Another node's folder has no ID of this node, and is handled by `identifyFolder`.
+ * - A sole voter keeps its ID if the log has lost its tail, because no other node remembers the lost entries.
+ *   identity.json records the newest known voters too, because their entry may be what was lost.
+ * - A folder that has lost its identity never takes part in bootstrapping a cluster, so two empty disks and a
+ *   damaged one do not look like a first start.
+ * - A damaged format version is recognized by its checksum.
+ * - Log files that the snapshot covers are dropped before anything is written, because the disk may be full.
  *
- * Throws `LogFormatError` for files of an unknown version and `DiskError` if a disk operation fails. If no other nodes can repair the folder,
- * throws `LogDamagedError`, `LogForeignError` or `IdentityError` without changing it.
+ * Throws `LogFormatError` for files of an unknown version and `DiskError` if a disk operation fails. If no
+ * other nodes can repair the folder, throws `LogDamagedError`, `LogForeignError` or `IdentityError` without
+ * changing it.
  */
 export function openFolder(options: FolderOptions): OpenedFolder {
   const { disk } = options;
@@ -106,16 +112,21 @@ export function openFolder(options: FolderOptions): OpenedFolder {
   // No acknowledged data is missing, so the folder keeps its ID.
   if (finding.kind === 'sound') {
     for (const { name } of snapshots.invalid) moveAside(disk, aside, 'damaged', name);
-    return open(options, identity, snapshots, finding.found);
+    return openCheckedFolder(options, identity, snapshots, finding.found);
   }
   // If a process died during a repair, the recorded doubt describes the problem better than the half-repaired files do.
   const doubt = identity.doubt ?? finding.doubt;
-  const doubted = withDoubt(options, identity, doubt);
-  writeIdentity(disk, doubted);
+  const identityWithDoubt = withDoubt(options, identity, doubt);
+  writeIdentity(disk, identityWithDoubt);
   for (const { name } of snapshots.invalid) moveAside(disk, doubt.aside, doubt.kind, name);
   if (finding.kept !== undefined) truncateLog(disk, finding.kept, { number: doubt.aside, why: doubt.kind });
   const snapshot = snapshots.newest?.meta ?? null;
-  return open(options, doubted, snapshots, recoverLog({ disk, folderIds: folderIdsOf(doubted), snapshot }));
+  return openCheckedFolder(
+    options,
+    identityWithDoubt,
+    snapshots,
+    recoverLog({ disk, folderIds: folderIdsOf(identityWithDoubt), snapshot }),
+  );
 }
 
 /**
@@ -165,7 +176,10 @@ function withDoubt(options: FolderOptions, identity: Identity, doubt: StoredDoub
 
 type Finding =
   | { readonly kind: 'sound'; readonly found: FoundLog }
-  /** `kept` is the prefix to truncate the log to, or undefined if no truncation is needed. */
+  /**
+   * `kept` is the prefix to truncate the log to. It is null if no part of the log is readable, and undefined
+   * if no truncation is needed.
+   */
   | { readonly kind: 'doubted'; readonly doubt: StoredDoubt; readonly kept?: ValidPrefix | null };
 
 /** Checks the log and the snapshots together, without changing them. Throws the problem if no other nodes can restore the lost data. */
@@ -185,7 +199,11 @@ function examine(options: FolderOptions, identity: Identity, snapshots: FoundSna
     const isSoleVotersLostTail =
       problem instanceof LogSuspectError && kept !== null && isSoleVoter(identity, options);
     if (!canOthersRestore && !isSoleVotersLostTail) throw problem;
-    return { kind: 'doubted', doubt: doubtOf(options, snapshots, problem, kept, canOthersRestore), kept };
+    return {
+      kind: 'doubted',
+      doubt: describeDoubt(options, snapshots, problem, kept, canOthersRestore),
+      kept,
+    };
   }
   // The log is readable. If it is empty although the folder belongs to a cluster, the whole log was lost.
   const belongsToCluster = identity.clusterId !== null || newest !== null;
@@ -202,7 +220,7 @@ function examine(options: FolderOptions, identity: Identity, snapshots: FoundSna
 }
 
 /** Builds the record of a log problem for identity.json, including the message for the operator. */
-function doubtOf(
+function describeDoubt(
   { disk }: FolderOptions,
   { newest, invalid }: FoundSnapshots,
   problem: LogProblem,
@@ -236,14 +254,14 @@ function intactMessage(kept: ValidPrefix | null, newest: StoredSnapshot | null):
 }
 
 /** Opens a checked or repaired log for writing, and assembles the `OpenedFolder`. */
-function open(
+function openCheckedFolder(
   options: FolderOptions,
-  found: Identity,
+  initialIdentity: Identity,
   { newest }: FoundSnapshots,
   log: FoundLog,
 ): OpenedFolder {
   const { disk } = options;
-  let identity = found;
+  let identity = initialIdentity;
   const persist = (changes: Partial<Identity>): void => {
     const changed = { ...identity, ...changes };
     writeIdentity(disk, changed);
@@ -322,14 +340,17 @@ export interface FolderOptions {
   readonly onAlarm: (alarm: LogStoreAlarm, message?: string) => void;
   /** The disk failed: the node must stop. Called once. */
   readonly onFailure: (error: DiskError) => void;
-  /** Which of the log's commands stay in memory. Default: all. */
+  /**
+   * Which of the log's commands stay in memory. `of-short-log` keeps only the newest ones of a short log.
+   * Default: all.
+   */
   readonly keptCommands?: 'all' | 'of-short-log';
 }
 
 const ZEROS_BYTES = 1024 * 1024;
 
 /** The number and reason in the names of files that are set aside. */
-interface Aside {
+interface AsideLabel {
   readonly number: number;
   readonly why: DoubtKind;
 }
@@ -338,7 +359,7 @@ interface Aside {
 function namesSetAsideByTruncation(
   disk: Disk,
   prefix: ValidPrefix | null,
-  { number, why }: Aside,
+  { number, why }: AsideLabel,
 ): readonly string[] {
   const last = prefix?.segment.sequence ?? 0;
   const beyond = segmentsBeyond(disk, last).map((sequence) => segmentFileName(sequence));
@@ -354,7 +375,7 @@ function namesSetAsideByTruncation(
  * segment's remainder, and writes a mark (the record of how far the log is durable) for the new end. After a crash between any two steps, the log is
  * still found broken and is cut at the same offset.
  */
-function truncateLog(disk: Disk, prefix: ValidPrefix | null, { number, why }: Aside): void {
+function truncateLog(disk: Disk, prefix: ValidPrefix | null, { number, why }: AsideLabel): void {
   for (const sequence of segmentsBeyond(disk, prefix?.segment.sequence ?? 0).toReversed())
     moveAside(disk, number, why, segmentFileName(sequence));
   if (prefix === null) return;
@@ -399,16 +420,17 @@ interface FolderContents {
 }
 
 /**
- * Reads as much as possible of a data folder that no node is using, without changing it. Returns the current log or one that was set aside as a
- * whole, whichever ends later, or null if the folder was never used. Throws `IdentityError` if its owner is unknown, `LogFormatError` for files of an
- * unknown version, and `DiskError` if files cannot be read.
+ * Reads as much as possible of a data folder that no node is using, without changing it, as
+ * `conclave recover` does. Returns the current log or one that was set aside as a whole, whichever ends
+ * later, or null if the folder was never used. Throws `IdentityError` if its owner is unknown,
+ * `LogFormatError` for files of an unknown version, and `DiskError` if files cannot be read.
  */
 export function readFolder(disk: DiskReader): FolderContents | null {
   const identity = readIdentity(disk);
   if (identity === null) return null;
   const asides = Array.from({ length: nextAside(disk.list()) - 1 }, (_, at) => asideReader(disk, at + 1));
   const logs = [disk, ...asides.toReversed()].map((reader) => readLog(reader, identity));
-  return logs.reduce((most, log) => (endsLater(endOf(log), endOf(most)) ? log : most));
+  return logs.reduce((latest, log) => (endsLater(endOf(log), endOf(latest)) ? log : latest));
 }
 
 /** Returns the position of the last entry, with index 0 if there is none. */

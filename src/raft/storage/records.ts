@@ -1,3 +1,5 @@
+/* The records in a log file, which is called a *segment*. A *batch* is the records of one synced write. */
+
 import { crc32 } from 'node:zlib';
 import { ByteReader, ByteWriter, CodecError, shortChecksum, putU64, viewOf } from '../codec/bytes.ts';
 import { NO_TERM, logIndex, term, type LogIndex, type NodeId, type Term } from '../core/ids.ts';
@@ -140,6 +142,7 @@ const ENTRY = 1;
 const HARD_STATE = 2;
 const TRUNCATE = 3;
 const RESET = 4;
+/** The codes of the voting status (`HardState.standing`) in a hard-state record. */
 const VOTING = 0;
 const RECOVERING = 1;
 const MAX_NODE_ID_BYTES = 1024;
@@ -167,13 +170,13 @@ export function encodeBody(record: LogRecord): RecordBody {
         checksum: entryChecksum(viewOf(record.entry.bytes), 0),
       };
     case 'hard-state': {
-      const { term, votedFor, standing } = record.hardState;
+      const { term, votedFor, standing: votingStatus } = record.hardState;
       return withChecksum(
         HARD_STATE,
         new ByteWriter(32)
           .u64(term)
           .string(votedFor ?? '')
-          .u8(standing === 'voting' ? VOTING : RECOVERING)
+          .u8(votingStatus === 'voting' ? VOTING : RECOVERING)
           .finish(),
       );
     }
@@ -218,7 +221,11 @@ function readSmallBody(kindCode: number, reader: ByteReader): LogRecord {
     case HARD_STATE:
       return {
         kind: 'hard-state',
-        hardState: { term: term(reader.u64()), votedFor: readVote(reader), standing: readStanding(reader) },
+        hardState: {
+          term: term(reader.u64()),
+          votedFor: readVote(reader),
+          standing: readVotingStatus(reader),
+        },
       };
     case TRUNCATE:
       return {
@@ -238,7 +245,7 @@ function readVote(reader: ByteReader): NodeId | null {
   return name === '' ? null : nodeId(name);
 }
 
-function readStanding(reader: ByteReader): Standing {
+function readVotingStatus(reader: ByteReader): Standing {
   const code = reader.u8();
   if (code !== VOTING && code !== RECOVERING) throw new CodecError(`an unknown standing, ${code}`);
   return code === VOTING ? 'voting' : 'recovering';

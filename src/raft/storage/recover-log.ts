@@ -1,3 +1,10 @@
+/*
+ * Reads and verifies the log at startup. The log is a series of numbered files, called *segments*, and a
+ * *run* is a list of consecutive segment numbers. A *batch* is the records of one synced write. A *mark* in
+ * each segment records how far it was durable, and a *sealed* mark adds that the log continues in the next
+ * segment.
+ */
+
 import type { Entry } from '../core/entry.ts';
 import type { LogPosition } from '../core/snapshot-meta.ts';
 import {
@@ -71,11 +78,13 @@ interface RecoverOptions {
 }
 
 /**
- * Reads and verifies a folder's log, segment by segment, without changing it. Throws `LogDamagedError` if something in the middle is damaged or
- * missing, `LogSuspectError` if the log ends before its mark (the record of how far it was durable), `LogForeignError` for another folder's file,
- * `LogFormatError` for an unknown version, and `DiskError` if a file cannot be read.
+ * Reads and verifies a folder's log, segment by segment, without changing it. Throws `LogDamagedError` if
+ * something in the middle is damaged or missing, `LogSuspectError` if the log ends before its mark,
+ * `LogForeignError` for another folder's file, `LogFormatError` for an unknown version, and `DiskError` if a
+ * file cannot be read.
  *
- * An incomplete batch is a torn tail, unless a later record proves that it was once complete. The log ends before a torn tail.
+ * An incomplete batch is a torn tail, unless a later record proves that it was once complete. The log ends
+ * before a torn tail.
  */
 export function recoverLog(options: RecoverOptions): FoundLog {
   const recovery = tryRecoverLog(options);
@@ -86,7 +95,7 @@ export function recoverLog(options: RecoverOptions): FoundLog {
 /** Like `recoverLog`, but returns a `LogProblem` together with the readable prefix instead of throwing it. */
 export function tryRecoverLog(options: RecoverOptions): Recovery {
   const { disk } = options;
-  const runs = runsOf(disk.list()).map((run) => ({ run, needed: firstNeeded(options, run) }));
+  const runs = runsOf(disk.list()).map((run) => ({ run, needed: firstNeededIndex(options, run) }));
   const [last = { run: [], needed: -1 }] = runs.slice(-1);
   // Gaps in the segment numbers split the log into runs. If the last run continues from the snapshot, earlier runs are leftovers of a
   // deletion that a crash interrupted. Only reading the run may reveal this, because a truncation in it can reach back before its start.
@@ -94,14 +103,15 @@ export function tryRecoverLog(options: RecoverOptions): Recovery {
   const newest = recoverRun(options, last.run, last.needed, leftovers);
   const isUsable = newest.kind === 'sound' && newest.found.current !== null;
   if (last.needed >= 0 || runs.length <= 1 || isUsable) return newest;
-  const at = runs.findLastIndex(({ needed }) => needed >= 0);
-  const before = runs[at];
-  const [after = 0] = runs[at + 1]?.run ?? [];
-  const missing = before === undefined ? after - 1 : (before.run.at(-1) ?? 0) + 1;
-  const recovery = before === undefined ? null : recoverRun(options, before.run, before.needed, []);
+  // A needed segment is missing. Keep the last run that continues from the snapshot, and report the gap after it.
+  const keptRunIndex = runs.findLastIndex(({ needed }) => needed >= 0);
+  const keptRun = runs[keptRunIndex];
+  const [firstAfterGap = 0] = runs[keptRunIndex + 1]?.run ?? [];
+  const missing = keptRun === undefined ? firstAfterGap - 1 : (keptRun.run.at(-1) ?? 0) + 1;
+  const recovery = keptRun === undefined ? null : recoverRun(options, keptRun.run, keptRun.needed, []);
   return {
     kind: 'broken',
-    problem: missingSegment(disk, missing, `${segmentFileName(after)} is there`),
+    problem: missingSegment(disk, missing, `${segmentFileName(firstAfterGap)} is there`),
     kept: recovery?.kept ?? null,
     entries: entriesOf(recovery),
   };
@@ -114,7 +124,7 @@ const entriesOf = (recovery: Recovery | null): readonly Entry[] =>
  * Returns the index in `run` of the first needed segment, or -1 if the run is unusable. That is the last segment whose first entry is at most the
  * snapshot's index + 1. Everything written after the snapshot is in it or in later segments.
  */
-function firstNeeded({ disk, folderIds, snapshot }: RecoverOptions, run: readonly number[]): number {
+function firstNeededIndex({ disk, folderIds, snapshot }: RecoverOptions, run: readonly number[]): number {
   return run.findLastIndex((sequence) => {
     const found = readHeader(disk.readRange(segmentFileName(sequence), 0, new Uint8Array(SECTOR_BYTES)));
     if (found.kind !== 'header') return false;
@@ -126,8 +136,9 @@ function firstNeeded({ disk, folderIds, snapshot }: RecoverOptions, run: readonl
 }
 
 /**
- * Reads a run, starting one segment before the first needed one, because a briefly absent follower may lack its entries. If that segment is
- * unreadable, nothing is lost. Starts further back only if no term and vote are found.
+ * Reads a run. `needed` is the index of its first needed segment. Reading starts one segment earlier, because
+ * a briefly absent follower may lack those entries. If that segment is unreadable, nothing is lost. It starts
+ * further back only if no term and vote are found.
  */
 function recoverRun(
   options: RecoverOptions,
@@ -136,19 +147,20 @@ function recoverRun(
   leftovers: readonly number[],
 ): Recovery {
   let start = Math.max(0, needed - 1);
-  let recovery = walk(options, run, start, leftovers);
+  let recovery = readSegments(options, run, start, leftovers);
   while (start > 0 && recovery.kind === 'sound' && !recovery.found.hasHardState) {
     start -= 1;
-    recovery = walk(options, run, start, leftovers);
+    recovery = readSegments(options, run, start, leftovers);
   }
   if (recovery.kind === 'sound' || start >= needed) return recovery;
-  const minimal = walk(options, run, needed, leftovers);
+  // The problem may be in a segment that is not needed, so try again without those.
+  const minimal = readSegments(options, run, needed, leftovers);
   if (minimal.kind === 'sound') return minimal.found.hasHardState ? minimal : recovery;
   return minimal.kept === null ? recovery : minimal;
 }
 
 /** Reads the segments of `run` from index `start` on. `leftovers` are the segments of earlier runs, which the snapshot covers. */
-function walk(
+function readSegments(
   { disk, folderIds, snapshot, keptCommands = 'all' }: RecoverOptions,
   run: readonly number[],
   start: number,
@@ -217,7 +229,7 @@ export interface FoundLog {
   readonly current: OpenSegment | null;
   /** The range of `current` that no mark covers. It may exist only in the system's cache. */
   readonly unmarked: { readonly from: number; readonly to: number };
-  /** The segment before `current`, if `current` has no records yet. Its seal (the mark that the log continues in `current`) may not be durable. */
+  /** The segment before `current`, if `current` has no records yet. Its sealed mark may not be durable. */
   readonly unsealed: OpenSegment | null;
   /** A segment that was reserved and never used. */
   readonly spare: { readonly sequence: number; readonly bytes: number } | null;
@@ -240,7 +252,7 @@ export interface ValidPrefix {
 }
 
 /** The result of reading one segment. */
-interface Visited {
+interface VisitedSegment {
   readonly segment: OpenSegment;
   readonly mark: Mark | null;
   readonly reading: SegmentReading;
@@ -256,8 +268,8 @@ class LogWalk {
   readonly #older = new OlderSegments();
   #replay = new LogReplay(BEGINNING);
   #prefix: ValidPrefix | null = null;
-  #previous: Visited | null = null;
-  #current: Visited | null = null;
+  #previous: VisitedSegment | null = null;
+  #current: VisitedSegment | null = null;
   #spare: FoundLog['spare'] = null;
   #lastBatch = 0;
   #highestBatch = 0;
@@ -357,10 +369,10 @@ class LogWalk {
     }
     if (this.#current === null) this.#begin(header);
     if (header.previousBatch > this.#lastBatch) {
-      const before = this.#current;
+      const previous = this.#current;
       const at =
-        before === null ? { file, offset: 0 } : this.#locate(before.segment.name, before.reading.end);
-      const why = before?.reading.stopReason ?? 'nothing precedes the first segment';
+        previous === null ? { file, offset: 0 } : this.#locate(previous.segment.name, previous.reading.end);
+      const why = previous?.reading.stopReason ?? 'nothing precedes the first segment';
       throw new LogDamagedError(
         at,
         `${why}, though the next segment was started after batch ${header.previousBatch}`,
@@ -385,11 +397,12 @@ class LogWalk {
     this.#highestBatch = header.previousBatch;
   }
 
-  #read(name: string, bytes: Uint8Array, header: SegmentHeader): Visited {
+  #read(name: string, bytes: Uint8Array, header: SegmentHeader): VisitedSegment {
     const mark = newestMark(bytes, header.identity);
     let markMatches = mark?.position === RECORDS_START;
-    // The last two batches may lack their marks, if the power failed before a sync made those durable.
-    let previous = 0;
+    // The last two batches may lack their marks, if the power failed before a sync made those durable. So
+    // `mustBeMarked` trails the last batch by two.
+    let secondLastBatch = 0;
     let mustBeMarked = 0;
     const { sequence, identity } = header;
     const segmentTo = (position: number): OpenSegment => ({
@@ -409,8 +422,8 @@ class LogWalk {
         base: this.#replay.terms.base,
         hardState: this.#replay.hardState,
       };
-      mustBeMarked = previous;
-      if (found.start > RECORDS_START) previous = found.previousBatch;
+      mustBeMarked = secondLastBatch;
+      if (found.start > RECORDS_START) secondLastBatch = found.previousBatch;
       if (mark?.position === found.end) markMatches = this.#matches(mark, found.batch);
     });
     this.#lastBatch = reading.lastBatch;
@@ -466,7 +479,7 @@ class LogWalk {
   }
 
   /** Checks that the last started segment reaches its mark and is not sealed. */
-  #checkEnd({ segment, mark, reading }: Visited): void {
+  #checkEnd({ segment, mark, reading }: VisitedSegment): void {
     if (mark?.sealed === true) {
       const file = this.#disk.pathOf(segmentFileName(segment.sequence + 1));
       throw new LogDamagedError(
@@ -480,7 +493,7 @@ class LogWalk {
   }
 
   /** Returns the data after the log's end, unless it was already there when the log was last opened. */
-  #tornTail({ segment, mark, reading, dataEnd }: Visited): RecoveredLog['tornTail'] {
+  #tornTail({ segment, mark, reading, dataEnd }: VisitedSegment): RecoveredLog['tornTail'] {
     if (dataEnd <= Math.max(reading.end, mark?.cutTo ?? 0)) return null;
     return { ...this.#locate(segment.name, reading.end), bytes: dataEnd - reading.end };
   }
@@ -491,7 +504,7 @@ class LogWalk {
 }
 
 /** Returns the byte range that no mark confirms as synced. In a segment without records, that is the header. */
-function unmarkedOf(current: Visited | null): FoundLog['unmarked'] {
+function unmarkedOf(current: VisitedSegment | null): FoundLog['unmarked'] {
   if (current === null || current.reading.end === RECORDS_START) return { from: 0, to: RECORDS_START };
   return { from: current.mark?.position ?? RECORDS_START, to: current.reading.end };
 }

@@ -1,3 +1,8 @@
+/*
+ * The files of the log, called *segments*: their header, their *marks* (which record how far a segment is
+ * durable), and how they are reserved and dropped. A *batch* is the records of one synced write.
+ */
+
 import { crc32 } from 'node:zlib';
 import { getU64, putU64, viewOf } from '../codec/bytes.ts';
 import { logIndex, term, type LogIndex, type Term } from '../core/ids.ts';
@@ -33,9 +38,9 @@ export const SEGMENT_IDENTITY_BYTES = 8;
 export const FOLDER_IDENTITY_BYTES = 16;
 
 const MAGIC = new TextEncoder().encode('CNCLVLOG');
-const VERSION_AT = [8, 12] as const;
+const VERSION_RANGE = [8, 12] as const;
 const CHECKED_FROM = 16;
-const NAME = /^log-(\d{10})\.seg$/;
+const FILE_NAME = /^log-(\d{10})\.seg$/;
 
 export interface SegmentHeader {
   readonly sequence: number;
@@ -51,14 +56,14 @@ type HeaderReading =
   | { readonly kind: 'unknown-version'; readonly version: number }
   | { readonly kind: 'unreadable'; readonly why: string };
 
-/** `log-0000000001.seg` */
+/** Returns a file name such as `log-0000000001.seg`. */
 export function segmentFileName(sequence: number): string {
   return `log-${String(sequence).padStart(10, '0')}.seg`;
 }
 
 /** The sequence number in a segment's file name, or null for any other file. */
 export function sequenceOf(fileName: string): number | null {
-  const digits = NAME.exec(fileName)?.[1];
+  const digits = FILE_NAME.exec(fileName)?.[1];
   return digits === undefined ? null : Number(digits);
 }
 
@@ -100,7 +105,7 @@ export function readHeader(file: Uint8Array): HeaderReading {
     return { kind: 'unreadable', why: 'it has no segment header' };
   const version = view.getUint32(8, true);
   const isKnown = version === FORMAT_VERSION;
-  const checksum = crc32(bytes.subarray(CHECKED_FROM), isKnown ? 0 : crc32(bytes.subarray(...VERSION_AT)));
+  const checksum = crc32(bytes.subarray(CHECKED_FROM), isKnown ? 0 : crc32(bytes.subarray(...VERSION_RANGE)));
   if (checksum !== view.getUint32(12, true)) {
     return { kind: 'unreadable', why: 'its header does not match its checksum' };
   }
@@ -142,13 +147,13 @@ export interface OpenSegment {
   readonly capacity: number;
   /** Where the next record goes. */
   readonly position: number;
-  /** The counter of the newest mark (the record of how far the segment is durable), or 0 before the first. */
+  /** The counter of the newest mark, or 0 before the first. */
   readonly markCounter: number;
   /** The end offset of an incompletely written batch that was discarded when the log was opened; 0 if there was none. */
   readonly cutTo: number;
 }
 
-/** The last batch and entry of a log. They are stored in a mark, which records how far a segment is durable (see `MARK_BYTES`). */
+/** The last batch and entry of a log, as stored in a mark. */
 export interface LogEnd {
   readonly batch: number;
   readonly index: LogIndex;
@@ -196,8 +201,9 @@ export function withAdvancedPosition(segment: OpenSegment, bytes: number): OpenS
  *   56  u64      position up to which the remains of a torn batch were seen and cut
  */
 const MARK_BYTES = 64;
-const SLOTS = [SECTOR_BYTES, 2 * SECTOR_BYTES] as const;
+const MARK_OFFSETS = [SECTOR_BYTES, 2 * SECTOR_BYTES] as const;
 
+/** A decoded mark. The layout above describes its fields. */
 export interface Mark {
   readonly counter: number;
   /** True if the log continues in the next segment. If that segment is missing, it has been lost. */
@@ -211,7 +217,7 @@ export interface Mark {
 
 /** Where a mark with this counter is written. */
 export function markOffset(counter: number): number {
-  return SLOTS[counter % 2 === 0 ? 0 : 1];
+  return MARK_OFFSETS[counter % 2 === 0 ? 0 : 1];
 }
 
 export function encodeMark(identity: Uint8Array, mark: Mark): Uint8Array {
@@ -232,7 +238,7 @@ export function encodeMark(identity: Uint8Array, mark: Mark): Uint8Array {
 /** The newest valid mark of a segment, or null if it has none. */
 export function newestMark(file: Uint8Array, identity: Uint8Array): Mark | null {
   let newest: Mark | null = null;
-  for (const offset of SLOTS) {
+  for (const offset of MARK_OFFSETS) {
     const mark = decodeMark(file.subarray(offset, offset + MARK_BYTES), identity);
     if (mark !== null && (newest === null || mark.counter > newest.counter)) newest = mark;
   }
@@ -335,7 +341,7 @@ export class SegmentReserver {
   #spareBytes: number;
   #wantedBytes = 0;
   #state: 'idle' | 'reserving' | 'refused' = 'idle';
-  #lacks: Lack = 'nothing';
+  #shortage: Lack = 'nothing';
 
   constructor(options: ReserverOptions) {
     this.#options = options;
@@ -345,7 +351,7 @@ export class SegmentReserver {
 
   /** The resource that the last attempt ran out of, such as disk space. It stays set during retries, until a segment is reserved. */
   get lacks(): Lack {
-    return this.#lacks;
+    return this.#shortage;
   }
 
   /** The size of the reserved segment, or 0 if none is ready. */
@@ -402,8 +408,8 @@ export class SegmentReserver {
   }
 
   #setShortage(lacks: Lack): void {
-    if (lacks === this.#lacks) return;
-    this.#lacks = lacks;
+    if (lacks === this.#shortage) return;
+    this.#shortage = lacks;
     this.#options.onShortageChange();
   }
 }

@@ -52,7 +52,7 @@ const MAGIC = new TextEncoder().encode('CNCLVSNP');
 const NO_PIECE = 0xffff_ffff;
 const META_BYTES = 24;
 const MAX_HEAD_BYTES = 16 * 1024 * 1024;
-const NAME = /^snapshot-(\d{16})-(\d{16})-([0-9a-f]{8})\.snap$/;
+const FILE_NAME = /^snapshot-(\d{16})-(\d{16})-([0-9a-f]{8})\.snap$/;
 
 /** `snapshot-0000000000001000-0000000000000003-89abcdef.snap` has index, term and checksum, so names sort by index. */
 export function snapshotFileName({ index, term, checksum }: Omit<SnapshotFileId, 'bytes'>): string {
@@ -61,7 +61,7 @@ export function snapshotFileName({ index, term, checksum }: Omit<SnapshotFileId,
 }
 
 export function isSnapshotFileName(name: string): boolean {
-  return NAME.test(name);
+  return FILE_NAME.test(name);
 }
 
 /** Encodes everything before the first piece. */
@@ -114,7 +114,7 @@ export function encodeTrailer(
 
 type SnapshotStart =
   | { readonly kind: 'start'; readonly headBytes: number; readonly headChecksum: number }
-  /** An unknown version may also be a flipped bit, which `isOfVersion` detects. */
+  /** An unknown version may also be a flipped bit, which `checksumConfirmsVersion` detects. */
   | {
       readonly kind: 'unknown-version';
       readonly version: number;
@@ -142,7 +142,7 @@ export function readStart(bytes: Uint8Array): SnapshotStart {
 }
 
 /** Whether the checksum confirms this unknown version, which rules out a flipped bit. */
-function isOfVersion(version: number, head: Uint8Array, headChecksum: number): boolean {
+function checksumConfirmsVersion(version: number, head: Uint8Array, headChecksum: number): boolean {
   const versionBytes = new Uint8Array(4);
   viewOf(versionBytes).setUint32(0, version, true);
   return continueChecksum(crc32(versionBytes), head) === headChecksum;
@@ -388,7 +388,8 @@ export function readSnapshotFile(disk: DiskReader, name: string): StoredSnapshot
   const head = disk.readRange(name, HEAD_START, new Uint8Array(headBytes));
   if (start.kind === 'unknown-version') {
     const { version } = start;
-    if (!isOfVersion(version, head, headChecksum)) return 'its version does not match its checksum';
+    if (!checksumConfirmsVersion(version, head, headChecksum))
+      return 'its version does not match its checksum';
     throw new LogFormatError(disk.pathOf(name), version, SNAPSHOT_VERSION);
   }
   let meta: SnapshotMeta;
@@ -420,9 +421,9 @@ function checksumFile(
     const block = disk.readRange(name, bytes, memory);
     bytes += block.byteLength;
     // The last 4 bytes read are held back, because they may be the stored checksum. They are data if at least 4 more bytes follow.
-    const follows = block.byteLength >= CHECKSUM_BYTES;
-    if (follows) checksum = continueChecksum(checksum, tailBytes);
-    const all = follows ? block : Buffer.concat([tailBytes, block]);
+    const hasFourMoreBytes = block.byteLength >= CHECKSUM_BYTES;
+    if (hasFourMoreBytes) checksum = continueChecksum(checksum, tailBytes);
+    const all = hasFourMoreBytes ? block : Buffer.concat([tailBytes, block]);
     const summed = Math.max(0, all.byteLength - CHECKSUM_BYTES);
     checksum = continueChecksum(checksum, all.subarray(0, summed));
     tailBytes = Uint8Array.from(all.subarray(summed));

@@ -38,10 +38,12 @@ type AlarmListener = (alarm: LogStoreAlarm, message?: string) => void;
 const formatMB = (bytes: number): string => String(Number((bytes / 1e6).toPrecision(2)));
 
 /**
- * The snapshots of a folder, as files: the current one, older ones that are still being read, and those being written.
+ * The snapshots of a folder, as files: the current one, older ones that are still being read, and those being
+ * written.
  *
- * A snapshot is written to a temporary file, synced and renamed; only then is the previous one deleted. Checksums of each piece and of the
- * file are verified at every start and whenever it is sent. A leader's snapshot announces its size, and is not begun without room for it.
+ * A snapshot is written to a temporary file, synced and renamed; only then is the previous one deleted.
+ * Checksums of each piece and of the file are verified at every start and whenever it is sent. A leader
+ * announces its snapshot's size, and the transfer starts only if there is disk space for it.
  */
 export class SnapshotFolder implements SnapshotStore {
   readonly #disk: Disk;
@@ -56,7 +58,7 @@ export class SnapshotFolder implements SnapshotStore {
   #receiving: ReceivedSnapshot | null = null;
   #lastPartNumber = 0;
   /** The resource, such as disk space, whose shortage made the last snapshot fail. */
-  #lacks: Lack = 'nothing';
+  #shortage: Lack = 'nothing';
 
   /** `newest` is the snapshot found at startup. Deletes all other snapshots and unfinished files. */
   constructor(disk: Disk, newest: StoredSnapshot | null, onAlarm: AlarmListener) {
@@ -78,54 +80,55 @@ export class SnapshotFolder implements SnapshotStore {
 
   write(meta: SnapshotMeta): SnapshotWriter {
     this.#writing?.abandon();
-    this.#writing = new OwnSnapshot(meta, this.#part('snapshot-own'), this.#listener);
+    this.#writing = new OwnSnapshot(meta, this.#newPartFile('snapshot-own'), this.#listener);
     return this.#writing;
   }
 
   hasRoomFor({ bytes }: SnapshotFileId): boolean {
     // Unfinished snapshots would be abandoned, so their space counts as free.
-    const growing = (this.#receiving?.unfinishedBytes ?? 0) + (this.#writing?.unfinishedBytes ?? 0);
-    const freeBytes = (this.#disk.freeBytes ?? Infinity) + growing;
+    const unfinishedBytes = (this.#receiving?.unfinishedBytes ?? 0) + (this.#writing?.unfinishedBytes ?? 0);
+    const freeBytes = (this.#disk.freeBytes ?? Infinity) + unfinishedBytes;
     if (bytes <= freeBytes) return true;
-    const what = `this node cannot catch up: it needs a snapshot of ${formatMB(bytes)} MB, and its disk has ${formatMB(freeBytes)} MB left. Free disk space; the node resumes automatically`;
-    this.#reportShortage('space', what);
+    const message = `this node cannot catch up: it needs a snapshot of ${formatMB(bytes)} MB, and its disk has ${formatMB(freeBytes)} MB left. Free disk space; the node resumes automatically`;
+    this.#reportShortage('space', message);
     return false;
   }
 
   receive(file: SnapshotFileId): SnapshotReceiver {
     this.#receiving?.abandon();
-    this.#receiving = new ReceivedSnapshot(file, this.#part('snapshot-received'), this.#listener);
+    this.#receiving = new ReceivedSnapshot(file, this.#newPartFile('snapshot-received'), this.#listener);
     return this.#receiving;
   }
 
   open(stored: StoredSnapshot): SnapshotFile {
-    const name = nameOf(stored);
+    const name = storedFileName(stored);
     return new VerifiedFile(this.#disk, name, stored, this.#pin(name));
   }
 
   read(stored: StoredSnapshot): SnapshotReader {
-    const name = nameOf(stored);
+    const name = storedFileName(stored);
     return new PieceReader(this.#disk, name, stored.bytes, this.#pin(name));
   }
 
   /** Creates a `PartFile` with an unused number, because an abandoned or leftover file may still be being deleted. */
-  #part(name: string): PartFile {
+  #newPartFile(name: string): PartFile {
     this.#lastPartNumber += 1;
     return new PartFile(this.#disk, `${name}-${this.#lastPartNumber}`);
   }
 
   #onPublished(stored: StoredSnapshot): void {
-    if (this.#lacks !== 'nothing') this.#onAlarm('snapshot-written-again');
-    this.#lacks = 'nothing';
+    if (this.#shortage !== 'nothing') this.#onAlarm('snapshot-written-again');
+    this.#shortage = 'nothing';
     const before = this.#newest;
     if (before !== null && before.meta.index > stored.meta.index) {
-      this.#retire(nameOf(stored));
+      this.#retire(storedFileName(stored));
       return;
     }
     this.#newest = stored;
     // An identical file may be marked for deletion while a reader still holds it.
-    this.#outdated.delete(nameOf(stored));
-    if (before !== null && nameOf(before) !== nameOf(stored)) this.#retire(nameOf(before));
+    this.#outdated.delete(storedFileName(stored));
+    if (before !== null && storedFileName(before) !== storedFileName(stored))
+      this.#retire(storedFileName(before));
   }
 
   #onFailed(error: DiskError): void {
@@ -134,8 +137,8 @@ export class SnapshotFolder implements SnapshotStore {
   }
 
   #reportShortage(lack: Exclude<Lack, 'nothing'>, message?: string): void {
-    if (lack === this.#lacks) return;
-    this.#lacks = lack;
+    if (lack === this.#shortage) return;
+    this.#shortage = lack;
     this.#onAlarm(`no-${lack}-for-snapshot`, message);
   }
 
@@ -167,11 +170,11 @@ export function obsoleteSnapshots(
   names: readonly string[],
   newest: StoredSnapshot | null,
 ): readonly string[] {
-  const kept = newest === null ? null : nameOf(newest);
+  const kept = newest === null ? null : storedFileName(newest);
   return names.filter((name) => isPartFileName(name) || (isSnapshotFileName(name) && name !== kept));
 }
 
-function nameOf({ meta, checksum }: StoredSnapshot): string {
+function storedFileName({ meta, checksum }: StoredSnapshot): string {
   return snapshotFileName({ ...meta, checksum });
 }
 
@@ -371,7 +374,7 @@ class ReceivedSnapshot implements SnapshotReceiver {
   }
 }
 
-const PART = '.part';
+const PART_SUFFIX = '.part';
 
 /** A temporary file that is renamed once it is complete. It supports one call at a time. */
 class PartFile {
@@ -383,7 +386,7 @@ class PartFile {
 
   constructor(disk: Disk, name: string) {
     this.#disk = disk;
-    this.#name = `${name}${PART}`;
+    this.#name = `${name}${PART_SUFFIX}`;
   }
 
   /** Bytes written so far. */
@@ -471,7 +474,7 @@ class PartFile {
 
 /** Whether this is a temporary file, left by a process that died while writing it. */
 function isPartFileName(name: string): boolean {
-  return name.endsWith(PART);
+  return name.endsWith(PART_SUFFIX);
 }
 
 /** Returns the number in a temporary file's name, or 0 for any other file. */

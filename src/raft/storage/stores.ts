@@ -1,3 +1,8 @@
+/*
+ * The interfaces of the stores for the log and the snapshots, and their errors. The log is a series of
+ * preallocated files, called *segments*.
+ */
+
 import type { Entry } from '../core/entry.ts';
 import type { HardState } from '../core/effect.ts';
 import type { LogIndex } from '../core/ids.ts';
@@ -183,7 +188,7 @@ export interface SnapshotReader {
   close(): void;
 }
 
-/** The location of a problem in the log. */
+/** The location of a problem in the log. The public API calls this type `LogPlace`. */
 export interface LogPlace {
   /** Full path of the segment file. */
   readonly file: string;
@@ -209,12 +214,12 @@ export class LogDamagedError extends Error {
   readonly offset: number;
   /** What is wrong, without what to do about it. */
   readonly summary: string;
-  constructor(place: LogPlace, what: string, options?: ErrorOptions) {
-    const summary = `The log is damaged in ${place.file} at byte ${place.offset}: ${what}.`;
+  constructor(location: LogPlace, what: string, options?: ErrorOptions) {
+    const summary = `The log is damaged in ${location.file} at byte ${location.offset}: ${what}.`;
     super(`${summary} ${UNCHANGED_ADVICE}`, options);
     this.summary = summary;
-    this.file = place.file;
-    this.offset = place.offset;
+    this.file = location.file;
+    this.offset = location.offset;
   }
 }
 
@@ -232,14 +237,14 @@ export class LogSuspectError extends Error {
   readonly mark: Mark;
   /** What is wrong, without what to do about it. */
   readonly summary: string;
-  constructor(place: LogPlace, mark: Mark, what: string, options?: ErrorOptions) {
+  constructor(location: LogPlace, mark: Mark, what: string, options?: ErrorOptions) {
     const summary =
-      `The log ends in ${place.file} at byte ${place.offset} (${what}), but records were durable up to byte ${mark.position} ` +
+      `The log ends in ${location.file} at byte ${location.offset} (${what}), but records were durable up to byte ${mark.position} ` +
       `(entry ${mark.index} of term ${mark.term}): the disk has lost them.`;
     super(`${summary} ${UNCHANGED_ADVICE}`, options);
     this.summary = summary;
-    this.file = place.file;
-    this.offset = place.offset;
+    this.file = location.file;
+    this.offset = location.offset;
     this.mark = mark;
   }
 }
