@@ -8,13 +8,13 @@ import { WatchedFiles } from '../disk/durable-files.ts';
 
 const HOUR_MS = 3_600_000;
 /** Automatic renewal happens weeks before expiry, so a warning at this point means that it failed. */
-const WARNED_BEFORE_MS = 7 * 24 * HOUR_MS;
+const EXPIRY_WARNING_MS = 7 * 24 * HOUR_MS;
 
 interface CertificateListener {
   /** A new certificate is now in use. */
   changed(): void;
   /** Reports a problem for the operator, or null if there is none any more. Called repeatedly. */
-  onProblem(sentence: string | null): void;
+  onProblem(message: string | null): void;
 }
 
 /** The TLS certificate that a node presents to clients. It is reloaded when its files change. Invalid files leave the previous one in use. */
@@ -24,7 +24,7 @@ export class Certificate {
   #watched: WatchedFiles;
   readonly #hourly: NodeJS.Timeout;
   readonly #hosts: readonly string[];
-  #inUse: Loaded;
+  #inUse: LoadedCertificate;
 
   /**
    * @param hosts the names that clients connect to, which the certificate must cover.
@@ -66,13 +66,13 @@ export class Certificate {
 
   /** The expiry time. */
   get endsAt(): Date {
-    return this.#inUse.endsAt;
+    return this.#inUse.expiresAt;
   }
 
   /** A warning if clients may reject the certificate, depending on which authorities they trust. Otherwise null. */
   get chainWarning(): string | null {
     const { missing } = this.#inUse;
-    return missing?.fault === 'possible' ? withoutChain(this.#files.certFile, missing) : null;
+    return missing?.fault === 'possible' ? missingChainMessage(this.#files.certFile, missing) : null;
   }
 
   async close(): Promise<void> {
@@ -94,17 +94,17 @@ export class Certificate {
   }
 
   #check(): void {
-    const { endsAt, missing } = this.#inUse;
-    const leftMs = endsAt.getTime() - Date.now();
-    const day = endsAt.toISOString().slice(0, 10);
+    const { expiresAt, missing } = this.#inUse;
+    const leftMs = expiresAt.getTime() - Date.now();
+    const day = expiresAt.toISOString().slice(0, 10);
     const { certFile } = this.#files;
     const uncovered = this.#hosts.find((host) => !this.#inUse.covers(host));
     if (uncovered !== undefined)
       this.#listener.onProblem(
         `the certificate ${certFile} is not valid for ${uncovered}, so clients reject it. Install this machine's certificate, or use one of its names in clientTls and ircTls`,
       );
-    else if (leftMs > WARNED_BEFORE_MS)
-      this.#listener.onProblem(missing?.fault === 'certain' ? withoutChain(certFile, missing) : null);
+    else if (leftMs > EXPIRY_WARNING_MS)
+      this.#listener.onProblem(missing?.fault === 'certain' ? missingChainMessage(certFile, missing) : null);
     else if (leftMs > 0) this.#listener.onProblem(`the certificate ${certFile} expires on ${day}. Renew it`);
     else
       this.#listener.onProblem(
@@ -113,12 +113,12 @@ export class Certificate {
   }
 }
 
-const withoutChain = (certFile: string, { name }: MissingIssuer): string =>
+const missingChainMessage = (certFile: string, { name }: MissingIssuer): string =>
   `the certificate ${certFile} lacks that of its issuer, ${JSON.stringify(name)}, so some clients will reject it. Use the file with the full chain (fullchain.pem with certbot), or append the certificate of your own authority`;
 
-interface Loaded {
+interface LoadedCertificate {
   readonly context: SecureContext;
-  readonly endsAt: Date;
+  readonly expiresAt: Date;
   readonly covers: (host: string) => boolean;
   /** See `missingIssuer`. */
   readonly missing: MissingIssuer | null;
@@ -128,7 +128,7 @@ interface Loaded {
 export const checkCertificate = (files: CertificateFiles): void =>
   void load(files, read(files.certFile), read(files.keyFile));
 
-function load({ certFile, keyFile }: CertificateFiles, cert: Buffer, key: Buffer): Loaded {
+function load({ certFile, keyFile }: CertificateFiles, cert: Buffer, key: Buffer): LoadedCertificate {
   const certificate = parse(certFile, 'is not a PEM certificate', () => new X509Certificate(cert));
   const privateKey = parse(keyFile, 'is not an unencrypted PEM private key', () => createPrivateKey(key));
   if (!certificate.checkPrivateKey(privateKey))
@@ -139,7 +139,7 @@ function load({ certFile, keyFile }: CertificateFiles, cert: Buffer, key: Buffer
   return {
     context,
     covers,
-    endsAt: new Date(certificate.validTo),
+    expiresAt: new Date(certificate.validTo),
     missing: missingIssuer(cert.toString('latin1')),
   };
 }
@@ -164,7 +164,7 @@ function read(file: string): Buffer {
   }
 }
 
-const IN_PEM = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 /** The usual locations of the system's trusted certificate authorities. */
 const SYSTEM_FILES = [
@@ -185,15 +185,16 @@ interface MissingIssuer {
  * intermediate authority. Public authorities are recognized by their "CA Issuers" URL.
  */
 export function missingIssuer(pem: string): MissingIssuer | null {
-  const [own, ...others] = certificatesIn(pem);
-  if (own === undefined) return null;
-  const chain = [own];
-  for (let last = own; !isIssuedBy(last, last);) {
+  const [leaf, ...others] = certificatesIn(pem);
+  if (leaf === undefined) return null;
+  const chain = [leaf];
+  // Follow the issuers until a self-signed root is reached.
+  for (let last = leaf; !isIssuedBy(last, last);) {
     const issuer = others.find((other) => !chain.includes(other) && isIssuedBy(last, other));
     if (issuer === undefined) {
       const isPublic = last.infoAccess?.includes('CA Issuers') === true;
       if ((chain.length > 1 && !isPublic) || hasTrustedIssuer(last)) return null;
-      return { name: nameOf(last.issuer), fault: isPublic ? 'certain' : 'possible' };
+      return { name: issuerName(last.issuer), fault: isPublic ? 'certain' : 'possible' };
     }
     chain.push(issuer);
     last = issuer;
@@ -212,7 +213,7 @@ function hasTrustedIssuer(certificate: X509Certificate): boolean {
 }
 
 function certificatesIn(pem: string): readonly X509Certificate[] {
-  return (pem.match(IN_PEM) ?? []).flatMap((text) => {
+  return (pem.match(PEM_CERTIFICATE) ?? []).flatMap((text) => {
     try {
       return [new X509Certificate(text)];
     } catch {
@@ -231,4 +232,5 @@ function textOf(file: string): string {
 }
 
 /** Returns the issuer's common name (`R11` for `CN=R11`), or its full name if it has none. */
-const nameOf = (issuer: string): string => /^CN=(.+)$/m.exec(issuer)?.[1] ?? issuer.replaceAll('\n', ', ');
+const issuerName = (issuer: string): string =>
+  /^CN=(.+)$/m.exec(issuer)?.[1] ?? issuer.replaceAll('\n', ', ');

@@ -1,3 +1,8 @@
+/*
+ * Derives the keys of nodes and operators from the cluster's secret, and runs the TLS handshakes that use
+ * them as pre-shared keys (PSK).
+ */
+
 import { constants, createHash, hkdfSync, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,11 +22,11 @@ export interface ClusterKeys {
 
 /** An operator's key is derived from the secret and this entry. So the list holds no keys, and removing an entry revokes its key. */
 export interface Operator {
-  /** `anna`; unique in the list. */
+  /** A name such as `anna`, which is unique in the list. */
   readonly name: string;
   /** Random, so that an operator who is removed and added again gets a different key. */
   readonly id: string;
-  /** The day on which the key was made, `2026-01-31`. */
+  /** The day on which the key was created, such as `2026-01-31`. */
   readonly since: string;
 }
 
@@ -67,7 +72,7 @@ interface KnownOperator {
 export type FindOperator = (identity: string) => KnownOperator | null;
 
 /** Matches the identity of a `holderKey`, and captures `USER@HOST` and the secret's ID. */
-const HOLDER = /^conclave holder ([A-Za-z0-9._-]{1,32}@[A-Za-z0-9._-]{1,32}) ([0-9a-f]{8})$/;
+const HOLDER_IDENTITY = /^conclave holder ([A-Za-z0-9._-]{1,32}@[A-Za-z0-9._-]{1,32}) ([0-9a-f]{8})$/;
 
 /** Derives an operator's key from the secret. Nodes can derive it too, so only the operator has to store it. */
 export function operatorKey(secret: string, { name, id }: Pick<Operator, 'name' | 'id'>): SharedKey {
@@ -82,9 +87,9 @@ export function operatorKey(secret: string, { name, id }: Pick<Operator, 'name' 
  * @param user and `host` are self-reported, and only used for logging.
  */
 export function holderKey(secret: string, user: string, host: string): SharedKey {
-  const plain = (text: string): string => text.replace(/[^A-Za-z0-9._-]/g, '-').slice(0, 32) || '-';
+  const sanitize = (text: string): string => text.replace(/[^A-Za-z0-9._-]/g, '-').slice(0, 32) || '-';
   return {
-    identity: `conclave holder ${plain(user)}@${plain(host)} ${secretId(secret)}`,
+    identity: `conclave holder ${sanitize(user)}@${sanitize(host)} ${secretId(secret)}`,
     key: derive(secret, 'holder'),
   };
 }
@@ -104,9 +109,11 @@ export function operatorFinder({ secrets, operators }: ClusterKeys): FindOperato
     ),
   );
   return (identity) => {
-    const [, who, idOfSecret = ''] = HOLDER.exec(identity) ?? [];
+    const [, holderName, idOfSecret = ''] = HOLDER_IDENTITY.exec(identity) ?? [];
     const key = holders.get(idOfSecret);
-    return who === undefined || key === undefined ? (known.get(identity) ?? null) : { name: who, key };
+    return holderName === undefined || key === undefined
+      ? (known.get(identity) ?? null)
+      : { name: holderName, key };
   };
 }
 
@@ -118,13 +125,13 @@ export function operatorFinder({ secrets, operators }: ClusterKeys): FindOperato
  */
 export const folderKeyFile = (nodeFolder: string): string => join(nodeFolder, 'notes', 'operator.key');
 
-const SECRET = /^[A-Za-z0-9_-]{43}$/;
+const SECRET_PATTERN = /^[A-Za-z0-9_-]{43}$/;
 
 /** Returns the secret in the file, or null if the file is unreadable or invalid. */
 export function readFolderKey(file: string): string | null {
   try {
     const text = readFileSync(file, 'latin1').trim();
-    return SECRET.test(text) ? text : null;
+    return SECRET_PATTERN.test(text) ? text : null;
   } catch {
     return null;
   }
@@ -152,7 +159,10 @@ export type Credentials =
 /** The credentials of a cluster without a secret. */
 export const PLAIN: readonly Credentials[] = [{ kind: 'plain' }];
 
-/** Returns the credentials for these keys, in the order in which to try them. */
+/**
+ * Returns the credentials for these keys, in the order in which to try them. `plain` is `taken` if plaintext
+ * is accepted too.
+ */
 export const credentialsFor = (
   keys: readonly SharedKey[],
   plain: 'taken' | 'refused',
@@ -185,7 +195,7 @@ const PSK_OPTIONS: SecureContextOptions = {
 };
 
 /** The server has no certificate, so a handshake can only succeed with a pre-shared key. */
-const asServer = createSecureContext(PSK_OPTIONS);
+const SERVER_CONTEXT = createSecureContext(PSK_OPTIONS);
 
 /** The diagnostics channel that publishes each TLS socket wrapped around another socket, like Node's `net.client.socket` for plain ones. */
 export const SECURED = 'conclave.secured.socket';
@@ -205,12 +215,12 @@ export interface Proof {
 export function acceptPsk(
   socket: Socket,
   keyOf: (identity: string) => Buffer | null,
-  onAuthenticated: (proof: Proof) => void,
+  onAuthenticated: (connection: Proof) => void,
 ): void {
   let acceptedIdentity = '';
   const secured = new TLSSocket(socket, {
     isServer: true,
-    secureContext: asServer,
+    secureContext: SERVER_CONTEXT,
     // An exception here would end the process. TLS calls this for each offered identity, and uses the first that has a key.
     pskCallback: (_socket: TLSSocket, identity: string): Buffer | null => {
       const key = keyOf(identity);

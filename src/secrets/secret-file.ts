@@ -8,10 +8,11 @@ import { MIN_SECRET_CHARACTERS, type ClusterKeys } from './cluster-keys.ts';
 /** The file name that `conclave init` uses. */
 export const SECRET_FILE_NAME = 'cluster.secret.json';
 
+/** The file's `about` field, which explains the file to an operator who opens it. */
 const ABOUT =
   'The secret of a Conclave cluster. It must be the same on every machine. Keep it private. ' +
   'Change it with "conclave secret" and "conclave keys", then copy it to the other machines. Running nodes reload it.';
-const FIX =
+const REPAIR_ADVICE =
   'Copy the file from another machine of the cluster. Only if no machine has it, create a new one: npx --no conclave secret new';
 
 export const OPERATOR_NAME = /^[a-z0-9][a-z0-9._-]{0,31}$/;
@@ -22,6 +23,7 @@ const SecretFileContents = z.strictObject({
     .array(z.string().min(MIN_SECRET_CHARACTERS).max(200), 'must be a list of secrets')
     .min(1, 'must contain a secret')
     .max(8, 'must contain at most 8 secrets'),
+  // Whether nodes may connect without a secret. `taken` means accepted.
   plainPeers: z.enum(['taken', 'refused'], 'must be "taken" or "refused"').default('refused'),
   operators: z
     .array(
@@ -45,23 +47,21 @@ export function readSecretFile(file: string): ClusterKeys {
 
 /** Parses the contents of a secret file. Throws `ConfigError` if they are invalid. */
 export function parseSecretFile(bytes: Uint8Array, file: string): ClusterKeys {
-  let written: unknown;
+  let json: unknown;
   try {
-    written = JSON.parse(decodeText(bytes));
+    json = JSON.parse(decodeText(bytes));
   } catch {
     // The parser's message would quote the file.
-    throw new ConfigError({ file, key: null, what: `is not valid JSON. ${FIX}.` });
+    throw new ConfigError({ file, key: null, what: `is not valid JSON. ${REPAIR_ADVICE}.` });
   }
-  const checked = SecretFileContents.safeParse(written);
+  const checked = SecretFileContents.safeParse(json);
   if (checked.success) return checked.data;
   const [issue] = checked.error.issues;
   const isSecret = issue?.path[0] === 'secrets' && issue.path.length > 1;
-  const what = isSecret
-    ? `must be a string of ${MIN_SECRET_CHARACTERS} to 200 characters`
-    : issue?.code === 'unrecognized_keys'
-      ? `contains the unknown key ${issue.keys[0] ?? ''}`
-      : (issue?.message ?? 'is invalid');
-  throw new ConfigError({ file, key: formatKeyPath(issue?.path ?? []), what: `${what}. ${FIX}.` });
+  let what = issue?.message ?? 'is invalid';
+  if (isSecret) what = `must be a string of ${MIN_SECRET_CHARACTERS} to 200 characters`;
+  else if (issue?.code === 'unrecognized_keys') what = `contains the unknown key ${issue.keys[0] ?? ''}`;
+  throw new ConfigError({ file, key: formatKeyPath(issue?.path ?? []), what: `${what}. ${REPAIR_ADVICE}.` });
 }
 
 /** Creates or replaces the file. A new file is readable only by its owner. */
@@ -86,7 +86,7 @@ export function readSecretBytes(file: string): Buffer {
     const code = (cause as NodeJS.ErrnoException).code ?? 'unknown error';
     const what =
       code === 'ENOENT'
-        ? `the secretFile does not exist. ${FIX}.`
+        ? `the secretFile does not exist. ${REPAIR_ADVICE}.`
         : `cannot be read (${code}). The user that runs Conclave must own it.`;
     throw new ConfigError({ file, key: null, what }, { cause });
   }

@@ -1,9 +1,14 @@
+/*
+ * Tracks files that are on their way to this node: uploads in progress (*arrivals*), their limits, and
+ * callers that wait for a file.
+ */
+
 import { open, type FileHandle } from 'node:fs/promises';
 import type { Upload } from './upload.ts';
 
 const CHUNK_BYTES = 64 * 1_024;
 const MAX_ARRIVALS = 64;
-const MAX_ARRIVALS_OF_ACCOUNT = MAX_ARRIVALS / 2;
+const MAX_ARRIVALS_PER_ACCOUNT = MAX_ARRIVALS / 2;
 
 /** The temporary file of an upload in progress. */
 interface ArrivingFile {
@@ -18,7 +23,8 @@ interface ArrivingFile {
 export class Arrival {
   readonly #finalPath: string;
   #file: ArrivingFile | null = null;
-  #state: 'arriving' | 'broken' | Upload = 'arriving';
+  /** Once the upload is complete, this is its metadata. */
+  #state: 'arriving' | 'aborted' | Upload = 'arriving';
   #waiting: (() => void)[] = [];
   /** Rejects with the reason when the upload is aborted. */
   readonly stopped: Promise<never>;
@@ -34,7 +40,7 @@ export class Arrival {
   }
 
   get isAborted(): boolean {
-    return this.#state === 'broken';
+    return this.#state === 'aborted';
   }
 
   begin(file: ArrivingFile): void {
@@ -57,7 +63,7 @@ export class Arrival {
 
   /** Aborts the upload, unless it is complete. @param reason the error for the uploader. */
   abort(reason: Error): void {
-    if (this.#state === 'arriving') this.#state = 'broken';
+    if (this.#state === 'arriving') this.#state = 'aborted';
     this.#stop(reason);
     this.wakeReaders();
   }
@@ -67,7 +73,7 @@ export class Arrival {
     let handle: FileHandle | null = null;
     try {
       for (let at = 0; ;) {
-        if (this.#state === 'broken') throw new Error('the upload was interrupted');
+        if (this.#state === 'aborted') throw new Error('the upload was interrupted');
         const file = this.#file;
         if (file !== null && at < file.bytes) {
           handle ??= await this.#open(file);
@@ -97,7 +103,10 @@ export class Arrival {
 /** Client uploads in progress, by file ID. */
 export type Arrivals = Map<string, { readonly arrival: Arrival; readonly account: number }>;
 
-/** Whether the account may start an upload. At the limit, the busiest account loses its oldest upload. */
+/**
+ * Whether the account may start an upload. At the node's limit, it aborts the oldest upload of the busiest
+ * account instead, if that account has at least two more than this one.
+ */
 export function admitUpload(
   arrivals: Arrivals,
   account: number,
@@ -105,10 +114,12 @@ export function admitUpload(
 ): boolean {
   const counts = new Map<number, number>();
   for (const { account: owner } of arrivals.values()) counts.set(owner, (counts.get(owner) ?? 0) + 1);
-  const own = counts.get(account) ?? 0;
-  if (arrivals.size < MAX_ARRIVALS) return own < MAX_ARRIVALS_OF_ACCOUNT;
-  const [busiestAccount, most] = [...counts].reduce((one, other) => (other[1] > one[1] ? other : one));
-  if (most <= own + 1) return false;
+  const ownCount = counts.get(account) ?? 0;
+  if (arrivals.size < MAX_ARRIVALS) return ownCount < MAX_ARRIVALS_PER_ACCOUNT;
+  const [busiestAccount, busiestCount] = [...counts].reduce((one, other) =>
+    other[1] > one[1] ? other : one,
+  );
+  if (busiestCount <= ownCount + 1) return false;
   for (const [id, { arrival, account: owner }] of arrivals) {
     if (owner !== busiestAccount) continue;
     abort(id, arrival);

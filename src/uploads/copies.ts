@@ -26,8 +26,11 @@ export interface FileStoreOptions {
   /** Detects a file's type from its first bytes. It takes bounded time, and no content makes it throw. */
   readonly inspect: (path: string) => Promise<FileInfo>;
   /** Logs a warning for the operator. */
-  readonly warn: (sentence: string) => void;
-  /** The interval of background checks, 250 ms by default. With a longer one, call `FileStore.tickIfDue` whenever the process wakes. */
+  readonly warn: (message: string) => void;
+  /**
+   * The interval of background checks, 250 ms by default. With a longer one, call `FileStore.tickIfDue`
+   * whenever the process wakes.
+   */
   readonly lookEveryMs?: number;
 }
 
@@ -36,7 +39,7 @@ interface Uploads {
   /** Returns the upload with this ID, if a client is sending it to this node now. */
   arrivalOf(id: string): Arrival | undefined;
   /** Stores a file that another node is sending. `metadata` returns null until the metadata has arrived. */
-  take(id: string, body: Readable, metadata: () => Upload | null): Promise<void>;
+  receiveCopy(id: string, body: Readable, metadata: () => Upload | null): Promise<void>;
 }
 
 /** Replicates uploaded files, by sending them to other nodes and fetching them from there. `FileKeeper` decides what to copy, and receives the results. */
@@ -71,11 +74,12 @@ export class Copies {
   async fetch(id: string, from: NodeId): Promise<void> {
     const { folder, warn } = this.#options;
     try {
-      await folder.checkRoom(this.#find(id)?.bytes ?? 0);
+      await folder.checkRoom(this.#findReferenced(id)?.bytes ?? 0);
       if (await this.#fetchFrom(from, id)) this.#keeper.onFetched(id, Date.now());
       else this.#keeper.onFetchFailed(id, 'absent', Date.now());
     } catch (error) {
-      // Only a problem with this node's own disk deserves a warning.
+      // Only a problem with this node's own disk deserves a warning. `damaged` and `taken` are problems of
+      // the received file.
       const isLocalFault =
         error instanceof FileFolderError && error.code !== 'damaged' && error.code !== 'taken';
       if (isLocalFault)
@@ -86,13 +90,13 @@ export class Copies {
 
   /** Returns false if the other node lacks the file. */
   async #fetchFrom(from: NodeId, id: string): Promise<boolean> {
-    const answer = await this.#options.peers.fetch(from, id);
-    if (answer === null) return false;
-    const { upload, body } = answer;
+    const response = await this.#options.peers.fetch(from, id);
+    if (response === null) return false;
+    const { upload, body } = response;
     try {
-      const named = this.#find(id);
-      if (named !== null && named.checksum !== upload.checksum) throw new Error('another file');
-      await this.#uploads.take(id, body, () => upload);
+      const referenced = this.#findReferenced(id);
+      if (referenced !== null && referenced.checksum !== upload.checksum) throw new Error('another file');
+      await this.#uploads.receiveCopy(id, body, () => upload);
       return true;
     } finally {
       // Closes the stream if it was not read to its end.
@@ -118,7 +122,7 @@ export class Copies {
     const { members, self, warn } = this.#options;
     for (const { id: from } of members()) {
       // It may have been deleted meanwhile.
-      if (from === self || this.#find(id) === null) continue;
+      if (from === self || this.#findReferenced(id) === null) continue;
       try {
         if (!(await this.#fetchFrom(from, id))) continue;
         return warn(
@@ -128,7 +132,7 @@ export class Copies {
         // Try the next node.
       }
     }
-    if (this.#find(id) !== null)
+    if (this.#findReferenced(id) !== null)
       warn(`the file ${name} is corrupt on this node's disk, and no reachable node has a copy`);
   }
 
@@ -138,13 +142,13 @@ export class Copies {
    */
   async repairIfDifferent(id: string): Promise<boolean> {
     const storedChecksum = await this.#options.folder.storedChecksum(id);
-    const named = this.#find(id);
-    if (storedChecksum === null || named === null || storedChecksum === named.checksum) return true;
-    await this.repair(named);
-    return (await this.#options.folder.storedChecksum(id)) === named.checksum;
+    const referenced = this.#findReferenced(id);
+    if (storedChecksum === null || referenced === null || storedChecksum === referenced.checksum) return true;
+    await this.repair(referenced);
+    return (await this.#options.folder.storedChecksum(id)) === referenced.checksum;
   }
 
-  #find(id: string): NamedFile | null {
+  #findReferenced(id: string): NamedFile | null {
     return this.#options.named()?.find(id) ?? null;
   }
 }

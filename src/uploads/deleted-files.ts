@@ -8,8 +8,9 @@ import { isFileId, rethrowAsFolderError } from './upload.ts';
 export const MAX_DELETED = 50_000;
 
 /**
- * The IDs of the files that were deleted within the last day, so that neither an old ticket nor a leftover
- * copy brings an address back. The log has no record of them, so each node keeps its own list on disk.
+ * The IDs of the files that were deleted within the last day. They keep an old upload ticket (a signed
+ * permission to upload under an ID) or a leftover copy from restoring a deleted file. The Raft log has no
+ * record of them, so each node keeps its own list on disk, with one `ID TIME` line each.
  */
 export class DeletedFiles {
   readonly #folder: FileFolder;
@@ -22,7 +23,7 @@ export class DeletedFiles {
   constructor(folder: FileFolder) {
     this.#folder = folder;
     this.#path = join(folder.path, 'deleted');
-    for (const line of linesOf(this.#path)) {
+    for (const line of readLines(this.#path)) {
       const [id, atMs] = line.split(' ');
       if (isFileId(id)) this.#deletedAtMs.set(id, Number(atMs) || Date.now());
       this.#linesOnDisk += 1;
@@ -34,8 +35,12 @@ export class DeletedFiles {
     return (this.#deletedAtMs.get(id) ?? 0) > Date.now() - UNNAMED_FOR_MS;
   }
 
-  /** Whether the list has every deletion since this time. An older ticket may have been used. */
+  /**
+   * Whether the list has every deletion since this time. If not, an upload ticket from that time may already
+   * have been used.
+   */
   isCompleteSince(sinceMs: number): boolean {
+    // A full list may have dropped deletions from before its oldest entry.
     const [oldestMs = 0] = this.#deletedAtMs.size < MAX_DELETED ? [] : this.#deletedAtMs.values();
     return sinceMs > Math.max(oldestMs, Date.now() - UNNAMED_FOR_MS);
   }
@@ -71,8 +76,11 @@ export class DeletedFiles {
   }
 }
 
-/** A list that is missing or unreadable must not stop the node. The other nodes still have theirs. */
-function linesOf(path: string): readonly string[] {
+/**
+ * Returns no lines for a missing or unreadable list, which must not stop the node. The other nodes still have
+ * theirs.
+ */
+function readLines(path: string): readonly string[] {
   try {
     return readFileSync(path, 'latin1').split('\n');
   } catch {

@@ -6,7 +6,7 @@ import { diskSpace } from '../disk/disk-space.ts';
 import { FileFolderError, rethrowAsFolderError, isFileId, readUpload, type Upload } from './upload.ts';
 import { SerialQueue } from './serial-queue.ts';
 
-/** Disk space reserved for the log. Uploads are refused before the chat has to stop. */
+/** Disk space reserved for the Raft log. Uploads are refused before the chat has to stop. */
 export const LOG_RESERVE_BYTES = 512 * 2 ** 20;
 const CHECK_SPACE_EVERY_BYTES = 16 * 2 ** 20;
 
@@ -28,13 +28,13 @@ export class FileFolder {
   readonly writeQueue = new SerialQueue();
   /** The temporary files of this process. */
   readonly unfinished = new Set<string>();
-  readonly #leaveFree: number;
+  readonly #reserveBytes: number;
   /** Bytes written since the last check of free space. */
   #bytesSinceCheck = 0;
 
-  constructor(path: string, leaveFree = LOG_RESERVE_BYTES) {
+  constructor(path: string, reserveBytes = LOG_RESERVE_BYTES) {
     this.path = path;
-    this.#leaveFree = leaveFree;
+    this.#reserveBytes = reserveBytes;
   }
 
   /** Removes the temporary files of an earlier process, and syncs the files that it finished just before it died. */
@@ -112,7 +112,7 @@ export class FileFolder {
   /** @throws {FileFolderError} `full` */
   async checkRoom(bytes: number): Promise<void> {
     const folder = existsSync(this.path) ? this.path : dirname(this.path);
-    if (diskSpace(folder, await statfs(folder)).freeBytes - bytes < this.#leaveFree)
+    if (diskSpace(folder, await statfs(folder)).freeBytes - bytes < this.#reserveBytes)
       throw new FileFolderError('full', 'this node has no disk space for more files');
   }
 

@@ -31,9 +31,9 @@ export class FileInspector {
   inspect(path: string): Promise<FileInfo> {
     return this.#queue.run(async () => {
       if (this.#idleTimer !== null) clearTimeout(this.#idleTimer);
-      const start = await beginningOf(path);
+      const firstBytes = await readFirstBytes(path);
       if (this.#state === 'closed') return UNKNOWN_FILE_INFO;
-      const info = await this.#inspectInWorker(start);
+      const info = await this.#inspectInWorker(firstBytes);
       this.#idleTimer = setTimeout(() => void this.#stopWorker(), IDLE_MS).unref();
       return info;
     });
@@ -52,29 +52,29 @@ export class FileInspector {
     await worker?.terminate();
   }
 
-  async #inspectInWorker(start: Uint8Array): Promise<FileInfo> {
-    const worker = (this.#worker ??= this.#beginThread());
+  async #inspectInWorker(firstBytes: Uint8Array): Promise<FileInfo> {
+    const worker = (this.#worker ??= this.#startWorker());
     const info = await new Promise<FileInfo | null>((resolve) => {
-      // Counts ticks instead of elapsed time, so that a paused machine does not cause a timeout.
+      // Counts timer callbacks instead of elapsed time, so that a paused machine does not cause a timeout.
       let seconds = 0;
       const timer = setInterval(() => {
         seconds += 1;
         if (seconds > this.#timeoutS) end(null);
       }, 1_000);
-      const gone = (): void => end(null);
+      const onExit = (): void => end(null);
       const end = (found: FileInfo | null): void => {
         clearInterval(timer);
-        worker.off('message', end).off('exit', gone);
+        worker.off('message', end).off('exit', onExit);
         resolve(found);
       };
-      worker.once('message', end).once('exit', gone);
-      worker.postMessage(start, []);
+      worker.once('message', end).once('exit', onExit);
+      worker.postMessage(firstBytes, []);
     });
     if (info === null) await this.#stopWorker();
     return info ?? UNKNOWN_FILE_INFO;
   }
 
-  #beginThread(): Worker {
+  #startWorker(): Worker {
     const worker = this.#createWorker();
     // An error also ends the thread, so handling `exit` is enough.
     worker
@@ -86,7 +86,7 @@ export class FileInspector {
   }
 }
 
-async function beginningOf(path: string): Promise<Uint8Array> {
+async function readFirstBytes(path: string): Promise<Uint8Array> {
   const file = await open(path, 'r');
   try {
     const { buffer, bytesRead } = await file.read(new Uint8Array(INSPECTED_BYTES), 0, INSPECTED_BYTES, 0);

@@ -52,8 +52,8 @@ export interface MissingCounts {
 
 /** How long the other nodes may take once this one has the whole file. */
 const REPLICATION_TIMEOUT_MS = 30_000;
-const COPY_AGAIN_MS = 250;
-const FETCHES_AT_ONCE = 2;
+const COPY_RETRY_MS = 250;
+const MAX_CONCURRENT_FETCHES = 2;
 /** The pause after a full disk. Without it, the node would try thousands of missing files in a loop. */
 const DISK_FULL_PAUSE_MS = 2_000;
 /** For this long after its message was sent, a file may still be in transit to the last nodes. */
@@ -66,11 +66,11 @@ export const UNNAMED_FOR_MS = 24 * 3_600_000;
 export const SENT_WITHIN_MS = UNNAMED_FOR_MS / 2;
 
 /**
- * Decides which files this node copies, fetches and removes. File contents are not in the Raft log: an upload is first copied to a majority, and a
- * message in the log then refers to it by ID.
+ * Decides which files this node copies, fetches and removes. File contents are not in the Raft log: an upload
+ * is first copied to a majority, and a message in the log then refers to it by ID.
  *
- * A file is *named* if such a message exists, and *held* if it is complete on this node's disk. This class does no I/O. It receives events and emits
- * `FileTask`s.
+ * A file is *referenced* if such a message exists, and *held* if it is complete on this node's disk. This
+ * class does no I/O. It receives events and emits `FileTask`s.
  */
 export class FileKeeper {
   readonly #self: NodeId;
@@ -79,7 +79,7 @@ export class FileKeeper {
   /** The complete files on this disk, and when each arrived. */
   readonly #held = new Map<string, number>();
   /** The files that messages refer to, as of the last applied entry. */
-  #named = new Set<string>();
+  #referenced = new Set<string>();
   /** Files that are being received, and the number of senders of each. */
   readonly #arriving = new Map<string, number>();
   readonly #replications = new Map<string, Replication>();
@@ -115,15 +115,15 @@ export class FileKeeper {
   }
 
   isNamed(id: string): boolean {
-    return this.#named.has(id);
+    return this.#referenced.has(id);
   }
 
   /** Sets the current members of the cluster. */
   setMembers(members: readonly FileMember[]): void {
-    const isNew =
+    const hasChanged =
       members.length !== this.#members.length || members.some(({ id }, at) => id !== this.#members[at]?.id);
     this.#members = members;
-    if (isNew) this.#lost.clear();
+    if (hasChanged) this.#lost.clear();
     for (const id of this.#replications.keys()) this.#settleIfOnMajority(id);
   }
 
@@ -165,30 +165,30 @@ export class FileKeeper {
   /** The file has disappeared from this disk. */
   removeHeld(id: string): void {
     this.#held.delete(id);
-    if (this.#named.has(id)) this.#markMissing(id);
+    if (this.#referenced.has(id)) this.#markMissing(id);
   }
 
   // ---- the log ----
 
   /** Replaces the set of files that messages refer to. Returns the IDs that are no longer in it. */
   setNamed(ids: Iterable<string>): readonly string[] {
-    const before = this.#named;
-    this.#named = new Set(ids);
-    for (const id of this.#missing.keys()) if (!this.#named.has(id)) this.#forgetMissing(id);
-    for (const id of this.#named) this.#markMissing(id);
-    return [...before].filter((id) => !this.#named.has(id));
+    const before = this.#referenced;
+    this.#referenced = new Set(ids);
+    for (const id of this.#missing.keys()) if (!this.#referenced.has(id)) this.#forgetMissing(id);
+    for (const id of this.#referenced) this.#markMissing(id);
+    return [...before].filter((id) => !this.#referenced.has(id));
   }
 
   /** A message refers to the file. @param recentUntilMs set if it was sent recently. */
   addNamed(id: string, recentUntilMs: number | null = null): void {
-    this.#named.add(id);
+    this.#referenced.add(id);
     if (recentUntilMs !== null) this.#recent.set(id, recentUntilMs);
     this.#markMissing(id);
   }
 
   /** The file's message was deleted, or the file was evicted to free space. */
   removeNamed(id: string): void {
-    this.#named.delete(id);
+    this.#referenced.delete(id);
     this.#recent.delete(id);
     this.#forgetMissing(id);
     if (this.#held.delete(id)) this.#emitTask({ kind: 'remove', id });
@@ -222,7 +222,7 @@ export class FileKeeper {
     if (replication === undefined) return;
     replication.copying.delete(to);
     const tries = (replication.failed.get(to)?.tries ?? 0) + 1;
-    replication.failed.set(to, { tries, notBeforeMs: nowMs + COPY_AGAIN_MS * 2 ** Math.min(tries, 4) });
+    replication.failed.set(to, { tries, notBeforeMs: nowMs + COPY_RETRY_MS * 2 ** Math.min(tries, 4) });
   }
 
   // ---- what is missing ----
@@ -240,7 +240,7 @@ export class FileKeeper {
   onFetched(id: string, nowMs: number): void {
     this.#fetching.delete(id);
     // The message was deleted during the fetch.
-    if (!this.#named.has(id) && this.#held.delete(id)) this.#emitTask({ kind: 'remove', id });
+    if (!this.#referenced.has(id) && this.#held.delete(id)) this.#emitTask({ kind: 'remove', id });
     this.#fetch(nowMs);
   }
 
@@ -271,7 +271,11 @@ export class FileKeeper {
     this.#fetch(nowMs);
   }
 
-  /** @param isCurrent whether this node has caught up with the log. Until then, its set of named files is incomplete. */
+  /**
+   * Retries or times out copies, and starts fetches.
+   * @param isCurrent whether this node has caught up with the log. Until then, its set of referenced files is
+   * incomplete.
+   */
   tick(nowMs: number, isCurrent: boolean): void {
     for (const [id, replication] of this.#replications) {
       if (replication.dueAtMs !== null && nowMs >= replication.dueAtMs) this.#settle(id, 'failed');
@@ -283,7 +287,8 @@ export class FileKeeper {
   /** Removes files that have had no message for a day. Call it periodically. */
   sweep(nowMs: number): void {
     for (const [id, sinceMs] of this.#held) {
-      if (this.#named.has(id) || this.#replications.has(id) || nowMs - sinceMs < UNNAMED_FOR_MS) continue;
+      if (this.#referenced.has(id) || this.#replications.has(id) || nowMs - sinceMs < UNNAMED_FOR_MS)
+        continue;
       this.#held.delete(id);
       this.#emitTask({ kind: 'remove', id });
     }
@@ -336,7 +341,7 @@ export class FileKeeper {
     if (others.length === 0 || nowMs < this.#pausedUntilMs) return;
     for (const ids of [this.#urgent, this.#missing.keys()]) {
       for (const id of ids) {
-        if (this.#fetching.size >= FETCHES_AT_ONCE) return;
+        if (this.#fetching.size >= MAX_CONCURRENT_FETCHES) return;
         const missingFile = this.#missing.get(id);
         if (missingFile === undefined || this.#fetching.has(id) || this.#arriving.has(id)) continue;
         if (nowMs < missingFile.notBeforeMs) continue;

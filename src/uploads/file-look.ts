@@ -12,7 +12,7 @@ const PARSERS = new Map([
   ['image/apng', png],
   ['image/jpeg', jpegWithGainMap],
   ['image/gif', gifWithFrames],
-  ['image/webp', (start: Uint8Array) => webp(start) ?? webp(webpHeaderAsFile(start))],
+  ['image/webp', (firstBytes: Uint8Array) => webp(firstBytes) ?? webp(webpHeaderAsFile(firstBytes))],
   ['image/bmp', bmp],
   ['image/avif', avif],
   ['image/heic', avif],
@@ -22,9 +22,10 @@ const PARSERS = new Map([
  * Turns the first 30 bytes of a WebP file, which hold its dimensions, into a complete file. The parser otherwise reads to the end to find the
  * orientation, and only the beginning of a large file is available.
  */
-function webpHeaderAsFile(start: Uint8Array): Uint8Array {
-  const header = Uint8Array.from(start.subarray(0, 30));
+function webpHeaderAsFile(firstBytes: Uint8Array): Uint8Array {
+  const header = Uint8Array.from(firstBytes.subarray(0, 30));
   const lengths = new DataView(header.buffer);
+  // Set the lengths of the RIFF container and of its first chunk, so that both end at byte 30.
   lengths.setUint32(4, 22, true);
   lengths.setUint32(16, 10, true);
   return header;
@@ -33,21 +34,24 @@ function webpHeaderAsFile(start: Uint8Array): Uint8Array {
 const GIF = { extension: 0x21, control: 0xf9, controlBytes: 4, frame: 0x2c, trailer: 0x3b };
 
 /** The size of a GIF with all its frames. Browsers enlarge the picture for a frame beyond the header. */
-function gifWithFrames(start: Uint8Array): ReturnType<typeof gif> {
-  const header = gif(start);
+function gifWithFrames(firstBytes: Uint8Array): ReturnType<typeof gif> {
+  const header = gif(firstBytes);
   if (!header) return null;
   const size = { ...header };
-  const byte = (at: number): number => start[at] ?? 0;
-  const short = (at: number): number => byte(at) + 256 * byte(at + 1);
-  const afterColors = (flags: number, at: number): number => at + (flags & 0x80 ? 6 << (flags & 7) : 0);
-  for (let at = afterColors(byte(10), 13); at < start.length && byte(at) !== GIF.trailer; at += 1) {
+  const byte = (at: number): number => firstBytes[at] ?? 0;
+  const u16 = (at: number): number => byte(at) + 256 * byte(at + 1);
+  // The offset after an optional color table at `at`. Bit 7 of `flags` announces it, and bits 0 to 2 give its size.
+  const skipColorTable = (flags: number, at: number): number => at + (flags & 0x80 ? 6 << (flags & 7) : 0);
+  // The blocks follow the 13-byte header, whose flags are in byte 10.
+  for (let at = skipColorTable(byte(10), 13); at < firstBytes.length && byte(at) !== GIF.trailer; at += 1) {
     if (byte(at) === GIF.frame) {
-      size.width = Math.max(size.width, short(at + 1) + short(at + 5));
-      size.height = Math.max(size.height, short(at + 3) + short(at + 7));
-      at = afterColors(byte(at + 9), at + 11);
+      // A frame begins with its left, top, width and height, then its flags.
+      size.width = Math.max(size.width, u16(at + 1) + u16(at + 5));
+      size.height = Math.max(size.height, u16(at + 3) + u16(at + 7));
+      at = skipColorTable(byte(at + 9), at + 11);
     } else if (byte(at) === GIF.extension) {
       // Decoders disagree about where a short control block ends, so it could hide a frame.
-      if (byte(at + 1) === GIF.control && (start[at + 2] ?? Infinity) < GIF.controlBytes) return null;
+      if (byte(at + 1) === GIF.control && (firstBytes[at + 2] ?? Infinity) < GIF.controlBytes) return null;
       at += 2;
     } else continue;
     // Skips the data, which is a chain of blocks that each start with their length.
@@ -60,12 +64,13 @@ const JPEG_START = Buffer.from('ffd8ff', 'hex');
 const MAX_JPEG_PARTS = 16;
 
 /** The size of a JPEG. Null if it embeds a larger gain map, which browsers decode for HDR screens. */
-function jpegWithGainMap(start: Uint8Array): ReturnType<typeof jpeg> {
-  const size = jpeg(start);
-  const bytes = Buffer.from(start);
+function jpegWithGainMap(firstBytes: Uint8Array): ReturnType<typeof jpeg> {
+  const size = jpeg(firstBytes);
+  const bytes = Buffer.from(firstBytes);
+  // `MPF` marks a multi-picture file. Each embedded picture begins with its own start marker.
   if (!size || !bytes.includes('MPF\0')) return size;
   for (let parts = 0, at = 0; (at = bytes.indexOf(JPEG_START, at + 1)) > 0; parts += 1) {
-    const { width = 0, height = 0 } = jpeg(start.subarray(at)) ?? {};
+    const { width = 0, height = 0 } = jpeg(firstBytes.subarray(at)) ?? {};
     if (parts === MAX_JPEG_PARTS || Math.max(width, height) > Math.max(size.width, size.height)) return null;
   }
   return size;
@@ -75,32 +80,33 @@ function jpegWithGainMap(start: Uint8Array): ReturnType<typeof jpeg> {
 const FIRST_ROTATED_ORIENTATION = 5;
 
 /** Detects the type and dimensions from a file's first bytes. Never throws, whatever the content. */
-export async function inspectBytes(start: Uint8Array): Promise<FileInfo> {
-  const type = await typeOf(start);
-  return { type, ...sizeOf(type, start) };
+export async function inspectBytes(firstBytes: Uint8Array): Promise<FileInfo> {
+  const type = await detectType(firstBytes);
+  return { type, ...detectDimensions(type, firstBytes) };
 }
 
-async function typeOf(start: Uint8Array): Promise<string> {
+async function detectType(firstBytes: Uint8Array): Promise<string> {
   try {
-    const found = await fileTypeFromBuffer(start);
+    const found = await fileTypeFromBuffer(firstBytes);
     return found?.mime.split(';')[0]?.trim() ?? UNKNOWN_FILE_INFO.type;
   } catch {
     return UNKNOWN_FILE_INFO.type;
   }
 }
 
-function sizeOf(type: string, start: Uint8Array): Pick<FileInfo, 'width' | 'height'> {
+function detectDimensions(type: string, firstBytes: Uint8Array): Pick<FileInfo, 'width' | 'height'> {
   try {
-    const { width = 0, height = 0, orientation = 0 } = PARSERS.get(type)?.(start) ?? {};
-    if (!isSize(width) || !isSize(height)) return { width: null, height: null };
+    const { width = 0, height = 0, orientation = 0 } = PARSERS.get(type)?.(firstBytes) ?? {};
+    if (!isValidDimension(width) || !isValidDimension(height)) return { width: null, height: null };
     return orientation < FIRST_ROTATED_ORIENTATION ? { width, height } : { width: height, height: width };
   } catch {
     return { width: null, height: null };
   }
 }
 
-const isSize = (pixels: number): boolean => Number.isInteger(pixels) && pixels > 0 && pixels < 1_000_000;
+const isValidDimension = (pixels: number): boolean =>
+  Number.isInteger(pixels) && pixels > 0 && pixels < 1_000_000;
 
-parentPort?.on('message', (start: Uint8Array) => {
-  void inspectBytes(start).then((info) => parentPort?.postMessage(info, []));
+parentPort?.on('message', (firstBytes: Uint8Array) => {
+  void inspectBytes(firstBytes).then((info) => parentPort?.postMessage(info, []));
 });

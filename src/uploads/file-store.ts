@@ -21,8 +21,8 @@ import { Scrubber } from './scrubber.ts';
 
 const TOO_MANY_UNSENT = 'too many files were uploaded but never sent: send them, or try again tomorrow';
 const TOO_MANY_UPLOADS = 'too many uploads are in progress: try again in a moment';
-const SENT = 'this file was already sent';
-const TICKET_TOO_OLD = 'the ticket is too old: request a new one';
+const ALREADY_SENT = 'this file was already sent';
+const UPLOAD_TICKET_TOO_OLD = 'the ticket is too old: request a new one';
 const TICK_MS = 250;
 const SWEEP_EVERY_MS = 3_600_000;
 /** How often the folder is listed, to notice files that were removed by hand. */
@@ -34,14 +34,17 @@ const SCRUB_EVERY_MS = 24 * 3_600_000;
 const BYTES_PER_SECOND = 5_000_000;
 
 /**
- * Stores the files of one node. It receives uploads, replicates them, fetches missing files, and removes those whose message is gone.
+ * Stores the files of one node. It receives uploads, replicates them, fetches missing files, and removes
+ * those whose message is gone.
  *
- * A file is *named* once a message in the log refers to it, and *unsent* until then. It is *held* if it is complete on this node's disk.
+ * A file is *referenced* once a message in the log refers to it, and *unsent* until then. It is *held* if it
+ * is complete on this node's disk. A client gets a file's ID from an *upload ticket*, which is a signed
+ * permission to upload.
  */
 export class FileStore {
   readonly #options: FileStoreOptions;
   readonly #keeper: FileKeeper;
-  readonly #copies: Copies;
+  readonly #copier: Copies;
   readonly #scrubber: Scrubber;
   readonly #deleted: DeletedFiles;
   readonly #arrivals: Arrivals = new Map();
@@ -67,13 +70,13 @@ export class FileStore {
     this.#options = options;
     this.#deleted = new DeletedFiles(options.folder);
     this.#keeper = new FileKeeper(options.self, (task) => this.#runTask(task));
-    this.#copies = new Copies(options, this.#keeper, {
+    this.#copier = new Copies(options, this.#keeper, {
       arrivalOf: (id) => this.#arrivals.get(id)?.arrival,
-      take: (id, body, metadata) => this.#receiveCopy(id, body, metadata),
+      receiveCopy: (id, body, metadata) => this.#receiveCopy(id, body, metadata),
     });
     this.#scrubber = new Scrubber(
       options.folder,
-      () => this.#heldAndNamed(),
+      () => this.#heldAndReferenced(),
       ({ id }) => this.#repair(id),
     );
   }
@@ -125,9 +128,13 @@ export class FileStore {
     const { id, account } = incoming;
     this.#assertUnused(incoming);
     // A repeated upload replaces the first attempt.
-    const before = this.#arrivals.get(id);
-    if (before !== undefined)
-      this.#abortUpload(id, before.arrival, new UploadError('broken-off', 'the upload was restarted'));
+    const earlierAttempt = this.#arrivals.get(id);
+    if (earlierAttempt !== undefined)
+      this.#abortUpload(
+        id,
+        earlierAttempt.arrival,
+        new UploadError('broken-off', 'the upload was restarted'),
+      );
     if (!this.#unsent.hasRoom(account)) throw new UploadError('too-many', TOO_MANY_UNSENT);
     const busy = new UploadError('too-many', TOO_MANY_UPLOADS);
     if (!admitUpload(this.#arrivals, account, (...other) => this.#abortUpload(...other, busy))) throw busy;
@@ -148,17 +155,19 @@ export class FileStore {
   /** Whether a message or a picture had this file within the last day, and none has it now. */
   wasDeleted(id: string): boolean {
     this.#readLogChanges();
-    return this.#deleted.has(id) && this.#findNamed(id) === null;
+    return this.#deleted.has(id) && this.#findReferenced(id) === null;
   }
 
-  /** Refuses a ticket whose file was sent, even if it was deleted since. */
+  /** Refuses an upload ticket whose file was sent, even if it was deleted since. */
   #assertUnused({ id, issuedAtMs }: Incoming): void {
-    if (this.#findNamed(id) !== null || this.wasDeleted(id)) throw new UploadError('sent-already', SENT);
-    if (!this.#deleted.isCompleteSince(issuedAtMs)) throw new UploadError('sent-already', TICKET_TOO_OLD);
+    if (this.#findReferenced(id) !== null || this.wasDeleted(id))
+      throw new UploadError('sent-already', ALREADY_SENT);
+    if (!this.#deleted.isCompleteSince(issuedAtMs))
+      throw new UploadError('sent-already', UPLOAD_TICKET_TOO_OLD);
   }
 
   async #receive(arrival: Arrival, incoming: Incoming): Promise<Upload> {
-    const { id, account, name, body, expectedBytes, mostBytes } = incoming;
+    const { id, account, name, body, expectedBytes, mostBytes: maxBytes } = incoming;
     const file = await this.#options.folder.begin(id, expectedBytes);
     this.#keeper.beginArrival(id);
     try {
@@ -167,7 +176,7 @@ export class FileStore {
       arrival.begin(file);
       const settled = this.#waitForReplication(id);
       this.#keeper.replicate(id, Date.now());
-      await this.#write(file, arrival, { account, body, mostBytes });
+      await this.#write(file, arrival, { account, body, mostBytes: maxBytes });
       const upload = {
         id,
         name,
@@ -182,10 +191,11 @@ export class FileStore {
       await file.commit(upload);
       this.#recordUpload(upload);
       const outcome = await settled;
-      // A different upload with this ticket may have been sent meanwhile, and replaced this one.
+      // A different upload with the same upload ticket may have been sent meanwhile, and replaced this one.
       this.#assertUnused(incoming);
       if (outcome === 'safe') return upload;
-      // The upload cannot be sent, and must not count against the account's limit. An earlier one stays.
+      // The upload cannot be sent, and must not count against the account's limit. An earlier upload with
+      // this ID stays.
       if (!wasHeld) this.#keeper.removeNamed(id);
       throw new UploadError('not-spread', 'the file could not be copied to a majority of the nodes');
     } catch (error) {
@@ -196,7 +206,7 @@ export class FileStore {
     }
   }
 
-  /** Why this account cannot upload a file of this size now, as a sentence; null if it can. */
+  /** Returns the reason why this account cannot upload a file of this size now, or null if it can. */
   async uploadRefusal(account: number, bytes: number): Promise<string | null> {
     if (!this.#unsent.hasRoom(account)) return TOO_MANY_UNSENT;
     try {
@@ -207,14 +217,17 @@ export class FileStore {
     }
   }
 
-  /** Reads and discards a refused upload, up to `mostBytes`. Closing at once would reset the connection before the client reads the refusal. */
-  async discardBody(body: AsyncIterable<Uint8Array>, mostBytes: number): Promise<void> {
+  /**
+   * Reads and discards a refused upload, up to `maxBytes`. Closing at once would reset the connection before
+   * the client reads the refusal.
+   */
+  async discardBody(body: AsyncIterable<Uint8Array>, maxBytes: number): Promise<void> {
     let discardedBytes = 0;
     try {
       for await (const { byteLength } of body) {
         await this.#throttle.pace(byteLength);
         discardedBytes += byteLength;
-        if (discardedBytes > mostBytes) return;
+        if (discardedBytes > maxBytes) return;
       }
     } catch {
       // The client has disconnected.
@@ -237,8 +250,8 @@ export class FileStore {
       }
       const upload = metadata();
       if (upload === null) throw new UploadError('broken-off', 'the copy was interrupted');
-      if (this.wasDeleted(id)) throw new UploadError('sent-already', SENT);
-      await file.commit(upload, this.#findNamed(id)?.checksum);
+      if (this.wasDeleted(id)) throw new UploadError('sent-already', ALREADY_SENT);
+      await file.commit(upload, this.#findReferenced(id)?.checksum);
       this.#recordUpload(upload);
     } catch (error) {
       await file.drop();
@@ -254,7 +267,7 @@ export class FileStore {
    */
   async ensureReplicated(id: string, account: number): Promise<Upload | null> {
     const { folder } = this.#options;
-    if (!this.#keeper.has(id)) await this.#copies.fetchUnsent(id);
+    if (!this.#keeper.has(id)) await this.#copier.fetchUnsent(id);
     const upload = await folder.readMetadata(id);
     const held = upload === null ? null : await folder.statFile(id);
     if (upload === null || held === null || upload.account !== account) return null;
@@ -276,7 +289,7 @@ export class FileStore {
     const held = await this.#options.folder.statFile(id);
     // Just after a start, the scan of the folder may not have reached this file.
     if (held !== null && !this.#keeper.has(id)) this.#recordHeld(id, held.sinceMs);
-    if (held !== null) return (await this.#track(this.#copies.repairIfDifferent(id))) ? path : null;
+    if (held !== null) return (await this.#track(this.#copier.repairIfDifferent(id))) ? path : null;
     if (this.#keeper.has(id)) this.#keeper.removeHeld(id);
     this.#readLogChanges();
     const arrived = this.#waiters.wait(id, withinMs);
@@ -290,24 +303,26 @@ export class FileStore {
     const { folder } = this.#options;
     const held = await folder.statFile(id);
     if (held === null) return null;
-    const known = this.#findNamed(id);
+    // If the metadata file is lost, use the message's data. It lacks the dimensions and the uploader.
+    const referenced = this.#findReferenced(id);
     const upload =
-      (await folder.readMetadata(id)) ?? (known && { ...known, width: null, height: null, account: 0 });
+      (await folder.readMetadata(id)) ??
+      (referenced && { ...referenced, width: null, height: null, account: 0 });
     if (upload === null || upload.bytes !== held.bytes) return null;
     return { upload, body: createReadStream(folder.pathOf(id)) };
   }
 
   /** Returns the file if a message in the log refers to it, otherwise null. */
-  #findNamed(id: string): NamedFile | null {
+  #findReferenced(id: string): NamedFile | null {
     return this.#options.named()?.find(id) ?? null;
   }
 
   /** The files on this disk that messages refer to. */
-  *#heldAndNamed(): Generator<NamedFile> {
+  *#heldAndReferenced(): Generator<NamedFile> {
     // Files that arrive meanwhile are checked in the next round.
     const ids = Array.from(this.#keeper.held);
     for (const id of ids) {
-      const file = this.#findNamed(id);
+      const file = this.#findReferenced(id);
       if (file !== null) yield file;
     }
   }
@@ -337,14 +352,14 @@ export class FileStore {
 
   /** Passes the log's new and deleted files to the keeper. */
   #readLogChanges(): void {
-    const named = this.#options.named();
-    const changes = named?.takeChanges();
-    if (named === null || changes === undefined) return;
+    const referenced = this.#options.named();
+    const changes = referenced?.takeChanges();
+    if (referenced === null || changes === undefined) return;
     // Files sent before this node caught up never count as recent, because the node may lack them after losing its disk.
     const wasCaughtUp = this.#isCaughtUp;
     this.#isCaughtUp = this.#options.isCurrent();
     if (changes.kind === 'everything') {
-      const ids = Array.from(named.all(), ({ id }) => id);
+      const ids = Array.from(referenced.all(), ({ id }) => id);
       for (const id of ids) this.#unsent.forget(id);
       this.#inBackground(this.#deleted.add(this.#keeper.setNamed(ids)));
     } else {
@@ -352,8 +367,8 @@ export class FileStore {
       for (const id of changes.removed) this.#keeper.removeNamed(id);
       for (const id of changes.added) {
         this.#unsent.forget(id);
-        this.#keeper.addNamed(id, wasCaughtUp ? recentUntil(named.sentMs(id), Date.now()) : null);
-        this.#inBackground(this.#copies.repairIfDifferent(id));
+        this.#keeper.addNamed(id, wasCaughtUp ? recentUntil(referenced.sentMs(id), Date.now()) : null);
+        this.#inBackground(this.#copier.repairIfDifferent(id));
       }
     }
   }
@@ -376,7 +391,7 @@ export class FileStore {
     for (const id of this.#keeper.held)
       if (!listedIds.has(id) && (await folder.statFile(id)) === null) this.#keeper.removeHeld(id);
     for (const { id, bytes, sinceMs } of files) {
-      if ((this.#findNamed(id)?.bytes ?? bytes) !== bytes) this.#repair(id);
+      if ((this.#findReferenced(id)?.bytes ?? bytes) !== bytes) this.#repair(id);
       if (!this.#keeper.has(id)) this.#recordHeld(id, sinceMs);
     }
     return files;
@@ -385,7 +400,7 @@ export class FileStore {
   /** Counts the unsent uploads that an earlier process left. */
   async #countUnsent(files: readonly HeldFile[]): Promise<void> {
     for (const { id, sinceMs } of files) {
-      if (Date.now() - sinceMs > UNNAMED_FOR_MS || this.#findNamed(id) !== null) continue;
+      if (Date.now() - sinceMs > UNNAMED_FOR_MS || this.#findReferenced(id) !== null) continue;
       const metadata = await this.#options.folder.readMetadata(id);
       if (metadata !== null) this.#unsent.add(id, metadata.account, metadata.bytes);
     }
@@ -397,10 +412,10 @@ export class FileStore {
     if (this.#state === 'closed' && task.kind !== 'settled') return;
     switch (task.kind) {
       case 'copy':
-        this.#inBackground(this.#copies.sendTo(id, task.to));
+        this.#inBackground(this.#copier.sendTo(id, task.to));
         return;
       case 'fetch':
-        this.#inBackground(this.#copies.fetch(id, task.from));
+        this.#inBackground(this.#copier.fetch(id, task.from));
         return;
       case 'remove':
         this.#unsent.forget(id);
@@ -417,7 +432,7 @@ export class FileStore {
   async #write(
     file: IncomingFile,
     arrival: Arrival,
-    { account, body, mostBytes }: Pick<Incoming, 'account' | 'body' | 'mostBytes'>,
+    { account, body, mostBytes: maxBytes }: Pick<Incoming, 'account' | 'body' | 'mostBytes'>,
   ): Promise<void> {
     const { folder } = this.#options;
     const pieces = body[Symbol.asyncIterator]();
@@ -426,7 +441,7 @@ export class FileStore {
     try {
       for (let piece = await next(); piece.done !== true; piece = await next()) {
         const { byteLength } = piece.value;
-        if (file.bytes + byteLength > mostBytes)
+        if (file.bytes + byteLength > maxBytes)
           throw new UploadError('too-large', 'the file is larger than its upload allows');
         await file.write(piece.value);
         this.#unsent.add(arrival, account, file.bytes);
@@ -443,7 +458,7 @@ export class FileStore {
 
   /** Records a file that has just been written. */
   #recordUpload({ id, account, bytes }: Upload): void {
-    if (this.#findNamed(id) === null) this.#unsent.add(id, account, bytes);
+    if (this.#findReferenced(id) === null) this.#unsent.add(id, account, bytes);
     this.#recordHeld(id, Date.now());
     // Its message was deleted during the write.
     if (this.wasDeleted(id)) this.#keeper.removeNamed(id);
@@ -455,8 +470,8 @@ export class FileStore {
   }
 
   #repair(id: string): void {
-    const named = this.#findNamed(id);
-    if (named !== null) this.#inBackground(this.#copies.repair(named));
+    const referenced = this.#findReferenced(id);
+    if (referenced !== null) this.#inBackground(this.#copier.repair(referenced));
   }
 
   /** Resolves with the outcome of copying the file to a majority. */

@@ -9,19 +9,23 @@ const STEP_BYTES = 32 * 1_024;
 /** Slowly verifies the checksums of all stored files, to find corruption while another node still has a good copy. */
 export class Scrubber {
   readonly #folder: FileFolder;
-  readonly #named: () => Iterable<NamedFile>;
+  readonly #listFiles: () => Iterable<NamedFile>;
   readonly #onDamaged: (file: NamedFile) => void;
   readonly #buffer = Buffer.alloc(STEP_BYTES);
   #round: AsyncGenerator<void, void> | null = null;
   #isRunning = false;
 
   /**
-   * @param named the local files that messages refer to. It is iterated lazily.
+   * @param listFiles returns the local files that messages refer to. It is iterated lazily.
    * @param onDamaged called for a file whose checksum is wrong.
    */
-  constructor(folder: FileFolder, named: () => Iterable<NamedFile>, onDamaged: (file: NamedFile) => void) {
+  constructor(
+    folder: FileFolder,
+    listFiles: () => Iterable<NamedFile>,
+    onDamaged: (file: NamedFile) => void,
+  ) {
     this.#folder = folder;
-    this.#named = named;
+    this.#listFiles = listFiles;
     this.#onDamaged = onDamaged;
   }
 
@@ -44,7 +48,7 @@ export class Scrubber {
   }
 
   async *#scrub(): AsyncGenerator<void, void> {
-    for (const file of this.#named()) {
+    for (const file of this.#listFiles()) {
       const checksum = yield* this.#read(file.id);
       // `FileKeeper` handles missing files.
       if (checksum !== null && checksum !== file.checksum) this.#onDamaged(file);
@@ -64,7 +68,7 @@ export class Scrubber {
         yield;
       }
     } catch {
-      // An unreadable file counts as corrupt.
+      // An unreadable file counts as corrupt, and the empty string matches no checksum.
       return '';
     } finally {
       await handle.close();

@@ -1,9 +1,12 @@
-/** Runs tasks one at a time. File I/O thus uses only one thread of the pool that it shares with the log. */
+/**
+ * Runs tasks one at a time. The I/O for uploads thus uses only one thread of libuv's pool, which it shares
+ * with the Raft log.
+ */
 export class SerialQueue {
   #last: Promise<unknown> = Promise.resolve();
   #busyMs = 0;
 
-  run<Done>(work: () => Promise<Done>): Promise<Done> {
+  run<Result>(work: () => Promise<Result>): Promise<Result> {
     const done = this.#last.then(() => this.#time(work));
     this.#last = done.catch(() => undefined);
     return done;
@@ -16,7 +19,7 @@ export class SerialQueue {
     return busyMs;
   }
 
-  async #time<Done>(work: () => Promise<Done>): Promise<Done> {
+  async #time<Result>(work: () => Promise<Result>): Promise<Result> {
     const beganMs = performance.now();
     try {
       return await work();

@@ -2,7 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Timers are too imprecise for shorter pauses. */
 const MIN_PAUSE_MS = 10;
-/** The pause after a write, as a multiple of the time that the write took. It leaves the disk to the log. */
+/**
+ * The pause after a write, as a multiple of the time that the write took. It leaves the disk to the Raft log.
+ */
 const PAUSE_FACTOR = 4;
 /** Caps the pause, so that uploads continue after a disk has stalled for seconds. */
 const MAX_PAUSE_MS = 250;

@@ -1,12 +1,12 @@
 /** Limits of unsent uploads on one node. The chat page sends each file as soon as it is uploaded. */
-const MAX_BYTES_OF_ACCOUNT = 250 * 2 ** 20;
-const MAX_BYTES_IN_ALL = 2 ** 30;
+const MAX_BYTES_PER_ACCOUNT = 250 * 2 ** 20;
+const MAX_TOTAL_BYTES = 2 ** 30;
 /** Each file counts as at least this many bytes, to cover its metadata file and folder entries. */
 const MIN_BYTES_PER_FILE = 8_192;
 /** An account may use this share of the remaining space, so a few accounts cannot take all of it. */
-const SHARE = 1 / 3;
+const ACCOUNT_SHARE = 1 / 3;
 
-interface Held {
+interface CountedUpload {
   readonly account: number;
   readonly bytes: number;
 }
@@ -14,37 +14,40 @@ interface Held {
 /** Counts uploads that no message refers to yet. Without a limit, one account could fill the disk with them. */
 export class UnsentUploads {
   /** Finished uploads are keyed by ID, and unfinished ones by their `Arrival`. */
-  readonly #held = new Map<unknown, Held>();
+  readonly #uploads = new Map<unknown, CountedUpload>();
   readonly #byAccount = new Map<number, number>();
   #totalBytes = 0;
 
   /** Counts an upload, or updates its size. @param key the file's ID, or its `Arrival`. @param bytes received so far. */
   add(key: unknown, account: number, bytes: number): void {
     this.forget(key);
-    const held = { account, bytes: Math.max(bytes, MIN_BYTES_PER_FILE) };
-    this.#held.set(key, held);
-    this.#count(held, 1);
+    const upload = { account, bytes: Math.max(bytes, MIN_BYTES_PER_FILE) };
+    this.#uploads.set(key, upload);
+    this.#count(upload, 1);
   }
 
   /** Stops counting an upload that was sent or removed. */
   forget(key: unknown): void {
-    const held = this.#held.get(key);
-    if (held === undefined) return;
-    this.#held.delete(key);
-    this.#count(held, -1);
+    const upload = this.#uploads.get(key);
+    if (upload === undefined) return;
+    this.#uploads.delete(key);
+    this.#count(upload, -1);
   }
 
   /** Whether the account may store another upload. @param key an upload in progress, which is not counted. */
   hasRoom(account: number, key?: unknown): boolean {
-    const part = this.#held.get(key)?.bytes ?? 0;
-    const own = (this.#byAccount.get(account) ?? 0) - part;
-    return own < Math.min(MAX_BYTES_OF_ACCOUNT, (MAX_BYTES_IN_ALL - (this.#totalBytes - part)) * SHARE);
+    const excludedBytes = this.#uploads.get(key)?.bytes ?? 0;
+    const accountBytes = (this.#byAccount.get(account) ?? 0) - excludedBytes;
+    return (
+      accountBytes <
+      Math.min(MAX_BYTES_PER_ACCOUNT, (MAX_TOTAL_BYTES - (this.#totalBytes - excludedBytes)) * ACCOUNT_SHARE)
+    );
   }
 
-  #count({ account, bytes }: Held, sign: 1 | -1): void {
+  #count({ account, bytes }: CountedUpload, sign: 1 | -1): void {
     this.#totalBytes += sign * bytes;
-    const own = (this.#byAccount.get(account) ?? 0) + sign * bytes;
-    if (own === 0) this.#byAccount.delete(account);
-    else this.#byAccount.set(account, own);
+    const accountBytes = (this.#byAccount.get(account) ?? 0) + sign * bytes;
+    if (accountBytes === 0) this.#byAccount.delete(account);
+    else this.#byAccount.set(account, accountBytes);
   }
 }

@@ -27,7 +27,7 @@ export interface Upload extends FileInfo {
 export interface Incoming {
   readonly id: string;
   readonly account: number;
-  /** When its ticket was issued, in milliseconds since 1970. */
+  /** When its upload ticket (the signed permission to upload) was issued, in milliseconds since 1970. */
   readonly issuedAtMs: number;
   readonly name: string;
   readonly body: AsyncIterable<Uint8Array>;
@@ -43,8 +43,8 @@ export const isFileId = (id: unknown): id is string => typeof id === 'string' &&
 
 /** Parses metadata from the disk or another node. Returns null if it is invalid. */
 export function readUpload(json: string): Upload | null {
-  const it = parsed(json);
-  const { id, name, type, bytes, checksum, width, height, account } = it;
+  const fields = parseObject(json);
+  const { id, name, type, bytes, checksum, width, height, account } = fields;
   const isSize = (size: unknown): size is number | null => size === null || Number.isSafeInteger(size);
   if (!isFileId(id) || typeof name !== 'string' || typeof type !== 'string') return null;
   if (!Number.isSafeInteger(bytes) || !Number.isSafeInteger(account)) return null;
@@ -53,7 +53,7 @@ export function readUpload(json: string): Upload | null {
   return { id, name, type, bytes: Number(bytes), checksum, width, height, account: Number(account) };
 }
 
-function parsed(json: string): Readonly<Record<string, unknown>> {
+function parseObject(json: string): Readonly<Record<string, unknown>> {
   try {
     const value: unknown = JSON.parse(json);
     return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
@@ -62,7 +62,10 @@ function parsed(json: string): Readonly<Record<string, unknown>> {
   }
 }
 
-/** `broken-off`: the transfer was interrupted. `not-spread`: the file did not reach a majority of the nodes. */
+/**
+ * `broken-off`: the transfer was interrupted. `not-spread`: the file did not reach a majority of the nodes.
+ * `sent-already`: a message has or had a file with this ID.
+ */
 export type UploadFault = 'too-large' | 'broken-off' | 'sent-already' | 'not-spread' | 'too-many';
 
 /** An upload was refused or interrupted. */
@@ -76,7 +79,10 @@ export class UploadError extends Error {
   }
 }
 
-/** `unwritable`: any error of the system other than a full disk. */
+/**
+ * `full`: there is no disk space. `damaged`: the bytes do not match their checksum. `taken`: a different file
+ * has this ID. `gone`: the data folder is missing. `unwritable`: any other error of the system.
+ */
 export type FileFolderFault = 'full' | 'damaged' | 'taken' | 'gone' | 'unwritable';
 
 /** A file could not be stored or found. */
