@@ -9,13 +9,10 @@ import type { Entry, EntryKind } from '../../src/raft/core/entry.ts';
 import { logIndex, term } from '../../src/raft/core/ids.ts';
 import { Applier, type ApplyVisitor } from '../../src/raft/driver/applier.ts';
 import { BatchPieces, CommandPool } from '../../src/raft/driver/submitter.ts';
-import {
-  encodeCommandBatch,
-  encodeIncarnation,
-  encodeMembers,
-  encodeVersions,
-  nonceOf,
-} from '../../src/raft/driver/payloads.ts';
+import { encodeCommandBatch } from '../../src/raft/driver/command-batch.ts';
+import { encodeIncarnation, nonceOf } from '../../src/raft/driver/incarnation-payload.ts';
+import { encodeMembers } from '../../src/raft/driver/members-payload.ts';
+import { encodeVersions } from '../../src/raft/driver/versions.ts';
 import { nodeId, submissionId } from '../../src/base/ordered-log.ts';
 import { CollectorWatch } from './collector-watch.ts';
 import { ApplyScript, type ApplyKind } from './apply-script.ts';

@@ -6,7 +6,7 @@ import { ChatMachine } from '../chat/chat-machine.ts';
 import { nodeDataDir, type ClusterConfig } from '../config/cluster-config.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import type { Applier } from '../raft/driver/applier.ts';
-import { decodeMembers, type ClusterMember } from '../raft/driver/payloads.ts';
+import { decodeMembers, type ClusterMember } from '../raft/driver/members-payload.ts';
 import { foundWithState, replay, type RaftFolder, type SavedState } from '../raft/runtime/raft-folder.ts';
 import { NOTES_FOLDER } from '../disk/disk.ts';
 import { NodeDisk } from '../disk/node-disk.ts';

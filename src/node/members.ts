@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import { formatAddress, isWildcardHost, type Address } from '../config/address.ts';
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
-import type { ClusterMember, MemberAddresses } from '../raft/driver/payloads.ts';
+import type { ClusterMember, MemberAddresses } from '../raft/driver/members-payload.ts';
 import type { ReachableNode } from '../transport/pipe/redirect.ts';
 import type { ChatLimits } from '../chat/state/records.ts';
 import type { NodeId } from '../base/ordered-log.ts';

@@ -1,6 +1,6 @@
 import packageJson from '../../package.json' with { type: 'json' };
 import { RULES, type Rules } from '../chat/versions.ts';
-import { PROGRAM, type Program } from '../raft/driver/payloads.ts';
+import { PROGRAM, type Program } from '../raft/driver/versions.ts';
 
 /** What differs between releases of Conclave during a rolling upgrade. */
 export interface Release {

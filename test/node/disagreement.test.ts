@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { disagreementWith, memberAddresses } from '../../src/node/members.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
-import type { MemberAddresses } from '../../src/raft/driver/payloads.ts';
+import type { MemberAddresses } from '../../src/raft/driver/members-payload.ts';
 
 const node = (number: number, host = '127.0.0.1') => ({
   id: nodeId(`n${number}`),

@@ -1,4 +1,4 @@
-import type { ClusterMember } from '../../src/raft/driver/payloads.ts';
+import type { ClusterMember } from '../../src/raft/driver/members-payload.ts';
 import { petition } from './clients/petitioner.ts';
 import { openingLines } from './clients/workload.ts';
 import { BrokenInvariant } from './invariants/invariant.ts';

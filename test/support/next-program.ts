@@ -1,9 +1,5 @@
-import {
-  BatchFormats,
-  FIRST_BATCH_FORMAT,
-  type BatchFormat,
-  type Program,
-} from '../../src/raft/driver/payloads.ts';
+import { BatchFormats, FIRST_BATCH_FORMAT, type BatchFormat } from '../../src/raft/driver/command-batch.ts';
+import type { Program } from '../../src/raft/driver/versions.ts';
 
 /** What a version to come has otherwise in its batches: another first byte, and so many bytes more at the end of their head. */
 const EXTRA_BYTES = 8;

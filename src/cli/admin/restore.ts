@@ -39,7 +39,7 @@ import { backupFilesFolder, describeFiles } from './backup.ts';
 import { adoptTree, syncFolder } from '../../disk/durable-files.ts';
 import { filesFolder } from '../../node/node-files.ts';
 import { parseAddress, type Address } from '../../config/address.ts';
-import type { ClusterMember } from '../../raft/driver/payloads.ts';
+import type { ClusterMember } from '../../raft/driver/members-payload.ts';
 import type { NodeAnswer } from '../api/query-node.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import { DiskError } from '../../disk/disk.ts';

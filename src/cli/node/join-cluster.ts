@@ -7,7 +7,7 @@ import { PLAIN, type Credentials } from '../../secrets/cluster-keys.ts';
 import { heapAdvice, maxChatBytes } from '../../node/settings/settings.ts';
 import { nodeId, type NodeId } from '../../base/ordered-log.ts';
 import type { VersionRange } from '../../raft/driver/peers.ts';
-import { formatRange } from '../../raft/driver/payloads.ts';
+import { formatRange } from '../../raft/driver/versions.ts';
 import type { MemberStatus, NodeStatus } from '../../status/node-status.ts';
 import { CliError, NotYetError } from '../output.ts';
 import { sendAdminRequest } from '../api/admin-request.ts';

@@ -8,17 +8,10 @@ import type { Incarnation, NodeId, ReadId, StateMachine } from '../../base/order
 import type { Entry } from '../core/entry.ts';
 import { NO_INDEX, NO_TERM, logIndex, type LogIndex } from '../core/ids.ts';
 import type { SnapshotMeta } from '../core/snapshot-meta.ts';
-import {
-  FIRST_VERSIONS,
-  assertReadable,
-  decodeIncarnation,
-  decodeMembers,
-  decodeVersions,
-  forEachCommand,
-  type Nonce,
-  type Program,
-  type Versions,
-} from './payloads.ts';
+import { forEachCommand } from './command-batch.ts';
+import { decodeIncarnation, type Nonce } from './incarnation-payload.ts';
+import { decodeMembers } from './members-payload.ts';
+import { FIRST_VERSIONS, assertReadable, decodeVersions, type Program, type Versions } from './versions.ts';
 import { Sessions, type OwnSession } from './sessions.ts';
 import {
   encodeSnapshotHead,

@@ -4,7 +4,7 @@ import { NO_INDEX, logIndex, type LogIndex } from '../core/ids.ts';
 import type { Raft } from '../core/raft.ts';
 import { LogEndSessions, type AppliedSessions } from './leader-intake.ts';
 import type { ReplicaStore } from './make-replica.ts';
-import type { Program } from './payloads.ts';
+import type { Program } from './versions.ts';
 
 /** Bytes of entries that are read ahead of being applied. */
 const READ_AHEAD_BYTES = 1024 * 1024;

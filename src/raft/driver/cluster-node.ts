@@ -38,7 +38,7 @@ import { nodeNameProblem } from './node-name.ts';
 import { emptyStatus, statusOf, type NodeSnapshot } from './node-status.ts';
 import { PassedTicks } from './passed-ticks.ts';
 import { Peers, type Greeting, type PeerNetworkListener } from './peers.ts';
-import { PROGRAM, type Program } from './payloads.ts';
+import { PROGRAM, type Program } from './versions.ts';
 import type { Replica } from './replica.ts';
 import { Submitter } from './submitter.ts';
 

@@ -12,7 +12,7 @@ import {
   type ClusterMember,
   type MemberAddresses,
   type MembersPayload,
-} from './payloads.ts';
+} from './members-payload.ts';
 import { withAnnouncedAddresses, type Greeting } from './peers.ts';
 import { CodecError } from '../codec/bytes.ts';
 import { decodeEntry, sealEntry } from '../codec/entries-and-messages.ts';

@@ -13,15 +13,9 @@ import {
   writeMessage,
 } from '../codec/entries-and-messages.ts';
 import type { Message } from '../core/messages.ts';
-import {
-  PROGRAM,
-  checkCommandBatch,
-  decodeIncarnation,
-  encodeIncarnation,
-  type BatchFormats,
-  type CommandBatch,
-  type IncarnationPayload,
-} from './payloads.ts';
+import { checkCommandBatch, type BatchFormats, type CommandBatch } from './command-batch.ts';
+import { decodeIncarnation, encodeIncarnation, type IncarnationPayload } from './incarnation-payload.ts';
+import { PROGRAM } from './versions.ts';
 import { term, type Term } from '../core/ids.ts';
 import type { SnapshotFileId } from '../storage/stores.ts';
 import type { PeerNetwork } from './peers.ts';

@@ -5,17 +5,15 @@ import { majorityOf } from '../core/quorum.ts';
 import { MembershipPolicy, NewFolders, type AdminDone, type AdminWish } from './membership-policy.ts';
 import { withAnnouncedAddresses, hasSameAddresses, type ClusterMembers, type DiskSpace } from './peers.ts';
 import type { CoreRunner } from './core-runner.ts';
+import type { CommandBatch } from './command-batch.ts';
+import { ENDED, type IncarnationPayload } from './incarnation-payload.ts';
 import {
-  ENDED,
   encodeMembers,
-  outdatedLeaderReason,
-  raiseRefusalReason,
   type ClusterMember,
-  type CommandBatch,
-  type IncarnationPayload,
   type MemberAddresses,
   type MembersPayload,
-} from './payloads.ts';
+} from './members-payload.ts';
+import { outdatedLeaderReason, raiseRefusalReason } from './version-upgrade.ts';
 import type { ReplicaParts } from './make-replica.ts';
 import type { Replica } from './replica.ts';
 import { ClusterClock, LeaderIntake, LogEndSessions, FailureDetector } from './leader-intake.ts';

@@ -6,16 +6,9 @@
 
 import type { NodeId } from '../../base/ordered-log.ts';
 import { isStored, type EntryKind, type Proposal } from '../core/entry.ts';
-import {
-  decodeIncarnation,
-  encodeIncarnation,
-  encodeVersions,
-  trimCommandBatch,
-  type BatchFormats,
-  type CommandBatch,
-  type IncarnationPayload,
-  type Versions,
-} from './payloads.ts';
+import { trimCommandBatch, type BatchFormats, type CommandBatch } from './command-batch.ts';
+import { decodeIncarnation, encodeIncarnation, type IncarnationPayload } from './incarnation-payload.ts';
+import { encodeVersions, type Versions } from './versions.ts';
 import type { Sessions } from './sessions.ts';
 import { logIndex, type LogIndex } from '../core/ids.ts';
 import type { LogView } from '../core/log-view.ts';

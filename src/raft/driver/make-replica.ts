@@ -14,15 +14,9 @@ import type { Doubt, ForgottenLog } from '../storage/folder-identity.ts';
 import type { DiskLogStore, RecoveredLog, SnapshotStore } from '../storage/stores.ts';
 import { Applier } from './applier.ts';
 import { Backlog } from './backlog.ts';
-import {
-  assertReadable,
-  decodeMembers,
-  decodeVersions,
-  nonceOf,
-  type MemberAddresses,
-  type Nonce,
-  type Program,
-} from './payloads.ts';
+import { nonceOf, type Nonce } from './incarnation-payload.ts';
+import { decodeMembers, type MemberAddresses } from './members-payload.ts';
+import { assertReadable, decodeVersions, type Program } from './versions.ts';
 import { NodeCore } from './node-core.ts';
 import type { PeerNetwork, Peers } from './peers.ts';
 import { Replica } from './replica.ts';

@@ -1,5 +1,5 @@
 import type { NodeId } from '../../base/ordered-log.ts';
-import type { ClusterMember, MemberAddresses, MembersPayload } from './payloads.ts';
+import type { ClusterMember, MemberAddresses, MembersPayload } from './members-payload.ts';
 import type { ChangeRefusal } from '../core/effect.ts';
 import { nodeNameProblem } from './node-name.ts';
 import { movedMembers } from './peers.ts';

@@ -17,7 +17,7 @@ import type { LogView } from '../core/log-view.ts';
 import type { Message } from '../core/messages.ts';
 import type { ForgottenLog } from '../storage/folder-identity.ts';
 import { majorityOf } from '../core/quorum.ts';
-import type { ClusterMember } from './payloads.ts';
+import type { ClusterMember } from './members-payload.ts';
 
 /** Looks up the folder IDs of connected peers. Both methods return undefined for a peer without such a connection. */
 export interface PeerFolders {

@@ -6,7 +6,12 @@
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { MembershipReport, Room } from './frames.ts';
 import type { PeerFolders } from './node-core.ts';
-import { decodeMembers, type ClusterMember, type MemberAddresses, type MembersPayload } from './payloads.ts';
+import {
+  decodeMembers,
+  type ClusterMember,
+  type MemberAddresses,
+  type MembersPayload,
+} from './members-payload.ts';
 import type { Raft } from '../core/raft.ts';
 import { CodecError } from '../codec/bytes.ts';
 import type { CoreRunner } from './core-runner.ts';

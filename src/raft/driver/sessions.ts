@@ -5,7 +5,9 @@
  */
 
 import type { Incarnation, LogListener, NodeId } from '../../base/ordered-log.ts';
-import { ENDED, type CommandBatch, type IncarnationPayload, type Nonce, type Versions } from './payloads.ts';
+import type { CommandBatch } from './command-batch.ts';
+import { ENDED, type IncarnationPayload, type Nonce } from './incarnation-payload.ts';
+import type { Versions } from './versions.ts';
 import type { LogIndex } from '../core/ids.ts';
 import type { ApplyVisitor } from './applier.ts';
 import type { Refusal } from './frames.ts';

@@ -9,7 +9,8 @@ import type { SnapshotReader, SnapshotStore, SnapshotWriter, StoredSnapshot } fr
 import type { TurnTime } from './turn-time.ts';
 import type { NodeId, StateMachine, StateRestore } from '../../base/ordered-log.ts';
 import { CodecError, getU64, putU64, viewOf } from '../codec/bytes.ts';
-import { assertReadable, type Nonce, type Program, type Versions } from './payloads.ts';
+import type { Nonce } from './incarnation-payload.ts';
+import { assertReadable, type Program, type Versions } from './versions.ts';
 import { MAX_PIECE_BYTES } from '../storage/snapshot-file.ts';
 import { Sessions, type Session } from './sessions.ts';
 import { describeValue } from '../../base/arguments.ts';

@@ -5,7 +5,7 @@ import {
   type SubmissionId,
   type SubmitAnswer,
 } from '../../base/ordered-log.ts';
-import { FIRST_BATCH_FORMAT, type BatchFormat, type CommandBatch } from './payloads.ts';
+import { FIRST_BATCH_FORMAT, type BatchFormat, type CommandBatch } from './command-batch.ts';
 import { allocateUncounted } from '../../base/memory.ts';
 import { Deque } from '../../base/deque.ts';
 

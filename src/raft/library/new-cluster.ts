@@ -7,7 +7,7 @@ import { nodeId } from '../../base/ordered-log.ts';
 import { sealEntry } from '../codec/entries-and-messages.ts';
 import { logIndex, term } from '../core/ids.ts';
 import { Applier } from '../driver/applier.ts';
-import { PROGRAM } from '../driver/payloads.ts';
+import { PROGRAM } from '../driver/versions.ts';
 import { IGNORE_RESULTS, foundWithState, type NewCluster, replay } from '../runtime/raft-folder.ts';
 import { endOf, readFolder } from '../storage/open-folder.ts';
 import {

@@ -8,17 +8,16 @@ import { performance } from 'node:perf_hooks';
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { ENDED, encodeIncarnation } from '../driver/incarnation-payload.ts';
 import {
-  ENDED,
   decodeMembers,
-  encodeIncarnation,
   encodeMembers,
   foundingMember,
   type ClusterMember,
   type MemberAddresses,
   type MembersPayload,
-  type Program,
-} from '../driver/payloads.ts';
+} from '../driver/members-payload.ts';
+import type { Program } from '../driver/versions.ts';
 import {
   asideFilesIn,
   isLogOrSnapshot,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { rivalsOf } from '../../../src/cli/admin/restore.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
-import { foundingMember, type ClusterMember } from '../../../src/raft/driver/payloads.ts';
+import { foundingMember, type ClusterMember } from '../../../src/raft/driver/members-payload.ts';
 import { down, unproved, up } from '../diagnose/answers.ts';
 
 const member = (id: string, http: string): ClusterMember =>

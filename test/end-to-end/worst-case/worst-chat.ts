@@ -10,7 +10,7 @@ import { THIS_RELEASE } from '../../../src/node/release.ts';
 import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import { Applier } from '../../../src/raft/driver/applier.ts';
-import { encodeVersions } from '../../../src/raft/driver/payloads.ts';
+import { encodeVersions } from '../../../src/raft/driver/versions.ts';
 import { foundWithState } from '../../../src/raft/runtime/raft-folder.ts';
 import { hookKeyOf } from '../../../src/transport/pipe/client-identity.ts';
 import { Chat, n1, n2, type Seat } from '../../chat/harness.ts';

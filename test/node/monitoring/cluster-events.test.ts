@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ClusterEvents } from '../../../src/node/monitoring/event-stream.ts';
-import { PROGRAM } from '../../../src/raft/driver/payloads.ts';
+import { PROGRAM } from '../../../src/raft/driver/versions.ts';
 import type {
   NodeEventMessage,
   NodeEventDetails,

@@ -4,7 +4,7 @@ import type { OutsideViews } from '../../../src/chat/views/outside-views.ts';
 import { statusSource, type StatusParts } from '../../../src/node/monitoring/node-status-source.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { emptyStatus, type NodeSnapshot } from '../../../src/raft/driver/node-status.ts';
-import { foundingMember } from '../../../src/raft/driver/payloads.ts';
+import { foundingMember } from '../../../src/raft/driver/members-payload.ts';
 
 const [n1, n2, n3] = ['n1', 'n2', 'n3'].map(nodeId) as [
   ReturnType<typeof nodeId>,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { decodeFrame, encodeFrame } from '../../../src/raft/driver/frames.ts';
-import { ENDED } from '../../../src/raft/driver/payloads.ts';
+import { ENDED } from '../../../src/raft/driver/incarnation-payload.ts';
 import { bornLab, LAB_SETTINGS, NodeLab } from './support/node-lab.ts';
 import { batchOf } from './support/batch-of.ts';
 

@@ -9,7 +9,7 @@ import {
   type ClusterFound,
 } from '../../../src/raft/driver/founding.ts';
 import { encodeFrame } from '../../../src/raft/driver/frames.ts';
-import { encodeMembers, foundingMember } from '../../../src/raft/driver/payloads.ts';
+import { encodeMembers, foundingMember } from '../../../src/raft/driver/members-payload.ts';
 import type { Greeting } from '../../../src/raft/driver/peers.ts';
 import { addressesOf } from './support/node-lab.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { encodeFrame } from '../../../src/raft/driver/frames.ts';
-import { encodeCommandBatch } from '../../../src/raft/driver/payloads.ts';
+import { encodeCommandBatch } from '../../../src/raft/driver/command-batch.ts';
 import type { SnapshotReader } from '../../../src/raft/storage/stores.ts';
 import { addressesOf, bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
 

@@ -5,7 +5,8 @@ import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import { Log } from '../../../src/raft/core/log.ts';
 import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import { LogEndSessions } from '../../../src/raft/driver/leader-intake.ts';
-import { PROGRAM, encodeIncarnation, nonceOf } from '../../../src/raft/driver/payloads.ts';
+import { encodeIncarnation, nonceOf } from '../../../src/raft/driver/incarnation-payload.ts';
+import { PROGRAM } from '../../../src/raft/driver/versions.ts';
 import { Sessions } from '../../../src/raft/driver/sessions.ts';
 import { batchOf } from './support/batch-of.ts';
 

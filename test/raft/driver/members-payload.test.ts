@@ -2,14 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { CodecError } from '../../../src/raft/codec/bytes.ts';
-import {
-  decodeMembers,
-  decodeVersions,
-  encodeMembers,
-  encodeVersions,
-  foundingMember,
-  nonceOf,
-} from '../../../src/raft/driver/payloads.ts';
+import { nonceOf } from '../../../src/raft/driver/incarnation-payload.ts';
+import { decodeMembers, encodeMembers, foundingMember } from '../../../src/raft/driver/members-payload.ts';
+import { decodeVersions, encodeVersions } from '../../../src/raft/driver/versions.ts';
 import {
   encodeSnapshotHead,
   SnapshotHeadReader,

@@ -12,7 +12,7 @@ import {
   foundingMember,
   type ClusterMember,
   type MembersPayload,
-} from '../../../src/raft/driver/payloads.ts';
+} from '../../../src/raft/driver/members-payload.ts';
 import { addressesOf } from './support/node-lab.ts';
 
 const [n1, n2, n3, n4] = [nodeId('n1'), nodeId('n2'), nodeId('n3'), nodeId('n4')];

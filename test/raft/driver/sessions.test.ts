@@ -3,13 +3,15 @@ import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import {
   decodeCommandBatch,
+  forEachCommand,
+  trimCommandBatch,
+} from '../../../src/raft/driver/command-batch.ts';
+import {
   decodeIncarnation,
   encodeIncarnation,
   ENDED,
-  forEachCommand,
   nonceOf,
-  trimCommandBatch,
-} from '../../../src/raft/driver/payloads.ts';
+} from '../../../src/raft/driver/incarnation-payload.ts';
 import { CodecError } from '../../../src/raft/codec/bytes.ts';
 import { Sessions } from '../../../src/raft/driver/sessions.ts';
 import { batchOf } from './support/batch-of.ts';

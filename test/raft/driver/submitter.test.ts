@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { nodeId, submissionId } from '../../../src/base/ordered-log.ts';
-import { forEachCommand, type CommandBatch } from '../../../src/raft/driver/payloads.ts';
+import { forEachCommand, type CommandBatch } from '../../../src/raft/driver/command-batch.ts';
 import { Submitter } from '../../../src/raft/driver/submitter.ts';
 
 const limits = {

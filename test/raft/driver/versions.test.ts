@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { AdminAnswer } from '../../../src/raft/driver/membership-policy.ts';
-import { VersionError, type Program } from '../../../src/raft/driver/payloads.ts';
+import { VersionError, type Program } from '../../../src/raft/driver/versions.ts';
 import { NEXT_PROGRAM } from '../../support/next-program.ts';
 import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
 

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import type * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
-import { encodeMembers } from '../../../src/raft/driver/payloads.ts';
+import { encodeMembers } from '../../../src/raft/driver/members-payload.ts';
 import { openRaftFolder } from '../../../src/raft/runtime/raft-folder.ts';
 import { lockFolder } from '../../../src/disk/folder-lock.ts';
 import { CLUSTER_ID, memberFolder, metaOf } from './folder-lab.ts';

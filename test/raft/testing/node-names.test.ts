@@ -6,7 +6,8 @@
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { CodecError } from '../../../src/raft/codec/bytes.ts';
-import { ENDED, encodeCommandBatch, encodeIncarnation } from '../../../src/raft/driver/payloads.ts';
+import { encodeCommandBatch } from '../../../src/raft/driver/command-batch.ts';
+import { ENDED, encodeIncarnation } from '../../../src/raft/driver/incarnation-payload.ts';
 import type { ReplicaWarning } from '../../../src/raft/index.ts';
 import { TestCluster } from '../../../src/raft/testing/index.ts';
 import { List } from './list.ts';

@@ -1,4 +1,4 @@
-import { encodeMembers, foundingMember } from '../../../src/raft/driver/payloads.ts';
+import { encodeMembers, foundingMember } from '../../../src/raft/driver/members-payload.ts';
 import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';

@@ -1,6 +1,6 @@
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { Frame } from '../../../src/raft/driver/frames.ts';
-import { decodeMembers, type ClusterMember } from '../../../src/raft/driver/payloads.ts';
+import { decodeMembers, type ClusterMember } from '../../../src/raft/driver/members-payload.ts';
 import type { NodeHost } from '../world/node-host.ts';
 import { MS } from '../world/settings.ts';
 import type { World } from '../world/world.ts';

@@ -3,7 +3,7 @@ import type { Input } from '../../../src/raft/core/input.ts';
 import type { Raft } from '../../../src/raft/core/raft.ts';
 import type { Frame } from '../../../src/raft/driver/frames.ts';
 import type { RaftEvent } from '../../../src/raft/driver/node-status.ts';
-import { decodeMembers, type ClusterMember } from '../../../src/raft/driver/payloads.ts';
+import { decodeMembers, type ClusterMember } from '../../../src/raft/driver/members-payload.ts';
 import type { Message } from '../../../src/raft/core/messages.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { LogBatch, RecoveredLog } from '../../../src/raft/storage/stores.ts';

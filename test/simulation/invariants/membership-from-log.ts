@@ -1,6 +1,6 @@
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import type { Raft } from '../../../src/raft/core/raft.ts';
-import { decodeMembers } from '../../../src/raft/driver/payloads.ts';
+import { decodeMembers } from '../../../src/raft/driver/members-payload.ts';
 import type { History } from './history.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 import type { NodeRecord } from './node-record.ts';

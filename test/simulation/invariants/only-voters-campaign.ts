@@ -1,4 +1,4 @@
-import { decodeMembers } from '../../../src/raft/driver/payloads.ts';
+import { decodeMembers } from '../../../src/raft/driver/members-payload.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 import type { NodeRecord } from './node-record.ts';
 import { votersAt, votersOf } from './quorum.ts';

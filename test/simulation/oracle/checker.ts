@@ -2,7 +2,7 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { CommittedCommand, IncarnationChange, NodeId, ReadId } from '../../../src/base/ordered-log.ts';
 import type { Raft } from '../../../src/raft/core/raft.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
-import { decodeVersions } from '../../../src/raft/driver/payloads.ts';
+import { decodeVersions } from '../../../src/raft/driver/versions.ts';
 import type { HardState } from '../../../src/raft/core/effect.ts';
 import { nodeOf } from '../../../src/raft/driver/node-core.ts';
 import type { LogBatch, RecoveredLog } from '../../../src/raft/storage/stores.ts';

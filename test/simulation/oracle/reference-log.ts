@@ -5,13 +5,10 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import type { CommittedCommand } from '../../../src/base/ordered-log.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
-import {
-  ENDED,
-  decodeIncarnation,
-  decodeMembers,
-  decodeVersions,
-  forEachCommand,
-} from '../../../src/raft/driver/payloads.ts';
+import { forEachCommand } from '../../../src/raft/driver/command-batch.ts';
+import { ENDED, decodeIncarnation } from '../../../src/raft/driver/incarnation-payload.ts';
+import { decodeMembers } from '../../../src/raft/driver/members-payload.ts';
+import { decodeVersions } from '../../../src/raft/driver/versions.ts';
 import { plainly } from '../../support/plain-command.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
 import { ALL_FORMATS, byRulesOf, NEXT_RELEASE, RELEASE_WITH_ROOMS } from '../world/releases.ts';

@@ -1,5 +1,5 @@
 import type { NodeId } from '../../../src/base/ordered-log.ts';
-import type { MemberAddresses } from '../../../src/raft/driver/payloads.ts';
+import type { MemberAddresses } from '../../../src/raft/driver/members-payload.ts';
 
 export const addressesOf = (id: NodeId): MemberAddresses => ({
   id,

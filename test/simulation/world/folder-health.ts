@@ -1,7 +1,7 @@
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import { DiskForgotError } from '../../../src/raft/core/errors.ts';
 import type { Raft } from '../../../src/raft/core/raft.ts';
-import { decodeMembers } from '../../../src/raft/driver/payloads.ts';
+import { decodeMembers } from '../../../src/raft/driver/members-payload.ts';
 import type { OpenedFolder } from '../../../src/raft/storage/open-folder.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
 import { majorityOf, votersOf } from '../invariants/quorum.ts';

@@ -3,7 +3,7 @@ import { encodeGenesis } from '../../../src/chat/command-codec.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { LogListener, NodeId, OrderedLog } from '../../../src/base/ordered-log.ts';
 import { ClusterNode } from '../../../src/raft/driver/cluster-node.ts';
-import { decodeMembers, type MemberAddresses } from '../../../src/raft/driver/payloads.ts';
+import { decodeMembers, type MemberAddresses } from '../../../src/raft/driver/members-payload.ts';
 import type { RaftEvent } from '../../../src/raft/driver/node-status.ts';
 import type { PeerNetwork } from '../../../src/raft/driver/peers.ts';
 import type { ReplicaStore } from '../../../src/raft/driver/make-replica.ts';

@@ -1,7 +1,7 @@
 import type { ChatCommand, CommandBody } from '../../../src/chat/commands/index.ts';
 import { RULES, type Rules } from '../../../src/chat/versions.ts';
 import type { Release } from '../../../src/node/release.ts';
-import { PROGRAM } from '../../../src/raft/driver/payloads.ts';
+import { PROGRAM } from '../../../src/raft/driver/versions.ts';
 import { NEXT_PROGRAM } from '../../support/next-program.ts';
 import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
 

@@ -1,6 +1,6 @@
 import { submissionId, type NodeId } from '../../../../src/base/ordered-log.ts';
 import { BatchPieces, CommandPool } from '../../../../src/raft/driver/submitter.ts';
-import { encodeCommandBatch, type CommandBatch } from '../../../../src/raft/driver/payloads.ts';
+import { encodeCommandBatch, type CommandBatch } from '../../../../src/raft/driver/command-batch.ts';
 
 /** A batch of these commands, numbered from `firstSeq` on. */
 export function batchOf(

@@ -1,7 +1,8 @@
 import { nodeId, type NodeId, type SubmissionId } from '../../../../src/base/ordered-log.ts';
 import { seededRandom } from '../../../../src/raft/core/random.ts';
 import { ClusterNode, type RaftSettings } from '../../../../src/raft/driver/cluster-node.ts';
-import type { MemberAddresses, Program } from '../../../../src/raft/driver/payloads.ts';
+import type { MemberAddresses } from '../../../../src/raft/driver/members-payload.ts';
+import type { Program } from '../../../../src/raft/driver/versions.ts';
 import type { RaftEvent } from '../../../../src/raft/driver/node-status.ts';
 import type { PeerAddress } from '../../../../src/raft/driver/peers.ts';
 import {

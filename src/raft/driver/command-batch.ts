@@ -1,0 +1,157 @@
+/*
+ * The payload of a `commands` log entry, and its encoding. A node numbers its commands within an incarnation
+ * (one run of its process), so that replicas can drop duplicates.
+ */
+
+import { nodeId, type Incarnation, type NodeId } from '../../base/ordered-log.ts';
+import { CodecError } from '../codec/bytes.ts';
+import { PAYLOAD_FORMAT, checkFormat, writePrefix } from './payload-prefix.ts';
+
+/** A batch of numbered commands of one node: the payload of a `commands` entry, and of a forwarded proposal. */
+export interface CommandBatch {
+  readonly node: NodeId;
+  readonly incarnation: Incarnation;
+  /** The number of the first command; the others follow without a gap. */
+  readonly firstSeq: number;
+  readonly count: number;
+  readonly payload: Uint8Array;
+  /** The offset of the first command in `payload`. From there on, all formats store each command as u32 length and bytes. */
+  readonly bodyOffset: number;
+  readonly format: BatchFormat;
+}
+
+/** An encoding of batches. A new format is written only after the cluster's version has been raised to it. */
+export interface BatchFormat {
+  /** The first byte of a payload of this format. */
+  readonly id: number;
+  /** `body` holds `count` commands, each as u32 length and bytes, in any number of pieces. The pieces are valid only during the call. */
+  encode(
+    node: NodeId,
+    incarnation: Incarnation,
+    firstSeq: number,
+    count: number,
+    body: readonly Uint8Array[],
+  ): CommandBatch;
+  /** Reads the head. Throws `CodecError`. */
+  decode(payload: Uint8Array): CommandBatch;
+}
+
+/** Reads four bytes, little-endian. A `Buffer` or `DataView` for each batch would cost more than applying a short command. */
+const u32At = (bytes: Uint8Array, at: number): number =>
+  ((bytes[at] ?? 0) |
+    ((bytes[at + 1] ?? 0) << 8) |
+    ((bytes[at + 2] ?? 0) << 16) |
+    ((bytes[at + 3] ?? 0) << 24)) >>>
+  0;
+
+/**
+ * Layout: format u8, node (u8 length, Latin-1), incarnation u32, first number u64, count u32, then each
+ * command (u32 length, bytes).
+ */
+export function encodeCommandBatch(
+  node: NodeId,
+  incarnation: Incarnation,
+  firstSeq: number,
+  count: number,
+  body: readonly Uint8Array[],
+): CommandBatch {
+  const bodyOffset = 2 + node.length + 16;
+  let size = bodyOffset;
+  for (const piece of body) size += piece.length;
+  const payload = Buffer.allocUnsafeSlow(size);
+  let at = payload.writeUInt32LE(incarnation, writePrefix(payload, node));
+  at = payload.writeBigUInt64LE(BigInt(firstSeq), at);
+  at = payload.writeUInt32LE(count, at);
+  for (const piece of body) {
+    payload.set(piece, at);
+    at += piece.length;
+  }
+  return { node, incarnation, firstSeq, count, payload, bodyOffset, format: FIRST_BATCH_FORMAT };
+}
+
+/** Reads the head of a batch; the commands are read by `forEachCommand`. Throws `CodecError`. */
+export function decodeCommandBatch(payload: Uint8Array): CommandBatch {
+  checkFormat(payload, 'commands');
+  const nameEnd = 2 + (payload[1] ?? 0);
+  const bodyOffset = nameEnd + 16;
+  if (payload.length < bodyOffset) throw new CodecError('a commands payload is cut short');
+  let name = '';
+  for (let at = 2; at < nameEnd; at += 1) name += String.fromCharCode(payload[at] ?? 0);
+  const node = nodeId(name);
+  const incarnation = u32At(payload, nameEnd);
+  const firstSeq = u32At(payload, nameEnd + 4) + u32At(payload, nameEnd + 8) * 2 ** 32;
+  const count = u32At(payload, nameEnd + 12);
+  if (!Number.isSafeInteger(firstSeq + count)) throw new CodecError('a command number is beyond 2^53 - 1');
+  return { node, incarnation, firstSeq, count, payload, bodyOffset, format: FIRST_BATCH_FORMAT };
+}
+
+/** The format of version 1, with which every cluster starts. */
+export const FIRST_BATCH_FORMAT: BatchFormat = {
+  id: PAYLOAD_FORMAT,
+  encode: encodeCommandBatch,
+  decode: decodeCommandBatch,
+};
+
+/** Throws `CodecError` unless the batch holds exactly the commands that its head announces. Reads only their lengths. */
+export function checkCommandBatch(batch: CommandBatch): void {
+  const bytes = batch.payload;
+  let at = batch.bodyOffset;
+  let commands = 0;
+  for (; commands < batch.count && at + 4 <= bytes.length; commands += 1) at += 4 + u32At(bytes, at);
+  if (commands !== batch.count || at !== bytes.length)
+    throw new CodecError(`a commands payload does not hold its ${batch.count} commands`);
+}
+
+/** Receives a command's sequence number and its byte range in the batch's payload. */
+type CommandVisitor = (seq: number, start: number, end: number) => void;
+
+/** Calls `visit` with each command of the batch, in order. Throws `CodecError` if the batch is cut short. */
+export function forEachCommand(batch: CommandBatch, visit: CommandVisitor): void {
+  const bytes = batch.payload;
+  let at = batch.bodyOffset;
+  for (let position = 0; position < batch.count; position += 1) {
+    if (at + 4 > bytes.length) throw new CodecError('a commands payload is cut short');
+    const end = at + 4 + u32At(bytes, at);
+    if (end > bytes.length) throw new CodecError('a commands payload is cut short');
+    visit(batch.firstSeq + position, at + 4, end);
+    at = end;
+  }
+}
+
+/** Returns the batch's commands from sequence number `from`, which must be in the batch. Throws `CodecError` if the batch is cut short before it. */
+export function trimCommandBatch(batch: CommandBatch, from: number): CommandBatch {
+  const bytes = batch.payload;
+  let at = batch.bodyOffset;
+  for (let seq = batch.firstSeq; seq < from; seq += 1) {
+    if (at + 4 > bytes.length) throw new CodecError('a commands payload is cut short');
+    at += 4 + u32At(bytes, at);
+  }
+  const { node, incarnation, firstSeq, count, format } = batch;
+  return format.encode(node, incarnation, from, firstSeq + count - from, [bytes.subarray(at)]);
+}
+
+/** The batch formats that a release can read, and which one it writes in each cluster version. */
+export class BatchFormats {
+  readonly #byVersion: ReadonlyMap<number, BatchFormat>;
+
+  /** `byVersion` maps a version to the format written from that version on. It must include version 1. */
+  constructor(byVersion: ReadonlyMap<number, BatchFormat>) {
+    this.#byVersion = byVersion;
+  }
+
+  /** The format to write while this version is in force. */
+  writtenIn(version: number): BatchFormat {
+    for (let v = version; v > 0; v -= 1) {
+      const format = this.#byVersion.get(v);
+      if (format !== undefined) return format;
+    }
+    return FIRST_BATCH_FORMAT;
+  }
+
+  /** Reads the head of a batch in whatever format it is; the commands are read by `forEachCommand`. Throws `CodecError`. */
+  decode(payload: Uint8Array): CommandBatch {
+    for (const format of this.#byVersion.values())
+      if (format.id === payload[0]) return format.decode(payload);
+    throw new CodecError(`a commands payload has the unknown format ${payload[0]}`);
+  }
+}

@@ -1,0 +1,52 @@
+/*
+ * The leader's checks before it raises the cluster's format version at an operator's request. Each connected
+ * member has announced the versions that it reads in its greeting (the handshake on a peer connection).
+ */
+
+import type { NodeId } from '../../base/ordered-log.ts';
+import type { Membership } from '../core/membership.ts';
+import type { Greeting } from './peers.ts';
+
+/** The leader's information about the versions that each member reads. */
+interface MemberVersions {
+  readonly self: NodeId;
+  readonly membership: Membership;
+  readonly greetings: ReadonlyMap<NodeId, Greeting>;
+}
+
+/** Explains why the cluster cannot be raised to `version` now. Returns null if every member, including learners, announces that it reads it. */
+export function raiseRefusalReason(
+  version: number,
+  { self, membership: { members }, greetings }: MemberVersions,
+): string | null {
+  const others = members.map(({ id }) => id).filter((id) => id !== self);
+  const missing = others.filter((id) => !greetings.has(id));
+  if (missing.length > 0)
+    return `${missing.join(' and ')} cannot be reached, so the versions supported there are unknown`;
+  const outdated = others.filter((id) => (greetings.get(id)?.reads.highest ?? 0) < version);
+  if (outdated.length > 0)
+    return `${describeNodes(outdated, 'a program that does', 'programs that do')} not read version ${version}: upgrade there first`;
+  return null;
+}
+
+/** Explains that the leader cannot raise the version because it runs an older release than other members. Returns null if it does not. */
+export function outdatedLeaderReason(
+  highest: number,
+  { self, membership, greetings }: MemberVersions,
+): string | null {
+  const highestReadBy = (id: NodeId): number => greetings.get(id)?.reads.highest ?? 0;
+  const newer = membership.members
+    .map(({ id }) => id)
+    .filter((id) => id !== self && highestReadBy(id) > highest);
+  if (newer.length === 0) return null;
+  const version = Math.max(...newer.map(highestReadBy));
+  return (
+    `${describeNodes(newer, 'a newer program, which reads', 'newer programs, which read')} version ${version}; ` +
+    `the leader, ${self}, reads only up to version ${highest}: upgrade ${self} first`
+  );
+}
+
+/** Builds a phrase such as `n2 runs …` or `n2 and n3 run …`. */
+function describeNodes(nodes: readonly NodeId[], singular: string, plural: string): string {
+  return nodes.length === 1 ? `${nodes[0]} runs ${singular}` : `${nodes.join(' and ')} run ${plural}`;
+}
