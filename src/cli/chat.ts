@@ -20,7 +20,7 @@ interface ChatOptions {
 export async function chatCommand(options: ChatOptions): Promise<number> {
   const { stdin, stdout, stderr } = process;
   const client = {
-    nodes: nodesOf(options),
+    nodes: nodesToConnectTo(options),
     ...(options.state === undefined ? {} : { stateFile: options.state }),
   };
   if (stdin.isTTY && stdout.isTTY) {
@@ -38,7 +38,7 @@ export async function chatCommand(options: ChatOptions): Promise<number> {
   return complete ? EXIT.ok : EXIT.failed;
 }
 
-function nodesOf(options: ChatOptions): readonly ClientNode[] {
+function nodesToConnectTo(options: ChatOptions): readonly ClientNode[] {
   if (options.nodes === undefined || options.nodes.length === 0) {
     const { nodes } = configToRun(options, process.cwd());
     // Use TLS if all nodes offer it.

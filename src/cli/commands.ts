@@ -37,7 +37,11 @@ const ASK_OPTION = [
   'HTTP address of any node, to use instead of a configuration',
 ] as const;
 /** Declares all commands and their options. Each command loads its code only when it is run. */
-export function buildProgram(finish: Finish, orders: readonly OrderKind[], release?: Release): Command {
+export function buildProgram(
+  finish: Finish,
+  operatorCommands: readonly OrderKind[],
+  release?: Release,
+): Command {
   const program = new Command('conclave')
     .description(
       'A chat server that keeps running when a machine dies. No database or other service to install.',
@@ -176,7 +180,7 @@ export function buildProgram(finish: Finish, orders: readonly OrderKind[], relea
     .action(async (changes: string[], options: ClusterOptions) =>
       finish((await import('./admin/settings.ts')).settingsCommand(changes, options)),
     );
-  addPeople(program, finish, withCluster, orders);
+  addPeople(program, finish, withCluster, operatorCommands);
   program
     .command('demo')
     .description(
@@ -274,8 +278,8 @@ function addBackupCommands(program: Command, finish: Finish): void {
     .option(...CONFIG_OPTION)
     .option(...NODES_DATA_OPTION)
     .option(...ASK_OPTION)
-    .action(async (file: string, given: BackupOptions) =>
-      finish((await import('./admin/backup.ts')).backupCommand(file, given)),
+    .action(async (file: string, options: BackupOptions) =>
+      finish((await import('./admin/backup.ts')).backupCommand(file, options)),
     );
   program
     .command('restore')
@@ -284,8 +288,8 @@ function addBackupCommands(program: Command, finish: Finish): void {
     .option('--node <id>', 'the node to restore to (default: the first one on this machine)')
     .option(...CONFIG_OPTION)
     .option(...DATA_OPTION)
-    .action(async (file: string, given: StartOptions & { node?: string }) =>
-      finish((await import('./admin/restore.ts')).restoreCommand(file, given)),
+    .action(async (file: string, options: StartOptions & { node?: string }) =>
+      finish((await import('./admin/restore.ts')).restoreCommand(file, options)),
     );
   program
     .command('recover')
@@ -300,8 +304,8 @@ function addBackupCommands(program: Command, finish: Finish): void {
     )
     .option(...CONFIG_OPTION)
     .option(...DATA_OPTION)
-    .action(async (id: string | undefined, given: RecoverOptions) =>
-      finish((await import('./admin/restore.ts')).recoverCommand(id, given)),
+    .action(async (id: string | undefined, options: RecoverOptions) =>
+      finish((await import('./admin/restore.ts')).recoverCommand(id, options)),
     );
 }
 
@@ -356,20 +360,20 @@ function addKeysCommands(program: Command, finish: Finish): void {
       finish((await import('./setup/init.ts')).initCommand(hosts, options)),
     );
   const secret = program.command('secret').description('show or change the cluster secret');
-  const secrets = () => import('./admin/keys.ts');
+  const loadKeysModule = () => import('./admin/keys.ts');
   secret
     .command('show', { isDefault: true })
     .description('show the ID of the current secret, but not the secret itself (default)')
     .option(...CONFIG_OPTION)
     .action(async (options: SecretOptions) =>
-      finish(secrets().then(({ showSecret }) => showSecret(options))),
+      finish(loadKeysModule().then(({ showSecret }) => showSecret(options))),
     );
   secret
     .command('new')
     .description('create or rotate the secret without downtime')
     .option(...CONFIG_OPTION)
     .action(async (options: SecretOptions) =>
-      finish(secrets().then(({ makeSecret }) => makeSecret(options))),
+      finish(loadKeysModule().then(({ makeSecret }) => makeSecret(options))),
     );
   secret
     .command('finish')
@@ -377,24 +381,26 @@ function addKeysCommands(program: Command, finish: Finish): void {
     .option('--without <ids>', 'do not wait for these nodes, which do not respond (comma-separated)')
     .option(...CONFIG_OPTION)
     .action(async (options: SecretOptions) =>
-      finish(secrets().then(({ finishSecret }) => finishSecret(options))),
+      finish(loadKeysModule().then(({ finishSecret }) => finishSecret(options))),
     );
   const keys = program
     .command('keys')
     .description('list, add or revoke operator keys, which allow remote administration');
-  const operators = () => import('./admin/keys.ts');
+
   keys
     .command('list', { isDefault: true })
     .description('list the operators who have a key (default)')
     .option(...CONFIG_OPTION)
-    .action(async (options: SecretOptions) => finish(operators().then(({ listKeys }) => listKeys(options))));
+    .action(async (options: SecretOptions) =>
+      finish(loadKeysModule().then(({ listKeys }) => listKeys(options))),
+    );
   keys
     .command('add')
     .description('create a key for an operator')
     .argument('<name>', "the operator's name, as it appears in logs")
     .option(...CONFIG_OPTION)
     .action(async (name: string, options: SecretOptions) =>
-      finish(operators().then(({ addKey }) => addKey(name, options))),
+      finish(loadKeysModule().then(({ addKey }) => addKey(name, options))),
     );
   keys
     .command('revoke')
@@ -402,7 +408,7 @@ function addKeysCommands(program: Command, finish: Finish): void {
     .argument('<name>', "the operator's name")
     .option(...CONFIG_OPTION)
     .action(async (name: string, options: SecretOptions) =>
-      finish(operators().then(({ revokeKey }) => revokeKey(name, options))),
+      finish(loadKeysModule().then(({ revokeKey }) => revokeKey(name, options))),
     );
 }
 

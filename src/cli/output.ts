@@ -1,3 +1,8 @@
+/*
+ * What all commands share for their output: errors, exit codes, colours and tables. Messages suggest commands
+ * as `npx --no conclave …`, which is rewritten here to match how the program is installed.
+ */
+
 import { basename, delimiter, dirname, join, relative, sep } from 'node:path';
 import type { WriteStream } from 'node:tty';
 import { styleText } from 'node:util';
@@ -37,10 +42,10 @@ export function explainError(error: unknown): Explanation {
     !isSystemError(error)
   ) {
     // A `RequestError`'s message continues a sentence that begins with the address.
-    const { at = '' } = error as { readonly at?: string };
-    return at === ''
+    const { at: address = '' } = error as { readonly at?: string };
+    return address === ''
       ? { sentence: error.message, exitCode: EXIT.unusable }
-      : { sentence: `${at} ${error.message}.`, exitCode: EXIT.failed };
+      : { sentence: `${address} ${error.message}.`, exitCode: EXIT.failed };
   }
   if ((error as NodeJS.ErrnoException | null)?.syscall === 'uv_cwd')
     return {
@@ -73,10 +78,10 @@ export const inFolder = (folder: string, command: string): string => `cd ${shell
 /** Returns the `--config` argument that a command in this folder needs to use this configuration in any terminal; empty for the default one. */
 export function configArgument(config: ClusterConfig, folder: string): string {
   // A wrapper script sets the configuration in every terminal.
-  const isByScript = (process.env['CONCLAVE_COMMAND'] ?? '') !== '';
+  const hasWrapperScript = (process.env['CONCLAVE_COMMAND'] ?? '') !== '';
   const found = [
     configFilePath(undefined, folder),
-    ...(isByScript ? [] : [configFilePath(undefined, folder, {})]),
+    ...(hasWrapperScript ? [] : [configFilePath(undefined, folder, {})]),
   ];
   return found.every((file) => file === config.file) ? '' : ` --config ${shellPath(config.file, folder)}`;
 }
@@ -99,19 +104,19 @@ export function ownCommand(
   environment: NodeJS.ProcessEnv,
   program: string = PROGRAM_FOLDER,
 ): string {
-  const named = environment['CONCLAVE_COMMAND'] ?? '';
-  if (PLAIN_TEXT.test(named)) return named;
+  const wrapperCommand = environment['CONCLAVE_COMMAND'] ?? '';
+  if (PLAIN_TEXT.test(wrapperCommand)) return wrapperCommand;
   const isLink = basename(script) === 'conclave';
   // npx adds a folder to PATH, which the user's shell does not have.
-  const isByNpx = environment['npm_command'] === 'exec';
+  const isRunByNpx = environment['npm_command'] === 'exec';
   const path = (environment['PATH'] ?? '').split(delimiter);
-  if (isLink && !isByNpx && path.includes(dirname(script))) return 'conclave';
+  if (isLink && !isRunByNpx && path.includes(dirname(script))) return 'conclave';
   // npx finds the program anywhere inside the clone, or inside the project that installed it.
   const projects = [program, ...(isLink ? [script] : [])].map(
     (it) => it.split(`${sep}node_modules${sep}`)[0] ?? it,
   );
   if (projects.some((project) => isWithin(folder, project))) return NPX_COMMAND;
-  const full = shellQuote(isLink && !isByNpx ? script : join(program, 'bin', 'conclave.js'));
+  const full = shellQuote(isLink && !isRunByNpx ? script : join(program, 'bin', 'conclave.js'));
   return PLAIN_TEXT.test(full) ? full : NPX_COMMAND;
 }
 
@@ -207,11 +212,11 @@ export function coloursFor(
   return wanted ? (style, text) => styleText(style, text, { validateStream: false }) : withoutColours;
 }
 
-/** Formats a table with aligned columns, headings first. Columns listed in `numbers` are right-aligned. Pure. */
+/** Formats a table with aligned columns, headings first. Numeric columns are right-aligned. Pure. */
 export function alignTable(
   headings: readonly string[],
   rows: readonly (readonly string[])[],
-  numbers: ReadonlySet<string>,
+  numericColumns: ReadonlySet<string>,
 ): readonly string[] {
   const widths = headings.map((heading, column) =>
     rows.reduce((width, row) => Math.max(width, row[column]?.length ?? 0), heading.length),
@@ -219,7 +224,7 @@ export function alignTable(
   const lineOf = (cells: readonly string[]): string =>
     cells
       .map((cell, column) =>
-        numbers.has(headings[column] ?? '')
+        numericColumns.has(headings[column] ?? '')
           ? cell.padStart(widths[column] ?? 0)
           : cell.padEnd(widths[column] ?? 0),
       )
@@ -236,7 +241,7 @@ const UNITS = [
 
 /** Formats a size, as in `12.3 MB`. */
 export function formatSize(bytes: number): string {
-  const [unit, size] = UNITS.find(([, least]) => bytes >= least) ?? ['bytes', 1];
+  const [unit, size] = UNITS.find(([, minBytes]) => bytes >= minBytes) ?? ['bytes', 1];
   return `${(bytes / size).toLocaleString('en', { maximumFractionDigits: 1 })} ${unit}`;
 }
 
@@ -248,9 +253,9 @@ export function formatTime(ms: number): string {
 /** Describes the contents of a saved chat, as the end of a sentence. */
 export function describeChat({ machine, atMs }: SavedChat): string {
   const { accounts, messages } = machine.counts();
-  const counts = `${countWords(accounts, 'account')} and ${countWords(messages, 'message')}`;
+  const counts = `${pluralize(accounts, 'account')} and ${pluralize(messages, 'message')}`;
   return atMs === null ? counts : `${counts}, as of ${formatTime(atMs)}`;
 }
 
-const countWords = (count: number, what: string): string =>
-  `${count.toLocaleString('en')} ${what}${count === 1 ? '' : 's'}`;
+const pluralize = (count: number, noun: string): string =>
+  `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;

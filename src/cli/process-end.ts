@@ -1,3 +1,8 @@
+/*
+ * How the process ends: stop signals, `nohup`, the exit of a parent npm process, and an exit that cannot
+ * hang.
+ */
+
 import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { performance } from 'node:perf_hooks';
@@ -27,19 +32,19 @@ export async function endProcess(exitCode: number): Promise<never> {
 }
 
 /** Resolves when the stream is flushed, its reader is gone, or the timeout expires. */
-async function untilWritten(stream: Writable, withinMs: number): Promise<void> {
+async function untilWritten(stream: Writable, timeoutMs: number): Promise<void> {
   if (stream.writableLength === 0 || !stream.writable) return;
   const written = new Promise<void>((resolve) => {
     // Write callbacks run in order, even after errors, so this one runs last.
     stream.write('', () => resolve());
   });
-  await Promise.race([written, sleep(withinMs)]);
+  await Promise.race([written, sleep(timeoutMs)]);
 }
 
 async function threadPoolDrains(): Promise<boolean> {
-  const givesUpAt = performance.now() + TIMEOUT_MS;
+  const deadlineMs = performance.now() + TIMEOUT_MS;
   while (process.getActiveResourcesInfo().some((resource) => THREADED.has(resource))) {
-    if (performance.now() > givesUpAt) return false;
+    if (performance.now() > deadlineMs) return false;
     await sleep(POLL_EVERY_MS);
   }
   return true;
@@ -173,10 +178,11 @@ function commandLineOf(pid: number): readonly string[] {
 }
 
 /**
- * The time limit for a clean shutdown, which is below the kill timeout of supervisors. Its steps take at most:
+ * The time limit for a clean shutdown, which is below the kill timeout of supervisors. Its steps take at
+ * most:
  * - 1 s to transfer leadership (3 s where elections are slow)
  * - 2 s to close connections, and 2 s more for those that do not read
- * - 1 s each to retry the transfer, to settle, and to send the farewell
+ * - 1 s each to retry the transfer, to finish pending commands, and to record the shutdown
  */
 export const STOP_WITHIN_MS = 8_000;
 
@@ -186,13 +192,13 @@ export const STOP_WITHIN_MS = 8_000;
  */
 export async function stopInTime(
   stop: Promise<void>,
-  withinMs: number = STOP_WITHIN_MS,
+  timeoutMs: number = STOP_WITHIN_MS,
 ): Promise<'in-order' | 'out-of-time'> {
   const cancelTimeout = new AbortController();
   try {
     return await Promise.race([
       stop.then(() => 'in-order' as const),
-      sleep(withinMs, 'out-of-time' as const, { signal: cancelTimeout.signal }),
+      sleep(timeoutMs, 'out-of-time' as const, { signal: cancelTimeout.signal }),
     ]);
   } finally {
     cancelTimeout.abort();

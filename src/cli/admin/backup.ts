@@ -1,3 +1,8 @@
+/*
+ * `conclave backup` downloads a snapshot of the chat from one node, and saves the uploaded files in a folder
+ * next to it.
+ */
+
 import { createReadStream, createWriteStream, existsSync, rmSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { createHash } from 'node:crypto';
@@ -30,15 +35,15 @@ const TIMEOUT_MS = 120_000;
  */
 export async function backupCommand(file: string, options: BackupOptions): Promise<number> {
   if (options.verify === true) return verify(file);
-  await refuseOtherFile(file);
+  await refuseToOverwrite(file);
   const credentials = operatorCredentials(options);
   const failures: string[] = [];
-  for (const at of await backupSources(options, credentials)) {
-    const saved = await saveFrom(at, resolve(file), credentials);
+  for (const address of await backupSources(options, credentials)) {
+    const saved = await downloadBackup(address, resolve(file), credentials);
     if (typeof saved !== 'string') {
       for (const failure of failures) printError(`warning: ${failure}`);
       const shown = shellPath(resolve(file), process.cwd());
-      const files = await backupFiles(at, resolve(file), credentials);
+      const files = await backupFiles(address, resolve(file), credentials);
       printLines(
         `Saved the whole chat to ${shown} (${formatSize(saved.bytes)}).`,
         `To verify it:   npx --no conclave backup --verify ${shown}`,
@@ -60,28 +65,32 @@ export async function backupCommand(file: string, options: BackupOptions): Promi
  * Downloads a backup from the node at this address. Returns the saved snapshot, or an error message.
  * @throws {CliError} if the local file cannot be written, because another node would not help.
  */
-async function saveFrom(
-  at: string,
+async function downloadBackup(
+  address: string,
   file: string,
   credentials: readonly Credentials[],
 ): Promise<StoredSnapshot | string> {
   const partFile = `${file}.part`;
-  const problems: NodeJS.ErrnoException[] = [];
+  const streamErrors: NodeJS.ErrnoException[] = [];
   try {
     // Only the owner may read the file, because it holds everything that people wrote.
-    const into = (): Writable =>
-      createWriteStream(partFile, { mode: 0o600 }).on('error', (error) => problems.push(error));
-    const reply = await requestHttp(at, '/backup', { timeoutMs: TIMEOUT_MS, credentials, into });
-    if (reply.status !== 200) return `${at} refused the backup: ${messageIn(reply.json())}`;
+    const openDestination = (): Writable =>
+      createWriteStream(partFile, { mode: 0o600 }).on('error', (error) => streamErrors.push(error));
+    const reply = await requestHttp(address, '/backup', {
+      timeoutMs: TIMEOUT_MS,
+      credentials,
+      into: openDestination,
+    });
+    if (reply.status !== 200) return `${address} refused the backup: ${refusalMessage(reply.json())}`;
     const stored = await verifyFile(partFile);
-    if (typeof stored === 'string') return `${at} sent a damaged backup: ${stored}.`;
+    if (typeof stored === 'string') return `${address} sent a damaged backup: ${stored}.`;
     publishFile(partFile, file);
     return stored;
   } catch (error) {
     // A broken connection also destroys the stream, but only a failed write names a system call on the file.
-    const problem = problems.find(({ syscall }) => /^(open|writev?|close)$/.test(syscall ?? ''));
+    const problem = streamErrors.find(({ syscall }) => /^(open|writev?|close)$/.test(syscall ?? ''));
     if (problem !== undefined) throw new CliError(writeErrorText(file, problem), { cause: problem });
-    if (error instanceof RequestError) return `${at} ${error.message}.`;
+    if (error instanceof RequestError) return `${address} ${error.message}.`;
     throw error;
   } finally {
     discard(partFile);
@@ -109,7 +118,7 @@ async function verify(file: string): Promise<number> {
 }
 
 /** Refuses to overwrite any file except an earlier backup. */
-async function refuseOtherFile(file: string): Promise<void> {
+async function refuseToOverwrite(file: string): Promise<void> {
   if (!existsSync(dirname(resolve(file))))
     throw new CliError(`the folder ${dirname(resolve(file))} does not exist. Create it first.`);
   if (!existsSync(file) || typeof (await verifyFile(file)) !== 'string') return;
@@ -128,8 +137,8 @@ async function backupSources(
     .toSorted((a, b) => sourcePenalty(a) - sourcePenalty(b))
     .map(({ node }) => members.find(({ id }) => id === node)?.http ?? '')
     .filter((http) => http !== '');
-  const named = options.ask === undefined ? [] : [options.ask];
-  const all = [...new Set([...named, ...addresses])];
+  const fromAskOption = options.ask === undefined ? [] : [options.ask];
+  const all = [...new Set([...fromAskOption, ...addresses])];
   if (all.length > 0) return all;
   throw new CliError(
     'nothing was saved: no member of a cluster responds. Start the nodes. If most are permanently lost, see "npx --no conclave recover --help".',
@@ -141,7 +150,7 @@ function sourcePenalty({ diskFull, folderGone, role }: NodeStatus): number {
   return (diskFull || folderGone ? 2 : 0) + (role === 'leader' ? 1 : 0);
 }
 
-function messageIn(answer: unknown): string {
+function refusalMessage(answer: unknown): string {
   const { message } = (answer ?? {}) as { message?: unknown };
   return typeof message === 'string' ? message.replace(/^Nothing was saved: /, '') : 'it gave no reason.';
 }
@@ -156,15 +165,15 @@ export const backupFilesFolder = (backup: string): string => `${backup}.files`;
  * twice. Files that are no longer in the chat are removed from the folder.
  */
 export async function backupFiles(
-  at: string,
+  address: string,
   backup: string,
   credentials: readonly Credentials[],
 ): Promise<RestoredFiles & { readonly bytes: number }> {
-  const files = await listFrom(at, credentials);
+  const files = await fetchFileList(address, credentials);
   const folder = backupFilesFolder(backup);
   const existing = await readdir(folder).catch(() => []);
   if (files.length > 0) await mkdir(folder, { recursive: true, mode: 0o700 });
-  const others = await siblings(folder);
+  const others = await otherBackupFolders(folder);
   const missing: string[] = [];
   let bytes = 0;
   for (const file of files) {
@@ -173,7 +182,7 @@ export async function backupFiles(
     if (
       (await sizeOf(target)) === file.bytes ||
       (await reuseFrom(others, file, target)) ||
-      (await fetchFile(at, file, target, credentials))
+      (await fetchFile(address, file, target, credentials))
     )
       bytes += file.bytes;
     else missing.push(file.name);
@@ -187,10 +196,13 @@ export async function backupFiles(
  * Fetches the list of uploaded files.
  * @throws {CliError} on failure, before anything is removed, so an earlier backup keeps its files.
  */
-async function listFrom(at: string, credentials: readonly Credentials[]): Promise<readonly NamedFile[]> {
+async function fetchFileList(
+  address: string,
+  credentials: readonly Credentials[],
+): Promise<readonly NamedFile[]> {
   let why: string;
   try {
-    const reply = await requestHttp(at, '/files', { timeoutMs: FILE_TIMEOUT_MS, credentials });
+    const reply = await requestHttp(address, '/files', { timeoutMs: FILE_TIMEOUT_MS, credentials });
     if (reply.status === 200) return reply.exactJson() as readonly NamedFile[];
     // Older versions have no file uploads.
     if (reply.status === 404) return [];
@@ -199,11 +211,11 @@ async function listFrom(at: string, credentials: readonly Credentials[]): Promis
     if (!(error instanceof RequestError)) throw error;
     why = error.message;
   }
-  throw new CliError(`the messages were saved, but their files were not: ${at} ${why}. Try again.`);
+  throw new CliError(`the messages were saved, but their files were not: ${address} ${why}. Try again.`);
 }
 
 /** Returns the `.files` folders of the other backups in the same directory. */
-async function siblings(folder: string): Promise<readonly string[]> {
+async function otherBackupFolders(folder: string): Promise<readonly string[]> {
   const parentFolder = dirname(folder);
   const names = await readdir(parentFolder);
   return names
@@ -211,6 +223,7 @@ async function siblings(folder: string): Promise<readonly string[]> {
     .map((name) => join(parentFolder, name));
 }
 
+/** Links or copies the file from another backup's folder. Returns whether one had it. */
 async function reuseFrom(others: readonly string[], { id, bytes }: NamedFile, to: string): Promise<boolean> {
   for (const other of others) {
     if ((await sizeOf(join(other, id))) !== bytes) continue;
@@ -220,16 +233,21 @@ async function reuseFrom(others: readonly string[], { id, bytes }: NamedFile, to
   return false;
 }
 
+/** Downloads an uploaded file and verifies its checksum. Returns whether it was saved. */
 async function fetchFile(
-  at: string,
+  address: string,
   file: NamedFile,
   to: string,
   credentials: readonly Credentials[],
 ): Promise<boolean> {
   const partFile = `${to}.part`;
   try {
-    const into = (): Writable => createWriteStream(partFile, { mode: 0o600 });
-    const { status } = await requestHttp(at, pathOf(file), { timeoutMs: FILE_TIMEOUT_MS, credentials, into });
+    const openDestination = (): Writable => createWriteStream(partFile, { mode: 0o600 });
+    const { status } = await requestHttp(address, pathOf(file), {
+      timeoutMs: FILE_TIMEOUT_MS,
+      credentials,
+      into: openDestination,
+    });
     if (status !== 200 || (await checksumOf(partFile)) !== file.checksum) return false;
     publishFile(partFile, to);
     return true;
@@ -248,13 +266,13 @@ async function checksumOf(file: string): Promise<string> {
 
 /** Returns lines that report the included and missing files; none if there are no files. */
 export function describeFiles({ copied, missing, problem }: RestoredFiles): readonly string[] {
-  const found = copied === 0 ? [] : [`It includes ${copied} ${copied === 1 ? 'file' : 'files'}.`];
-  if (missing.length === 0) return found;
+  const included = copied === 0 ? [] : [`It includes ${copied} ${copied === 1 ? 'file' : 'files'}.`];
+  if (missing.length === 0) return included;
   // File names are user input.
   const names = missing.slice(0, 5).map(visibleText).join(', ');
   const others = missing.length > 5 ? ` and ${missing.length - 5} more` : '';
   return [
-    ...found,
+    ...included,
     `Missing files: ${names}${others}${problem === null ? '' : ` (${problem})`}. Their messages are intact.`,
   ];
 }

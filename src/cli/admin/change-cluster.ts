@@ -61,7 +61,11 @@ export async function listMembers(options: ClusterOptions & { readonly json?: bo
 
 /** `conclave members add ID`: adds a node, which may be started before or afterwards. */
 export function addMember(id: string, options: NewNodeOptions): Promise<number> {
-  return runRequest(options, { method: 'POST', path: '/members', body: bodyOf(checkedNodeId(id), options) });
+  return runRequest(options, {
+    method: 'POST',
+    path: '/members',
+    body: newNodeBody(checkedNodeId(id), options),
+  });
 }
 
 /** `conclave members remove ID`. */
@@ -72,11 +76,14 @@ export function removeMember(id: string, options: ClusterOptions): Promise<numbe
 /** `conclave members replace OLD NEW`: adds the new node, and removes the old one once the new one is a voter. */
 export function replaceMember(old: string, id: string, options: NewNodeOptions): Promise<number> {
   const path = `/members/${checkedNodeId(old)}/replace`;
-  return runRequest(options, { method: 'POST', path, body: bodyOf(checkedNodeId(id), options) });
+  return runRequest(options, { method: 'POST', path, body: newNodeBody(checkedNodeId(id), options) });
 }
 
-/** @throws {CliError} if an address is neither given nor configured. */
-function bodyOf(id: string, options: NewNodeOptions): Readonly<Record<string, string>> {
+/**
+ * Returns the request body for a new node: its ID and addresses.
+ * @throws {CliError} if an address is neither given nor configured.
+ */
+function newNodeBody(id: string, options: NewNodeOptions): Readonly<Record<string, string>> {
   const given = [options.peer, options.client, options.http];
   const configured = given.includes(undefined) ? configuredNode(id, options) : undefined;
   const addressOf = (kind: 'peer' | 'client' | 'http'): string => {
@@ -95,8 +102,8 @@ function configuredNode(id: string, { config }: ClusterOptions): NodeConfig | un
 }
 
 const HEADINGS = ['ID', 'ROLE', 'STANDING', 'MATCH', 'FOLDER', 'PEER', 'CLIENT', 'HTTP', 'NOTE'];
-const NUMBERS = new Set(['MATCH']);
-const FOLDER_LETTERS = 8;
+const NUMERIC_COLUMNS = new Set(['MATCH']);
+const FOLDER_ID_LENGTH = 8;
 
 /** Renders a table of the members in the log, with the status that each one reports. Pure. */
 export function renderMembers(
@@ -106,8 +113,8 @@ export function renderMembers(
 ): string {
   const [head = '', ...body] = alignTable(
     HEADINGS,
-    members.map((member) => cellsOf(member, answers)),
-    NUMBERS,
+    members.map((member) => memberRow(member, answers)),
+    NUMERIC_COLUMNS,
   );
   const isDown = (index: number): boolean => statusIfUp(members[index]?.id, answers) === undefined;
   return [paint('bold', head), ...body.map((line, index) => paint(isDown(index) ? 'red' : 'dim', line))].join(
@@ -115,14 +122,14 @@ export function renderMembers(
   );
 }
 
-function cellsOf(member: MemberStatus, answers: readonly NodeAnswer[]): readonly string[] {
+function memberRow(member: MemberStatus, answers: readonly NodeAnswer[]): readonly string[] {
   const orDash = (text: string): string => (text === '' ? '-' : text);
   return [
     member.id,
     member.role,
     statusIfUp(member.id, answers)?.standing ?? 'down',
-    matchOf(member.id, answers),
-    orDash(member.folderId.slice(0, FOLDER_LETTERS)),
+    matchIndexText(member.id, answers),
+    orDash(member.folderId.slice(0, FOLDER_ID_LENGTH)),
     orDash(member.peer),
     orDash(member.client),
     orDash(member.http),
@@ -131,7 +138,7 @@ function cellsOf(member: MemberStatus, answers: readonly NodeAnswer[]): readonly
 }
 
 /** Returns a member's match index according to the leader. For the leader itself, returns its durable index. */
-function matchOf(id: string, answers: readonly NodeAnswer[]): string {
+function matchIndexText(id: string, answers: readonly NodeAnswer[]): string {
   const leader = leaderOf(answers);
   if (leader === undefined) return '-';
   const match =
@@ -178,12 +185,12 @@ export async function upgradeCommand(options: ClusterOptions): Promise<number> {
 }
 
 const SHARE_POLL_MS = 100;
-const SHARE_WITHIN_MS = 5_000;
+const SHARE_TIMEOUT_MS = 5_000;
 
 /** Waits until the leader has copied its shared settings into the log, so that `conclave settings` works as the next command. */
 async function untilSettingsShared(cluster: ClusterAnswers): Promise<void> {
   const hasShared = ({ settings }: SettingsReport): boolean => Object.hasOwn(Object(settings), 'shared');
-  const endMs = performance.now() + SHARE_WITHIN_MS;
+  const endMs = performance.now() + SHARE_TIMEOUT_MS;
   while (performance.now() < endMs && !(await settingsOfNodes(cluster, null)).every(hasShared))
     await sleep(SHARE_POLL_MS);
 }
@@ -200,11 +207,11 @@ function refuseDifferentFiles(reports: readonly SettingsReport[]): void {
 /** Returns the steps needed before an upgrade: start or remove nodes that are down, and update nodes with older versions. Pure. */
 export function stepsBeforeUpgrade(answers: readonly NodeAnswer[]): readonly string[] {
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
-  const readable = Math.max(...up.map(({ versions }) => versions.highestReadable));
+  const newestFormat = Math.max(...up.map(({ versions }) => versions.highestReadable));
   return answers.flatMap((answer) => {
     const { node } = answer;
     if (answer.kind === 'up')
-      return answer.status.versions.highestReadable < readable
+      return answer.status.versions.highestReadable < newestFormat
         ? [
             `Install the new version on the machine of ${node}, then restart the node: ${commandToRestart(node, up)}`,
           ]

@@ -29,10 +29,13 @@ import { programFile } from '../../config/folders.ts';
 import { joinWithAnd } from '../../base/in-words.ts';
 
 /*
- * `conclave secret` manages the cluster's shared secret. `conclave keys` manages the operator keys that are derived from it.
- * In the secret file, `plainPeers` is `taken` while nodes without a secret may still connect, and `refused` afterwards.
+ * `conclave secret` manages the cluster's shared secret. `conclave keys` manages the operator keys that are
+ * derived from it.
+ *
+ * In the secret file, `plainPeers` is `taken` (meaning accepted) while nodes without a secret may still
+ * connect, and `refused` afterwards.
  */
-const ABOUT =
+const KEY_FILE_DESCRIPTION =
   'An operator key for a Conclave cluster. Anyone who has this file can administer the cluster remotely. To use it, set CONCLAVE_KEY to its path.';
 
 /** `conclave keys`: lists the operators who have a key. */
@@ -69,7 +72,7 @@ export async function addKey(name: string, options: SecretOptions): Promise<numb
   if (existsSync(file)) throw new CliError(`${file} already exists. Move it away and try again.`);
   const addresses = await memberAddresses(config);
   const nodes = addresses.filter(({ http }) => http.port !== 0).map(({ http }) => formatAddress(http));
-  const contents = { about: ABOUT, identity, key: key.toString('base64url'), nodes };
+  const contents = { about: KEY_FILE_DESCRIPTION, identity, key: key.toString('base64url'), nodes };
   replaceFile(file, `${JSON.stringify(contents, null, 2)}\n`);
   saveOperators(local, addresses, [...keys.operators, operator], `Created ${name}'s key in ${file}.`, [
     `Send the key to ${name} over a secure channel. To use it:`,
@@ -95,7 +98,7 @@ function saveOperators(
   nodes: readonly MemberAddresses[],
   operators: readonly Operator[],
   summary: string,
-  ...next: readonly Parameters<typeof steps>[0][number][]
+  ...next: readonly Step[]
 ): void {
   writeSecretFile(file, { ...keys, operators });
   const copies = copyCommands(nodes, [file]);
@@ -105,6 +108,7 @@ function saveOperators(
   printLines(lines.join('\n').trimEnd());
 }
 
+type Step = readonly [sentence: string, commands: readonly string[]];
 export interface SecretOptions {
   readonly config?: string;
   /** For `finish`: the comma-separated nodes that need not respond. */
@@ -260,29 +264,29 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
   );
 }
 
-/** How often the status is requested. Each attempt times out after a second. */
-const TRIES = 10;
+/** The number of status requests before giving up. Each times out after a second. */
+const MAX_ATTEMPTS = 10;
 
 /** Fetches the nodes' status, and retries while a node times out, because it may be running with the old secret. */
 async function queryWithRetries(
   { file }: ClusterConfig,
   without: readonly string[],
 ): Promise<readonly NodeAnswer[]> {
-  for (let tried = 1; ; tried += 1) {
+  for (let attempt = 1; ; attempt += 1) {
     const { answers } = await queryCluster({ config: file });
-    const silent = answers
+    const timedOut = answers
       .filter((it) => isTimedOut(it) && !without.includes(it.node))
       .map(({ node }) => node);
-    if (silent.length === 0) return answers;
-    if (tried === TRIES)
+    if (timedOut.length === 0) return answers;
+    if (attempt === MAX_ATTEMPTS)
       throw new CliError(
-        `${joinWithAnd(silent)} did not respond in time. A node that still has the old secret would be cut off, so try again. If the machine is down, run: npx --no conclave secret finish --without ${[...without, ...silent].join()}`,
+        `${joinWithAnd(timedOut)} did not respond in time. A node that still has the old secret would be cut off, so try again. If the machine is down, run: npx --no conclave secret finish --without ${[...without, ...timedOut].join()}`,
       );
   }
 }
 
-/** Formats numbered steps, each a sentence followed by its commands. */
-export function steps(all: readonly (readonly [string, readonly string[]])[]): readonly string[] {
+/** Formats numbered steps. Steps without commands are left out. */
+export function steps(all: readonly Step[]): readonly string[] {
   const withCommands = all.filter(([, commands]) => commands.length > 0);
   const isOne = withCommands.length === 1;
   return withCommands
@@ -308,16 +312,23 @@ interface LocalKeys {
  */
 function loadLocalConfig(option: string | undefined): ClusterConfig {
   const file = configFilePath(option, process.cwd());
-  if (option === undefined && file === programFile('cluster.config.json') && !isIn(process.cwd(), file))
+  if (
+    option === undefined &&
+    file === programFile('cluster.config.json') &&
+    !isDirectlyIn(process.cwd(), file)
+  )
     throw new CliError(
       'there is no cluster.config.json in this folder. Run this on a machine of the cluster, in its configuration folder or with --config FILE.',
     );
   return loadConfig(file);
 }
 
-const isIn = (folder: string, file: string): boolean => existsSync(file) && dirname(file) === folder;
+const isDirectlyIn = (folder: string, file: string): boolean => existsSync(file) && dirname(file) === folder;
 
-/** @throws {CliError} if the cluster has no secret, {ConfigError} if its file cannot be used. */
+/**
+ * Loads the configuration and its secret file.
+ * @throws {CliError} if the cluster has no secret, {ConfigError} if its file cannot be used.
+ */
 function loadLocalKeys(option: string | undefined): LocalKeys {
   const config = loadLocalConfig(option);
   const { secretFile = null } = config;
@@ -348,7 +359,7 @@ export function copyCommands(nodes: readonly MemberAddresses[], files: readonly 
   const hosts = new Set(nodes.map(({ peer }) => peer.host).filter((host) => !isThisMachine(host)));
   const paths = files.map((file) => shellPath(file, process.cwd())).join(' ');
   const folder = dirname(files[0] ?? '.');
-  if (!files.some(isOfAnotherUser))
+  if (!files.some(isOwnedByAnotherUser))
     return [...hosts].map(
       (host) =>
         `scp ${files.some(isFolder) ? '-rp' : '-p'} ${paths} ${formatHost(host)}:${shellQuote(`${folder}/`)}`,
@@ -363,5 +374,5 @@ export function copyCommands(nodes: readonly MemberAddresses[], files: readonly 
 const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
 /** Whether root is copying another user's file. `scp` would make root its owner, and the node could not read it. */
-const isOfAnotherUser = (file: string): boolean =>
+const isOwnedByAnotherUser = (file: string): boolean =>
   existsSync(file) && process.getuid?.() === 0 && statSync(file).uid !== 0;

@@ -13,12 +13,15 @@ export interface LimitsOptions extends ClusterOptions {
 
 type Limits = Readonly<Record<string, number>>;
 
-const CHANGE = /^([A-Za-z]+)=(-?[0-9]{1,9})$/;
-const KEEP = 'history=keep';
+const CHANGE_PATTERN = /^([A-Za-z]+)=(-?[0-9]{1,9})$/;
+const KEEP_HISTORY_ARGUMENT = 'history=keep';
 const TIMEOUT_MS = 10_000;
 
-/** The limits that delete data. Each describes what it deletes, given the node's count. */
-const DELETES: Readonly<Record<string, (count: (noun: string) => string) => string>> = {
+/**
+ * The limits that delete data when they are lowered. Each function describes what would be deleted. `count`
+ * formats the node's estimate with a noun, as in "about 20 messages".
+ */
+const DELETION_TEXTS: Readonly<Record<string, (count: (noun: string) => string) => string>> = {
   historyDays: (count) =>
     `${count('message')} now, and others as they reach that age. Pinned and undelivered messages stay. The age of imported messages counts from the import`,
   historyLines: (count) =>
@@ -33,26 +36,29 @@ const DELETES: Readonly<Record<string, (count: (noun: string) => string) => stri
 /** `conclave limits`: prints the limits, or changes them for the whole cluster. */
 export async function limitsCommand(changes: readonly string[], options: LimitsOptions): Promise<number> {
   if (changes.length === 0) return showLimits(options);
-  const given = Object.fromEntries(changes.filter((text) => text !== KEEP).map(parseChange));
+  const given = Object.fromEntries(changes.filter((text) => text !== KEEP_HISTORY_ARGUMENT).map(parseChange));
   const cluster = await queryCluster(options, operatorCredentials(options));
   const http = pickNodeAddress(cluster.answers, cluster.members);
   if (http === null) throw new CliError(`nothing was done: ${noNodeReason(cluster.answers)}.`);
-  const before = await limitsInForce(http, cluster);
-  if (typeof before === 'string' && changes.includes(KEEP)) throw new CliError(before);
+  const before = await fetchLimits(http, cluster);
+  if (typeof before === 'string' && changes.includes(KEEP_HISTORY_ARGUMENT)) throw new CliError(before);
   if (typeof before === 'string') return fail(before);
-  const body = { ...(changes.includes(KEEP) && keepChanges(before)), ...given };
+  const body = { ...(changes.includes(KEEP_HISTORY_ARGUMENT) && keepChanges(before)), ...given };
   const request = { method: 'POST', path: '/limits', body } as const;
-  const lowered = Object.entries(DELETES).filter(([name]) => Number(body[name]) < Number(before[name]));
+  const lowered = Object.entries(DELETION_TEXTS).filter(
+    ([name]) => Number(body[name]) < Number(before[name]),
+  );
   if (lowered.length === 0) return runRequest(options, request);
 
+  // A dry run counts what the lower limits would delete, so that the operator can confirm it.
   const dryRun = { ...request, body: { ...body, dryRun: true } };
   const reply = await sendAdminRequest(http, dryRun, cluster.credentials);
   // Nodes before 0.6.1 reject the unknown key, and change nothing.
   if (reply.code !== 'done' && !reply.message.includes('"dryRun"')) return fail(reply.message);
   const { deletes = {} } = reply as { readonly deletes?: Limits };
-  for (const [name, what] of lowered)
+  for (const [name, describe] of lowered)
     printLines(
-      `Lowering ${name} from ${before[name]} to ${body[name]} deletes ${what((noun) => countText(deletes[name], noun))}.`,
+      `Lowering ${name} from ${before[name]} to ${body[name]} deletes ${describe((noun) => countText(deletes[name], noun))}.`,
     );
   if (options.yes !== true && !(await isConfirmed())) return fail('nothing was changed.');
   const exitCode = await runRequest(options, request);
@@ -67,7 +73,9 @@ function countText(count: number | undefined, noun: string): string {
   return count === 0 ? `no ${noun}s` : `about ${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
 }
 
-/** Asks on a terminal. Without one, the answer is yes, so that scripts keep working. */
+/**
+ * Prompts for confirmation on a terminal. Without a terminal it returns true, so that scripts keep working.
+ */
 async function isConfirmed(): Promise<boolean> {
   if (!process.stdin.isTTY || !process.stdout.isTTY) return true;
   process.stdout.write('Deleted data cannot be brought back. Continue? [y/N] ');
@@ -83,18 +91,18 @@ function fail(message: string): number {
 }
 
 function parseChange(text: string): readonly [string, number] {
-  const [, name, value] = CHANGE.exec(text) ?? [];
-  if (name === undefined) throw new CliError(`${text}: ${problemOf(text)}`);
+  const [, name, value] = CHANGE_PATTERN.exec(text) ?? [];
+  if (name === undefined) throw new CliError(`${text}: ${syntaxProblem(text)}`);
   return [name, Number(value)];
 }
 
-function problemOf(change: string): string {
+function syntaxProblem(change: string): string {
   const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(change) ?? [];
   if (name === undefined || name === 'history')
-    return `expected NAME=VALUE, such as historyDays=30 or ${KEEP}.`;
+    return `expected NAME=VALUE, such as historyDays=30 or ${KEEP_HISTORY_ARGUMENT}.`;
   if (isShared(name))
     return `this is a setting. To change it: npx --no conclave ${settingsArguments([[name, value]])}`;
-  return CHANGE.test(`${name}=0`)
+  return CHANGE_PATTERN.test(`${name}=0`)
     ? 'the value must be a whole number of at most 9 digits, without a unit.'
     : 'unknown limit. To list the limits: npx --no conclave limits';
 }
@@ -104,14 +112,14 @@ async function showLimits(options: ClusterOptions): Promise<number> {
   const http = pickNodeAddress(cluster.answers, cluster.members);
   if (http === null)
     throw new CliError('no member of a cluster responds. Check the nodes: npx --no conclave status');
-  const limits = await limitsInForce(http, cluster);
+  const limits = await fetchLimits(http, cluster);
   if (typeof limits === 'string') throw new CliError(limits);
   for (const [name, value] of Object.entries(limits)) process.stdout.write(`${name}=${value}\n`);
   return EXIT.ok;
 }
 
 /** Returns the limits, or the node's reason for refusing. */
-async function limitsInForce(http: string, { credentials }: ClusterAnswers): Promise<Limits | string> {
+async function fetchLimits(http: string, { credentials }: ClusterAnswers): Promise<Limits | string> {
   const reply = await requestHttp(http, '/limits', { method: 'GET', timeoutMs: TIMEOUT_MS, credentials });
   const limits = reply.json() as Limits;
   return reply.status === 200 ? limits : String(limits['message']);

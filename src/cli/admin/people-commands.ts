@@ -11,14 +11,15 @@ export type Finish = (command: Promise<number>) => Promise<void>;
 const loadPeopleModule = () => import('./people.ts');
 
 /**
- * Adds `conclave people` and its subcommands. `orders` are the operator commands, which are loaded only for this group. `withCluster` adds the
- * options for finding the cluster.
+ * Adds `conclave people` and its subcommands.
+ * @param withCluster adds the options for finding the cluster.
+ * @param operatorCommands their declarations, which the caller loads only if `people` is run.
  */
 export function addPeople(
   program: Command,
   finish: Finish,
   withCluster: (command: Command) => Command,
-  orders: readonly OrderKind[],
+  operatorCommands: readonly OrderKind[],
 ): void {
   const group = program
     .command('people')
@@ -33,7 +34,8 @@ export function addPeople(
   add('show', 'show the details of an account')
     .argument('<name>')
     .action(async (name: string, options) => finish((await loadPeopleModule()).showPerson(name, options)));
-  for (const order of orders) if (order.since <= NEWEST && order.words !== '') addOrder(order, add, finish);
+  for (const declaration of operatorCommands)
+    if (declaration.since <= NEWEST && declaration.words !== '') addOperatorCommand(declaration, add, finish);
   add('invitations', 'list valid invitations').action(async (options) =>
     finish((await loadPeopleModule()).showInvitations(options)),
   );
@@ -46,7 +48,7 @@ export function addPeople(
       finish(
         state === undefined
           ? (await loadPeopleModule()).showHooks(options)
-          : (await import('./people.ts')).turnHooks(state, options),
+          : (await loadPeopleModule()).turnHooks(state, options),
       ),
     );
   add('journal', 'show the audit log of operator actions')
@@ -54,15 +56,18 @@ export function addPeople(
     .action(async (options) => finish((await loadPeopleModule()).showJournal(options)));
 }
 
-/** Adds the subcommand for an order. Placeholders such as `<name>` or `[reason]` become arguments, and its other fields become options. */
-function addOrder(
-  order: OrderKind,
+/**
+ * Adds the subcommand for an operator command. Placeholders in its usage, such as `<name>` or `[reason]`,
+ * become arguments. Its other parameters become options.
+ */
+function addOperatorCommand(
+  declaration: OrderKind,
   add: (name: string, description: string) => Command,
   finish: Finish,
 ): void {
-  const [name = '', ...placeholders] = order.words.split(' ');
-  const { parameters = {} } = order;
-  const command = add(name, order.help);
+  const [name = '', ...placeholders] = declaration.words.split(' ');
+  const { parameters = {} } = declaration;
+  const command = add(name, declaration.help);
   const names = placeholders.map((placeholder) => placeholder.slice(1, -1));
   for (const [i, placeholder] of placeholders.entries()) {
     const name = names[i] ?? '';
@@ -74,7 +79,8 @@ function addOrder(
     );
   }
   for (const [option, { type, description }] of Object.entries(parameters)) {
-    const suffix = type === 'secret' ? '-file <file>' : type === 'number' ? ' <n>' : ' <text>';
+    const valueName = type === 'number' ? '<n>' : '<text>';
+    const suffix = type === 'secret' ? '-file <file>' : ` ${valueName}`;
     if (!names.includes(option)) command.option(`--${option}${suffix}`, description);
   }
   // A trailing reason needs no quotes, as in `ban spammer too loud`.
@@ -91,6 +97,6 @@ function addOrder(
           [names.at(-1) ?? '']: command.args.slice(names.length - 1).join(' '),
         }),
     };
-    await finish((await import('./people.ts')).runOrder(order, values, options));
+    await finish((await loadPeopleModule()).runOrder(declaration, values, options));
   });
 }

@@ -1,3 +1,8 @@
+/*
+ * The subcommands of `conclave people`, which manage accounts, invitations and webhooks through a node's
+ * admin API. people-commands.ts declares their arguments.
+ */
+
 import { readFileSync } from 'node:fs';
 import { CliError, EXIT, alignTable, printError, jsonLine, printLines } from '../output.ts';
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
@@ -14,32 +19,35 @@ import type { Credentials } from '../../secrets/cluster-keys.ts';
 import { requestHttp } from '../api/query-node.ts';
 
 /** Returns the HTTP path of an account. */
-const pathOf = (name: string): string => `/people/${encodeURIComponent(name)}`;
+const accountPath = (name: string): string => `/people/${encodeURIComponent(name)}`;
 
-type ShownPerson = ReturnType<typeof toApiUser>;
+type ApiUser = ReturnType<typeof toApiUser>;
 
 interface ListOptions extends ClusterOptions {
   readonly json?: boolean;
 }
 
 /** JSON output has the stored text unchanged. Other output is sanitized for a terminal. */
-const textsFor = ({ json }: ListOptions): 'for a terminal' | 'exact' =>
+const textMode = ({ json }: ListOptions): 'for a terminal' | 'exact' =>
   json === true ? 'exact' : 'for a terminal';
 
-const PAGE = 1_000;
-const NUMBERS = new Set(['LOGINS', 'KEPT', 'UNREAD', 'LEFT', 'NO']);
+const PAGE_SIZE = 1_000;
+const NUMERIC_COLUMNS = new Set(['LOGINS', 'KEPT', 'UNREAD', 'LEFT', 'NO']);
 
 /** `conclave people list`: prints all accounts, or those whose names contain a text. Each page is printed as it arrives. */
 export async function listPeople(name: string, options: ListOptions): Promise<number> {
   let after: number | null = 0;
   let isFirst = true;
   while (after !== null) {
-    const query = new URLSearchParams({ after: `${after}`, max: `${PAGE}`, name });
-    const page: { readonly people: readonly ShownPerson[]; readonly next: number | null } =
-      await readAsOperator(options, `/people?${query.toString()}`, textsFor(options));
+    const query = new URLSearchParams({ after: `${after}`, max: `${PAGE_SIZE}`, name });
+    const page: { readonly people: readonly ApiUser[]; readonly next: number | null } = await readAsOperator(
+      options,
+      `/people?${query.toString()}`,
+      textMode(options),
+    );
     after = page.next;
     if (options.json === true) print(page.people.map((person) => jsonLine(person)));
-    else if (page.people.length > 0 || isFirst) print(tableOf(page.people).slice(isFirst ? 0 : 1));
+    else if (page.people.length > 0 || isFirst) print(accountTable(page.people).slice(isFirst ? 0 : 1));
     isFirst = false;
   }
   return EXIT.ok;
@@ -47,7 +55,7 @@ export async function listPeople(name: string, options: ListOptions): Promise<nu
 
 /** `conclave people show`: prints the details of one account. */
 export async function showPerson(name: string, options: ClusterOptions): Promise<number> {
-  const person: ShownPerson = await readAsOperator(options, pathOf(name));
+  const person: ApiUser = await readAsOperator(options, accountPath(name));
   print(
     Object.entries(person).map(
       ([key, value]) => `${key}=${value === null ? '-' : visibleText(String(value))}`,
@@ -61,7 +69,7 @@ export async function showJournal(options: ListOptions): Promise<number> {
   const { journal } = await readAsOperator<{ readonly journal: readonly AuditEntry[] }>(
     options,
     '/journal',
-    textsFor(options),
+    textMode(options),
   );
   if (options.json === true) {
     print(journal.map((entry) => jsonLine(entry)));
@@ -74,10 +82,14 @@ export async function showJournal(options: ListOptions): Promise<number> {
     visibleText(subject),
     visibleText(note),
   ]);
-  print(alignTable(['TIME (UTC)', 'OPERATOR', 'DID', 'TO', 'NOTE'], rows, NUMBERS));
+  print(alignTable(['TIME (UTC)', 'OPERATOR', 'DID', 'TO', 'NOTE'], rows, NUMERIC_COLUMNS));
   return EXIT.ok;
 }
 
+/**
+ * The note for each relation of a webhook's creator to its room. `nobody-there` means that the creator is
+ * gone.
+ */
 const CREATOR_NOTES: Readonly<Record<WebhookSummary['madeBy'], string>> = {
   operator: '',
   member: '',
@@ -89,7 +101,7 @@ export async function showHooks(options: ListOptions): Promise<number> {
   const { webhooks } = await readAsOperator<{ readonly webhooks: readonly WebhookSummary[] }>(
     options,
     '/webhooks',
-    textsFor(options),
+    textMode(options),
   );
   if (options.json === true) {
     print(webhooks.map((webhook) => jsonLine(webhook)));
@@ -106,7 +118,7 @@ export async function showHooks(options: ListOptions): Promise<number> {
       .filter((note) => note !== '')
       .join('; '),
   ]);
-  print(alignTable(['ROOM', 'NAME', 'MADE BY', 'MADE', 'LAST USED', 'NOTE'], rows, NUMBERS));
+  print(alignTable(['ROOM', 'NAME', 'MADE BY', 'MADE', 'LAST USED', 'NOTE'], rows, NUMERIC_COLUMNS));
   return EXIT.ok;
 }
 
@@ -120,11 +132,11 @@ export async function showInvitations(options: ClusterOptions): Promise<number> 
     }[];
   }>(options, '/invitations');
   const rows = invitations.map(({ number, uses, note }) => [`${number}`, `${uses}`, visibleText(note)]);
-  print(alignTable(['NO', 'LEFT', 'NOTE'], rows, NUMBERS));
+  print(alignTable(['NO', 'LEFT', 'NOTE'], rows, NUMERIC_COLUMNS));
   return EXIT.ok;
 }
 
-function tableOf(people: readonly ShownPerson[]): readonly string[] {
+function accountTable(people: readonly ApiUser[]): readonly string[] {
   const rows = people.map((person) => [
     person.name,
     person.online ? 'online' : '',
@@ -138,7 +150,7 @@ function tableOf(people: readonly ShownPerson[]): readonly string[] {
   return alignTable(
     ['NAME', 'NOW', 'LOGINS', 'LAST LOGIN', 'PASSWORD', 'KEPT', 'UNREAD', 'NOTE'],
     rows,
-    NUMBERS,
+    NUMERIC_COLUMNS,
   );
 }
 
@@ -160,7 +172,7 @@ export async function turnHooks(state: 'on' | 'off', options: ClusterOptions): P
       ? webhooks.filter(isTurnedOffWithAll)
       : webhooks.filter(({ ban }) => ban === undefined || ban === RESTORED);
   for (const { name } of toChange) {
-    const path = `${pathOf(botOf(name))}/${state === 'on' ? 'unban' : 'ban'}`;
+    const path = `${accountPath(botOf(name))}/${state === 'on' ? 'unban' : 'ban'}`;
     const answer = await sendOrder(options, {
       method: 'POST',
       path,
@@ -188,22 +200,26 @@ export async function turnHooks(state: 'on' | 'off', options: ClusterOptions): P
 /** The values of a command's arguments and options, by name. */
 export type CommandArguments = Readonly<Record<string, string | undefined>>;
 
-/** Sends an order (an operator's command) to the cluster, and prints the result. @returns the exit code. */
+/**
+ * Sends an operator command to the cluster, and prints the result.
+ * @returns the exit code.
+ */
 export async function runOrder(
-  order: OrderKind,
+  declaration: OrderKind,
   values: CommandArguments,
   options: ClusterOptions,
 ): Promise<number> {
-  if (order.kind === 'export') return saveExport(values['name'] ?? '', options);
-  if (order.kind === 'registration' && values['registration'] === undefined) return showRegistration(options);
-  const request = requestOf(order, values);
-  return order.kind === 'clear'
+  if (declaration.kind === 'export') return printUserData(values['name'] ?? '', options);
+  if (declaration.kind === 'registration' && values['registration'] === undefined)
+    return showRegistration(options);
+  const request = buildRequest(declaration, values);
+  return declaration.kind === 'clear'
     ? clearMailbox(request, values, options)
     : printReply(await sendOrder(options, request));
 }
 
 /** Reads an external service's secret from a file. */
-function secretIn(file: string): string {
+function readSecret(file: string): string {
   try {
     return readFileSync(file, 'utf8').trim();
   } catch (error) {
@@ -211,12 +227,16 @@ function secretIn(file: string): string {
   }
 }
 
-/** Builds an order's HTTP request. The typed values fill the path's parameters and the body. */
-function requestOf({ method, path, parameters = {} }: OrderKind, values: CommandArguments): AdminRequest {
+/**
+ * Builds the HTTP request for an operator command. The values from the command line fill the path's
+ * parameters and the body.
+ */
+function buildRequest({ method, path, parameters = {} }: OrderKind, values: CommandArguments): AdminRequest {
   const body = Object.entries(parameters).map(([name, { type }]) => {
     const value = values[type === 'secret' ? `${name}File` : name];
     if (value === undefined) return [name, value];
-    return [name, type === 'number' ? Number(value) : type === 'secret' ? secretIn(value) : value];
+    if (type === 'secret') return [name, readSecret(value)];
+    return [name, type === 'number' ? Number(value) : value];
   });
   return {
     method,
@@ -225,7 +245,7 @@ function requestOf({ method, path, parameters = {} }: OrderKind, values: Command
   };
 }
 
-/** Repeats the order until no messages are left, because each one removes only a limited number. */
+/** Repeats the `clear` command until no messages are left, because each run removes only a limited number. */
 async function clearMailbox(
   request: AdminRequest,
   { name, mail }: CommandArguments,
@@ -250,12 +270,12 @@ async function showRegistration(options: ClusterOptions): Promise<number> {
 }
 
 /** Prints all of one user's data, one JSON object per line. It is fetched in pages, because it may not fit into memory. */
-async function saveExport(name: string, options: ClusterOptions): Promise<number> {
+async function printUserData(name: string, options: ClusterOptions): Promise<number> {
   let after: number | null = 0;
   while (after !== null) {
     const page = await sendOrder(options, {
       method: 'POST',
-      path: `${pathOf(name)}/export`,
+      path: `${accountPath(name)}/export`,
       body: { after },
     });
     if (page.records === undefined) return printReply(page);
@@ -287,10 +307,13 @@ export async function reachableNodes(
 }
 
 /** A node's reply to a request about accounts. */
-type PeopleAnswer = AdminReply & { readonly count?: number } & Partial<ExportPage>;
+type PeopleReply = AdminReply & { readonly count?: number } & Partial<ExportPage>;
 
-/** Sends an order, which any node can run. Tries the nodes in turn, because a node may not trust this machine, or may run an older version. */
-export async function sendOrder(options: ClusterOptions, request: AdminRequest): Promise<PeopleAnswer> {
+/**
+ * Sends an operator command, which any node can run. Tries the nodes in turn, because a node may not trust
+ * this machine, or may run an older version.
+ */
+export async function sendOrder(options: ClusterOptions, request: AdminRequest): Promise<PeopleReply> {
   const credentials = operatorCredentials(options);
   const [first = '', ...others] = await reachableNodes(options, credentials);
   let answer = await sendAdminRequest(first, request, credentials);
@@ -308,7 +331,7 @@ const OLDER_VERSION =
 const isRouteMissing = ({ code }: { readonly code: string }): boolean => code === 'not-found';
 
 /** Prints a reply's message. @returns the exit code: 0 on success, else 1. */
-export function printReply({ code, message }: PeopleAnswer): number {
+export function printReply({ code, message }: PeopleReply): number {
   if (code === 'done') printLines(message);
   else printError(`conclave: ${message}`);
   return code === 'done' ? EXIT.ok : EXIT.failed;

@@ -1,3 +1,8 @@
+/*
+ * Two ways to create a new cluster from existing data. `conclave restore` starts from a backup.
+ * `conclave recover` starts from a surviving node's data folder, after a majority has lost its data.
+ */
+
 import { dirname, resolve } from 'node:path';
 import { existsSync, renameSync } from 'node:fs';
 import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts';
@@ -57,33 +62,34 @@ interface RestoreOptions extends StartOptions {
 export async function restoreCommand(file: string, options: RestoreOptions): Promise<number> {
   const folder = process.cwd();
   const config = configToStart(options, folder);
-  const founder = founderIn(config, options.node);
-  const localFolders = foldersHere(config);
+  const bootstrapNode = chooseBootstrapNode(config, options.node);
+  const localFolders = localNodeFolders(config);
   assertUnused(localFolders);
-  const taken = localFolders.filter(belongsToCluster);
-  if (taken.length > 0) {
-    const paths = taken.map(({ path }) => shellPath(path, folder)).join(' ');
+  const inCluster = localFolders.filter(belongsToCluster);
+  if (inCluster.length > 0) {
+    const paths = inCluster.map(({ path }) => shellPath(path, folder)).join(' ');
     throw new CliError(
       `this machine already has cluster data (${paths}). Move it away first, or restore to another folder with --data.`,
     );
   }
   const chat = await readBackup(file);
   const summary = describeChat(chat);
+  // A restored copy must not contact external services until an operator allows it.
   chat.machine.suspendIntegrations();
   const settings = mergeSharedSettings(chat.machine, config, options);
-  const outside = chat.machine.outside();
-  const undecided = outside === null ? null : suspendedWarning(outside.undecided);
+  const externalServices = chat.machine.outside();
+  const suspension = externalServices === null ? null : suspendedWarning(externalServices.undecided);
   for (const { path } of localFolders) renameToOld(path);
-  await createClusterFrom(chat, config, founder);
-  const saved = backupFilesFolder(resolve(file));
-  const files = await restoreFiles(chat, saved, nodeDataDir(config, founder), 'copied');
+  await createClusterFrom(chat, config, bootstrapNode);
+  const savedFilesFolder = backupFilesFolder(resolve(file));
+  const files = await restoreFiles(chat, savedFilesFolder, nodeDataDir(config, bootstrapNode), 'copied');
   printLines(
     `A new cluster is ready to start. It has ${summary}.`,
     ...describeFiles(files),
-    ...(undecided === null ? [] : [`It ${undecided}.`]),
+    ...(suspension === null ? [] : [`It ${suspension}.`]),
     ...settings,
     ...ACCESS_RIGHTS_REMINDER,
-    nextSteps(config, founder),
+    nextSteps(config, bootstrapNode),
   );
   const { answers } = await queryFromSeeds(
     config.nodes,
@@ -97,7 +103,10 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   return EXIT.ok;
 }
 
-/** Lets the file's shared settings win, as in any new cluster. Returns the report for the operator. */
+/**
+ * Overrides the backup's shared settings with those in the configuration file, as in any new cluster. Returns
+ * the lines to print.
+ */
 function mergeSharedSettings(
   machine: ChatMachine,
   config: ClusterConfig,
@@ -124,7 +133,10 @@ function mergeSharedSettings(
   ];
 }
 
-/** Lists the backup's values that the file has replaced, with the command that brings them back. */
+/**
+ * Lists the backup's settings that the configuration file has overridden, with the command that restores
+ * them.
+ */
 export function describeReplaced(
   replaced: ReturnType<typeof replacedBy>,
   config: ClusterConfig,
@@ -177,9 +189,9 @@ export interface RecoverOptions extends StartOptions {
 export async function recoverCommand(id: string | undefined, options: RecoverOptions): Promise<number> {
   const folder = process.cwd();
   const config = configToStart(options, folder);
-  if (id !== undefined) founderIn(config, id);
+  if (id !== undefined) chooseBootstrapNode(config, id);
   const configured = await queryLeaderlessNodes(config.nodes, options.config);
-  const localFolders = foldersHere(config);
+  const localFolders = localNodeFolders(config);
   assertUnused(localFolders);
   const found = await readLogEnds(localFolders);
   const { node, path } = chooseFolder(found, id, config);
@@ -193,7 +205,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
         `The data of ${other.node}, also on this machine, is ${isBefore(other.end, chat.applier.lastApplied) ? 'older' : 'just as recent'}.`,
       );
   }
-  const rivals = rivalsOf(
+  const survivors = rivalsOf(
     chat.members,
     [
       ...configured,
@@ -201,25 +213,25 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
     ],
     localFolders.map((other) => other.node),
   );
-  for (const rival of rivals) printLines(`${rival.node} ${rival.what}.`);
-  if (options.yes !== true || !areAllAbandoned(rivals, options.without)) {
+  for (const survivor of survivors) printLines(`${survivor.node} ${survivor.what}.`);
+  if (options.yes !== true || !areAllAbandoned(survivors, options.without)) {
     printLines(
       '',
       `Nothing was changed. If a majority of the nodes has permanently lost its data, create a new cluster from the data of ${node}:`,
-      `  ${commandFor(node, rivals, config, options)}`,
-      ...withoutFlagWarning(rivals),
+      `  ${confirmationCommand(node, survivors, config, options)}`,
+      ...withoutFlagWarning(survivors),
       'The old data folders are renamed, not deleted. On other machines, move the old data folders away before you start the nodes.',
     );
     return EXIT.failed;
   }
-  const renamed = localFolders.map((old) => ({ path: old.path, now: renameToOld(old.path) }));
+  const renamed = localFolders.map((old) => ({ path: old.path, newPath: renameToOld(old.path) }));
   await createClusterFrom(chat, config, node);
-  const old = renamed.find((it) => it.path === path)?.now ?? path;
+  const old = renamed.find((it) => it.path === path)?.newPath ?? path;
   const files = await restoreFiles(chat, filesFolder(old), path, 'linked');
   if (old !== path) adoptTree(path, old);
   printLines(
     '',
-    `A new cluster is ready to start with the data of ${node}. The old data is in ${renamed.map(({ now }) => shellPath(now, folder)).join(', ')}.`,
+    `A new cluster is ready to start with the data of ${node}. The old data is in ${renamed.map(({ newPath }) => shellPath(newPath, folder)).join(', ')}.`,
     ...describeFiles(files),
     nextSteps(config, node),
   );
@@ -266,24 +278,25 @@ function describeLoss({ atMs, problem }: FolderChat, { timings }: ClusterConfig)
 }
 
 /** Whether `--without` names every node that could continue the old cluster. */
-const areAllAbandoned = (rivals: readonly Rival[], without = ''): boolean => {
+const areAllAbandoned = (survivors: readonly Survivor[], without = ''): boolean => {
   const given = without.split(',').map((name) => name.trim());
-  return rivals.every(({ node }) => given.includes(node));
+  return survivors.every(({ node }) => given.includes(node));
 };
 
-function commandFor(
+function confirmationCommand(
   node: string,
-  rivals: readonly Rival[],
+  survivors: readonly Survivor[],
   config: ClusterConfig,
   options: RecoverOptions,
 ): string {
-  const without = rivals.length === 0 ? '' : ` --without ${rivals.map((rival) => rival.node).join(',')}`;
+  const without =
+    survivors.length === 0 ? '' : ` --without ${survivors.map((survivor) => survivor.node).join(',')}`;
   return `npx --no conclave recover ${node} --yes${without}${locationArguments(config, options)}`;
 }
 
-function withoutFlagWarning(rivals: readonly Rival[]): readonly string[] {
-  if (rivals.length === 0) return [];
-  const names = joinWithAnd(rivals.map(({ node }) => node));
+function withoutFlagWarning(survivors: readonly Survivor[]): readonly string[] {
+  if (survivors.length === 0) return [];
+  const names = joinWithAnd(survivors.map(({ node }) => node));
   return [
     `--without confirms that ${names} will never return with the old data. Check those machines first. If they are only unreachable, the old cluster ` +
       'keeps running next to the new one, and users are split between the two.',
@@ -292,11 +305,11 @@ function withoutFlagWarning(rivals: readonly Rival[]): readonly string[] {
 
 /** Returns the addresses of members that were not queried yet, because they joined later and are not in the local configuration. */
 const unqueriedMembers = (
-  asked: readonly NodeAnswer[],
+  queried: readonly NodeAnswer[],
   members: readonly ClusterMember[],
 ): readonly NodeAddress[] =>
   members
-    .filter(({ id }) => asked.every(({ node }) => node !== id))
+    .filter(({ id }) => queried.every(({ node }) => node !== id))
     .flatMap(({ id, http }) => {
       const address = parseAddress(http);
       return address === undefined ? [] : [{ id, http: address }];
@@ -319,7 +332,7 @@ async function queryLeaderlessNodes(
 }
 
 /** A voter of the old cluster that may still have its data, and so could keep the old cluster running next to the new one. */
-interface Rival {
+interface Survivor {
   readonly node: NodeId;
   /** The node's state, as the end of a sentence that begins with its name. */
   readonly what: string;
@@ -333,10 +346,10 @@ export function rivalsOf(
   members: readonly ClusterMember[],
   answers: readonly NodeAnswer[],
   localNodes: readonly NodeId[],
-): readonly Rival[] {
+): readonly Survivor[] {
   return members
     .filter(({ id, role }) => role === 'voter' && !localNodes.includes(id))
-    .flatMap(({ id, http }): readonly Rival[] => {
+    .flatMap(({ id, http }): readonly Survivor[] => {
       const answer = answers.find(({ node }) => node === id);
       if (answer?.kind === 'up') {
         const { standing, lastIndex } = answer.status;
@@ -345,13 +358,13 @@ export function rivalsOf(
           ? []
           : [{ node: id, what: `is still running, and its log ends at entry ${lastIndex}` }];
       }
-      if (isHere(parseAddress(http))) return [];
+      if (isLocalAddress(parseAddress(http))) return [];
       return [{ node: id, what: `does not answer (${answer?.why ?? 'its address is not known'})` }];
     });
 }
 
 /** Whether an address belongs to this machine. A local node that neither responds nor has a data folder is gone for good. */
-const isHere = (http: Address | undefined): boolean => http !== undefined && isThisMachine(http.host);
+const isLocalAddress = (http: Address | undefined): boolean => http !== undefined && isThisMachine(http.host);
 
 /** A node's data folder on this machine. */
 interface NodeFolder {
@@ -360,7 +373,7 @@ interface NodeFolder {
 }
 
 /** Returns the configured nodes' data folders that exist on this machine. */
-function foldersHere(config: ClusterConfig): readonly NodeFolder[] {
+function localNodeFolders(config: ClusterConfig): readonly NodeFolder[] {
   return config.nodes
     .map(({ id }) => ({ node: id, path: nodeDataDir(config, id) }))
     .filter(({ path }) => existsSync(path));
@@ -391,24 +404,24 @@ function renameToOld(path: string): string {
 }
 
 /** Returns the first node of the new cluster: the named one, or else the first configured node on this machine. */
-function founderIn(config: ClusterConfig, named: string | undefined): NodeId {
+function chooseBootstrapNode(config: ClusterConfig, requestedId: string | undefined): NodeId {
   const nodes = config.nodes.map(({ id }) => id).join(', ');
   const node =
-    named === undefined
+    requestedId === undefined
       ? config.nodes.find(({ peer }) => isThisMachine(peer.host))
-      : config.nodes.find(({ id }) => id === named);
+      : config.nodes.find(({ id }) => id === requestedId);
   if (node !== undefined) return node.id;
   const why =
-    named === undefined
+    requestedId === undefined
       ? `no node in ${config.file} is on this machine. Choose one of ${nodes} with --node`
-      : `unknown node ${named} in ${config.file} (nodes: ${nodes})`;
+      : `unknown node ${requestedId} in ${config.file} (nodes: ${nodes})`;
   throw new CliError(`${why}.`);
 }
 
 /** Returns the instructions for starting the new cluster. */
-function nextSteps(config: ClusterConfig, founder: NodeId): string {
-  const others = config.nodes.filter(({ id }) => id !== founder);
+function nextSteps(config: ClusterConfig, bootstrapNode: NodeId): string {
+  const others = config.nodes.filter(({ id }) => id !== bootstrapNode);
   if (others.every(({ peer }) => isThisMachine(peer.host))) return 'Now start the nodes as usual.';
   const names = joinWithAnd(others.map(({ id }) => id));
-  return `Now start ${founder} here. Then start ${names} with empty data folders, and they will copy everything from ${founder}. Until then, this is the only copy.`;
+  return `Now start ${bootstrapNode} here. Then start ${names} with empty data folders, and they will copy everything from ${bootstrapNode}. Until then, this is the only copy.`;
 }

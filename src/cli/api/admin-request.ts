@@ -31,7 +31,7 @@ export function pickNodeAddress(
 }
 
 /** Longer than an election takes when a majority is up. */
-const ELECTION_WITHIN_MS = 3_000;
+const ELECTION_WAIT_MS = 3_000;
 const RETRY_AFTER_MS = 100;
 
 /**
@@ -44,9 +44,9 @@ export async function sendAdminRequest(
   request: AdminRequest,
   credentials: readonly Credentials[] = PLAIN,
 ): Promise<AdminReply> {
-  const begunAtMs = performance.now();
+  const startMs = performance.now();
   for (;;) {
-    const isLastAttempt = performance.now() - begunAtMs > ELECTION_WITHIN_MS;
+    const isLastAttempt = performance.now() - startMs > ELECTION_WAIT_MS;
     const reply = await sendToLeader(http, request, credentials, isLastAttempt);
     if (reply.code !== 'no-leader' || isLastAttempt) return reply;
     await sleep(RETRY_AFTER_MS);
@@ -77,16 +77,16 @@ async function sendToLeader(
 const isUnsent = (error: unknown): boolean => error instanceof RequestError && !error.wasSent;
 
 async function send(
-  at: string,
+  address: string,
   { method, path, body = {} }: AdminRequest,
   credentials: readonly Credentials[],
 ): Promise<AdminReply> {
   let reply: HttpReply;
   try {
-    reply = await requestHttp(at, path, { method, body, timeoutMs: TIMEOUT_MS, credentials });
+    reply = await requestHttp(address, path, { method, body, timeoutMs: TIMEOUT_MS, credentials });
   } catch (error) {
-    const done = isUnsent(error) ? 'nothing was done' : 'it may still take effect';
-    throw new CliError(`${at} ${reasonOf(error)}; ${done}.`, { cause: error });
+    const outcome = isUnsent(error) ? 'nothing was done' : 'it may still take effect';
+    throw new CliError(`${address} ${reasonOf(error)}; ${outcome}.`, { cause: error });
   }
   try {
     // Only the printed message is sanitized. Exported data must keep users' text exactly.
@@ -97,7 +97,7 @@ async function send(
     // Not a Conclave response. It is reported below.
   }
   throw new CliError(
-    `unexpected response from ${at} (status ${reply.status}). Check that it is a Conclave node of this version.`,
+    `unexpected response from ${address} (status ${reply.status}). Check that it is a Conclave node of this version.`,
   );
 }
 

@@ -1,3 +1,5 @@
+/* Finds the keys with which a command authenticates to nodes. */
+
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { hostname, userInfo } from 'node:os';
 import { join } from 'node:path';
@@ -37,9 +39,9 @@ interface OperatorKeyFile extends z.output<typeof KeyFile> {
 export function keyFromEnvironment(): OperatorKeyFile | null {
   const file = process.env['CONCLAVE_KEY'] ?? '';
   if (file === '') return null;
-  let written: unknown;
+  let parsed: unknown;
   try {
-    written = JSON.parse(readFileSync(file, 'utf8'));
+    parsed = JSON.parse(readFileSync(file, 'utf8'));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     const why = code === undefined ? 'is not valid JSON' : `cannot be read (${code})`;
@@ -47,12 +49,12 @@ export function keyFromEnvironment(): OperatorKeyFile | null {
       `CONCLAVE_KEY: ${file} ${why}. Set it to a file created by "npx --no conclave keys add".`,
     );
   }
-  const checked = KeyFile.safeParse(written);
+  const checked = KeyFile.safeParse(parsed);
   if (!checked.success)
     throw new CliError(
       `CONCLAVE_KEY: ${file} is not an operator key. Set it to a file created by "npx --no conclave keys add".`,
     );
-  warnOfPermissions(file);
+  warnAboutPermissions(file);
   return { ...checked.data, file };
 }
 
@@ -62,10 +64,10 @@ export function keyFromEnvironment(): OperatorKeyFile | null {
  * @throws {CliError} or {ConfigError} if a named file cannot be used.
  */
 export function operatorCredentials(options: StartOptions): readonly Credentials[] {
-  const named = keyFromEnvironment();
-  return named === null
+  const keyFile = keyFromEnvironment();
+  return keyFile === null
     ? credentialsForSecret(secretFileOf(options.config), options)
-    : credentialsForKey(named, 'refused');
+    : credentialsForKey(keyFile, 'refused');
 }
 
 /**
@@ -79,12 +81,12 @@ export function readerCredentials({
   ...options
 }: StartOptions & { readonly ask?: string }): readonly Credentials[] {
   const { config } = options;
-  const named = keyFromEnvironment();
+  const keyFile = keyFromEnvironment();
   try {
     // A configuration given together with a key may belong to another cluster that has no secret.
-    if (named !== null)
+    if (keyFile !== null)
       return credentialsForKey(
-        named,
+        keyFile,
         config !== undefined && secretFileOf(config) === null ? 'taken' : 'refused',
       );
     return credentialsForSecret(secretFileOf(config), options);
@@ -98,7 +100,10 @@ export function readerCredentials({
   }
 }
 
-/** `plain` is `taken` if the command may fall back to an unauthenticated connection. */
+/**
+ * `plain` controls the fallback to an unauthenticated connection: `taken` allows it, and `refused` forbids
+ * it.
+ */
 const credentialsForKey = (
   { identity, key }: OperatorKeyFile,
   plain: 'taken' | 'refused',
@@ -112,7 +117,7 @@ function secretFileOf(config: string | undefined): string | null {
 function credentialsForSecret(secretFile: string | null, options: StartOptions): readonly Credentials[] {
   if (secretFile === null) return credentialsFor(folderKeys(options), 'taken');
   const { secrets, plainPeers } = readSecretFile(secretFile);
-  warnOfPermissions(secretFile);
+  warnAboutPermissions(secretFile);
   const keys = secrets.map((secret) => holderKey(secret, userName(), hostname()));
   // Nodes that have not loaded the secret yet still need their folder keys.
   return credentialsFor(plainPeers === 'taken' ? [...keys, ...folderKeys(options)] : keys, plainPeers);
@@ -132,7 +137,7 @@ function folderKeys(options: StartOptions): readonly SharedKey[] {
   }
 }
 
-function warnOfPermissions(file: string): void {
+function warnAboutPermissions(file: string): void {
   const sentence = permissionWarning(file);
   if (sentence !== null) printError(`warning: ${sentence}`);
 }

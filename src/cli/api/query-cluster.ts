@@ -70,23 +70,23 @@ export async function queryFromSeeds(
   for (;;) {
     const members = membersOf(answers);
     // Query each member that is not up and was not yet tried at this address. A member without an address is reported once.
-    const more = members.filter(
+    const untried = members.filter(
       ({ id, http }) =>
-        !isUp(id, answers) && !queried.has(`${id} ${http}`) && !(http === '' && isAmong(id, answers)),
+        !isUp(id, answers) && !queried.has(`${id} ${http}`) && !(http === '' && hasAnswerFrom(id, answers)),
     );
-    if (more.length === 0)
+    if (untried.length === 0)
       return { answers: answers.filter((answer) => shouldReport(answer, members)), members, credentials };
-    for (const { id, http } of more) queried.add(`${id} ${http}`);
+    for (const { id, http } of untried) queried.add(`${id} ${http}`);
     answers = mergeAnswers(
       answers,
-      await Promise.all(more.map((member) => queryMember(member, credentials))),
+      await Promise.all(untried.map((member) => queryMember(member, credentials))),
     );
   }
 }
 
-const warnOf = ({ message }: ConfigError): void => printError(`warning: ${message}`);
+const printFault = ({ message }: ConfigError): void => printError(`warning: ${message}`);
 
-const isAmong = (id: string, answers: readonly NodeAnswer[]): boolean =>
+const hasAnswerFrom = (id: string, answers: readonly NodeAnswer[]): boolean =>
   answers.some(({ node }) => node === id);
 
 const isUp = (id: string, answers: readonly NodeAnswer[]): boolean =>
@@ -120,7 +120,7 @@ function shouldReport(answer: NodeAnswer, members: readonly MemberStatus[]): boo
 
 /** Returns the nodes to start from. An operator key lists node addresses, so no configuration is needed with one. */
 async function seedNodes(
-  { config, onFault = warnOf }: ClusterOptions,
+  { config, onFault = printFault }: ClusterOptions,
   credentials: readonly Credentials[],
 ): Promise<readonly NodeAddress[]> {
   const { file = '', nodes = [] } = config === undefined ? (keyFromEnvironment() ?? {}) : {};

@@ -1,3 +1,5 @@
+/* The HTTP client that commands use to reach one node, and the status request that is built on it. */
+
 import { Agent, request, type RequestOptions } from 'node:http';
 import { connect } from 'node:net';
 import { pipeline, type Writable } from 'node:stream';
@@ -23,7 +25,10 @@ export type NodeAnswer =
 export interface NoAnswer {
   /** The reason, worded to follow the node's name in a sentence. */
   readonly why: string;
-  /** The server failed to prove that it belongs to the cluster, so the request was not sent. */
+  /**
+   * Set if authentication failed: the server did not prove that it belongs to the cluster, so the request was
+   * not sent. `status --json` prints this field.
+   */
   readonly isUnproved?: true;
 }
 
@@ -64,17 +69,17 @@ export async function queryAddress(
   http: Address,
   credentials: readonly Credentials[] = PLAIN,
 ): Promise<AddressAnswer> {
-  const at = hostAndPort(http);
+  const address = hostAndPort(http);
   try {
-    const reply = await requestHttp(at, '/status', { timeoutMs: TIMEOUT_MS, credentials });
-    if (reply.status !== OK) return { kind: 'down', why: `${at} answers with status ${reply.status}` };
+    const reply = await requestHttp(address, '/status', { timeoutMs: TIMEOUT_MS, credentials });
+    if (reply.status !== OK) return { kind: 'down', why: `${address} answers with status ${reply.status}` };
     const status = reply.json() as Partial<NodeStatus> | null;
     return {
       kind: 'answered',
       status: typeof status?.node === 'string' ? ({ ...STATUS_DEFAULTS, ...status } as NodeStatus) : null,
     };
   } catch (error) {
-    const why = `${at} ${reasonOf(error)}`;
+    const why = `${address} ${reasonOf(error)}`;
     return error instanceof NodeAuthError ? { kind: 'down', why, isUnproved: true } : { kind: 'down', why };
   }
 }
@@ -193,25 +198,29 @@ class NodeAuthError extends RequestError {}
  * report whether a failed request was sent.
  * @throws {RequestError}
  */
-export async function requestHttp(at: string, path: string, requestOptions: HttpRequest): Promise<HttpReply> {
+export async function requestHttp(
+  address: string,
+  path: string,
+  requestOptions: HttpRequest,
+): Promise<HttpReply> {
   const credentials = requestOptions.credentials ?? PLAIN;
-  const credential = credentials.find((one) => credentialName(one) === lastWorkingKey.get(at)) ??
+  const credential = credentials.find((one) => credentialName(one) === lastWorkingKey.get(address)) ??
     credentials[0] ?? { kind: 'plain' };
   const others = credentials.filter((one) => one !== credential);
   try {
-    const reply = await sendOnce(at, path, requestOptions, credential);
-    if (credential.kind === 'proved') lastWorkingKey.set(at, credentialName(credential));
+    const reply = await sendOnce(address, path, requestOptions, credential);
+    if (credential.kind === 'proved') lastWorkingKey.set(address, credentialName(credential));
     return reply;
   } catch (error) {
-    if (error instanceof RequestError) error.at = at;
+    if (error instanceof RequestError) error.at = address;
     if (!(error instanceof NodeAuthError) || others.length === 0) throw error;
-    return requestHttp(at, path, { ...requestOptions, credentials: others });
+    return requestHttp(address, path, { ...requestOptions, credentials: others });
   }
 }
 
 /** Sends one request with one credential. On failure, the `RequestError` records whether the request may have reached the node. */
 function sendOnce(
-  at: string,
+  address: string,
   path: string,
   requestOptions: HttpRequest,
   credential: Credentials,
@@ -220,18 +229,21 @@ function sendOnce(
   return new Promise((resolve, reject) => {
     let wasSent = false;
     let ticks = 0;
-    const connecting =
-      requestOptions.pool !== undefined
-        ? { agent: requestOptions.pool.agentFor(credential, timeoutMs) }
-        : credential.kind === 'plain'
-          ? { agent: false }
-          : { createConnection: connectWithKey(credential.key, timeoutMs) };
+    const ownConnection =
+      credential.kind === 'plain'
+        ? { agent: false }
+        : { createConnection: connectWithKey(credential.key, timeoutMs) };
+    const { pool } = requestOptions;
+    const connectionOptions =
+      pool === undefined ? ownConnection : { agent: pool.agentFor(credential, timeoutMs) };
     // The path is passed separately, because a URL would resolve `..`, which can be an account's name here.
-    const outgoing = request(`http://${at}`, { path, method, ...connecting }, (reply) => {
+    const outgoing = request(`http://${address}`, { path, method, ...connectionOptions }, (reply) => {
       if (requestOptions.into !== undefined && reply.statusCode === 200) {
         clearInterval(timer);
         reply.setTimeout(timeoutMs, () => reply.destroy(new Error('timed out')));
-        pipeline(reply, requestOptions.into(), (error) => (error ? fail(error) : resolve(replyOf(200, ''))));
+        pipeline(reply, requestOptions.into(), (error) =>
+          error ? fail(error) : resolve(createReply(200, '')),
+        );
         return;
       }
       const parts: Buffer[] = [];
@@ -245,7 +257,7 @@ function sendOnce(
         .on('error', fail)
         .on('end', () => {
           clearInterval(timer);
-          resolve(replyOf(reply.statusCode ?? 0, Buffer.concat(parts).toString()));
+          resolve(createReply(reply.statusCode ?? 0, Buffer.concat(parts).toString()));
         });
     });
     // Count ticks instead of using one timer, so that a pause of this process does not count against the node.
@@ -308,7 +320,7 @@ function connectWithKey(key: SharedKey, timeoutMs: number): NonNullable<RequestO
   };
 }
 
-function replyOf(status: number, text: string): HttpReply {
+function createReply(status: number, text: string): HttpReply {
   const exactJson = (): unknown => {
     try {
       return JSON.parse(text);

@@ -32,7 +32,10 @@ import { judgeCluster, renderStatus } from './status.ts';
 
 const JOURNAL_TIMEOUT_MS = 10_000;
 
-/** @returns the exit code: 0 once the file is written, even if the cluster is unhealthy. */
+/**
+ * Writes the diagnostic file.
+ * @returns the exit code: 0 once the file is written, even if the cluster is unhealthy.
+ */
 export async function bundleCommand(file: string, options: DoctorOptions): Promise<number> {
   const versions = `Conclave ${THIS_RELEASE.version}, Node.js ${process.version}, ${process.platform} ${release()} ${process.arch}, ${Math.round(totalmem() / 2 ** 20)} MB of memory`;
   const { sections, attachment } = await collect({ ...options, onFault: () => undefined }).catch(
@@ -67,8 +70,8 @@ async function collect(options: DoctorOptions): Promise<Contents> {
   const diagnosis = await diagnose(options, 'nodes-only');
   const { config, findings, cluster } = diagnosis;
   const { answers } = cluster;
-  const nodeSections = await Promise.all(answers.map((answer) => sectionsOf(answer, diagnosis)));
-  const recordings = await recordingsOf(options, diagnosis);
+  const nodeSections = await Promise.all(answers.map((answer) => nodeSectionsFor(answer, diagnosis)));
+  const recordings = await collectRecordings(options, diagnosis);
   return {
     sections: [
       ['status', renderStatus(answers, judgeCluster(answers), withoutColours)],
@@ -92,7 +95,7 @@ function localSettings(config: ClusterConfig): object {
   return { nodes, dataDir, secretFile, tls, ...settingsOf(config) };
 }
 
-async function sectionsOf(answer: NodeAnswer, diagnosis: Diagnosis): Promise<Contents['sections']> {
+async function nodeSectionsFor(answer: NodeAnswer, diagnosis: Diagnosis): Promise<Contents['sections']> {
   const { node } = answer;
   const fetchPath = (path: string): Promise<unknown> =>
     fetchJson(answer, path, diagnosis.cluster, diagnosis.config);
@@ -100,7 +103,7 @@ async function sectionsOf(answer: NodeAnswer, diagnosis: Diagnosis): Promise<Con
   const log = lines === undefined ? localLog(answer, diagnosis) : { from: 'the running node', lines };
   const logSection = [`${node}: log, from ${log.from}`, log.lines.map(logLine).join('\n')] as const;
   if (answer.kind === 'down') return [logSection];
-  const settings = diagnosis.settings.find(({ of }) => of === node)?.settings;
+  const settings = diagnosis.settings.find((report) => report.of === node)?.settings;
   return [
     [`${node}: status`, json(answer.status)],
     [`${node}: settings`, json({ settings, limits: await fetchPath('/limits') })],
@@ -108,13 +111,16 @@ async function sectionsOf(answer: NodeAnswer, diagnosis: Diagnosis): Promise<Con
   ];
 }
 
-/** Reads a node's log on this machine. Used if the node is down, runs an older version, or rejects this command's key. */
+/**
+ * Reads a node's log from the systemd journal or its data folder on this machine. Used if the node is down,
+ * runs an older version, or rejects this command's key.
+ */
 function localLog(
   { node }: NodeAnswer,
   { config, cluster }: Diagnosis,
 ): { readonly from: string; readonly lines: readonly string[] } {
   const unit = systemdTemplate(cluster.answers.flatMap((it) => (it.kind === 'up' ? it.status : [])));
-  const journal = unit === null ? [] : orEmpty(() => journalOf(`${unit}${node}`));
+  const journal = unit === null ? [] : orEmpty(() => readJournal(`${unit}${node}`));
   if (journal.length > 0) return { from: 'the journal', lines: journal };
   const saved = config === null ? [] : orEmpty(() => savedLog(nodeDataDir(config, node)));
   return saved.length > 0
@@ -125,7 +131,7 @@ function localLog(
 /** Matches the journal's other useful lines: startup errors, fatal V8 errors, and systemd's own messages. */
 const EXIT_LINE = /^(?:conclave: |FATAL ERROR: |\S+\.service: )/;
 
-function journalOf(unit: string): readonly string[] {
+function readJournal(unit: string): readonly string[] {
   const args = ['--unit', unit, '--output=cat', '--no-pager', `--lines=${10 * RECENT_LINES}`];
   return execFileSync('journalctl', args, { timeout: JOURNAL_TIMEOUT_MS, maxBuffer: 2 ** 26, stdio: 'pipe' })
     .toString()
@@ -134,6 +140,7 @@ function journalOf(unit: string): readonly string[] {
     .slice(-RECENT_LINES);
 }
 
+/** Returns an empty list if `read` throws. */
 function orEmpty<T>(read: () => readonly T[]): readonly T[] {
   try {
     return read();
@@ -166,7 +173,10 @@ function logLine(line: string): string {
 }
 
 /** Fetches the recordings of running nodes. For other nodes, reads the newest one that an invariant error left in a local data folder. */
-async function recordingsOf(options: DoctorOptions, { config, cluster }: Diagnosis): Promise<Recordings> {
+async function collectRecordings(
+  options: DoctorOptions,
+  { config, cluster }: Diagnosis,
+): Promise<Recordings> {
   const { recordings, missing } = await fetchRecordings(options).catch((error: unknown): Recordings => ({
     recordings: [],
     missing: [explainError(error).sentence],

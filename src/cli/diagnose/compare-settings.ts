@@ -1,3 +1,8 @@
+/*
+ * Compares the settings of nodes and configuration files. Shared settings are those that the cluster stores
+ * in its log, where they override the files.
+ */
+
 import { dialAddress, formatAddress, parseAddress } from '../../config/address.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import { KEEP_HISTORY } from '../../config/limits-schema.ts';
@@ -8,6 +13,7 @@ import type { NodeStatus } from '../../status/node-status.ts';
 import type { ClusterAnswers } from '../api/query-cluster.ts';
 import { requestHttp, type NodeAnswer } from '../api/query-node.ts';
 
+/** The settings of one node or one configuration file. */
 export interface SettingsReport {
   /** A node's ID, or the path of a configuration file. */
   readonly of: string;
@@ -30,47 +36,48 @@ export function differentSettings(
   isCompared: (key: string) => boolean = () => true,
 ): readonly string[] {
   const waiting = new Set(up.flatMap(({ waitingSettings = [] }) => waitingSettings.map(({ key }) => key)));
-  const reports = all.map(({ of, settings }) => ({ of, values: new Map(flatten(settings, '')) }));
+  const reports = all.map(({ of: source, settings }) => ({ source, values: new Map(flatten(settings, '')) }));
   return [...new Set(reports.flatMap(({ values }) => [...values.keys()]))].flatMap((path) => {
     const byValue = new Map<string, string[]>();
-    for (const { of, values } of reports) {
+    for (const { source, values } of reports) {
       const value = values.get(path) ?? (wouldReport(values, path) ? NOT_SET : null);
-      if (value !== null) byValue.set(value, [...(byValue.get(value) ?? []), of]);
+      if (value !== null) byValue.set(value, [...(byValue.get(value) ?? []), source]);
     }
     const [group = '', node] = path.split('.');
     const key = isAdvertised(group) ? `${node}.${group}` : path;
     if (byValue.size < 2 || waiting.has(key) || CHANGED_DEFAULTS.has(key) || !isCompared(key)) return [];
-    const who = [...byValue].map(([value, names]) => `${value} (${names.join(', ')})`);
-    return `${key} differs between nodes: ${who.join(', ')}. Set the same value in all files`;
+    const variants = [...byValue].map(([value, names]) => `${value} (${names.join(', ')})`);
+    return `${key} differs between nodes: ${variants.join(', ')}. Set the same value in all files`;
   });
 }
 
-const ignoredOf = ({ settings }: SettingsReport): readonly IgnoredSetting[] =>
+/** Returns the shared settings that a node's file still contains. The node ignores them. */
+const ignoredSettings = ({ settings }: SettingsReport): readonly IgnoredSetting[] =>
   (settings as { readonly ignored?: readonly IgnoredSetting[] }).ignored ?? [];
 
 /** Returns a phrase such as "publicUrl from the files of n1 and n2"; empty if no key matches. */
 function keysInFiles(all: readonly SettingsReport[], matches: (name: string) => boolean): readonly string[] {
   const found = all.flatMap((report) =>
-    ignoredOf(report).flatMap(({ name }) => (matches(name) ? { of: report.of, name } : [])),
+    ignoredSettings(report).flatMap(({ name }) => (matches(name) ? { source: report.of, name } : [])),
   );
   if (found.length === 0) return [];
   const names = [...new Set(found.map(({ name }) => name))];
-  const nodes = [...new Set(found.map(({ of }) => of))];
+  const nodes = [...new Set(found.map(({ source }) => source))];
   return [`${joinWithAnd(names)} from the ${nodes.length === 1 ? 'file' : 'files'} of ${joinWithAnd(nodes)}`];
 }
 
 /** Whether any file contradicts the setting. One is enough, because the other nodes may lag. */
 const isOutdated = (name: string, all: readonly SettingsReport[]): boolean =>
-  all.flatMap(ignoredOf).some((it) => it.name === name && it.inFile !== it.inForce);
+  all.flatMap(ignoredSettings).some((it) => it.name === name && it.inFile !== it.inForce);
 
-/** Names the shared settings for which files have other values than the cluster. Pure. */
+/** Returns advice on shared settings whose values in the files differ from the cluster's. Pure. */
 export const outdatedSettings = (all: readonly SettingsReport[]): readonly string[] =>
   keysInFiles(all, (name) => isOutdated(name, all)).map(
     (keys) =>
       `Remove ${keys}. The cluster uses other values, and a restore would bring back those in the files`,
   );
 
-/** Names all shared settings that files still have. Pure. */
+/** Returns advice on all shared settings that are still in the files. Pure. */
 export const redundantSettings = (all: readonly SettingsReport[]): readonly string[] => [
   ...outdatedSettings(all),
   ...keysInFiles(all, (name) => !isOutdated(name, all)).map(
@@ -79,7 +86,7 @@ export const redundantSettings = (all: readonly SettingsReport[]): readonly stri
   ),
 ];
 
-const sharedOf = ({ settings }: SettingsReport): SharedValues | undefined =>
+const sharedSettings = ({ settings }: SettingsReport): SharedValues | undefined =>
   (settings as { readonly shared?: SharedValues }).shared;
 
 /** Lists the settings that an upgrade has moved from the files into the cluster. Pure. */
@@ -87,8 +94,8 @@ export function movedSettings(
   before: readonly SettingsReport[],
   after: readonly SettingsReport[],
 ): readonly string[] {
-  const moved = Object.entries(after.map(sharedOf).find(Boolean) ?? {});
-  if (before.some(sharedOf) || moved.length === 0) return [];
+  const moved = Object.entries(after.map(sharedSettings).find(Boolean) ?? {});
+  if (before.some(sharedSettings) || moved.length === 0) return [];
   return [
     'The cluster now stores these settings, and npx --no conclave settings changes them:',
     ...moved.map(([name, value]) => `  ${name}=${valueText(value)}`),
@@ -132,6 +139,7 @@ export async function fetchJson(
   }
 }
 
+/** Whether a group of settings holds one advertised address per node, such as `publicUrl`. */
 const isAdvertised = (group: string): boolean => (ADVERTISED as readonly string[]).includes(group);
 
 /** Whether a node's version would report the setting if it were set. `httpProxies` has been reported for as long as `publicUrl`. */

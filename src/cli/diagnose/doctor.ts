@@ -58,13 +58,13 @@ export interface Diagnosis {
  */
 export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-only'): Promise<Diagnosis> {
   const faults: string[] = [];
-  const config = configHere(options, (fault) => faults.push(fault.message));
-  const quietly = { ...options, onFault: () => undefined };
-  const cluster = await queryCluster(quietly);
+  const config = localConfig(options, (fault) => faults.push(fault.message));
+  const quietOptions = { ...options, onFault: () => undefined };
+  const cluster = await queryCluster(quietOptions);
   const localSettings =
     config === null || faults.length > 0 ? [] : [{ of: config.file, settings: comparedSettings(config) }];
   const settings = [...localSettings, ...(await settingsOfNodes(cluster, config))];
-  const webhooks = scope === 'all' ? await webhooksOf(quietly) : [];
+  const webhooks = scope === 'all' ? await fetchWebhooks(quietOptions) : [];
   const { wrong: externalProblems, notes } =
     scope === 'all' ? await checkExternalServices(cluster, options.mailTo ?? '') : { wrong: [], notes: [] };
   const found = examine({
@@ -121,7 +121,7 @@ async function checkExternalServices(
 type Checks = Readonly<Record<'wrong' | 'notes', readonly string[]>>;
 
 /** Loads the local configuration; null if the cluster is found through an address or an operator key. */
-function configHere(
+function localConfig(
   { ask, config }: ClusterOptions,
   onFault: (fault: ConfigError) => void,
 ): ClusterConfig | null {
@@ -131,7 +131,7 @@ function configHere(
 }
 
 /** Fetches all webhooks. Empty if the cluster's version has none, or if it rejects this command's credentials. */
-async function webhooksOf(options: ClusterOptions): Promise<readonly WebhookSummary[]> {
+async function fetchWebhooks(options: ClusterOptions): Promise<readonly WebhookSummary[]> {
   try {
     return (await readAsOperator<{ readonly webhooks: readonly WebhookSummary[] }>(options, '/webhooks'))
       .webhooks;
@@ -162,6 +162,7 @@ export interface Findings {
   readonly known?: readonly string[];
 }
 
+/** Returns the status of each node that responded. */
 const runningNodes = ({ answers }: Examination): readonly NodeStatus[] =>
   answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
 
@@ -178,12 +179,16 @@ export function examine(examination: Examination): Findings {
   const { answers, settings } = examination;
   const up = runningNodes(examination);
   const verdict = judgeCluster(answers);
+  const outage =
+    splitClusterAdvice(up) === null
+      ? 'The cluster does not accept messages'
+      : 'Users are split across clusters';
   const parts = [checkDisks(up), checkFiles(up, verdict), checkBackups(up, examination.nowMs)];
   const known = [
     ...parts.flatMap((part) => part.known ?? []),
     ...redundantSettings(settings),
     ...historySize(up),
-    // Retention is information and not a problem, because some companies must delete messages.
+    // Retention is reported as information, because some organizations must delete messages.
     ...historyRetention(up),
     // All nodes must report it, because a lagging node may not have applied the operator's decision yet.
     ...(up.length > 0 && up.every(({ pushUndecided }) => pushUndecided) ? [PUSH_UNDECIDED] : []),
@@ -193,13 +198,7 @@ export function examine(examination: Examination): Findings {
   return {
     toDo: [
       ...unreachableNodes(examination),
-      ...(verdict.healthy || answers.some(isUnproved)
-        ? []
-        : [
-            splitClusterAdvice(up) === null
-              ? `The cluster does not accept messages: ${verdict.line}`
-              : `Users are split across clusters: ${verdict.line}`,
-          ]),
+      ...(verdict.healthy || answers.some(failedAuthentication) ? [] : [`${outage}: ${verdict.line}`]),
       ...secretHints(answers),
       ...verdict.warnings,
       ...compareSecrets(up).hints,
@@ -231,7 +230,8 @@ export function examine(examination: Examination): Findings {
 }
 
 /** Whether the node failed to authenticate, so that its status is unknown. */
-const isUnproved = (answer: NodeAnswer): boolean => answer.kind === 'down' && answer.isUnproved === true;
+const failedAuthentication = (answer: NodeAnswer): boolean =>
+  answer.kind === 'down' && answer.isUnproved === true;
 
 function unreachableNodes(examination: Examination): readonly string[] {
   const { answers } = examination;
@@ -259,9 +259,9 @@ function outdatedFile(examination: Examination): readonly string[] {
   if (config === null || members.length === 0) return [];
   if (runningNodes(examination).some(({ disagreement }) => disagreement?.includes(config.file) === true))
     return [];
-  const named = new Set<string>(config.nodes.map(({ id }) => id));
-  const missing = members.filter(({ id }) => !named.has(id)).map(({ id }) => id);
-  const gone = [...named].filter((id) => members.every((member) => member.id !== id));
+  const configured = new Set<string>(config.nodes.map(({ id }) => id));
+  const missing = members.filter(({ id }) => !configured.has(id)).map(({ id }) => id);
+  const gone = [...configured].filter((id) => members.every((member) => member.id !== id));
   const fixes = [
     ...(missing.length === 0 ? [] : [`add ${joinWithAnd(missing)}`]),
     ...(gone.length === 0 ? [] : [`remove ${joinWithAnd(gone)}`]),
@@ -311,7 +311,7 @@ function lowOpenFileLimit({
 const HOUR_MS = 3_600_000;
 /** The minimum period for a disk usage trend. Shorter ones are distorted by snapshots and log compaction. */
 const MIN_TREND_MS = HOUR_MS;
-const SOON_MS = 28 * 24 * HOUR_MS;
+const DISK_FULL_NOTICE_MS = 28 * 24 * HOUR_MS;
 /** The free space needed for the log and whatever else is on that disk. */
 const MIN_FREE_BYTES = 1e9;
 
@@ -337,7 +337,7 @@ function lowDiskSpace(
   if (diskFull) return [];
   const leftMs = fullInMs(freeBytes, shrunk);
   const free = `the disk has ${formatSize(freeBytes)} free`;
-  if (leftMs !== null && leftMs < SOON_MS)
+  if (leftMs !== null && leftMs < DISK_FULL_NOTICE_MS)
     return [
       `${free}, ${formatSize(shrunk.bytes)} less than ${durationText(shrunk.inMs)} ago. It will be full in about ${durationText(leftMs)}. Free up space, or use a larger disk`,
     ];
@@ -360,12 +360,12 @@ function checkFiles(up: readonly NodeStatus[], { copies, spare, healthy }: Verdi
   const fileStatuses = up.flatMap(({ files: fileStatus }) => (fileStatus === undefined ? [] : [fileStatus]));
   const [first] = fileStatuses;
   if (first === undefined || fileStatuses.every(({ count }) => count === 0)) return { toDo: [], unknown: [] };
-  const most = fileStatuses.reduce((one, other) => (other.count > one.count ? other : one), first);
-  const left = (most.mostBytes ?? most.bytes) - most.bytes;
+  const fullest = fileStatuses.reduce((one, other) => (other.count > one.count ? other : one), first);
+  const remainingBytes = (fullest.mostBytes ?? fullest.bytes) - fullest.bytes;
   const allowanceText =
-    left <= 0
+    remainingBytes <= 0
       ? 'The limit is reached, so new files replace the oldest'
-      : `The limit allows ${formatSize(left)} more`;
+      : `The limit allows ${formatSize(remainingBytes)} more`;
   return {
     toDo: [
       ...(copies.lacking.length === 0
@@ -377,7 +377,7 @@ function checkFiles(up: readonly NodeStatus[], { copies, spare, healthy }: Verdi
       ...(healthy ? groupByMessage(up, diskTooSmall) : []),
     ],
     unknown: [],
-    known: [`Each node stores ${filesText(most.count)} (${formatSize(most.bytes)}). ${allowanceText}`],
+    known: [`Each node stores ${filesText(fullest.count)} (${formatSize(fullest.bytes)}). ${allowanceText}`],
   };
 }
 
@@ -399,7 +399,7 @@ function diskTooSmall({ files: fileStatus, disk }: NodeStatus): readonly string[
 }
 
 /** The maximum age of a backup. It matches the alert `ConclaveNoBackup`, which assumes nightly backups. */
-const RECENT_MS = 2 * 24 * 3_600_000;
+const MAX_BACKUP_AGE_MS = 2 * 24 * 3_600_000;
 const BACKUP_FIX = 'Create one, and store it on another machine: npx --no conclave backup FILE';
 
 /** Checks for a recent backup. Each node records when it last served one. Pure. */
@@ -409,27 +409,27 @@ function checkBackups(up: readonly NodeStatus[], nowMs: number): Findings {
   if (reporting.length === 0) return { toDo: [], unknown: [] };
   const times = reporting.flatMap(({ backupAt }) => (backupAt ? [Date.parse(backupAt)] : []));
   const ageMs = nowMs - Math.max(...times);
-  if (ageMs < RECENT_MS) return { toDo: [], unknown: [] };
+  if (ageMs < MAX_BACKUP_AGE_MS) return { toDo: [], unknown: [] };
   // A node that is new or has lost its data has no record of the backups that its predecessor served.
-  const since = reporting.map(({ backupsKnownSince, startedAt }) =>
+  const recordStarts = reporting.map(({ backupsKnownSince, startedAt }) =>
     Date.parse(backupsKnownSince ?? startedAt),
   );
-  const rememberedMs = nowMs - Math.max(...since);
-  if (rememberedMs < RECENT_MS)
+  const recordedMs = nowMs - Math.max(...recordStarts);
+  if (recordedMs < MAX_BACKUP_AGE_MS)
     return {
       toDo: [],
       unknown: [
         'whether there is a recent backup (a node started with an empty data folder in the last two days)',
       ],
     };
-  const sinceMs = Math.min(ageMs, rememberedMs);
+  const sinceMs = Math.min(ageMs, recordedMs);
   return {
     toDo: [`There has been no backup for at least ${durationText(sinceMs)}. ${BACKUP_FIX}`],
     unknown: [],
   };
 }
 
-const CLIENTS = { irc: 'local clients', ircTls: 'TLS clients' } as const;
+const IRC_CLIENT_KINDS = { irc: 'local clients', ircTls: 'TLS clients' } as const;
 
 /** Lists nodes that lack an IRC port although others have one. IRC clients cannot fail over to them. Pure. */
 function missingIrcPorts(config: ClusterConfig | null): readonly string[] {
@@ -438,7 +438,7 @@ function missingIrcPorts(config: ClusterConfig | null): readonly string[] {
     const without = config.nodes.filter((node) => node[key] === undefined).map(({ id }) => id);
     if (without.length === 0 || without.length === config.nodes.length) return [];
     return [
-      `${joinWithAnd(without)}: no IRC port for ${CLIENTS[key]}, although other nodes have one. Add ${key} to the configuration and restart the node`,
+      `${joinWithAnd(without)}: no IRC port for ${IRC_CLIENT_KINDS[key]}, although other nodes have one. Add ${key} to the configuration and restart the node`,
     ];
   });
 }

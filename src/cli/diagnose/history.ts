@@ -1,4 +1,7 @@
-/* What `status`, `doctor` and `upgrade` report about history. All functions are pure. */
+/*
+ * The sentences that `status`, `doctor` and `upgrade` print about the chat's history, which is counted in
+ * lines (messages and events). All functions are pure.
+ */
 
 import { KEEP_HISTORY } from '../../config/limits-schema.ts';
 import type { HistoryStatus, NodeStatus } from '../../status/node-status.ts';
@@ -7,13 +10,15 @@ import { formatSize } from '../output.ts';
 
 /** `doctor` warns this many days before the oldest lines are deleted for lack of space. */
 const WARN_DAYS = 56;
-const KEEP = 'npx --no conclave limits history=keep';
+const KEEP_COMMAND = 'npx --no conclave limits history=keep';
 
 const formatCount = (value: number): string => value.toLocaleString('en');
 const approximate = (value: number): string => formatCount(Number(value.toPrecision(2)));
 
 /** Returns the status with the highest applied index. Undefined if all nodes run a release that does not report history. */
-function newest(up: readonly NodeStatus[]): (NodeStatus & { readonly history: HistoryStatus }) | undefined {
+function mostUpToDate(
+  up: readonly NodeStatus[],
+): (NodeStatus & { readonly history: HistoryStatus }) | undefined {
   return up
     .flatMap((status) => (status.history ? [{ ...status, history: status.history }] : []))
     .sort((a, b) => b.appliedIndex - a.appliedIndex)[0];
@@ -21,14 +26,14 @@ function newest(up: readonly NodeStatus[]): (NodeStatus & { readonly history: Hi
 
 /** The size of history in lines, memory and disk space. */
 export function historySize(up: readonly NodeStatus[]): readonly string[] {
-  const status = newest(up);
+  const status = mostUpToDate(up);
   if (status === undefined || status.history.lines === 0) return [];
-  const { history, room } = status;
+  const { history, room: memory } = status;
   const fileBytes = Math.max(...up.map((it) => it.history?.fileBytes ?? 0));
   return [
     [
       `History: ${formatCount(history.lines)} ${history.lines === 1 ? 'line' : 'lines'}, space for ${history.linesLeft === 0 ? 'no' : `about ${approximate(history.linesLeft)}`} more`,
-      `memory limit ${Math.floor((100 * room.usedBytes) / room.limitBytes)} % used`,
+      `memory limit ${Math.floor((100 * memory.usedBytes) / memory.limitBytes)} % used`,
       ...(fileBytes === 0 ? [] : [`history file ${formatSize(fileBytes)} (not shown by du)`]),
     ].join('; '),
   ];
@@ -36,36 +41,36 @@ export function historySize(up: readonly NodeStatus[]): readonly string[] {
 
 /** What `historyDays` and `historyLines` delete, and the command that stops it. Empty if they keep everything. */
 export function historyRetention(up: readonly NodeStatus[]): readonly string[] {
-  const history = newest(up)?.history;
+  const history = mostUpToDate(up)?.history;
   if (history === undefined) return [];
   const { historyDays, historyLines, fullConversations, deletedPerDay } = history;
   const reached = fullConversations === 0 ? '' : ` (reached by ${formatCount(fullConversations)})`;
-  const limitsLines = historyLines < KEEP_HISTORY.historyLines;
+  const hasLineLimit = historyLines < KEEP_HISTORY.historyLines;
   const rules = [
     ...(historyDays < KEEP_HISTORY.historyDays
       ? [`after ${formatCount(historyDays)} ${historyDays === 1 ? 'day' : 'days'}`]
       : []),
-    ...(limitsLines || fullConversations > 0
+    ...(hasLineLimit || fullConversations > 0
       ? [`beyond ${formatCount(historyLines)} lines in a conversation${reached}`]
       : []),
   ];
   if (rules.length === 0) return [];
   const rate = deletedPerDay === 0 ? 'none at present' : `about ${approximate(deletedPerDay)} a day`;
   const fix =
-    limitsLines || historyDays < KEEP_HISTORY.historyDays
-      ? KEEP
+    hasLineLimit || historyDays < KEEP_HISTORY.historyDays
+      ? KEEP_COMMAND
       : `npx --no conclave limits historyLines=${Math.min(2 * historyLines, KEEP_HISTORY.storedMessages)}`;
   return [`Messages are deleted ${rules.join(' and ')}: ${rate}. To keep them: ${fix}`];
 }
 
 /** A warning if the oldest lines are deleted for lack of space, or will be within `days`. */
 export function historyFull(up: readonly NodeStatus[], days = WARN_DAYS): readonly string[] {
-  const status = newest(up);
+  const status = mostUpToDate(up);
   if (status === undefined || status.history.lines === 0) return [];
   const { linesLeft, limitedBy, addedPerDay, deletedPerDay } = status.history;
   const fix =
     limitedBy === 'storedMessages'
-      ? `Raise the limit: ${KEEP}`
+      ? `Raise the limit: ${KEEP_COMMAND}`
       : `Give the nodes more heap, and raise the limit: npx --no conclave limits memoryMB=${Math.ceil((2 * status.room.limitBytes) / 2 ** 20)}`;
   if (linesLeft === 0)
     return [

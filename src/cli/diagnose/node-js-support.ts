@@ -1,5 +1,5 @@
 /** The last day on which each major version of Node.js gets security fixes (https://nodejs.org/en/about/previous-releases). */
-const FIXED_UNTIL: ReadonlyMap<number, string> = new Map([
+const END_OF_LIFE: ReadonlyMap<number, string> = new Map([
   [20, '2026-04-30'],
   [22, '2027-04-30'],
   [23, '2025-06-01'],
@@ -14,10 +14,11 @@ const NOTICE_MS = 90 * DAY_MS;
 /** Recommends an upgrade if this version of Node.js gets no security fixes, or will soon get none. Empty for a version that is not listed. Pure. */
 export function nodeJsAdvice(version: string, nowMs: number): readonly string[] {
   const major = Number.parseInt(version, 10);
-  const lastDay = FIXED_UNTIL.get(major);
+  const lastDay = END_OF_LIFE.get(major);
   const leftMs = (day: string): number => Date.parse(day) + DAY_MS - nowMs;
   if (lastDay === undefined || leftMs(lastDay) > NOTICE_MS) return [];
-  const supported = [...FIXED_UNTIL]
+  // Recommend only LTS versions (even numbers) with about a year of support left.
+  const supported = [...END_OF_LIFE]
     .filter(([other, day]) => other > major && other % 2 === 0 && leftMs(day) > 4 * NOTICE_MS)
     .map(([other]) => other);
   const problem =

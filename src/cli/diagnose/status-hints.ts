@@ -30,14 +30,14 @@ const lacksSecretWarning = ({ keys, members, alarms }: NodeStatus): boolean =>
     return host !== '' && host !== 'localhost' && !isLoopback(host);
   });
 
-/** Compares the secret files of the running nodes. */
+/** Compares the secret files of the running nodes, by the fingerprint that each reports as `keys.file`. */
 export function compareSecrets(up: readonly NodeStatus[]): KeysVerdict {
-  const files = new Map<string, string[]>();
+  const nodesByFingerprint = new Map<string, string[]>();
   for (const { node, keys } of up) {
-    const file = keys?.file ?? '';
-    files.set(file, [...(files.get(file) ?? []), node]);
+    const fingerprint = keys?.file ?? '';
+    nodesByFingerprint.set(fingerprint, [...(nodesByFingerprint.get(fingerprint) ?? []), node]);
   }
-  if (files.size > 1) return { hints: [], warnings: [secretMismatchText(files)] };
+  if (nodesByFingerprint.size > 1) return { hints: [], warnings: [secretMismatchText(nodesByFingerprint)] };
   const [keys] = up.map((status) => status.keys ?? null);
   if (keys === null || keys === undefined)
     return up.some(lacksSecretWarning) ? { hints: [NO_SECRET], warnings: [] } : NOTHING;
@@ -53,12 +53,14 @@ export function compareSecrets(up: readonly NodeStatus[]): KeysVerdict {
 /** Whether the cluster is introducing or rotating its secret. */
 const isChanging = ({ secrets, plainPeers }: KeysStatus): boolean => secrets > 1 || plainPeers === 'taken';
 
-function secretMismatchText(files: ReadonlyMap<string, readonly string[]>): string {
-  const without = files.get('') ?? [];
-  const others = [...files].filter(([file]) => file !== '').map(([, nodes]) => joinWithAnd(nodes));
+function secretMismatchText(nodesByFingerprint: ReadonlyMap<string, readonly string[]>): string {
+  const without = nodesByFingerprint.get('') ?? [];
+  const others = [...nodesByFingerprint]
+    .filter(([fingerprint]) => fingerprint !== '')
+    .map(([, nodes]) => joinWithAnd(nodes));
   if (without.length > 0 && others.length === 1)
     return `${joinWithAnd(without)} ${without.length === 1 ? 'has' : 'have'} no secret yet, but ${others.join()} ${others[0]?.includes(' and ') === true ? 'have' : 'has'} one. Copy cluster.config.json and cluster.secret.json there, and restart the node`;
-  return `cluster.secret.json differs between machines (${[...files.values()].map((nodes) => joinWithAnd(nodes)).join('; ')}). Copy the newest to the others; running nodes reload it`;
+  return `cluster.secret.json differs between machines (${[...nodesByFingerprint.values()].map((nodes) => joinWithAnd(nodes)).join('; ')}). Copy the newest to the others; running nodes reload it`;
 }
 
 /** Suggests which way to copy the secret if nodes reject this command's key: from the majority to the others. Pure. */
@@ -76,17 +78,17 @@ export function secretHints(answers: readonly NodeAnswer[]): readonly string[] {
 }
 
 /** How many settings are listed by name. The rest are only counted. */
-const MAX_NAMED = 6;
+const MAX_LISTED = 6;
 
 /** Lists the nodes that need a restart to apply changed settings, with the reason and the command. Pure. */
 export function restartHints(up: readonly NodeStatus[]): readonly string[] {
-  const nodesBy = new Map<string, string[]>();
+  const nodesByReason = new Map<string, string[]>();
   for (const { node, waitingSettings = [], alarms } of up) {
     if (waitingSettings.length === 0 || alarms.some((alarm) => alarm.startsWith(DO_NOT_RESTART))) continue;
     const why = restartReason(waitingSettings, node);
-    nodesBy.set(why, [...(nodesBy.get(why) ?? []), node]);
+    nodesByReason.set(why, [...(nodesByReason.get(why) ?? []), node]);
   }
-  return [...nodesBy].map(([why, nodes]) => {
+  return [...nodesByReason].map(([why, nodes]) => {
     const [first = ''] = nodes;
     const which = nodes.length === 1 ? first : `${joinWithAnd(nodes)}, one at a time`;
     return `restart ${which}: ${why}. On the machine of ${first}: ${commandToRestart(first, up)}`;
@@ -94,21 +96,21 @@ export function restartHints(up: readonly NodeStatus[]): readonly string[] {
 }
 
 function restartReason(waiting: readonly WaitingSetting[], node: string): string {
-  const named = waiting.slice(0, MAX_NAMED);
-  const others = waiting.length - named.length;
-  const nameOf = ({ key }: WaitingSetting): string =>
+  const listed = waiting.slice(0, MAX_LISTED);
+  const others = waiting.length - listed.length;
+  const shortKey = ({ key }: WaitingSetting): string =>
     key.startsWith(`${node}.`) ? key.slice(node.length + 1) : key;
-  const fresh = named.filter(({ inForce }) => inForce === null).map(nameOf);
+  const added = listed.filter(({ inForce }) => inForce === null).map(shortKey);
   return [
-    ...(fresh.length === 0
+    ...(added.length === 0
       ? []
-      : [`${fresh.join(', ')} ${fresh.length === 1 ? 'is' : 'are'} new in the file`]),
-    ...named.flatMap((setting) => {
+      : [`${added.join(', ')} ${added.length === 1 ? 'is' : 'are'} new in the file`]),
+    ...listed.flatMap((setting) => {
       const { inForce, inFile } = setting;
       if (inForce === null) return [];
       return inFile === null
-        ? `${nameOf(setting)} was removed from the file`
-        : `${nameOf(setting)} changed from ${inForce} to ${inFile}`;
+        ? `${shortKey(setting)} was removed from the file`
+        : `${shortKey(setting)} changed from ${inForce} to ${inFile}`;
     }),
     ...(others === 0 ? [] : [`and ${others} more`]),
   ].join('; ');
@@ -125,23 +127,23 @@ export function upgradeHints(answers: readonly NodeAnswer[]): readonly string[] 
   const newestFormat = Math.max(...up.map(({ versions }) => versions.highestReadable));
   if (members.length === 0 || newestFormat <= formatInUse) return [];
   const supportsNewest = (status: NodeStatus): boolean => status.versions.highestReadable === newestFormat;
-  const done = namesOf(up.filter(supportsNewest));
-  const behind = namesOf(up.filter((status) => !supportsNewest(status)));
-  const silent = members.map(({ id }) => id).filter((id) => !up.some(({ node }) => node === id));
-  if (behind.length + silent.length === 0)
+  const done = nodeIds(up.filter(supportsNewest));
+  const behind = nodeIds(up.filter((status) => !supportsNewest(status)));
+  const down = members.map(({ id }) => id).filter((id) => !up.some(({ node }) => node === id));
+  if (behind.length + down.length === 0)
     return [
       `all nodes support data format ${newestFormat}, but still use format ${formatInUse}. To switch, run npx --no conclave upgrade`,
     ];
   const progress = [
     `${joinWithAnd(done)} ${done.length === 1 ? 'supports' : 'support'} data format ${newestFormat}`,
     ...(behind.length === 0 ? [] : [`${joinWithAnd(behind)} ${behind.length === 1 ? 'does' : 'do'} not`]),
-    ...(silent.length === 0 ? [] : [`${joinWithAnd(silent)} ${silent.length === 1 ? 'is' : 'are'} down`]),
+    ...(down.length === 0 ? [] : [`${joinWithAnd(down)} ${down.length === 1 ? 'is' : 'are'} down`]),
   ];
   return [
     `an upgrade is in progress: ${progress.join(', ')}. Once all nodes support it, run npx --no conclave upgrade`,
   ];
 }
 
-function namesOf(statuses: readonly NodeStatus[]): readonly string[] {
+function nodeIds(statuses: readonly NodeStatus[]): readonly string[] {
   return statuses.map(({ node }) => node);
 }

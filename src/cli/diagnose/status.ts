@@ -53,8 +53,8 @@ const HEADINGS = [
   'NOTE',
 ];
 /** The numeric columns, which are right-aligned. */
-const NUMBERS = new Set(['TERM', 'COMMIT', 'APPLIED', 'LAST', 'LAG', 'CONN', 'PID']);
-const HASH_LETTERS = 8;
+const NUMERIC_COLUMNS = new Set(['TERM', 'COMMIT', 'APPLIED', 'LAST', 'LAG', 'CONN', 'PID']);
+const HASH_LENGTH = 8;
 
 /** Renders the summary line, a table of all nodes, and then hints and warnings. Pure. */
 export function renderStatus(answers: readonly NodeAnswer[], verdict: Verdict, paint: Colours): string {
@@ -64,10 +64,10 @@ export function renderStatus(answers: readonly NodeAnswer[], verdict: Verdict, p
   );
   const [head = '', ...body] = alignTable(
     HEADINGS,
-    answers.map((answer) => cellsOf(answer, commit)),
-    NUMBERS,
+    answers.map((answer) => nodeRow(answer, commit)),
+    NUMERIC_COLUMNS,
   );
-  const state = stateOf(answers, verdict);
+  const state = overallState(answers, verdict);
   return [
     paint(STYLES[state], `${state}: ${verdict.line}`),
     '',
@@ -85,7 +85,7 @@ export function renderStatus(answers: readonly NodeAnswer[], verdict: Verdict, p
 const STYLES = { ok: 'green', degraded: 'yellow', down: 'red', unknown: 'red' } as const;
 
 /** Returns the first word of the summary. `degraded` means that the cluster works, but tolerates fewer failures than its size allows, or has a member that stores nothing. */
-function stateOf(
+function overallState(
   answers: readonly NodeAnswer[],
   { healthy, spare, followers, leader }: Verdict,
 ): keyof typeof STYLES {
@@ -101,7 +101,7 @@ function stateOf(
 const storesFor = (leader: string | null, status: NodeStatus): boolean =>
   status.leader === leader && status.standing === 'voting' && !status.diskFull && !status.folderGone;
 
-function cellsOf(answer: NodeAnswer, commit: number): readonly string[] {
+function nodeRow(answer: NodeAnswer, commit: number): readonly string[] {
   // A node that rejected this command's key did not report its status, so it may be healthy.
   const role = answer.kind === 'down' && answer.isUnproved === true ? 'unknown' : 'down';
   if (answer.kind === 'down') return [answer.node, role, ...HEADINGS.slice(3).map(() => '-'), answer.why];
@@ -116,7 +116,7 @@ function cellsOf(answer: NodeAnswer, commit: number): readonly string[] {
     String(status.lastIndex),
     String(Math.max(0, commit - status.appliedIndex)),
     String(status.connections),
-    status.stateHash.slice(0, HASH_LETTERS) || '-',
+    status.stateHash.slice(0, HASH_LENGTH) || '-',
     String(status.pid),
     noteOf(status),
   ];
@@ -194,9 +194,9 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
       ...clusterTimeHint(up),
       ...(copies.lacking.length === 0 || isLimitedByFileCopies(spareVotes, copies)
         ? []
-        : [partialCopies(copies)]),
+        : [partialCopiesHint(copies)]),
     ],
-    warnings: [...warningsAbout(up), ...lostFiles(copies)],
+    warnings: [...collectWarnings(up), ...lostFileWarnings(copies)],
   };
 }
 
@@ -279,10 +279,10 @@ function toleranceText(spareVotes: number, copies: Copies): string {
 const isLimitedByFileCopies = (spareVotes: number, { spare, lacking }: Copies): boolean =>
   lacking.length > 0 && spare !== null && (spare < spareVotes || (spare === 0 && spareVotes === 0));
 
-const partialCopies = (copies: Copies): string =>
+const partialCopiesHint = (copies: Copies): string =>
   `${lackingText(copies)}. Do not replace another disk or machine until the files are copied`;
 
-const lostFiles = ({ lost }: Copies): readonly string[] =>
+const lostFileWarnings = ({ lost }: Copies): readonly string[] =>
   lost === 0
     ? []
     : [
@@ -291,13 +291,13 @@ const lostFiles = ({ lost }: Copies): readonly string[] =>
 
 /** Returns why the cluster accepts no writes although it has a leader; null if it does accept them. */
 function unwritableReason(
-  nodes: number,
+  voterCount: number,
   { node, term }: NodeStatus,
   followers: readonly NodeStatus[],
 ): string | null {
-  const quorum = quorumOf(nodes);
+  const quorum = quorumOf(voterCount);
   if (followers.length < quorum)
-    return `leader ${node}, term ${term}, has no majority: ${followers.length} of ${nodes} follow it, need ${quorum}`;
+    return `leader ${node}, term ${term}, has no majority: ${followers.length} of ${voterCount} follow it, need ${quorum}`;
   const gone = followers.filter(({ folderGone }) => folderGone).map((status) => status.node);
   const full = followers
     .filter(({ diskFull, folderGone }) => diskFull && !folderGone)
@@ -309,12 +309,12 @@ function unwritableReason(
 }
 
 function lineWithoutLeader(voters: ReadonlySet<string>, running: readonly NodeStatus[]): string {
-  const nodes = voters.size;
-  const quorum = quorumOf(nodes);
+  const voterCount = voters.size;
+  const quorum = quorumOf(voterCount);
   const up = running.filter((status) => voters.has(status.node));
   if (up.length < quorum) {
     const missing = [...voters].filter((voter) => !up.some(({ node }) => node === voter));
-    return `no majority, ${up.length} of ${nodes} nodes up, need ${quorum} (missing: ${missing.join(', ')})`;
+    return `no majority, ${up.length} of ${voterCount} nodes up, need ${quorum} (missing: ${missing.join(', ')})`;
   }
   const stuck = up.filter((status) => status.waitingFor !== null);
   // A node with an empty folder only waits for the others, so prefer another node's reason.
@@ -323,10 +323,10 @@ function lineWithoutLeader(voters: ReadonlySet<string>, running: readonly NodeSt
     waiting === undefined
       ? `election in progress, term ${Math.max(...up.map((status) => status.term))}`
       : `${waiting.node} is waiting for ${waiting.waitingFor ?? ''}`;
-  return `no leader yet: ${up.length} of ${nodes} up, ${reason}`;
+  return `no leader yet: ${up.length} of ${voterCount} up, ${reason}`;
 }
 
-function warningsAbout(up: readonly NodeStatus[]): readonly string[] {
+function collectWarnings(up: readonly NodeStatus[]): readonly string[] {
   return [
     ...differentClusters(up),
     ...differentStates(up),
@@ -335,16 +335,16 @@ function warningsAbout(up: readonly NodeStatus[]): readonly string[] {
     ...groupByMessage(up, ({ disagreement }) => (disagreement === null ? [] : [disagreement])),
     ...groupByMessage(up, (status) => unreachablePeerWarnings(status, up)),
     ...groupByMessage(up, ({ alarms }) =>
-      splitClusterAdvice(up) === null ? alarms : alarms.filter(isNotOfSplit),
+      splitClusterAdvice(up) === null ? alarms : alarms.filter(isNotAboutSplit),
     ),
-    ...groupByMessage(up, refusesFiles),
+    ...groupByMessage(up, uploadSpaceWarnings),
   ];
 }
 
 /** Filters out the nodes' own warnings about a second cluster. Each side advises emptying the other, and following both would delete everything. */
-const isNotOfSplit = (alarm: string): boolean => !alarm.includes('belongs to another cluster');
+const isNotAboutSplit = (alarm: string): boolean => !alarm.includes('belongs to another cluster');
 
-const refusesFiles = ({ disk, diskFull }: NodeStatus): readonly string[] =>
+const uploadSpaceWarnings = ({ disk, diskFull }: NodeStatus): readonly string[] =>
   !disk || diskFull || disk.freeBytes >= LOG_RESERVE_BYTES
     ? []
     : [
@@ -371,18 +371,21 @@ function unreachablePeerWarnings({ unreached }: NodeStatus, up: readonly NodeSta
   return unreached.filter(({ node }) => up.some((other) => other.node === node)).map(({ why }) => why);
 }
 
-/** Returns the warning for a node that has reported a `doubt`, or that is recovering and may not vote. */
+/**
+ * Returns the warning for a node that doubts its own data (`doubt` is its explanation), or that is recovering
+ * and may not vote.
+ */
 function recoveryWarnings({ standing, doubt }: NodeStatus): readonly string[] {
   if (doubt !== null) return [doubt];
   return standing === 'recovering' ? ['recovering, and not voting until the other nodes readmit it'] : [];
 }
 
 function differentClusters(up: readonly NodeStatus[]): readonly string[] {
-  const nodesOf = new Map<string, string[]>();
+  const nodesByCluster = new Map<string, string[]>();
   for (const { clusterId, node } of up)
-    if (clusterId !== null) nodesOf.set(clusterId, [...(nodesOf.get(clusterId) ?? []), node]);
-  if (nodesOf.size < 2) return [];
-  const groups = [...nodesOf.values()].map((nodes) => joinWithAnd(nodes));
+    if (clusterId !== null) nodesByCluster.set(clusterId, [...(nodesByCluster.get(clusterId) ?? []), node]);
+  if (nodesByCluster.size < 2) return [];
+  const groups = [...nodesByCluster.values()].map((nodes) => joinWithAnd(nodes));
   return [
     `the nodes belong to different clusters (${groups.join('; ')}). A data folder is misplaced, or predates a recover or restore`,
   ];

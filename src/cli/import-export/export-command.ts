@@ -41,12 +41,13 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
     printError(
       `warning: ${counted(missing, 'file is', 'files are')} missing from ${shellPath(folder, process.cwd())}. Their messages were exported without them.`,
     );
-  const rights = [
+  // Rooms with restrictions that Mattermost's format cannot express, and the consequence of each.
+  const lostRestrictions = [
     [exported.closed, 'exported as private channels, because the format has no bans or removals'],
     [exported.withHiddenHistory, 'after an import, members can read messages from before they joined'],
     [exported.moderated, 'in Mattermost, every member can post until you moderate the channel'],
   ] as const;
-  for (const [names, effect] of rights)
-    if (names.length > 0) printError(`warning: ${truncatedList(names)}: ${effect}.`);
+  for (const [roomNames, effect] of lostRestrictions)
+    if (roomNames.length > 0) printError(`warning: ${truncatedList(roomNames)}: ${effect}.`);
   return EXIT.ok;
 }

@@ -34,10 +34,10 @@ const DAY_MS = 86_400_000;
 const TIMEOUT_MS = 15_000;
 /** How long requests are retried while the cluster has no leader. */
 const RETRY_FOR_MS = 120_000;
-const RESUME =
+const RESUME_ADVICE =
   'Nothing imported so far is lost. Once "npx --no conclave status" shows a leader, run the same command to resume.';
 const RETRY_DELAY_MS = 250;
-const MAX_MAIL = 254;
+const MAX_EMAIL_LENGTH = 254;
 /** How often reading a file may fail before it is skipped. */
 const MAX_READ_FAILURES = 3;
 /** The number of accounts imported per request. */
@@ -45,14 +45,16 @@ const BATCH_SIZE = 100;
 
 /** The client through which an import writes to the running cluster. Any node will do, and a failed request is retried on the next one. */
 export class ImportCluster implements ImportTarget, RightsTarget {
-  readonly #from: string;
+  /** Identifies the chat that the export came from. */
+  readonly #origin: string;
   readonly #archive: Archive | null;
+  /** Null if files that the export only links to are not downloaded. */
   readonly #links: LinkedFiles | null;
   readonly #nodes: readonly string[];
   readonly #credentials: readonly Credentials[];
   readonly #connections = new ConnectionPool();
-  #next = 0;
-  #page: string | null = null;
+  #nodeIndex = 0;
+  #pageUrl: string | null = null;
   #maxFileBytes = Infinity;
   /** The number of accounts created. */
   accountsCreated = 0;
@@ -63,11 +65,11 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     from: Archive | string,
     nodes: readonly string[],
     credentials: readonly Credentials[],
-    files: boolean,
+    downloadsFiles: boolean,
   ) {
-    this.#from = typeof from === 'string' ? from : from.origin;
+    this.#origin = typeof from === 'string' ? from : from.origin;
     this.#archive = typeof from === 'string' ? null : from;
-    this.#links = files ? new LinkedFiles() : null;
+    this.#links = downloadsFiles ? new LinkedFiles() : null;
     this.#nodes = nodes;
     this.#credentials = credentials;
   }
@@ -93,12 +95,15 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   /** Fetches the cluster's limits, accounts and rooms. Caches the page's URL and the size limit for files. */
   async facts(): Promise<ImportFacts> {
     const facts = (await this.#request('/import')) as ImportFacts;
-    this.#page = facts.page ?? null;
+    this.#pageUrl = facts.page ?? null;
     this.#maxFileBytes = facts.limits.file;
     return facts;
   }
 
-  /** Imports the accounts. Their passwords are written to the file before the accounts are created, so none is lost. */
+  /**
+   * Imports the accounts. Their one-time passwords are written to `welcome.csv` before the accounts are
+   * created, so none is lost. The status `same` marks a person who already has an account here.
+   */
   async createAccounts(
     people: readonly PlannedPerson[],
     from: string,
@@ -106,23 +111,25 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   ): Promise<void> {
     const facts = await this.facts();
     const accounts = new Map(facts.people.map(({ name, account }) => [name, account]));
-    for (let at = 0; at < people.length; at += BATCH_SIZE) {
+    for (let start = 0; start < people.length; start += BATCH_SIZE) {
       const batch: object[] = [];
       const rows: string[] = [];
-      for (const { source, name, status, hasSharedMail } of people.slice(at, at + BATCH_SIZE)) {
+      for (const { source, name, status, hasSharedMail } of people.slice(start, start + BATCH_SIZE)) {
         const secret = oneTimeSecret();
         batch.push({
-          origin: originOf(this.#archive ?? { origin: this.#from }, source),
+          origin: originOf(this.#archive ?? { origin: this.#origin }, source),
           account: status === 'same' ? (accounts.get(name) ?? 0) : 0,
           name,
           displayName: displayNameOf(source),
-          mail: hasSharedMail === true ? '' : source.mail.slice(0, MAX_MAIL),
+          mail: hasSharedMail === true ? '' : source.mail.slice(0, MAX_EMAIL_LENGTH),
           // Hash one password at a time, because each takes 32 MB.
           passwordHash: status === 'same' ? '' : await hashed(secret),
           forMs: WELCOME_DAYS * DAY_MS,
         });
         if (status === 'same') continue;
-        rows.push([source.mail, source.displayName, name, secret, this.#page ?? ''].map(csvField).join(','));
+        rows.push(
+          [source.mail, source.displayName, name, secret, this.#pageUrl ?? ''].map(csvField).join(','),
+        );
         this.accountsCreated += 1;
         onProgress(this.accountsCreated);
       }
@@ -145,7 +152,10 @@ export class ImportCluster implements ImportTarget, RightsTarget {
       mail: '',
       passwordHash: await hashed(password),
     };
-    await this.#request('/import/people', { from: this.#from, people: [{ ...person, forMs: DAY_MS / 24 }] });
+    await this.#request('/import/people', {
+      from: this.#origin,
+      people: [{ ...person, forMs: DAY_MS / 24 }],
+    });
     const { account } = (await this.facts()).people.find((it) => it.origin === origin) ?? {};
     if (account === undefined)
       throw new CliError(
@@ -163,7 +173,10 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     if (code !== 'done') throw new CliError(`the temporary account ${name} was not deleted: ${message}`);
   }
 
-  /** Fetches all pages of `GET /import/lines`. */
+  /**
+   * Fetches the times and events of the lines that a conversation already has, from all pages of
+   * `GET /import/lines`.
+   */
   async linesOf(origin: string): Promise<Omit<ImportedLines, 'next'>> {
     const pages: ImportedLines[] = [];
     for (let after: number | null = 0; after !== null; after = pages.at(-1)?.next ?? null) {
@@ -201,22 +214,22 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   /** Uploads a file; null if it is skipped. Its ID is derived from the export, so a retried upload is the same file. */
   async upload(file: ArchiveFile, account: number): Promise<UploadedFile | null> {
     if (file.bytes > this.#maxFileBytes || (this.#links === null && file.from === 'web')) return null;
-    const id = createHash('sha256').update(`${this.#from} ${file.id}`).digest('hex').slice(0, 32);
+    const id = createHash('sha256').update(`${this.#origin} ${file.id}`).digest('hex').slice(0, 32);
     const untilMs = performance.now() + RETRY_FOR_MS;
     for (let readFailures = 0; readFailures < MAX_READ_FAILURES;) {
-      const { ticket } = (await this.#request('/import/ticket', { id, account })) as {
+      const { ticket: uploadTicket } = (await this.#request('/import/ticket', { id, account })) as {
         readonly ticket: string;
       };
       const body = await this.#open(file);
       if (body === null) return null;
-      const path = `/files?ticket=${ticket}&name=${encodeURIComponent(file.name)}`;
+      const path = `/files?ticket=${uploadTicket}&name=${encodeURIComponent(file.name)}`;
       const result = await postFile(this.#node, path, body).catch(() => null);
       if (result !== null && result.status !== UNAVAILABLE) return result.file;
       // Either reading the file failed, or the node did.
       if (body.errored !== null) readFailures += 1;
       else if (performance.now() > untilMs)
-        throw new CliError(`the cluster has accepted no file for two minutes. ${RESUME}`);
-      this.#next += 1;
+        throw new CliError(`the cluster has accepted no file for two minutes. ${RESUME_ADVICE}`);
+      this.#nodeIndex += 1;
       await sleep(RETRY_DELAY_MS);
     }
     return null;
@@ -227,8 +240,9 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     return (await this.#archive?.openFile(file)) as Readable;
   }
 
+  /** The address of the node in use. It changes after each failure. */
   get #node(): string {
-    return this.#nodes[this.#next % this.#nodes.length] ?? '';
+    return this.#nodes[this.#nodeIndex % this.#nodes.length] ?? '';
   }
 
   /** Sends a request, and retries on other nodes until one serves it. Requests are idempotent, so retries are safe. */
@@ -245,9 +259,9 @@ export class ImportCluster implements ImportTarget, RightsTarget {
       }
       if (performance.now() > untilMs)
         throw new CliError(
-          `the cluster has accepted nothing for two minutes${typeof outcome === 'string' ? ` (${outcome})` : ''}. ${RESUME}`,
+          `the cluster has accepted nothing for two minutes${typeof outcome === 'string' ? ` (${outcome})` : ''}. ${RESUME_ADVICE}`,
         );
-      this.#next += 1;
+      this.#nodeIndex += 1;
       await sleep(RETRY_DELAY_MS);
     }
   }
@@ -285,11 +299,11 @@ interface UploadResult {
   readonly file: UploadedFile | null;
 }
 
-/** Uploads a file. */
-function postFile(at: string, path: string, body: Readable): Promise<UploadResult> {
+/** Sends a file's content to a node, and returns the response. */
+function postFile(address: string, path: string, body: Readable): Promise<UploadResult> {
   return new Promise((resolve, reject) => {
     const outgoing = request(
-      `http://${at}${path}`,
+      `http://${address}${path}`,
       { method: 'POST', agent: false, timeout: 120_000 },
       (reply) => {
         const { statusCode: status = 0 } = reply;
@@ -303,9 +317,9 @@ function postFile(at: string, path: string, body: Readable): Promise<UploadResul
   });
 }
 
-/** Without it, Excel does not read the file as UTF-8. */
+/** Without this prefix, Excel does not read the file as UTF-8. */
 const BYTE_ORDER_MARK = '\ufeff';
-const HEADINGS = 'mail,name,account,one-time password,page';
+const WELCOME_HEADINGS = 'mail,name,account,one-time password,page';
 
 /**
  * Adds rows to `welcome.csv`, which lists account names and one-time passwords. They are on disk when it
@@ -318,7 +332,7 @@ export async function writeWelcome(rows: readonly string[], folder: string): Pro
     const path = join(folder, name);
     const bytes = await readFile(path).catch(() => Buffer.alloc(0));
     const before = bytes.toString().replace(BYTE_ORDER_MARK, '');
-    if (existsSync(path) && !(isUtf8(bytes) && before.split(/\r?\n/, 1)[0] === HEADINGS)) continue;
+    if (existsSync(path) && !(isUtf8(bytes) && before.split(/\r?\n/, 1)[0] === WELCOME_HEADINGS)) continue;
     await writeFile(`${path}.part`, BYTE_ORDER_MARK + welcomeText(before, rows), {
       mode: 0o600,
       flush: true,
@@ -329,16 +343,16 @@ export async function writeWelcome(rows: readonly string[], folder: string): Pro
 }
 
 /** Captures the account name in a row of `welcome.csv`. */
-const ACCOUNT = /,([\w.-]+),[a-z0-9]{4}-[a-z0-9]{4}-[a-z0-9]{4},[^,]*$/;
+const ACCOUNT_IN_ROW = /,([\w.-]+),[a-z0-9]{4}-[a-z0-9]{4}-[a-z0-9]{4},[^,]*$/;
 
 /** Returns the file's text with these rows added. They replace rows that an interrupted import left for the same accounts. */
 export function welcomeText(before: string, rows: readonly string[]): string {
-  const accountIn = (row: string): string | undefined => ACCOUNT.exec(row)?.[1];
+  const accountIn = (row: string): string | undefined => ACCOUNT_IN_ROW.exec(row)?.[1];
   const accounts = new Set(rows.map(accountIn));
   const kept = before
     .split(/\r?\n/)
-    .filter((row) => row !== '' && row !== HEADINGS && !accounts.has(accountIn(row)));
-  return `${[HEADINGS, ...kept, ...rows].join('\n')}\n`;
+    .filter((row) => row !== '' && row !== WELCOME_HEADINGS && !accounts.has(accountIn(row)));
+  return `${[WELCOME_HEADINGS, ...kept, ...rows].join('\n')}\n`;
 }
 
 /** Formats a CSV field without control characters. Formulas are escaped, whether the spreadsheet splits at commas or at semicolons. */

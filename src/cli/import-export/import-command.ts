@@ -1,3 +1,8 @@
+/*
+ * `conclave import` reads an export of Slack or Mattermost, and compares it with the cluster's existing
+ * accounts, rooms and limits (`ImportFacts`). It then prints a report, or with `--yes` runs the import.
+ */
+
 import { accessReport, type Differences } from '../../import-export/access-report.ts';
 import { reviewAccess, type AccessReview } from '../../import-export/access.ts';
 import type { Archive } from '../../import-export/archive.ts';
@@ -34,7 +39,7 @@ import { ImportCluster, WELCOME_DAYS } from './import-cluster.ts';
 import { deleteTemporaryAccounts, restrictRooms } from './restrict-rooms.ts';
 import { undoImport } from './undo-import.ts';
 
-/** `same`, `guests` and `restrict` are comma-separated names. */
+/** The command's options. `same`, `guests` and `restrict` are comma-separated names. */
 export interface ImportOptions extends ClusterOptions {
   readonly yes?: boolean;
   readonly same?: string;
@@ -64,22 +69,22 @@ export async function importCommand(file: string, options: ImportOptions): Promi
   if (options.undo === true && options.restrict !== undefined)
     throw new CliError('--undo and --restrict cannot be combined. Pass one of them.');
   if (options.undo === true)
-    return undoImport(file, options, options.readMb * MEGABYTE, commandsFor(file, options));
-  // A string is the reason why no cluster responded. `facts.takes` is whether the cluster supports imports.
+    return undoImport(file, options, options.readMb * MEGABYTE, followUpCommands(file, options));
+  // A string is the reason why no cluster responded. A dry run works without one.
   const answer = await fetchImportFacts(options);
   const facts = typeof answer === 'string' ? null : answer;
   const reason = typeof answer === 'string' ? answer.replace(/^nothing was done: /, '') : IMPORTS_UNSUPPORTED;
   if ((options.yes === true || options.restrict !== undefined) && facts?.takes !== true)
     throw new CliError(`nothing was imported: ${reason}`);
   const opened = withEarlierOrigin(await openArchive(file, options.readMb * MEGABYTE), facts ?? NO_FACTS);
-  const archive = withReusedNames(opened, facts ?? NO_FACTS, namesIn(options.same ?? ''));
+  const archive = withReusedNames(opened, facts ?? NO_FACTS, splitNames(options.same ?? ''));
   let cluster: ImportCluster | null = null;
   try {
     const plan = planFor(archive, facts ?? NO_FACTS, choicesOf(archive, options));
-    const job = { archive, plan, options, commands: commandsFor(file, options) };
+    const job = { archive, plan, options, commands: followUpCommands(file, options) };
     if (facts === null) {
       await withSurvey(job, async (surveyed) =>
-        printLines(...dryRun(job, surveyed, null, null), '', 'This was a dry run.'),
+        printLines(...dryRunReport(job, surveyed, null, null), '', 'This was a dry run.'),
       );
       printError(`warning: names, limits and access were not compared with a cluster: ${reason}`);
       return EXIT.ok;
@@ -102,7 +107,7 @@ interface Job {
   readonly commands: Commands;
 }
 
-const namesIn = (list: string): readonly string[] =>
+const splitNames = (list: string): readonly string[] =>
   list
     .split(',')
     .map((name) => name.trim())
@@ -110,24 +115,24 @@ const namesIn = (list: string): readonly string[] =>
 
 function choicesOf({ people }: Archive, { same, guests = '', takeNames }: ImportOptions): Choices {
   const known = new Set(['all', ...people.map(({ name }) => name.toLowerCase())]);
-  const unknown = namesIn(guests).filter((name) => !known.has(name.toLowerCase()));
+  const unknown = splitNames(guests).filter((name) => !known.has(name.toLowerCase()));
   if (unknown.length > 0) throw new CliError(`--guests: the export has nobody called ${unknown.join(', ')}.`);
   return {
-    same: same === undefined ? null : namesIn(same),
-    guests: namesIn(guests),
+    same: same === undefined ? null : splitNames(same),
+    guests: splitNames(guests),
     takeNames: takeNames === true,
   };
 }
 
 /** Builds the follow-up commands that reports suggest, with this run's options. */
-function commandsFor(file: string, options: ImportOptions): Commands {
-  const passed = (...names: readonly ('config' | 'data' | 'ask' | 'same' | 'guests')[]): string =>
+function followUpCommands(file: string, options: ImportOptions): Commands {
+  const flagsFor = (...names: readonly ('config' | 'data' | 'ask' | 'same' | 'guests')[]): string =>
     names
       .map((name) => (options[name] === undefined ? '' : ` --${name} ${shellQuote(options[name])}`))
       .join('');
-  const target = passed('config', 'data', 'ask');
+  const target = flagsFor('config', 'data', 'ask');
   const choices = [
-    passed('same', 'guests'),
+    flagsFor('same', 'guests'),
     options.takeNames === true ? ' --take-names' : '',
     options.keepAccess === true ? ' --keep-access' : '',
     options.files === false ? ' --no-files' : '',
@@ -156,7 +161,7 @@ async function withSurvey({ archive, plan }: Job, use: (surveyed: Survey) => Pro
   }
 }
 
-const dryRun = (
+const dryRunReport = (
   { archive, plan, commands }: Job,
   surveyed: Survey,
   facts: ImportFacts | null,
@@ -172,28 +177,35 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
   if (options.yes === true && isUndecided)
     throw new CliError(`nothing was imported. ${sameNameQuestion(plan)}`);
   await withSurvey(job, async (surveyed) => {
-    const lost =
+    const lostRights =
       options.keepAccess === true
         ? NOTHING_LOST
         : await findLostRights(archive, surveyed, plan, facts, (origin) => cluster.linesOf(origin));
     // Revoke first, so that users who lose access cannot read the new messages.
-    const revokes = options.yes === true && lost.rooms.length + lost.banned.length > 0;
-    if (revokes) await revokeLostRights(lost, archive.format, cluster);
-    const after = revokes ? await cluster.facts() : afterRevoking(facts, lost);
-    const review = reviewAccess(archive, plan, after);
-    const gaps = await findGaps(archive, surveyed, after, review, async (origin) =>
+    const mustRevoke = options.yes === true && lostRights.rooms.length + lostRights.banned.length > 0;
+    if (mustRevoke) await revokeLostRights(lostRights, archive.format, cluster);
+    const currentFacts = mustRevoke ? await cluster.facts() : afterRevoking(facts, lostRights);
+    const review = reviewAccess(archive, plan, currentFacts);
+    const gaps = await findGaps(archive, surveyed, currentFacts, review, async (origin) =>
       review.isIncomplete ? null : cluster.linesOf(origin),
     );
-    const newMembers = findNewMembers(archive, surveyed, plan, after, review);
-    const differences = { review, gaps, lost, newMembers, joined: await whoJoined(cluster, review) };
+    const newMembers = findNewMembers(archive, surveyed, plan, currentFacts, review);
+    const differences = {
+      review,
+      gaps,
+      lost: lostRights,
+      newMembers,
+      joined: await membersJoinedSinceImport(cluster, review),
+    };
     if (options.yes !== true) {
-      const next = facts.takes
-        ? `To import${isUndecided ? ' them as different people' : ''}: ${commands.again(`${isUndecided ? '--same nobody ' : ''}--yes`)}`
-        : `Note that ${IMPORTS_UNSUPPORTED}`;
-      printLines(...dryRun(job, surveyed, facts, differences), '', `Nothing was changed. ${next}`);
+      const howToImport = isUndecided
+        ? `To import them as different people: ${commands.again('--same nobody --yes')}`
+        : `To import: ${commands.again('--yes')}`;
+      const next = facts.takes ? howToImport : `Note that ${IMPORTS_UNSUPPORTED}`;
+      printLines(...dryRunReport(job, surveyed, facts, differences), '', `Nothing was changed. ${next}`);
       return;
     }
-    printLines(...summaryOf(await runImport(job, surveyed, cluster), gaps, cluster));
+    printLines(...summaryLines(await runImport(job, surveyed, cluster), gaps, cluster));
     const notes = [
       ...lossSections(archive, surveyed, plan),
       ...accessReport(archive, plan, differences, commands),
@@ -204,7 +216,7 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
 }
 
 /** Lists who has joined since the import, for each room that allows more access than the export does. */
-async function whoJoined(
+async function membersJoinedSinceImport(
   cluster: ImportCluster,
   { exposures }: AccessReview,
 ): Promise<Differences['joined']> {
@@ -240,7 +252,10 @@ async function runImport(
   }
 }
 
-function summaryOf(
+/**
+ * Returns the lines that report the result of an import. A gap is a group of messages that cannot be added.
+ */
+function summaryLines(
   result: ImportResult,
   all: readonly Gap[],
   { accountsCreated: accounts, welcomeFile }: ImportCluster,
@@ -292,29 +307,31 @@ async function restrict({ archive, plan, options, commands }: Job, cluster: Impo
   // A killed run may have left its temporary account in a room.
   await deleteTemporaryAccounts(cluster);
   const facts = await cluster.facts();
-  const names = namesIn(options.restrict ?? '').map((name) => `#${name.replace(/^#/, '')}`.toLowerCase());
+  const names = splitNames(options.restrict ?? '').map((name) => `#${name.replace(/^#/, '')}`.toLowerCase());
   const imported = facts.rooms.filter(({ origin }) => origin.startsWith(`${archive.origin} `));
   const unknown = names.filter((name) => !imported.some((room) => room.name.toLowerCase() === name));
   if (names.length === 0 || unknown.length > 0)
     throw new CliError(
       `--restrict takes rooms that were imported from this export${unknown.length > 0 ? `, which ${unknown.join(', ')} was not` : ''}.`,
     );
-  const exposedIn = (now: ImportFacts) => {
+  const roomsWithExcessAccess = (now: ImportFacts) => {
     const { exposures, vanished, isIncomplete } = reviewAccess(archive, plan, now);
     if (isIncomplete) throw new CliError('--restrict needs this version on all nodes. Upgrade them first.');
     return [...exposures, ...vanished].filter(({ room }) => names.includes(room.name.toLowerCase()));
   };
-  const before = exposedIn(facts);
+  const before = roomsWithExcessAccess(facts);
   if (before.length === 0) printLines('These rooms already allow no more than the export does.');
   else await restrictRooms(cluster, before, options);
-  const after = new Map(exposedIn(await cluster.facts()).map((it) => [it.room.origin, it]));
+  const after = new Map(roomsWithExcessAccess(await cluster.facts()).map((it) => [it.room.origin, it]));
   for (const { room, isOpen, isWritable, outsiders } of before) {
-    const left = after.get(room.origin);
-    const removed = outsiders.filter(({ name }) => left?.outsiders.some((it) => it.name === name) !== true);
-    if (isOpen && left?.isOpen !== true) printLines(`${room.name} is by invitation now.`);
+    const remaining = after.get(room.origin);
+    const removed = outsiders.filter(
+      ({ name }) => remaining?.outsiders.some((it) => it.name === name) !== true,
+    );
+    if (isOpen && remaining?.isOpen !== true) printLines(`${room.name} is by invitation now.`);
     if (removed.length > 0)
       printLines(`Removed ${removed.map(({ name }) => name).join(', ')} from ${room.name}.`);
-    if (isWritable && left?.isWritable !== true) printLines(`Archived ${room.name}.`);
+    if (isWritable && remaining?.isWritable !== true) printLines(`Archived ${room.name}.`);
   }
   for (const { room, access, isOpen, isWritable, outsiders } of after.values()) {
     if (isOpen || isWritable)
@@ -343,16 +360,16 @@ export async function fetchImportFacts(options: ClusterOptions): Promise<ImportF
 
 /** A progress line that updates in place on a terminal. It prints nothing otherwise. */
 class Progress {
-  #shown = 0;
+  #shownLength = 0;
 
   show(text: string): void {
     if (!process.stderr.isTTY) return;
-    process.stderr.write(`\r${text.padEnd(this.#shown)}`);
-    this.#shown = text.length;
+    process.stderr.write(`\r${text.padEnd(this.#shownLength)}`);
+    this.#shownLength = text.length;
   }
 
   end(): void {
-    if (this.#shown > 0) process.stderr.write(`\r${' '.repeat(this.#shown)}\r`);
-    this.#shown = 0;
+    if (this.#shownLength > 0) process.stderr.write(`\r${' '.repeat(this.#shownLength)}\r`);
+    this.#shownLength = 0;
   }
 }

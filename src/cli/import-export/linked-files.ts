@@ -22,7 +22,7 @@ export interface LinkedFilesOptions {
   readonly idleTimeoutMs: number;
 }
 
-const AT_SLACK: LinkedFilesOptions = {
+const SLACK_OPTIONS: LinkedFilesOptions = {
   isTrusted: isAtSlack,
   retryDelayMs: 1_000,
   idleTimeoutMs: 60_000,
@@ -32,7 +32,7 @@ const AT_SLACK: LinkedFilesOptions = {
 export class LinkedFiles {
   readonly #options: LinkedFilesOptions;
 
-  constructor(options: LinkedFilesOptions = AT_SLACK) {
+  constructor(options: LinkedFilesOptions = SLACK_OPTIONS) {
     this.#options = options;
   }
 
@@ -44,9 +44,9 @@ export class LinkedFiles {
     for (let tries = 1; ; tries += 1) {
       const download = await this.#follow(link).catch((error: Error) => error);
       if (download === null) return null;
-      const isBusy =
+      const isUnavailable =
         download instanceof Error || download.response.status === 429 || download.response.status >= 500;
-      if (!isBusy) return bodyStream(download, maxBytes);
+      if (!isUnavailable) return bodyStream(download, maxBytes);
       if (!(download instanceof Error)) download.abort();
       if (tries === MAX_TRIES) {
         const why =
@@ -55,28 +55,30 @@ export class LinkedFiles {
           `${new URL(link).host} ${why}, so the files of the export cannot be downloaded. Nothing imported so far is lost. Run the same command later to resume, or add --no-files to import only the names of the files.`,
         );
       }
-      const wantedMs =
+      const retryAfterMs =
         download instanceof Error ? 0 : 1_000 * Number(download.response.headers.get('retry-after'));
-      await sleep(Math.min(MAX_RETRY_DELAY_MS, wantedMs || this.#options.retryDelayMs * 2 ** (tries - 1)));
+      await sleep(
+        Math.min(MAX_RETRY_DELAY_MS, retryAfterMs || this.#options.retryDelayMs * 2 ** (tries - 1)),
+      );
     }
   }
 
   /** Fetches a link, following redirects. Returns null for an invalid or untrusted URL, or too many redirects. */
   async #follow(link: string): Promise<Download | null> {
-    let at = addressOf(link);
+    let url = parseUrl(link);
     for (let hops = 0; hops <= MAX_REDIRECTS; hops += 1) {
-      if (at === null || !this.#options.isTrusted(at)) return null;
-      const download = await startDownload(at, this.#options.idleTimeoutMs);
+      if (url === null || !this.#options.isTrusted(url)) return null;
+      const download = await startDownload(url, this.#options.idleTimeoutMs);
       const to = download.response.headers.get('location');
       if (download.response.status < 300 || download.response.status >= 400 || to === null) return download;
       download.abort();
-      at = addressOf(to, at);
+      url = parseUrl(to, url);
     }
     return null;
   }
 }
 
-const addressOf = (link: string, from?: URL): URL | null =>
+const parseUrl = (link: string, from?: URL): URL | null =>
   URL.canParse(link, from) ? new URL(link, from) : null;
 
 interface Download {
@@ -89,12 +91,12 @@ interface Download {
 
 /** Fetches a URL, and aborts if the server is idle for too long. */
 async function startDownload(url: URL, idleTimeoutMs: number): Promise<Download> {
-  const control = new AbortController();
-  const timer = setTimeout(() => control.abort(new Error('timed out')), idleTimeoutMs);
+  const controller = new AbortController();
+  const timer = setTimeout(() => controller.abort(new Error('timed out')), idleTimeoutMs);
   try {
     const response = await fetch(url, {
       redirect: 'manual',
-      signal: control.signal,
+      signal: controller.signal,
       headers: { 'accept-encoding': 'identity' },
     });
     return {
@@ -102,7 +104,7 @@ async function startDownload(url: URL, idleTimeoutMs: number): Promise<Download>
       resetIdleTimer: () => void timer.refresh(),
       abort: () => {
         clearTimeout(timer);
-        control.abort();
+        controller.abort();
       },
     };
   } catch (error) {

@@ -10,7 +10,7 @@ import { onStopSignals } from '../process-end.ts';
 import type { ImportCluster } from './import-cluster.ts';
 
 /** The prefix of the `origin` field that marks temporary accounts. */
-const TEMPORARY = 'temporary restrict';
+const TEMPORARY_ORIGIN = 'temporary restrict';
 const GIVE_UP_AFTER_MS = 30_000;
 
 /**
@@ -36,17 +36,18 @@ export async function restrictRooms(
     stopNow: () => process.exit(EXIT.unusable),
   });
   try {
-    const { account, password } = await cluster.addTemporary(name, `${TEMPORARY} ${name}`);
-    // Log in with the one-time password, and replace it with a random one.
+    const { account, password } = await cluster.addTemporary(name, `${TEMPORARY_ORIGIN} ${name}`);
+    // Log in (command `0`) with the one-time password, and replace it with a random one. An account's ID is
+    // its name followed by `123`.
     await client.command(`0|${name}123|${password}|${randomBytes(18).toString('hex')}`);
     for (const { room, access, isOpen, isWritable, outsiders } of rooms) {
       await addMembers(cluster, room, [{ account, rank: 'operator' }]);
       if (isOpen) await client.command(`room|${room.name}|entry|invited`);
-      for (const it of outsiders)
+      for (const outsider of outsiders)
         await client.command(
-          access.invited.includes(it.account)
-            ? `rank|${room.name}|${it.name}|none`
-            : `remove|${room.name}|${it.name}`,
+          access.invited.includes(outsider.account)
+            ? `rank|${room.name}|${outsider.name}|none`
+            : `remove|${room.name}|${outsider.name}`,
         );
       if (isWritable) await client.command(`room|${room.name}|writes|nobody`);
       await client.command(`leave|${room.name}`);
@@ -66,5 +67,5 @@ export async function restrictRooms(
 
 export async function deleteTemporaryAccounts(cluster: ImportCluster): Promise<void> {
   for (const person of (await cluster.facts()).people)
-    if (person.origin.startsWith(`${TEMPORARY} `)) await cluster.deleteAccount(person.name);
+    if (person.origin.startsWith(`${TEMPORARY_ORIGIN} `)) await cluster.deleteAccount(person.name);
 }

@@ -7,12 +7,13 @@ import type { ClusterOptions } from '../api/query-cluster.ts';
 import { CliError, EXIT, printLines } from '../output.ts';
 import { ImportCluster } from './import-cluster.ts';
 
-/** The most conversations that one request removes. */
+/** The maximum number of conversations that one request removes. */
 const BATCH_SIZE = 100;
 
 /**
- * `conclave import FILE --undo`: lists the rooms of an import, and with `--yes` removes them. Rooms in which somebody has posted since are kept.
- * @param file the export, or its origin as the journal shows it.
+ * `conclave import FILE --undo`: lists the rooms of an import, and with `--yes` removes them. Rooms with
+ * posts since the import are kept.
+ * @param file the export, or its origin (the ID of the source chat) as the audit log shows it.
  * @throws {CliError} if nothing was imported from it.
  */
 export async function undoImport(
@@ -27,8 +28,8 @@ export async function undoImport(
   try {
     const facts = await cluster.facts();
     const from = archive === null ? file : withEarlierOrigin(archive, facts).origin;
-    const { toRemove, toKeep } = importedFrom(from, facts);
-    if (toRemove.length + toKeep.length === 0) throw nothingFrom(file, facts);
+    const { toRemove, toKeep } = importedRooms(from, facts);
+    if (toRemove.length + toKeep.length === 0) throw notImportedError(file, facts);
     const lines = toRemove.reduce((sum, room) => sum + room.lines, 0);
     const kept =
       toKeep.length === 0
@@ -66,16 +67,18 @@ async function removeAll(
 ): Promise<number> {
   let count = 0;
   let remaining = toRemove;
-  for (let lines = Infinity; remaining.length > 0;) {
-    for (let at = 0; at < remaining.length; at += BATCH_SIZE)
+  let previousLines = Infinity;
+  while (remaining.length > 0) {
+    for (let start = 0; start < remaining.length; start += BATCH_SIZE)
       count += await cluster.undo(
         from,
-        remaining.slice(at, at + BATCH_SIZE).map(({ origin }) => origin),
+        remaining.slice(start, start + BATCH_SIZE).map(({ origin }) => origin),
       );
-    remaining = importedFrom(from, await cluster.facts()).toRemove;
+    remaining = importedRooms(from, await cluster.facts()).toRemove;
     const remainingLines = remaining.reduce((sum, room) => sum + room.lines, 0);
-    if (remainingLines >= lines) break;
-    lines = remainingLines;
+    // Stop if a round removed nothing.
+    if (remainingLines >= previousLines) break;
+    previousLines = remainingLines;
   }
   return count;
 }
@@ -86,13 +89,13 @@ interface ImportedRooms {
   readonly toKeep: readonly KnownRoom[];
 }
 
-function importedFrom(from: string, { rooms }: ImportFacts): ImportedRooms {
+function importedRooms(from: string, { rooms }: ImportFacts): ImportedRooms {
   const imported = rooms.filter(({ origin }) => origin.startsWith(`${from} `));
   const isUnchanged = ({ lastMs, broughtMs }: KnownRoom): boolean => lastMs === broughtMs;
   return { toRemove: imported.filter(isUnchanged), toKeep: imported.filter((room) => !isUnchanged(room)) };
 }
 
-function nothingFrom(file: string, { rooms }: ImportFacts): CliError {
+function notImportedError(file: string, { rooms }: ImportFacts): CliError {
   const all = new Set(rooms.flatMap(({ origin }) => (origin === '' ? [] : [workspaceOf(origin)])));
   const known = Array.from(all, (it) => `"${it}"`).join(' and ');
   return new CliError(
@@ -101,6 +104,7 @@ function nothingFrom(file: string, { rooms }: ImportFacts): CliError {
 }
 
 function describeRooms(rooms: readonly KnownRoom[]): string {
+  // Direct messages have no name, and the name of a group conversation contains `~`.
   const named = rooms.flatMap(({ name }) => (name === '' || name.includes('~') ? [] : [name]));
   const others = rooms.length - named.length;
   return [

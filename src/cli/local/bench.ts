@@ -19,9 +19,9 @@ export interface BenchOptions {
 }
 
 const TEXT_LENGTH = 100;
-const WARM_MS = 1_000;
+const WARM_UP_MS = 1_000;
 /** The number of offline recipients. It spreads the messages, so that each mailbox stays well below the default limit. */
-const MAILBOXES = 256;
+const OFFLINE_RECIPIENTS = 256;
 
 /**
  * `conclave bench`: puts load on a running cluster, and prints throughput and latency. The benchmark's accounts and their stored messages stay in the
@@ -33,16 +33,16 @@ export async function benchCommand(options: BenchOptions): Promise<number> {
   const load = new ChatLoad({
     nodes: (await nodesToLoad(config, options)).map(({ client }) => dialAddress(client)),
     recipients: options.online === true ? 'online' : 'offline',
-    mailboxes: options.online === true ? 0 : MAILBOXES,
+    mailboxes: options.online === true ? 0 : OFFLINE_RECIPIENTS,
     textLength: TEXT_LENGTH,
   });
   await load.prepare(() =>
-    printError(`Creating ${MAILBOXES} accounts with passwords. This can take a few minutes.`),
+    printError(`Creating ${OFFLINE_RECIPIENTS} accounts with passwords. This can take a few minutes.`),
   );
   const result = await runClosedLoop({
     inFlight: options.inFlight,
     connections: options.connections,
-    warmMs: WARM_MS,
+    warmMs: WARM_UP_MS,
     runMs: options.seconds * 1_000,
     open: () => load.open(),
   });
@@ -66,17 +66,18 @@ async function nodesToLoad(config: ClusterConfig, options: BenchOptions): Promis
 
 function formatResult(result: LoadResult, prefix: string): string {
   const { inFlight, connections, rate, acknowledged, pushed, refused, unanswered } = result;
-  const times = ({ p50, p99, p999 }: typeof acknowledged): string =>
+  const formatQuantiles = ({ p50, p99, p999 }: typeof acknowledged): string =>
     `p50 ${p50.toFixed(2)}, p99 ${p99.toFixed(2)}, p99.9 ${p999.toFixed(2)} ms`;
   const messages = `${result.acknowledgedInAll} messages`;
-  const kept = pushed === null ? `${messages} for them` : `${messages} between them where history is kept`;
+  const leftBehind =
+    pushed === null ? `${messages} for them` : `${messages} between them where history is kept`;
   return [
     `${Math.round(rate)} messages per second acknowledged, ${inFlight} in flight over ${connections} connections`,
-    `latency to the acknowledgement: ${times(acknowledged)}`,
-    ...(pushed === null ? [] : [`latency to the recipient: ${times(pushed)}`]),
+    `latency to the acknowledgement: ${formatQuantiles(acknowledged)}`,
+    ...(pushed === null ? [] : [`latency to the recipient: ${formatQuantiles(pushed)}`]),
     ...(refused === 0 ? [] : [`${refused} were refused. Check whether the cluster has reached a limit.`]),
     ...(unanswered === 0 ? [] : [`${unanswered} were never answered`]),
-    `left in the cluster: the benchmark accounts, whose names start with ${prefix}, and ${kept}`,
+    `left in the cluster: the benchmark accounts, whose names start with ${prefix}, and ${leftBehind}`,
   ].join('\n');
 }
 
@@ -128,34 +129,36 @@ const POLL_EVERY_MS = 10;
 
 /** Keeps a number of messages outstanding over a number of connections, and measures what is acknowledged. */
 export async function runClosedLoop(plan: LoadPlan): Promise<LoadResult> {
-  const loop = new ClosedLoop();
+  const statistics = new RunStatistics();
   const connections = Math.min(plan.connections, plan.inFlight);
   const wait = plan.wait ?? sleep;
   const senders: LoadSender[] = [];
   try {
     for (let index = 0; index < connections; index += 1)
-      senders.push(new LoadSender(await plan.open(index), Math.ceil(plan.inFlight / connections), loop));
+      senders.push(
+        new LoadSender(await plan.open(index), Math.ceil(plan.inFlight / connections), statistics),
+      );
     const shares = senders.map((_, index) => Math.floor((plan.inFlight + index) / connections));
     senders.forEach((sender, index) => sender.send(shares[index] ?? 0));
     await wait(plan.warmMs);
-    loop.begin();
+    statistics.begin();
     plan.onBegin?.();
     await wait(plan.runMs);
     plan.onEnd?.();
-    const seconds = loop.end();
+    const seconds = statistics.end();
     for (const sender of senders) sender.stop();
-    await settled(senders, plan.settleMs ?? SETTLE_MS);
+    await waitForReplies(senders, plan.settleMs ?? SETTLE_MS);
     const unanswered = senders.reduce((sum, sender) => sum + sender.open, 0);
-    const withListeners = loop.pushed.count > 0;
+    const hasOnlineRecipients = statistics.pushed.count > 0;
     return {
       inFlight: plan.inFlight,
       connections,
       seconds,
-      rate: loop.acknowledged.count / seconds,
-      acknowledged: quantilesOf(loop.acknowledged),
-      pushed: withListeners ? quantilesOf(loop.pushed) : null,
-      refused: loop.refused,
-      acknowledgedInAll: loop.acknowledgedInAll,
+      rate: statistics.acknowledged.count / seconds,
+      acknowledged: quantilesOf(statistics.acknowledged),
+      pushed: hasOnlineRecipients ? quantilesOf(statistics.pushed) : null,
+      refused: statistics.refused,
+      acknowledgedInAll: statistics.acknowledgedInAll,
       unanswered,
     };
   } finally {
@@ -164,7 +167,7 @@ export async function runClosedLoop(plan: LoadPlan): Promise<LoadResult> {
 }
 
 /** Collects the counts and latencies of a run. */
-class ClosedLoop {
+class RunStatistics {
   readonly acknowledged = new Latencies();
   readonly pushed = new Latencies();
   refused = 0;
@@ -195,7 +198,7 @@ class ClosedLoop {
   }
 }
 
-async function settled(senders: readonly LoadSender[], withinMs: number): Promise<void> {
+async function waitForReplies(senders: readonly LoadSender[], withinMs: number): Promise<void> {
   const untilMs = performance.now() + withinMs;
   const isOpen = (sender: LoadSender): boolean => !sender.isClosed && sender.open > 0;
   while (senders.some(isOpen) && performance.now() < untilMs) await sleep(POLL_EVERY_MS);
@@ -211,11 +214,11 @@ function quantilesOf(latencies: Latencies): Quantiles {
   };
 }
 
-const FIRST_CAPACITY = 65_536;
+const INITIAL_CAPACITY = 65_536;
 
 /** Latencies in milliseconds. Every sample is kept, so quantiles are exact. */
 export class Latencies {
-  #ms = new Float32Array(FIRST_CAPACITY);
+  #ms = new Float32Array(INITIAL_CAPACITY);
   #count = 0;
   #sorted = true;
 

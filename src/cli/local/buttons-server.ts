@@ -1,3 +1,8 @@
+/*
+ * The local web server of `conclave up`. It serves the cluster page, relays the event streams of all nodes to
+ * it, and runs the actions of its buttons, such as killing or pausing a node.
+ */
+
 import { randomUUID } from 'node:crypto';
 import { get, type ClientRequest, type IncomingMessage } from 'node:http';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
@@ -36,7 +41,7 @@ const RETRY_MS = 300;
 const TokenBody = z.strictObject({ token: z.string().max(100) });
 const Action = z.enum(CONTROL_ACTIONS);
 
-/** Starts the local web server of `conclave up`. It serves the cluster page, whose buttons control the nodes, to browsers on this machine only. */
+/** Starts the server on a free port, for browsers on this machine only. */
 export async function startButtonsServer(options: ButtonsServerOptions): Promise<ButtonsServer> {
   const app = buildButtonsApp(options);
   const url = await app.listen({ host: '127.0.0.1', port: 0 });
@@ -66,7 +71,7 @@ export function buildButtonsApp({
     serveEvents(reply, relay);
     return reply;
   });
-  openSockets(app, relay);
+  serveWebSockets(app, relay);
   app.post('/session', async (request, reply) => {
     const body = TokenBody.safeParse(request.body);
     const session = body.success ? tokens.redeem(body.data.token) : null;
@@ -108,19 +113,19 @@ function serveEvents(reply: FastifyReply, relay: (output: RelayOutput) => () => 
   const { raw } = reply;
   raw.writeHead(200, reply.getHeaders() as Record<string, string>);
   raw.write(`retry: ${RETRY_MS}\n\n`);
-  const end = relay({
+  const stopRelay = relay({
     write: (json) => raw.write(`data: ${json}\n\n`),
     onceReady: (callback) => raw.once('drain', callback),
   });
   raw.on('error', () => {});
-  raw.once('close', end);
+  raw.once('close', stopRelay);
 }
 
 /** Serves the merged stream over WebSockets, which do not count against a browser's limit of six connections. */
-function openSockets(app: FastifyInstance, relay: (output: RelayOutput) => () => void): void {
+function serveWebSockets(app: FastifyInstance, relay: (output: RelayOutput) => () => void): void {
   const sockets = new Set<WebSocket>();
   const handler: SocketHandler = (socket, tcp) => {
-    const end = relay({
+    const stopRelay = relay({
       write: (json) => {
         socket.send(json);
         return !tcp.writableNeedDrain;
@@ -131,16 +136,16 @@ function openSockets(app: FastifyInstance, relay: (output: RelayOutput) => () =>
     socket.on('error', () => {});
     socket.once('close', () => {
       sockets.delete(socket);
-      end();
+      stopRelay();
     });
   };
-  openWebSockets(app.server, refusalOf, new Map([['/events', handler]]));
+  openWebSockets(app.server, upgradeRefusal, new Map([['/events', handler]]));
   app.addHook('preClose', async () => {
     for (const socket of sockets) socket.terminate();
   });
 }
 
-function refusalOf({ headers, method = '' }: IncomingMessage): Refusal | null {
+function upgradeRefusal({ headers, method = '' }: IncomingMessage): Refusal | null {
   const why = rejectionReason({ headers, method });
   return why === null ? null : [403, why];
 }
@@ -190,9 +195,9 @@ interface RelayOutput {
  */
 class StreamRelay {
   readonly #output: RelayOutput;
-  readonly #sources = new Map<string, Source>();
+  readonly #sources = new Map<string, NodeStream>();
   /** The sources that are paused until the reader catches up. */
-  readonly #waiting = new Set<Source>();
+  readonly #paused = new Set<NodeStream>();
   #state: 'open' | 'closed' = 'open';
 
   constructor(output: RelayOutput) {
@@ -204,7 +209,7 @@ class StreamRelay {
     const address = parseAddress(http);
     if (address === undefined || this.#sources.has(node) || this.#state === 'closed') return;
     const { host, port } = dialAddress(address);
-    const source = new Source(host.replace(/^\[|\]$/g, ''), port, {
+    const source = new NodeStream(host.replace(/^\[|\]$/g, ''), port, {
       event: (text) => this.#forward(text, source),
       link: (state) => this.send({ kind: 'link', node, state }),
     });
@@ -222,41 +227,41 @@ class StreamRelay {
     for (const source of this.#sources.values()) source.close();
   }
 
-  #forward(event: string, source: Source): void {
+  #forward(event: string, source: NodeStream): void {
     const json = event.slice('data: '.length);
     // An `about` event lists the cluster's members, which may include new nodes.
     if (json.startsWith('{"kind":"about"'))
       for (const { id, http } of (JSON.parse(json) as NodeInfoMessage).members) this.follow(id, http);
     if (this.#output.write(json)) return;
-    if (this.#waiting.size === 0) this.#output.onceReady(() => this.#resumeSources());
-    this.#waiting.add(source);
+    if (this.#paused.size === 0) this.#output.onceReady(() => this.#resumeSources());
+    this.#paused.add(source);
     source.pause();
   }
 
   #resumeSources(): void {
-    const waiting = [...this.#waiting];
-    this.#waiting.clear();
+    const waiting = [...this.#paused];
+    this.#paused.clear();
     for (const source of waiting) source.resume();
   }
 }
 
-interface SourceEvents {
+interface NodeStreamEvents {
   event(text: string): void;
   link(state: 'open' | 'closed'): void;
 }
 
 /** The event stream of one node. It reconnects until it is closed. */
-class Source {
+class NodeStream {
   readonly #host: string;
   readonly #port: number;
-  readonly #events: SourceEvents;
+  readonly #events: NodeStreamEvents;
   #request: ClientRequest | null = null;
   #response: IncomingMessage | null = null;
   #timer: NodeJS.Timeout | undefined;
   #link: 'unknown' | 'open' | 'closed' = 'unknown';
   #state: 'open' | 'closed' = 'open';
 
-  constructor(host: string, port: number, events: SourceEvents) {
+  constructor(host: string, port: number, events: NodeStreamEvents) {
     this.#host = host;
     this.#port = port;
     this.#events = events;
@@ -272,7 +277,7 @@ class Source {
       });
     })
       .on('error', () => {})
-      .on('close', () => this.#ended());
+      .on('close', () => this.#onEnded());
   }
 
   pause(): void {
@@ -289,7 +294,7 @@ class Source {
     this.#request?.destroy();
   }
 
-  #ended(): void {
+  #onEnded(): void {
     if (this.#state === 'closed') return;
     this.#response = null;
     this.#setLinkState('closed');
@@ -308,14 +313,14 @@ const MAX_EVENT_LENGTH = 1 << 20;
 
 /** Splits a stream of server-sent events into complete events. */
 export class EventSplitter {
-  #rest = '';
+  #incomplete = '';
 
   /** Adds a chunk, and returns the events that it completes, without their trailing blank lines. */
   push(text: string): readonly string[] {
-    const events = `${this.#rest}${text}`.split('\n\n');
-    this.#rest = events.pop() ?? '';
+    const events = `${this.#incomplete}${text}`.split('\n\n');
+    this.#incomplete = events.pop() ?? '';
     // No node sends events this long.
-    if (this.#rest.length > MAX_EVENT_LENGTH) this.#rest = '';
+    if (this.#incomplete.length > MAX_EVENT_LENGTH) this.#incomplete = '';
     return events.filter((event) => event.startsWith('data: '));
   }
 }

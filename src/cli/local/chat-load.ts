@@ -1,3 +1,8 @@
+/*
+ * The load generator of `conclave bench`. It speaks the pipe protocol directly: `1|name` creates an account,
+ * and `3|recipient|text` sends a direct message.
+ */
+
 import { randomBytes } from 'node:crypto';
 import { LineSplitter } from '../../base/line-splitter.ts';
 import { connect, type Socket } from 'node:net';
@@ -25,12 +30,15 @@ const classifyReply = classifyByPrefix([
 
 /** The number of connections that create offline recipients in parallel. */
 const SETUP_WORKERS = 16;
-/** The same if accounts need passwords. A node hashes two at a time, and refuses those that wait too long. */
+/**
+ * The number of such connections if accounts need passwords. A node hashes two at a time, and refuses those
+ * that wait too long.
+ */
 const HASHING_WORKERS = 2;
-/** How often a password is sent to a node that is too busy to hash it. */
+/** How many times a password is sent to a node that is too busy to hash it. */
 const PASSWORD_ATTEMPTS = 5;
 
-const FILLING =
+const FILLER_TEXT =
   'the quick brown fox jumps over the lazy dog and then types one more line of chat to the other user ';
 
 /** Creates the accounts and connections of a benchmark. Account names have a random prefix, so runs do not collide. */
@@ -48,64 +56,66 @@ export class ChatLoad {
   /** Creates the offline recipients. Call it once before `open`, unless the recipients are online. */
   async prepare(onPasswords?: () => void): Promise<void> {
     if (this.#options.mailboxes === 0) return;
-    const chat = await LineConnection.open(this.#addressOf(0));
-    const hasPassword = (await chat.create(this.#mailbox(0))) === 'with-password';
-    chat.close();
+    const connection = await LineConnection.open(this.#nodeAddress(0));
+    const hasPassword = (await connection.create(this.#offlineRecipientName(0))) === 'with-password';
+    connection.close();
     if (hasPassword) onPasswords?.();
     const workers = hasPassword ? HASHING_WORKERS : SETUP_WORKERS;
     await Promise.all(
-      Array.from({ length: workers }, (_, worker) => this.#makeMailboxes(worker + 1, workers)),
+      Array.from({ length: workers }, (_, worker) => this.#createOfflineRecipients(worker + 1, workers)),
     );
   }
 
   /** Creates one worker's share of the offline recipients, in sequence on one connection. */
-  async #makeMailboxes(first: number, step: number): Promise<void> {
+  async #createOfflineRecipients(first: number, step: number): Promise<void> {
     const { mailboxes } = this.#options;
     if (first >= mailboxes) return;
-    const chat = await LineConnection.open(this.#addressOf(0));
-    for (let index = first; index < mailboxes; index += step) await chat.create(this.#mailbox(index));
-    chat.close();
+    const connection = await LineConnection.open(this.#nodeAddress(0));
+    for (let index = first; index < mailboxes; index += step)
+      await connection.create(this.#offlineRecipientName(index));
+    connection.close();
   }
 
   /** Opens a sender's connection, logged in to a new account. */
   async open(): Promise<SenderConnection> {
     this.#lastSender += 1;
     const sender = this.#lastSender;
-    const name = this.#nameOf(sender, 't');
-    const listener = this.#options.recipients === 'online' ? await this.#listener(sender) : null;
-    const chat = await LineConnection.open(this.#addressOf(sender - 1));
-    await chat.create(name);
+    const name = this.#accountName(sender, 't');
+    const listener = this.#options.recipients === 'online' ? await this.#openOnlineRecipient(sender) : null;
+    const connection = await LineConnection.open(this.#nodeAddress(sender - 1));
+    await connection.create(name);
     const { mailboxes, textLength } = this.#options;
     let serial = 0;
     const nextLine = (): string => {
       serial += 1;
-      const to = listener === null ? this.#mailbox((sender + serial) % mailboxes) : listener.name;
+      const to =
+        listener === null ? this.#offlineRecipientName((sender + serial) % mailboxes) : listener.name;
       const head = `${name} ${serial} `;
       return `3|${to}|${head}${paddingOf(textLength - head.length)}\n`;
     };
-    return { socket: chat.release(), classify: classifyReply, nextLine, listener };
+    return { socket: connection.release(), classify: classifyReply, nextLine, listener };
   }
 
-  async #listener(sender: number) {
-    const name = this.#nameOf(sender, 'l');
-    const chat = await LineConnection.open(this.#addressOf(sender));
-    await chat.create(name);
-    return { name, socket: chat.release(), classify: this.#classifyPush };
+  async #openOnlineRecipient(sender: number) {
+    const name = this.#accountName(sender, 'l');
+    const connection = await LineConnection.open(this.#nodeAddress(sender));
+    await connection.create(name);
+    return { name, socket: connection.release(), classify: this.#classifyPush };
   }
 
-  #mailbox(index: number): string {
-    return this.#nameOf(index, 'm');
+  #offlineRecipientName(index: number): string {
+    return this.#accountName(index, 'm');
   }
 
   /**
    * Returns an account name. Its last letter is `t` for a sender, `l` for an online recipient, and `m` for an offline one. A last digit would not do,
    * because a name like `x1123` collides with the ID of the account `x1`.
    */
-  #nameOf(index: number, what: 't' | 'l' | 'm'): string {
-    return `${this.prefix}n${index}${what}`;
+  #accountName(index: number, role: 't' | 'l' | 'm'): string {
+    return `${this.prefix}n${index}${role}`;
   }
 
-  #addressOf(index: number): Address {
+  #nodeAddress(index: number): Address {
     const { nodes } = this.#options;
     const node = nodes[index % nodes.length];
     if (node === undefined) throw new CliError('there is no node to send to.');
@@ -118,7 +128,7 @@ const paddings = new Map<number, string>();
 function paddingOf(length: number): string {
   const known = paddings.get(length);
   if (known !== undefined) return known;
-  const padding = FILLING.repeat(Math.ceil(Math.max(0, length) / FILLING.length)).slice(
+  const padding = FILLER_TEXT.repeat(Math.ceil(Math.max(0, length) / FILLER_TEXT.length)).slice(
     0,
     Math.max(0, length),
   );
@@ -143,7 +153,7 @@ interface SenderEvents {
 }
 
 /** The delay before the next message after a refusal, so that a busy node is not made busier. */
-const AFTER_REFUSAL_MS = 5;
+const DELAY_AFTER_REFUSAL_MS = 5;
 
 /**
  * One sender of a closed-loop benchmark. It keeps a fixed number of messages in flight. For each chunk of replies, it sends as many new messages in
@@ -156,7 +166,7 @@ export class LoadSender {
   readonly #sentAtMs: Float64Array;
   #sent = 0;
   #answered = 0;
-  #pushed = 0;
+  #delivered = 0;
   #running = true;
   #isClosed = false;
 
@@ -167,7 +177,7 @@ export class LoadSender {
     // Oversized, so that the recipient can lag without the buffer having to grow.
     this.#sentAtMs = new Float64Array(2 ** Math.ceil(Math.log2(Math.max(4_096, outstanding * 64))));
     const replies = new ReplyLines(connection.classify);
-    connection.socket.on('data', (chunk: Buffer) => this.#read(replies, chunk));
+    connection.socket.on('data', (chunk: Buffer) => this.#readReplies(replies, chunk));
     connection.socket.on('error', () => undefined).on('close', () => (this.#isClosed = true));
     const pushes = connection.listener === null ? null : new ReplyLines(connection.listener.classify);
     connection.listener?.socket.on('error', () => undefined);
@@ -177,8 +187,8 @@ export class LoadSender {
 
   /** The number of messages that still await a reply, or delivery to an online recipient. */
   get open(): number {
-    const isListenedTo = this.#connection.listener !== null;
-    return this.#sent - (isListenedTo ? Math.min(this.#answered, this.#pushed) : this.#answered);
+    const hasOnlineRecipient = this.#connection.listener !== null;
+    return this.#sent - (hasOnlineRecipient ? Math.min(this.#answered, this.#delivered) : this.#answered);
   }
 
   /** Whether the connection is closed. Its outstanding messages will get no reply. */
@@ -208,30 +218,30 @@ export class LoadSender {
     this.#connection.listener?.socket.destroy();
   }
 
-  #read(replies: ReplyLines, chunk: Buffer): void {
+  #readReplies(replies: ReplyLines, chunk: Buffer): void {
     const nowMs = performance.now();
     const before = this.#answered;
     let refused = 0;
     replies.push(chunk, (meaning: LineMeaning) => {
       if (meaning === 'other') return;
       if (meaning === 'refused') refused += 1;
-      this.#events.onReply(meaning, this.#timeOf(this.#answered), nowMs);
+      this.#events.onReply(meaning, this.#sendTime(this.#answered), nowMs);
       this.#answered += 1;
     });
     this.send(this.#answered - before - refused);
-    if (refused > 0) setTimeout(() => this.send(refused), AFTER_REFUSAL_MS);
+    if (refused > 0) setTimeout(() => this.send(refused), DELAY_AFTER_REFUSAL_MS);
   }
 
   #readPushes(pushes: ReplyLines, chunk: Buffer): void {
     const nowMs = performance.now();
     pushes.push(chunk, (meaning) => {
       if (meaning !== 'acknowledged') return;
-      this.#events.onDelivery(this.#timeOf(this.#pushed), nowMs);
-      this.#pushed += 1;
+      this.#events.onDelivery(this.#sendTime(this.#delivered), nowMs);
+      this.#delivered += 1;
     });
   }
 
-  #timeOf(message: number): number {
+  #sendTime(message: number): number {
     return this.#sentAtMs[message & (this.#sentAtMs.length - 1)] ?? 0;
   }
 }
@@ -284,10 +294,10 @@ export class LineConnection {
   readonly #splitter = new LineSplitter(MAX_LINE_BYTES);
   #closeError: Error | null = null;
 
-  private constructor(socket: Socket, at: string) {
+  private constructor(socket: Socket, address: string) {
     this.#socket = socket;
     socket.on('data', this.#onData);
-    const end = (why: string): void => this.#end(new CliError(`${at} ${why}.`));
+    const end = (why: string): void => this.#end(new CliError(`${address} ${why}.`));
     socket.once('error', (error) =>
       end(`cannot be reached (${(error as NodeJS.ErrnoException).code ?? error.message})`),
     );
@@ -297,13 +307,13 @@ export class LineConnection {
   /** Connects, and reads the greeting. Rejects with a `CliError` that names the address. */
   static async open(address: Address): Promise<LineConnection> {
     const socket = connect({ ...address, noDelay: true });
-    const chat = new LineConnection(socket, formatAddress(address));
-    const greeting = await chat.#nextLine();
+    const connection = new LineConnection(socket, formatAddress(address));
+    const greeting = await connection.#nextLine();
     if (greeting !== GREETING) {
       socket.destroy();
       throw new CliError(`${formatAddress(address)} is not a Conclave node. It sent: "${greeting}".`);
     }
-    return chat;
+    return connection;
   }
 
   /** Sends a line and resolves with the line that answers it. */
@@ -313,11 +323,14 @@ export class LineConnection {
     return answer;
   }
 
-  /** Creates an account and logs in to it. It gets a password only if it must, because hashing one is slow. */
+  /**
+   * Creates an account and logs in to it. It sets a password only if the cluster requires one, because
+   * hashing is slow.
+   */
   async create(name: string): Promise<'open' | 'with-password'> {
     let answer = await this.request(`1|${name}`);
     const needsPassword = answer.includes('no accounts without a password');
-    for (let left = needsPassword ? PASSWORD_ATTEMPTS : 0; left > 0; left -= 1) {
+    for (let attemptsLeft = needsPassword ? PASSWORD_ATTEMPTS : 0; attemptsLeft > 0; attemptsLeft -= 1) {
       answer = await this.request(`1|${name}|${randomBytes(16).toString('hex')}`);
       if (!answer.includes('nothing was done')) break;
     }

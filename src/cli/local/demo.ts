@@ -26,11 +26,13 @@ export async function demoCommand(): Promise<number> {
   const paint = coloursFor(process.stdout);
   const say = (sentence: string): void => void process.stdout.write(`${sentence}\n`);
   const folder = await makeDemoFolder();
-  const lines: string[] = [];
+  const recentLogLines: string[] = [];
   const cluster = new LocalCluster({
     config: folder.config,
-    onLine: (node, line) =>
-      void lines.splice(0, lines.push(`${node} | ${formatLogLine(line, withoutColours)}`) - KEPT_LINES),
+    onLine(node, line) {
+      recentLogLines.push(`${node} | ${formatLogLine(line, withoutColours)}`);
+      if (recentLogLines.length > KEPT_LINES) recentLogLines.shift();
+    },
     onExit: () => undefined,
   });
   const abort = new AbortController();
@@ -51,7 +53,7 @@ export async function demoCommand(): Promise<number> {
         ? paint('green', 'Passed: no acknowledged message was lost or duplicated.')
         : paint('red', 'Failed: see the lost, duplicated or unexpected messages above.'),
     );
-    if (!clean) process.stderr.write(`${lines.join('\n')}\n`);
+    if (!clean) process.stderr.write(`${recentLogLines.join('\n')}\n`);
     return clean ? EXIT.ok : EXIT.failed;
   } catch (error) {
     if (abort.signal.reason instanceof Stopped) {
@@ -59,7 +61,7 @@ export async function demoCommand(): Promise<number> {
       return EXIT.failed;
     }
     process.stderr.write(
-      `${lines.join('\n')}\nconclave: the demo failed: ${reasonOf(error, abort.signal)}\n`,
+      `${recentLogLines.join('\n')}\nconclave: the demo failed: ${reasonOf(error, abort.signal)}\n`,
     );
     return EXIT.failed;
   } finally {
@@ -89,10 +91,10 @@ function reasonOf(error: unknown, signal: AbortSignal): string {
 
 const READER = 'dora';
 const SENDERS = ['ann', 'ben', 'cat'];
-const TALK_BEFORE_MS = 2_000;
-const TALK_AFTER_MS = 3_000;
+const SEND_BEFORE_KILL_MS = 2_000;
+const SEND_AFTER_KILL_MS = 3_000;
 
-interface DemoStage {
+interface DemoContext {
   readonly config: ClusterConfig;
   readonly cluster: LocalCluster;
   /** Prints one sentence. */
@@ -104,10 +106,10 @@ interface DemoStage {
  * Starts the cluster, sends messages, kills the leader, sends more, restarts the node, and verifies the messages.
  * @returns whether no acknowledged message was lost or duplicated.
  */
-async function runDemo({ config, cluster, say, signal }: DemoStage): Promise<boolean> {
+async function runDemo({ config, cluster, say, signal }: DemoContext): Promise<boolean> {
   cluster.startAll();
-  await failIfAnyEnds(cluster, cluster.untilReady(signal));
-  const leader = await leaderOf(config, cluster);
+  await failIfAnyExits(cluster, cluster.untilReady(signal));
+  const leader = await leaderProcess(config, cluster);
   const pids = cluster.processes.map((process) => `${process.node} is process ${process.pid}`).join(', ');
   say(`Three nodes are up: ${pids}. ${leader.node} is the leader.`);
 
@@ -116,14 +118,14 @@ async function runDemo({ config, cluster, say, signal }: DemoStage): Promise<boo
     `${SENDERS.join(', ')} each connect to a different node and send messages to ${READER}, who is offline.`,
   );
   for (const sender of senders) sender.startSending();
-  await sleep(TALK_BEFORE_MS, undefined, { signal });
+  await sleep(SEND_BEFORE_KILL_MS, undefined, { signal });
 
   const before = acknowledgements(senders);
   say(`${before} messages acknowledged so far. Killing the leader: kill -9 ${leader.pid}.`);
   const killedAt = performance.now();
   leader.signal('SIGKILL');
   await leader.exited;
-  await sleep(TALK_AFTER_MS, undefined, { signal });
+  await sleep(SEND_AFTER_KILL_MS, undefined, { signal });
   await Promise.all(senders.map((sender) => sender.stopSending()));
   const gap = longestGap(
     senders.flatMap((sender) => sender.acknowledgedAt),
@@ -135,7 +137,7 @@ async function runDemo({ config, cluster, say, signal }: DemoStage): Promise<boo
   );
 
   cluster.start(nodeNamed(config, leader.node));
-  await failIfAnyEnds(cluster, cluster.untilReady(signal));
+  await failIfAnyExits(cluster, cluster.untilReady(signal));
   say(
     `${leader.node} has restarted and caught up. ${READER} connects to ${leader.node} and reads all messages.`,
   );
@@ -161,10 +163,10 @@ async function verifyDelivery(
   senders: readonly DemoSender[],
   nodes: readonly ClientNode[],
 ): Promise<DeliveryReport> {
-  const closing = new DemoSender('the-end', READER, nodes);
-  await closing.join();
-  const last = await closing.sendOnce('that was all');
-  await closing.close();
+  const markerSender = new DemoSender('the-end', READER, nodes);
+  await markerSender.join();
+  const last = await markerSender.sendOnce('that was all');
+  await markerSender.close();
   const reader = new Reader(READER, nodes);
   await reader.readUntil(last);
   await reader.close();
@@ -198,7 +200,7 @@ function acknowledgements(senders: readonly DemoSender[]): number {
   return senders.reduce((sum, sender) => sum + sender.acknowledged.size, 0);
 }
 
-async function leaderOf(config: ClusterConfig, cluster: LocalCluster): Promise<NodeProcess> {
+async function leaderProcess(config: ClusterConfig, cluster: LocalCluster): Promise<NodeProcess> {
   const { leader } = await cluster.verdict();
   const process = cluster.process(nodeNamed(config, leader ?? '').id);
   if (process === undefined) throw new Error('the leader has already exited');
@@ -224,7 +226,7 @@ function addressesFrom(config: ClusterConfig, first?: string): readonly ClientNo
 }
 
 /** Awaits a promise, but rejects if a node exits first. */
-async function failIfAnyEnds<T>(cluster: LocalCluster, wait: Promise<T>): Promise<T> {
+async function failIfAnyExits<T>(cluster: LocalCluster, wait: Promise<T>): Promise<T> {
   const living = cluster.processes.filter((process) => !process.hasExited);
   const ended = living.map(async (process) => {
     await process.exited;
@@ -282,19 +284,22 @@ export interface DeliveryReport {
   readonly received: number;
 }
 
-/** Compares the acknowledged messages with the received ones. `sent` holds the acknowledged texts and those in doubt. Pure. */
+/**
+ * Compares the acknowledged messages with the received ones. `sent` holds all texts, whether acknowledged or
+ * not. Pure.
+ */
 export function compareMessages(
   sent: ReadonlySet<string>,
   acknowledged: ReadonlySet<string>,
   received: readonly ReceivedMessage[],
 ): DeliveryReport {
-  const idsOf = new Map<string, Set<number>>();
-  for (const { id, text } of received) idsOf.set(text, (idsOf.get(text) ?? new Set()).add(id));
+  const idsByText = new Map<string, Set<number>>();
+  for (const { id, text } of received) idsByText.set(text, (idsByText.get(text) ?? new Set()).add(id));
   return {
-    lost: [...acknowledged].filter((text) => !idsOf.has(text)),
-    doubled: [...idsOf].filter(([, ids]) => ids.size > 1).map(([text]) => text),
-    invented: [...idsOf.keys()].filter((text) => !sent.has(text)),
-    received: idsOf.size,
+    lost: [...acknowledged].filter((text) => !idsByText.has(text)),
+    doubled: [...idsByText].filter(([, ids]) => ids.size > 1).map(([text]) => text),
+    invented: [...idsByText.keys()].filter((text) => !sent.has(text)),
+    received: idsByText.size,
   };
 }
 
@@ -332,13 +337,16 @@ export class DemoSender {
     this.#client = createCommandClient({ nodes, begin: 'with-the-first' });
   }
 
-  /** Creates the account. @throws if the cluster refuses. */
+  /**
+   * Creates the account, with command `1`.
+   * @throws if the cluster refuses.
+   */
   async join(): Promise<void> {
     const { code, text } = await this.#client.send(`1|${this.name}`);
     if (code !== 'ok') throw new Error(`${this.name} cannot join: ${text}`);
   }
 
-  /** Sends one message and resolves with its text once it is acknowledged. */
+  /** Sends one direct message, with command `3`. Resolves with its text once it is acknowledged. */
   async sendOnce(text: string): Promise<string> {
     const answer = await this.#client.send(`3|${this.#recipient}|${text}`);
     if (answer.code !== 'ok') throw new Error(`${this.name} cannot send: ${answer.text}`);

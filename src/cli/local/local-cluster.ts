@@ -96,9 +96,9 @@ export class LocalCluster {
       const haveStarted = this.#running.every(({ node }) => this.#addresses.has(node));
       const clusterStatus = await this.#queryNodes();
       const verdict = judgeCluster(clusterStatus.answers);
-      const awaited = this.#running.filter(({ node }) => isMember(node, clusterStatus));
-      const areFollowing = awaited.every(({ node }) => follows(clusterStatus, node, verdict));
-      if (haveStarted && verdict.healthy && areFollowing && (await this.#areReady(awaited))) return verdict;
+      const members = this.#running.filter(({ node }) => isMember(node, clusterStatus));
+      const areFollowing = members.every(({ node }) => follows(clusterStatus, node, verdict));
+      if (haveStarted && verdict.healthy && areFollowing && (await this.#areReady(members))) return verdict;
       await sleep(POLL_EVERY_MS, undefined, { signal });
     }
   }

@@ -55,8 +55,8 @@ export class NodeControls {
 
   /** Resumes and reconnects all nodes, so that they can shut down cleanly. */
   clearFaults(): void {
-    for (const [process, how] of this.#faults)
-      if (how === 'paused') process.signal('SIGCONT');
+    for (const [process, fault] of this.#faults)
+      if (fault === 'paused') process.signal('SIGCONT');
       else process.send({ kind: 'network', state: 'on' });
     this.#faults.clear();
   }
@@ -78,7 +78,7 @@ export class NodeControls {
 
   async #actOn(node: NodeConfig, process: NodeProcess, action: ControlAction): Promise<ControlAnswer> {
     const state = this.#stateOf(process);
-    if (action === 'bring-back') return this.#bringBack(node, process, state);
+    if (action === 'bring-back') return this.#restore(node, process, state);
     if (state === 'ended') return refused(`${node.id} is not running. Bring it back first.`);
     switch (action) {
       case 'kill':
@@ -103,7 +103,8 @@ export class NodeControls {
     }
   }
 
-  async #bringBack(node: NodeConfig, process: NodeProcess, state: ProcessState): Promise<ControlAnswer> {
+  /** Undoes a kill, a pause or a disconnection. */
+  async #restore(node: NodeConfig, process: NodeProcess, state: ProcessState): Promise<ControlAnswer> {
     switch (state) {
       case 'running':
         return refused(`${node.id} is already running.`);
@@ -118,13 +119,13 @@ export class NodeControls {
         process.send({ kind: 'network', state: 'on' });
         return DONE;
       case 'ended':
-        return this.#startAgain(node);
+        return this.#restart(node);
       default:
         return state satisfies never;
     }
   }
 
-  async #startAgain(node: NodeConfig): Promise<ControlAnswer> {
+  async #restart(node: NodeConfig): Promise<ControlAnswer> {
     if (this.#starting.has(node.id)) return refused(`${node.id} is already restarting.`);
     this.#starting.add(node.id);
     try {
@@ -167,7 +168,7 @@ export class LinkTokens {
 
   /** @returns a session, or null if the token was already used or never issued. */
   redeem(token: string): string | null {
-    if (!has(this.#tokens, token)) return null;
+    if (!includesSecret(this.#tokens, token)) return null;
     this.#tokens = this.#tokens.filter((other) => other !== token);
     const session = this.#makeSecret();
     this.#sessions = [...this.#sessions, session].slice(-MAX_KEPT);
@@ -175,12 +176,12 @@ export class LinkTokens {
   }
 
   isSession(session: string): boolean {
-    return has(this.#sessions, session);
+    return includesSecret(this.#sessions, session);
   }
 }
 
 /** Looks for a secret with constant-time comparisons. */
-function has(secrets: readonly string[], guess: string): boolean {
+function includesSecret(secrets: readonly string[], guess: string): boolean {
   const bytes = Buffer.from(guess);
   return secrets
     .map((secret) => Buffer.from(secret))

@@ -66,7 +66,7 @@ export async function upCommand(options: StartOptions): Promise<number> {
 }
 
 const STILL_WAITING_AFTER_MS = 10_000;
-const NUMBERS = ['one', 'two', 'three', 'four', 'five', 'six', 'seven'];
+const NUMBER_WORDS = ['one', 'two', 'three', 'four', 'five', 'six', 'seven'];
 
 interface LaunchOptions {
   readonly config: ClusterConfig;
@@ -110,7 +110,7 @@ class TerminalCluster implements LaunchedCluster {
   readonly #clusterPage: ClusterPage;
   /** Aborts the wait for the cluster to be ready. */
   readonly #abortWait = new AbortController();
-  #ending: Outcome | null = null;
+  #finalOutcome: Outcome | null = null;
   #resolve: (outcome: Outcome) => void = () => undefined;
 
   constructor(options: LaunchOptions) {
@@ -137,7 +137,7 @@ class TerminalCluster implements LaunchedCluster {
 
   begin(): void {
     const count = this.#options.config.nodes.length;
-    this.#options.write(`Starting ${NUMBERS[count - 1] ?? count} ${count === 1 ? 'node' : 'nodes'}…\n`);
+    this.#options.write(`Starting ${NUMBER_WORDS[count - 1] ?? count} ${count === 1 ? 'node' : 'nodes'}…\n`);
     this.#cluster.startAll();
     void this.#printWhenReady();
   }
@@ -151,8 +151,8 @@ class TerminalCluster implements LaunchedCluster {
   }
 
   #end(ending: Outcome): void {
-    if (this.#ending !== null) return;
-    this.#ending = ending;
+    if (this.#finalOutcome !== null) return;
+    this.#finalOutcome = ending;
     this.#output.release();
     this.#abortWait.abort();
     void this.#stopAll(ending).then(() => this.#resolve(ending));
@@ -177,8 +177,8 @@ class TerminalCluster implements LaunchedCluster {
     const timer = setTimeout(() => void this.#printNotReady(), STILL_WAITING_AFTER_MS);
     try {
       const verdict = await this.#cluster.untilReady(this.#abortWait.signal);
-      const [outsiders, page] = await Promise.all([this.#cluster.unlistedNodes(), this.#clusterPage.open()]);
-      this.#output.printBlock(this.#banner(verdict.line, outsiders, page));
+      const [nonMembers, page] = await Promise.all([this.#cluster.unlistedNodes(), this.#clusterPage.open()]);
+      this.#output.printBlock(this.#banner(verdict.line, nonMembers, page));
       this.#output.release(this.#options.startupLog);
     } catch {
       // The cluster stopped before it was ready, which has already been reported.
@@ -193,39 +193,39 @@ class TerminalCluster implements LaunchedCluster {
     this.#output.printBlock(this.#options.paint('yellow', `Not ready yet: ${verdict.line}.`));
   }
 
-  #banner(verdict: string, outsiders: readonly UnlistedNode[], clusterPage: string): string {
+  #banner(verdict: string, nonMembers: readonly UnlistedNode[], clusterPage: string): string {
     const { config, folder, paint } = this.#options;
     const nodes = this.#cluster.processes.flatMap((process) => {
       const addresses = this.#cluster.addresses(process.node);
-      return addresses === undefined || process.hasExited || outsiders.some(({ id }) => id === process.node)
+      return addresses === undefined || process.hasExited || nonMembers.some(({ id }) => id === process.node)
         ? []
         : [{ id: process.node, pid: process.pid, addresses }];
     });
-    return renderBanner({ config, nodes, outsiders, verdict, folder, clusterPage }, paint);
+    return renderBanner({ config, nodes, outsiders: nonMembers, verdict, folder, clusterPage }, paint);
   }
 
   #onExit(ended: NodeProcess, { code, signal }: NodeExit): void {
     this.#clusterPage.controls.notifyChange();
     // A node that was killed from the cluster page can be restarted there, so keep running even if it was the last one.
-    if (this.#ending !== null || this.#clusterPage.controls.hasKilled(ended)) return;
+    if (this.#finalOutcome !== null || this.#clusterPage.controls.hasKilled(ended)) return;
     const { failure } = ended;
     if (code === EXIT.unusable && failure !== null) return this.#cannotStart(ended, failure.sentence);
     const how = signal === null ? `exited with code ${code ?? 'unknown'}` : `was killed by ${signal}`;
     const why = failure === null ? '' : `: ${failure.sentence}`;
     this.#output.printNotice(ended.node, `process ${ended.pid} ${how}${why}`);
-    void this.#adviseAbout(ended.node).then(() => {
+    void this.#printRestartAdvice(ended.node).then(() => {
       if (this.#cluster.processes.every((process) => process.hasExited)) this.#end({ kind: 'none-left' });
     });
   }
 
   /** Prints how to restart a node that has exited, or that it need not be restarted because it is not a member. */
-  async #adviseAbout(node: NodeId): Promise<void> {
-    const outsiders = await this.#cluster.unlistedNodes();
-    if (this.#ending !== null) return;
+  async #printRestartAdvice(node: NodeId): Promise<void> {
+    const nonMembers = await this.#cluster.unlistedNodes();
+    if (this.#finalOutcome !== null) return;
     const { config, folder, paint } = this.#options;
     this.#output.printNotice(
       node,
-      outsiders.some(({ id }) => id === node)
+      nonMembers.some(({ id }) => id === node)
         ? 'not a member of the cluster, so there is no need to restart it'
         : `to restart it: ${paint('cyan', restartCommandLine(config, node, folder))}`,
     );
@@ -234,8 +234,8 @@ class TerminalCluster implements LaunchedCluster {
   /** Reports a node that cannot start. The others are stopped only if they lack a majority, so one damaged folder does not keep the cluster down. */
   #cannotStart(ended: NodeProcess, sentence: string): void {
     const { nodes } = this.#options.config;
-    const left = this.#cluster.processes.filter((process) => !process.hasExited).length;
-    if (left < quorumOf(nodes.length)) return this.#end({ kind: 'cannot-start', sentence });
+    const runningCount = this.#cluster.processes.filter((process) => !process.hasExited).length;
+    if (runningCount < quorumOf(nodes.length)) return this.#end({ kind: 'cannot-start', sentence });
     this.#output.printNotice(ended.node, `cannot start; the others continue: ${sentence}`);
   }
 }
@@ -271,7 +271,9 @@ export function renderBanner(input: BannerInput, paint: Colours): string {
   return [
     paint('bold', `Conclave is up: ${input.verdict}.`),
     '',
-    ...(first === undefined ? [] : [`  chat           ${paint('cyan', `http://${inBrowser(first.http)}/`)}`]),
+    ...(first === undefined
+      ? []
+      : [`  chat           ${paint('cyan', `http://${browserAddress(first.http)}/`)}`]),
     `  cluster page   ${paint('cyan', input.clusterPage)}`,
     '',
     `  terminal chat  ${paint('cyan', inFolder(input.folder, `npx --no conclave chat${config}`))}`,
@@ -284,8 +286,8 @@ export function renderBanner(input: BannerInput, paint: Colours): string {
         `  ${node.id.padEnd(idWidth)}  clients ${(clients[index] ?? '').padEnd(clientWidth)}  http ${formatAddress(node.addresses.http)}  kill it: ${paint('cyan', `kill -9 ${node.pid}`)}`,
     ),
     ...input.outsiders.map(
-      (outsider) =>
-        `  ${outsider.id.padEnd(idWidth)}  ${unlistedAdvice(outsider, input.config, input.folder)}`,
+      (nonMember) =>
+        `  ${nonMember.id.padEnd(idWidth)}  ${unlistedAdvice(nonMember, input.config, input.folder)}`,
     ),
     '',
     `  Data is stored in ${data}. To start clean, stop the nodes and run ${paint('cyan', `rm -r ${data}`)}.`,
@@ -309,7 +311,7 @@ function ircLine(irc: Address): string {
   return `irssi -c ${host} -p ${port}`;
 }
 
-const inBrowser = (http: Address): string => formatAddress(withLocalhost(http));
+const browserAddress = (http: Address): string => formatAddress(withLocalhost(http));
 
 function withLocalhost(address: Address): Address {
   const { host, port } = dialAddress(address);
@@ -399,7 +401,7 @@ class ClusterPage {
     this.controls = new NodeControls({
       nodes: config.nodes,
       cluster,
-      isUp: async (node) => (await queryNode(node.id, this.#httpOf(node))).kind === 'up',
+      isUp: async (node) => (await queryNode(node.id, this.#httpAddress(node))).kind === 'up',
       report: onAction,
     });
   }
@@ -420,7 +422,10 @@ class ClusterPage {
       controls: this.controls,
       tokens: this.#tokens,
       streams: () =>
-        this.#options.config.nodes.map((node) => ({ id: node.id, http: formatAddress(this.#httpOf(node)) })),
+        this.#options.config.nodes.map((node) => ({
+          id: node.id,
+          http: formatAddress(this.#httpAddress(node)),
+        })),
       replay: async () => {
         const { file, dataDir } = this.#options.config;
         return (await import('../replay/replay.ts')).replayPage({ config: file, data: dataDir });
@@ -436,7 +441,7 @@ class ClusterPage {
     return `http://localhost:${port}/cluster#${this.#tokens.newToken()}`;
   }
 
-  #httpOf({ id, http }: NodeConfig) {
+  #httpAddress({ id, http }: NodeConfig) {
     return this.#options.cluster.addresses(id)?.http ?? http;
   }
 }

@@ -57,35 +57,36 @@ export async function joinCluster(
   options: JoinOptions,
   local: LocalEnvironment,
 ): Promise<Joined> {
-  const at = parseAddress(options.join);
-  if (at === undefined)
+  const memberAddress = parseAddress(options.join);
+  if (memberAddress === undefined)
     throw new CliError(
       `--join ${options.join}: the HTTP address of a member ${addressRule(options.join, 'such as 127.0.0.1:8001')}.`,
     );
   const { credentials = PLAIN } = local;
-  const status = await fetchMemberStatus(at, credentials);
+  const status = await fetchMemberStatus(memberAddress, credentials);
   const { members, versions } = status;
+  // `versions.writes` is the data format that the cluster uses.
   if (versions.writes < local.reads.lowest || versions.writes > local.reads.highest)
     throw new CliError(unsupportedFormatText(self, versions.writes, local.reads));
   if ((status.keys ?? null) !== null && (local.keys?.secretFile ?? null) === null)
     throw new CliError(
       `--join ${options.join}: this machine does not have the cluster secret. Copy cluster.config.json and cluster.secret.json from another node into this folder, then try again.`,
     );
-  const settings = await fetchSettings(at, credentials);
+  const settings = await fetchSettings(memberAddress, credentials);
   const tooSmall = heapTooSmallText(self, status, settings, local.heapBytes ?? Infinity);
   if (tooSmall !== null) throw new CliError(tooSmall);
   const { earlier, warnings } = earlierJoin(local.dataDir, self);
   const member = members.find(({ id }) => id === self);
   const known = earlier ?? pendingAddresses(member) ?? local.configured;
   // The node's public addresses are not in the log, so they can only come from a configuration.
-  const ownConfig = { ...local.configured, ...(await ownAddresses(self, options, known, at)) };
+  const ownConfig = { ...local.configured, ...(await ownAddresses(self, options, known, memberAddress)) };
   // Check before joining. A member that cannot start still counts, and would have to be removed.
   await local.checkCanStart(ownConfig);
   const sentences =
     member === undefined
-      ? await requestMembership(at, status, ownConfig, options.replace, credentials)
+      ? await requestMembership(memberAddress, status, ownConfig, options.replace, credentials)
       : [alreadyMemberText(member, ownConfig, earlier)];
-  const others = members.filter(({ id }) => id !== self).flatMap(nodeOf);
+  const others = members.filter(({ id }) => id !== self).flatMap(toNodeConfig);
   const nodes = [...others, ownConfig];
   return {
     config: saveJoined({
@@ -102,16 +103,16 @@ export async function joinCluster(
 /** Returns an error message if this process's heap is too small for the chat's current memory limit; else null. */
 function heapTooSmallText(
   self: NodeId,
-  { room, versions }: NodeStatus,
+  { room: memory, versions }: NodeStatus,
   { limits }: NodeSettings,
   heapBytes: number,
 ): string | null {
-  // Under older rules, the limit could not be lowered.
+  // Skip the check under older versions of the chat's rules, where the limit cannot be lowered.
   if (versions.behaviour < limitChat.since) return null;
-  const most = maxChatBytes(heapBytes, limits.stateHeapPercent);
-  if (room.limitBytes <= most) return null;
-  const [wanted, here] = [room.limitBytes, most].map((bytes) => Math.floor(bytes / 2 ** 20));
-  return `${self} has too little memory to join: the chat may use ${wanted} MB, but this process can hold only ${here} MB. ${heapAdvice(room.limitBytes)}, or lower the limit first: npx --no conclave limits memoryMB=${here}`;
+  const maxBytes = maxChatBytes(heapBytes, limits.stateHeapPercent);
+  if (memory.limitBytes <= maxBytes) return null;
+  const [limitMB, capacityMB] = [memory.limitBytes, maxBytes].map((bytes) => Math.floor(bytes / 2 ** 20));
+  return `${self} has too little memory to join: the chat may use ${limitMB} MB, but this process can hold only ${capacityMB} MB. ${heapAdvice(memory.limitBytes)}, or lower the limit first: npx --no conclave limits memoryMB=${capacityMB}`;
 }
 
 /** Returns the node's addresses as saved by an earlier `--join`. An unreadable file is only reported, because it will be rewritten. */
@@ -131,9 +132,12 @@ function unsupportedFormatText(self: NodeId, writes: number, reads: VersionRange
   return `${self} cannot join: the cluster uses data format ${writes}, but this version supports ${formatRange(reads)}. Install the version that the other nodes run.`;
 }
 
-async function fetchMemberStatus(at: Address, credentials: readonly Credentials[]): Promise<NodeStatus> {
-  const where = formatAddress(at);
-  const answer = await queryAddress(at, credentials);
+async function fetchMemberStatus(
+  memberAddress: Address,
+  credentials: readonly Credentials[],
+): Promise<NodeStatus> {
+  const where = formatAddress(memberAddress);
+  const answer = await queryAddress(memberAddress, credentials);
   if (answer.kind === 'down' && answer.isUnproved === true)
     throw new CliError(`--join ${where}: ${answer.why}. Copy the file from a machine of the cluster.`);
   if (answer.kind === 'down')
@@ -148,8 +152,11 @@ async function fetchMemberStatus(at: Address, credentials: readonly Credentials[
   return answer.status;
 }
 
-async function fetchSettings(at: Address, credentials: readonly Credentials[]): Promise<NodeSettings> {
-  const where = formatAddress(dialAddress(at));
+async function fetchSettings(
+  memberAddress: Address,
+  credentials: readonly Credentials[],
+): Promise<NodeSettings> {
+  const where = formatAddress(dialAddress(memberAddress));
   try {
     const reply = await requestHttp(where, '/settings', { timeoutMs: TIMEOUT_MS, credentials });
     return SettingsSchema.parse(reply.json());
@@ -164,7 +171,7 @@ async function fetchSettings(at: Address, credentials: readonly Credentials[]): 
 
 /** Asks the cluster to add the node. If that is not allowed from here, returns a command for the leader's machine that works in any folder. */
 async function requestMembership(
-  at: Address,
+  memberAddress: Address,
   status: NodeStatus,
   ownConfig: NodeConfig,
   replace: string | undefined,
@@ -179,7 +186,7 @@ async function requestMembership(
   };
   const path = replace === undefined ? '/members' : `/members/${encodeURIComponent(replace)}/replace`;
   const reply = await sendAdminRequest(
-    formatAddress(dialAddress(at)),
+    formatAddress(dialAddress(memberAddress)),
     { method: 'POST', path, body },
     credentials,
   );
@@ -190,11 +197,11 @@ async function requestMembership(
     case 'not-allowed': {
       const verb = replace === undefined ? `add ${ownConfig.id}` : `replace ${replace} ${ownConfig.id}`;
       const leader = status.members.find(({ id }) => id === status.leader);
-      const whose = leader === undefined ? '' : ` (${leader.id})`;
+      const leaderNote = leader === undefined ? '' : ` (${leader.id})`;
       // The HTTP address of a node that listens on any free port is not known.
-      const ask = leader === undefined || leader.http === '' ? formatAddress(at) : leader.http;
+      const ask = leader === undefined || leader.http === '' ? formatAddress(memberAddress) : leader.http;
       return [
-        `Nodes can be added only from the leader's machine${whose}. Run this there, in the node's folder: npx --no conclave members ${verb} --peer ${body.peer} --client ${body.client} --http ${body.http} --ask ${ask}`,
+        `Nodes can be added only from the leader's machine${leaderNote}. Run this there, in the node's folder: npx --no conclave members ${verb} --peer ${body.peer} --client ${body.client} --http ${body.http} --ask ${ask}`,
         `${ownConfig.id} is waiting, and will join as soon as it has been added.`,
       ];
     }
@@ -211,7 +218,7 @@ async function requestMembership(
 
 /** Returns the addresses of a member that was added but has never connected. */
 function pendingAddresses(member: MemberStatus | undefined): NodeConfig | undefined {
-  return member?.folderId === '' ? nodeOf(member)[0] : undefined;
+  return member?.folderId === '' ? toNodeConfig(member)[0] : undefined;
 }
 
 function alreadyMemberText(
@@ -229,11 +236,12 @@ function alreadyMemberText(
   );
 }
 
-function nodeOf({ id, peer, client, http }: MemberStatus): readonly NodeConfig[] {
+/** Returns a member's addresses as a configuration entry; empty if one of them is unknown. */
+function toNodeConfig({ id, peer, client, http }: MemberStatus): readonly NodeConfig[] {
   const addresses = [peer, client, http].map(parseAddress);
-  const [atPeer, atClient, atHttp] = addresses;
-  if (atPeer === undefined || atClient === undefined || atHttp === undefined) return [];
-  return [{ id: nodeId(id), peer: atPeer, client: atClient, http: atHttp }];
+  const [peerAddress, clientAddress, httpAddress] = addresses;
+  if (peerAddress === undefined || clientAddress === undefined || httpAddress === undefined) return [];
+  return [{ id: nodeId(id), peer: peerAddress, client: clientAddress, http: httpAddress }];
 }
 
 const ENDPOINTS = ['peer', 'client', 'http'] as const;
@@ -249,15 +257,15 @@ export async function ownAddresses(
   self: NodeId,
   options: AddressOptions,
   known: NodeConfig | undefined,
-  joined: Address,
+  memberAddress: Address,
 ): Promise<NodeConfig> {
   const [first, second, third] = await findFreePorts(ENDPOINTS.length);
   const free = { peer: first, client: second, http: third };
   const addressOf = (endpoint: (typeof ENDPOINTS)[number]): Address => {
     const text = options[endpoint];
-    if (text !== undefined) return parsed(endpoint, text);
+    if (text !== undefined) return parseEndpoint(endpoint, text);
     if (known !== undefined) return known[endpoint];
-    if (isLoopback(joined.host) || joined.host === 'localhost')
+    if (isLoopback(memberAddress.host) || memberAddress.host === 'localhost')
       return { host: '127.0.0.1', port: free[endpoint] ?? 0 };
     throw new CliError(
       `--${endpoint} is required, because the cluster runs on other machines. Specify a host:port at which they can reach ${self}.`,
@@ -266,7 +274,7 @@ export async function ownAddresses(
   return { id: self, peer: addressOf('peer'), client: addressOf('client'), http: addressOf('http') };
 }
 
-function parsed(endpoint: string, text: string): Address {
+function parseEndpoint(endpoint: string, text: string): Address {
   const address = parseAddress(text);
   if (address !== undefined && address.port > 0) return address;
   const rule = address === undefined ? addressRule(text) : 'must be host:port with a nonzero port';

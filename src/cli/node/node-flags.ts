@@ -1,3 +1,5 @@
+/* Performance tuning for a node's process: flags for V8, and environment variables for the allocator. */
+
 import { setFlagsFromString } from 'node:v8';
 
 /**

@@ -44,7 +44,7 @@ export function writeIfRoom(stream: Writable, text: string): void {
 }
 
 /** Fields that are not printed as `key=value`. The node's name is clear from the prefix or the terminal. */
-const HIDDEN = new Set(['level', 'time', 'pid', 'hostname', 'msg', 'node', 'name']);
+const HIDDEN_FIELDS = new Set(['level', 'time', 'pid', 'hostname', 'msg', 'node', 'name']);
 
 /** Formats a JSON log line for reading. Fields whose values already appear in the message are omitted. Any other line is only sanitized. */
 export function formatLogLine(line: string, paint: Colours): string {
@@ -54,10 +54,10 @@ export function formatLogLine(line: string, paint: Colours): string {
   const message = typeof record['msg'] === 'string' ? sanitized(record['msg']) : '';
   const messageWords = new Set(message.split(/[\s,.:;()]+/));
   const fields = Object.entries(record)
-    .filter(([key, value]) => !HIDDEN.has(key) && !messageWords.has(String(value)))
+    .filter(([key, value]) => !HIDDEN_FIELDS.has(key) && !messageWords.has(String(value)))
     .map(([key, value]) => paint('gray', `${sanitized(key)}=`) + fieldText(value))
     .join(' ');
-  const head = `${paint('dim', clock(record['time']))} ${paint(style, word.padEnd(5))}`;
+  const head = `${paint('dim', timeOfDay(record['time']))} ${paint(style, word.padEnd(5))}`;
   return [head, message, fields].filter((part) => part !== '').join(' ');
 }
 
@@ -73,6 +73,7 @@ function parseRecord(line: string): Readonly<Record<string, unknown>> | null {
   }
 }
 
+/** Returns the name and colour of one of pino's numeric levels. */
 function levelOf(level: unknown): { readonly word: string; readonly style: Style } {
   const number = typeof level === 'number' ? level : 30;
   if (number >= 60) return { word: 'fatal', style: 'red' };
@@ -83,11 +84,11 @@ function levelOf(level: unknown): { readonly word: string; readonly style: Style
 }
 
 /** Local time of day to the millisecond. */
-function clock(time: unknown): string {
+function timeOfDay(time: unknown): string {
   const date = new Date(typeof time === 'number' ? time : 0);
-  const two = (n: number): string => String(n).padStart(2, '0');
+  const twoDigits = (n: number): string => String(n).padStart(2, '0');
   const ms = String(date.getMilliseconds()).padStart(3, '0');
-  return `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}.${ms}`;
+  return `${twoDigits(date.getHours())}:${twoDigits(date.getMinutes())}:${twoDigits(date.getSeconds())}.${ms}`;
 }
 
 function fieldText(value: unknown): string {

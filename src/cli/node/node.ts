@@ -59,7 +59,7 @@ export async function nodeCommand(
     for (const sentence of sentences) logger.info(sentence);
     return await runNode({ config, node, logger, recent, release }, parent);
   } catch (error) {
-    return report(error, parent);
+    return reportError(error, parent);
   }
 }
 
@@ -90,10 +90,10 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
       ? configToRun(options, process.cwd(), id)
       : configToStart(options, process.cwd(), [id]);
   const { dataDirBy, notices = [] } = config;
-  const configured = nodeIn(config, id);
+  const configured = findNode(config, id);
   if (options.join !== undefined) {
     const joining = { ...options, join: options.join };
-    const checkCanStart = (own: NodeConfig): Promise<void> => preflight(config, [own]);
+    const checkCanStart = (saved: NodeConfig): Promise<void> => preflight(config, [saved]);
     const { dataDir, secretFile = null, tls = null } = config;
     const keys = { secretFile, tls };
     const credentials = operatorCredentials(options);
@@ -112,8 +112,8 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
   }
   if (configured !== undefined && config.origin === 'file')
     return setupFrom(withUsableKeyFiles(config, id), id, notices);
-  const own = NODE_ID_PATTERN.test(id) ? ownSettings(config, nodeId(id)) : null;
-  return setupFrom(own === null ? config : { ...own, dataDirBy }, id, notices);
+  const saved = NODE_ID_PATTERN.test(id) ? savedSettings(config, nodeId(id)) : null;
+  return setupFrom(saved === null ? config : { ...saved, dataDirBy }, id, notices);
 }
 
 /** Falls back to the last valid settings if the file has changed the path of the secret or the certificate to an unusable one. */
@@ -126,7 +126,7 @@ function withUsableKeyFiles(config: ClusterConfig, node: string): ClusterConfig 
 }
 
 /** Returns the saved settings of a node that the file does not list, because it joined later or its id is misspelled there. */
-function ownSettings({ file, dataDir }: ClusterConfig, node: NodeId): ClusterConfig | null {
+function savedSettings({ file, dataDir }: ClusterConfig, node: NodeId): ClusterConfig | null {
   try {
     return loadJoined(dataDir, node) ?? lastValidConfig(missingNodeError(file, node), { node, dataDir });
   } catch (error) {
@@ -137,7 +137,7 @@ function ownSettings({ file, dataDir }: ClusterConfig, node: NodeId): ClusterCon
 }
 
 function setupFrom(config: ClusterConfig, id: string, sentences: readonly string[]): NodeSetup {
-  const node = nodeIn(config, id);
+  const node = findNode(config, id);
   if (node !== undefined) return { config, node, sentences };
   const known = config.nodes.map((candidate) => candidate.id).join(', ');
   throw new CliError(
@@ -145,11 +145,11 @@ function setupFrom(config: ClusterConfig, id: string, sentences: readonly string
   );
 }
 
-function nodeIn(config: ClusterConfig, id: string): NodeConfig | undefined {
+function findNode(config: ClusterConfig, id: string): NodeConfig | undefined {
   return config.nodes.find((candidate) => candidate.id === id);
 }
 
-interface Run {
+interface RunContext {
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
   readonly logger: Logger;
@@ -158,8 +158,8 @@ interface Run {
 }
 
 /** Starts the node, and resolves with the exit code once it has been stopped or has failed. */
-async function runNode(run: Run, parent: ParentChannel | null): Promise<number> {
-  const { logger } = run;
+async function runNode(context: RunContext, parent: ParentChannel | null): Promise<number> {
+  const { logger } = context;
   let running: RunningNode | null = null;
   const stopKeepAlives = feedWatchdog(logger);
   const stopCleanly = async (reason: string): Promise<number> => {
@@ -176,7 +176,7 @@ async function runNode(run: Run, parent: ParentChannel | null): Promise<number> 
   // Only a parent process can request a simulated network outage.
   const cable = parent === null ? null : new NetworkCable();
   const startAndRun = async (): Promise<number> => {
-    running = await startConfiguredNode(run);
+    running = await startConfiguredNode(context);
     const { http } = running.addresses;
     parent?.onParentMessage(({ state }) => (state === 'off' ? cable?.unplug(http.port) : cable?.plugIn()));
     await parent?.send({ kind: 'started', addresses: running.addresses });
@@ -197,12 +197,18 @@ async function runNode(run: Run, parent: ParentChannel | null): Promise<number> 
     parent?.onParentGone(() => stop('the parent process exited'));
   });
   const code = await Promise.race([stopped, startAndRun()]);
-  if (running !== null) run.recent.save(nodeDataDir(run.config, run.node.id));
+  if (running !== null) context.recent.save(nodeDataDir(context.config, context.node.id));
   return code;
 }
 
 /** Starts the node. If it cannot listen on an address, the error names that address's key in the configuration. */
-async function startConfiguredNode({ config, node, logger, recent, release }: Run): Promise<RunningNode> {
+async function startConfiguredNode({
+  config,
+  node,
+  logger,
+  recent,
+  release,
+}: RunContext): Promise<RunningNode> {
   const { startNode } = await import('../../node/start-node.ts');
   try {
     return await startNode({ config, nodeId: node.id, logger, release, recentLog: recent.lines });
@@ -211,7 +217,7 @@ async function startConfiguredNode({ config, node, logger, recent, release }: Ru
   }
 }
 
-async function report(error: unknown, parent: ParentChannel | null): Promise<number> {
+async function reportError(error: unknown, parent: ParentChannel | null): Promise<number> {
   const { sentence, exitCode } = explainError(error);
   // Under `conclave up`, a person reads the error, so it needs no exit code that triggers a restart.
   const code = parent === null && isTransient(error) ? EXIT.failed : exitCode;
@@ -225,6 +231,7 @@ async function reportFailure(
   exitCode: number,
   parent: ParentChannel | null,
 ): Promise<void> {
+  // 50 is the log level `error`, and 2 is standard error.
   if (parent === null) printError(`${journalPrefix(50, 2)}conclave: ${sentence}`);
   else await parent.send({ kind: 'failed', sentence, exitCode });
 }
@@ -303,7 +310,7 @@ const POLL_EVERY_MS = 50;
 
 type CableState =
   | { readonly kind: 'plugged-in' }
-  | { readonly kind: 'unplugged'; readonly sparedPort: number; readonly pollTimer: NodeJS.Timeout };
+  | { readonly kind: 'unplugged'; readonly exemptPort: number; readonly pollTimer: NodeJS.Timeout };
 
 /**
  * Simulates unplugging this process from the network, without the privileges that a firewall needs. While it is unplugged, no connection reads or
@@ -312,59 +319,59 @@ type CableState =
  */
 class NetworkCable {
   readonly #sockets = new Set<HttpSocket>();
-  readonly #silenced = new Set<HttpSocket>();
+  readonly #pausedSockets = new Set<HttpSocket>();
   #state: CableState = { kind: 'plugged-in' };
 
   /** Create it before the first connection, because earlier sockets are not tracked. */
   constructor() {
-    const adopt = (message: unknown): void => this.#adopt((message as { readonly socket: Socket }).socket);
-    for (const channel of ['net.server.socket', 'net.client.socket', SECURED]) subscribe(channel, adopt);
+    const track = (message: unknown): void => this.#track((message as { readonly socket: Socket }).socket);
+    for (const channel of ['net.server.socket', 'net.client.socket', SECURED]) subscribe(channel, track);
   }
 
-  /** @param sparedPort the local port on which HTTP keeps working. */
-  unplug(sparedPort: number): void {
+  /** @param exemptPort the local port on which HTTP keeps working. */
+  unplug(exemptPort: number): void {
     if (this.#state.kind === 'unplugged') return;
     this.#state = {
       kind: 'unplugged',
-      sparedPort,
-      pollTimer: setInterval(() => this.#silenceAll(), POLL_EVERY_MS),
+      exemptPort,
+      pollTimer: setInterval(() => this.#pauseAll(), POLL_EVERY_MS),
     };
-    this.#silenceAll();
+    this.#pauseAll();
   }
 
   plugIn(): void {
     if (this.#state.kind === 'plugged-in') return;
     clearInterval(this.#state.pollTimer);
     this.#state = { kind: 'plugged-in' };
-    const silenced = [...this.#silenced];
-    this.#silenced.clear();
-    for (const socket of silenced) {
+    const paused = [...this.#pausedSockets];
+    this.#pausedSockets.clear();
+    for (const socket of paused) {
       socket.uncork();
       socket.resume();
     }
   }
 
-  #adopt(socket: HttpSocket): void {
+  #track(socket: HttpSocket): void {
     this.#sockets.add(socket);
     socket.once('close', () => {
       this.#sockets.delete(socket);
-      this.#silenced.delete(socket);
+      this.#pausedSockets.delete(socket);
     });
     // The owner of the socket may resume it meanwhile.
     socket.on('resume', () => {
-      if (this.#silenced.has(socket)) socket.pause();
+      if (this.#pausedSockets.has(socket)) socket.pause();
     });
-    this.#silence(socket);
+    this.#pauseSocket(socket);
   }
 
-  #silenceAll(): void {
-    for (const socket of this.#sockets) this.#silence(socket);
+  #pauseAll(): void {
+    for (const socket of this.#sockets) this.#pauseSocket(socket);
   }
 
-  #silence(socket: HttpSocket): void {
-    if (this.#state.kind === 'plugged-in' || this.#silenced.has(socket)) return;
-    if (socket.localPort === this.#state.sparedPort && socket.parser !== null) return;
-    this.#silenced.add(socket);
+  #pauseSocket(socket: HttpSocket): void {
+    if (this.#state.kind === 'plugged-in' || this.#pausedSockets.has(socket)) return;
+    if (socket.localPort === this.#state.exemptPort && socket.parser !== null) return;
+    this.#pausedSockets.add(socket);
     socket.cork();
     socket.pause();
   }

@@ -45,14 +45,14 @@ export function configToStart(
 ): ClusterConfig {
   const file = configFilePath(options.config, folder);
   const config = loadConfig(file);
-  if (options.data !== undefined) return { ...config, ...dataIn(options.data, folder) };
-  const isNamed = options.config !== undefined || Boolean(process.env['CONCLAVE_CONFIG']);
-  const isBuiltIn = !isNamed && file === programFile('cluster.config.json');
+  if (options.data !== undefined) return { ...config, ...resolveDataOption(options.data, folder) };
+  const isExplicit = options.config !== undefined || Boolean(process.env['CONCLAVE_CONFIG']);
+  const isBuiltIn = !isExplicit && file === programFile('cluster.config.json');
   // Keep the configured folder when running inside a clone, or if the clone's file was edited to point elsewhere.
   if (!isBuiltIn || isWithin(folder, PROGRAM_FOLDER) || !isWithin(config.dataDir, PROGRAM_FOLDER))
     return config;
-  const here = resolve(folder, relative(PROGRAM_FOLDER, config.dataDir));
-  return withLegacyDataFolder(config, here, folder, nodes ?? config.nodes.map(({ id }) => id));
+  const localFolder = resolve(folder, relative(PROGRAM_FOLDER, config.dataDir));
+  return withLegacyDataFolder(config, localFolder, folder, nodes ?? config.nodes.map(({ id }) => id));
 }
 
 /** Like `configToStart`, but if the file has an error, returns the last valid settings of `node`, or of any node of this machine. */
@@ -61,14 +61,17 @@ export function configToRun(options: StartOptions, folder: string, node?: string
     return configToStart(options, folder, node === undefined ? undefined : [node]);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    const dataDir = options.data === undefined ? undefined : dataIn(options.data, folder).dataDir;
+    const dataDir = options.data === undefined ? undefined : resolveDataOption(options.data, folder).dataDir;
     const lastValid = lastValidConfig(error, { node, dataDir });
     if (lastValid === null) throw error;
     return lastValid;
   }
 }
 
-function dataIn(written: string, folder: string): Pick<ClusterConfig, 'dataDir' | 'dataDirBy' | 'notices'> {
+function resolveDataOption(
+  written: string,
+  folder: string,
+): Pick<ClusterConfig, 'dataDir' | 'dataDirBy' | 'notices'> {
   const found = findDataFolder(written, folder);
   if (found.kind === 'unclear') throw new CliError(`--data ${written}: ${found.why}.`);
   return {
@@ -78,23 +81,27 @@ function dataIn(written: string, folder: string): Pick<ClusterConfig, 'dataDir' 
   };
 }
 
-/** Chooses between `here` and the data folder next to the program. Version 0.1.0 always stored data there, and such data must not be ignored. */
+/**
+ * Chooses between `localFolder` and the data folder next to the program. Version 0.1.0 always stored data
+ * there, and such data must not be ignored.
+ */
 function withLegacyDataFolder(
   config: ClusterConfig,
-  here: string,
+  localFolder: string,
   folder: string,
   nodes: readonly string[],
 ): ClusterConfig {
   const legacyFolder = config.dataDir;
-  const isIn = (dataDir: string): boolean => nodes.some((node) => existsSync(join(dataDir, node)));
-  const moved: ClusterConfig = { ...config, dataDir: here, dataDirBy: 'folder' };
-  if (!isIn(legacyFolder)) return moved;
-  if (!isBelowNodeModules(legacyFolder)) return isIn(here) ? moved : config;
-  const found = `An earlier release stored messages in ${legacyFolder}, where the next install will delete them.`;
-  if (isIn(here)) return { ...moved, notices: [`${found} Move that folder to a safe place, or delete it.`] };
-  const target = shellPath(here, folder);
+  const hasNodeData = (dataDir: string): boolean => nodes.some((node) => existsSync(join(dataDir, node)));
+  const moved: ClusterConfig = { ...config, dataDir: localFolder, dataDirBy: 'folder' };
+  if (!hasNodeData(legacyFolder)) return moved;
+  if (!isBelowNodeModules(legacyFolder)) return hasNodeData(localFolder) ? moved : config;
+  const warning = `An earlier release stored messages in ${legacyFolder}, where the next install will delete them.`;
+  if (hasNodeData(localFolder))
+    return { ...moved, notices: [`${warning} Move that folder to a safe place, or delete it.`] };
+  const target = shellPath(localFolder, folder);
   throw new CliError(
-    `${found} Stop any nodes that use them, then run: mkdir -p ${target} && mv ${shellQuote(legacyFolder)}/* ${target}/ (or start without them: --data ${target})`,
+    `${warning} Stop any nodes that use them, then run: mkdir -p ${target} && mv ${shellQuote(legacyFolder)}/* ${target}/ (or start without them: --data ${target})`,
   );
 }
 
@@ -162,8 +169,8 @@ export const canListenOn = (host: string): Promise<boolean> =>
 
 /** The first of these nodes whose peer address belongs to this machine. */
 export async function nodeOfThisMachine(nodes: readonly NodeConfig[]): Promise<NodeConfig | undefined> {
-  const areHere = await Promise.all(nodes.map(({ peer }) => canListenOn(peer.host)));
-  return nodes[areHere.indexOf(true)];
+  const areLocal = await Promise.all(nodes.map(({ peer }) => canListenOn(peer.host)));
+  return nodes[areLocal.indexOf(true)];
 }
 
 /** Checks a data folder without changing anything. If it does not exist yet, checks its nearest existing ancestor. */
@@ -218,7 +225,7 @@ function pathExists(path: string): boolean {
 }
 
 /** A running node and its process. */
-interface StillRunning {
+interface RunningProcess {
   readonly id: string;
   readonly pid: number;
   /** The systemd unit that runs it. */
@@ -241,7 +248,7 @@ export function isThisMachine(host: string): boolean {
 }
 
 /** Returns those of the nodes that run on this machine, however they were started. Remote nodes are left out, because their PIDs are meaningless here. */
-export async function stillRunning(nodes: readonly NodeConfig[]): Promise<readonly StillRunning[]> {
+export async function stillRunning(nodes: readonly NodeConfig[]): Promise<readonly RunningProcess[]> {
   const answers = await Promise.all(
     nodes.map(async ({ id, peer, http }) => ((await canListenOn(peer.host)) ? queryNode(id, http) : null)),
   );
@@ -259,7 +266,7 @@ export async function stillRunning(nodes: readonly NodeConfig[]): Promise<readon
 }
 
 /** Returns a message that lists the running nodes and how to stop them. Pure. */
-export function howToStop(running: readonly StillRunning[]): string {
+export function howToStop(running: readonly RunningProcess[]): string {
   const names = joinWithAnd(running.map(({ id }) => id));
   const pids = running.map(({ pid }) => String(pid));
   const isOne = running.length === 1;
@@ -270,16 +277,17 @@ export function howToStop(running: readonly StillRunning[]): string {
 }
 
 /** The ports to try are below most systems' ephemeral range, so outgoing connections will not take them. */
-const LOWEST = 20_000;
-const HIGHEST = 32_000;
+const LOWEST_PORT = 20_000;
+const HIGHEST_PORT = 32_000;
 const MAX_TRIES = 1_000;
 
 /** Finds different ports of 127.0.0.1 that are free at the moment. They are not reserved. */
 export async function findFreePorts(count: number): Promise<readonly number[]> {
   const found = new Set<number>();
   for (let tries = 0; found.size < count; tries += 1) {
-    if (tries === MAX_TRIES) throw new Error(`cannot find ${count} free ports from ${LOWEST} to ${HIGHEST}`);
-    const port = randomInt(LOWEST, HIGHEST);
+    if (tries === MAX_TRIES)
+      throw new Error(`cannot find ${count} free ports from ${LOWEST_PORT} to ${HIGHEST_PORT}`);
+    const port = randomInt(LOWEST_PORT, HIGHEST_PORT);
     if (!found.has(port) && (await isFree(port))) found.add(port);
   }
   return [...found];

@@ -1,3 +1,5 @@
+/* What a node reports to systemd: readiness, watchdog keep-alives, and the priorities of its log lines. */
+
 import { execFile, spawn } from 'node:child_process';
 import { fstatSync } from 'node:fs';
 import { promisify } from 'node:util';
@@ -12,11 +14,11 @@ import { untilStarted } from './until-started.ts';
 export async function notifyReady(
   node: Pick<RunningNode, 'status'>,
   logger: Pick<Logger, 'error'>,
-  withinMs?: number,
+  timeoutMs?: number,
 ): Promise<void> {
   if ((process.env['NOTIFY_SOCKET'] ?? '') === '') return;
   try {
-    await untilStarted(node, withinMs);
+    await untilStarted(node, timeoutMs);
     await promisify(execFile)('systemd-notify', ['--ready']);
   } catch (error) {
     logger.error(

@@ -4,15 +4,15 @@ import type { NodeStatus } from '../../status/node-status.ts';
 
 const POLL_EVERY_MS = 100;
 /** After this time, a node counts as started even without a majority, because only other machines can change that. */
-const READY_WITHIN_MS = 30_000;
+const READY_TIMEOUT_MS = 30_000;
 
-/** Resolves once the node is ready, or after `withinMs`. It does not keep the process alive. */
+/** Resolves once the node is ready, or after `timeoutMs`. It does not keep the process alive. */
 export async function untilStarted(
   node: Pick<RunningNode, 'status'>,
-  withinMs = READY_WITHIN_MS,
+  timeoutMs = READY_TIMEOUT_MS,
 ): Promise<void> {
-  const givesUpAt = performance.now() + withinMs;
-  while (!isReady(node.status()) && performance.now() < givesUpAt)
+  const deadlineMs = performance.now() + timeoutMs;
+  while (!isReady(node.status()) && performance.now() < deadlineMs)
     await sleep(POLL_EVERY_MS, undefined, { ref: false });
 }
 

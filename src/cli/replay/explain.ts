@@ -1,3 +1,5 @@
+/* Turns the replayed steps of a node's Raft core into the sentences and arrow labels of the replay page. */
+
 import type { Effect } from '../../raft/core/effect.ts';
 import type { NodeId } from '../../raft/core/ids.ts';
 import type { Input } from '../../raft/core/input.ts';
@@ -18,21 +20,25 @@ export interface Explained {
   readonly section: string;
 }
 
-type Sent<Kind extends Message['kind']> = Extract<Message, { kind: Kind }>;
+type MessageOfKind<Kind extends Message['kind']> = Extract<Message, { kind: Kind }>;
 type RoleChange = Extract<Effect, { kind: 'role-changed' }>;
 
+/** Returns the node ID within a server ID, or `nobody` for null. */
 export const nameOf = (server: NodeId | null): string => (server === null ? 'nobody' : nodeOf(server));
 
 export const roleChangeOf = ({ effects }: Step): RoleChange | undefined =>
   effects.findLast((effect) => effect.kind === 'role-changed');
 
 /** Returns the first message of this kind that the step sent. */
-const sentIn = <Kind extends Message['kind']>({ effects }: Step, kind: Kind): Sent<Kind> | undefined =>
+const sentMessage = <Kind extends Message['kind']>(
+  { effects }: Step,
+  kind: Kind,
+): MessageOfKind<Kind> | undefined =>
   effects.flatMap((effect) =>
-    effect.kind === 'send' && effect.message.kind === kind ? [effect.message as Sent<Kind>] : [],
+    effect.kind === 'send' && effect.message.kind === kind ? [effect.message as MessageOfKind<Kind>] : [],
   )[0];
 
-const row = (phase: Phase, section: string, what: string, why: string): Explained => ({
+const explanation = (phase: Phase, section: string, what: string, why: string): Explained => ({
   phase,
   section,
   what,
@@ -58,23 +64,23 @@ function explainRoleChange(
   { role, reason }: RoleChange,
 ): Explained | null {
   const votes = `${Math.floor(after.voters.length / 2) + 1} of ${after.voters.length}`;
-  const old = nameOf(before.leader);
+  const oldLeader = nameOf(before.leader);
   if (role === 'leader')
-    return row(
+    return explanation(
       'leading',
       '§5.2',
       `${node} has ${votes} votes, and leads term ${after.term}`,
       `It appends an empty entry, number ${after.log}, and sends it to all. That also tells them who the leader is.`,
     );
   if (reason === 'asked-to-take-over')
-    return row(
+    return explanation(
       'vote',
       'D §3.10',
-      `${old} asks ${node} to take over, so it campaigns in term ${after.term}`,
+      `${oldLeader} asks ${node} to take over, so it campaigns in term ${after.term}`,
       'It has the whole log, so it skips the pre-vote.',
     );
   if (role === 'candidate')
-    return row(
+    return explanation(
       'vote',
       '§5.2',
       `${node} can win, so it campaigns in term ${after.term}`,
@@ -83,24 +89,24 @@ function explainRoleChange(
   if (role === 'pre-candidate') {
     const harmless = `The question changes no term and no vote.`;
     if (input.kind === 'leader-suspected')
-      return row(
+      return explanation(
         'pre-vote',
         'D §9.6',
-        `${node} sees that ${old} is gone, and asks: would you vote for me?`,
+        `${node} sees that ${oldLeader} is gone, and asks: would you vote for me?`,
         `The connection broke and a new one was refused, so it need not wait for its timer. ${harmless}`,
       );
     const cause =
       reason === 'leader-lost'
-        ? `It has not heard ${old} for an election timeout.`
+        ? `It has not heard ${oldLeader} for an election timeout.`
         : 'Its timer ran out, and it knows no leader.';
-    return row('pre-vote', 'D §9.6', `${node} asks: would you vote for me?`, `${cause} ${harmless}`);
+    return explanation('pre-vote', 'D §9.6', `${node} asks: would you vote for me?`, `${cause} ${harmless}`);
   }
   if (before.role !== 'leader') return null;
-  const [section, why] = STEPS_DOWN[reason] ?? [];
-  return section === undefined ? null : row('silence', section, `${node} steps down`, why ?? '');
+  const [section, why] = STEP_DOWN_REASONS[reason] ?? [];
+  return section === undefined ? null : explanation('silence', section, `${node} steps down`, why ?? '');
 }
 
-const STEPS_DOWN: Partial<Record<RoleChange['reason'], readonly [section: string, why: string]>> = {
+const STEP_DOWN_REASONS: Partial<Record<RoleChange['reason'], readonly [section: string, why: string]>> = {
   'quorum-lost': ['D §6.2', 'It has not heard a majority for an election timeout.'],
   'disk-stalled': ['', 'Its disk has not answered for two election timeouts.'],
   removed: ['D §4.2.2', 'Its removal from the cluster is committed.'],
@@ -108,18 +114,26 @@ const STEPS_DOWN: Partial<Record<RoleChange['reason'], readonly [section: string
 
 function explainPersist(step: Step, noopIndex: number): Explained | null {
   const { node, before, after } = step;
-  if (sentIn(step, 'request-vote') !== undefined)
-    return row(
+  if (sentMessage(step, 'request-vote') !== undefined)
+    return explanation(
       'vote',
       '§5.2',
       `${node} requests votes in term ${after.term}`,
       'Its own vote is on disk now, so even after a crash it cannot vote twice in this term.',
     );
-  if (sentIn(step, 'request-vote-response')?.granted === true)
-    return row('vote', '§5.2', `${node} sends its vote to ${nameOf(after.vote)}`, 'The vote is on disk now.');
-  if ((sentIn(step, 'append-entries-accepted')?.matchIndex ?? 0) < noopIndex || before.durable >= noopIndex)
+  if (sentMessage(step, 'request-vote-response')?.granted === true)
+    return explanation(
+      'vote',
+      '§5.2',
+      `${node} sends its vote to ${nameOf(after.vote)}`,
+      'The vote is on disk now.',
+    );
+  if (
+    (sentMessage(step, 'append-entries-accepted')?.matchIndex ?? 0) < noopIndex ||
+    before.durable >= noopIndex
+  )
     return null;
-  return row(
+  return explanation(
     'leading',
     '§5.3',
     `${node} has entry ${noopIndex} on disk, and confirms it`,
@@ -129,7 +143,7 @@ function explainPersist(step: Step, noopIndex: number): Explained | null {
 
 function explainCommit({ node, before, after }: Step, noopIndex: number): Explained {
   if (after.role !== 'leader')
-    return row(
+    return explanation(
       'leading',
       '§5.3',
       `${node} learns that entry ${noopIndex} is committed`,
@@ -138,7 +152,7 @@ function explainCommit({ node, before, after }: Step, noopIndex: number): Explai
   const older = noopIndex - before.commit - 1;
   const rest =
     older === 0 ? '' : ` This also commits the ${older === 1 ? 'entry' : `${older} entries`} before it.`;
-  return row(
+  return explanation(
     'leading',
     '§5.4.2',
     `Entry ${noopIndex} is committed, and ${node} serves clients`,
@@ -151,12 +165,12 @@ function explainReceive(step: Step, from: string, message: Message): Explained |
   const upToDate = `the log of ${from} is at least as up-to-date as its own`;
   const outdated = `Its own log is more up-to-date than that of ${from}.`;
   if (message.kind === 'pre-vote') {
-    const answer = sentIn(step, 'pre-vote-response');
+    const answer = sentMessage(step, 'pre-vote-response');
     if (answer === undefined) return null;
     const yields =
       before.role === 'pre-candidate' && after.role === 'follower' ? ` It lets ${from} go first.` : '';
     if (answer.granted)
-      return row(
+      return explanation(
         'pre-vote',
         'D §9.6',
         `${node} would vote for ${from}`,
@@ -164,9 +178,9 @@ function explainReceive(step: Step, from: string, message: Message): Explained |
       );
     const refusal = `${node} would not vote for ${from}`;
     if (message.nextTerm <= before.term)
-      return row('pre-vote', '§5.1', refusal, `It is already in term ${before.term}.`);
-    if (before.leader === null) return row('pre-vote', '§5.4.1', refusal, outdated);
-    return row(
+      return explanation('pre-vote', '§5.1', refusal, `It is already in term ${before.term}.`);
+    if (before.leader === null) return explanation('pre-vote', '§5.4.1', refusal, outdated);
+    return explanation(
       'pre-vote',
       'D §4.2.3',
       `${refusal} yet`,
@@ -177,26 +191,24 @@ function explainReceive(step: Step, from: string, message: Message): Explained |
     const isGranted = nameOf(after.vote) === from && after.term === message.term;
     if (isGranted && before.vote === after.vote && before.term === after.term) return null;
     if (isGranted)
-      return row(
+      return explanation(
         'vote',
         '§5.4.1',
         `${node} votes for ${from}`,
         `It has not voted in term ${after.term}, and ${upToDate}. The vote goes to disk first.`,
       );
-    const why =
-      after.term > message.term
-        ? `It is already in term ${after.term}.`
-        : after.leader !== null
-          ? `As far as it knows, ${nameOf(after.leader)} leads term ${after.term}.`
-          : after.vote === null
-            ? outdated
-            : `It has voted for ${nameOf(after.vote)} in term ${after.term}.`;
-    return row('vote', '§5.2', `${node} does not vote for ${from}`, why);
+    const refuse = (why: string): Explained =>
+      explanation('vote', '§5.2', `${node} does not vote for ${from}`, why);
+    if (after.term > message.term) return refuse(`It is already in term ${after.term}.`);
+    if (after.leader !== null)
+      return refuse(`As far as it knows, ${nameOf(after.leader)} leads term ${after.term}.`);
+    if (after.vote === null) return refuse(outdated);
+    return refuse(`It has voted for ${nameOf(after.vote)} in term ${after.term}.`);
   }
   if (after.leader === null || roleChangeOf(step)?.reason !== 'leader-found') return null;
   const what =
     before.role === 'leader' ? `${node} steps down, and follows ${from}` : `${node} follows ${from}`;
-  return row(
+  return explanation(
     'leading',
     '§5.2',
     what,
@@ -214,14 +226,19 @@ export function describe(node: string, input: Input, effects: readonly Effect[])
           `${name} ${Array.isArray(field) ? field.length : JSON.stringify(field, withoutBytes)}`,
       )
       .join(', ');
-  const done = effects.map((effect) =>
+  const effectTexts = effects.map((effect) =>
     effect.kind === 'send' ? `send ${effect.message.kind} to ${nameOf(effect.to)}` : effect.kind,
   );
   const [what, details] =
     input.kind === 'receive'
       ? [`${node} receives ${input.message.kind} from ${nameOf(input.from)}`, fields(input.message)]
       : [`${node}: ${input.kind}`, fields(input)];
-  return row('last-steps', '', what, [details, done.join(', ')].filter((part) => part !== '').join(' → '));
+  return explanation(
+    'last-steps',
+    '',
+    what,
+    [details, effectTexts.join(', ')].filter((part) => part !== '').join(' → '),
+  );
 }
 
 const withoutBytes = (_name: string, value: unknown): unknown => (value instanceof Uint8Array ? '…' : value);

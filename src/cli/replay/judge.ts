@@ -4,11 +4,12 @@ import { Tracer } from '../../raft/checker/tracer.ts';
 import { readRecordedMembership } from '../../raft/driver/tape.ts';
 import type { Replayed, Step } from './run-again.ts';
 
+/** The result of checking the replayed steps of the nodes' Raft cores. */
 export interface Judgement {
   readonly legal: ReadonlySet<Step>;
   /**
-   * The violations. A run of consecutive steps has at most one, because its later steps are not checked. `step` is null if the run's initial state is
-   * illegal.
+   * The violations. A stretch (a node's consecutive steps) has at most one, because its later steps are not
+   * checked. `step` is null if the stretch's initial state is illegal.
    */
   readonly illegal: readonly { readonly node: string; readonly step: Step | null; readonly why: string }[];
 }

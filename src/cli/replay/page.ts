@@ -38,7 +38,7 @@ export function pageOf(
 <p>One node, the leader, writes the log that all nodes copy. An entry is <i>committed</i> once a majority has stored it. Without a leader, the nodes elect one for the next <i>term</i>, a numbered period of office.</p>
 <p>Time runs downward. Each line is a node, and each arrow a message. The thick green line is the leader, and a dashed orange one wants to lead.</p></header>
 <main style="--lanes:${lanes.length}"><div class="names"><time></time><div class="lanes">${lanes.map(({ id }) => `<b>${escaped(id)}</b>`).join('')}</div></div>
-${rows.map((row, at) => rowOf(row, lanes[row.lane]?.id ?? '', rows[at - 1])).join('\n')}<svg aria-hidden="true"></svg></main>
+${rows.map((row, index) => renderRow(row, lanes[row.lane]?.id ?? '', rows[index - 1])).join('\n')}<svg aria-hidden="true"></svg></main>
 <footer>${paragraphs(notes)}</footer>
 <script type="application/json" id="story">${JSON.stringify(drawing).replaceAll('<', '\\u003c')}</script>
 <script>${SCRIPT}</script>
@@ -46,20 +46,21 @@ ${recordingsElement(recordings)}</html>
 `;
 }
 
-function rowOf(
+function renderRow(
   { phase, section, facts, atMs, what, why, verdict }: Row,
   node: string,
-  above: Row | undefined,
+  previousRow: Row | undefined,
 ): string {
   const [name, remark] = PHASES[phase];
-  const heading = phase === above?.phase ? '' : `<h2>${name}<small>${remark}</small></h2>`;
-  const source = section.startsWith('D ')
+  const heading = phase === previousRow?.phase ? '' : `<h2>${name}<small>${remark}</small></h2>`;
+  // A section that starts with `D` is in Ongaro's dissertation, and any other is in the Raft paper.
+  const citation = section.startsWith('D ')
     ? `<a href="${DISSERTATION}">dissertation ${section.slice(2)}</a>`
     : section && `<a href="${PAPER}">paper ${section}</a>`;
   const state = facts.map(([text, isNew]) => `<span${isNew ? ' class="new"' : ''}>${escaped(text)}</span>`);
-  const judged = verdict === 'legal' ? '<b class="good">✓ legal</b>' : `<b class="bad">${verdict}</b>`;
+  const verdictHtml = verdict === 'legal' ? '<b class="good">✓ legal</b>' : `<b class="bad">${verdict}</b>`;
   return `${heading}<article><time>${atMs < 0 ? '−' : '+'}${Math.abs(atMs).toFixed(0)} ms</time><div class="lanes"></div><div>
-<h3>${escaped(what)}</h3><p>${escaped(why)}</p><p class="facts"><span>${escaped(node)}:</span>${state.join('')}${source}${judged}</p></div></article>`;
+<h3>${escaped(what)}</h3><p>${escaped(why)}</p><p class="facts"><span>${escaped(node)}:</span>${state.join('')}${citation}${verdictHtml}</p></div></article>`;
 }
 
 const STYLE = `

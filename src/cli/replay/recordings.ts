@@ -46,11 +46,11 @@ export async function fetchRecordings(options: ClusterOptions): Promise<Recordin
   const credentials = operatorCredentials(options);
   const { answers, members } = await queryCluster(options, credentials);
   const fetchFrom = async ({ node, kind }: NodeAnswer): Promise<Recording | string> => {
-    const at = members.find(({ id }) => id === node)?.http;
-    if (at === undefined) return kind === 'down' ? 'it is down' : 'it is not a member';
+    const address = members.find(({ id }) => id === node)?.http;
+    if (address === undefined) return kind === 'down' ? 'it is down' : 'it is not a member';
     try {
       // Try even if the status request timed out, because after a failover the node may only be busy.
-      const reply = await requestHttp(at, '/recording', {
+      const reply = await requestHttp(address, '/recording', {
         timeoutMs: TIMEOUT_MS,
         credentials,
         maxBytes: MAX_BYTES,
@@ -65,16 +65,16 @@ export async function fetchRecordings(options: ClusterOptions): Promise<Recordin
       return kind === 'down' ? 'it is down' : reasonOf(error);
     }
   };
-  const found = await Promise.all(answers.map(fetchFrom));
+  const results = await Promise.all(answers.map(fetchFrom));
   return {
-    recordings: found.filter((one) => typeof one !== 'string'),
-    missing: found.flatMap((one, at) =>
-      typeof one === 'string' ? `No recording of ${answers[at]?.node}: ${one}.` : [],
+    recordings: results.filter((one) => typeof one !== 'string'),
+    missing: results.flatMap((one, index) =>
+      typeof one === 'string' ? `No recording of ${answers[index]?.node}: ${one}.` : [],
     ),
   };
 }
 
-const IN_PAGE = /<script type="text\/plain" id="recordings">([\w+/=]*)<\/script>/;
+const EMBEDDED_RECORDINGS = /<script type="text\/plain" id="recordings">([\w+/=]*)<\/script>/;
 
 /** Returns the HTML element that embeds the recordings in a replay page, so that the page alone reproduces a bug. */
 export const recordingsElement = (recordings: readonly Recording[]): string =>
@@ -82,7 +82,7 @@ export const recordingsElement = (recordings: readonly Recording[]): string =>
 
 /** Extracts the recordings from a replay page or from a node's `recording-N.json`. */
 export function recordingsIn(text: string, file: string): readonly Recording[] {
-  const inPage = IN_PAGE.exec(text)?.[1];
+  const inPage = EMBEDDED_RECORDINGS.exec(text)?.[1];
   let all: readonly unknown[];
   try {
     const unpack = (base64: string): string =>

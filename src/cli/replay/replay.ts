@@ -85,19 +85,19 @@ export const replayPage = async (options: ClusterOptions): Promise<string> =>
 /** Replays the recordings, and builds the page. Throws `CliError` if they hold neither an election nor a failure. */
 export function replay({ recordings, missing }: Recordings): Replay {
   const replays = recordings.map(replayRecording);
-  const judgement = judge(replays);
+  const checkResult = judge(replays);
   const warnings = [
     ...missing,
-    ...replays.flatMap(({ node, disagreements: [first], disagreements }) =>
-      first === undefined
+    ...replays.flatMap(({ node, disagreements }) =>
+      disagreements.length === 0
         ? []
-        : `Left out ${disagreements.length} segments of ${node} (${first}). If ${node} runs another release, use its conclave command; otherwise report a bug.`,
+        : `Left out ${disagreements.length} segments of ${node} (${disagreements[0]}). If ${node} runs another release, use its conclave command; otherwise report a bug.`,
     ),
   ];
-  const violations = judgement.illegal.map(
+  const violations = checkResult.illegal.map(
     ({ node, why }) => `${node} broke a rule of Raft: ${why}. Please report a bug.`,
   );
-  const story = storyOf(replays, judgement);
+  const story = storyOf(replays, checkResult);
   if (story === null)
     throw new CliError(printable(['no election is recorded.', ...warnings, ...violations].join(' ')));
   const steps = replays
@@ -107,7 +107,7 @@ export function replay({ recordings, missing }: Recordings): Replay {
   const reproduced = segments - replays.flatMap(({ disagreements }) => disagreements).length;
   const notes = [
     `The Raft core ran again on ${steps} recorded inputs of ${replays.map(({ node }) => node).join(', ')}. It reached the recorded state at ${reproduced} of ${segments} checkpoints.`,
-    `${judgement.legal.size} of ${steps} steps passed the rules of the Raft paper for elections, replication, reads, snapshots and membership.`,
+    `${checkResult.legal.size} of ${steps} steps passed the rules of the Raft paper for elections, replication, reads, snapshots and membership.`,
     ...story.notes,
     ...warnings,
   ];

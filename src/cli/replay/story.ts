@@ -1,3 +1,8 @@
+/*
+ * Selects the replayed steps that the replay page shows, and lays them out as a sequence diagram. The diagram
+ * has a lane for each node, a row for each step, and an arrow for each message.
+ */
+
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { RoleName } from '../../raft/core/effect.ts';
 import type { Message } from '../../raft/core/messages.ts';
@@ -53,7 +58,7 @@ const LAST_ROWS = 40;
 const STEPS_BEFORE_FAILURE = 12;
 
 /** Selects what to show: the last steps of a node that failed or broke a rule, or else the last election. Null if there is neither. */
-export function storyOf(replays: readonly Replayed[], judgement: Judgement): Story | null {
+export function storyOf(replays: readonly Replayed[], checkResult: Judgement): Story | null {
   const stretches = replays.flatMap((replayed) => replayed.stretches);
   for (const { node, failure, stretches: own } of replays) {
     if (failure === null) continue;
@@ -64,29 +69,29 @@ export function storyOf(replays: readonly Replayed[], judgement: Judgement): Sto
     const fatal =
       input === null || last === undefined ? [] : [{ ...last, input, effects: [], before: last.after }];
     return lastSteps(`${node} stopped: ${error}.`, [...steps, ...fatal], stretches, {
-      ...judgement,
-      illegal: [...judgement.illegal, ...fatal.map((step) => ({ node, step, why: error }))],
+      ...checkResult,
+      illegal: [...checkResult.illegal, ...fatal.map((step) => ({ node, step, why: error }))],
     });
   }
-  for (const { node, step } of judgement.illegal) {
+  for (const { node, step } of checkResult.illegal) {
     const steps = stretches.find((stretch) => step !== null && stretch.steps.includes(step))?.steps;
     if (steps !== undefined && step !== null)
       return lastSteps(
         `${node} broke a rule of Raft.`,
         steps.slice(0, steps.indexOf(step) + 1),
         stretches,
-        judgement,
+        checkResult,
       );
   }
-  return lastElection(stretches, judgement);
+  return lastElection(stretches, checkResult);
 }
 
-/** Builds the story of one node's last steps before it failed or broke a rule. */
+/** Builds the diagram of one node's last steps before it failed or broke a rule. */
 function lastSteps(
   title: string,
   steps: readonly Step[],
   stretches: readonly Stretch[],
-  judgement: Judgement,
+  checkResult: Judgement,
 ): Story {
   const shown = steps
     .filter(({ input, effects }) => input.kind !== 'tick' || effects.length > 0)
@@ -110,7 +115,7 @@ function lastSteps(
   return {
     title,
     lanes,
-    rows: rowsOf(explainedSteps, ids, ({ atMs }) => atMs - endMs, judgement),
+    rows: buildRows(explainedSteps, ids, ({ atMs }) => atMs - endMs, checkResult),
     arrows,
     notes: [],
   };
@@ -133,12 +138,16 @@ function lastTermWon(
   return won;
 }
 
-/** Builds the story of the last election that had a winner, from the old leader's last message to the new leader's first commit. */
-function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story | null {
+/**
+ * Builds the diagram of the last election that had a winner, from the old leader's last message to the new
+ * leader's first commit.
+ */
+function lastElection(recorded: readonly Stretch[], checkResult: Judgement): Story | null {
   const won = lastTermWon(recorded);
   if (won === null) return null;
   const { term, winner } = won;
-  // Leave out stretches from long after the election, and nodes that were down during it.
+  // Leave out stretches (runs of consecutive steps) from long after the election, and nodes that were down
+  // during it.
   const takesPart = ({ input, after }: Step): boolean =>
     (after.role === 'candidate' && after.term === term) ||
     (input.kind === 'receive' && input.message.kind === 'request-vote' && input.message.term === term);
@@ -151,7 +160,7 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
   );
   const timeLine = timeLineOf(stretches);
   const orderedSteps = [...timeLine.steps.keys()];
-  const msOf = (step: Step): number => timeLine.steps.get(step) ?? 0;
+  const timeOf = (step: Step): number => timeLine.steps.get(step) ?? 0;
   const campaignIndex = orderedSteps.findIndex(takesPart);
   const isHandOver = orderedSteps.some((step) => takesPart(step) && isTransfer(step));
   const electedIndex = orderedSteps.findIndex(({ after }) => after.term === term && after.leader !== null);
@@ -170,7 +179,7 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
     (step) => !isHandOver && oldLeader !== null && acceptedLeaderIn(step) === oldLeader,
   );
   const lastContacts = [...new Map(contacts.map((step) => [step.node, step])).values()].toSorted(
-    (a, b) => msOf(a) - msOf(b),
+    (a, b) => timeOf(a) - timeOf(b),
   );
   const lastContact = lastContacts.at(-1);
   // The step from which all times are measured.
@@ -184,16 +193,16 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
   let explainedSteps = orderedSteps.slice(beginIndex).flatMap((step, at): ExplainedStep[] => {
     const explained = step.after.term > term ? null : explain(step, noopIndex);
     // Skip pre-votes after the campaign has begun, which have no effect, and all steps after the first commit.
-    const isIdle =
+    const isIrrelevant =
       (explained?.phase === 'pre-vote' && beginIndex + at > campaignIndex) || step.before.commit >= noopIndex;
-    if (explained === null || isIdle) return [];
+    if (explained === null || isIrrelevant) return [];
     return [
       { step, explained: beginIndex + at < electedIndex ? explained : { ...explained, phase: 'leading' } },
     ];
   });
   if (baseStep === lastContact)
-    explainedSteps.unshift({ step: baseStep, explained: silence(baseStep, oldLeader) });
-  const notes = [clockNote(timeLine, msOf(baseStep))];
+    explainedSteps.unshift({ step: baseStep, explained: explainSilence(baseStep, oldLeader) });
+  const notes = [clockNote(timeLine, timeOf(baseStep))];
   const omitted = explainedSteps.length - FIRST_ROWS - LAST_ROWS;
   if (omitted > 0) {
     explainedSteps = [...explainedSteps.slice(0, FIRST_ROWS), ...explainedSteps.slice(-LAST_ROWS)];
@@ -207,27 +216,23 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
   ]);
   const lanes = ids.map((id): Lane => {
     const role = orderedSteps.slice(beginIndex).find(({ node }) => node === id)?.before.role;
-    return {
-      id,
-      role:
-        role ??
-        (id === winner ? 'unrecorded-winner' : id === oldLeader ? 'unrecorded-old-leader' : 'unrecorded'),
-    };
+    if (role !== undefined) return { id, role };
+    if (id === winner) return { id, role: 'unrecorded-winner' };
+    return { id, role: id === oldLeader ? 'unrecorded-old-leader' : 'unrecorded' };
   });
-  const rowOf = new Map([
+  const rowByStep = new Map([
     ...lastContacts.map((step) => [step, 0] as const),
     ...explainedSteps.map(({ step }, row) => [step, row] as const),
   ]);
   const end = orderedSteps.find(({ after }) => after.term === term && after.commit >= noopIndex);
-  const took = end === undefined ? '' : ` in ${Math.round(msOf(end) - msOf(baseStep))} ms`;
+  const durationText = end === undefined ? '' : ` in ${Math.round(timeOf(end) - timeOf(baseStep))} ms`;
+  const takeover = isHandOver
+    ? `${oldLeader} handed over to ${winner}${durationText}.`
+    : `${oldLeader} fell silent. ${winner} took over${durationText}.`;
   const title =
-    oldLeader === null || oldLeader === winner
-      ? `${winner} was elected for term ${term}.`
-      : isHandOver
-        ? `${oldLeader} handed over to ${winner}${took}.`
-        : `${oldLeader} fell silent. ${winner} took over${took}.`;
-  const rows = rowsOf(explainedSteps, ids, (step) => msOf(step) - msOf(baseStep), judgement);
-  return { title, lanes, rows, arrows: arrowsOf(timeLine, rowOf, lanes), notes };
+    oldLeader === null || oldLeader === winner ? `${winner} was elected for term ${term}.` : takeover;
+  const rows = buildRows(explainedSteps, ids, (step) => timeOf(step) - timeOf(baseStep), checkResult);
+  return { title, lanes, rows, arrows: buildArrows(timeLine, rowByStep, lanes), notes };
 }
 
 const isTransfer = (step: Step): boolean =>
@@ -254,7 +259,7 @@ function firstIndexOf(steps: readonly Step[], term: number): number {
   return Infinity;
 }
 
-const silence = ({ after }: Step, oldLeader: NodeId | null): Explained => ({
+const explainSilence = ({ after }: Step, oldLeader: NodeId | null): Explained => ({
   phase: 'silence',
   what: `${oldLeader} leads term ${after.term}, and is heard for the last time`,
   why: 'A leader sends entries or heartbeats several times in each election timeout. The followers wait for the next one.',
@@ -270,32 +275,33 @@ function clockNote({ offsets }: TimeLine, startMs: number): string {
   return `The first step was at ${time}. ${clocks}`;
 }
 
-/** Returns the IDs of the recorded nodes, of the nodes that vote or take part in `steps`, and of those in `more`. */
+/** Returns the IDs of the recorded nodes, of the nodes that vote or take part in `steps`, and `extraIds`. */
 function nodesIn(
   stretches: readonly Stretch[],
   steps: readonly Step[],
-  more: readonly NodeId[] = [],
+  extraIds: readonly NodeId[] = [],
 ): readonly NodeId[] {
   const servers = steps.flatMap(({ input, effects, after }) => [
     ...after.voters,
     ...(input.kind === 'receive' ? [input.from] : []),
     ...effects.flatMap((effect) => (effect.kind === 'send' ? [effect.to] : [])),
   ]);
-  return [...new Set([...stretches.map(({ node }) => node), ...servers.map(nodeOf), ...more])].toSorted();
+  return [...new Set([...stretches.map(({ node }) => node), ...servers.map(nodeOf), ...extraIds])].toSorted();
 }
 
-const rowsOf = (
+const buildRows = (
   explainedSteps: readonly ExplainedStep[],
   ids: readonly NodeId[],
-  msOf: (step: Step) => number,
+  timeOf: (step: Step) => number,
   { legal, illegal }: Judgement,
 ): readonly Row[] =>
   explainedSteps.map(({ step, explained }) => {
     const { before, after } = step;
+    const otherVerdict = illegal.some((one) => one.step === step) ? 'illegal' : 'not judged';
     return {
       ...explained,
       lane: ids.indexOf(step.node),
-      atMs: msOf(step),
+      atMs: timeOf(step),
       role: after.role,
       facts: [
         [`term ${after.term}`, after.term !== before.term],
@@ -303,11 +309,7 @@ const rowsOf = (
         [`voted for ${nameOf(after.vote)}`, after.vote !== before.vote],
         [`committed ${after.commit} of ${after.log}`, after.commit !== before.commit],
       ],
-      verdict: legal.has(step)
-        ? 'legal'
-        : illegal.some((one) => one.step === step)
-          ? 'illegal'
-          : 'not judged',
+      verdict: legal.has(step) ? 'legal' : otherVerdict,
     };
   });
 
@@ -330,15 +332,15 @@ function arrowOf(
 }
 
 /** Returns the arrows to draw: messages that led to a row, responses that a row sent, and vote messages to nodes without a recording. */
-function arrowsOf(
+function buildArrows(
   { deliveries }: TimeLine,
-  rowOf: ReadonlyMap<Step, number>,
+  rowByStep: ReadonlyMap<Step, number>,
   lanes: readonly Lane[],
 ): readonly Arrow[] {
   const ids = lanes.map(({ id }) => id);
   const recorded = deliveries.flatMap(({ from, to, message, sent, arrived }) => {
-    const row = rowOf.get(arrived) ?? null;
-    const origin = (sent === null ? null : rowOf.get(sent)) ?? null;
+    const row = rowByStep.get(arrived) ?? null;
+    const origin = (sent === null ? null : rowByStep.get(sent)) ?? null;
     const isShown =
       row !== null ||
       (origin !== null &&
@@ -348,7 +350,7 @@ function arrowsOf(
   const unrecorded = new Set(
     lanes.filter(({ role }) => role === 'unrecorded' || role === 'unrecorded-winner').map(({ id }) => id),
   );
-  const unanswered = [...rowOf].flatMap(([{ node, effects }, row]) =>
+  const unanswered = [...rowByStep].flatMap(([{ node, effects }, row]) =>
     effects.flatMap((effect) =>
       effect.kind === 'send' && unrecorded.has(nodeOf(effect.to)) && effect.message.kind.includes('vote')
         ? arrowOf(ids, node, nodeOf(effect.to), effect.message, row, null)

@@ -1,3 +1,8 @@
+/*
+ * Merges the recorded steps of several nodes into one timeline. It pairs each received message with its send,
+ * and estimates the nodes' clock offsets from those pairs.
+ */
+
 import type { Message } from '../../raft/core/messages.ts';
 import { nodeOf } from '../../raft/driver/node-core.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
@@ -27,10 +32,10 @@ export interface TimeLine {
 
 /** Merges the steps of several nodes into one order, correcting for their clock offsets. */
 export function timeLineOf(stretches: readonly Stretch[]): TimeLine {
-  const messages = messagesOf(stretches);
-  const offsets = offsetsOf([...new Set(stretches.map(({ node }) => node))], messages);
-  const deliveries = messages.flatMap((message) => deliveriesOf(message, offsets));
-  return { steps: inOrder(stretches, deliveries, offsets), deliveries, offsets };
+  const messages = groupEqualMessages(stretches);
+  const offsets = estimateOffsets([...new Set(stretches.map(({ node }) => node))], messages);
+  const deliveries = messages.flatMap((message) => pairDeliveries(message, offsets));
+  return { steps: causalOrder(stretches, deliveries, offsets), deliveries, offsets };
 }
 
 /** All sends and arrivals of identical messages from one node to another, such as the heartbeats of an idle cluster. */
@@ -41,7 +46,7 @@ interface EqualMessages {
   readonly arrived: { readonly step: Step; readonly message: Message }[];
 }
 
-function messagesOf(stretches: readonly Stretch[]): readonly EqualMessages[] {
+function groupEqualMessages(stretches: readonly Stretch[]): readonly EqualMessages[] {
   const all = new Map<string, EqualMessages>();
   const groupOf = (from: NodeId, to: NodeId, message: Message): EqualMessages => {
     const serialized = JSON.stringify(message, (key, value: unknown) =>
@@ -67,11 +72,12 @@ function messagesOf(stretches: readonly Stretch[]): readonly EqualMessages[] {
  * Pairs the arrivals of identical messages with their sends in order, because connections preserve order. An arrival before the next recorded send
  * stays unpaired. Its message came from an earlier process, or predates the recording.
  */
-function deliveriesOf(
+function pairDeliveries(
   { from, to, sent, arrived }: EqualMessages,
   offsets: ReadonlyMap<NodeId, Offset>,
 ): readonly Delivery[] {
-  const [senderOffset, receiverOffset] = [offsets.get(from), offsets.get(to)];
+  const senderOffset = offsets.get(from);
+  const receiverOffset = offsets.get(to);
   const errorMs = (senderOffset?.errorMs ?? 0) + (receiverOffset?.errorMs ?? 0);
   const aheadMs = (receiverOffset?.ms ?? 0) - (senderOffset?.ms ?? 0);
   let next = 0;
@@ -93,21 +99,22 @@ const OUTLIER_MS = 1_000;
  * Estimates each node's clock offset. A message arrives after it is sent, so the two directions give an upper and a lower bound for the offset. Only
  * unique messages count, because equal ones cannot be paired.
  */
-function offsetsOf(
+function estimateOffsets(
   nodes: readonly NodeId[],
   messages: readonly EqualMessages[],
 ): ReadonlyMap<NodeId, Offset> {
   // The apparent delays, which include the clock offset, by sender and receiver.
   const delays = new Map<string, number[]>();
   for (const { from, to, sent, arrived } of messages) {
-    const [send, arrival] = [sent[0], arrived[0]];
+    const [send] = sent;
+    const [arrival] = arrived;
     if (send === undefined || arrival === undefined || sent.length + arrived.length > 2) continue;
     const direction = `${from} ${to}`;
     const others = delays.get(direction) ?? [];
     others.push(arrival.step.atMs - send.atMs);
     delays.set(direction, others);
   }
-  const quickest = (from: NodeId, to: NodeId): number => {
+  const minDelay = (from: NodeId, to: NodeId): number => {
     const sorted = (delays.get(`${from} ${to}`) ?? []).toSorted((a, b) => a - b);
     const median = sorted[sorted.length >> 1] ?? Infinity;
     return sorted.find((ms) => ms > median - OUTLIER_MS) ?? Infinity;
@@ -120,8 +127,8 @@ function offsetsOf(
       offsets.has(node)
         ? []
         : [...offsets].map(([known, { ms, errorMs }]) => {
-            const outboundMs = quickest(known, node);
-            const returnMs = quickest(node, known);
+            const outboundMs = minDelay(known, node);
+            const returnMs = minDelay(node, known);
             return {
               node,
               ms: ms + (outboundMs - returnMs) / 2,
@@ -137,8 +144,8 @@ function offsetsOf(
   return offsets;
 }
 
-/** Orders the steps by time, but never puts an arrival before its send. */
-function inOrder(
+/** Sorts the steps by time, but never puts an arrival before its send. */
+function causalOrder(
   stretches: readonly Stretch[],
   deliveries: readonly Delivery[],
   offsets: ReadonlyMap<NodeId, Offset>,

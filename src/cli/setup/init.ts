@@ -42,25 +42,26 @@ export interface InitOptions {
 const CONFIG_FILE = 'cluster.config.json';
 const SUBFOLDER = 'cluster';
 const PUSH_STEP = 'Once the page has HTTPS, turn on push notifications for phones:';
-const PUSH_ON = 'npx --no conclave people push on --contact you@example.com';
+const PUSH_COMMAND = 'npx --no conclave people push on --contact you@example.com';
 
 /** `conclave init HOST…`: writes the configuration and the secret for a new cluster, and prints the next steps. */
 export async function initCommand(hosts: readonly string[], options: InitOptions): Promise<number> {
   const unit = systemdTemplate();
   if (options.start === true) requireUnit('--start', 'Run init without --start.');
   const folder = folderFor(options);
-  const isHere = folder === process.cwd();
-  const [configFile, secretFile] = [join(folder, CONFIG_FILE), join(folder, SECRET_FILE_NAME)];
+  const isCurrentFolder = folder === process.cwd();
+  const configFile = join(folder, CONFIG_FILE);
+  const secretFile = join(folder, SECRET_FILE_NAME);
   for (const file of [configFile, secretFile])
     if (existsSync(file))
       throw new CliError(
         `${file} already exists. For a new cluster, move it away or run init in another folder.`,
       );
-  const written = configFor(
+  const config = configFor(
     hosts.length > 0 ? hosts : await askForHosts(),
-    isHere ? options : withFullPaths(options),
+    isCurrentFolder ? options : withFullPaths(options),
   );
-  const text = `${JSON.stringify(written, null, 2)}\n`;
+  const text = `${JSON.stringify(config, null, 2)}\n`;
   // Validate before anything is written.
   const { nodes } = resolveConfig(text, configFile);
   if (options.start === true) checkMachines(nodes, [configFile, secretFile]);
@@ -84,23 +85,23 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
     ...steps([
       [
         `${installed} Then copy both files to them:`,
-        copyCommands(nodes, isHere ? [configFile, secretFile] : [folder]),
+        copyCommands(nodes, isCurrentFolder ? [configFile, secretFile] : [folder]),
       ],
       ...(options.cert === undefined || options.key === undefined
         ? []
         : [certificateStep(options.cert, options.key)]),
       ['Start the node on each machine:', nodes.map(({ id, peer }) => `${start(id)}   # on ${peer.host}`)],
       ['Check the cluster from any of the machines:', [inClusterFolder('npx --no conclave status')]],
-      [PUSH_STEP, [inClusterFolder(PUSH_ON)]],
+      [PUSH_STEP, [inClusterFolder(PUSH_COMMAND)]],
     ]),
     '',
     ...evenCountAdvice(nodes.length),
-    `To chat, open ${nodes.slice(0, 1).map(pageOf).join('')}, or run: npx --no conclave chat --nodes ${clients.join(' ')}`,
+    `To chat, open ${nodes.slice(0, 1).map(chatPageUrl).join('')}, or run: npx --no conclave chat --nodes ${clients.join(' ')}`,
   );
   return EXIT.ok;
 }
 
-const pageOf = ({ http, https }: NodeConfig): string =>
+const chatPageUrl = ({ http, https }: NodeConfig): string =>
   https === undefined ? `http://${formatAddress(http)}/` : `https://${formatAddress(https)}/`;
 
 /** Returns the current folder, or a subfolder if it holds the trial cluster of `npm start` (a clone's configuration, or nodes in `./data`). */
@@ -126,9 +127,9 @@ function checkMachines(nodes: readonly NodeConfig[], files: readonly string[]): 
     const found = ssh(host, probeCommand)?.split('\n');
     if (found === undefined)
       throw new CliError(`cannot log in to ${host} with ssh. Fix that, or run init without --start.`);
-    const taken = files.find((file) => found.includes(file));
-    if (taken !== undefined)
-      throw new CliError(`${taken} already exists on ${host}. For a new cluster, move it away.`);
+    const existing = files.find((file) => found.includes(file));
+    if (existing !== undefined)
+      throw new CliError(`${existing} already exists on ${host}. For a new cluster, move it away.`);
     if (!found.some((line) => line.endsWith('/conclave')))
       throw new CliError(`Conclave is not installed on ${host}. Install it, then run this again.`);
   }
@@ -144,44 +145,49 @@ async function startAll(nodes: readonly NodeConfig[], files: readonly [string, s
       `${isThisMachine(host) ? '' : `ssh ${host} `}systemctl enable --now ${systemdTemplate()}${id}`,
   );
   const commands = [...copyCommands(nodes, files), ...starts];
-  for (const [at, command] of commands.entries()) {
+  for (const [index, command] of commands.entries()) {
     printLines(command);
     if (spawnSync('sh', ['-c', command], { stdio: 'inherit' }).status !== 0)
       throw new CliError(
-        `that command failed. Both files were created. Fix the cause, then run:\n${commands.slice(at).join('\n')}`,
+        `that command failed. Both files were created. Fix the cause, then run:\n${commands.slice(index).join('\n')}`,
       );
   }
-  for (const givesUpAt = performance.now() + STARTUP_TIMEOUT_MS; ; await sleep(POLL_EVERY_MS)) {
+  const deadlineMs = performance.now() + STARTUP_TIMEOUT_MS;
+  for (;;) {
     const { healthy, followers, line } = judgeCluster((await queryCluster({ config: files[0] })).answers);
     if (healthy && followers === nodes.length) {
-      const page = nodes.slice(0, 1).map(pageOf).join('');
+      const page = nodes.slice(0, 1).map(chatPageUrl).join('');
       printLines(
         '',
         `The cluster is running: ${line}`,
         ...evenCountAdvice(nodes.length),
-        `${PUSH_STEP} ${PUSH_ON}`,
+        `${PUSH_STEP} ${PUSH_COMMAND}`,
         `To chat, open ${page}`,
       );
       return EXIT.ok;
     }
-    if (performance.now() > givesUpAt) {
+    if (performance.now() > deadlineMs) {
       printError(
         `conclave: the nodes have started, but the cluster is incomplete (${line}).`,
         `Check that ports ${PORTS.peer} and ${PORTS.http} are open between the machines, then run: npx --no conclave status`,
       );
       return EXIT.failed;
     }
+    await sleep(POLL_EVERY_MS);
   }
 }
 
 /** Warns about an even number of nodes, which needs a larger majority but tolerates no more failures. */
 function evenCountAdvice(nodes: number): readonly string[] {
   if (nodes % 2 === 1) return [];
-  const survives =
+  const tolerated =
     nodes === 2
       ? 'no failures, so the chat stops when either machine dies'
       : `no more failures than ${nodes - 1}`;
-  return [`${nodes} nodes tolerate ${survives}. Consider running init again with ${nodes + 1} machines.`, ''];
+  return [
+    `${nodes} nodes tolerate ${tolerated}. Consider running init again with ${nodes + 1} machines.`,
+    '',
+  ];
 }
 
 /** The step that checks the certificate. It is not copied, because each machine may have its own. */
@@ -226,8 +232,8 @@ export function configFor(
     );
   if ((cert === undefined) !== (key === undefined))
     throw new CliError('--cert and --key must be used together.');
-  const plain = hosts.map(checkedHost).map(formatHost);
-  const duplicate = plain.find((host, index) => plain.indexOf(host) !== index);
+  const normalizedHosts = hosts.map(checkedHost).map(formatHost);
+  const duplicate = normalizedHosts.find((host, index) => normalizedHosts.indexOf(host) !== index);
   if (duplicate !== undefined)
     throw new CliError(
       `${duplicate} is named twice, but each machine runs one node. To try several nodes on one machine: npx --no conclave up`,
@@ -238,7 +244,7 @@ export function configFor(
       : (Object.keys(PORTS) as (keyof typeof PORTS)[]);
   return {
     dataDir: data,
-    nodes: plain.map((host, index) => ({
+    nodes: normalizedHosts.map((host, index) => ({
       id: `n${index + 1}`,
       ...Object.fromEntries(endpoints.map((endpoint) => [endpoint, `${host}:${PORTS[endpoint]}`])),
       // Nodes on loopback addresses share one machine.
@@ -249,13 +255,16 @@ export function configFor(
   };
 }
 
-/** A host name or an IP address, without brackets. @throws {CliError} if it is neither. */
+/**
+ * Returns the host name or IP address, normalized and without brackets.
+ * @throws {CliError} if it is neither.
+ */
 export function checkedHost(text: string): string {
-  const plain = text.replace(/^\[|\]$/g, '').toLowerCase();
-  const isPort = plain.includes(':') && isIP(plain) === 0;
+  const host = text.replace(/^\[|\]$/g, '').toLowerCase();
+  const hasPort = host.includes(':') && isIP(host) === 0;
   // Normalize a trailing dot and non-ASCII letters to the form used for lookups.
-  const address = parseAddress(correctedAddress(`${formatHost(plain)}:1`).text);
-  if (!isPort && address !== undefined) return address.host;
+  const address = parseAddress(correctedAddress(`${formatHost(host)}:1`).text);
+  if (!hasPort && address !== undefined) return address.host;
   throw new CliError(`${text}: must be an IP address or a host name, without a port.`);
 }
 

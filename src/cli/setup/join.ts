@@ -28,42 +28,42 @@ export interface JoinOptions {
 type Undo = (() => unknown)[];
 
 const POLL_EVERY_MS = 500;
-const LEADER_WITHIN_MS = 15_000;
+const LEADER_TIMEOUT_MS = 15_000;
 const MAX_ATTEMPTS = 3;
-const VOTES_WITHIN_MS = 600_000;
-const RESUME = 'To continue, run the same command again.';
+const PROMOTION_TIMEOUT_MS = 600_000;
+const RESUME_ADVICE = 'To continue, run the same command again.';
 
 /**
  * `conclave join HOST [--replace ID]`: makes this machine a voter of a running cluster. The node starts before the membership changes, so a failure up to
  * then leaves neither the cluster nor this machine changed. After that, the same command resumes.
  */
-export async function joinCommand(given: string, options: JoinOptions): Promise<number> {
+export async function joinCommand(hostArgument: string, options: JoinOptions): Promise<number> {
   const template = requireUnit('join', 'Without it, run: npx --no conclave node ID --join ADDRESS');
-  const host = checkedHost(given);
+  const host = checkedHost(hostArgument);
   const undo: Undo = [];
   const { file, node } = await startNode(host, template, options, undo).catch((error: unknown) => {
     for (const step of undo.toReversed()) step();
     throw error;
   });
-  const old = options.replace === node.id ? undefined : options.replace;
-  await addMember(node, old, options);
-  const cluster = await untilVoter(node.id, old, options);
+  const replacedId = options.replace === node.id ? undefined : options.replace;
+  await addMember(node, replacedId, options);
+  const cluster = await untilVoter(node.id, replacedId, options);
   if (cluster === null) {
-    printError(`conclave: ${node.id} does not vote yet, and keeps trying. ${RESUME}`);
+    printError(`conclave: ${node.id} does not vote yet, and keeps trying. ${RESUME_ADVICE}`);
     return EXIT.failed;
   }
   const others = cluster.members.flatMap(({ id, peer }) =>
     id === node.id ? [] : (parseAddress(peer)?.host ?? []),
   );
-  const outdated = others.filter((other) => !updateRemoteConfig(other, file, node, old));
+  const outdated = others.filter((other) => !updateRemoteConfig(other, file, node, replacedId));
   printLines(
     '',
-    `${node.id} is a voter${old === undefined ? '' : `, and ${old} has been removed`}: ${judgeCluster(cluster.answers).line}`,
+    `${node.id} is a voter${replacedId === undefined ? '' : `, and ${replacedId} has been removed`}: ${judgeCluster(cluster.answers).line}`,
     ...outdated.map((other) => `The configuration on ${other} could not be updated. Copy ${file} there.`),
-    ...(old === undefined
+    ...(replacedId === undefined
       ? []
       : [
-          `If the old machine still runs or comes back, run there: systemctl disable --now ${template}${old}`,
+          `If the old machine still runs or comes back, run there: systemctl disable --now ${template}${replacedId}`,
         ]),
     'If you use a proxy, update its list of nodes.',
   );
@@ -110,26 +110,33 @@ async function startNode(host: string, template: string, options: JoinOptions, u
 /** Waits until the cluster is healthy, long enough for an election. @throws {CliError} if it still has no leader with a majority. */
 async function healthyCluster(options: JoinOptions): Promise<ClusterAnswers> {
   const credentials = operatorCredentials(options);
-  for (const givesUpAt = performance.now() + LEADER_WITHIN_MS; ; await sleep(POLL_EVERY_MS)) {
+  const deadlineMs = performance.now() + LEADER_TIMEOUT_MS;
+  for (;;) {
     const cluster = await queryCluster(options, credentials);
     const { healthy, line } = judgeCluster(cluster.answers);
     if (healthy) return cluster;
-    if (performance.now() > givesUpAt)
+    if (performance.now() > deadlineMs)
       throw new CliError(
         `the cluster cannot accept a node now (${line}). Start its nodes first. If most have lost their data, run npx --no conclave recover on a machine that still has it.`,
       );
+    await sleep(POLL_EVERY_MS);
   }
 }
 
 /** Asks the leader to add the node, unless it is a member. A request whose outcome is unknown, as after an election, is checked and repeated. */
-async function addMember(node: NodeConfig, old: string | undefined, options: JoinOptions): Promise<void> {
+async function addMember(
+  node: NodeConfig,
+  replacedId: string | undefined,
+  options: JoinOptions,
+): Promise<void> {
   const { id, peer, client, http } = entryOf(node);
-  const path = old === undefined ? '/members' : `/members/${old}/replace`;
-  for (let attempt = 1, lastError = ''; ; attempt += 1) {
+  const path = replacedId === undefined ? '/members' : `/members/${replacedId}/replace`;
+  let lastError = '';
+  for (let attempt = 1; ; attempt += 1) {
     const { answers, members, credentials } = await healthyCluster(options);
     if (members.some((member) => member.id === id)) return;
     if (attempt > MAX_ATTEMPTS)
-      throw new CliError(`${id} has started, but was not added: ${lastError}\n${RESUME}`);
+      throw new CliError(`${id} has started, but was not added: ${lastError}\n${RESUME_ADVICE}`);
     const request = { method: 'POST', path, body: { id, peer, client, http } } as const;
     const reply = await sendAdminRequest(pickNodeAddress(answers, members) ?? '', request, credentials).catch(
       ({ message }: Error) => ({ code: 'unknown', message }),
@@ -190,8 +197,8 @@ export async function planNode(
     throw new CliError(`--id ${id}: another node has this id.`);
 
   // A new entry copies its ports from the replaced node, or else from the first one.
-  const model = config.nodes.reduce((first, it) => (it.id === replace ? it : first));
-  const node = listed ?? nodeLike(model, id, address ?? (await addressTowards(host)));
+  const templateNode = config.nodes.reduce((first, it) => (it.id === replace ? it : first));
+  const node = listed ?? nodeLike(templateNode, id, address ?? (await addressTowards(host)));
   // With TLS, the node's TLS ports need a host name that its certificate covers.
   const hosts = tlsHostsOf(node);
   if (!config.tls || hosts.length === 0) return node;
@@ -205,33 +212,42 @@ export async function planNode(
       );
     return withTlsName(node, name);
   }
-  const named = hosts.filter((it) => !isWildcardHost(it));
-  if (listed === undefined || named.length === 0)
+  const concreteHosts = hosts.filter((it) => !isWildcardHost(it));
+  if (listed === undefined || concreteHosts.length === 0)
     return withTlsName(node, await certificate.nameOfMachine(node.peer.host));
-  certificate.requireNames(named);
+  certificate.requireNames(concreteHosts);
   return node;
 }
 
-/** Prints each stage until the node votes and `old` is gone. @returns null if that takes too long. */
+/**
+ * Prints each stage until the node votes and the replaced node is gone.
+ * @returns null if that takes too long.
+ */
 async function untilVoter(
   id: string,
-  old: string | undefined,
+  replacedId: string | undefined,
   options: JoinOptions,
 ): Promise<ClusterAnswers | null> {
   const credentials = operatorCredentials(options);
-  const givesUpAt = performance.now() + VOTES_WITHIN_MS;
-  for (let lastPrinted = ''; performance.now() < givesUpAt; await sleep(POLL_EVERY_MS)) {
+  const deadlineMs = performance.now() + PROMOTION_TIMEOUT_MS;
+  let lastPrinted = '';
+  while (performance.now() < deadlineMs) {
     const cluster = await queryCluster(options, credentials);
-    const stage = stageOf(id, old, cluster);
+    const stage = stageOf(id, replacedId, cluster);
     if (stage === null) return cluster;
     if (stage !== lastPrinted) printLines(`${stage}…`);
     lastPrinted = stage;
+    await sleep(POLL_EVERY_MS);
   }
   return null;
 }
 
 /** Describes what the join is waiting for. Returns null once it is complete. */
-function stageOf(id: string, old: string | undefined, { answers, members }: ClusterAnswers): string | null {
+function stageOf(
+  id: string,
+  replacedId: string | undefined,
+  { answers, members }: ClusterAnswers,
+): string | null {
   const ownAnswer = answers.find(({ node }) => node === id);
   if (ownAnswer?.kind !== 'up') return `Waiting for ${id} (${ownAnswer?.why ?? 'not a member'})`;
   const { standing, waitingFor } = ownAnswer.status;
@@ -240,17 +256,22 @@ function stageOf(id: string, old: string | undefined, { answers, members }: Clus
     all.some((it) => it.id === id && it.role === 'voter'),
   );
   if (standing !== 'voting' || !isVoter) return `${id} is copying the chat`;
-  return members.some((member) => member.id === old) ? `Removing ${old}` : null;
+  return members.some((member) => member.id === replacedId) ? `Removing ${replacedId}` : null;
 }
 
 /** Adds the node to another machine's configuration, and preserves its other settings. @returns whether that file lists the node now. */
-function updateRemoteConfig(host: string, file: string, node: NodeConfig, old: string | undefined): boolean {
+function updateRemoteConfig(
+  host: string,
+  file: string,
+  node: NodeConfig,
+  replacedId: string | undefined,
+): boolean {
   const [path, tempPath] = [file, `${file}.new`].map(shellQuote);
   const before = ssh(host, `cat ${path}`);
   if (before === null) return false;
   try {
     resolveConfig(before, file);
-    const text = withNode(before, node, old);
+    const text = withNode(before, node, replacedId);
     resolveConfig(text, file);
     return (
       text === before ||

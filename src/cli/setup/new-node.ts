@@ -30,10 +30,13 @@ export function nextId(used: readonly string[]): string {
   return `n${Math.max(new Set(used).size, ...used.map((id) => Number(/^n(\d{1,9})$/.exec(id)?.[1] ?? 0))) + 1}`;
 }
 
-/** Copies `model` to another machine's address, with the same ports. Loopback addresses and the URL of a proxy are kept. */
-export function nodeLike(model: NodeConfig, id: string, address: string): NodeConfig {
-  const moved = withHosts(model, (_endpoint, host) =>
-    isLocal(host) && host !== model.peer.host ? host : address,
+/**
+ * Copies `template` to another machine's address, with the same ports. Loopback addresses and the URL of a
+ * proxy are kept.
+ */
+export function nodeLike(template: NodeConfig, id: string, address: string): NodeConfig {
+  const moved = withHosts(template, (_endpoint, host) =>
+    isLocal(host) && host !== template.peer.host ? host : address,
   );
   return { ...moved, id: nodeId(id) };
 }
@@ -55,7 +58,8 @@ function withHosts(node: NodeConfig, hostFor: (endpoint: string, host: string) =
   if (node.publicUrl === undefined) return changed;
   const url = new URL(node.publicUrl);
   const endpoint = url.protocol === 'https:' ? 'https' : 'http';
-  const [from, to] = [node[endpoint], changed[endpoint]];
+  const from = node[endpoint];
+  const to = changed[endpoint];
   if (from === undefined || to === undefined || formatHost(from.host) !== url.hostname) return changed;
   url.hostname = formatHost(to.host);
   return { ...changed, publicUrl: url.origin };
@@ -91,7 +95,7 @@ export class OwnCertificate {
     for (const name of new Set([...this.#names(), address, hostname()]))
       if ((!isLocal(name) || isLocal(address)) && this.#covers(name) && (await canListenOn(name)))
         return name;
-    throw this.#refusal(
+    throw this.#mismatchError(
       `this machine (${address})`,
       "Install this machine's own certificate. If it has a wildcard, pass the machine's name with --tls-name.",
     );
@@ -101,7 +105,7 @@ export class OwnCertificate {
   requireNames(hosts: readonly string[]): void {
     const other = hosts.find((host) => !this.#covers(host));
     if (other !== undefined)
-      throw this.#refusal(
+      throw this.#mismatchError(
         other,
         "Install this machine's own certificate, or pass one of its names with --tls-name.",
       );
@@ -122,7 +126,7 @@ export class OwnCertificate {
     return names.length > 0 ? names : [/^CN=([\w*.-]+)$/m.exec(subject)?.[1] ?? 'no host'];
   }
 
-  #refusal(wanted: string, fix: string): CliError {
+  #mismatchError(wanted: string, fix: string): CliError {
     return new CliError(
       `the certificate ${this.#file} is for ${joinWithAnd(this.#names())}, not for ${wanted}, so clients would reject it. ${fix}`,
     );
@@ -146,11 +150,12 @@ export function withNode(text: string, node: NodeConfig, replaced: string | unde
       json,
       modify(json, ['nodes', index], value, { formattingOptions: { insertSpaces: true, tabSize: 2 } }),
     );
-  const [own, entry] = [indexIn(text, node.id), entryOf(node)];
+  const ownIndex = indexIn(text, node.id);
+  const entry = entryOf(node);
   // Overwrite the node's own entry, or else the replaced node's. If neither exists, the index is -1, which appends.
-  const added = isDeepStrictEqual(nodesIn(text)[own], entry)
+  const added = isDeepStrictEqual(nodesIn(text)[ownIndex], entry)
     ? text
-    : set(text, own === -1 ? indexIn(text, replaced) : own, entry);
-  const old = replaced === node.id ? -1 : indexIn(added, replaced);
-  return old === -1 ? added : set(added, old, undefined);
+    : set(text, ownIndex === -1 ? indexIn(text, replaced) : ownIndex, entry);
+  const replacedIndex = replaced === node.id ? -1 : indexIn(added, replaced);
+  return replacedIndex === -1 ? added : set(added, replacedIndex, undefined);
 }

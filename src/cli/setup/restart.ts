@@ -29,17 +29,21 @@ const STAGGER_MS = 10_000;
 const NOT_ITS_TURN = 'The nodes before it go first.';
 
 /** `conclave restart [ID]`: restarts a node of this machine without interrupting the chat. @returns 1 if it was not restarted, or did not start. */
-export async function restartCommand(given: string | undefined, options: RestartOptions): Promise<number> {
+export async function restartCommand(
+  idArgument: string | undefined,
+  options: RestartOptions,
+): Promise<number> {
   const template = requireUnit('restart', 'Stop the node and start it again.');
-  const id = given === undefined ? await ownId(options) : checkedNodeId(given);
+  const id = idArgument === undefined ? await ownId(options) : checkedNodeId(idArgument);
   const unit = `${template}${id}`;
-  const cluster = clusterOf(options);
+  const cluster = connectToCluster(options);
   const startedAt = performance.now();
-  let unhinderedSince = startedAt;
-  for (let lastPrinted = ''; ; await sleep(POLL_EVERY_MS)) {
-    const obstacle = await tryGetRestartPermit(id, cluster, performance.now() - unhinderedSince);
+  let unblockedSince = startedAt;
+  let lastPrinted = '';
+  for (;;) {
+    const obstacle = await tryGetRestartPermit(id, cluster, performance.now() - unblockedSince);
     if (obstacle === null) break;
-    if (obstacle !== NOT_ITS_TURN) unhinderedSince = performance.now();
+    if (obstacle !== NOT_ITS_TURN) unblockedSince = performance.now();
     if (performance.now() - startedAt > options.wait * 1_000) {
       printError(
         `conclave: ${id} was not restarted. ${obstacle}`,
@@ -49,6 +53,7 @@ export async function restartCommand(given: string | undefined, options: Restart
     }
     if (obstacle !== lastPrinted) printLines(`Waiting to restart ${id}. ${obstacle}`);
     lastPrinted = obstacle;
+    await sleep(POLL_EVERY_MS);
   }
   const hasStarted = systemctl('restart', unit);
   await cluster.tell(await cluster.queryNodes(), { method: 'DELETE', path: `/members/${id}/restart` });
@@ -63,10 +68,10 @@ async function ownId(options: RestartOptions): Promise<string> {
   throw new CliError(`${file} lists no node of this machine. Name one: npx --no conclave restart ID`);
 }
 
-function clusterOf(options: RestartOptions): RestartCluster {
+function connectToCluster(options: RestartOptions): RestartCluster {
   const credentials = operatorCredentials(options);
   return {
-    // Ignore errors in the configuration here, because the node reports them as an alarm.
+    // Ignore errors in the configuration here, because the node reports them as a warning.
     queryNodes: async () =>
       (await queryCluster({ ...options, onFault: () => undefined }, credentials)).answers,
     tell: async (answers, request) => {
@@ -126,8 +131,8 @@ export async function tryGetRestartPermit(
 /** Returns why the chat would stop without this node, or null if it would not. */
 function neededReason(id: string, answers: readonly NodeAnswer[]): string | null {
   const { spare, line } = judgeCluster(answers);
-  const others = answers.map((it): NodeAnswer =>
+  const withoutNode = answers.map((it): NodeAnswer =>
     it.node === id ? { kind: 'down', node: it.node, why: '' } : it,
   );
-  return spare > 0 || judgeCluster(others).healthy ? null : `The cluster needs it (${line}).`;
+  return spare > 0 || judgeCluster(withoutNode).healthy ? null : `The cluster needs it (${line}).`;
 }

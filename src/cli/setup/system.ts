@@ -6,10 +6,13 @@ import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { CliError, printLines, systemdTemplate } from '../output.ts';
 
-/** The systemd template of the nodes, such as `conclave@`. @throws {CliError} with `instead` if Conclave was installed without one. */
-export function requireUnit(command: string, instead: string): string {
+/**
+ * Returns the systemd template of the nodes, such as `conclave@`.
+ * @throws {CliError} that suggests `alternative`, if Conclave was installed without one.
+ */
+export function requireUnit(command: string, alternative: string): string {
   const unit = systemdTemplate();
-  if (unit === null) throw new CliError(`${command} needs the Conclave systemd unit. ${instead}`);
+  if (unit === null) throw new CliError(`${command} needs the Conclave systemd unit. ${alternative}`);
   return unit;
 }
 
@@ -35,7 +38,8 @@ export function failureOf(unit: string): string {
 }
 
 /**
- * Runs a shell command on another machine. `ssh` uses the operator's keys, and asks its usual questions at the terminal.
+ * Runs a shell command on another machine. `ssh` uses the operator's keys, and shows its usual prompts on the
+ * terminal.
  * @returns its output, or null if it failed.
  */
 export function ssh(host: string, command: string, input = ''): string | null {
