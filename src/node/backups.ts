@@ -44,7 +44,10 @@ export interface FolderChat extends SavedChat {
   readonly problem: string | null;
 }
 
-/** The last log entry in a data folder. Of several folders, the one with the latest entry has the most data. */
+/**
+ * The last log entry in a data folder. Of several folders, the one with the latest entry is the most up to
+ * date.
+ */
 export interface FolderEnd {
   readonly term: number;
   readonly index: number;
@@ -92,20 +95,22 @@ export async function readBackup(file: string): Promise<SavedChat> {
 }
 
 /**
- * Creates a cluster of the configured nodes from a saved chat, in the founder's data folder, which must be empty.
- * Clients that number their commands are expired, because their later commands are missing from the chat and must not run twice. Message numbers
- * continue above any that may have been issued since the chat was saved.
+ * Bootstraps a cluster of the configured nodes from a saved chat. It writes the data folder of
+ * `bootstrapNode`, which must be empty.
+ *
+ * Clients that number their commands are expired, because their later commands are missing from the chat and
+ * must not run twice. Message numbers continue above any that may have been issued since the chat was saved.
  */
 export async function createClusterFrom(
   { machine, applier, atMs }: SavedChat,
   config: ClusterConfig,
-  founder: NodeId,
+  bootstrapNode: NodeId,
 ): Promise<void> {
   machine.expireClients();
-  machine.skipMessageNumbers(mostMessagesSince(atMs, Date.now()));
+  machine.skipMessageNumbers(maxMessagesSince(atMs, Date.now()));
   await foundWithState(applier, {
-    path: nodeDataDir(config, founder),
-    founder,
+    path: nodeDataDir(config, bootstrapNode),
+    founder: bootstrapNode,
     nodes: config.nodes.map(memberAddresses),
     segmentBytes: config.storage.segmentBytes,
   });
@@ -119,7 +124,7 @@ const MARGIN_MS = 3_600_000;
 const LONG_AGO_MS = 10 * 365 * 24 * 3_600_000;
 
 /** An upper bound on the messages that a cluster can have accepted since `atMs`. */
-const mostMessagesSince = (atMs: number | null, nowMs: number): number =>
+const maxMessagesSince = (atMs: number | null, nowMs: number): number =>
   MAX_MESSAGES_PER_MS * (MARGIN_MS + (atMs === null ? LONG_AGO_MS : Math.max(0, Math.ceil(nowMs - atMs))));
 
 async function load(saved: SavedState): Promise<SavedChat> {
@@ -155,28 +160,28 @@ export interface RestoredFiles {
  */
 export async function restoreFiles(
   { machine }: SavedChat,
-  from: string,
+  sourceFolder: string,
   nodeFolder: string,
   how: 'linked' | 'copied',
 ): Promise<RestoredFiles> {
   const files = [...(machine.files()?.all() ?? [])];
-  const into = filesFolder(nodeFolder);
-  if (files.length > 0) await mkdir(into, { recursive: true, mode: 0o700 });
+  const targetFolder = filesFolder(nodeFolder);
+  if (files.length > 0) await mkdir(targetFolder, { recursive: true, mode: 0o700 });
   const missing: string[] = [];
   let problem: string | null = null;
   const copy = how === 'linked' ? linkOrCopy : copyDurably;
   for (const { id, name, bytes } of files) {
-    const source = join(from, id);
+    const source = join(sourceFolder, id);
     try {
-      if ((await sizeOf(source)) === bytes) await copy(source, join(into, id));
+      if ((await sizeOf(source)) === bytes) await copy(source, join(targetFolder, id));
       else missing.push(name);
     } catch (error) {
       missing.push(name);
       problem ??= (error as Error).message;
     }
   }
-  if (files.length > 0) syncFolder(into);
-  if (files.length > 0 && how === 'copied') adoptTree(into, nodeFolder);
+  if (files.length > 0) syncFolder(targetFolder);
+  if (files.length > 0 && how === 'copied') adoptTree(targetFolder, nodeFolder);
   return { copied: files.length - missing.length, missing, problem };
 }
 
@@ -190,27 +195,27 @@ export async function sizeOf(file: string): Promise<number | null> {
 }
 
 /** Creates a hard link, which takes no space, and falls back to a copy. Links are safe because files are never modified. */
-export async function linkOrCopy(from: string, to: string): Promise<void> {
+export async function linkOrCopy(source: string, target: string): Promise<void> {
   try {
-    await link(from, to);
+    await link(source, target);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') await copyDurably(from, to);
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') await copyDurably(source, target);
   }
 }
 
 /** Copies to a temporary name, and renames the copy once it is complete and on disk. */
-async function copyDurably(from: string, to: string): Promise<void> {
-  const part = `${to}.part`;
+async function copyDurably(source: string, target: string): Promise<void> {
+  const part = `${target}.part`;
   try {
-    await copyFile(from, part);
-    publishFile(part, to);
+    await copyFile(source, part);
+    publishFile(part, target);
   } finally {
     await rm(part, { force: true });
   }
 }
 
 /** How long a backup waits for this node to catch up with the leader. It is shorter than the client's timeout for the first byte. */
-const CURRENT_WITHIN_MS = 5_000;
+const CATCH_UP_TIMEOUT_MS = 5_000;
 
 /** Wraps a snapshot file so that `onRead` is called when its last byte has been read. */
 export function withReadCallback(file: SnapshotFile, onRead: () => void): SnapshotFile {
@@ -231,7 +236,7 @@ export async function openBackup(
   { snapshots }: RaftFolder,
   notes: BackupNotes,
 ): Promise<SnapshotFile | string> {
-  if (!(await replication.isCurrentWithin(CURRENT_WITHIN_MS)))
+  if (!(await replication.isCurrentWithin(CATCH_UP_TIMEOUT_MS)))
     return 'Nothing was saved: this node cannot reach a majority, so it may lack recent messages. Try again, or use another node.';
   const answer = await new Promise<AdminAnswer>((resolve) =>
     replication.node.administer({ kind: 'take-snapshot' }, resolve),

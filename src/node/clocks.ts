@@ -1,3 +1,8 @@
+/*
+ * The cluster's common wall clock, which timestamps messages, and the warnings about nodes whose own clocks
+ * are wrong.
+ */
+
 import type { Logger } from 'pino';
 import type { NodeId } from '../base/ordered-log.ts';
 
@@ -13,10 +18,12 @@ interface ClockError {
   readonly aheadMs: number;
 }
 
-/** The readings kept per peer. Each is late by its transit time, so the least delayed one is used. */
+/**
+ * The number of readings kept per peer. Each is late by its transit time, so the least delayed one is used.
+ */
 const MAX_READINGS = 8;
 /** A clock counts as wrong above this offset. Synchronized clocks differ by much less, but a slow machine receives readings late. */
-const WRONG_FROM_MS = 2_000;
+const MAX_OFFSET_MS = 2_000;
 /** Timestamps pause instead of going back, for at most this long. A larger gap means that the earlier ones were wrong. */
 const MAX_STALL_MS = 600_000;
 /** How long the median is cached, because every message needs it. */
@@ -36,7 +43,7 @@ export class CommonClock {
   readonly #readings = new Map<NodeId, readonly number[]>();
   #latestMs = 0;
   /** The cached offset of the median from the monotonic clock, and when it was computed. */
-  #cachedMedian = { distance: 0, atMs: -Infinity };
+  #cachedMedian = { offsetMs: 0, atMs: -Infinity };
 
   constructor(self: NodeId, own: OwnClocks, lastSentMs: () => number) {
     this.#self = self;
@@ -45,8 +52,8 @@ export class CommonClock {
   }
 
   /** Records a reading of a peer's clock. A reading from a connection's greeting replaces earlier ones, because the clock may have been set since. */
-  recordReading(node: NodeId, wallMs: number, by: 'greeting' | 'receipt'): void {
-    const before = by === 'greeting' ? [] : (this.#readings.get(node) ?? []);
+  recordReading(node: NodeId, wallMs: number, source: 'greeting' | 'receipt'): void {
+    const before = source === 'greeting' ? [] : (this.#readings.get(node) ?? []);
     this.#readings.set(node, [...before, wallMs - this.#own.monotonicMs()].slice(-MAX_READINGS));
     this.#cachedMedian.atMs = -Infinity;
   }
@@ -69,22 +76,22 @@ export class CommonClock {
     const common = this.#offset();
     return [...this.#offsets()]
       .map(([node, offsetMs]) => ({ node, aheadMs: Math.round(offsetMs - common) }))
-      .filter(({ aheadMs }) => Math.abs(aheadMs) > WRONG_FROM_MS);
+      .filter(({ aheadMs }) => Math.abs(aheadMs) > MAX_OFFSET_MS);
   }
 
   #offset(): number {
     const nowMs = this.#own.monotonicMs();
     if (nowMs - this.#cachedMedian.atMs > CACHE_MS)
-      this.#cachedMedian = { distance: this.#median(nowMs), atMs: nowMs };
-    return this.#cachedMedian.distance;
+      this.#cachedMedian = { offsetMs: this.#median(nowMs), atMs: nowMs };
+    return this.#cachedMedian.offsetMs;
   }
 
   #median(nowMs: number): number {
     const offsets = [...this.#offsets().values()].toSorted((a, b) => a - b);
     const [lower = 0, upper = lower] = offsets.slice(Math.ceil(offsets.length / 2) - 1);
-    // With two medians, use the earlier one, unless it precedes the last message.
+    // An even number of clocks has two medians. Use the earlier one, unless it precedes the last message.
     const isEven = offsets.length % 2 === 0;
-    const isBehind = nowMs + lower < Math.max(EARLIEST_MS, this.#lastSentMs() - WRONG_FROM_MS);
+    const isBehind = nowMs + lower < Math.max(EARLIEST_MS, this.#lastSentMs() - MAX_OFFSET_MS);
     return isEven && isBehind ? upper : lower;
   }
 
@@ -111,10 +118,10 @@ export function durationText(ms: number): string {
 /** Returns a warning for each wrong clock. `known` is the number of known clocks, including this node's. Pure. */
 export function clockWarnings(errors: readonly ClockError[], known: number): readonly string[] {
   return errors.map(({ node, aheadMs }) => {
-    const by = `${durationText(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
+    const offsetText = `${durationText(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
     return known > 2
-      ? `the clock of ${node} is ${by}. Correct it. Messages are timestamped by the other nodes' clocks`
-      : `the clock of ${node} is ${by}${aheadMs > 0 ? ' of' : ''} the other node's clock, which timestamps messages. Correct whichever is wrong`;
+      ? `the clock of ${node} is ${offsetText}. Correct it. Messages are timestamped by the other nodes' clocks`
+      : `the clock of ${node} is ${offsetText}${aheadMs > 0 ? ' of' : ''} the other node's clock, which timestamps messages. Correct whichever is wrong`;
   });
 }
 

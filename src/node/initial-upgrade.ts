@@ -14,9 +14,11 @@ const RETRY_MS = 200;
 export class InitialUpgrade {
   readonly #node: Pick<ClusterNode<unknown>, 'core' | 'administer'>;
   readonly #onRaised: () => void;
-  #phase: 'to-be-raised' | 'asked' | 'settled' = 'settled';
-  #askedAtMs = Number.NEGATIVE_INFINITY;
-  /** Kept so that most turns compare only references. */
+  #phase: 'due' | 'requested' | 'done' = 'done';
+  #requestedAtMs = Number.NEGATIVE_INFINITY;
+  /**
+   * The conversation limits at the last poll. While they are the same object, no deep comparison is needed.
+   */
   #seenLimits = DEFAULT_CONVERSATION_LIMITS;
 
   /** `onRaised` is called when this node, as the leader, has raised the version. */
@@ -25,23 +27,25 @@ export class InitialUpgrade {
     this.#onRaised = onRaised;
   }
 
+  /** Call this when the cluster has been bootstrapped. */
   founded(): void {
-    this.#phase = 'to-be-raised';
+    this.#phase = 'due';
   }
 
   /** Call this whenever the node is active. */
   poll(nowMs: number, machine: ChatMachine): void {
-    if (this.#phase !== 'to-be-raised') return;
-    // Another leader has done it. Repeating it would replace the operator's limits with those in the file.
+    if (this.#phase !== 'due') return;
+    // Changed limits mean that another leader has raised the version. Doing it again would replace the
+    // operator's limits with those in the file.
     const limits = machine.conversations()?.limits ?? this.#seenLimits;
-    if (limits !== this.#seenLimits && !isDeepStrictEqual(limits, this.#seenLimits)) this.#phase = 'settled';
+    if (limits !== this.#seenLimits && !isDeepStrictEqual(limits, this.#seenLimits)) this.#phase = 'done';
     this.#seenLimits = limits;
-    if (this.#phase === 'settled' || this.#node.core?.role !== 'leader') return;
-    if (nowMs - this.#askedAtMs < RETRY_MS) return;
-    this.#askedAtMs = nowMs;
-    this.#phase = 'asked';
+    if (this.#phase === 'done' || this.#node.core?.role !== 'leader') return;
+    if (nowMs - this.#requestedAtMs < RETRY_MS) return;
+    this.#requestedAtMs = nowMs;
+    this.#phase = 'requested';
     this.#node.administer({ kind: 'raise-version' }, ({ kind }) => {
-      this.#phase = kind === 'done' ? 'settled' : 'to-be-raised';
+      this.#phase = kind === 'done' ? 'done' : 'due';
       if (kind === 'done') this.#onRaised();
     });
   }

@@ -1,3 +1,5 @@
+/* Opens a node's ports for clients, with and without TLS, and chooses the local addresses to listen on. */
+
 import { createServer, isIP, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { Logger } from 'pino';
 import { channel } from 'node:diagnostics_channel';
@@ -20,12 +22,12 @@ import { addressesOf } from '../transport/peers/outgoing-connection.ts';
 
 /** Returns a cached lookup of the addresses to listen on for a host. It logs each host's notice once. */
 export function listenHostsFor(
-  others: readonly string[],
+  otherHosts: readonly string[],
   logger: Logger,
 ): (address: Address) => Promise<readonly string[]> {
   const known = new Map<string, Promise<readonly string[]>>();
   const find = async (host: string): Promise<readonly string[]> => {
-    const { hosts, notice } = await hostsToListenOn(host, others);
+    const { hosts, notice } = await hostsToListenOn(host, otherHosts);
     if (notice !== null) logger.info(notice);
     return hosts;
   };
@@ -87,7 +89,7 @@ export async function openTlsListeners(
     {
       changed: () => {
         logger.info(`reloaded the certificate ${certFile}`);
-        warnOfChain();
+        warnAboutChain();
       },
       onProblem: (sentence) => alarms.file(certFile, sentence),
     },
@@ -98,10 +100,10 @@ export async function openTlsListeners(
     certificate.switchFiles(config.tls);
     ({ certFile } = config.tls);
   });
-  const warnOfChain = (): void => {
+  const warnAboutChain = (): void => {
     if (certificate.chainWarning !== null) logger.warn(certificate.chainWarning);
   };
-  warnOfChain();
+  warnAboutChain();
   const context = () => certificate.context;
   const listeners: TlsListener[] = [];
   try {
@@ -216,7 +218,7 @@ function listen(server: Server, host: string, port: number): Promise<number> {
 }
 
 /** The timeout for DNS lookups at startup. */
-const TIMEOUT_MS = 3_000;
+const DNS_TIMEOUT_MS = 3_000;
 
 interface ListenHosts {
   /** At least one: IP addresses, or the host itself if its name cannot be resolved. */
@@ -226,23 +228,26 @@ interface ListenHosts {
 }
 
 /**
- * Returns the addresses to listen on so that others can connect by this host name. Usually those are all local addresses that it resolves to.
- * Debian's installer maps a machine's own name to loopback. In that case it returns the wildcard address, if other nodes are on other machines.
- * @param others the hosts of the other nodes.
+ * Returns the addresses to listen on so that others can connect by this host name. Usually those are all
+ * local addresses that it resolves to.
+ * Debian's installer maps a machine's own name to loopback. In that case it returns the wildcard address, if
+ * other nodes are on other machines.
+ * @param otherHosts the hosts of the other nodes.
  */
-export async function hostsToListenOn(host: string, others: readonly string[]): Promise<ListenHosts> {
+export async function hostsToListenOn(host: string, otherHosts: readonly string[]): Promise<ListenHosts> {
   if (isIP(host) !== 0) return { hosts: [host], notice: null };
-  const own = (await lookUp(host)).map(({ address }) => address).filter(isOfThisMachine);
-  if (own.length === 0) return { hosts: [host], notice: null };
-  const isLoopbackOnly = host.toLowerCase() !== 'localhost' && own.every(isLoopback);
-  if (!isLoopbackOnly || !(await areElsewhere(others))) return { hosts: own, notice: null };
+  const localAddresses = (await lookUp(host)).map(({ address }) => address).filter(isLocalAddress);
+  if (localAddresses.length === 0) return { hosts: [host], notice: null };
+  const isLoopbackOnly = host.toLowerCase() !== 'localhost' && localAddresses.every(isLoopback);
+  if (!isLoopbackOnly || !(await includesRemoteHost(otherHosts)))
+    return { hosts: localAddresses, notice: null };
   return {
     hosts: [hasIPv6() ? '::' : '0.0.0.0'],
-    notice: `${host} resolves to ${own.join(' and ')} here, which other machines cannot reach. Listening on all addresses instead`,
+    notice: `${host} resolves to ${localAddresses.join(' and ')} here, which other machines cannot reach. Listening on all addresses instead`,
   };
 }
 
-async function areElsewhere(hosts: readonly string[]): Promise<boolean> {
+async function includesRemoteHost(hosts: readonly string[]): Promise<boolean> {
   const found = await Promise.all(
     hosts.map(async (host) => (isIP(host) === 0 ? await lookUp(host) : [{ address: host }])),
   );
@@ -254,12 +259,12 @@ async function areElsewhere(hosts: readonly string[]): Promise<boolean> {
 
 /** Empty if the name cannot be resolved in time. */
 async function lookUp(name: string): Promise<readonly LookupAddress[]> {
-  const tooLate = sleep(TIMEOUT_MS, [], { ref: false });
-  return Promise.race([addressesOf(name).catch(() => []), tooLate]);
+  const timeout = sleep(DNS_TIMEOUT_MS, [], { ref: false });
+  return Promise.race([addressesOf(name).catch(() => []), timeout]);
 }
 
 /** Whether an address belongs to this machine. All of 127.0.0.0/8 does, though the interfaces list only 127.0.0.1. */
-const isOfThisMachine = (address: string): boolean =>
+const isLocalAddress = (address: string): boolean =>
   address.startsWith('127.') || interfaceAddresses().includes(address);
 
 const hasIPv6 = (): boolean => interfaceAddresses().some((address) => isIP(address) === 6);

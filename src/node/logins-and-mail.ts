@@ -25,17 +25,20 @@ interface LoginsAndMailParts {
 
 const EXPIRE_EVERY_MS = 3_600_000;
 /** The delay before the next batch, because one command logs out a limited number of users. */
-const MORE_AFTER_MS = 5_000;
-/** The shortest time between two warnings of a kind. The kinds are limited separately, so that warnings about retries never hide a lost email. */
-const WARN_AGAIN_MS = { waits: 600_000, lost: 600_000, 'sign-in': 1_000 } as const;
-type Warning = keyof typeof WARN_AGAIN_MS;
+const NEXT_BATCH_DELAY_MS = 5_000;
+/**
+ * The shortest time between two warnings of a kind: an email that waits for a retry, a lost email, or a
+ * failed sign-in. The kinds are limited separately, so that warnings about retries never hide a lost email.
+ */
+const WARNING_INTERVAL_MS = { waits: 600_000, lost: 600_000, 'sign-in': 1_000 } as const;
+type Warning = keyof typeof WARNING_INTERVAL_MS;
 
 /** Sets up single sign-on and email for a node, and runs their periodic work. */
 export class LoginsAndMail {
   readonly logins: SingleSignOn;
   readonly accountMail: AccountMail;
   readonly #mailer: Mailer;
-  readonly #missed: MissedMail;
+  readonly #missedMail: MissedMail;
   readonly #parts: LoginsAndMailParts;
   #expireAtMs = 0;
   #keyRetryAtMs = 0;
@@ -62,13 +65,13 @@ export class LoginsAndMail {
       site,
       mailer: this.#mailer,
       nowMs,
-      warn: (reason, letter) => this.#warn(reason, letter),
+      warn: (reason, kind) => this.#warn(reason, kind),
       peers: parts.peers,
     });
-    this.#missed = new MissedMail({
+    this.#missedMail = new MissedMail({
       views,
       recordMailed: (account, upTo, done) => submit({ kind: 'mailed', account, upTo }, done),
-      send: (letter, claim) => this.accountMail.sendOnce(letter, claim),
+      send: (email, claim) => this.accountMail.sendOnce(email, claim),
       unsubscribeUrlOf: (account) => this.accountMail.unsubscribeUrlOf(account),
       site,
       nowMs: () => performance.now(),
@@ -79,26 +82,27 @@ export class LoginsAndMail {
   /** Call this periodically. */
   poll(role: 'leader' | 'other'): void {
     const people = this.#parts.views.people();
-    if (role === 'other' || people === null || people.mailServer === null) this.#missed.reset();
-    else this.#missed.poll();
+    if (role === 'other' || people === null || people.mailServer === null) this.#missedMail.reset();
+    else this.#missedMail.poll();
     const nowMs = performance.now();
-    if ((people?.provider ?? people?.mailServer ?? null) !== null) this.#makeKey(nowMs);
+    if ((people?.provider ?? people?.mailServer ?? null) !== null) this.#createSigningKey(nowMs);
     // Once an hour, the leader expires old single sign-on logins. The command for that is called `rest`.
     if (role === 'other' || people === null || people.provider === null || nowMs < this.#expireAtMs) return;
     this.#expireAtMs = nowMs + EXPIRE_EVERY_MS;
     if (!people.hasExpiredSsoLogins) return;
     this.#parts.submit({ kind: 'rest' }, () => {
-      this.#expireAtMs = performance.now() + MORE_AFTER_MS;
+      this.#expireAtMs = performance.now() + NEXT_BATCH_DELAY_MS;
     });
   }
 
   /**
-   * Creates the cluster's key for signing tickets, the tokens used in logins and email links. Nodes usually create it for the first client, but a
-   * browser may request `/login` earlier.
+   * Creates the cluster's key for signing login tickets and email links. It is stored as `uploadKey`, because
+   * it also signs upload tickets. Nodes usually create it for the first client, but a browser may request
+   * `/login` earlier.
    */
-  #makeKey(nowMs: number): void {
+  #createSigningKey(nowMs: number): void {
     if (this.#parts.views.files()?.uploadKey !== null || nowMs < this.#keyRetryAtMs) return;
-    this.#keyRetryAtMs = nowMs + MORE_AFTER_MS;
+    this.#keyRetryAtMs = nowMs + NEXT_BATCH_DELAY_MS;
     const key = randomBytes(32).toString('base64url');
     this.#parts.submit({ kind: 'sign-uploads', key }, () => undefined);
   }
@@ -112,7 +116,8 @@ export class LoginsAndMail {
     const { mail: before = '', name = '' } = this.#parts.views.people()?.at(body.account) ?? {};
     const isChanged = before !== '' && before.toLowerCase() !== body.mail.toLowerCase();
     this.#parts.submit(body, (outcome, result) => {
-      // Notify the old address, because an attacker may have set the new one to reset the password.
+      // If the command succeeded (`ordered`), notify the old address, because an attacker may have set the
+      // new one to reset the password.
       if (isChanged && result?.kind === 'ordered') this.accountMail.send(addressChangedEmail(before, name));
       done(outcome, result);
     });
@@ -122,9 +127,9 @@ export class LoginsAndMail {
    * Returns the confirmation page and the command for an email link, or null if the link is invalid or expired. A `confirm` link confirms an address,
    * and an `end` link unsubscribes.
    */
-  resolveLink(purpose: 'confirm' | 'end', ticket: string, words: MailWords) {
+  resolveLink(purpose: 'confirm' | 'end', linkToken: string, words: MailWords) {
     if (purpose === 'end') {
-      const account = this.accountMail.verifyUnsubscribeTicket(ticket);
+      const account = this.accountMail.verifyUnsubscribeTicket(linkToken);
       return account === null
         ? null
         : {
@@ -134,7 +139,7 @@ export class LoginsAndMail {
             body: { kind: 'mailed', account, upTo: 0 } as const,
           };
     }
-    const found = this.accountMail.verifyAddressTicket(ticket);
+    const found = this.accountMail.verifyAddressTicket(linkToken);
     const name = found === null ? undefined : this.#parts.views.people()?.at(found.account)?.name;
     if (found === null || name === undefined) return null;
     const { account, mail } = found;
@@ -179,7 +184,7 @@ export class LoginsAndMail {
 
   #warn(reason: string, kind: Warning): void {
     const nowMs = performance.now();
-    if (nowMs - (this.#warnedAtMs.get(kind) ?? Number.NEGATIVE_INFINITY) < WARN_AGAIN_MS[kind]) return;
+    if (nowMs - (this.#warnedAtMs.get(kind) ?? Number.NEGATIVE_INFINITY) < WARNING_INTERVAL_MS[kind]) return;
     this.#warnedAtMs.set(kind, nowMs);
     this.#parts.logger.warn(reason);
   }
@@ -191,7 +196,10 @@ const failureOf = (attempt: Promise<void>, describe: (reason: string) => string)
     (error: Error) => describe(`${error.message}${certificateHint(error.message)}`),
   );
 
-/** Returns a hint for certificate errors. A company may run its own certificate authority, and Node.js trusts only public ones. */
+/**
+ * Returns a hint for certificate errors. An organization may run its own certificate authority, and Node.js
+ * trusts only public ones.
+ */
 const certificateHint = (reason: string): string =>
   /self-signed certificate|first certificate|issuer certificate/.test(reason)
     ? ". If your company's own certificate authority issued it, set NODE_EXTRA_CA_CERTS for the node"

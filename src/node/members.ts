@@ -1,3 +1,8 @@
+/*
+ * The addresses of the cluster's members. The Raft log is authoritative, and the configuration file is
+ * compared with it.
+ */
+
 import type { Logger } from 'pino';
 import { formatAddress, isWildcardHost, type Address } from '../config/address.ts';
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
@@ -91,7 +96,7 @@ export class MembershipMonitor {
 
   /** Handles an event from the Raft driver. */
   onEvent(event: RaftEvent): void {
-    if (event.kind === 'cluster-founded' && event.by === this.#parts.self) this.#adviseAgainstEven();
+    if (event.kind === 'cluster-founded' && event.by === this.#parts.self) this.#warnIfEvenCount();
     if (event.kind === 'snapshot-taken' || event.kind === 'snapshot-installed')
       this.#snapshotAt = new Date().toISOString();
   }
@@ -102,8 +107,10 @@ export class MembershipMonitor {
    */
   check(): void {
     const { config, self, logger, members, reportedAddresses, isCurrent, notifyClients } = this.#parts;
-    const now = members();
-    const disagreement = isCurrent() ? disagreementWith(config, self, now, reportedAddresses()) : null;
+    const currentMembers = members();
+    const disagreement = isCurrent()
+      ? disagreementWith(config, self, currentMembers, reportedAddresses())
+      : null;
     if (disagreement !== null && disagreement !== this.#disagreement) logger.warn(disagreement);
     this.#disagreement = disagreement;
     this.#wasCurrent ||= isCurrent();
@@ -111,11 +118,11 @@ export class MembershipMonitor {
     if (ignoredLimits !== null && ignoredLimits !== this.#lastLimitsWarning) logger.warn(ignoredLimits);
     this.#lastLimitsWarning = ignoredLimits;
     this.warnIfRemoved();
-    if (now.length > 0) notifyClients(now);
+    if (currentMembers.length > 0) notifyClients(currentMembers);
   }
 
   /** Warns a new cluster about an even number of nodes. It is not an error, because every cluster has an even number during membership changes. */
-  #adviseAgainstEven(): void {
+  #warnIfEvenCount(): void {
     const { config, logger } = this.#parts;
     const count = config.nodes.length;
     if (count % 2 === 0)
@@ -151,19 +158,19 @@ export function disagreementWith(
   if (config.origin === 'joined' || !members.some(({ id }) => id === self)) return null;
   const configured = config.nodes.map(memberAddresses);
   const corrections = [
-    ...members.filter((member) => !isAmong(configured, member)).map(addition),
+    ...members.filter((member) => !isAmong(configured, member)).map(additionText),
     ...configured.filter((node) => !isAmong(members, node)).map(({ id }) => `remove ${id}`),
     ...configured.flatMap((node) => addressMismatches(node, reportedAddresses)),
   ];
   if (corrections.length === 0) return null;
-  const elsewhere = configured
+  const mismatched = configured
     .filter((node) => addressMismatches(node, reportedAddresses).length > 0)
     .map(({ id }) => id);
-  const orMove =
-    elsewhere.length === 0
+  const alternative =
+    mismatched.length === 0
       ? ''
-      : ` To move ${joinWithAnd(elsewhere)} to the addresses in the file instead, restart ${elsewhere.length === 1 ? 'that node' : 'those nodes'}.`;
-  return `${config.file} is out of date: ${corrections.join('; ')}. Not urgent: the node works without this change.${orMove}`;
+      : ` To move ${joinWithAnd(mismatched)} to the addresses in the file instead, restart ${mismatched.length === 1 ? 'that node' : 'those nodes'}.`;
+  return `${config.file} is out of date: ${corrections.join('; ')}. Not urgent: the node works without this change.${alternative}`;
 }
 
 /** The advice for a node that was removed. */
@@ -174,7 +181,7 @@ export function removalSentence(node: string): string {
 const isAmong = (nodes: readonly MemberAddresses[], node: MemberAddresses): boolean =>
   nodes.some(({ id }) => id === node.id);
 
-const addition = ({ id, peer }: MemberAddresses): string => `add ${id}${peer === '' ? '' : ` (${peer})`}`;
+const additionText = ({ id, peer }: MemberAddresses): string => `add ${id}${peer === '' ? '' : ` (${peer})`}`;
 
 /** Describes each configured address of a node that differs from the one that the node reports. */
 function addressMismatches(

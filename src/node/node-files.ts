@@ -30,7 +30,7 @@ interface NodeFilesContext {
   readonly views: ChatViews;
   readonly snapshot: () => NodeSnapshot;
   readonly isCurrent: () => boolean;
-  /** Where browsers reach this node. */
+  /** This node's URL for browsers; null while it is unknown. */
   readonly site: () => string | null;
 }
 
@@ -48,18 +48,21 @@ export function startThread(entry: string): Worker {
 /** Starts the thread that inspects uploaded files. */
 export const startInspector = (): Worker => startThread('uploads/file-look');
 
-const WARN_AGAIN_MS = 600_000;
+const WARNING_INTERVAL_MS = 600_000;
 /** The polling interval while the node is otherwise idle. */
-const POLL_EVERY_MS = 2_000;
+const IDLE_POLL_MS = 2_000;
 
-/** Stores attached files on this node, and exchanges them with its peers. */
+/**
+ * A node's storage for uploaded files. It connects the file store to the chat's state and to the other nodes,
+ * and issues upload tickets.
+ */
 export class NodeFiles implements FileService {
   readonly store: FileStore;
   readonly peerServer: PeerFilesServer;
   readonly peers: HttpPeers;
   readonly #inspector = new FileInspector(startInspector);
   readonly #logger: Logger;
-  readonly #warned = new Map<string, number>();
+  readonly #warnedAtMs = new Map<string, number>();
   #context: NodeFilesContext | null = null;
 
   constructor({ self, folderPath, logger, credentials }: NodeFilesParts) {
@@ -75,16 +78,18 @@ export class NodeFiles implements FileService {
       self,
       folder: new FileFolder(filesFolder(folderPath)),
       peers: this.peers,
+      // The files that the chat's messages refer to. The store fetches those that it lacks.
       named: () => this.#context?.views.files() ?? null,
       members,
       isCurrent: () => this.#context?.isCurrent() ?? false,
       inspect: (path) => this.#inspector.inspect(path),
       warn: (sentence) => this.#warn(sentence),
-      lookEveryMs: POLL_EVERY_MS,
+      lookEveryMs: IDLE_POLL_MS,
     });
     this.peerServer = new PeerFilesServer(this.store, clusterId);
   }
 
+  /** Connects the file store to the assembled node, and starts it. */
   async begin(context: NodeFilesContext): Promise<void> {
     this.#context = context;
     await this.store.begin();
@@ -95,18 +100,21 @@ export class NodeFiles implements FileService {
     this.store.tickIfDue();
   }
 
+  /** The `files` field of `/status`. Its `mostBytes` is the limit on the total size of all files. */
   get status(): NonNullable<NodeStatus['files']> {
-    const views = this.#context?.views.files() ?? null;
-    if (views === null) return { count: 0, bytes: 0, missing: 0 };
-    const { count, bytes, limits } = views;
+    const fileView = this.#context?.views.files() ?? null;
+    if (fileView === null) return { count: 0, bytes: 0, missing: 0 };
+    const { count, bytes, limits } = fileView;
     const isCatchingUp = this.#context?.isCurrent() !== true;
     return { count, bytes, ...this.store.countMissing(), isCatchingUp, mostBytes: limits.inAll };
   }
 
+  /** This node's URL for browsers; null while it is unknown. */
   get site(): string | null {
     return this.#context?.site() ?? null;
   }
 
+  /** Returns a new random key for signing upload tickets. */
   makeKey(): string {
     return randomBytes(32).toString('base64url');
   }
@@ -151,11 +159,11 @@ export class NodeFiles implements FileService {
     await this.store.close();
   }
 
-  /** Logs a warning, at most once per `WARN_AGAIN_MS` for each text. */
+  /** Logs a warning, at most once per `WARNING_INTERVAL_MS` for each text. */
   #warn(sentence: string): void {
     const nowMs = performance.now();
-    if (nowMs - (this.#warned.get(sentence) ?? -WARN_AGAIN_MS) < WARN_AGAIN_MS) return;
-    this.#warned.set(sentence, nowMs);
+    if (nowMs - (this.#warnedAtMs.get(sentence) ?? -WARNING_INTERVAL_MS) < WARNING_INTERVAL_MS) return;
+    this.#warnedAtMs.set(sentence, nowMs);
     this.#logger.warn(sentence);
   }
 }

@@ -25,7 +25,7 @@ import type { Alarms } from './monitoring/operator-log.ts';
 class NodeKeys {
   readonly #file: string;
   readonly #watched: WatchedFiles;
-  #find: FindOperator;
+  #findOperator: FindOperator;
   #credentials: readonly Credentials[];
   #status: KeysStatus;
   #operators: ClusterKeys['operators'];
@@ -37,16 +37,16 @@ class NodeKeys {
     this.#file = file;
     const bytes = readSecretBytes(file);
     const keys = parseSecretFile(bytes, file);
-    this.#find = operatorFinder(keys);
+    this.#findOperator = operatorFinder(keys);
     this.#credentials = peerCredentialsOf(keys);
     this.#status = keysStatusOf(keys);
     this.#operators = keys.operators;
     this.#checkPermissions(alarms);
     this.#watched = new WatchedFiles([file], [bytes], {
-      changed: ([written]) => {
-        if (written === undefined) return;
+      changed: ([contents]) => {
+        if (contents === undefined) return;
         try {
-          this.#useKeys(parseSecretFile(written, file));
+          this.#useKeys(parseSecretFile(contents, file));
           logger.info(`reloaded ${file}`);
           this.#checkPermissions(alarms);
         } catch (error) {
@@ -70,12 +70,14 @@ class NodeKeys {
     return this.#status;
   }
 
-  readonly findOperator: FindOperator = (identity) => this.#find(identity);
+  readonly findOperator: FindOperator = (identity) => this.#findOperator(identity);
 
   /** Returns the name of the operator key that matches an account's name, such as `anna` or `anna-laptop` for Anna. */
   operatorKeyOf(account: string): string | undefined {
-    const wanted = account.toLowerCase();
-    return this.#operators.find(({ name }) => name === wanted || name.split(/[._-]/).includes(wanted))?.name;
+    const lowerCaseName = account.toLowerCase();
+    return this.#operators.find(
+      ({ name }) => name === lowerCaseName || name.split(/[._-]/).includes(lowerCaseName),
+    )?.name;
   }
 
   close(): Promise<void> {
@@ -83,7 +85,7 @@ class NodeKeys {
   }
 
   #useKeys(keys: ClusterKeys): void {
-    this.#find = operatorFinder(keys);
+    this.#findOperator = operatorFinder(keys);
     this.#credentials = peerCredentialsOf(keys);
     this.#status = keysStatusOf(keys);
     this.#operators = keys.operators;
@@ -108,10 +110,10 @@ export function openNodeKeys(config: ClusterConfig, logger: Logger, alarms: Alar
 
 /** Updates the warning for a cluster without a secret. Call it again after a configuration change. */
 export function warnIfOpen({ nodes }: Pick<ClusterConfig, 'nodes'>, alarms: Alarms): void {
-  alarms.withoutSecret(nodes.some(isOpenToOthers));
+  alarms.withoutSecret(nodes.some(isReachableFromOutside));
 }
 
-const isOpenToOthers = ({ peer, client, http, clientTls, https, publicUrl }: NodeConfig): boolean =>
+const isReachableFromOutside = ({ peer, client, http, clientTls, https, publicUrl }: NodeConfig): boolean =>
   publicUrl !== undefined ||
   [peer, client, http, clientTls, https].some(
     (address) =>
@@ -137,20 +139,20 @@ const POLL_EVERY_MS = 5_000;
 export class FolderKey {
   readonly #file: string;
   readonly #secret: string;
-  readonly #find: FindOperator;
+  readonly #findOperator: FindOperator;
   readonly #timer: NodeJS.Timeout;
 
   /** @param nodeFolder the data folder of the node, which must exist. */
   constructor(nodeFolder: string) {
     this.#file = folderKeyFile(nodeFolder);
     this.#secret = readFolderKey(this.#file) ?? newSecret();
-    this.#find = operatorFinder({ secrets: [this.#secret], plainPeers: 'refused', operators: [] });
+    this.#findOperator = operatorFinder({ secrets: [this.#secret], plainPeers: 'refused', operators: [] });
     this.#writeIfMissing();
     this.#timer = setInterval(() => this.#writeIfMissing(), POLL_EVERY_MS).unref();
   }
 
   readonly findOperator: FindOperator = (identity) => {
-    const found = this.#find(identity);
+    const found = this.#findOperator(identity);
     return found === null ? null : { ...found, name: AT_THIS_MACHINE };
   };
 

@@ -1,6 +1,8 @@
 /*
- * A node with a queue of passwords borrows idle threads of the other nodes. It sends a password and a salt, and gets the derived key back. The comparison,
- * the throttle and the login stay with the node that the client is connected to. Requests only travel on encrypted connections.
+ * Shares password hashing between nodes. A node with a queue of passwords borrows idle threads of the other
+ * nodes. It sends a password and a salt, and gets the derived key back.
+ * The comparison, the throttle and the login stay with the node that the client is connected to. Requests
+ * only travel on encrypted connections.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';

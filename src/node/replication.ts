@@ -60,15 +60,15 @@ interface ReplicationParts {
 }
 
 /** How long a graceful shutdown waits for commands in doubt and for stalled sockets. */
-const CLOSE_WITHIN_MS = 2_000;
-const LEAST_HAND_OVER_MS = 1_000;
+const CLOSE_TIMEOUT_MS = 2_000;
+const MIN_HAND_OVER_MS = 1_000;
 const MAX_HAND_OVER_MS = 3_000;
-const NOTICES_EVERY_MS = 100;
-const POLL_EVERY_MS = 1_000;
-const ASK_AGAIN_MS = 500;
+const FAST_POLL_MS = 100;
+const SLOW_POLL_MS = 1_000;
+const READ_RETRY_MS = 500;
 
 /** The settings that determine the address of a client behind a proxy. */
-const PROXIES = ['strangers.httpProxies', 'strangers.trustedProxies'];
+const PROXY_SETTINGS = ['strangers.httpProxies', 'strangers.trustedProxies'];
 
 /** Connects a node's Raft, chat state and client service, and drives them with ticks (Raft's timer) and turns (batches of work on the event loop). */
 export class Replication {
@@ -76,13 +76,13 @@ export class Replication {
   readonly history: NodeHistory;
   readonly node: ClusterNode<ChatResult>;
   readonly membershipMonitor: MembershipMonitor;
-  /** For web pages. */
+  /** The event stream for the cluster page. */
   readonly events: ClusterEvents;
   readonly pipe: PipeServer;
   readonly scrypt: ScryptPool;
   /** The clock that timestamps messages. */
   readonly clock: CommonClock;
-  /** For metrics. */
+  /** The counters for `/metrics`. */
   readonly raftCounts = new RaftCounts(() => performance.now());
   readonly #clockLog: ClockLog;
   readonly #raftLog: RaftLogLines;
@@ -96,9 +96,10 @@ export class Replication {
   /** Created together with `node`, because each needs the other. */
   #service!: PipeService;
   #ticker: Ticker | null = null;
-  #noticesAtMs = 0;
-  #polledAtMs = 0;
-  #isLeaving = false;
+  #fastPollAtMs = 0;
+  #slowPollAtMs = 0;
+  #isShuttingDown = false;
+  /** The pending call of `#waitUntil`, if any. */
   #awaited: { readonly condition: () => boolean; readonly resolve: () => void } | null = null;
   /** Whether to check the members after this turn. It is set at startup, on a membership change, and when this node has caught up. */
   #shouldCheckMembers = true;
@@ -109,22 +110,22 @@ export class Replication {
     const { settings, self, folder, logger, release, random, randomBytes, network } = parts;
     const config = settings.inForce;
     const heapBytes = getHeapStatistics().heap_size_limit;
-    const optionsNow = () => ({
+    const currentOptions = () => ({
       ...pipeOptions(config, parts.maxConnections(), heapBytes),
       ircAddress: ircAddressOf(self),
     });
-    const options = optionsNow();
+    const options = currentOptions();
     this.scrypt = new ScryptPool(options.passwordsAtOnce);
     this.pipe = new PipeServer({
       scrypt: this.scrypt,
-      closeWithinMs: CLOSE_WITHIN_MS,
+      closeWithinMs: CLOSE_TIMEOUT_MS,
       get maxConnections() {
         return options.maxConnections;
       },
     });
     settings.whenChanged((changed) => {
-      Object.assign(options, optionsNow());
-      if (PROXIES.some((key) => changed.has(key))) this.#service.proxiesChanged();
+      Object.assign(options, currentOptions());
+      if (PROXY_SETTINGS.some((key) => changed.has(key))) this.#service.proxiesChanged();
       // Send the nodes' addresses to the clients again.
       this.#shouldCheckMembers = true;
       this.#turns.schedule();
@@ -224,8 +225,7 @@ export class Replication {
       logger,
       members: () => this.node.snapshot().members,
       isRemoved: () => this.node.snapshot().removed,
-      reportedAddresses: () =>
-        this.node.snapshot().peers.flatMap(({ place }) => (place === null ? [] : [place])),
+      reportedAddresses: () => this.node.snapshot().peers.flatMap(({ place: addresses }) => addresses ?? []),
       limits: () => this.machine.limits,
       canLimit: () => this.chatLimits !== null,
       isCurrent: () => this.isCurrent,
@@ -249,7 +249,7 @@ export class Replication {
       let isOver = false;
       const settle = (isCurrent: boolean): void => {
         isOver = true;
-        clearTimeout(timeIsUp);
+        clearTimeout(timeout);
         clearInterval(retryTimer);
         resolve(isCurrent);
       };
@@ -260,8 +260,8 @@ export class Replication {
         );
       };
       // Retry, because without a leader no response may come, and a leader change drops pending reads.
-      const retryTimer = setInterval(requestRead, ASK_AGAIN_MS);
-      const timeIsUp = setTimeout(settle, ms, false);
+      const retryTimer = setInterval(requestRead, READ_RETRY_MS);
+      const timeout = setTimeout(settle, ms, false);
       requestRead();
     });
   }
@@ -284,12 +284,14 @@ export class Replication {
   }
 
   /**
-   * Shuts down gracefully. It transfers leadership, then closes the connections, then ends this node's incarnation.
-   * The steps are sequential, because all clients wait while there is no leader, and other work would slow the election.
+   * Shuts down gracefully. It transfers leadership, then closes the connections, then records the end of this
+   * run in the log.
+   * The steps are sequential, because all clients wait while there is no leader, and other work would slow
+   * the election.
    */
   async leave(): Promise<void> {
-    this.#isLeaving = true;
-    await handOver(this.#asLeader(), this.#handOverWithinMs);
+    this.#isShuttingDown = true;
+    await handOver(this.#handoverSource(), this.#handOverTimeoutMs);
     this.#parts.logger.info({ connections: this.#service.connections }, 'closing connections');
     await this.pipe.close();
     const stopped = this.#waitUntil(() => this.node.stopped);
@@ -297,7 +299,7 @@ export class Replication {
     await Promise.race([stopped, this.#parts.halt.reason]);
   }
 
-  #asLeader(): HandoverSource {
+  #handoverSource(): HandoverSource {
     const { node } = this;
     return {
       get isLeader() {
@@ -315,9 +317,9 @@ export class Replication {
   }
 
   /** Long enough for three attempts, but within the time allowed for stopping. */
-  get #handOverWithinMs(): number {
+  get #handOverTimeoutMs(): number {
     const { electionTimeoutMs } = this.#parts.settings.inForce.timings;
-    return Math.min(MAX_HAND_OVER_MS, Math.max(LEAST_HAND_OVER_MS, 3 * electionTimeoutMs));
+    return Math.min(MAX_HAND_OVER_MS, Math.max(MIN_HAND_OVER_MS, 3 * electionTimeoutMs));
   }
 
   /** Whether another node is the leader, or this node has abandoned the transfer. */
@@ -354,22 +356,23 @@ export class Replication {
     const nowMs = performance.now();
     this.#parts.watch.measure();
     this.#initialUpgrade.poll(nowMs, this.machine);
-    if (nowMs - this.#noticesAtMs < NOTICES_EVERY_MS) return;
-    this.#noticesAtMs = nowMs;
-    if (!this.#isLeaving) this.#pushNotices.poll();
-    if (!this.#isLeaving) this.#service.nodeCommands.poll();
+    if (nowMs - this.#fastPollAtMs < FAST_POLL_MS) return;
+    this.#fastPollAtMs = nowMs;
+    if (!this.#isShuttingDown) this.#pushNotices.poll();
+    if (!this.#isShuttingDown) this.#service.nodeCommands.poll();
     this.#parts.files.poll();
     this.#parts.shared.poll(settingsReplica(this), nowMs);
-    if (nowMs - this.#polledAtMs < POLL_EVERY_MS) return;
-    this.#polledAtMs = nowMs;
+    if (nowMs - this.#slowPollAtMs < SLOW_POLL_MS) return;
+    this.#slowPollAtMs = nowMs;
     this.#parts.folder.tend();
     this.history.poll(nowMs);
     this.#purge.poll(nowMs);
-    this.#parts.alarms.clients((trouble) => this.#service.hasProblem(trouble));
-    if (!this.#isLeaving) this.loginsAndMail.poll(this.node.core?.role === 'leader' ? 'leader' : 'other');
+    this.#parts.alarms.clients((problem) => this.#service.hasProblem(problem));
+    if (!this.#isShuttingDown)
+      this.loginsAndMail.poll(this.node.core?.role === 'leader' ? 'leader' : 'other');
     this.#clockLog.check();
     this.membershipMonitor.warnIfRemoved();
-    if (this.node.core !== null && !this.#isLeaving) this.#raftLog.checkLeader(this.node.leader());
+    if (this.node.core !== null && !this.#isShuttingDown) this.#raftLog.checkLeader(this.node.leader());
   }
 
   #turn(): void {
@@ -431,11 +434,11 @@ export interface HandoverSource {
 }
 
 /** Tries to transfer leadership within the timeout. A target that does not take over within an election timeout is abandoned, and another is tried. */
-export async function handOver(node: HandoverSource, withinMs: number): Promise<void> {
-  const timeIsUp = sleep(withinMs, 'time-is-up' as const, { ref: false });
+export async function handOver(node: HandoverSource, timeoutMs: number): Promise<void> {
+  const timeout = sleep(timeoutMs, 'time-is-up' as const, { ref: false });
   while (node.isLeader) {
-    if ((await Promise.race([node.transfer(), timeIsUp])) !== 'asked') return;
-    if ((await Promise.race([node.waitForTransfer(), timeIsUp])) === 'time-is-up') return;
+    if ((await Promise.race([node.transfer(), timeout])) !== 'asked') return;
+    if ((await Promise.race([node.waitForTransfer(), timeout])) === 'time-is-up') return;
   }
 }
 

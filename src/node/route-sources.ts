@@ -68,10 +68,11 @@ export function adminSource(
       operatorKeyOf: parts.operatorKeyOf,
       views: () => replication.machine.people(),
       conversations: () => replication.machine.conversations(),
-      operate: (by, order, done) => {
-        if (order.kind === 'unsay')
-          void purgeMessages(replication, by, order).then((outcome) => done(...outcome));
-        else service.nodeCommands.operate(by, order, done);
+      operate: (operatorName, command, done) => {
+        // A purge (stored as `unsay`) takes several commands, which this node has to prepare.
+        if (command.kind === 'unsay')
+          void purgeMessages(replication, operatorName, command).then((outcome) => done(...outcome));
+        else service.nodeCommands.operate(operatorName, command, done);
       },
     },
     imports: importSource(parts),
@@ -86,13 +87,13 @@ const importSource = ({ replication, files, site }: NodeParts): ImportSource => 
   isCurrentWithin: (ms) => replication.isCurrentWithin(ms),
   importBatch: (command, done) => replication.service.nodeCommands.submit(command, done),
   ticket(id, account) {
-    const ticket = files.importTicket(id, account);
+    const uploadTicket = files.importTicket(id, account);
     // There is no upload key until the first client has connected.
-    if (ticket === null)
+    if (uploadTicket === null)
       replication.service.nodeCommands.submit(
         { kind: 'sign-uploads', key: files.makeKey() },
         () => undefined,
       );
-    return ticket;
+    return uploadTicket;
   },
 });

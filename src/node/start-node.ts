@@ -108,8 +108,8 @@ interface Closeable {
   close(): Promise<void>;
 }
 
-/** What was opened before the services. */
-interface Opened {
+/** The components that are opened before the services. */
+interface BaseComponents {
   readonly folder: RaftFolder;
   readonly halt: Halt;
   readonly alarms: Alarms;
@@ -118,15 +118,15 @@ interface Opened {
   readonly resources: Closeable[];
 }
 
-/** A route on the peer port. */
-const IRC_NEWS_PATH = '/irc-news';
+/** The route on the peer port through which nodes exchange IRC events. */
+const IRC_EVENTS_PATH = '/irc-news';
 /** If fewer clients than this can connect, the operator is warned. */
 const FEW_CONNECTIONS = 1_000;
 
 async function openServices(
   { config: initialConfig, logger, release, recentLog = [] }: StartNodeOptions,
   self: NodeConfig,
-  { folder, halt, alarms, watch, resources }: Opened,
+  { folder, halt, alarms, watch, resources }: BaseComponents,
 ): Promise<RunningNode> {
   // Settings, keys and connection limits.
   const settings = new SettingsFile(initialConfig, self.id, logger, alarms);
@@ -141,16 +141,16 @@ async function openServices(
   const others = config.nodes.filter(({ id }) => id !== self.id);
   const filesLimit = openFilesLimit();
   const bounds = () => connectionBounds(config.limits.connections, filesLimit);
-  const warnOfFileLimit = (): void => {
+  const warnAboutFileLimit = (): void => {
     const { clients } = bounds();
     if (clients < config.limits.connections)
       logger[clients < FEW_CONNECTIONS ? 'warn' : 'debug'](
         `accepting at most ${clients} client connections instead of ${config.limits.connections} (limits.connections), because of the limit on open files (ulimit -n)`,
       );
   };
-  warnOfFileLimit();
+  warnAboutFileLimit();
   settings.whenChanged((changed) => {
-    if (changed.has('limits.connections')) warnOfFileLimit();
+    if (changed.has('limits.connections')) warnAboutFileLimit();
     if (changed.has('strangers.httpProxies')) alarms.proxiesChanged();
     if (keys === null) warnIfOpen(config, alarms);
   });
@@ -177,7 +177,8 @@ async function openServices(
     credentials: () => keys?.credentials ?? PLAIN,
     clocks: {
       ownMs: () => Date.now(),
-      onPeerClock: (peer, wallMs, by) => replication.clock.recordReading(peer, wallMs, by),
+      onPeerClock: (peer, wallMs, readingSource) =>
+        replication.clock.recordReading(peer, wallMs, readingSource),
     },
   });
   const replication: Replication = new Replication({
@@ -194,8 +195,8 @@ async function openServices(
     randomBytes,
     network: links,
     peers: {
-      others: () => othersIn(replication, self.id),
-      send: (...note) => files.peers.sendMessage(...note),
+      others: () => otherMembers(replication, self.id),
+      send: (...message) => files.peers.sendMessage(...message),
     },
     files,
     watch,
@@ -282,7 +283,7 @@ async function openServices(
   );
   // The IRC, HTTP and TLS listeners.
   const ircContext = ircContextOf(parts);
-  files.peerServer.messageHandlers.set(IRC_NEWS_PATH, (body) => applyIrcEvents(ircContext, body));
+  files.peerServer.messageHandlers.set(IRC_EVENTS_PATH, (body) => applyIrcEvents(ircContext, body));
   irc = new IrcServer({
     context: ircContext,
     pipe,
@@ -333,6 +334,7 @@ async function openServices(
     pipe,
     irc,
     proxies: {
+      // `strangers` is the configuration's name for the abuse limits.
       get httpProxies() {
         return config.strangers.httpProxies;
       },
@@ -397,11 +399,11 @@ async function openServices(
   };
 }
 
-/** What the IRC clients of this node share. */
+/** Creates the context that all IRC connections of this node share. */
 function ircContextOf({ config, self, logger, release, replication, files, site }: NodeParts): IrcContext {
   const otherNodes = new OtherNodes({
-    others: () => othersIn(replication, self),
-    send: (to, body) => files.peers.sendMessage(to, IRC_NEWS_PATH, body),
+    others: () => otherMembers(replication, self),
+    send: (to, body) => files.peers.sendMessage(to, IRC_EVENTS_PATH, body),
     nowMs: () => performance.now(),
   });
   return {
@@ -429,7 +431,7 @@ function ircContextOf({ config, self, logger, release, replication, files, site 
   };
 }
 
-const othersIn = ({ node }: Replication, self: NodeId): readonly NodeId[] =>
+const otherMembers = ({ node }: Replication, self: NodeId): readonly NodeId[] =>
   node.snapshot().members.flatMap(({ id }) => (id === self ? [] : id));
 
 async function closeAll(resources: readonly Closeable[]): Promise<void> {

@@ -7,7 +7,7 @@ const WARN_FOR_MS = 7 * 24 * 3_600_000;
 
 /** Records failed reads of the history file in the data folder, so that the node warns after its restart. */
 export class HistoryFailures {
-  /** Has the time of one failure on each line. */
+  /** The file, which has the time of one failure on each line. */
   readonly #path: string;
   #times: readonly string[];
 

@@ -1,7 +1,10 @@
 import type { ColdMessages, PrepareSearch } from '../../chat/state/messages/cold-messages.ts';
 import type { HistoryFile } from '../../disk/history-file.ts';
 
-/** Deleted text waits up to this many sweeps for its slab to be replaced. The file overwrites the old slab at most seven sweeps later. */
+/**
+ * Deleted text is erased by rewriting its slab (a block of messages), once in this many sweeps. The file
+ * overwrites the old slab at most seven sweeps later.
+ */
 const SWEEPS_BETWEEN_ERASURES = 6;
 const MAX_UNWRITTEN_BYTES = 2 * 2 ** 20;
 
@@ -59,8 +62,8 @@ export class HistoryKeeper {
     // Erasing and preparing searches both add bytes that stay in memory until they are written.
     const { writeError, unwrittenBytes } = file.status;
     if (writeError !== null || unwrittenBytes > MAX_UNWRITTEN_BYTES) return false;
-    const onErased = (number: number): void => {
-      this.#erasedUpTo = number;
+    const onErased = (slabNumber: number): void => {
+      this.#erasedUpTo = slabNumber;
       this.#work();
     };
     if (this.#erasedUpTo !== null && messages().eraseAfter(this.#erasedUpTo, onErased)) return true;

@@ -4,9 +4,9 @@ import type { DiskLogStore } from '../../raft/storage/stores.ts';
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 /** The time between purges. Deleted text must be gone within a week, and this allows two purges in that time. */
-const EVERY_MS = 72 * HOUR_MS;
+const PURGE_INTERVAL_MS = 72 * HOUR_MS;
 /** The time for followers to get the last entries of the ended segment, so that they need no snapshot. */
-const SETTLE_MS = 10 * MINUTE_MS;
+const FOLLOWER_CATCH_UP_MS = 10 * MINUTE_MS;
 
 interface LogPurgeParts {
   readonly store: Pick<DiskLogStore, 'endSegment'>;
@@ -39,14 +39,14 @@ export class LogPurge {
     if (this.#endedUpToIndex === null) {
       store.endSegment?.((index) => {
         this.#endedUpToIndex = index;
-        this.#dueAtMs = nowMs + SETTLE_MS;
+        this.#dueAtMs = nowMs + FOLLOWER_CATCH_UP_MS;
       });
       return;
     }
     node.administer({ kind: 'take-snapshot', dropLogUpTo: this.#endedUpToIndex }, ({ kind }) => {
       if (kind !== 'done') return;
       this.#endedUpToIndex = null;
-      this.#dueAtMs = nowMs + EVERY_MS;
+      this.#dueAtMs = nowMs + PURGE_INTERVAL_MS;
     });
   }
 }

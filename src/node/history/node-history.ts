@@ -14,7 +14,7 @@ import type { Alarms } from '../monitoring/operator-log.ts';
 
 const SECOND_MS = 1_000;
 const HOUR_MS = 3_600_000;
-const LARGE_MESSAGES = 100_000;
+const LARGE_CHAT_MESSAGES = 100_000;
 /** A node that stores more messages than this between two polls is busy. Preparing searches takes a whole core, which slows even a single sender. */
 const BUSY_MESSAGES = 50;
 const THREAD_IDLE_MS = 10_000;
@@ -55,7 +55,7 @@ export class NodeHistory {
   readonly #thread = new SearchThread();
   #hasFailed = false;
   #lastMessage = 0;
-  #figures: { readonly key: string; readonly value: HistoryStats | null } | null = null;
+  #cachedStats: { readonly key: string; readonly value: HistoryStats | null } | null = null;
 
   constructor(parts: NodeHistoryParts) {
     this.#parts = parts;
@@ -72,14 +72,16 @@ export class NodeHistory {
 
   get status(): HistoryStatus | null {
     const machine = this.#parts.machine();
-    // Any client can request the status, so the figures of a large chat are recomputed only once a second, or when its limits change.
+    // Any client can request the status, so the statistics of a large chat are recomputed only once a second,
+    // or when its limits change.
     const { messages } = machine.counts();
-    const period = messages < LARGE_MESSAGES ? performance.now() : Math.floor(performance.now() / SECOND_MS);
+    const period =
+      messages < LARGE_CHAT_MESSAGES ? performance.now() : Math.floor(performance.now() / SECOND_MS);
     const key = JSON.stringify([period, machine.limits, machine.conversations()?.limits]);
-    if (this.#figures?.key !== key) this.#figures = { key, value: machine.historyFigures() };
+    if (this.#cachedStats?.key !== key) this.#cachedStats = { key, value: machine.historyFigures() };
     const { fileBytes, unwrittenBytes, reads, blockingReads } = this.file.status;
     const { unpreparedBytes } = machine.coldMessages;
-    const { value } = this.#figures;
+    const { value } = this.#cachedStats;
     return value && { ...value, fileBytes, unwrittenBytes, unpreparedBytes, reads, blockingReads };
   }
 
@@ -117,17 +119,17 @@ export class NodeHistory {
 /** Runs `search-thread.ts` while there is work for it. It processes one slab (a block of messages) at a time. */
 class SearchThread {
   #worker: Worker | null = null;
-  #idle: NodeJS.Timeout | undefined;
+  #idleTimer: NodeJS.Timeout | undefined;
   #done: ((searchTexts: Uint8Array | null) => void) | null = null;
 
   readonly prepare: PrepareSearch = (slab, done) => {
-    clearTimeout(this.#idle);
+    clearTimeout(this.#idleTimer);
     this.#done = done;
     (this.#worker ??= this.#start()).postMessage(slab, []);
   };
 
   async close(): Promise<void> {
-    clearTimeout(this.#idle);
+    clearTimeout(this.#idleTimer);
     const worker = this.#worker;
     this.#worker = null;
     this.#done = null;
@@ -151,8 +153,8 @@ class SearchThread {
   #finish(searchTexts: Uint8Array | null): void {
     const done = this.#done;
     this.#done = null;
-    clearTimeout(this.#idle);
-    this.#idle = setTimeout(() => void this.close(), THREAD_IDLE_MS).unref();
+    clearTimeout(this.#idleTimer);
+    this.#idleTimer = setTimeout(() => void this.close(), THREAD_IDLE_MS).unref();
     done?.(searchTexts);
   }
 }

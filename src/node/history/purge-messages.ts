@@ -7,14 +7,19 @@ import type { NodeCommands, OutsideCommand, TaskDone } from '../../transport/pip
 import type { Replication } from '../replication.ts';
 import { CATCH_UP_TIMEOUT_MS } from '../../transport/http/admin/admin-answers.ts';
 
-/** `unsay` is the stored name of both the operator's purge order and the commands that carry it out. */
-type PurgeMessages = Extract<Order, { readonly kind: 'unsay' }>;
-type Removal = Extract<OutsideCommand, { readonly kind: 'unsay' }>;
-type Ended = Removal['ended'][number];
+/**
+ * `unsay` is the stored kind of both the operator's purge command and the removal commands that carry it out.
+ */
+type PurgeCommand = Extract<Order, { readonly kind: 'unsay' }>;
+type RemovalCommand = Extract<OutsideCommand, { readonly kind: 'unsay' }>;
+type PurgeNotice = RemovalCommand['ended'][number];
 type Outcome = Parameters<TaskDone>;
 
-/** The most messages that one command removes. Every node may have to read each of them from disk to apply the command. */
-const MAX_REMOVED = 100;
+/**
+ * The maximum number of messages that one command removes. Every node may have to read each of them from disk
+ * to apply the command.
+ */
+const MAX_REMOVED_PER_COMMAND = 100;
 /** Messages that are in flight to a recipient are removed in a later round. */
 const MAX_ROUNDS = 3;
 const PAUSE_MS = 500;
@@ -28,19 +33,27 @@ type Parts = Pick<Replication, 'isCurrentWithin'> & {
 };
 
 /**
- * Purges an account's messages on an operator's order. This node finds them in its own replica, and submits commands that list them. The order is
- * recorded in the audit journal before anything is removed. If the node crashes midway, repeating the order removes the rest.
+ * Runs an operator's command to purge an account's messages. This node finds them in its own replica, and
+ * submits removal commands that list them.
+ *
+ * The purge is recorded in the audit log before anything is removed. If the node crashes midway, repeating
+ * the purge removes the rest.
  */
-export async function purgeMessages(parts: Parts, by: string, order: PurgeMessages): Promise<Outcome> {
+export async function purgeMessages(
+  parts: Parts,
+  operatorName: string,
+  purge: PurgeCommand,
+): Promise<Outcome> {
   if (!(await parts.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return ['refused'];
-  let authored = await find(parts, order);
+  let authored = await findMessages(parts, purge);
   const found = authored.reduce((sum, { texts }) => sum + texts, 0);
-  const [outcome, orderResult] = await outcomeOf((done) =>
-    parts.service.nodeCommands.operate(by, { ...order, found }, done),
+  const [outcome, purgeResult] = await awaitOutcome((done) =>
+    parts.service.nodeCommands.operate(operatorName, { ...purge, found }, done),
   );
-  if (outcome !== 'done' || orderResult?.kind !== 'ordered') return [outcome, orderResult];
-  const account = parts.machine.people()?.byName(orderResult.subject)?.account;
-  if (account === undefined) return ['done', orderResult];
+  // `ordered` is the result kind of a successful operator command.
+  if (outcome !== 'done' || purgeResult?.kind !== 'ordered') return [outcome, purgeResult];
+  const account = parts.machine.people()?.byName(purgeResult.subject)?.account;
+  if (account === undefined) return ['done', purgeResult];
   let count = 0;
   for (let round = 1; authored.length > 0 && round <= MAX_ROUNDS; round += 1) {
     if (round > 1) await sleep(parts.pauseMs ?? PAUSE_MS);
@@ -50,49 +63,51 @@ export async function purgeMessages(parts: Parts, by: string, order: PurgeMessag
       if (removed === null) return ['in-doubt'];
       count += removed;
     }
-    authored = await find(parts, order);
+    authored = await findMessages(parts, purge);
   }
-  return ['done', { ...orderResult, count }];
+  return ['done', { ...purgeResult, count }];
 }
 
 /** Returns the number of removed texts, or null if the cluster does not respond. The command is idempotent, so it is retried across leader changes. */
-async function remove(parts: Parts, command: Removal): Promise<number | null> {
+async function remove(parts: Parts, command: RemovalCommand): Promise<number | null> {
   for (let tries = 0; tries < MAX_TRIES; tries += 1) {
     if (tries > 0) await sleep(parts.pauseMs ?? PAUSE_MS);
-    const [outcome, result] = await outcomeOf((done) => parts.service.nodeCommands.submit(command, done));
+    const [outcome, result] = await awaitOutcome((done) => parts.service.nodeCommands.submit(command, done));
     if (outcome === 'done' && result?.kind === 'ordered') return result.count;
   }
   return null;
 }
 
-const outcomeOf = (submit: (done: TaskDone) => void): Promise<Outcome> =>
+const awaitOutcome = (submit: (done: TaskDone) => void): Promise<Outcome> =>
   new Promise((resolve) => {
     submit((...outcome) => resolve(outcome));
   });
 
-async function find(
+async function findMessages(
   { machine }: Parts,
-  { name, room, sinceMs }: PurgeMessages,
+  { name, room, sinceMs }: PurgeCommand,
 ): Promise<readonly AuthoredLines[]> {
   const search = machine.people()?.writtenBy({ name, room, sinceMs });
   return search === undefined ? [] : runView(search);
 }
 
 /**
- * Splits a purge into commands. Undelivered messages go first, so that nobody receives them. The rest follow, newest first.
+ * Splits a purge into commands. Undelivered messages go first, so that no recipient gets them. The rest
+ * follow, newest first.
  *
- * Each conversation gets one history line that records the purge (see `ended`). It is added by the command that removes the conversation's oldest
- * message. It covers the range from that message to `last`, the chat's newest message, and so includes all removed messages even if the order is
- * interrupted and repeated.
+ * Each conversation gets one history line that records the purge, which is listed in the command's `ended`
+ * field. It is added by the command that removes the conversation's oldest message. It covers the range from
+ * that message to `last`, the chat's newest message. So it includes all removed messages, even if the purge
+ * is interrupted and repeated.
  */
 export function* commandsFor(
   account: AccountIndex,
   authored: readonly AuthoredLines[],
   { round = 1, last = messageId(0) }: { readonly round?: number; readonly last?: MessageId | undefined },
-): Generator<Removal> {
+): Generator<RemovalCommand> {
   const kind = 'unsay';
   let messages: MessageId[] = [];
-  let ended: Ended[] = [];
+  let ended: PurgeNotice[] = [];
   // `waiting` lists the undelivered messages, and `received` the others. `texts` counts those that are neither events nor deleted.
   for (const group of ['waiting', 'received'] as const) {
     for (const lines of authored) {
@@ -106,7 +121,7 @@ export function* commandsFor(
           const first = messageId(Math.min(id, lines.waiting[0] ?? id));
           ended.push({ conversation, first, last, isSeen: received.length > 0 });
         }
-        if (messages.length < MAX_REMOVED) continue;
+        if (messages.length < MAX_REMOVED_PER_COMMAND) continue;
         yield { kind, account, messages, ended };
         messages = [];
         ended = [];

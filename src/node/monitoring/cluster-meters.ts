@@ -45,7 +45,7 @@ export class EventAggregator {
         this.heardAtMs.set(event.from, this.#parts.nowMs());
         return;
       case 'persist':
-        this.#appended(event);
+        this.#onAppended(event);
         return;
       case 'persisted':
         this.meters.synced(event.tookMs);
@@ -67,7 +67,7 @@ export class EventAggregator {
     }
   }
 
-  #appended({ entries }: Extract<RaftEvent, { kind: 'persist' }>): void {
+  #onAppended({ entries }: Extract<RaftEvent, { kind: 'persist' }>): void {
     const last = entries.at(-1);
     if (last === undefined) return;
     const { core, countCommands, nowMs } = this.#parts;
@@ -77,7 +77,7 @@ export class EventAggregator {
   }
 }
 
-/** The most uncommitted appends that are tracked. The limit is only reached when nothing commits. */
+/** The maximum number of uncommitted appends that are tracked. It is only reached when nothing commits. */
 const MAX_PENDING_APPENDS = 1_000;
 
 /** Measures rates, commit latency and disk latency between two samples. */
@@ -88,8 +88,8 @@ class Meters {
   #commitIndex: number;
   /** The last index and the time of each uncommitted append of this leader. */
   #pendingAppends: { readonly index: number; readonly atMs: number }[] = [];
-  #commits: number[] = [];
-  #syncs: number[] = [];
+  #commitLatencies: number[] = [];
+  #syncLatencies: number[] = [];
 
   constructor(nowMs: number, commitIndex: number) {
     this.#begunAtMs = nowMs;
@@ -107,7 +107,7 @@ class Meters {
     this.#commitIndex = Math.max(this.#commitIndex, index);
     const done = this.#pendingAppends.filter((append) => append.index <= index);
     if (done.length === 0) return;
-    this.#commits.push(...done.map(({ atMs }) => nowMs - atMs));
+    this.#commitLatencies.push(...done.map(({ atMs }) => nowMs - atMs));
     this.#pendingAppends = this.#pendingAppends.slice(done.length);
   }
 
@@ -117,23 +117,23 @@ class Meters {
   }
 
   synced(tookMs: number): void {
-    this.#syncs.push(tookMs);
+    this.#syncLatencies.push(tookMs);
   }
 
   /** Returns the measurements, and resets them. */
   take(nowMs: number): StreamMeters {
     const taken: StreamMeters = {
-      overMs: tenths(nowMs - this.#begunAtMs),
+      overMs: roundToTenths(nowMs - this.#begunAtMs),
       commands: this.#commands,
       committed: this.#committed,
-      commitMs: spreadOf(this.#commits),
-      syncMs: spreadOf(this.#syncs),
+      commitMs: spreadOf(this.#commitLatencies),
+      syncMs: spreadOf(this.#syncLatencies),
     };
     this.#begunAtMs = nowMs;
     this.#commands = 0;
     this.#committed = 0;
-    this.#commits = [];
-    this.#syncs = [];
+    this.#commitLatencies = [];
+    this.#syncLatencies = [];
     return taken;
   }
 }
@@ -141,18 +141,20 @@ class Meters {
 function spreadOf(values: readonly number[]): Spread | null {
   const sorted = [...values].sort((a, b) => a - b);
   const median = sorted[Math.floor(sorted.length / 2)];
-  const most = sorted.at(-1);
-  return median === undefined || most === undefined ? null : { median: tenths(median), most: tenths(most) };
+  const max = sorted.at(-1);
+  return median === undefined || max === undefined
+    ? null
+    : { median: roundToTenths(median), most: roundToTenths(max) };
 }
 
-const tenths = (ms: number): number => Math.round(ms * 10) / 10;
+const roundToTenths = (ms: number): number => Math.round(ms * 10) / 10;
 
 /** Counts the messages sent to each node between two samples. There may be thousands per second, and the page draws only a few. */
 class Traffic {
   #counts = new Map<string, { readonly line: StreamTraffic; messages: number; entries: number }>();
 
   sent(to: string, message: Message): void {
-    const what = kindOf(message);
+    const what = trafficKind(message);
     if (what === null) return;
     const key = `${what} ${to}`;
     let count = this.#counts.get(key);
@@ -177,7 +179,7 @@ class Traffic {
 }
 
 /** Null for election messages, which are sent as individual events. */
-function kindOf(message: Message): StreamTraffic['what'] | null {
+function trafficKind(message: Message): StreamTraffic['what'] | null {
   switch (message.kind) {
     case 'heartbeat':
       return 'heartbeat';

@@ -55,8 +55,9 @@ export class SyncTimes {
   /** All syncs since the process began, in seconds. */
   readonly all = new BucketCounts(BOUNDS_SECONDS);
   readonly #nowMs: () => number;
+  /** The counts as they were when the current window began. */
   #window = { sinceMs: -Infinity, counts: [...this.all.counts] };
-  #windowBefore = this.#window;
+  #previousWindow = this.#window;
 
   /** `nowMs` must be monotonic. */
   constructor(nowMs: () => number) {
@@ -71,7 +72,7 @@ export class SyncTimes {
   /** The 99th percentile of the syncs in the last five to ten minutes. Null if there were too few. */
   get p99Ms(): number | null {
     this.#rotateWindow();
-    const before = this.#windowBefore.counts;
+    const before = this.#previousWindow.counts;
     const recent = this.all.counts.map((count, bucket) => count - (before[bucket] ?? 0));
     const total = recent.reduce((sum, count) => sum + count, 0);
     if (total < MIN_SAMPLES) return null;
@@ -86,7 +87,7 @@ export class SyncTimes {
     if (ageMs < WINDOW_MS) return;
     const window = { sinceMs: nowMs, counts: [...this.all.counts] };
     // After a long idle period, the previous window has expired too.
-    this.#windowBefore = ageMs < 2 * WINDOW_MS ? this.#window : window;
+    this.#previousWindow = ageMs < 2 * WINDOW_MS ? this.#window : window;
     this.#window = window;
   }
 }

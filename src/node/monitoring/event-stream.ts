@@ -41,7 +41,11 @@ interface ClusterEventsParts {
 
 const SAMPLE_EVERY_MS = 100;
 
-/** Turns Raft events into the `/events` stream for web pages. Without subscribers, it only records infrequent events. */
+/**
+ * Turns Raft events into the `/events` stream that the cluster page reads. Infrequent events are sent one by
+ * one, and are kept for new subscribers. While there are subscribers, it also sends a sample of the node's
+ * state ten times a second.
+ */
 export class ClusterEvents implements EventStream {
   readonly #parts: ClusterEventsParts;
   readonly #startedAtMs: number;
@@ -65,8 +69,8 @@ export class ClusterEvents implements EventStream {
   subscribe(listener: StreamListener): () => void {
     this.#sampling ??= this.#startSampling();
     this.#subscribers.add(listener);
-    listener(JSON.stringify(this.#about()), 'needed');
-    for (const happened of this.#recent.all) listener(JSON.stringify(happened), 'needed');
+    listener(JSON.stringify(this.#nodeInfo()), 'needed');
+    for (const message of this.#recent.all) listener(JSON.stringify(message), 'needed');
     return () => {
       this.#subscribers.delete(listener);
       if (this.#subscribers.size > 0) return;
@@ -78,8 +82,8 @@ export class ClusterEvents implements EventStream {
   /** Handles an event from the Raft observer. */
   onEvent(event: RaftEvent): void {
     this.#sampling?.aggregator.measure(event);
-    const happening = happeningOf(event, () => this.#lastMoments());
-    if (happening !== null) this.#publish(happening);
+    const details = toStreamEvent(event, () => this.#lastActivity());
+    if (details !== null) this.#publish(details);
     switch (event.kind) {
       case 'role-changed':
         this.#leader = event.leader ?? this.#leader;
@@ -107,7 +111,7 @@ export class ClusterEvents implements EventStream {
     return { aggregator, timer: setInterval(() => this.#sample(aggregator), SAMPLE_EVERY_MS) };
   }
 
-  #lastMoments(): LastMoments {
+  #lastActivity(): LastActivity {
     const aggregator = this.#sampling?.aggregator;
     return {
       leaderHeardAtMs: (this.#leader === null ? null : aggregator?.heardAtMs.get(this.#leader)) ?? null,
@@ -115,16 +119,16 @@ export class ClusterEvents implements EventStream {
     };
   }
 
-  #publish(what: NodeEventDetails): void {
+  #publish(details: NodeEventDetails): void {
     this.#seq += 1;
     const { node, nowMs } = this.#parts;
-    const happened = { kind: 'happened', node, seq: this.#seq, atMs: nowMs(), what } as const;
-    this.#recent.add(happened);
-    this.#send(happened, 'needed');
+    const message = { kind: 'happened', node, seq: this.#seq, atMs: nowMs(), what: details } as const;
+    this.#recent.add(message);
+    this.#send(message, 'needed');
   }
 
   #sample(aggregator: EventAggregator): void {
-    if (this.#haveMembersChanged) this.#send(this.#about(), 'needed');
+    if (this.#haveMembersChanged) this.#send(this.#nodeInfo(), 'needed');
     this.#haveMembersChanged = false;
     const { node, tickMs, uncountedMs, core, connections, files, nowMs } = this.#parts;
     const atMs = nowMs();
@@ -132,7 +136,7 @@ export class ClusterEvents implements EventStream {
     const measured = { appliedIndex, heardAtMs, sent: traffic.take(), meters: meters.take(atMs) };
     const timing = { tickMs, uncountedMs: uncountedMs() };
     this.#send(
-      sampleOf({
+      buildSample({
         node,
         atMs,
         core: core(),
@@ -152,7 +156,7 @@ export class ClusterEvents implements EventStream {
     for (const listener of this.#subscribers) listener(json, priority);
   }
 
-  #about(): StreamMessage {
+  #nodeInfo(): StreamMessage {
     const { node, version, members, nowMs } = this.#parts;
     const { pid } = process;
     return {
@@ -176,11 +180,11 @@ export class RecentEvents {
   readonly #votes: NodeEventMessage[] = [];
   readonly #others: NodeEventMessage[] = [];
 
-  add(happened: NodeEventMessage): void {
-    const [list, most] =
-      happened.what.kind === 'vote' ? [this.#votes, MAX_VOTES] : [this.#others, MAX_OTHERS];
-    list.push(happened);
-    if (list.length > most) list.shift();
+  add(message: NodeEventMessage): void {
+    const [list, maxLength] =
+      message.what.kind === 'vote' ? [this.#votes, MAX_VOTES] : [this.#others, MAX_OTHERS];
+    list.push(message);
+    if (list.length > maxLength) list.shift();
   }
 
   get all(): readonly NodeEventMessage[] {
@@ -189,13 +193,13 @@ export class RecentEvents {
 }
 
 /** The times of the last leader message and the last commit, which are tracked only while there are subscribers. */
-interface LastMoments {
+interface LastActivity {
   readonly leaderHeardAtMs: number | null;
   readonly committedAtMs: number | null;
 }
 
 /** Converts a Raft event to a stream event; null if it is too frequent or irrelevant to the cluster. Pure. */
-function happeningOf(event: RaftEvent, last: () => LastMoments): NodeEventDetails | null {
+function toStreamEvent(event: RaftEvent, last: () => LastActivity): NodeEventDetails | null {
   switch (event.kind) {
     case 'role-changed': {
       const { role, term, leader, reason } = event;
@@ -257,7 +261,7 @@ function electionTermOf(message: Message): number {
 }
 
 /** How many of the last log entries a sample includes. */
-const LOG_END = 20;
+const LOG_TAIL_LENGTH = 20;
 
 interface SampleSources {
   readonly node: string;
@@ -277,7 +281,7 @@ interface SampleSources {
 }
 
 /** Builds a sample of the node's current state. Pure. */
-function sampleOf(sources: SampleSources): Sample {
+function buildSample(sources: SampleSources): Sample {
   const { node, atMs, core, appliedIndex, connections, tickMs, uncountedMs, sent, meters, files } = sources;
   const common = { kind: 'sample', node, atMs, connections, sent, meters, files } as const;
   if (core === null)
@@ -317,7 +321,7 @@ function sampleOf(sources: SampleSources): Sample {
 }
 
 function logEndOf({ log }: Raft): readonly StreamEntry[] {
-  const from = Math.max(log.firstIndex, log.lastIndex - LOG_END + 1);
+  const from = Math.max(log.firstIndex, log.lastIndex - LOG_TAIL_LENGTH + 1);
   return Array.from({ length: log.lastIndex - from + 1 }, (_, index) => {
     const { term, kind } = log.entryAt(logIndex(from + index));
     return { term, kind };
@@ -329,8 +333,13 @@ function peersOf(core: Raft, { node, atMs, heardAtMs }: SampleSources): readonly
   return core.membership.members
     .filter(({ id }) => id !== node)
     .map(({ id }) => {
-      const heard = heardAtMs.get(id);
+      const heardMs = heardAtMs.get(id);
       const { matchIndex = null, nextIndex = null } = progress.get(id) ?? {};
-      return { id, heardMs: heard === undefined ? null : Math.round(atMs - heard), matchIndex, nextIndex };
+      return {
+        id,
+        heardMs: heardMs === undefined ? null : Math.round(atMs - heardMs),
+        matchIndex,
+        nextIndex,
+      };
     });
 }

@@ -1,3 +1,5 @@
+/* The Prometheus metrics of a node: their definitions, and how `/metrics` renders them. */
+
 import { Counter, Gauge, Registry, type Metric } from 'prom-client';
 import type { PipeCounts } from '../../transport/pipe/pipe-service.ts';
 import type { BucketCounts, RaftCounts } from './counts.ts';
@@ -89,20 +91,23 @@ export interface MetricInputs {
   readonly process: ProcessUsage;
 }
 
-interface Named {
+interface Description {
   readonly name: string;
   readonly help: string;
 }
 
 /** One metric, and how to read it. If `read` returns null, the value is unknown and the metric is omitted. */
 export type Definition =
-  | (Named & { readonly kind: 'gauge' | 'counter'; readonly read: (inputs: MetricInputs) => number | null })
-  | (Named & {
+  | (Description & {
+      readonly kind: 'gauge' | 'counter';
+      readonly read: (inputs: MetricInputs) => number | null;
+    })
+  | (Description & {
       readonly kind: 'labelled-gauge' | 'labelled-counter';
       readonly label: string;
       readonly read: (inputs: MetricInputs) => ReadonlyMap<string, number>;
     })
-  | (Named & { readonly kind: 'histogram'; readonly read: (inputs: MetricInputs) => BucketCounts });
+  | (Description & { readonly kind: 'histogram'; readonly read: (inputs: MetricInputs) => BucketCounts });
 
 export const gauge = (
   name: string,
@@ -126,7 +131,8 @@ export const counter = (
   read,
 });
 
-const votersIn = ({ members }: NodeStatus): number => members.filter(({ role }) => role === 'voter').length;
+const countVoters = ({ members }: NodeStatus): number =>
+  members.filter(({ role }) => role === 'voter').length;
 
 /** Whether the node counts toward the majority for a new command. `conclave status` uses the same rule. */
 function isInQuorum({ node, members, standing, leader, diskFull, folderGone }: NodeStatus): boolean {
@@ -147,13 +153,17 @@ const RAFT: readonly Definition[] = [
     '1 if this node counts toward a majority: it votes, knows a leader and can store entries. Else 0.',
     ({ status }) => Number(isInQuorum(status)),
   ),
-  gauge('conclave_raft_voters', 'Voting members, according to this node.', ({ status }) => votersIn(status)),
+  gauge('conclave_raft_voters', 'Voting members, according to this node.', ({ status }) =>
+    countVoters(status),
+  ),
   gauge(
     'conclave_raft_learners',
     'Members that receive the log and do not vote.',
-    ({ status }) => status.members.length - votersIn(status),
+    ({ status }) => status.members.length - countVoters(status),
   ),
-  gauge('conclave_raft_quorum', 'Voters needed for a majority.', ({ status }) => quorumOf(votersIn(status))),
+  gauge('conclave_raft_quorum', 'Voters needed for a majority.', ({ status }) =>
+    quorumOf(countVoters(status)),
+  ),
   gauge(
     'conclave_raft_peers_connected',
     'Other members to which this node is connected.',
@@ -256,9 +266,9 @@ const CHAT: readonly Definition[] = [
   ),
 ];
 
-const secondsOf = (iso: string | null): number | null => (iso === null ? null : Date.parse(iso) / 1_000);
+const unixSeconds = (iso: string | null): number | null => (iso === null ? null : Date.parse(iso) / 1_000);
 
-const BACKUP: readonly Definition[] = [
+const FILES_AND_BACKUPS: readonly Definition[] = [
   gauge('conclave_files', 'Files attached to messages.', ({ status }) => status.files?.count ?? null),
   gauge(
     'conclave_files_size_bytes',
@@ -284,12 +294,12 @@ const BACKUP: readonly Definition[] = [
   gauge(
     'conclave_backup_last_timestamp_seconds',
     'Time of the last complete backup from this node, in Unix time.',
-    ({ status: { backupAt = null } }) => secondsOf(backupAt),
+    ({ status: { backupAt = null } }) => unixSeconds(backupAt),
   ),
   gauge(
     'conclave_backup_known_since_timestamp_seconds',
     'Time since which this node has recorded its backups, in Unix time.',
-    ({ status: { backupsKnownSince = null } }) => secondsOf(backupsKnownSince),
+    ({ status: { backupsKnownSince = null } }) => unixSeconds(backupsKnownSince),
   ),
 ];
 
@@ -366,7 +376,7 @@ const NODE: readonly Definition[] = [
   gauge(
     'conclave_certificate_expiry_timestamp_seconds',
     'Expiry of the TLS certificate, in Unix time.',
-    ({ status: { certificateEndsAt = null } }) => secondsOf(certificateEndsAt),
+    ({ status: { certificateEndsAt = null } }) => unixSeconds(certificateEndsAt),
   ),
   gauge(
     'conclave_event_loop_longest_pause_seconds',
@@ -412,7 +422,7 @@ export const METRICS: readonly Definition[] = [
   ...RAFT,
   ...DISK,
   ...CHAT,
-  ...BACKUP,
+  ...FILES_AND_BACKUPS,
   ...LISTENERS,
   ...NODE,
   ...PROCESS,

@@ -15,6 +15,7 @@ export interface StatusParts {
   /** The version of the program, such as `0.5.0`. */
   readonly version: string;
   readonly unit?: string | null;
+  /** Returns the current status of the Raft driver. This is not a snapshot of the chat. */
   readonly snapshot: () => NodeSnapshot;
   readonly views: ChatViews;
   readonly connections: () => number;
@@ -123,30 +124,30 @@ function statusOf(parts: StatusParts): NodeStatus {
     waitingSettings: parts.settings?.waiting ?? [],
     alarms: [
       ...parts.alarms.list,
-      ...sentences(parts.membershipMonitor.ignoredLimits),
-      ...sentences(parts.settings?.commandHint ?? null),
-      ...removal(snapshot),
-      ...damagedSnapshot(snapshot),
-      ...damagedLog(snapshot),
+      ...asList(parts.membershipMonitor.ignoredLimits),
+      ...asList(parts.settings?.commandHint ?? null),
+      ...removalWarning(snapshot),
+      ...damagedSnapshotWarning(snapshot),
+      ...damagedLogWarning(snapshot),
       ...snapshot.lagging.map(laggingWarning),
       ...snapshot.twins,
-      ...fullDisks(snapshot),
+      ...fullDiskWarning(snapshot),
       ...memoryWarning(parts.views, snapshot),
-      ...undecided(parts.views),
-      ...pauses(parts),
+      ...suspensionWarning(parts.views),
+      ...pauseWarning(parts),
       ...clockWarnings(parts.clock.errors, parts.clock.knownCount),
-      ...leftovers(parts.folder.aside()),
+      ...setAsideWarning(parts.folder.aside()),
     ],
   };
 }
 
-const sentences = (sentence: string | null): readonly string[] => (sentence === null ? [] : [sentence]);
+const asList = (sentence: string | null): readonly string[] => (sentence === null ? [] : [sentence]);
 
-function removal({ node, removed }: NodeSnapshot): readonly string[] {
+function removalWarning({ node, removed }: NodeSnapshot): readonly string[] {
   return removed ? [removalSentence(node)] : [];
 }
 
-function damagedSnapshot({ damagedSnapshotAt }: NodeSnapshot): readonly string[] {
+function damagedSnapshotWarning({ damagedSnapshotAt }: NodeSnapshot): readonly string[] {
   return damagedSnapshotAt === null
     ? []
     : [
@@ -154,7 +155,7 @@ function damagedSnapshot({ damagedSnapshotAt }: NodeSnapshot): readonly string[]
       ];
 }
 
-function damagedLog({ unreadableLogAt }: NodeSnapshot): readonly string[] {
+function damagedLogWarning({ unreadableLogAt }: NodeSnapshot): readonly string[] {
   return unreadableLogAt === null
     ? []
     : [
@@ -165,16 +166,18 @@ function damagedLog({ unreadableLogAt }: NodeSnapshot): readonly string[] {
 const laggingWarning = (id: string): string =>
   `${id} cannot become a voter yet: ten attempts to catch up took longer than an election timeout. Check its machine and network, or remove it: npx --no conclave members remove ${id}`;
 
-/** Warns about other nodes whose disks are full. The log store reports this node's own disk. */
-function fullDisks({ node, shortOfRoom, members }: NodeSnapshot): readonly string[] {
+/**
+ * Warns about other nodes whose disks are full (`shortOfRoom`). The log store reports this node's own disk.
+ */
+function fullDiskWarning({ node, shortOfRoom, members }: NodeSnapshot): readonly string[] {
   const others = shortOfRoom.filter((id) => id !== node);
   if (others.length === 0) return [];
   const voters = members.filter(({ role }) => role === 'voter').map(({ id }) => id);
-  const withRoom = voters.filter((id) => !shortOfRoom.includes(id)).length;
-  const whose = `${others.length === 1 ? 'the disk' : 'the disks'} of ${joinWithAnd(others)}`;
+  const withFreeSpace = voters.filter((id) => !shortOfRoom.includes(id)).length;
+  const disks = `${others.length === 1 ? 'the disk' : 'the disks'} of ${joinWithAnd(others)}`;
   return [
-    withRoom * 2 > voters.length
-      ? `${whose} ${others.length === 1 ? 'is' : 'are'} full`
+    withFreeSpace * 2 > voters.length
+      ? `${disks} ${others.length === 1 ? 'is' : 'are'} full`
       : `the disks of ${joinWithAnd(shortOfRoom)} are full. The cluster is read-only until a majority has free space`,
   ];
 }
@@ -182,20 +185,20 @@ function fullDisks({ node, shortOfRoom, members }: NodeSnapshot): readonly strin
 /** Warns before the chat reaches its memory limit and starts to reject messages. */
 function memoryWarning(views: ChatViews, { versions }: NodeSnapshot): readonly string[] {
   const { usedBytes, limitBytes } = views.room();
-  // Before the cluster is founded there is no limit yet.
+  // Before bootstrap there is no limit yet.
   const percent = limitBytes === 0 ? 0 : Math.floor((100 * usedBytes) / limitBytes);
   if (percent < NEARLY_FULL_PERCENT) return [];
   const advice =
     versions.behaviour < limitChat.since
       ? 'The limit was fixed when the cluster was created. Neither more memory nor limits.stateHeapPercent changes it'
-      : `To raise the limit of ${shownMB(limitBytes)} MB: npx --no conclave limits memoryMB=${shownMB(1.5 * limitBytes)}`;
+      : `To raise the limit of ${wholeMB(limitBytes)} MB: npx --no conclave limits memoryMB=${wholeMB(1.5 * limitBytes)}`;
   return [`the chat uses ${percent}% of its memory limit; at 100%, new messages are rejected. ${advice}`];
 }
 
-const shownMB = (bytes: number): number => Math.floor(bytes / 2 ** 20);
+const wholeMB = (bytes: number): number => Math.floor(bytes / 2 ** 20);
 
 /** Warns while push notifications, webhooks, single sign-on or email are off and await an operator's decision. */
-function undecided(views: ChatViews): readonly string[] {
+function suspensionWarning(views: ChatViews): readonly string[] {
   const outside = views.outside();
   const text = outside === null ? null : suspendedWarning(outside.undecided);
   return text === null ? [] : [`this chat ${text}`];
@@ -205,7 +208,7 @@ function undecided(views: ChatViews): readonly string[] {
  * Warns about long event loop pauses. A blocked process neither sends nor receives heartbeats, and after two election timeouts all peers have timed
  * out (§5.2).
  */
-function pauses({ watch, electionTimeoutMs }: StatusParts): readonly string[] {
+function pauseWarning({ watch, electionTimeoutMs }: StatusParts): readonly string[] {
   const pauseMs = watch.longestPauseMs;
   if (pauseMs < 2 * electionTimeoutMs) return [];
   return [
@@ -214,7 +217,7 @@ function pauses({ watch, electionTimeoutMs }: StatusParts): readonly string[] {
 }
 
 /** Reports the files set aside during a repair, because a node never deletes suspect data itself. */
-function leftovers({ files, bytes }: AsideFiles): readonly string[] {
+function setAsideWarning({ files, bytes }: AsideFiles): readonly string[] {
   if (files === 0) return [];
   const those = files === 1 ? '1 file that was' : `${files} files that were`;
   return [

@@ -1,3 +1,7 @@
+/*
+ * What a node logs for its operator: warnings, changes of peer connections, Raft events and refused clients.
+ */
+
 import type { Logger } from 'pino';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { DiskAlarm } from '../../raft/runtime/raft-folder.ts';
@@ -224,7 +228,7 @@ interface FailedAttempts {
 /** Tracks the peers that this node cannot reach, with the addresses tried and their errors. */
 export class UnreachedPeers {
   readonly #logger: Logger;
-  readonly #tried = new Map<NodeId, FailedAttempts>();
+  readonly #attempts = new Map<NodeId, FailedAttempts>();
   /** Peers that have connected to this node since they last went down. */
   readonly #connectedInbound = new Set<NodeId>();
 
@@ -234,19 +238,19 @@ export class UnreachedPeers {
 
   /** The peers that have been unreachable for several seconds. */
   get list(): readonly { readonly node: NodeId; readonly why: string }[] {
-    return [...this.#tried].flatMap(([node, { isLogged, errorsByAddress }]) =>
+    return [...this.#attempts].flatMap(([node, { isLogged, errorsByAddress }]) =>
       isLogged ? [{ node, why: this.#describe(node, errorsByAddress) }] : [],
     );
   }
 
-  failed(peer: NodeId, at: string, why: string): void {
-    const tried = this.#tried.get(peer) ?? this.#begin(peer);
-    tried.errorsByAddress.set(at, why);
+  failed(peer: NodeId, address: string, why: string): void {
+    const attempts = this.#attempts.get(peer) ?? this.#begin(peer);
+    attempts.errorsByAddress.set(address, why);
   }
 
   reached(peer: NodeId): void {
-    clearTimeout(this.#tried.get(peer)?.timer);
-    this.#tried.delete(peer);
+    clearTimeout(this.#attempts.get(peer)?.timer);
+    this.#attempts.delete(peer);
   }
 
   onIncoming(peer: NodeId): void {
@@ -261,20 +265,20 @@ export class UnreachedPeers {
   #begin(peer: NodeId): FailedAttempts {
     const timer = setTimeout(() => this.#report(peer), LOG_AFTER_MS);
     timer.unref();
-    const tried: FailedAttempts = { errorsByAddress: new Map(), isLogged: false, timer };
-    this.#tried.set(peer, tried);
-    return tried;
+    const attempts: FailedAttempts = { errorsByAddress: new Map(), isLogged: false, timer };
+    this.#attempts.set(peer, attempts);
+    return attempts;
   }
 
   #report(peer: NodeId): void {
-    const tried = this.#tried.get(peer);
-    if (tried === undefined) return;
-    tried.isLogged = true;
-    this.#logger.info({ peer }, this.#describe(peer, tried.errorsByAddress));
+    const attempts = this.#attempts.get(peer);
+    if (attempts === undefined) return;
+    attempts.isLogged = true;
+    this.#logger.info({ peer }, this.#describe(peer, attempts.errorsByAddress));
   }
 
   #describe(peer: NodeId, errorsByAddress: ReadonlyMap<string, string>): string {
-    const tries = [...errorsByAddress].map(([at, why]) => `${at} (${why})`).join(' or ');
+    const tries = [...errorsByAddress].map(([address, why]) => `${address} (${why})`).join(' or ');
     const hint = this.#connectedInbound.has(peer)
       ? `, although ${peer} has connected to this node. Compare the peer address of ${peer} in both configurations`
       : '';
@@ -283,7 +287,7 @@ export class UnreachedPeers {
 }
 
 /** Events that come from the Raft log, and so recur when a node replays it at startup. */
-const IN_THE_LOG: ReadonlySet<RaftEvent['kind']> = new Set([
+const REPLAYED_EVENTS: ReadonlySet<RaftEvent['kind']> = new Set([
   'version-raised',
   'member-added',
   'member-promoted',
@@ -309,7 +313,7 @@ export class RaftLogLines {
   onEvent(event: RaftEvent): void {
     // An incarnation is one run of a node, as recorded in the log. Entries after this run's record are new.
     if (event.kind === 'incarnation-began') this.#isReplaying = false;
-    if (this.#isReplaying && IN_THE_LOG.has(event.kind)) return;
+    if (this.#isReplaying && REPLAYED_EVENTS.has(event.kind)) return;
     // This node's own full disk already has a warning.
     if (event.kind === 'disk-room' && event.node === this.#self) return;
     logRaftEvent(this.#logger, event);
@@ -384,13 +388,16 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
       logger.error({ of: event.node }, event.what);
       return;
     case 'snapshot-taken':
-      logger.info(sizeOf(event), `took a snapshot at ${event.index}`);
+      logger.info(snapshotFields(event), `took a snapshot at ${event.index}`);
       return;
     case 'snapshot-sent':
-      logger.info({ to: event.to, ...sizeOf(event) }, `sent the snapshot at ${event.index} to ${event.to}`);
+      logger.info(
+        { to: event.to, ...snapshotFields(event) },
+        `sent the snapshot at ${event.index} to ${event.to}`,
+      );
       return;
     case 'snapshot-installed':
-      logger.info(sizeOf(event), `loaded a snapshot at ${event.index}`);
+      logger.info(snapshotFields(event), `loaded a snapshot at ${event.index}`);
       return;
     case 'snapshot-damaged':
       logger.error({ index: event.index }, `${event.why}; a new one is being taken`);
@@ -461,7 +468,7 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
   }
 }
 
-function sizeOf({ bytes, tookMs }: { readonly bytes: number; readonly tookMs: number }) {
+function snapshotFields({ bytes, tookMs }: { readonly bytes: number; readonly tookMs: number }) {
   return { bytes, tookMs: Math.round(tookMs) };
 }
 
@@ -472,24 +479,27 @@ function roleSentence({ role, term, leader, reason }: Extract<RaftEvent, { kind:
   return `${role} in term ${term}: ${reason.replaceAll('-', ' ')}`;
 }
 
-/** Logs failed logins and refused connections, one line each. Tools that ban addresses can use the fields `event` and `address`. */
+/**
+ * Logs failed logins and refused connections, one line each. Tools that ban addresses can use the fields
+ * `event` and `address`. The field `unwritten` counts the reports that were suppressed before this one.
+ */
 export const reportTo =
   (logger: Logger): Reporter =>
-  (report, unwritten) => {
-    const more = unwritten === 0 ? {} : { unwritten };
+  (report, suppressedCount) => {
+    const extraFields = suppressedCount === 0 ? {} : { unwritten: suppressedCount };
     switch (report.kind) {
       case 'login-failed': {
         const { kind: event, address, failures } = report;
         const account = report.account === null ? null : echo(report.account);
         logger.warn(
-          { event, address, account, failures, ...more },
+          { event, address, account, failures, ...extraFields },
           `a login as ${account ?? 'an unknown account'} from ${address} failed`,
         );
         return;
       }
       case 'connection-refused': {
         const { kind: event, address, why } = report;
-        logger.warn({ event, address, ...more }, `a connection from ${address} was refused: ${why}`);
+        logger.warn({ event, address, ...extraFields }, `a connection from ${address} was refused: ${why}`);
         return;
       }
       default:

@@ -1,3 +1,8 @@
+/*
+ * Measures the resources of a node's process and machine: event loop pauses, open files, CPU, memory and disk
+ * space.
+ */
+
 import { performance } from 'node:perf_hooks';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -7,7 +12,7 @@ import { diskSpace } from '../../disk/disk-space.ts';
 import type { DiskStatus } from '../../status/node-status.ts';
 
 /** The minimum interval between two measurements. */
-const POLL_EVERY_MS = 5;
+const MIN_MEASURE_INTERVAL_MS = 5;
 const WINDOW_MS = 60_000;
 
 /**
@@ -16,17 +21,17 @@ const WINDOW_MS = 60_000;
  */
 export class EventLoopWatch {
   #measuredAtMs = performance.now();
-  #workedMs = workedMs();
+  #activeMs = activeMs();
   #window = { sinceMs: this.#measuredAtMs, longestMs: 0, beforeMs: 0 };
 
   /** Call this whenever the node has done work. `lateMs` is how late its timer fired because the process was stalled. */
   measure(lateMs = 0): void {
     const nowMs = performance.now();
-    if (nowMs - this.#measuredAtMs < POLL_EVERY_MS && lateMs === 0) return;
-    const worked = workedMs();
-    const pauseMs = Math.max(worked - this.#workedMs, lateMs);
+    if (nowMs - this.#measuredAtMs < MIN_MEASURE_INTERVAL_MS && lateMs === 0) return;
+    const activeNowMs = activeMs();
+    const pauseMs = Math.max(activeNowMs - this.#activeMs, lateMs);
     this.#measuredAtMs = nowMs;
-    this.#workedMs = worked;
+    this.#activeMs = activeNowMs;
     if (nowMs - this.#window.sinceMs >= WINDOW_MS)
       this.#window = { sinceMs: nowMs, longestMs: 0, beforeMs: this.#window.longestMs };
     if (pauseMs > this.#window.longestMs) this.#window.longestMs = pauseMs;
@@ -41,13 +46,13 @@ export class EventLoopWatch {
   /** Resets the measurement, so that startup does not count as a pause. */
   begin(): void {
     this.#measuredAtMs = performance.now();
-    this.#workedMs = workedMs();
+    this.#activeMs = activeMs();
     this.#window = { sinceMs: this.#measuredAtMs, longestMs: 0, beforeMs: 0 };
   }
 }
 
 /** The event loop's total active time. */
-const workedMs = (): number => performance.eventLoopUtilization().active;
+const activeMs = (): number => performance.eventLoopUtilization().active;
 
 /** File descriptors reserved for the log, snapshots, peers and the process itself. With a low limit, a quarter is reserved. */
 const RESERVED_FILES = 512;
@@ -68,8 +73,8 @@ interface ConnectionBounds {
 export function connectionBounds(configured: number, openFiles: number | null): ConnectionBounds {
   if (openFiles === null) return { clients: configured, http: HTTP_CONNECTIONS };
   const http = Math.min(HTTP_CONNECTIONS, Math.floor(openFiles / 8));
-  const kept = Math.min(RESERVED_FILES, Math.floor(openFiles / 4));
-  return { clients: Math.min(configured, openFiles - http - kept), http };
+  const reserved = Math.min(RESERVED_FILES, Math.floor(openFiles / 4));
+  return { clients: Math.min(configured, openFiles - http - reserved), http };
 }
 
 /** This process's open-file limit; null if unlimited or unknown. */
@@ -142,7 +147,7 @@ async function openFiles(): Promise<number | null> {
   }
 }
 
-const DISK_EVERY_MS = 1_000;
+const DISK_SAMPLE_EVERY_MS = 1_000;
 const KEEP_EVERY_MS = 600_000;
 /** Samples are ignored for this long after a start, because rebuilding the history file would distort the trend. */
 const REBUILDING_MS = 600_000;
@@ -203,7 +208,7 @@ export class DiskWatch {
       this.#newest = null;
     }
     if (this.#state === 'open')
-      this.#timer = setTimeout(() => void this.#takeSample(), DISK_EVERY_MS).unref();
+      this.#timer = setTimeout(() => void this.#takeSample(), DISK_SAMPLE_EVERY_MS).unref();
   }
 }
 

@@ -5,7 +5,7 @@ import { NOTES_FOLDER } from '../../disk/disk.ts';
 export const RECENT_LINES = 300;
 const MAX_LINE_LENGTH = 8_000;
 
-const fileIn = (nodeFolder: string): string => join(nodeFolder, NOTES_FOLDER, 'last-log.jsonl');
+const savedLogFile = (nodeFolder: string): string => join(nodeFolder, NOTES_FOLDER, 'last-log.jsonl');
 
 /**
  * Whether a log line is at `info` or above, and has no `event` field. Event lines contain clients' names and addresses, and any client can cause any
@@ -23,18 +23,18 @@ export class RecentLog {
     if (this.lines.push(line.trimEnd()) > RECENT_LINES) this.lines.shift();
   }
 
-  /** To be called when the node exits. */
+  /** Saves the lines in the node's data folder. Call it when the node exits. */
   save(nodeFolder: string): void {
     try {
       // The existing file may belong to another user.
-      rmSync(fileIn(nodeFolder), { force: true });
-      writeFileSync(fileIn(nodeFolder), this.lines.join('\n'), { mode: 0o600 });
+      rmSync(savedLogFile(nodeFolder), { force: true });
+      writeFileSync(savedLogFile(nodeFolder), this.lines.join('\n'), { mode: 0o600 });
     } catch {
       // A full or missing disk must not change how the node exits.
     }
   }
 }
 
-/** What a node saved at its last exit. Throws if there is no such file. */
+/** Returns the lines that a node saved at its last exit. Throws if there is no such file. */
 export const savedLog = (nodeFolder: string): readonly string[] =>
-  readFileSync(fileIn(nodeFolder), 'utf8').split('\n');
+  readFileSync(savedLogFile(nodeFolder), 'utf8').split('\n');

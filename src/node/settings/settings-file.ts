@@ -42,35 +42,36 @@ export class SettingsFile {
   readonly #watched: WatchedFiles | null;
   readonly #listeners: ((changed: ReadonlySet<string>) => void)[] = [];
   #waiting: readonly WaitingSetting[] = [];
-  #written: ClusterConfig;
+  #fileConfig: ClusterConfig;
+  /** The settings that the cluster stores in its log, which override the file. Null if it stores none. */
   #shared: SharedValues | null = null;
   /** The file as it was when last compared with the shared settings, possibly before a restart. */
-  #compared: ClusterConfig;
+  #lastCompared: ClusterConfig;
   /** The warnings about shared settings that were edited in the file. */
-  #edits: string[];
+  #editWarnings: string[];
   /** The logged notes about values in the file that `conclave settings` has superseded. */
-  #notes: readonly string[] = [];
-  #failures = 0;
-  #lastValid: string | undefined;
+  #loggedNotes: readonly string[] = [];
+  #readFailures = 0;
+  #lastValidText: string | undefined;
   #timer: NodeJS.Timeout | undefined;
   #isSaved = false;
   /** The last valid contents of the file if some of them need a restart, otherwise null. */
-  #next: ClusterConfig | null = null;
+  #configAtRestart: ClusterConfig | null = null;
   /** Contents to retry, because they name a key file that may not have been copied yet. */
   #bytesToRetry: Uint8Array | null = null;
   #restartCheck: Promise<void> = Promise.resolve();
 
   constructor(config: ClusterConfig, self: NodeId, logger: Logger, alarms: FileAlarms) {
     this.started = config;
-    this.#written = config;
+    this.#fileConfig = config;
     this.inForce = { ...config };
     this.#self = self;
     this.#logger = logger;
     this.#alarms = alarms;
-    this.#lastValid = config.text;
+    this.#lastValidText = config.text;
     const saved = readSaved(config.file, config.dataDir, self);
-    this.#compared = saved?.config ?? config;
-    this.#edits = [...(saved?.edits ?? [])];
+    this.#lastCompared = saved?.config ?? config;
+    this.#editWarnings = [...(saved?.edits ?? [])];
     if (config.fault !== undefined) alarms.file(config.file, `${config.fault} ${USES_LAST_VALID}`);
     // A pipe, such as /dev/stdin, can be read only once.
     const isPipe = statSync(config.file, { throwIfNoEntry: false })?.isFile() === false;
@@ -79,7 +80,7 @@ export class SettingsFile {
       ? null
       : new WatchedFiles([config.file], [], {
           changed: ([bytes = Buffer.alloc(0)]) => this.read(bytes),
-          failed: (error) => this.#failed(error),
+          failed: (error) => this.#onReadFailure(error),
         });
   }
 
@@ -90,17 +91,17 @@ export class SettingsFile {
 
   /** The last valid contents of the file. */
   get written(): ClusterConfig {
-    return this.#written;
+    return this.#fileConfig;
   }
 
   /** Overrides the file's settings with the shared settings from the log. Null means that the log has none. */
   applyShared(shared: SharedValues | null, how?: 'silently'): void {
     if (shared === null && this.#shared === null) return;
     this.#shared = shared;
-    if (how === 'silently') Object.assign(this.inForce, withShared(this.#written, shared));
+    if (how === 'silently') Object.assign(this.inForce, withShared(this.#fileConfig, shared));
     else {
-      this.#apply(withShared(this.#written, shared));
-      this.#warnOfIgnored(this.#written);
+      this.#apply(withShared(this.#fileConfig, shared));
+      this.#warnAboutIgnored(this.#fileConfig);
     }
   }
 
@@ -123,15 +124,17 @@ export class SettingsFile {
 
   #checkRestart(): void {
     this.#restartCheck = this.#restartCheck.then(async () =>
-      this.#alarms.restart(this.#next && (await restartAlarm(this.started, this.#next, this.#self))),
+      this.#alarms.restart(
+        this.#configAtRestart && (await restartAlarm(this.started, this.#configAtRestart, this.#self)),
+      ),
     );
   }
 
   #save(): void {
-    if (this.#timer === undefined || this.#lastValid === undefined) return;
+    if (this.#timer === undefined || this.#lastValidText === undefined) return;
     const folder = nodeDataDir(this.started, this.#self);
     try {
-      saveSettings({ file: this.started.file, folder, text: this.#lastValid, edits: this.#edits });
+      saveSettings({ file: this.started.file, folder, text: this.#lastValidText, edits: this.#editWarnings });
       this.#isSaved = true;
     } catch {
       // A full or missing disk has its own alarm. The timer tries again.
@@ -148,13 +151,13 @@ export class SettingsFile {
   /** Applies new contents of the file. */
   read(bytes: Uint8Array): void {
     const { file } = this.inForce;
-    this.#failures = 0;
+    this.#readFailures = 0;
     this.#bytesToRetry = null;
-    let written: ClusterConfig;
+    let fileConfig: ClusterConfig;
     try {
-      written = reloadConfig(this.inForce, bytes);
-      if (!written.nodes.some(({ id }) => id === this.#self)) throw missingNodeError(file, this.#self);
-      const unusable = movedKeyFileError(this.inForce, written);
+      fileConfig = reloadConfig(this.inForce, bytes);
+      if (!fileConfig.nodes.some(({ id }) => id === this.#self)) throw missingNodeError(file, this.#self);
+      const unusable = movedKeyFileError(this.inForce, fileConfig);
       if (unusable !== null) {
         this.#bytesToRetry = bytes;
         throw unusable;
@@ -163,66 +166,70 @@ export class SettingsFile {
       return this.#alarms.file(file, `${(error as Error).message} ${USES_LAST_VALID}`);
     }
     this.#alarms.file(file, null);
-    if (written.text !== this.#lastValid) {
-      this.#lastValid = written.text;
+    if (fileConfig.text !== this.#lastValidText) {
+      this.#lastValidText = fileConfig.text;
       this.#save();
     }
-    this.#warnOfIgnored(written);
-    this.#written = written;
-    this.#apply(withShared(written, this.#shared));
-    this.#next = this.#waiting.length > 0 ? written : null;
+    this.#warnAboutIgnored(fileConfig);
+    this.#fileConfig = fileConfig;
+    this.#apply(withShared(fileConfig, this.#shared));
+    this.#configAtRestart = this.#waiting.length > 0 ? fileConfig : null;
     if (this.#timer !== undefined) this.#checkRestart();
   }
 
   /**
-   * Warns for as long as an edit of the file contradicts a shared setting, and once when a key that is still
-   * in force leaves it. If the cluster's value changed instead, the operator meant it, so that is only
-   * logged.
+   * Warns about shared settings in the file, which the node ignores. An edit that contradicts the cluster's
+   * value raises a warning for as long as it stays. If the cluster's value changed instead, the operator
+   * meant it, so that is only logged. So is the removal of a key whose value stays in effect.
    */
-  #warnOfIgnored(written: ClusterConfig): void {
+  #warnAboutIgnored(fileConfig: ClusterConfig): void {
     const shared = this.#shared;
     // No operator writes `joined.json`.
-    if (shared === null || written.origin === 'joined') return this.#alarms.ignored(new Map());
-    const [before, current] = [ignoredIn(this.#compared, shared), ignoredIn(written, shared)];
-    const [edits, notes] = [new Map<string, string>(), [] as string[]];
+    if (shared === null || fileConfig.origin === 'joined') return this.#alarms.ignored(new Map());
+    const before = ignoredIn(this.#lastCompared, shared);
+    const current = ignoredIn(fileConfig, shared);
+    const editWarnings = new Map<string, string>();
+    const notes: string[] = [];
     for (const setting of current.filter(({ inFile, inForce }) => inFile !== inForce)) {
       const { name, inFile, inForce } = setting;
-      const warning = ignoredSettingWarning(setting, written.file);
+      const warning = ignoredSettingWarning(setting, fileConfig.file);
       const isUnchanged = before.some((it) => it.name === name && it.inFile === inFile);
-      const note = `${name} in ${written.file} is outdated, because the cluster stores ${inForce || 'no value'}. Remove it from the file, or a restore will bring it back`;
-      if (!isUnchanged || this.#edits.includes(warning)) edits.set(name, warning);
+      const note = `${name} in ${fileConfig.file} is outdated, because the cluster stores ${inForce || 'no value'}. Remove it from the file, or a restore will bring it back`;
+      if (!isUnchanged || this.#editWarnings.includes(warning)) editWarnings.set(name, warning);
       else notes.push(note);
     }
-    for (const note of notes) if (!this.#notes.includes(note)) this.#logger.warn(note);
-    this.#alarms.ignored(edits);
-    const hadEdits = this.#edits.length > 0;
-    [this.#compared, this.#edits, this.#notes] = [written, [...edits.values()], notes];
-    if (hadEdits || edits.size > 0) this.#save();
+    for (const note of notes) if (!this.#loggedNotes.includes(note)) this.#logger.warn(note);
+    this.#alarms.ignored(editWarnings);
+    const hadEdits = this.#editWarnings.length > 0;
+    this.#lastCompared = fileConfig;
+    this.#editWarnings = [...editWarnings.values()];
+    this.#loggedNotes = notes;
+    if (hadEdits || editWarnings.size > 0) this.#save();
     for (const { name, inFile, inForce } of before)
       if (inFile === inForce && current.every((it) => it.name !== name))
         this.#logger.warn(
           { setting: name },
-          `${name} was removed from ${written.file}, but stays ${inForce}, because the cluster stores this setting. To reset it, run npx --no conclave ${settingsArguments([[name, '']])}`,
+          `${name} was removed from ${fileConfig.file}, but stays ${inForce}, because the cluster stores this setting. To reset it, run npx --no conclave ${settingsArguments([[name, '']])}`,
         );
   }
 
-  #apply(written: ClusterConfig): void {
-    const next = effectiveConfig(this.inForce, written, this.#self);
+  #apply(fileConfig: ClusterConfig): void {
+    const next = effectiveConfig(this.inForce, fileConfig, this.#self);
     const changes = differences(this.inForce, next, this.#self);
     // Other nodes' addresses are not reported as pending. They are only held back while a change of this node's own address is pending.
-    const waiting = differences(next, written, this.#self).filter(
+    const waiting = differences(next, fileConfig, this.#self).filter(
       ({ key }) => !isOtherNodesKey(key, next, this.#self),
     );
     const isNewlyPending = ({ key, inFile }: WaitingSetting): boolean =>
       !this.#waiting.some((known) => known.key === key && known.inFile === inFile);
     const logChanges = (): void => {
       for (const change of changes)
-        this.#logger.info({ setting: change.key }, describeChange(change, written.file));
+        this.#logger.info({ setting: change.key }, describeChange(change, fileConfig.file));
       // This gives no advice to restart, because `#checkRestart` may yet warn against it.
       for (const setting of waiting.filter(isNewlyPending))
         this.#logger.warn(
           { setting: setting.key },
-          `${describeEdit(setting, written.file)}. This takes effect at the next start`,
+          `${describeEdit(setting, fileConfig.file)}. This takes effect at the next start`,
         );
     };
     // A change of `log.level` itself is logged at the more verbose of the two levels.
@@ -238,12 +245,12 @@ export class SettingsFile {
   }
 
   /** Reports an unreadable file from the second failure on, because some programs remove a file for a moment when they replace it. */
-  #failed(error: Error): void {
-    this.#failures += 1;
+  #onReadFailure(error: Error): void {
+    this.#readFailures += 1;
     const { file, origin } = this.inForce;
     const code = (error as NodeJS.ErrnoException).code ?? 'unknown error';
     // `joined.json` disappears with the data folder, which has its own warning.
-    if (this.#failures < 2 || (origin === 'joined' && code === 'ENOENT')) return;
+    if (this.#readFailures < 2 || (origin === 'joined' && code === 'ENOENT')) return;
     this.#alarms.file(file, `${file} cannot be read (${code}). ${USES_LAST_VALID}`);
   }
 }
@@ -259,17 +266,17 @@ const PEER_LIMITS = [
 /** The addresses of other nodes that clients need, and that the Raft log does not store. */
 const ADVERTISED_ENDPOINTS = ['clientTls', 'https'] as const;
 
-/** Returns the effective configuration of a running node whose file changed to `written`. Pure. */
-function effectiveConfig(current: ClusterConfig, written: ClusterConfig, self: NodeId): ClusterConfig {
+/** Returns the effective configuration of a running node whose file changed to `fileConfig`. Pure. */
+function effectiveConfig(current: ClusterConfig, fileConfig: ClusterConfig, self: NodeId): ClusterConfig {
   const peerLimits = Object.fromEntries(PEER_LIMITS.map((key) => [key, current.limits[key]]));
-  const limits = { ...written.limits, ...peerLimits };
+  const limits = { ...fileConfig.limits, ...peerLimits };
   if (longestFrame(limits) > limits.peerFrameBytes) limits.lineBytes = current.limits.lineBytes;
-  const { openAccounts, strangers, log, shared } = written;
+  const { openAccounts, strangers, log, shared } = fileConfig;
   // Enabling TLS needs a restart, because its ports are opened at startup.
-  const tls = current.tls && written.tls ? written.tls : (current.tls ?? null);
+  const tls = current.tls && fileConfig.tls ? fileConfig.tls : (current.tls ?? null);
   return {
     ...current,
-    nodes: effectiveNodes(current, written, self),
+    nodes: effectiveNodes(current, fileConfig, self),
     openAccounts,
     strangers,
     log,
@@ -283,13 +290,18 @@ function effectiveConfig(current: ClusterConfig, written: ClusterConfig, self: N
  * This node's listen addresses change only at startup. While such a change is pending, the other nodes keep their old addresses too. They were
  * probably edited together, and nothing listens at the new ones yet.
  */
-function effectiveNodes(current: ClusterConfig, written: ClusterConfig, self: NodeId): readonly NodeConfig[] {
+function effectiveNodes(
+  current: ClusterConfig,
+  fileConfig: ClusterConfig,
+  self: NodeId,
+): readonly NodeConfig[] {
   const isOwn = ({ id }: NodeConfig): boolean => id === self;
-  const [own, ownWritten] = [current.nodes.find(isOwn), written.nodes.find(isOwn)];
+  const own = current.nodes.find(isOwn);
+  const ownInFile = fileConfig.nodes.find(isOwn);
   const isAddressPending = ENDPOINTS.some(
-    (address) => textOf(own?.[address]) !== textOf(ownWritten?.[address]),
+    (address) => addressText(own?.[address]) !== addressText(ownInFile?.[address]),
   );
-  return written.nodes.map((node) => {
+  return fileConfig.nodes.map((node) => {
     const known = current.nodes.find(({ id }) => id === node.id);
     if (known === undefined || !(isAddressPending || isOwn(node))) return node;
     const { publicUrl: _, ...addresses } = known;
@@ -297,7 +309,7 @@ function effectiveNodes(current: ClusterConfig, written: ClusterConfig, self: No
   });
 }
 
-const textOf = (address: Address | undefined): string | null =>
+const addressText = (address: Address | undefined): string | null =>
   address === undefined ? null : formatAddress(address);
 
 function describeChange(change: WaitingSetting, file: string): string {
@@ -315,9 +327,11 @@ function describeEdit({ key, inForce, inFile }: WaitingSetting, file: string): s
 
 /** The settings that differ between two configurations. Pure. */
 function differences(from: ClusterConfig, to: ClusterConfig, self: NodeId): readonly WaitingSetting[] {
-  const [before, after] = [valuesOf(from, self), valuesOf(to, self)];
+  const before = flattenSettings(from, self);
+  const after = flattenSettings(to, self);
   return [...new Set([...before.keys(), ...after.keys()])].flatMap((key) => {
-    const [inForce = null, inFile = null] = [before.get(key), after.get(key)];
+    const inForce = before.get(key) ?? null;
+    const inFile = after.get(key) ?? null;
     return inForce === inFile ? [] : [{ key, inForce, inFile }];
   });
 }
@@ -326,13 +340,13 @@ const isOtherNodesKey = (key: string, { nodes }: ClusterConfig, self: NodeId): b
   nodes.some(({ id }) => id !== self && key.startsWith(`${id}.`));
 
 /** All settings that are set, by their keys. */
-function valuesOf(config: ClusterConfig, self: NodeId): ReadonlyMap<string, string> {
+function flattenSettings(config: ClusterConfig, self: NodeId): ReadonlyMap<string, string> {
   const { dataDir, secretFile, tls, nodes } = config;
   const { openAccounts, ...groups } = settingsOf(config);
-  const ofNodes = nodes.flatMap((node) => [
+  const nodeSettings = nodes.flatMap((node) => [
     [`${node.id}.publicUrl`, node.publicUrl] as const,
     ...(node.id === self ? ENDPOINTS : ADVERTISED_ENDPOINTS).map(
-      (key) => [`${node.id}.${key}`, textOf(node[key])] as const,
+      (key) => [`${node.id}.${key}`, addressText(node[key])] as const,
     ),
   ]);
   const all: readonly (readonly [string, unknown])[] = [
@@ -344,7 +358,7 @@ function valuesOf(config: ClusterConfig, self: NodeId): ReadonlyMap<string, stri
     ...Object.entries(groups).flatMap(([group, settings]) =>
       Object.entries(settings).map(([key, value]) => [`${group}.${key}`, value] as const),
     ),
-    ...ofNodes,
+    ...nodeSettings,
   ];
   return new Map(
     all

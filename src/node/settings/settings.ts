@@ -1,3 +1,8 @@
+/*
+ * Converts the configuration into the options of a node's components, and checks its limits against those of
+ * the running cluster.
+ */
+
 import type { ChatLimits } from '../../chat/state/records.ts';
 import { DEFAULT_CONVERSATION_LIMITS, type ConversationLimits } from '../../chat/state/conversation.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
@@ -9,8 +14,8 @@ import { DEFAULT_PIPE_OPTIONS, type PipeOptions } from '../../transport/pipe/pip
 import { joinWithAnd } from '../../base/in-words.ts';
 
 const STOP_PHASE_MS = 1_000;
-/** The most bytes of entries that are deferred for a follower that the majority does not need. */
-const PUT_OFF_BYTES = 16 * 1_024;
+/** The maximum size of the entries that are deferred for a follower that the majority does not need. */
+const MAX_DEFERRED_BYTES = 16 * 1_024;
 /** How much of a snapshot is sent ahead of the follower's acknowledgments. */
 const SNAPSHOT_WINDOW_BYTES = 1_048_576;
 const SNAPSHOT_RESEND_MS = 1_000;
@@ -28,7 +33,7 @@ export function raftSettings({ timings, limits, storage }: ClusterConfig): RaftS
     maxUncommittedBytes: limits.uncommittedBytes,
     maxAppendBytes: limits.appendBytes,
     maxInflightBytes: limits.inflightBytes,
-    putOffBytes: PUT_OFF_BYTES,
+    putOffBytes: MAX_DEFERRED_BYTES,
     reusesMemory: true,
     splitsEntries: true,
     snapshots: {
@@ -58,11 +63,11 @@ export const passwordsAtOnce = (poolSize = ''): number =>
   Math.max(2, Math.min(1_024, Number.parseInt(poolSize, 10) || 4) - 2);
 
 /** The share of this process's heap for output buffered for clients. */
-const HELD_SHARE = 1 / 8;
+const OUTPUT_HEAP_SHARE = 1 / 8;
 
 /** Converts the configuration and the connection limit to the pipe service's options. */
 export function pipeOptions(
-  { nodes, timings, limits, strangers, openAccounts }: ClusterConfig,
+  { nodes, timings, limits, strangers: abuseLimits, openAccounts }: ClusterConfig,
   maxConnections: number,
   heapBytes: number,
 ): PipeOptions {
@@ -74,13 +79,13 @@ export function pipeOptions(
     maxLineBytes: limits.lineBytes,
     pipelinedPerConnection: limits.pipelinedPerConnection,
     outputBytesPerConnection: limits.outputBytesPerConnection,
-    maxHeldBytes: Math.min(DEFAULT_PIPE_OPTIONS.maxHeldBytes, heapBytes * HELD_SHARE),
+    maxHeldBytes: Math.min(DEFAULT_PIPE_OPTIONS.maxHeldBytes, heapBytes * OUTPUT_HEAP_SHARE),
     maxConnections,
     connectionsPerAddress: limits.connectionsPerAddress,
     ownMachine: limits.connectionsPerAddress === CONNECTIONS_PER_ADDRESS ? 'any-number' : 'as-others',
-    clientLimits: strangers,
+    clientLimits: abuseLimits,
     // Each node counts wrong passwords separately, and an attacker may try all nodes, so the allowance is divided among them.
-    freeGuesses: Math.ceil(strangers.wrongPasswords / Math.max(1, nodes.length)),
+    freeGuesses: Math.ceil(abuseLimits.wrongPasswords / Math.max(1, nodes.length)),
     passwordsAtOnce: passwordsAtOnce(process.env['UV_THREADPOOL_SIZE']),
     commandsPerSecond: limits.commandsPerSecond,
     commandBurst: limits.commandsPerSecond * 2,
@@ -120,10 +125,10 @@ export function chatLimits({ limits }: ClusterConfig, heapBytes: number): ChatLi
 /** Chat limits that are fixed when a cluster is created. */
 const FIXED_LIMITS = ['clientsPerAccount', 'clientsWithoutAccount'] as const;
 /** Chat limits that are fixed until the rules version has a command to change them. */
-const CHANGED_LATER = ['mailboxMessages', 'storedMessages', 'accounts'] as const;
+const CHANGEABLE_CHAT_LIMITS = ['mailboxMessages', 'storedMessages', 'accounts'] as const;
 
 /** Limits of conversations, which operators change on the running cluster. */
-const CHANGED_BY_COMMAND = ['historyDays', 'historyLines', 'rooms', 'roomMembers'] as const;
+const CONVERSATION_LIMITS = ['historyDays', 'historyLines', 'rooms', 'roomMembers'] as const;
 
 const DEFAULT_LIMITS = LimitsSchema.parse({});
 /** The defaults of release 0.5.2 and earlier. Nodes that joined under those releases have them in their files. */
@@ -135,7 +140,7 @@ const EARLIER_DEFAULTS = {
 };
 
 const NEW_CLUSTER_KEYS = new Set(
-  [...FIXED_LIMITS, ...CHANGED_LATER, 'stateHeapPercent', ...CHANGED_BY_COMMAND].map(
+  [...FIXED_LIMITS, ...CHANGEABLE_CHAT_LIMITS, 'stateHeapPercent', ...CONVERSATION_LIMITS].map(
     (key) => `limits.${key}`,
   ),
 );
@@ -152,15 +157,16 @@ export function limitsCommandHint(
   atStart: ClusterConfig['limits'],
   inForce: Partial<ConversationLimits & ChatLimits>,
 ): string | null {
-  const keys = [...CHANGED_BY_COMMAND, ...CHANGED_LATER].filter((key) => {
-    const [inFile, actual = inFile] = [limits[key], inForce[key]];
+  const keys = [...CONVERSATION_LIMITS, ...CHANGEABLE_CHAT_LIMITS].filter((key) => {
+    const inFile = limits[key];
+    const actual = inForce[key] ?? inFile;
     // After a restart, `atStart` includes the edit. It then shows only as a value that is not a default and exceeds the limit in force.
     const isRaised = inFile !== DEFAULT_LIMITS[key] && inFile !== EARLIER_DEFAULTS[key] && inFile > actual;
     return inFile !== actual && (inFile !== atStart[key] || isRaised);
   });
   if (keys.length === 0) return null;
-  const typed = keys.map((key) => `${key}=${limits[key]}`).join(' ');
-  return `${keys.join(', ')} in ${file} ${keys.length === 1 ? 'applies' : 'apply'} only to new clusters. To change this cluster, run npx --no conclave limits ${typed}`;
+  const changes = keys.map((key) => `${key}=${limits[key]}`).join(' ');
+  return `${keys.join(', ')} in ${file} ${keys.length === 1 ? 'applies' : 'apply'} only to new clusters. To change this cluster, run npx --no conclave limits ${changes}`;
 }
 
 /**
@@ -173,10 +179,10 @@ export function ignoredLimitsWarning(
   inForce: ChatLimits,
   canChange: boolean,
 ): string | null {
-  const keys = canChange ? FIXED_LIMITS : [...CHANGED_LATER, ...FIXED_LIMITS];
+  const keys = canChange ? FIXED_LIMITS : [...CHANGEABLE_CHAT_LIMITS, ...FIXED_LIMITS];
   const differences = keys
     .filter((key) => limits[key] !== inForce[key])
-    // Earlier releases founded clusters with a lower default.
+    // Earlier releases bootstrapped clusters with a lower default.
     .filter((key) => key !== 'storedMessages' || limits[key] !== KEEP_HISTORY.storedMessages)
     .map((key) => `limits.${key} is ${inForce[key]}, not ${limits[key]}`);
   if (differences.length === 0) return null;
@@ -184,16 +190,22 @@ export function ignoredLimitsWarning(
 }
 
 const MEGABYTE = 2 ** 20;
-/** A node holds the chat twice while it loads a snapshot, and needs some memory for its work. */
-const MAX_PERCENT = 45;
+/**
+ * The share of the heap that the chat may use. A node holds the chat twice while it loads a snapshot, and
+ * needs some memory for its work.
+ */
+const MAX_HEAP_PERCENT = 45;
 
-/** The largest chat that fits into a heap with this limit. `percent` is the configured share, which is used if it exceeds `MAX_PERCENT`. */
+/**
+ * The largest chat that fits into a heap with this limit. `percent` is the configured share, which is used if
+ * it exceeds `MAX_HEAP_PERCENT`.
+ */
 export const maxChatBytes = (heapBytes: number, percent = 0): number =>
-  Math.floor((heapBytes * Math.max(MAX_PERCENT, percent)) / 100);
+  Math.floor((heapBytes * Math.max(MAX_HEAP_PERCENT, percent)) / 100);
 
 /** Advice for the operator on giving a node enough memory for a chat of this size. */
 export const heapAdvice = (chatBytes: number): string =>
-  `Give the process more memory, for example with NODE_OPTIONS=--max-old-space-size=${Math.ceil((100 * chatBytes) / MAX_PERCENT / MEGABYTE)}`;
+  `Give the process more memory, for example with NODE_OPTIONS=--max-old-space-size=${Math.ceil((100 * chatBytes) / MAX_HEAP_PERCENT / MEGABYTE)}`;
 
 interface HeapSources {
   readonly self: NodeId;
@@ -213,18 +225,18 @@ export async function validateMemoryLimit(
 ): Promise<string | null> {
   const others = members.map(({ id }) => id as NodeId).filter((id) => id !== self);
   const responses = await Promise.allSettled(others.map((id) => heapOf(id)));
-  const silent = others.filter((_, index) => responses[index]?.status === 'rejected');
-  if (silent.length > 0)
-    return `every node must hold the chat in memory, but ${joinWithAnd(silent)} did not report how much is available. Try again when all nodes are running`;
+  const unanswered = others.filter((_, index) => responses[index]?.status === 'rejected');
+  if (unanswered.length > 0)
+    return `every node must hold the chat in memory, but ${joinWithAnd(unanswered)} did not report how much is available. Try again when all nodes are running`;
   const heaps = [
     { id: self, bytes: ownBytes },
     ...responses.flatMap((it, index) =>
       it.status === 'fulfilled' ? [{ id: others[index] ?? self, bytes: it.value }] : [],
     ),
   ];
-  const smallest = heaps.reduce((least, heap) => (heap.bytes < least.bytes ? heap : least));
-  const most = Math.floor(maxChatBytes(smallest.bytes) / MEGABYTE);
-  return chatBytes <= most * MEGABYTE
+  const smallest = heaps.reduce((min, heap) => (heap.bytes < min.bytes ? heap : min));
+  const maxMB = Math.floor(maxChatBytes(smallest.bytes) / MEGABYTE);
+  return chatBytes <= maxMB * MEGABYTE
     ? null
-    : `a node holds the chat twice while it loads a snapshot, so ${smallest.id} can hold only ${most} MB. ${heapAdvice(chatBytes)}, or choose a lower limit`;
+    : `a node holds the chat twice while it loads a snapshot, so ${smallest.id} can hold only ${maxMB} MB. ${heapAdvice(chatBytes)}, or choose a lower limit`;
 }

@@ -23,10 +23,10 @@ import type { SettingsFile } from './settings-file.ts';
 
 const COPY_RETRY_MS = 1_000;
 /** The longer retry interval after the log has rejected the settings, because the file must be edited first. */
-const AFTER_REFUSAL_MS = 60_000;
-const SAVE_AGAIN_MS = 5_000;
+const RETRY_AFTER_REFUSAL_MS = 60_000;
+const SAVE_RETRY_MS = 5_000;
 
-const Saved = z.record(z.string(), z.unknown());
+const SavedSettings = z.record(z.string(), z.unknown());
 
 interface SharedSettingsParts {
   readonly node: string;
@@ -43,14 +43,15 @@ export interface SettingsReplica {
   /** Whether it has applied all that was committed before this process started. */
   readonly hasCaughtUp: () => boolean;
   readonly isLeader: boolean;
-  readonly operate: (by: string, order: Order, done: TaskDone) => void;
+  /** Submits an operator command. */
+  readonly operate: (operatorName: string, command: Order, done: TaskDone) => void;
 }
 
 export const settingsReplica = ({ machine, node, service }: Replication): SettingsReplica => ({
   stored: machine.people()?.sharedSettings ?? null,
   hasCaughtUp: () => node.snapshot().incarnation !== null,
   isLeader: node.core?.role === 'leader',
-  operate: (by, order, done) => service.nodeCommands.operate(by, order, done),
+  operate: (operatorName, command, done) => service.nodeCommands.operate(operatorName, command, done),
 });
 
 /** The two settings methods of `AdminSource`. They read the replica, which can briefly be ahead of the effective settings. */
@@ -65,7 +66,8 @@ export function settingsSource(
   };
   return {
     settings() {
-      const [settings, shared] = [comparedSettings(file.inForce), stored()];
+      const settings = comparedSettings(file.inForce);
+      const shared = stored();
       return { ...(shared === null ? settings : reportWithShared(settings, file.written, shared)) };
     },
     ...(rules.length >= VERSION_WITH_SHARED_SETTINGS && {
@@ -81,10 +83,10 @@ export function settingsSource(
 export function valuesOfStored(stored: SettingsReplica['stored']): SharedValues | null {
   if (stored?.has(MOVED_FROM) !== true) return null;
   const texts = [...stored].toSorted(([a], [b]) => (a < b ? -1 : 1));
-  return validOnly(Object.fromEntries(texts.map(([name, text]) => [name, jsonIn(text)])));
+  return validOnly(Object.fromEntries(texts.map(([name, text]) => [name, parseOrNull(text)])));
 }
 
-function jsonIn(text: string): unknown {
+function parseOrNull(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -101,7 +103,7 @@ function jsonIn(text: string): unknown {
 export class SharedSettings {
   readonly #parts: SharedSettingsParts;
   readonly #path: string;
-  /** The stored texts that are in force. Null until the node has caught up. */
+  /** The JSON of the stored settings that were last applied. Null until the node has caught up. */
   #appliedJson: string | null = null;
   #values: SharedValues | null;
   #saveAtMs = Infinity;
@@ -121,7 +123,7 @@ export class SharedSettings {
   poll(replica: SettingsReplica, nowMs: number): void {
     if (this.#appliedJson === null && !replica.hasCaughtUp()) return;
     const { stored } = replica;
-    const missing = this.#missing(replica);
+    const missing = this.#valuesToCopy(replica);
     if (missing !== null && nowMs >= this.#copyAtMs) this.#copyIntoLog(missing, replica, nowMs);
     // The file stays in force until the cluster has stored what it lacks.
     if (missing !== null && this.#awaitsFirstUse) return;
@@ -133,11 +135,14 @@ export class SharedSettings {
       this.#parts.file.applyShared(this.#values);
       this.#saveAtMs = nowMs;
     }
-    if (nowMs >= this.#saveAtMs) this.#saveAtMs = this.#save() ? Infinity : nowMs + SAVE_AGAIN_MS;
+    if (nowMs >= this.#saveAtMs) this.#saveAtMs = this.#save() ? Infinity : nowMs + SAVE_RETRY_MS;
   }
 
-  /** What this node must copy from its file to the log: everything if it is the first leader, or its own URL if it is new and the cluster has none for it. */
-  #missing({ stored, isLeader }: SettingsReplica): SharedValues | null {
+  /**
+   * Returns the settings that this node must copy from its file to the log, or null. The first leader copies
+   * all of them. A new node copies its own URL, if the cluster has none for it.
+   */
+  #valuesToCopy({ stored, isLeader }: SettingsReplica): SharedValues | null {
     const { node, file } = this.#parts;
     if (stored?.has(MOVED_FROM) === false)
       return isLeader ? { ...sharedIn(file.written), [MOVED_FROM]: node } : null;
@@ -151,8 +156,9 @@ export class SharedSettings {
     const values = Object.entries(missing).map(([name, value]) => ({ name, value: JSON.stringify(value) }));
     this.#copyAtMs = Infinity;
     operate(node, { kind: 'settings', values }, (outcome, result) => {
+      // `ordered` is the result kind of a successful operator command.
       const isRefused = outcome === 'done' && result?.kind !== 'ordered';
-      this.#copyAtMs = nowMs + (isRefused ? AFTER_REFUSAL_MS : COPY_RETRY_MS);
+      this.#copyAtMs = nowMs + (isRefused ? RETRY_AFTER_REFUSAL_MS : COPY_RETRY_MS);
       if (isRefused && !(MOVED_FROM in missing)) this.#awaitsFirstUse = false;
       else if (isRefused)
         logger.warn(
@@ -163,7 +169,7 @@ export class SharedSettings {
 
   #load(): SharedValues | null {
     try {
-      return validOnly(Saved.parse(JSON.parse(readFileSync(this.#path, 'utf8'))));
+      return validOnly(SavedSettings.parse(JSON.parse(readFileSync(this.#path, 'utf8'))));
     } catch {
       return null;
     }

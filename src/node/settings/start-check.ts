@@ -1,3 +1,8 @@
+/*
+ * Checks whether a node could start with a changed configuration, so that the operator is warned before a
+ * restart.
+ */
+
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { ENDPOINTS } from '../../config/check-cluster.ts';
@@ -33,14 +38,11 @@ export function movedKeyFileError(before: ClusterConfig, next: ClusterConfig): C
     }
   };
   const { secretFile, tls } = next;
-  return (
-    (secretFile && before.secretFile && secretFile !== before.secretFile
-      ? errorOf('secretFile', () => readSecretFile(secretFile))
-      : null) ??
-    (tls && before.tls && (tls.certFile !== before.tls.certFile || tls.keyFile !== before.tls.keyFile)
-      ? errorOf('tls', () => checkCertificate(tls))
-      : null)
-  );
+  const hasSecretMoved = secretFile && before.secretFile && secretFile !== before.secretFile;
+  const secretError = hasSecretMoved ? errorOf('secretFile', () => readSecretFile(secretFile)) : null;
+  const hasTlsMoved =
+    tls && before.tls && (tls.certFile !== before.tls.certFile || tls.keyFile !== before.tls.keyFile);
+  return secretError ?? (hasTlsMoved ? errorOf('tls', () => checkCertificate(tls)) : null);
 }
 
 /** Tests whether the running node could start with `next`, using its own permissions. Resolves with a warning, or null if a restart would work. */
@@ -52,7 +54,8 @@ export async function restartAlarm(
   const addressesIn = ({ nodes }: ClusterConfig): readonly Address[] =>
     ENDPOINTS.flatMap((endpoint) => nodes.find(({ id }) => id === self)?.[endpoint] ?? []);
   const ownPorts = new Set(addressesIn(started).map(({ port }) => port));
-  const [folder, nextFolder] = [nodeDataDir(started, self), nodeDataDir(next, self)];
+  const folder = nodeDataDir(started, self);
+  const nextFolder = nodeDataDir(next, self);
   if (nextFolder !== folder && !existsSync(nextFolder))
     return `${DO_NOT_RESTART}: dataDir changed, so it would not find its data. Correct dataDir, or stop the node and move ${folder} to ${nextFolder}`;
   try {
