@@ -146,6 +146,7 @@ export interface StreamMeters {
 /** The median and maximum of a duration, in milliseconds. */
 export interface Spread {
   readonly median: number;
+  /** The maximum. */
   readonly most: number;
 }
 
@@ -226,7 +227,7 @@ export function assessCopies(holders: readonly FileHolder[]): Copies {
   return { spare: Math.max(0, reports.length - lacking.length - 1), lacking, lost };
 }
 
-/** `n1 still lacks 1,203 files, n2 still lacks 12 files` */
+/** Formats the nodes that lack files, as in `n1 still lacks 1,203 files, n2 still lacks 12 files`. */
 export const lackingText = ({ lacking }: Copies): string =>
   lacking
     .map(
@@ -235,7 +236,7 @@ export const lackingText = ({ lacking }: Copies): string =>
     )
     .join(', ');
 
-/** `1,203 files` */
+/** Formats a number of files, as in `1,203 files`. */
 export const filesText = (count: number): string =>
   count === 1 ? '1 file' : `${count.toLocaleString('en')} files`;
 

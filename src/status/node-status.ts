@@ -136,7 +136,7 @@ export interface KeysStatus {
   readonly file: string;
   /** The number of accepted secrets, more than one during a rotation. */
   readonly secrets: number;
-  /** Whether other nodes may still connect without a secret. */
+  /** Whether other nodes may still connect without a secret. `taken` means accepted. */
   readonly plainPeers: 'taken' | 'refused';
 }
 
@@ -149,8 +149,11 @@ interface SnapshotStatus {
 }
 
 interface VersionStatus {
+  /** The data format that the cluster writes. */
   readonly writes: number;
+  /** The version of the chat's rules that the cluster uses. */
   readonly behaviour: number;
+  /** The newest data format that this node's release can read. */
   readonly highestReadable: number;
 }
 

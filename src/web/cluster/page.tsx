@@ -30,7 +30,7 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
   const { view, verdict, ledAtMs, nowMs, guide } = usePageState(store);
   const buttons = useButtons();
   const [replay, setReplay] = useState<Replay | null>(null);
-  const playing = replay === null || isOver(replay, nowMs) ? null : replay;
+  const activeReplay = replay === null || isOver(replay, nowMs) ? null : replay;
   const live = liveScene(view, nowMs);
   const ids = view.nodes.map(({ id }) => id);
   const hasButtons = buttons !== null && buttons !== 'link-was-used';
@@ -49,22 +49,24 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
       <div class="top">
         <section class="card picture" aria-label="The nodes">
           <Diagram
-            nodes={playing === null ? live : replayScene(playing, ids, nowMs)}
-            flightsAt={(ms) => (playing === null ? store.flights.activeAt(ms) : replayFlights(playing, ms))}
+            nodes={activeReplay === null ? live : replayScene(activeReplay, ids, nowMs)}
+            flightsAt={(ms) =>
+              activeReplay === null ? store.flights.activeAt(ms) : replayFlights(activeReplay, ms)
+            }
           />
-          {playing === null ? (
+          {activeReplay === null ? (
             <Legend />
           ) : (
             <p class="caption">
-              <strong>{Math.round(slowdownOf(playing.failover))} times slower:</strong>{' '}
-              {captionOf(playing, nowMs)}
+              <strong>{Math.round(slowdownOf(activeReplay.failover))} times slower:</strong>{' '}
+              {captionOf(activeReplay, nowMs)}
             </p>
           )}
         </section>
         <div class="beside">
           <Failovers
             failovers={failoversIn(view.events)}
-            playing={playing?.failover.term ?? null}
+            playing={activeReplay?.failover.term ?? null}
             outage={outageMs > MIN_OUTAGE_MS ? <OutageCard verdict={verdict} forMs={outageMs} /> : null}
             stepsUrl={hasButtons ? buttons.replay : null}
             onReplay={(failover) => setReplay(failover === null ? null : { failover, startedAtMs: nowMs })}
@@ -139,14 +141,15 @@ function useButtons(): ButtonsState {
 const root = document.getElementById('page');
 if (root !== null) {
   const store = new Store();
-  readFeeds((message) => store.receive(message));
+  readAllStreams((message) => store.receive(message));
   render(<ClusterPage store={store} />, root);
 }
 
 /** Shows the cluster's health as an icon, a colour and a sentence. Screen readers announce changes, but not the running clock. */
 function VerdictLine({ verdict }: { readonly verdict: Verdict }): JSX.Element {
   const { kind, text, spare } = verdict;
-  const tone = kind === 'no-quorum' ? 'bad' : kind === 'led' && spare > 0 ? 'good' : 'warn';
+  const toneWithQuorum = kind === 'led' && spare > 0 ? 'good' : 'warn';
+  const tone = kind === 'no-quorum' ? 'bad' : toneWithQuorum;
   return (
     <header class="verdict">
       <svg class={tone} viewBox="0 0 24 24" aria-hidden="true">
@@ -170,31 +173,32 @@ type MessageHandler = (message: PageMessage) => void;
  * Reads the event streams of all nodes while the page is open. It starts with the node that served the page, whose stream lists the others. `conclave
  * up` merges the streams of all nodes into one.
  */
-function readFeeds(onMessage: MessageHandler): void {
-  // The streams of the other nodes are `unknown` at first. Then they are `read` directly, or `passed on` in the merged stream of `conclave up`.
-  let others: 'unknown' | 'read' | 'passed on' = 'unknown';
+function readAllStreams(onMessage: MessageHandler): void {
+  // The streams of the other nodes are `unknown` at first. Then they are `read` directly, or `passed on` in
+  // the merged stream of `conclave up`.
+  let otherStreams: 'unknown' | 'read' | 'passed on' = 'unknown';
   const followed = new Set<string>();
   const readOthers = (): void => {
-    others = 'read';
+    otherStreams = 'read';
     for (const { id, url } of siteNodes()) {
       if (followed.has(id) || url === location.origin) continue;
       followed.add(id);
-      follow(`${url}/events`, [id], onOtherMessage, () => undefined);
+      readStream(`${url}/events`, [id], onOtherMessage, () => undefined);
     }
   };
   const onOtherMessage = (message: PageMessage): void => {
     const hasNewMember = message.kind === 'about' && message.members.some(({ id }) => !followed.has(id));
-    if (hasNewMember && others === 'read') void refreshNodes().then(readOthers);
+    if (hasNewMember && otherStreams === 'read') void refreshNodes().then(readOthers);
     onMessage(message);
   };
   const onFirstMessage = (message: PageMessage): void => {
-    if (message.kind === 'controls') others = 'passed on';
-    if (message.kind === 'about' && others !== 'passed on') followed.add(message.node);
-    if (message.kind === 'about' && others === 'unknown') readOthers();
+    if (message.kind === 'controls') otherStreams = 'passed on';
+    if (message.kind === 'about' && otherStreams !== 'passed on') followed.add(message.node);
+    if (message.kind === 'about' && otherStreams === 'unknown') readOthers();
     onOtherMessage(message);
   };
-  follow(`${location.origin}/events`, [], onFirstMessage, () => {
-    if (others === 'unknown') readOthers();
+  readStream(`${location.origin}/events`, [], onFirstMessage, () => {
+    if (otherStreams === 'unknown') readOthers();
   });
 }
 
@@ -203,7 +207,7 @@ function readFeeds(onMessage: MessageHandler): void {
  * page would hold one. Falls back to server-sent events for older nodes and for proxies.
  * @param nodes the nodes that this stream is already known to cover.
  */
-function follow(
+function readStream(
   url: string,
   nodes: Iterable<string>,
   onMessage: MessageHandler,
@@ -224,7 +228,7 @@ function follow(
     for (const node of coveredNodes) onMessage({ kind: 'link', node, state: 'closed' });
     onBroken();
     const next = transport === 'socket' && !hasReceived ? 'events' : 'socket';
-    setTimeout(() => follow(url, coveredNodes, onMessage, onBroken, next), RETRY_AFTER_MS);
+    setTimeout(() => readStream(url, coveredNodes, onMessage, onBroken, next), RETRY_AFTER_MS);
   };
   source.addEventListener(transport === 'socket' ? 'close' : 'error', end, { once: true });
 }

@@ -20,7 +20,7 @@ export interface PageState {
   readonly guide: GuideStage;
 }
 
-const SHOW_EVERY_MS = 100;
+const RENDER_EVERY_MS = 100;
 /** If a frame is late by this much, the browser was busy, or had suspended a hidden page. */
 const BUSY_MS = 400;
 
@@ -29,8 +29,8 @@ export class Store {
   readonly flights = new Flights();
   readonly history = new History();
   #view = EMPTY_VIEW;
-  #ledAtMs: number | null = null;
-  #shownAtMs = 0;
+  #lastLeaderAtMs: number | null = null;
+  #renderedAtMs = 0;
   #guide: GuideStage = 'kill';
 
   receive(message: PageMessage): void {
@@ -43,12 +43,12 @@ export class Store {
   /** Updates the verdict and the tutorial step, and returns the state to render. */
   update(): PageState {
     const nowMs = pageNowMs();
-    if (nowMs - this.#shownAtMs > BUSY_MS) this.#view = { ...this.#view, awakeSinceMs: nowMs };
-    this.#shownAtMs = nowMs;
-    const verdict = summarizeHealth(this.#view, this.#ledAtMs, nowMs);
-    if (verdict.kind === 'led') this.#ledAtMs = nowMs;
+    if (nowMs - this.#renderedAtMs > BUSY_MS) this.#view = { ...this.#view, awakeSinceMs: nowMs };
+    this.#renderedAtMs = nowMs;
+    const verdict = summarizeHealth(this.#view, this.#lastLeaderAtMs, nowMs);
+    if (verdict.kind === 'led') this.#lastLeaderAtMs = nowMs;
     this.#guide = stageAfter(this.#guide, this.#view, verdict);
-    return { view: this.#view, verdict, ledAtMs: this.#ledAtMs, nowMs, guide: this.#guide };
+    return { view: this.#view, verdict, ledAtMs: this.#lastLeaderAtMs, nowMs, guide: this.#guide };
   }
 }
 
@@ -58,7 +58,7 @@ export const pageNowMs = (): number => performance.timeOrigin + performance.now(
 export function usePageState(store: Store): PageState {
   const [shown, setShown] = useState(() => store.update());
   useEffect(() => {
-    const timer = setInterval(() => setShown(store.update()), SHOW_EVERY_MS);
+    const timer = setInterval(() => setShown(store.update()), RENDER_EVERY_MS);
     return () => clearInterval(timer);
   }, [store]);
   return shown;
@@ -66,7 +66,7 @@ export function usePageState(store: Store): PageState {
 
 /** The time span of one point in a chart. Short enough to show a failover, which takes less than a second. */
 const STEP_MS = 500;
-const POINTS = 600;
+const MAX_POINTS = 600;
 
 /** The data of the charts. Each array has one value per element of `seconds`, or null for a gap. */
 export interface Columns {
@@ -123,7 +123,7 @@ export class History {
   /** Returns the chart data up to now. Periods without a leader are gaps. */
   columns(nowMs: number): Columns {
     const last = Math.floor(nowMs / STEP_MS) - 1;
-    const first = Math.max(last - POINTS + 1, this.#points[0]?.step ?? last);
+    const first = Math.max(last - MAX_POINTS + 1, this.#points[0]?.step ?? last);
     const byStep = new Map(this.#points.map((point) => [point.step, point]));
     const steps = Array.from({ length: Math.max(0, last - first + 1) }, (_, index) => first + index);
     const column = (value: (point: Point) => number | null): readonly (number | null)[] =>
@@ -159,7 +159,7 @@ export class History {
       syncMs: new Map(),
     };
     this.#points.push(point);
-    if (this.#points.length > POINTS) this.#points.shift();
+    if (this.#points.length > MAX_POINTS) this.#points.shift();
     return point;
   }
 }

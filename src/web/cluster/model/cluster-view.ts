@@ -1,3 +1,8 @@
+/*
+ * The cluster page's model. It folds the nodes' event streams into one view, and derives from it the state of
+ * each node and the animated messages of the diagram.
+ */
+
 import type {
   NodeInfoMessage,
   ControlledNode,
@@ -58,14 +63,14 @@ const MAX_EVENTS = 2_000;
 export function applyMessage(view: ClusterView, message: PageMessage, nowMs: number): ClusterView {
   switch (message.kind) {
     case 'about':
-      return applyAbout(view, message, nowMs);
+      return applyNodeInfo(view, message, nowMs);
     case 'sample':
       return updateNode(view, message.node, (node) => ({
         ...node,
         link: 'open',
         heardAtMs: nowMs,
         sample: message,
-        clock: clockFrom(node.clock, message.atMs, nowMs),
+        clock: updateClock(node.clock, message.atMs, nowMs),
       }));
     case 'happened':
       return { ...view, events: withEvent(view, message) };
@@ -82,7 +87,7 @@ export function applyMessage(view: ClusterView, message: PageMessage, nowMs: num
 }
 
 /** Updates the list of nodes from the message: adds new members and removes former ones. */
-function applyAbout(view: ClusterView, about: NodeInfoMessage, nowMs: number): ClusterView {
+function applyNodeInfo(view: ClusterView, about: NodeInfoMessage, nowMs: number): ClusterView {
   const known = new Map(view.nodes.map((node) => [node.id, node]));
   const nodes = about.members.map(({ id, role }): NodeView => {
     const node = known.get(id) ?? newNode(id);
@@ -94,7 +99,7 @@ function applyAbout(view: ClusterView, about: NodeInfoMessage, nowMs: number): C
     heardAtMs: nowMs,
     about,
     // The clock estimate is reset when the process restarts.
-    clock: clockFrom(node.about?.pid === about.pid ? node.clock : UNKNOWN_CLOCK, about.atMs, nowMs),
+    clock: updateClock(node.about?.pid === about.pid ? node.clock : UNKNOWN_CLOCK, about.atMs, nowMs),
   }));
 }
 
@@ -118,9 +123,9 @@ const ensureNode = (view: ClusterView, id: string): ClusterView =>
     : { ...view, nodes: sorted([...view.nodes, newNode(id)]) };
 
 /** Updates one node. Unknown IDs are ignored, because a removed node may continue to send. */
-const updateNode = (view: ClusterView, id: string, changed: (node: NodeView) => NodeView): ClusterView => ({
+const updateNode = (view: ClusterView, id: string, update: (node: NodeView) => NodeView): ClusterView => ({
   ...view,
-  nodes: view.nodes.map((node) => (node.id === id ? changed(node) : node)),
+  nodes: view.nodes.map((node) => (node.id === id ? update(node) : node)),
 });
 
 /** Inserts an event in time order. Duplicates are skipped, because a reopened stream repeats earlier events. */
@@ -153,7 +158,7 @@ const UNKNOWN_CLOCK: Clock = null;
 const MIN_CLOCK_OFFSET_MS = 500;
 
 /** Updates the estimate of a node's clock offset. It keeps the smallest difference seen, which includes the least network delay. */
-function clockFrom(before: Clock, sentAtMs: number, heardAtMs: number): Clock {
+function updateClock(before: Clock, sentAtMs: number, heardAtMs: number): Clock {
   const behindMs = heardAtMs - sentAtMs;
   return { behindMs: before === null ? behindMs : Math.min(before.behindMs, behindMs) };
 }
@@ -197,9 +202,9 @@ export function liveScene(view: ClusterView, nowMs: number): readonly DiagramNod
   return view.nodes.map((node) => {
     const { id, sample } = node;
     const presence = presenceOf(view, node, nowMs);
-    const runs = presence === 'up' || presence === 'cut-off';
+    const isRunning = presence === 'up' || presence === 'cut-off';
     const timer =
-      runs && sample !== null && sample.timer !== null && sample.role !== 'leader'
+      isRunning && sample !== null && sample.timer !== null && sample.role !== 'leader'
         ? Math.min(1, sample.timer.elapsedMs / sample.timer.timeoutMs)
         : null;
     return { id, presence, role: sample?.role ?? 'starting', term: sample?.term ?? 0, timer };
@@ -277,7 +282,7 @@ export const VOTE_SHAPE: Readonly<Record<VoteMessage, FlightShape>> = {
 /** The messages that are being animated. They are a sample, because there may be thousands a second. */
 export class Flights {
   #flights: readonly Flight[] = [];
-  readonly #lastMs = new Map<string, number>();
+  readonly #lastStartMs = new Map<string, number>();
   #count = 0;
 
   /** Starts animations for the Raft messages that a node reports. */
@@ -285,12 +290,12 @@ export class Flights {
     if (message.kind === 'sample')
       for (const { to, what, entries } of message.sent) {
         const shape = what === 'append' && entries === 0 ? 'heartbeat' : TRAFFIC_SHAPE[what];
-        this.#send({ from: message.node, to, shape, count: entries }, nowMs, FLIGHT_MS);
+        this.#start({ from: message.node, to, shape, count: entries }, nowMs, FLIGHT_MS);
       }
     // Skips votes older than a second, which were sent before the page was loaded.
     else if (message.kind === 'happened' && message.what.kind === 'vote' && nowMs - message.atMs < 1_000) {
       const { to, what } = message.what;
-      this.#send({ from: message.node, to, shape: VOTE_SHAPE[what], count: 0 }, nowMs, VOTE_FLIGHT_MS);
+      this.#start({ from: message.node, to, shape: VOTE_SHAPE[what], count: 0 }, nowMs, VOTE_FLIGHT_MS);
     }
   }
 
@@ -300,10 +305,10 @@ export class Flights {
     return this.#flights;
   }
 
-  #send(flight: Pick<Flight, 'from' | 'to' | 'shape' | 'count'>, nowMs: number, durationMs: number): void {
+  #start(flight: Pick<Flight, 'from' | 'to' | 'shape' | 'count'>, nowMs: number, durationMs: number): void {
     const kind = `${flight.from} ${flight.to} ${flight.shape}`;
-    if (nowMs - (this.#lastMs.get(kind) ?? 0) < MIN_INTERVAL_MS[flight.shape]) return;
-    this.#lastMs.set(kind, nowMs);
+    if (nowMs - (this.#lastStartMs.get(kind) ?? 0) < MIN_INTERVAL_MS[flight.shape]) return;
+    this.#lastStartMs.set(kind, nowMs);
     this.#count += 1;
     const added = { ...flight, key: `${this.#count}`, startMs: nowMs, endMs: nowMs + durationMs };
     this.#flights = [...this.#flights, added];

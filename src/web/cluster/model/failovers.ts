@@ -40,34 +40,34 @@ const MAX_CONTACT_SPREAD_MS = 3_000;
 const AFTERMATH_MS = 100;
 
 type RoleChange = ClusterEvent & { readonly what: Extract<ClusterEvent['what'], { kind: 'role' }> };
-const isRole = (event: ClusterEvent): event is RoleChange => event.what.kind === 'role';
+const isRoleChange = (event: ClusterEvent): event is RoleChange => event.what.kind === 'role';
 
 /** Every election that was won, the oldest first. Pure. */
-function electionsIn(events: readonly ClusterEvent[]): readonly RoleChange[] {
-  const won = events.filter(isRole).filter(({ what }) => what.role === 'leader');
+function electionsWon(events: readonly ClusterEvent[]): readonly RoleChange[] {
+  const won = events.filter(isRoleChange).filter(({ what }) => what.role === 'leader');
   return won.filter(({ what }, index) => won.findIndex((other) => other.what.term === what.term) === index);
 }
 
 /** Returns the leader changes that the page has seen from their start, oldest first. Pure. */
 export function failoversIn(events: readonly ClusterEvent[]): readonly Failover[] {
-  const elections = electionsIn(events);
-  return elections.slice(1).map((won, index) => failoverTo(won, elections[index] ?? won, events));
+  const elections = electionsWon(events);
+  return elections.slice(1).map((won, index) => buildFailover(won, elections[index] ?? won, events));
 }
 
 /** Reconstructs a failover from the events between two elections that were won. */
-function failoverTo(
+function buildFailover(
   newElection: RoleChange,
   oldElection: RoleChange,
   events: readonly ClusterEvent[],
 ): Failover {
   const { term } = newElection.what;
   const between = events.filter(({ atMs }) => atMs > oldElection.atMs && atMs <= newElection.atMs);
-  const roles = between.filter(isRole);
+  const roles = between.filter(isRoleChange);
   // The new leader's role changes since it last followed the old one.
-  const followed = roles.findLastIndex(
+  const lastFollowedIndex = roles.findLastIndex(
     ({ node, what }) => node === newElection.node && what.leader === oldElection.node,
   );
-  const ownChanges = roles.slice(followed + 1).filter(({ node }) => node === newElection.node);
+  const ownChanges = roles.slice(lastFollowedIndex + 1).filter(({ node }) => node === newElection.node);
   // When the first node stopped following the old leader.
   const leaderLostMs = leaderLostAt(roles, oldElection.node) ?? ownChanges[0]?.atMs ?? newElection.atMs;
   // The times at which the other nodes last received a message from the old leader.
@@ -77,16 +77,15 @@ function failoverTo(
       : [],
   );
   // The first broken connection to the old leader, if any.
-  const broken = between.find(
-    ({ node, what, atMs }) =>
-      // If the old leader was re-elected, look for its own lost connections.
-      (oldElection.node === newElection.node
-        ? node === oldElection.node
-        : node !== oldElection.node && what.kind === 'peer' && what.peer === oldElection.node) &&
-      what.kind === 'peer' &&
-      what.what === 'disconnected' &&
-      atMs >= leaderLostMs - MAX_CONTACT_SPREAD_MS,
-  );
+  const broken = between.find(({ node, what, atMs }) => {
+    if (what.kind !== 'peer' || what.what !== 'disconnected') return false;
+    if (atMs < leaderLostMs - MAX_CONTACT_SPREAD_MS) return false;
+    // If the old leader was re-elected, look for its own lost connections.
+    if (oldElection.node === newElection.node) return node === oldElection.node;
+    return node !== oldElection.node && what.peer === oldElection.node;
+  });
+  const startWithoutContact = broken === undefined ? 'first-doubt' : 'broken-connection';
+  const unplannedCause = broken === undefined ? 'silent' : 'died';
   const lastHeardMs = contactTimes.length > 0 ? Math.max(...contactTimes) : (broken?.atMs ?? leaderLostMs);
   const firstCommit = events.find(({ what }) => what.kind === 'first-commit' && what.term === term);
   const endMs = (firstCommit ?? newElection).atMs + AFTERMATH_MS;
@@ -96,10 +95,9 @@ function failoverTo(
     leader: newElection.node,
     term,
     lastHeardMs: Math.min(lastHeardMs, leaderLostMs),
-    startsWith:
-      contactTimes.length > 0 ? 'last-message' : broken === undefined ? 'first-doubt' : 'broken-connection',
+    startsWith: contactTimes.length > 0 ? 'last-message' : startWithoutContact,
     recoveredMs: firstCommit?.atMs ?? null,
-    cause: isPlanned ? 'planned' : broken === undefined ? 'silent' : 'died',
+    cause: isPlanned ? 'planned' : unplannedCause,
     events: events.filter(({ atMs }) => atMs >= lastHeardMs && atMs <= endMs),
   };
 }
@@ -112,9 +110,9 @@ function leaderLostAt(roles: readonly RoleChange[], old: string): number | undef
   const nodes = new Set(roles.map(({ node }) => node).filter((node) => node !== old));
   const lostTimes = [...nodes].flatMap((node) => {
     const own = roles.filter((event) => event.node === node);
-    const followed = own.findLastIndex(({ what }) => what.leader === old);
-    const next = own[followed + 1];
-    return followed === -1 || next?.pid !== own[followed]?.pid ? [] : [next?.atMs ?? 0];
+    const lastFollowedIndex = own.findLastIndex(({ what }) => what.leader === old);
+    const next = own[lastFollowedIndex + 1];
+    return lastFollowedIndex === -1 || next?.pid !== own[lastFollowedIndex]?.pid ? [] : [next?.atMs ?? 0];
   });
   const lastMs = Math.max(...lostTimes);
   return lostTimes.length === 0
@@ -125,7 +123,7 @@ function leaderLostAt(roles: readonly RoleChange[], old: string): number | undef
 /** Returns the period of each leader. Pure. */
 export function leaderTermsIn(events: readonly ClusterEvent[]): readonly LeaderTerm[] {
   const failovers = failoversIn(events);
-  return electionsIn(events).map(({ node, what, atMs }, index) => ({
+  return electionsWon(events).map(({ node, what, atMs }, index) => ({
     leader: node,
     term: what.term,
     fromMs: atMs,
@@ -146,23 +144,19 @@ interface Step {
 /** The steps from one leader to the next, without failed attempts. Pure. */
 export function stepsOf(failover: Failover): readonly Step[] {
   const { old, lastHeardMs, startsWith, recoveredMs, events } = failover;
-  const beginning: Step = {
-    afterMs: 0,
-    node: old.leader,
-    text:
-      startsWith === 'last-message'
-        ? `${old.leader}, the leader of term ${old.term}, sends its last message`
-        : startsWith === 'broken-connection'
-          ? `the connections to ${old.leader}, the leader of term ${old.term}, break`
-          : `${old.leader} leads term ${old.term}`,
-    source: '§5.2',
-  };
+  const text = {
+    'last-message': `${old.leader}, the leader of term ${old.term}, sends its last message`,
+    'broken-connection': `the connections to ${old.leader}, the leader of term ${old.term}, break`,
+    'first-doubt': `${old.leader} leads term ${old.term}`,
+  }[startsWith];
+  const beginning: Step = { afterMs: 0, node: old.leader, text, source: '§5.2' };
   const seen = new Set<string>();
   const steps = events.flatMap((event) => {
-    const words = recoveredMs !== null && event.atMs > recoveredMs ? null : describeEvent(event, failover);
-    if (words === null || seen.has(words.text)) return [];
-    seen.add(words.text);
-    return [{ afterMs: Math.max(0, event.atMs - lastHeardMs), node: event.node, ...words }];
+    const description =
+      recoveredMs !== null && event.atMs > recoveredMs ? null : describeEvent(event, failover);
+    if (description === null || seen.has(description.text)) return [];
+    seen.add(description.text);
+    return [{ afterMs: Math.max(0, event.atMs - lastHeardMs), node: event.node, ...description }];
   });
   return [beginning, ...steps];
 }
@@ -213,8 +207,8 @@ function describeEvent(
 
 /** The duration of a replay. The real failover takes a fraction of a second. */
 const REPLAY_MS = 9_000;
-const BEFORE_MS = 800;
-const AFTER_MS = 1_500;
+const LEAD_IN_MS = 800;
+const LEAD_OUT_MS = 1_500;
 const FLIGHT_MS = 900;
 
 /** A slow-motion replay of a failover. */
@@ -232,24 +226,25 @@ export const slowdownOf = (failover: Failover): number => REPLAY_MS / durationOf
 
 /** Converts an event's time to the time at which the replay shows it. */
 function replayTimeOf({ failover, startedAtMs }: Replay, atMs: number): number {
-  return startedAtMs + BEFORE_MS + (atMs - failover.lastHeardMs) * slowdownOf(failover);
+  return startedAtMs + LEAD_IN_MS + (atMs - failover.lastHeardMs) * slowdownOf(failover);
 }
 
 export const isOver = ({ startedAtMs }: Replay, nowMs: number): boolean =>
-  nowMs > startedAtMs + BEFORE_MS + REPLAY_MS + AFTER_MS;
+  nowMs > startedAtMs + LEAD_IN_MS + REPLAY_MS + LEAD_OUT_MS;
 
 /** Returns the state of each node at a moment of the replay. Pure. */
 export function replayScene(replay: Replay, nodes: readonly string[], nowMs: number): readonly DiagramNode[] {
   const { old, events, cause, term } = replay.failover;
   const happened = events.filter(({ atMs }) => replayTimeOf(replay, atMs) <= nowMs);
-  const isLost = nowMs >= replay.startedAtMs + BEFORE_MS && cause !== 'planned';
+  const isLost = nowMs >= replay.startedAtMs + LEAD_IN_MS && cause !== 'planned';
+  const lostPresence = cause === 'died' ? 'down' : 'silent';
   return nodes.map((id): DiagramNode => {
     const role = happened
       .filter(({ node }) => node === id)
       .flatMap(({ what }) => (what.kind === 'role' ? [what] : []))
       .at(-1);
     const before = id === old.leader ? 'leader' : 'follower';
-    const presence = id === old.leader && isLost ? (cause === 'died' ? 'down' : 'silent') : 'up';
+    const presence = id === old.leader && isLost ? lostPresence : 'up';
     return {
       id,
       presence,

@@ -17,9 +17,9 @@ const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1;
 
 /**
  * Summarizes the cluster's health.
- * @param ledAtMs when there last was a leader; null if the page has seen none.
+ * @param lastLeaderAtMs when there last was a leader; null if the page has seen none.
  */
-export function summarizeHealth(view: ClusterView, ledAtMs: number | null, nowMs: number): Verdict {
+export function summarizeHealth(view: ClusterView, lastLeaderAtMs: number | null, nowMs: number): Verdict {
   const voters = view.nodes.filter(({ member }) => member === 'voter');
   const up = voters.filter((node) => presenceOf(view, node, nowMs) === 'up');
   const term = Math.max(0, ...up.map(({ sample }) => sample?.term ?? 0));
@@ -46,19 +46,19 @@ export function summarizeHealth(view: ClusterView, ledAtMs: number | null, nowMs
     const text = `leader ${leader.id}, term ${leader.sample.term}, ${loss}${reason}`;
     return { kind: 'led', text, leader: leader.id, term: leader.sample.term, spare };
   }
-  const forMs = ledAtMs === null ? null : nowMs - ledAtMs;
+  const outageMs = lastLeaderAtMs === null ? null : nowMs - lastLeaderAtMs;
   if (up.length < quorum) {
-    const unheard = uncertaintyReason(view, voters, { missing: quorum - up.length, nowMs });
-    if (unheard !== null) return leaderless('unheard', unheard);
-    const soFar = forMs === null ? '' : ` for ${formatDuration(forMs)}`;
+    const uncertainty = uncertaintyReason(view, voters, { missing: quorum - up.length, nowMs });
+    if (uncertainty !== null) return leaderless('unheard', uncertainty);
+    const durationText = outageMs === null ? '' : ` for ${formatDuration(outageMs)}`;
     return leaderless(
       'no-quorum',
-      `no majority${soFar}: ${up.length} of ${voters.length} nodes up, need ${quorum}`,
+      `no majority${durationText}: ${up.length} of ${voters.length} nodes up, need ${quorum}`,
     );
   }
   if (up.some(({ sample }) => sample?.role === 'starting'))
     return leaderless('starting', 'the cluster is starting');
-  return leaderless('electing', forMs === null ? 'electing' : `electing, ${formatDuration(forMs)}`);
+  return leaderless('electing', outageMs === null ? 'electing' : `electing, ${formatDuration(outageMs)}`);
 }
 
 /** Returns the verdict's text without its duration, so that screen readers do not announce every tick. */
@@ -86,12 +86,12 @@ function uncertaintyReason(
   const silent = votersWith('silent');
   if (silent.length >= missing) {
     const sinceMs = nowMs - Math.max(...silent.map(({ heardAtMs }) => heardAtMs ?? 0));
-    const who = silent.length === voters.length ? 'any node' : silent.map(({ id }) => id).join(' and ');
-    return `no response from ${who} for ${formatDuration(sinceMs)}. Is this machine busy?`;
+    const names = silent.length === voters.length ? 'any node' : silent.map(({ id }) => id).join(' and ');
+    return `no response from ${names} for ${formatDuration(sinceMs)}. Is this machine busy?`;
   }
   // If `conclave up` reports stopped processes, the outage is real and not a problem of the browser.
-  const isKnown = view.controls?.some(({ state }) => state !== 'running') === true;
-  return votersWith('down').length === voters.length && !isKnown
+  const isRealOutage = view.controls?.some(({ state }) => state !== 'running') === true;
+  return votersWith('down').length === voters.length && !isRealOutage
     ? 'no node can be reached from this browser'
     : null;
 }

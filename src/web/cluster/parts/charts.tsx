@@ -1,3 +1,7 @@
+/*
+ * The cluster page's views of history: the charts, the timeline of leaders, and the ends of the nodes' logs.
+ */
+
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import UPlot from 'uplot';
@@ -109,7 +113,7 @@ function Chart({ title, unit, seconds, lines }: ChartProps): JSX.Element {
                   stroke-dasharray={DASHES[index]?.join(' ')}
                 />
               </svg>
-              {name} <span class="newest">{newestOf(values, unit)}</span>
+              {name} <span class="newest">{newestValueText(values, unit)}</span>
             </li>
           ))}
         </ul>
@@ -121,19 +125,21 @@ function Chart({ title, unit, seconds, lines }: ChartProps): JSX.Element {
 
 /** Returns the indexes of values without a neighbour, which a line would not show. */
 function isolatedIndexes(values: ArrayLike<number | null | undefined>): number[] {
-  return Array.from(values).flatMap((value, at) =>
-    typeof value === 'number' && typeof values[at - 1] !== 'number' && typeof values[at + 1] !== 'number'
-      ? [at]
+  return Array.from(values).flatMap((value, index) =>
+    typeof value === 'number' &&
+    typeof values[index - 1] !== 'number' &&
+    typeof values[index + 1] !== 'number'
+      ? [index]
       : [],
   );
 }
 
-function newestOf(values: readonly (number | null)[], unit: string): string {
+function newestValueText(values: readonly (number | null)[], unit: string): string {
   const newest = values.findLast((value) => value !== null);
-  return newest === undefined || newest === null ? '–' : `${round(newest)}${unit}`;
+  return newest === undefined || newest === null ? '–' : `${formatValue(newest)}${unit}`;
 }
 
-const round = (value: number): string =>
+const formatValue = (value: number): string =>
   value >= 10 || Number.isInteger(value) ? Math.round(value).toLocaleString('en') : value.toFixed(1);
 
 function optionsFor(element: HTMLElement, names: readonly string[]): UPlot.Options {
@@ -152,7 +158,7 @@ function optionsFor(element: HTMLElement, names: readonly string[]): UPlot.Optio
     cursor: { show: false },
     scales: {
       x: { range: (_plot, first, last) => [last - spanFor(last - first).seconds, last] },
-      y: { range: (_plot, _least, most) => [0, Math.max(1, (most ?? 0) * 1.1)] },
+      y: { range: (_plot, _min, max) => [0, Math.max(1, (max ?? 0) * 1.1)] },
     },
     axes: [
       {
@@ -163,7 +169,7 @@ function optionsFor(element: HTMLElement, names: readonly string[]): UPlot.Optio
         values: (plot, splits) =>
           splits.map((at) => tickLabel(Math.round((plot.scales['x']?.max ?? at) - at))),
       },
-      { ...axis, size: 46, space: 32, values: (_plot, values) => values.map(round) },
+      { ...axis, size: 46, space: 32, values: (_plot, values) => values.map(formatValue) },
     ],
     series: [
       {},
@@ -266,7 +272,8 @@ function Lane({ name, kind, bars, nowMs, spanMs }: LaneProps): JSX.Element {
         {bars
           .filter(({ toMs }) => nowMs - toMs < spanMs)
           .map(({ fromMs, toMs, label, title }) => {
-            const [from, width] = [fractionAt(fromMs), fractionAt(toMs) - fractionAt(fromMs)];
+            const from = fractionAt(fromMs);
+            const width = fractionAt(toMs) - from;
             return (
               <span
                 key={fromMs}
@@ -283,13 +290,13 @@ function Lane({ name, kind, bars, nowMs, spanMs }: LaneProps): JSX.Element {
   );
 }
 
-const SHOWN = 20;
+const SHOWN_ENTRIES = 20;
 const TERM_COLOURS = 6;
 
 /** Shows the tail of each node's log as a row. A column is an index, and a colour is a term. Uncommitted entries have a dashed border. */
 export function LogEnds({ view }: { readonly view: ClusterView }): JSX.Element {
   const last = Math.max(0, ...view.nodes.map(({ sample }) => sample?.lastIndex ?? 0));
-  const first = Math.max(1, last - SHOWN + 1);
+  const first = Math.max(1, last - SHOWN_ENTRIES + 1);
   const indexes = Array.from({ length: last - first + 1 }, (_, index) => first + index);
   return (
     <div class="log-ends" aria-hidden="true">
@@ -342,9 +349,10 @@ const SPANS: readonly Span[] = [
 
 /**
  * Returns the shortest span that covers the data, or else the longest one.
- * @param knownForS the age of the oldest data, in seconds.
+ * @param dataAgeSeconds the age of the oldest data.
  */
-const spanFor = (knownForS: number): Span => SPANS.find(({ seconds }) => knownForS <= seconds) ?? LONGEST;
+const spanFor = (dataAgeSeconds: number): Span =>
+  SPANS.find(({ seconds }) => dataAgeSeconds <= seconds) ?? LONGEST;
 
 /** Formats an axis tick, as in `−30 s` or `−2 min`. */
 const tickLabel = (secondsAgo: number): string =>

@@ -3,7 +3,7 @@ import { stepsOf, type Failover } from '../model/failovers.ts';
 import { formatDuration } from '../model/cluster-view.ts';
 import type { Verdict } from '../model/verdict.ts';
 
-const SHOWN = 8;
+const MAX_SHOWN = 8;
 
 interface FailoversProps {
   /** The failovers, oldest first. */
@@ -21,7 +21,7 @@ interface FailoversProps {
 /** Shows the latest failover in full, and earlier ones in one line each. */
 export function Failovers(props: FailoversProps): JSX.Element {
   const { failovers, playing, outage, stepsUrl, onReplay } = props;
-  const shown = [...failovers].sort((a, b) => b.term - a.term).slice(0, SHOWN);
+  const shown = [...failovers].sort((a, b) => b.term - a.term).slice(0, MAX_SHOWN);
   const last = outage === null ? shown[0] : undefined;
   const earlier = last === undefined ? shown : shown.slice(1);
   return (

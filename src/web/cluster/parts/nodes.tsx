@@ -1,3 +1,8 @@
+/*
+ * The cluster page's details of each node: its card with the buttons of `conclave up`, the same facts as a
+ * table, and a glossary.
+ */
+
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import {
@@ -42,13 +47,13 @@ export function NodeCard({ view, node, state, nowMs, buttons }: NodeCardProps): 
   );
 }
 
-interface Choice {
+interface ButtonSpec {
   readonly action: ControlAction;
   readonly label: string;
   readonly title: string;
 }
 
-const FAULTS: readonly Choice[] = [
+const FAULT_BUTTONS: readonly ButtonSpec[] = [
   { action: 'kill', label: 'Kill', title: 'Kills its process, like kill -9' },
   { action: 'pause', label: 'Pause', title: 'Freezes its process, like kill -STOP' },
   {
@@ -58,8 +63,8 @@ const FAULTS: readonly Choice[] = [
   },
 ];
 
-const CHOICES: Readonly<Record<ProcessState, readonly Choice[]>> = {
-  running: FAULTS,
+const BUTTONS_BY_STATE: Readonly<Record<ProcessState, readonly ButtonSpec[]>> = {
+  running: FAULT_BUTTONS,
   paused: [{ action: 'bring-back', label: 'Resume', title: 'Unfreezes its process, like kill -CONT' }],
   'cut-off': [{ action: 'bring-back', label: 'Reconnect', title: 'Reconnects it to the network' }],
   ended: [
@@ -70,6 +75,8 @@ const CHOICES: Readonly<Record<ProcessState, readonly Choice[]>> = {
     },
   ],
 };
+
+const BUTTON_CLASSES: Partial<Record<ControlAction, string>> = { 'bring-back': 'primary', kill: 'danger' };
 
 interface NodeButtonsProps {
   readonly node: NodeView;
@@ -86,11 +93,11 @@ function NodeButtons({ node, controlled, buttons }: NodeButtonsProps): JSX.Eleme
   const press = (action: ControlAction): void => void buttons.press(node.id, action).then(setProblem);
   return (
     <div class="buttons" role="group" aria-label={`Stop or restart ${node.id}`}>
-      {CHOICES[controlled.state].map(({ action, label, title }) => (
+      {BUTTONS_BY_STATE[controlled.state].map(({ action, label, title }) => (
         <button
           key={action}
           type="button"
-          class={`button ${action === 'bring-back' ? 'primary' : action === 'kill' ? 'danger' : ''}`}
+          class={`button ${BUTTON_CLASSES[action] ?? ''}`}
           title={title}
           aria-label={`${label}: ${node.id}`}
           onClick={() => press(action)}
@@ -115,7 +122,7 @@ export interface Buttons {
   press(node: string, action: ControlAction): Promise<string | null>;
 }
 
-const KEY = 'conclave-session';
+const SESSION_STORAGE_KEY = 'conclave-session';
 
 /** Exchanges the token in the URL for a session that survives a reload. Returns null if this page has no buttons. */
 export async function openButtons(): Promise<Buttons | 'link-was-used' | null> {
@@ -123,9 +130,9 @@ export async function openButtons(): Promise<Buttons | 'link-was-used' | null> {
   if (token !== '') {
     history.replaceState(null, '', location.pathname);
     const response = await post('/session', {}, JSON.stringify({ token }));
-    if (response.ok) sessionStorage.setItem(KEY, await response.text());
+    if (response.ok) sessionStorage.setItem(SESSION_STORAGE_KEY, await response.text());
   }
-  const stored = sessionStorage.getItem(KEY);
+  const stored = sessionStorage.getItem(SESSION_STORAGE_KEY);
   if (stored === null) return token === '' ? null : 'link-was-used';
   const { session, replay } = JSON.parse(stored) as { session: string; replay: string };
   return {
@@ -239,7 +246,7 @@ export function TermsList(): JSX.Element {
     <details class="card">
       <summary>Glossary</summary>
       <dl class="terms">
-        {TERMS.map(([label, meaning]) => (
+        {GLOSSARY.map(([label, meaning]) => (
           <div key={label}>
             <dt>{label}</dt>
             <dd>{meaning}</dd>
@@ -251,7 +258,7 @@ export function TermsList(): JSX.Element {
 }
 
 /** The Raft terms that the page uses, in the order in which a reader meets them. */
-const TERMS: readonly (readonly [word: string, meaning: string])[] = [
+const GLOSSARY: readonly (readonly [word: string, meaning: string])[] = [
   ['Leader', 'The node that accepts new entries and replicates them to the others.'],
   ['Follower', 'A node that replicates the leader’s log and votes.'],
   ['Majority', 'More than half of the voting nodes. An entry is committed once a majority has it on disk.'],
@@ -270,4 +277,4 @@ const TERMS: readonly (readonly [word: string, meaning: string])[] = [
 ];
 
 /** Looks up a term in the glossary. */
-const meaningOf = (label: string): string | undefined => TERMS.find(([one]) => one === label)?.[1];
+const meaningOf = (label: string): string | undefined => GLOSSARY.find(([one]) => one === label)?.[1];

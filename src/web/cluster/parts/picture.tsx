@@ -37,7 +37,8 @@ interface LineProps {
 }
 
 function Line({ one, other, points }: LineProps): JSX.Element {
-  const [from, to] = [points.get(one.id), points.get(other.id)];
+  const from = points.get(one.id);
+  const to = points.get(other.id);
   const isConnected = one.presence === 'up' && other.presence === 'up';
   return <line class={isConnected ? 'whole' : 'broken'} x1={from?.x} y1={from?.y} x2={to?.x} y2={to?.y} />;
 }
@@ -80,7 +81,8 @@ function FlightLayer({ points, nodes, flightsAt }: FlightLayerProps): JSX.Elemen
   return (
     <g class="flights">
       {flightsAt(nowMs).map((flight) => {
-        const [from, to] = [points.get(flight.from), points.get(flight.to)];
+        const from = points.get(flight.from);
+        const to = points.get(flight.to);
         if (from === undefined || to === undefined) return null;
         const fraction = (nowMs - flight.startMs) / (flight.endMs - flight.startMs);
         const isLost = unreachable.has(flight.to) || unreachable.has(flight.from);
@@ -139,7 +141,7 @@ function useFrames(): number | null {
   return nowMs;
 }
 
-const WORDS: readonly (readonly [FlightShape, string])[] = [
+const LEGEND_LABELS: readonly (readonly [FlightShape, string])[] = [
   ['heartbeat', 'heartbeat'],
   ['entries', 'log entries'],
   ['answer', 'answer'],
@@ -152,12 +154,12 @@ const WORDS: readonly (readonly [FlightShape, string])[] = [
 export function Legend(): JSX.Element {
   return (
     <ul class="legend" aria-hidden="true">
-      {WORDS.map(([shape, word]) => (
+      {LEGEND_LABELS.map(([shape, label]) => (
         <li key={shape}>
           <svg viewBox="-10 -10 20 20" class={`flight ${shape}`}>
             <Shape shape={shape} />
           </svg>
-          {word}
+          {label}
         </li>
       ))}
     </ul>
