@@ -4,7 +4,7 @@ import { filesText, assessCopies, lackingText, type Copies } from '../../status/
 import type { NodeStatus } from '../../status/node-status.ts';
 import { membersOf, type NodeAnswer } from '../api/query-node.ts';
 import { historyReport } from './history.ts';
-import { quorumOf } from '../../config/cluster-config.ts';
+import { countSpareNodes, countSpareVotes, findLeader, followersOf, quorumOf } from '../../status/verdict.ts';
 import { LOG_RESERVE_BYTES } from '../../uploads/file-folder.ts';
 import { joinWithAnd } from '../../base/in-words.ts';
 import { compareSecrets, restartHints, secretHints, upgradeHints } from './status-hints.ts';
@@ -164,13 +164,15 @@ export interface Verdict {
 /** Computes the cluster's health from the nodes' status. Pure. */
 export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
-  const leader = leaderOf(up);
+  const leader = findLeader(up);
   const voters = votersAmong(answers);
-  const followers =
-    leader === null ? [] : up.filter((status) => voters.has(status.node) && follows(status, leader));
+  const followers = followersOf(
+    leader,
+    up.filter(({ node }) => voters.has(node)),
+  );
   const writable = followers.filter(({ diskFull, folderGone }) => !diskFull && !folderGone);
   const split = splitClusterAdvice(up);
-  const spareVotes = writable.length - quorumOf(voters.size);
+  const spareVotes = countSpareVotes(writable.length, voters.size);
   const healthy = split === null && leader !== null && spareVotes >= 0;
   const copies = copiesAmong(answers);
   const line =
@@ -181,7 +183,7 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
   return {
     healthy,
     line: healthy ? line : (split ?? rejectedKeyLine(answers) ?? line),
-    spare: healthy ? Math.min(spareVotes, copies.spare ?? spareVotes) : 0,
+    spare: healthy ? countSpareNodes(spareVotes, copies) : 0,
     copies,
     leader: leader?.node ?? null,
     term: leader?.term ?? null,
@@ -235,24 +237,10 @@ export function splitClusterAdvice(up: readonly NodeStatus[]): string | null {
   return `there are ${leaders.size} clusters, led by ${joinWithAnd([...leaders.values()])}. Keep that of ${joinWithAnd(nodesOf(kept))}, and change nothing there. Back up the other (${backups.join('; ')}). Then, on the ${emptied.length === 1 ? 'machine' : 'machines'} of ${joinWithAnd(emptied)}, stop the node, move its data folder away, and start it`;
 }
 
-/** Returns the leader with the highest term. Any other node that claims to lead has not seen that term yet. */
-function leaderOf(up: readonly NodeStatus[]): NodeStatus | null {
-  const leaders = up.filter((status) => status.role === 'leader');
-  return leaders.reduce<NodeStatus | null>(
-    (best, status) => (best === null || status.term > best.term ? status : best),
-    null,
-  );
-}
-
 /** Returns the voters according to the log, or all queried nodes while the members are unknown. */
 function votersAmong(answers: readonly NodeAnswer[]): ReadonlySet<string> {
   const voters = membersOf(answers).filter(({ role }) => role === 'voter');
   return new Set(voters.length > 0 ? voters.map(({ id }) => id) : answers.map(({ node }) => node));
-}
-
-/** Whether a node follows this leader. A recovering node does not count, although it replicates. */
-function follows(status: NodeStatus, leader: NodeStatus): boolean {
-  return status.standing !== 'recovering' && status.term === leader.term && status.leader === leader.node;
 }
 
 /** Checks the copies of uploaded files on all running members, including learners. A node that has lost its folder has no files. */
@@ -269,7 +257,7 @@ function copiesAmong(answers: readonly NodeAnswer[]): Copies {
 
 /** Formats how many more nodes can be lost. File copies count as well as votes, so that an operator does not remove a file's last copy. */
 function toleranceText(spareVotes: number, copies: Copies): string {
-  const spare = Math.min(spareVotes, copies.spare ?? spareVotes);
+  const spare = countSpareNodes(spareVotes, copies);
   const loss =
     spare === 0 ? 'cannot lose another node' : `can lose ${spare} more ${spare === 1 ? 'node' : 'nodes'}`;
   return isLimitedByFileCopies(spareVotes, copies) ? `${loss}: ${lackingText(copies)}` : loss;
@@ -302,7 +290,7 @@ function unwritableReason(
   const full = followers
     .filter(({ diskFull, folderGone }) => diskFull && !folderGone)
     .map((status) => status.node);
-  const spare = followers.length - full.length - gone.length - quorum;
+  const spare = countSpareVotes(followers.length - full.length - gone.length, voterCount);
   if (spare < 0 && gone.length > 0)
     return `leader ${node}, term ${term}, but the data folder of ${joinWithAnd(gone)} is missing, so new messages can be lost`;
   return spare < 0 ? `leader ${node}, term ${term}, read-only: disk full on ${joinWithAnd(full)}` : null;

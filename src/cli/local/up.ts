@@ -13,7 +13,8 @@ import {
 import { onStopSignals, makeTerminalNonBlocking } from '../process-end.ts';
 import { formatLogLine, isRoutine, writeIfRoom } from '../node/node-log.ts';
 import { configToRun, howToStop, preflight, stillRunning, type StartOptions } from '../node/preflight.ts';
-import { quorumOf, type ClusterConfig, type NodeConfig } from '../../config/cluster-config.ts';
+import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
+import { quorumOf } from '../../status/verdict.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import {
   LocalCluster,

@@ -6,7 +6,7 @@ import type { BucketCounts, RaftCounts } from './counts.ts';
 import type { DiskStatus, NodeStatus } from '../../status/node-status.ts';
 import type { IrcCounts } from '../../transport/irc/irc-counts.ts';
 import { processUsage, type DiskWatch, type ProcessUsage } from './process-and-disk.ts';
-import { quorumOf } from '../../config/cluster-config.ts';
+import { quorumOf } from '../../status/verdict.ts';
 import type { MetricsSource } from '../../transport/http/http-server.ts';
 
 /** Renders the current values of these metrics in Prometheus' text format. */

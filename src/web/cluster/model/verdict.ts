@@ -1,4 +1,11 @@
 import { assessCopies, lackingText, type Copies } from '../../../status/cluster-events.ts';
+import {
+  countSpareNodes,
+  countSpareVotes,
+  findLeader,
+  followersOf,
+  quorumOf,
+} from '../../../status/verdict.ts';
 import { presenceOf, formatDuration, type ClusterView, type NodeView } from './cluster-view.ts';
 
 /** A one-sentence summary of the cluster's health. */
@@ -12,8 +19,6 @@ export interface Verdict {
   /** How many more nodes can fail without stopping the chat or losing a file. */
   readonly spare: number;
 }
-
-const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1;
 
 /**
  * Summarizes the cluster's health.
@@ -33,18 +38,17 @@ export function summarizeHealth(view: ClusterView, lastLeaderAtMs: number | null
   if (voters.every((node) => presenceOf(view, node, nowMs) === 'opening'))
     return leaderless('opening', 'connecting to the nodes');
   const quorum = quorumOf(voters.length);
-  const leader = leaderAmong(up);
-  // The followers include the leader itself.
-  const followers = leader === null ? [] : up.filter((node) => follows(node, leader));
-  if (leader?.sample && followers.length >= quorum) {
-    const spareVotes = followers.length - quorum;
+  const samples = up.flatMap(({ sample }) => sample ?? []);
+  const leader = findLeader(samples);
+  const spareVotes = countSpareVotes(followersOf(leader, samples).length, voters.length);
+  if (leader !== null && spareVotes >= 0) {
     const copies = copiesAmong(view, nowMs);
-    const spare = Math.min(spareVotes, copies.spare ?? spareVotes);
+    const spare = countSpareNodes(spareVotes, copies);
     const loss =
       spare === 0 ? "can't lose another node" : `can lose ${spare} more ${spare === 1 ? 'node' : 'nodes'}`;
     const reason = spare < spareVotes ? `: ${lackingText(copies)}` : '';
-    const text = `leader ${leader.id}, term ${leader.sample.term}, ${loss}${reason}`;
-    return { kind: 'led', text, leader: leader.id, term: leader.sample.term, spare };
+    const text = `leader ${leader.node}, term ${leader.term}, ${loss}${reason}`;
+    return { kind: 'led', text, leader: leader.node, term: leader.term, spare };
   }
   const outageMs = lastLeaderAtMs === null ? null : nowMs - lastLeaderAtMs;
   if (up.length < quorum) {
@@ -96,22 +100,6 @@ function uncertaintyReason(
     : null;
 }
 
-/** Returns the leader with the highest term. Any other node that claims to lead has not seen that term yet. */
-function leaderAmong(up: readonly NodeView[]): NodeView | null {
-  const leaders = up.filter(({ sample }) => sample?.role === 'leader');
-  return [...leaders].sort((a, b) => (b.sample?.term ?? 0) - (a.sample?.term ?? 0))[0] ?? null;
-}
-
-/** Whether a node votes, and recognizes this leader in the leader's term. */
-function follows({ sample }: NodeView, leader: NodeView): boolean {
-  return (
-    sample !== null &&
-    sample.standing === 'voting' &&
-    sample.leader === leader.id &&
-    sample.term === leader.sample?.term
-  );
-}
-
 /** The steps of the tutorial. A step is complete once its outcome occurs, whatever caused it. */
 export type GuideStage = 'kill' | 'cut-off' | 'bring-back' | 'bring-all-back' | 'done';
 
@@ -150,7 +138,7 @@ export function guideText(
   if (controls === null || voters < 3) return null;
   // A placeholder keeps the layout stable during an election.
   if (leader === null && (stage === 'kill' || stage === 'cut-off')) return 'The nodes are electing a leader…';
-  const majority = `${Math.floor(voters / 2) + 1} of ${voters}`;
+  const majority = `${quorumOf(voters)} of ${voters}`;
   switch (stage) {
     case 'kill':
       return `First step: kill ${leader}, the leader. The others will elect a new one.`;

@@ -1,0 +1,50 @@
+/*
+ * The rules by which `conclave status` and the cluster page judge a cluster's health: which node leads, which
+ * nodes follow it, and how many more may fail. All functions are pure. The page bundles this file, so it must
+ * not import from Node.js.
+ */
+
+import type { RaftRole } from './cluster-events.ts';
+
+/** What a running node reports about its role, in `/status` or in a sample of `/events`. */
+export interface RoleReport {
+  readonly node: string;
+  readonly role: RaftRole | 'starting';
+  /** The state of the node's data. A `recovering` node may have lost some, and does not vote. */
+  readonly standing: 'voting' | 'recovering' | 'starting';
+  readonly term: number;
+  readonly leader: string | null;
+}
+
+/** Returns the size of a majority of this many voters. */
+export const quorumOf = (voterCount: number): number => Math.floor(voterCount / 2) + 1;
+
+/** Returns the leader with the highest term. Any other node that claims to lead has not seen that term yet. */
+export function findLeader<Report extends RoleReport>(reports: readonly Report[]): Report | null {
+  return reports.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term)[0] ?? null;
+}
+
+/**
+ * Returns the voters that recognize this leader in its term, including the leader itself. A recovering node
+ * does not count, although it replicates.
+ */
+export function followersOf<Report extends RoleReport>(
+  leader: RoleReport | null,
+  voters: readonly Report[],
+): readonly Report[] {
+  if (leader === null) return [];
+  return voters.filter(
+    (voter) => voter.standing !== 'recovering' && voter.term === leader.term && voter.leader === leader.node,
+  );
+}
+
+/** Returns how many followers a leader has beyond a majority. Negative if it has no majority. */
+export const countSpareVotes = (followerCount: number, voterCount: number): number =>
+  followerCount - quorumOf(voterCount);
+
+/**
+ * Returns how many more nodes can fail without stopping the chat or losing the last copy of an uploaded file.
+ * @param copies its `spare` is null if there are no files.
+ */
+export const countSpareNodes = (spareVotes: number, copies: { readonly spare: number | null }): number =>
+  Math.min(spareVotes, copies.spare ?? spareVotes);
