@@ -11,7 +11,8 @@ import type { BenchOptions } from './local/bench.ts';
 import type { DoctorOptions } from './diagnose/doctor.ts';
 import type { InitOptions } from './setup/init.ts';
 import type { SecretOptions } from './admin/keys.ts';
-import { addMachineCommands } from './setup/commands.ts';
+import type { JoinOptions } from './setup/join.ts';
+import type { RestartOptions } from './setup/restart.ts';
 import type { ImportOptions } from './import-export/import-command.ts';
 import type { NodeOptions } from './node/node.ts';
 import { rewriteCommands } from './output.ts';
@@ -126,7 +127,7 @@ export function buildProgram(
       finish((await import('./replay/replay.ts')).replayCommand(file, options)),
     );
   addMembers(program, finish);
-  addMachineCommands((name) => program.command(name).option(...CONFIG_OPTION), finish, wholeNumber);
+  addMachineCommands(program, finish);
   program
     .command('transfer')
     .description('transfer leadership to another node')
@@ -266,6 +267,31 @@ function addMembers(program: Command, finish: Finish): void {
   ).action(async (old: string, id: string, _options: unknown, command: Command) =>
     finish((await import('./admin/change-cluster.ts')).replaceMember(old, id, command.optsWithGlobals())),
   );
+}
+
+/** Adds `join` and `restart`, which control this machine's node through systemd. */
+function addMachineCommands(program: Command, finish: Finish): void {
+  program
+    .command('join')
+    .option(...CONFIG_OPTION)
+    .description('add this machine to a running cluster, or replace another machine with it')
+    .argument('<host>', 'any running machine of the cluster; its configuration is copied with ssh')
+    .option('--replace <id>', 'the node to replace')
+    .option('--address <host>', 'how the other machines reach this one (default: its address towards <host>)')
+    .option('--tls-name <name>', "this machine's name for TLS clients (default: from its certificate)")
+    .option('--id <id>', 'the id of the new node (default: the next number)')
+    .action(async (host: string, options: JoinOptions) =>
+      finish((await import('./setup/join.ts')).joinCommand(host, options)),
+    );
+  program
+    .command('restart')
+    .option(...CONFIG_OPTION)
+    .description("restart this machine's node as soon as the cluster can spare it")
+    .argument('[id]', 'the node (default: the one on this machine)')
+    .option('--wait <seconds>', 'give up after this time', wholeNumber, 120)
+    .action(async (id: string | undefined, options: RestartOptions) =>
+      finish((await import('./setup/restart.ts')).restartCommand(id, options)),
+    );
 }
 
 /** Adds `backup`, `restore` and `recover`. */

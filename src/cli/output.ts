@@ -60,8 +60,6 @@ function isSystemError(error: Error): boolean {
   return (error as NodeJS.ErrnoException).errno !== undefined;
 }
 
-export { shellQuote };
-
 /** Formats a path for a shell in this folder: relative if it is inside the folder, else absolute. */
 export function shellPath(path: string, folder: string): string {
   const relativePath = relative(folder, path);

@@ -17,7 +17,8 @@ import {
   readSecretFile,
   writeSecretFile,
 } from '../../secrets/secret-file.ts';
-import { CliError, EXIT, alignTable, printLines, shellPath, shellQuote } from '../output.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
+import { CliError, EXIT, alignTable, printLines, shellPath } from '../output.ts';
 import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
 import { configFilePath, loadConfig } from '../../config/load-config.ts';
 import { decodeText } from '../../config/config-error.ts';

@@ -17,18 +17,12 @@ import type { NodeAnswer } from '../api/query-node.ts';
 import { fetchJson } from './compare-settings.ts';
 import { diagnose, report, type Diagnosis, type DoctorOptions } from './doctor.ts';
 import { formatLogLine } from '../node/node-log.ts';
-import {
-  CliError,
-  EXIT,
-  explainError,
-  printLines,
-  shellQuote,
-  systemdTemplate,
-  withoutColours,
-} from '../output.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
+import { CliError, EXIT, explainError, printLines, systemdTemplate, withoutColours } from '../output.ts';
 import { replay } from '../replay/replay.ts';
 import { fetchRecordings, recordingsElement, recordingsIn, type Recordings } from '../replay/recordings.ts';
-import { judgeCluster, renderStatus } from './status.ts';
+import { judgeCluster } from './cluster-health.ts';
+import { renderStatus } from './status.ts';
 
 const JOURNAL_TIMEOUT_MS = 10_000;
 

@@ -18,18 +18,10 @@ import { requestHttp, type NodeAnswer } from '../api/query-node.ts';
 import type { DiskStatus, MemberStatus, NodeStatus } from '../../status/node-status.ts';
 import { durationText } from '../../node/clocks.ts';
 import { connectionBounds } from '../../node/monitoring/process-and-disk.ts';
-import {
-  judgeCluster,
-  compareSecrets,
-  restartHints,
-  groupByMessage,
-  splitClusterAdvice,
-  unreported,
-  upgradeHints,
-  type Verdict,
-} from './status.ts';
-import { secretHints } from './status-hints.ts';
-import { filesText, lackingText } from '../../status/cluster-events.ts';
+import { groupByMessage, judgeCluster, splitClusterAdvice, type Verdict } from './cluster-health.ts';
+import { unreported } from './status.ts';
+import { compareSecrets, restartHints, secretHints, upgradeHints } from './status-hints.ts';
+import { filesText, lackingText } from '../../status/file-copies.ts';
 import { joinWithAnd } from '../../base/in-words.ts';
 
 /** Long, because the node itself waits for external services. */

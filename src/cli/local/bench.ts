@@ -6,7 +6,7 @@ import { dialAddress } from '../../config/address.ts';
 import { CliError, EXIT, printError } from '../output.ts';
 import { readerCredentials } from '../api/credentials.ts';
 import { queryNode } from '../api/query-node.ts';
-import { judgeCluster } from '../diagnose/status.ts';
+import { judgeCluster } from '../diagnose/cluster-health.ts';
 
 export interface BenchOptions {
   readonly config?: string;

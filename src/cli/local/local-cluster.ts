@@ -7,7 +7,7 @@ import type { NodeId } from '../../base/ordered-log.ts';
 import type { NodeAddresses, NodeMessage, ParentMessage } from '../node/node.ts';
 import { queryFromSeeds, type ClusterAnswers } from '../api/query-cluster.ts';
 import { checkReady } from '../api/query-node.ts';
-import { judgeCluster, type Verdict } from '../diagnose/status.ts';
+import { judgeCluster, type Verdict } from '../diagnose/cluster-health.ts';
 import { programFile } from '../../config/folders.ts';
 import { HANGUP_VARIABLE, isHangupIgnored } from '../process-end.ts';
 import { NODE_FLAGS, NODE_VARIABLES } from '../node/node-flags.ts';

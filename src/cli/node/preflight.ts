@@ -15,7 +15,8 @@ import {
 } from '../../config/folders.ts';
 import { configFilePath, loadConfig } from '../../config/load-config.ts';
 import { lastValidConfig } from '../../config/last-valid.ts';
-import { CliError, NotYetError, shellPath, shellQuote } from '../output.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
+import { CliError, NotYetError, shellPath } from '../output.ts';
 import { NODE_ID_PATTERN } from '../../config/cluster-schema.ts';
 import { formatAddress, isWildcardHost } from '../../config/address.ts';
 import { ConfigError } from '../../config/config-error.ts';

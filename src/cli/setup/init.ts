@@ -13,17 +13,9 @@ import { SECRET_FILE_NAME, writeSecretFile } from '../../secrets/secret-file.ts'
 import { newSecret } from '../../secrets/cluster-keys.ts';
 import { queryCluster } from '../api/query-cluster.ts';
 import { requireUnit, ssh } from './system.ts';
-import { judgeCluster } from '../diagnose/status.ts';
-import {
-  CliError,
-  EXIT,
-  printError,
-  inFolder,
-  printLines,
-  shellPath,
-  shellQuote,
-  systemdTemplate,
-} from '../output.ts';
+import { judgeCluster } from '../diagnose/cluster-health.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
+import { CliError, EXIT, printError, inFolder, printLines, shellPath, systemdTemplate } from '../output.ts';
 import { copyCommands, steps } from '../admin/keys.ts';
 import { isThisMachine } from '../node/preflight.ts';
 import type { NodeConfig } from '../../config/cluster-config.ts';

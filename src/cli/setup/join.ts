@@ -10,9 +10,10 @@ import { sendAdminRequest, pickNodeAddress } from '../api/admin-request.ts';
 import { queryCluster, type ClusterAnswers } from '../api/query-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
 import { checkedHost } from './init.ts';
-import { CliError, EXIT, printError, printLines, shellQuote } from '../output.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
+import { CliError, EXIT, printError, printLines } from '../output.ts';
 import { canListenOn, checkedNodeId, nodeOfThisMachine, preflight } from '../node/preflight.ts';
-import { judgeCluster } from '../diagnose/status.ts';
+import { judgeCluster } from '../diagnose/cluster-health.ts';
 import { OwnCertificate, entryOf, nextId, nodeLike, tlsHostsOf, withNode, withTlsName } from './new-node.ts';
 import { disableUnit, addressTowards, failureOf, isActive, requireUnit, ssh, systemctl } from './system.ts';
 

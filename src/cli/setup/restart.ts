@@ -6,7 +6,7 @@ import { membersOf, type NodeAnswer } from '../api/query-node.ts';
 import { operatorCredentials } from '../api/credentials.ts';
 import { CliError, EXIT, printError, printLines } from '../output.ts';
 import { checkedNodeId, configToRun, nodeOfThisMachine } from '../node/preflight.ts';
-import { judgeCluster } from '../diagnose/status.ts';
+import { judgeCluster } from '../diagnose/cluster-health.ts';
 import { failureOf, requireUnit, systemctl } from './system.ts';
 
 export interface RestartOptions {

@@ -16,7 +16,8 @@ import {
   slowdownOf,
   type Replay,
 } from './model/failovers.ts';
-import { guideText, withoutDuration, type Verdict } from './model/verdict.ts';
+import { guideText } from './model/guide.ts';
+import { withoutDuration, type Verdict } from './model/verdict.ts';
 import { liveScene, formatDuration, type PageMessage } from './model/cluster-view.ts';
 import { Charts, LogEnds, Timeline } from './parts/charts.tsx';
 import { Failovers, OutageCard } from './parts/failovers.tsx';

@@ -6,7 +6,8 @@ import {
   type ClusterView,
   type PageMessage,
 } from './model/cluster-view.ts';
-import { summarizeHealth, stageAfter, type GuideStage, type Verdict } from './model/verdict.ts';
+import { stageAfter, type GuideStage } from './model/guide.ts';
+import { summarizeHealth, type Verdict } from './model/verdict.ts';
 import type { Sample } from '../../status/cluster-events.ts';
 
 /** The state for one render of the page. */

@@ -1,4 +1,4 @@
-import { assessCopies, lackingText, type Copies } from '../../../status/cluster-events.ts';
+import { assessCopies, lackingText, type Copies } from '../../../status/file-copies.ts';
 import {
   countSpareNodes,
   countSpareVotes,
@@ -98,59 +98,4 @@ function uncertaintyReason(
   return votersWith('down').length === voters.length && !isRealOutage
     ? 'no node can be reached from this browser'
     : null;
-}
-
-/** The steps of the tutorial. A step is complete once its outcome occurs, whatever caused it. */
-export type GuideStage = 'kill' | 'cut-off' | 'bring-back' | 'bring-all-back' | 'done';
-
-const isFullyUp = ({ controls }: ClusterView, { kind }: Verdict): boolean =>
-  kind === 'led' && controls?.every(({ state }) => state === 'running') === true;
-
-/** Advances the tutorial if the current step is complete. Pure. */
-export function stageAfter(stage: GuideStage, view: ClusterView, verdict: Verdict): GuideStage {
-  const { controls } = view;
-  if (controls === null) return stage;
-  const isBroken = controls.some(({ state }) => state !== 'running');
-  switch (stage) {
-    case 'kill':
-      return isBroken && verdict.kind === 'led' ? 'cut-off' : stage;
-    case 'cut-off':
-      if (isFullyUp(view, verdict)) return 'kill';
-      return verdict.kind === 'no-quorum' ? 'bring-back' : stage;
-    case 'bring-back':
-      return verdict.kind === 'led' ? 'bring-all-back' : stage;
-    case 'bring-all-back':
-      return isFullyUp(view, verdict) ? 'done' : stage;
-    case 'done':
-      return stage;
-    default:
-      return stage satisfies never;
-  }
-}
-
-/** Returns the instruction for a tutorial step; null if there are no buttons or fewer than three voters. Pure. */
-export function guideText(
-  stage: GuideStage,
-  { nodes, controls }: ClusterView,
-  { leader }: Verdict,
-): string | null {
-  const voters = nodes.filter(({ member }) => member === 'voter').length;
-  if (controls === null || voters < 3) return null;
-  // A placeholder keeps the layout stable during an election.
-  if (leader === null && (stage === 'kill' || stage === 'cut-off')) return 'The nodes are electing a leader…';
-  const majority = `${quorumOf(voters)} of ${voters}`;
-  switch (stage) {
-    case 'kill':
-      return `First step: kill ${leader}, the leader. The others will elect a new one.`;
-    case 'cut-off':
-      return `Now cut off ${leader}, the new leader. Without a majority (${majority}), nothing can be saved.`;
-    case 'bring-back':
-      return `Now bring one back. With ${majority} nodes there is a leader again, and no saved message is lost.`;
-    case 'bring-all-back':
-      return 'Bring the others back, too. Each copies its missing entries from the leader.';
-    case 'done':
-      return 'That is Raft. For a harder test, pause the leader. When it resumes, it still believes that it is the leader.';
-    default:
-      return stage satisfies never;
-  }
 }

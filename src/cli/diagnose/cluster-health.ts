@@ -1,0 +1,262 @@
+/* Judges a cluster's health from the status of its nodes, and words the summary and the warnings. */
+
+import { joinWithAnd } from '../../base/in-words.ts';
+import { assessCopies, filesText, lackingText, type Copies } from '../../status/file-copies.ts';
+import type { NodeStatus } from '../../status/node-status.ts';
+import { countSpareNodes, countSpareVotes, findLeader, followersOf, quorumOf } from '../../status/verdict.ts';
+import { LOG_RESERVE_BYTES } from '../../uploads/file-folder.ts';
+import { membersOf, type NodeAnswer } from '../api/query-node.ts';
+import { formatSize } from '../output.ts';
+import { compareSecrets, restartHints, secretHints, upgradeHints } from './status-hints.ts';
+
+/** The health of the cluster, computed from the status of all nodes. */
+export interface Verdict {
+  /** Whether a majority follows a leader, and the cluster accepts writes. */
+  readonly healthy: boolean;
+  /** The summary, such as `leader n2, term 7, can lose 1 more node`. */
+  readonly line: string;
+  /** How many more nodes can fail without stopping the chat or losing a file. */
+  readonly spare: number;
+  /** How well the uploaded files are replicated. */
+  readonly copies: Copies;
+  readonly leader: string | null;
+  readonly term: number | null;
+  /** How many voters follow the leader, including the leader. */
+  readonly followers: number;
+  /** Information for the operator, one line each. */
+  readonly hints: readonly string[];
+  /** Problems for the operator to look at, one sentence each. */
+  readonly warnings: readonly string[];
+}
+
+/** Computes the cluster's health from the nodes' status. Pure. */
+export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
+  const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
+  const leader = findLeader(up);
+  const voters = votersAmong(answers);
+  const followers = followersOf(
+    leader,
+    up.filter(({ node }) => voters.has(node)),
+  );
+  const writable = followers.filter(({ diskFull, folderGone }) => !diskFull && !folderGone);
+  const split = splitClusterAdvice(up);
+  const spareVotes = countSpareVotes(writable.length, voters.size);
+  const healthy = split === null && leader !== null && spareVotes >= 0;
+  const copies = copiesAmong(answers);
+  const line =
+    leader === null
+      ? lineWithoutLeader(voters, up)
+      : (unwritableReason(voters.size, leader, followers) ??
+        `leader ${leader.node}, term ${leader.term}, ${toleranceText(spareVotes, copies)}`);
+  return {
+    healthy,
+    line: healthy ? line : (split ?? rejectedKeyLine(answers) ?? line),
+    spare: healthy ? countSpareNodes(spareVotes, copies) : 0,
+    copies,
+    leader: leader?.node ?? null,
+    term: leader?.term ?? null,
+    followers: followers.length,
+    hints: [
+      ...secretHints(answers),
+      ...upgradeHints(answers),
+      ...compareSecrets(up).hints,
+      ...restartHints(up),
+      ...clusterTimeHint(up),
+      ...(copies.lacking.length === 0 || isLimitedByFileCopies(spareVotes, copies)
+        ? []
+        : [partialCopiesHint(copies)]),
+    ],
+    warnings: [...collectWarnings(up), ...lostFileWarnings(copies)],
+  };
+}
+
+/** Returns a summary of the nodes that failed authentication, or null if none did. They were not queried, and may be healthy. */
+export function rejectedKeyLine(answers: readonly NodeAnswer[]): string | null {
+  const nodes = answers.flatMap((answer) =>
+    answer.kind === 'down' && answer.isUnproved === true ? [answer.node] : [],
+  );
+  if (nodes.length === 0) return null;
+  return `${joinWithAnd(nodes)} rejected this command's key`;
+}
+
+/** Returns a hint with the cluster time, if the nodes' clocks disagree. */
+function clusterTimeHint(up: readonly NodeStatus[]): readonly string[] {
+  const reporter = up.find(({ wrongClocks }) => wrongClocks.length > 0);
+  return reporter === undefined ? [] : [`the cluster's time, used for messages, is ${reporter.time}`];
+}
+
+/** Detects several clusters with a leader each, whose chats can never be merged. Returns advice, or null if there is at most one. */
+export function splitClusterAdvice(up: readonly NodeStatus[]): string | null {
+  const leaders = new Map(
+    up.filter(({ role }) => role === 'leader').map(({ clusterId, node }) => [clusterId, node]),
+  );
+  if (leaders.size < 2) return null;
+  const nodesOf = (id: string | null): readonly string[] =>
+    up.filter(({ clusterId }) => clusterId === id).map(({ node }) => node);
+  // Every machine must recommend keeping the same cluster, so the choice does not depend on load.
+  const [kept = null, ...others] = [...leaders.keys()].toSorted(
+    (a, b) => nodesOf(b).length - nodesOf(a).length || (String(a) < String(b) ? -1 : 1),
+  );
+  const backups = others.map((id) => {
+    const { node, members = [] } = up.find((it) => it.node === leaders.get(id)) ?? {};
+    return `npx --no conclave backup ${node}.backup --ask ${members.find((it) => it.id === node)?.http ?? 'ADDRESS'}`;
+  });
+  const emptied = others.flatMap(nodesOf);
+  return `there are ${leaders.size} clusters, led by ${joinWithAnd([...leaders.values()])}. Keep that of ${joinWithAnd(nodesOf(kept))}, and change nothing there. Back up the other (${backups.join('; ')}). Then, on the ${emptied.length === 1 ? 'machine' : 'machines'} of ${joinWithAnd(emptied)}, stop the node, move its data folder away, and start it`;
+}
+
+/** Returns the voters according to the log, or all queried nodes while the members are unknown. */
+export function votersAmong(answers: readonly NodeAnswer[]): ReadonlySet<string> {
+  const voters = membersOf(answers).filter(({ role }) => role === 'voter');
+  return new Set(voters.length > 0 ? voters.map(({ id }) => id) : answers.map(({ node }) => node));
+}
+
+/** Checks the copies of uploaded files on all running members, including learners. A node that has lost its folder has no files. */
+function copiesAmong(answers: readonly NodeAnswer[]): Copies {
+  const members = new Set(membersOf(answers).map(({ id }) => id));
+  return assessCopies(
+    answers.flatMap((answer) => {
+      if (answer.kind === 'down' || answer.status.folderGone) return [];
+      const { node, appliedIndex, files = null } = answer.status;
+      return members.size === 0 || members.has(node) ? [{ node, appliedIndex, files }] : [];
+    }),
+  );
+}
+
+/** Formats how many more nodes can be lost. File copies count as well as votes, so that an operator does not remove a file's last copy. */
+function toleranceText(spareVotes: number, copies: Copies): string {
+  const spare = countSpareNodes(spareVotes, copies);
+  const loss =
+    spare === 0 ? 'cannot lose another node' : `can lose ${spare} more ${spare === 1 ? 'node' : 'nodes'}`;
+  return isLimitedByFileCopies(spareVotes, copies) ? `${loss}: ${lackingText(copies)}` : loss;
+}
+
+/** Whether missing file copies limit how many nodes can be lost, in which case the summary line mentions them. */
+const isLimitedByFileCopies = (spareVotes: number, { spare, lacking }: Copies): boolean =>
+  lacking.length > 0 && spare !== null && (spare < spareVotes || (spare === 0 && spareVotes === 0));
+
+const partialCopiesHint = (copies: Copies): string =>
+  `${lackingText(copies)}. Do not replace another disk or machine until the files are copied`;
+
+const lostFileWarnings = ({ lost }: Copies): readonly string[] =>
+  lost === 0
+    ? []
+    : [
+        `no node has ${filesText(lost)} attached to messages. If you have a backup, copy the contents of its .files folder into files/ in any node's data folder`,
+      ];
+
+/** Returns why the cluster accepts no writes although it has a leader; null if it does accept them. */
+function unwritableReason(
+  voterCount: number,
+  { node, term }: NodeStatus,
+  followers: readonly NodeStatus[],
+): string | null {
+  const quorum = quorumOf(voterCount);
+  if (followers.length < quorum)
+    return `leader ${node}, term ${term}, has no majority: ${followers.length} of ${voterCount} follow it, need ${quorum}`;
+  const gone = followers.filter(({ folderGone }) => folderGone).map((status) => status.node);
+  const full = followers
+    .filter(({ diskFull, folderGone }) => diskFull && !folderGone)
+    .map((status) => status.node);
+  const spare = countSpareVotes(followers.length - full.length - gone.length, voterCount);
+  if (spare < 0 && gone.length > 0)
+    return `leader ${node}, term ${term}, but the data folder of ${joinWithAnd(gone)} is missing, so new messages can be lost`;
+  return spare < 0 ? `leader ${node}, term ${term}, read-only: disk full on ${joinWithAnd(full)}` : null;
+}
+
+function lineWithoutLeader(voters: ReadonlySet<string>, running: readonly NodeStatus[]): string {
+  const voterCount = voters.size;
+  const quorum = quorumOf(voterCount);
+  const up = running.filter((status) => voters.has(status.node));
+  if (up.length < quorum) {
+    const missing = [...voters].filter((voter) => !up.some(({ node }) => node === voter));
+    return `no majority, ${up.length} of ${voterCount} nodes up, need ${quorum} (missing: ${missing.join(', ')})`;
+  }
+  const stuck = up.filter((status) => status.waitingFor !== null);
+  // A node with an empty folder only waits for the others, so prefer another node's reason.
+  const waiting = stuck.find(({ role }) => role !== 'starting') ?? stuck[0];
+  const reason =
+    waiting === undefined
+      ? `election in progress, term ${Math.max(...up.map((status) => status.term))}`
+      : `${waiting.node} is waiting for ${waiting.waitingFor ?? ''}`;
+  return `no leader yet: ${up.length} of ${voterCount} up, ${reason}`;
+}
+
+function collectWarnings(up: readonly NodeStatus[]): readonly string[] {
+  return [
+    ...differentClusters(up),
+    ...differentStates(up),
+    ...compareSecrets(up).warnings,
+    ...groupByMessage(up, recoveryWarnings),
+    ...groupByMessage(up, ({ disagreement }) => (disagreement === null ? [] : [disagreement])),
+    ...groupByMessage(up, (status) => unreachablePeerWarnings(status, up)),
+    ...groupByMessage(up, ({ alarms }) =>
+      splitClusterAdvice(up) === null ? alarms : alarms.filter(isNotAboutSplit),
+    ),
+    ...groupByMessage(up, uploadSpaceWarnings),
+  ];
+}
+
+/** Filters out the nodes' own warnings about a second cluster. Each side advises emptying the other, and following both would delete everything. */
+const isNotAboutSplit = (alarm: string): boolean => !alarm.includes('belongs to another cluster');
+
+const uploadSpaceWarnings = ({ disk, diskFull }: NodeStatus): readonly string[] =>
+  !disk || diskFull || disk.freeBytes >= LOG_RESERVE_BYTES
+    ? []
+    : [
+        `pictures and files are refused, because the disk has only ${formatSize(disk.freeBytes)} free and ${formatSize(LOG_RESERVE_BYTES)} are reserved for messages. Free up space`,
+      ];
+
+/**
+ * Collects the nodes' messages, and prefixes each distinct one with the nodes that report it. Nodes with the same configuration file report the same
+ * errors.
+ */
+export function groupByMessage(
+  up: readonly NodeStatus[],
+  sentencesOf: (status: NodeStatus) => readonly string[],
+): readonly string[] {
+  const nodesByMessage = new Map<string, string[]>();
+  for (const status of up)
+    for (const sentence of sentencesOf(status))
+      nodesByMessage.set(sentence, [...(nodesByMessage.get(sentence) ?? []), status.node]);
+  return [...nodesByMessage].map(([sentence, nodes]) => `${joinWithAnd(nodes)}: ${sentence}`);
+}
+
+/** Returns why this node cannot reach peers that are up. Peers that are down already show as such in the table. */
+function unreachablePeerWarnings({ unreached }: NodeStatus, up: readonly NodeStatus[]): readonly string[] {
+  return unreached.filter(({ node }) => up.some((other) => other.node === node)).map(({ why }) => why);
+}
+
+/**
+ * Returns the warning for a node that doubts its own data (`doubt` is its explanation), or that is recovering
+ * and may not vote.
+ */
+function recoveryWarnings({ standing, doubt }: NodeStatus): readonly string[] {
+  if (doubt !== null) return [doubt];
+  return standing === 'recovering' ? ['recovering, and not voting until the other nodes readmit it'] : [];
+}
+
+function differentClusters(up: readonly NodeStatus[]): readonly string[] {
+  const nodesByCluster = new Map<string, string[]>();
+  for (const { clusterId, node } of up)
+    if (clusterId !== null) nodesByCluster.set(clusterId, [...(nodesByCluster.get(clusterId) ?? []), node]);
+  if (nodesByCluster.size < 2) return [];
+  const groups = [...nodesByCluster.values()].map((nodes) => joinWithAnd(nodes));
+  return [
+    `the nodes belong to different clusters (${groups.join('; ')}). A data folder is misplaced, or predates a recover or restore`,
+  ];
+}
+
+/** Warns if replicas differ at the same applied index. One of them is wrong, but this check cannot determine which. */
+function differentStates(up: readonly NodeStatus[]): readonly string[] {
+  const byIndex = new Map<number, NodeStatus[]>();
+  // The hash is only sent to operators, and a node without a cluster has none to compare.
+  for (const status of up.filter(({ stateHash, clusterId }) => stateHash !== '' && clusterId !== null))
+    byIndex.set(status.appliedIndex, [...(byIndex.get(status.appliedIndex) ?? []), status]);
+  return [...byIndex]
+    .filter(([, statuses]) => new Set(statuses.map((status) => status.stateHash)).size > 1)
+    .map(
+      ([index, statuses]) =>
+        `the states of ${joinWithAnd(statuses.map((status) => status.node))} differ at applied index ${index}`,
+    );
+}
