@@ -3,7 +3,7 @@ import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { encodeCommand } from '../../src/chat/command-codec.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { connectionNumber, messageId } from '../../src/chat/ids.ts';
-import { createClusterFrom } from '../../src/node/backups.ts';
+import { createClusterFrom } from '../../src/node/backups/saved-chat.ts';
 import { openHistoryFile } from '../../src/node/history/node-history.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
 import { chatLimits, conversationLimits } from '../../src/node/settings/settings.ts';

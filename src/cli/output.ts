@@ -11,7 +11,7 @@ import type { TextStyle } from '../client/terminal/styled-text.ts';
 import type { ClusterConfig } from '../config/cluster-config.ts';
 import { PROGRAM_FOLDER, isWithin } from '../config/folders.ts';
 import { configFilePath } from '../config/load-config.ts';
-import type { SavedChat } from '../node/backups.ts';
+import type { SavedChat } from '../node/backups/saved-chat.ts';
 import type { NodeStatus } from '../status/node-status.ts';
 
 /** An expected failure of a command. The message is written for the user. */

@@ -59,8 +59,3 @@ export interface NodeConfig {
 export function nodeDataDir(config: ClusterConfig, node: NodeId): string {
   return join(config.dataDir, node);
 }
-
-/** How many nodes are a majority. */
-export function quorumOf(nodes: number): number {
-  return Math.floor(nodes / 2) + 1;
-}

@@ -1,10 +1,9 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import type { Logger } from 'pino';
 import type { ChatViews } from '../chat/views/chat-views.ts';
 import type { AccountIndex } from '../chat/ids.ts';
-import { programFile } from '../config/folders.ts';
 import { FileFolder } from '../uploads/file-folder.ts';
 import { FileInspector } from '../uploads/file-inspector.ts';
 import { SENT_WITHIN_MS } from '../uploads/file-keeper.ts';
@@ -17,6 +16,7 @@ import type { NodeStatus } from '../status/node-status.ts';
 import { HttpPeers, PeerFilesServer } from '../transport/http/peer-files.ts';
 import { writeTicket } from '../transport/http/file-routes.ts';
 import type { FileService, TicketAnswer } from '../transport/pipe/files.ts';
+import { startThread } from './start-thread.ts';
 
 interface NodeFilesParts {
   readonly self: NodeId;
@@ -36,14 +36,6 @@ interface NodeFilesContext {
 
 /** The folder for attached files, inside a node's data folder. Earlier releases ignore subfolders there. */
 export const filesFolder = (nodeFolder: string): string => join(nodeFolder, 'files');
-
-/** Starts one of the `THREADS` of `bin/program.js`, by its path in `src` without the extension. */
-export function startThread(entry: string): Worker {
-  const resourceLimits = { maxOldGenerationSizeMb: 128 };
-  return import.meta.url.endsWith('.ts')
-    ? new Worker(programFile('bin/thread.js'), { workerData: `src/${entry}.ts`, resourceLimits })
-    : new Worker(programFile(`dist/${entry}.js`), { resourceLimits });
-}
 
 /** Starts the thread that inspects uploaded files. */
 export const startInspector = (): Worker => startThread('uploads/file-look');

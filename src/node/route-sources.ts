@@ -6,6 +6,7 @@ import type { AdminSource } from '../transport/http/admin/admin-answers.ts';
 import type { SiteNode } from '../transport/http/http-gate.ts';
 import type { Replication } from './replication.ts';
 import { httpOf } from './members.ts';
+import type { OpenedBackup } from './backups/open-backup.ts';
 import type { NodeFiles } from './node-files.ts';
 import type { SettingsFile } from './settings/settings-file.ts';
 import { validateMemoryLimit } from './settings/settings.ts';
@@ -32,10 +33,7 @@ export interface NodeParts {
 }
 
 /** Implements what the admin routes need from the node. */
-export function adminSource(
-  parts: NodeParts,
-  openBackup: NonNullable<AdminSource['openBackup']>,
-): AdminSource {
+export function adminSource(parts: NodeParts, openBackup: () => Promise<OpenedBackup>): AdminSource {
   const { config, self, logger, replication, files, site, nodesOfSite } = parts;
   const { node, service } = replication;
   return {
@@ -60,7 +58,10 @@ export function adminSource(
     ...settingsSource(parts.settings, replication, parts.release),
     checkExternalServices: (mailTo) => replication.loginsAndMail.check(mailTo),
     signInProblems: () => replication.loginsAndMail.logins.recentProblems(),
-    openBackup,
+    async openBackup() {
+      const backup = await openBackup();
+      return backup.kind === 'opened' ? backup.file : `Nothing was saved: ${backup.why}.`;
+    },
     people: {
       page: site,
       pages: () => [...new Set(nodesOfSite().map(({ url }) => url))],

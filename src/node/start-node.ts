@@ -25,7 +25,8 @@ import { RESETS_PATH } from '../transport/mail/pending-resets.ts';
 import { PeerLinks } from '../transport/peers/peer-links.ts';
 import { PLAIN } from '../secrets/cluster-keys.ts';
 import { Alarms, PeerLog, logRecovered } from './monitoring/operator-log.ts';
-import { BackupNotes, openBackup } from './backups.ts';
+import { BackupNotes } from './backups/backup-notes.ts';
+import { openBackup } from './backups/open-backup.ts';
 import { FolderKey, openNodeKeys, warnIfOpen } from './node-keys.ts';
 import { Halt, Replication } from './replication.ts';
 import {

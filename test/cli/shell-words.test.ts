@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { configArgument, shellPath, shellQuote } from '../../src/cli/output.ts';
+import { shellQuote } from '../../src/base/shell-quote.ts';
+import { configArgument, shellPath } from '../../src/cli/output.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { soundFile } from '../config/config-files.ts';
 

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { BackupNotes } from '../../src/node/backups.ts';
+import { BackupNotes } from '../../src/node/backups/backup-notes.ts';
 import { openRaftFolder } from '../../src/raft/runtime/raft-folder.ts';
 
 let folder: string;

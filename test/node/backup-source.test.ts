@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { withReadCallback } from '../../src/node/backups.ts';
+import { withReadCallback } from '../../src/node/backups/open-backup.ts';
 import type { SnapshotFile } from '../../src/raft/storage/stores.ts';
 
 it('a backup counts once its last byte was read', () => {

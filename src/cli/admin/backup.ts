@@ -9,10 +9,10 @@ import { createHash } from 'node:crypto';
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import type { Writable } from 'node:stream';
 import { publishFile } from '../../disk/durable-files.ts';
-import { linkOrCopy, readBackup, sizeOf, verifyFile, type RestoredFiles } from '../../node/backups.ts';
+import { linkOrCopy, sizeOf, type RestoredFiles } from '../../node/backups/restore-files.ts';
+import { readBackup, verifyBackup } from '../../node/backups/saved-chat.ts';
 import type { Credentials } from '../../secrets/cluster-keys.ts';
 import { diskErrorCode, systemCode } from '../../disk/disk.ts';
-import type { StoredSnapshot } from '../../raft/storage/stores.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import { CliError, EXIT, printError, describeChat, printLines, shellPath, formatSize } from '../output.ts';
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
@@ -62,14 +62,14 @@ export async function backupCommand(file: string, options: BackupOptions): Promi
 }
 
 /**
- * Downloads a backup from the node at this address. Returns the saved snapshot, or an error message.
+ * Downloads a backup from the node at this address. Returns its size, or an error message.
  * @throws {CliError} if the local file cannot be written, because another node would not help.
  */
 async function downloadBackup(
   address: string,
   file: string,
   credentials: readonly Credentials[],
-): Promise<StoredSnapshot | string> {
+): Promise<{ readonly bytes: number } | string> {
   const partFile = `${file}.part`;
   const streamErrors: NodeJS.ErrnoException[] = [];
   try {
@@ -82,10 +82,10 @@ async function downloadBackup(
       into: openDestination,
     });
     if (reply.status !== 200) return `${address} refused the backup: ${refusalMessage(reply.json())}`;
-    const stored = await verifyFile(partFile);
-    if (typeof stored === 'string') return `${address} sent a damaged backup: ${stored}.`;
+    const verified = await verifyBackup(partFile);
+    if (verified.kind === 'damaged') return `${address} sent a damaged backup: ${verified.why}.`;
     publishFile(partFile, file);
-    return stored;
+    return verified;
   } catch (error) {
     // A broken connection also destroys the stream, but only a failed write names a system call on the file.
     const problem = streamErrors.find(({ syscall }) => /^(open|writev?|close)$/.test(syscall ?? ''));
@@ -121,7 +121,7 @@ async function verify(file: string): Promise<number> {
 async function refuseToOverwrite(file: string): Promise<void> {
   if (!existsSync(dirname(resolve(file))))
     throw new CliError(`the folder ${dirname(resolve(file))} does not exist. Create it first.`);
-  if (!existsSync(file) || typeof (await verifyFile(file)) !== 'string') return;
+  if (!existsSync(file) || (await verifyBackup(file)).kind === 'intact') return;
   throw new CliError(`${file} already exists and is not a backup. Choose another file name.`);
 }
 

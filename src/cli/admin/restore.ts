@@ -7,14 +7,14 @@ import { dirname, resolve } from 'node:path';
 import { existsSync, renameSync } from 'node:fs';
 import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts';
 import {
-  restoreFiles,
   endOfFolder,
   createClusterFrom,
   readBackup,
   readNodeFolder,
   type FolderChat,
   type FolderEnd,
-} from '../../node/backups.ts';
+} from '../../node/backups/saved-chat.ts';
+import { restoreFiles } from '../../node/backups/restore-files.ts';
 import { suspendedWarning } from '../../chat/state/settings-and-hooks.ts';
 import type { ChatMachine } from '../../chat/chat-machine.ts';
 import {

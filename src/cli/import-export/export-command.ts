@@ -4,7 +4,7 @@ import { readdir } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { writeMattermost } from '../../import-export/mattermost-writer.ts';
 import { counted, truncatedList } from '../../import-export/report.ts';
-import { readBackup } from '../../node/backups.ts';
+import { readBackup } from '../../node/backups/saved-chat.ts';
 import { THIS_RELEASE } from '../../node/release.ts';
 import { backupFilesFolder } from '../admin/backup.ts';
 import { CliError, EXIT, printError, printLines, shellPath } from '../output.ts';

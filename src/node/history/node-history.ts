@@ -9,7 +9,7 @@ import { HistoryFile, type HistoryReadError } from '../../disk/history-file.ts';
 import { UnnamedFile } from '../../disk/unnamed-file.ts';
 import { HistoryFailures } from './history-failures.ts';
 import { HistoryKeeper } from './history-keeper.ts';
-import { startThread } from '../node-files.ts';
+import { startThread } from '../start-thread.ts';
 import type { Alarms } from '../monitoring/operator-log.ts';
 
 const SECOND_MS = 1_000;

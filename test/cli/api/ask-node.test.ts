@@ -3,7 +3,7 @@ import { createServer as createTcpServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { requestHttp, queryNode } from '../../../src/cli/api/query-node.ts';
 import { findFreePorts } from '../../../src/cli/node/preflight.ts';
-import { judgeCluster } from '../../../src/cli/diagnose/status.ts';
+import { judgeCluster } from '../../../src/cli/diagnose/cluster-health.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { statusWith } from '../../transport/http/statuses.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { compareSecrets } from '../../../src/cli/diagnose/status.ts';
+import { compareSecrets } from '../../../src/cli/diagnose/status-hints.ts';
 import type { KeysStatus } from '../../../src/status/node-status.ts';
 import { memberOf } from '../admin/some-members.ts';
 import { statusWith } from '../../transport/http/statuses.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { restartHints } from '../../../src/cli/diagnose/status.ts';
+import { restartHints } from '../../../src/cli/diagnose/status-hints.ts';
 import type { NodeStatus } from '../../../src/status/node-status.ts';
 import { statusWith } from '../../transport/http/statuses.ts';
 

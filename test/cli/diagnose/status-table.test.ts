@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { withoutColours } from '../../../src/cli/output.ts';
 import type { NodeAnswer } from '../../../src/cli/api/query-node.ts';
-import { judgeCluster, renderStatus } from '../../../src/cli/diagnose/status.ts';
+import { judgeCluster } from '../../../src/cli/diagnose/cluster-health.ts';
+import { renderStatus } from '../../../src/cli/diagnose/status.ts';
 import { down, unproved, up } from './answers.ts';
 
 const render = (answers: readonly NodeAnswer[]): string =>

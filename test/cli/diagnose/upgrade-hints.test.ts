@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { stepsBeforeUpgrade } from '../../../src/cli/admin/change-cluster.ts';
-import { judgeCluster } from '../../../src/cli/diagnose/status.ts';
+import { judgeCluster } from '../../../src/cli/diagnose/cluster-health.ts';
 import { memberOf } from '../admin/some-members.ts';
 import { down, unproved, up } from './answers.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { NodeAnswer } from '../../../src/cli/api/query-node.ts';
-import { judgeCluster } from '../../../src/cli/diagnose/status.ts';
+import { judgeCluster } from '../../../src/cli/diagnose/cluster-health.ts';
 import { memberOf } from '../admin/some-members.ts';
 import { down, unproved, up } from './answers.ts';
 

@@ -1,6 +1,6 @@
 import { nodeId, type NodeId } from '../../../src/base/ordered-log.ts';
 import { FileKeeper, RECENT_MS, UNNAMED_FOR_MS, type FileTask } from '../../../src/uploads/file-keeper.ts';
-import { assessCopies, type Copies } from '../../../src/status/cluster-events.ts';
+import { assessCopies, type Copies } from '../../../src/status/file-copies.ts';
 import { Dice, type Stream } from '../world/dice.ts';
 
 /** What the log says of files. */

@@ -1,11 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ProcessState } from '../../../../src/status/cluster-events.ts';
-import {
-  guideText,
-  summarizeHealth,
-  stageAfter,
-  type GuideStage,
-} from '../../../../src/web/cluster/model/verdict.ts';
+import { guideText, stageAfter, type GuideStage } from '../../../../src/web/cluster/model/guide.ts';
+import { summarizeHealth } from '../../../../src/web/cluster/model/verdict.ts';
 import { FAILOVER, OVER_MS, sampleWith, viewOf } from '../support.ts';
 
 const ABOUT = FAILOVER.filter(({ kind }) => kind === 'about');

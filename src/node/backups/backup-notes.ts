@@ -1,0 +1,74 @@
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { NOTES_FOLDER } from '../../disk/disk.ts';
+import { TEMP_SUFFIX, adoptPath } from '../../disk/durable-files.ts';
+
+const FILE = 'backups.json';
+
+const Notes = z.object({ since: z.iso.datetime(), lastAt: z.iso.datetime().nullable() });
+
+/** Records in the data folder when the node last served a backup. */
+export class BackupNotes {
+  readonly #folder: string;
+  #notes: z.output<typeof Notes>;
+  #written: Promise<void>;
+
+  /** @param dataFolder the node's data folder, which must exist. */
+  constructor(dataFolder: string) {
+    this.#folder = join(dataFolder, NOTES_FOLDER);
+    const found = read(join(this.#folder, FILE));
+    this.#notes = found ?? { since: new Date().toISOString(), lastAt: null };
+    this.#written = found === null ? this.#write() : Promise.resolve();
+  }
+
+  /** ISO 8601; null if there was no backup since the record began. */
+  get lastAt(): string | null {
+    return this.#notes.lastAt;
+  }
+
+  /** When the record began, ISO 8601. */
+  get since(): string {
+    return this.#notes.since;
+  }
+
+  /** Records a backup at the current time. */
+  add(): void {
+    this.#notes = { ...this.#notes, lastAt: new Date().toISOString() };
+    this.#written = this.#written.then(() => this.#write());
+  }
+
+  /** Waits for pending writes, whether or not they succeed. */
+  close(): Promise<void> {
+    return this.#written;
+  }
+
+  async #write(): Promise<void> {
+    const file = join(this.#folder, FILE);
+    try {
+      if (!existsSync(this.#folder)) {
+        // Not recursive, so that a deleted data folder is not recreated.
+        mkdirSync(this.#folder, { mode: 0o700 });
+        adoptPath(this.#folder);
+      }
+      await writeFile(`${file}${TEMP_SUFFIX}`, `${JSON.stringify(this.#notes)}\n`, {
+        mode: 0o600,
+        flush: true,
+      });
+      adoptPath(`${file}${TEMP_SUFFIX}`);
+      await rename(`${file}${TEMP_SUFFIX}`, file);
+    } catch {
+      // A failing disk has its own warning. The value stays in memory.
+    }
+  }
+}
+
+/** Null if the file is missing or corrupt, which starts a new record. */
+function read(file: string): z.output<typeof Notes> | null {
+  try {
+    return Notes.parse(JSON.parse(readFileSync(file, 'utf8')));
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,143 @@
+/* Loads a chat from a backup or a data folder without running a node, and bootstraps a new cluster from it. */
+
+import { basename, dirname, resolve } from 'node:path';
+import type { NodeId } from '../../base/ordered-log.ts';
+import { ChatMachine } from '../../chat/chat-machine.ts';
+import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts';
+import { NodeDisk } from '../../disk/node-disk.ts';
+import type { Applier } from '../../raft/driver/applier.ts';
+import { decodeMembers, type ClusterMember } from '../../raft/driver/members-payload.ts';
+import { foundWithState, replay, type SavedState } from '../../raft/runtime/raft-folder.ts';
+import { endOf, readFolder } from '../../raft/storage/open-folder.ts';
+import { readSnapshotFile } from '../../raft/storage/snapshot-file.ts';
+import { memberAddresses } from '../members.ts';
+import { THIS_RELEASE } from '../release.ts';
+
+/** A chat loaded from a data folder or a backup, without a running node. */
+export interface SavedChat {
+  readonly machine: ChatMachine;
+  readonly applier: Applier<unknown>;
+  /** The index of its last entry. */
+  readonly index: number;
+  /** The cluster's wall-clock time at its last entry; null if it has no messages yet. */
+  readonly atMs: number | null;
+}
+
+/** A file is not a backup, or is damaged. The message is a sentence. */
+export class BackupError extends Error {
+  override readonly name = 'BackupError';
+  readonly code = 'BACKUP';
+}
+
+/** A chat that was read from a data folder. */
+export interface FolderChat extends SavedChat {
+  /** The cluster's members according to the folder's log. */
+  readonly members: readonly ClusterMember[];
+  /** Describes damage to the log, after which all entries are lost. Null if the log is intact. */
+  readonly problem: string | null;
+}
+
+/**
+ * The last log entry in a data folder. Of several folders, the one with the latest entry is the most up to
+ * date.
+ */
+export interface FolderEnd {
+  readonly term: number;
+  readonly index: number;
+}
+
+/** Returns the last entry of a data folder, or null if it is empty. Read-only. Throws the errors of `readFolder`. */
+export async function endOfFolder(path: string): Promise<FolderEnd | null> {
+  return withDisk(path, (disk) => {
+    const contents = readFolder(disk);
+    const { term, index } = contents === null ? { term: 0, index: 0 } : endOf(contents);
+    return Promise.resolve(index === 0 ? null : { term, index });
+  });
+}
+
+/** Loads the chat from a data folder, or returns null if it is empty. Read-only. Throws the errors of `readFolder` and `replay`. */
+export async function readNodeFolder(path: string): Promise<FolderChat | null> {
+  return withDisk(path, async (disk) => {
+    const contents = readFolder(disk);
+    if (contents === null) return null;
+    if (endOf(contents).index === 0) return null;
+    const { entries, snapshot, problem } = contents;
+    const payload =
+      entries.findLast(({ kind }) => kind === 'members')?.payload ?? snapshot?.stored.meta.members;
+    const members = payload === undefined ? [] : decodeMembers(payload).members;
+    return { ...(await load(contents)), members, problem: problem?.summary ?? null };
+  });
+}
+
+export type Verification =
+  { readonly kind: 'intact'; readonly bytes: number } | { readonly kind: 'damaged'; readonly why: string };
+
+/** Verifies every byte of a backup file, without loading it. */
+export async function verifyBackup(file: string): Promise<Verification> {
+  const path = resolve(file);
+  const stored = await withDisk(dirname(path), async (disk) => readSnapshotFile(disk, basename(path)));
+  return typeof stored === 'string'
+    ? { kind: 'damaged', why: stored }
+    : { kind: 'intact', bytes: stored.bytes };
+}
+
+/** Verifies and loads a backup as a node would. Throws `BackupError`, `DiskError` if it is unreadable, or `VersionError` if a later release wrote it. */
+export async function readBackup(file: string): Promise<SavedChat> {
+  const path = resolve(file);
+  return withDisk(dirname(path), async (disk) => {
+    const name = basename(path);
+    const stored = readSnapshotFile(disk, name);
+    if (typeof stored === 'string')
+      throw new BackupError(`${file} is not a backup, or is damaged: ${stored}.`);
+    return load({ disk, snapshot: { name, stored }, entries: [] });
+  });
+}
+
+/**
+ * Bootstraps a cluster of the configured nodes from a saved chat. It writes the data folder of
+ * `bootstrapNode`, which must be empty.
+ *
+ * Clients that number their commands are expired, because their later commands are missing from the chat and
+ * must not run twice. Message numbers continue above any that may have been issued since the chat was saved.
+ */
+export async function createClusterFrom(
+  { machine, applier, atMs }: SavedChat,
+  config: ClusterConfig,
+  bootstrapNode: NodeId,
+): Promise<void> {
+  machine.expireClients();
+  machine.skipMessageNumbers(maxMessagesSince(atMs, Date.now()));
+  await foundWithState(applier, {
+    path: nodeDataDir(config, bootstrapNode),
+    founder: bootstrapNode,
+    nodes: config.nodes.map(memberAddresses),
+    segmentBytes: config.storage.segmentBytes,
+  });
+}
+
+/** An upper bound on a cluster's long-term rate of messages per millisecond. */
+const MAX_MESSAGES_PER_MS = 100;
+/** A margin for clock skew and short bursts. */
+const MARGIN_MS = 3_600_000;
+/** The age assumed for a state without a timestamp. */
+const LONG_AGO_MS = 10 * 365 * 24 * 3_600_000;
+
+/** An upper bound on the messages that a cluster can have accepted since `atMs`. */
+const maxMessagesSince = (atMs: number | null, nowMs: number): number =>
+  MAX_MESSAGES_PER_MS * (MARGIN_MS + (atMs === null ? LONG_AGO_MS : Math.max(0, Math.ceil(nowMs - atMs))));
+
+async function load(saved: SavedState): Promise<SavedChat> {
+  const machine = new ChatMachine({ rules: THIS_RELEASE.rules });
+  const applier = await replay(saved, machine, THIS_RELEASE.program);
+  const { index, clusterTimeMs } = applier.lastApplied;
+  return { machine, applier, index, atMs: machine.wallTimeAt(clusterTimeMs) };
+}
+
+async function withDisk<Read>(path: string, read: (disk: NodeDisk) => Promise<Read>): Promise<Read> {
+  const disk = new NodeDisk(path);
+  try {
+    return await read(disk);
+  } finally {
+    await disk.close();
+  }
+}
