@@ -3,14 +3,14 @@ import { coloursFor } from '../../src/cli/output.ts';
 
 const terminal = { isTTY: true };
 
-it('a terminal gets colours', () => {
+it('colours the output on a terminal', () => {
   expect(coloursFor(terminal, {})('red', 'x')).toBe('\u001b[31mx\u001b[39m');
 });
 
 it.each([
   ['a pipe', { isTTY: false }, {}],
-  ['a terminal whose owner wants none', terminal, { NO_COLOR: '1' }],
+  ['a terminal with NO_COLOR set', terminal, { NO_COLOR: '1' }],
   ['a dumb terminal', terminal, { TERM: 'dumb' }],
-])('%s gets none', (_, stream, env) => {
+])('does not colour the output on %s', (_, stream, env) => {
   expect(coloursFor(stream, env)('red', 'x')).toBe('x');
 });

@@ -33,23 +33,23 @@ function start(...args: readonly string[]) {
   return { started, ended: () => within('the process ended', ended) };
 }
 
-describe('a process that ends', () => {
-  it('ends when nobody reads its log any more, however much there is of it', async () => {
-    const { started, ended } = start('when-told');
+describe('endProcess', () => {
+  it('exits with a large unwritten log after the reader has closed the pipe', async () => {
+    const { started, ended } = start('on-stdin');
     started.stdout.destroy();
     started.stdin.write('now');
     expect(await ended()).toEqual({ code: 3, signal: null });
   });
 
-  it('ends when the reader of its log stands still', async () => {
-    const { started, ended } = start('when-told');
+  it('exits although the reader of its log has stalled', async () => {
+    const { started, ended } = start('on-stdin');
     started.stdout.pause();
     started.stdin.write('now');
     expect(await ended()).toEqual({ code: 3, signal: null });
   });
 
-  it('prints all of it before, to a reader that reads', async () => {
-    const { started, ended } = start('when-told');
+  it('flushes the whole log before exiting if the reader keeps reading', async () => {
+    const { started, ended } = start('on-stdin');
     let printed = '';
     const closed = new Promise((resolve) => {
       started.stdout
@@ -65,21 +65,21 @@ describe('a process that ends', () => {
     expect(printed.split('\n').filter((line) => line.includes('a line'))).toHaveLength(2_000);
   });
 
-  it('ends by force when the system holds one of its threads', async () => {
+  it('kills the process if one of its threads is blocked in a system call', async () => {
     const pipe = join(folder, 'pipe');
     execFileSync('/usr/bin/env', ['mkfifo', pipe]);
-    const { ended } = start('with-a-thread-held', pipe);
+    const { ended } = start('blocked-thread', pipe);
     expect(await ended()).toEqual({ code: null, signal: 'SIGKILL' });
   });
 });
 
-describe('a stop', () => {
-  it('in good order is waited for, and not longer', async () => {
+describe('stopInTime', () => {
+  it('returns or throws as soon as the shutdown finishes or fails', async () => {
     expect(await stopInTime(Promise.resolve(), 60_000)).toBe('in-order');
     await expect(stopInTime(Promise.reject(new Error('no')), 60_000)).rejects.toThrow('no');
   });
 
-  it('that does not come to an end is not waited for', async () => {
+  it('times out if the shutdown never finishes', async () => {
     expect(await stopInTime(new Promise(() => undefined), 1)).toBe('out-of-time');
   });
 });

@@ -1,4 +1,5 @@
-// A process that prints, and ends as a node's does: `node ending-process.js HOW [FILE]`, with exit code 3.
+// A child process that logs, then exits with code 3 the way a node does. Usage:
+// `node ending-process.js MODE [FILE]`.
 import { open } from 'node:fs';
 import { registerTypeScript } from '../../bin/typescript.js';
 
@@ -6,7 +7,7 @@ registerTypeScript();
 const { endProcess } = await import('../../src/cli/process-end.ts');
 const { openNodeLog } = await import('../../src/cli/node/node-log.ts');
 
-const [, , how, file] = process.argv;
+const [, , mode, file] = process.argv;
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
 const log = openNodeLog({ log: { level: 'info' } }, 'n1', 'json');
 
@@ -15,16 +16,16 @@ async function logAndEnd() {
   await endProcess(3);
 }
 
-switch (how) {
-  case 'when-told':
-    // Its parent says when: it may have gone away from the other end of the pipe by then.
+switch (mode) {
+  case 'on-stdin':
+    // Waits for a signal on stdin, so that the parent can first close or pause its end of stdout.
     process.stdin.once('data', () => void logAndEnd());
     break;
-  case 'with-a-thread-held':
-    // A pipe that nobody writes to holds the thread that opens it, as a disk does that does not answer.
+  case 'blocked-thread':
+    // Opening a FIFO without a writer blocks a thread, as an unresponsive disk would.
     open(file, 'r', () => undefined);
     setImmediate(() => void endProcess(3));
     break;
   default:
-    throw new Error(how);
+    throw new Error(mode);
 }

@@ -1,5 +1,6 @@
-// Stands in for a node where only the life of its process matters. What it does is in `behaviour.json` beside the
-// configuration: { "n1": "…" }; a node that is not named there starts and runs. One that is `removed` knows that it is no member, and the others know it.
+// A fake node for tests of starting and stopping processes. `behaviour.json`, next to the configuration, maps
+// node IDs to a case of the switch below. The default is `run`. A `removed` node is missing from every node's
+// member list.
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
@@ -83,7 +84,7 @@ switch (behaviour) {
     run();
     process.on('SIGUSR2', () => fail('the disk failed', 1));
     break;
-  case 'deaf':
+  case 'ignores-sigterm':
     run();
     process.removeAllListeners('SIGTERM');
     process.on('SIGTERM', () => log(40, 'will not stop'));

@@ -8,12 +8,13 @@ import { until } from '../support/until.ts';
 
 const PROGRAM = fileURLToPath(new URL('writing-process.js', import.meta.url));
 
-// The `script` of other systems takes other arguments.
-describe.runIf(process.platform === 'linux')('a terminal whose reader has stopped', () => {
-  it('does not stop the process that writes to it', async () => {
+// `script` takes different arguments on other systems.
+describe.runIf(process.platform === 'linux')('output to a terminal that is no longer being read', () => {
+  it('does not block the writing process', async () => {
     const file = join(temporaryFolder(), 'alive');
     const command = `exec '${process.execPath}' '${PROGRAM}' '${file}'`;
-    // It makes a terminal, and stops reading it when nobody reads what it prints. The terminal goes with it, and ends the process.
+    // `script` creates a terminal, and stops reading it because this test never reads its stdout. Killing
+    // `script` closes the terminal, which ends the writing process.
     const terminal = spawn('script', ['-qfc', command, '/dev/null'], { stdio: ['pipe', 'pipe', 'ignore'] });
     onTestFinished(() => void terminal.kill('SIGKILL'));
     await until('it has written all', () => existsSync(file) && readFileSync(file, 'utf8') !== '');

@@ -16,8 +16,8 @@ async function conclave(...args: string[]): Promise<Ended> {
   return { code, out: stdout, err: stderr };
 }
 
-describe('the command', () => {
-  it('tells its version and its commands', async () => {
+describe('conclave command line', () => {
+  it('prints its version, and lists the commands in --help', async () => {
     const { version } = JSON.parse(readFileSync(root('package.json'), 'utf8')) as { version: string };
     expect(await conclave('--version')).toEqual({ code: 0, out: `${version}\n`, err: '' });
     expect((await conclave('-v')).out).toBe(`${version}\n`);
@@ -39,14 +39,14 @@ describe('the command', () => {
     [['node'], "missing required argument 'id'"],
     [['status', '--nonsense'], "unknown option '--nonsense'"],
     [['members', 'remov', 'n1'], "unknown command 'members remov' (commands: list, add, remove, replace)"],
-  ])('that is typed wrong ends with 2: %j', async (args, words) => {
+  ])('exits with code 2 on the usage error %j', async (args, message) => {
     const { code, err } = await conclave(...args);
     expect(code).toBe(2);
-    expect(err).toContain(words);
+    expect(err).toContain(message);
   });
 
   it.each([['up'], ['node', 'n1'], ['status']])(
-    '%s with a configuration that is not there ends with 2 and one sentence',
+    'exits with code 2 and a one-line error if "%s" finds no configuration file',
     async (...args) => {
       const { code, err } = await conclave(...args, '--config', '/nowhere/c.json');
       expect([code, err]).toEqual([
@@ -56,7 +56,7 @@ describe('the command', () => {
     },
   );
 
-  it('for a node that is not in the configuration ends with 2 and one sentence', async () => {
+  it('exits with code 2 and a one-line error for a node that is not in the configuration', async () => {
     const { code, err } = await conclave('node', 'n9');
     expect([code, err]).toEqual([
       2,

@@ -1,14 +1,19 @@
+/*
+ * A process that npm started exits when npm does. `isNpmCommandLine` recognizes such a parent by its command
+ * line.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { isNpmCommandLine } from '../../src/cli/process-end.ts';
 
-describe('a process that ends with the npm that started it', () => {
+describe('isNpmCommandLine', () => {
   it.each([
     [['sh', '-c', "'conclave' up"]],
     [['/bin/bash', '-c', 'conclave node n1 2>&1 | tee log && echo done']],
     [['npm start', '', '']],
     [['node', '/usr/lib/node_modules/npm/bin/npx-cli.js', 'conclave']],
-  ])('was started by %j', (words) => {
-    expect(isNpmCommandLine(words)).toBe(true);
+  ])('is true for the parent %j', (argv) => {
+    expect(isNpmCommandLine(argv)).toBe(true);
   });
 
   it.each([
@@ -18,7 +23,7 @@ describe('a process that ends with the npm that started it', () => {
     [['node', 'start-it.js']],
     [['/sbin/init']],
     [[]],
-  ])('was not started by %j, which may end as it likes', (words) => {
-    expect(isNpmCommandLine(words)).toBe(false);
+  ])('is false for the parent %j', (argv) => {
+    expect(isNpmCommandLine(argv)).toBe(false);
   });
 });

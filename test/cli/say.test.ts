@@ -1,3 +1,8 @@
+/*
+ * Messages suggest commands to run. These tests check that a suggested command works as printed, however
+ * Conclave was installed, and that JSON output is safe for a terminal.
+ */
+
 import { expect, it } from 'vitest';
 import { rewriteCommands, configVariable, jsonLine, ownCommand, visibleJson } from '../../src/cli/output.ts';
 
@@ -47,24 +52,24 @@ it.each<[string, string, string, string, NodeJS.ProcessEnv, string]>([
     NPX,
   ],
 ])(
-  'texts name a command that works for a program run %s',
+  'suggests a command that works for this installation: %s',
   (_, program, script, folder, environment, command) => {
     expect(ownCommand(script, folder, environment, program)).toBe(command);
   },
 );
 
-it('commands from nodes of earlier releases download nothing either', () => {
+it('adds --no to npx commands suggested by older nodes, so that npx downloads nothing', () => {
   expect(rewriteCommands('run npx conclave upgrade')).toBe(`run ${NPX} upgrade`);
 });
 
-it('printed commands use the configuration that --config named', () => {
+it('prefixes suggested commands with CONCLAVE_CONFIG if --config chose another file', () => {
   expect(configVariable(['status', '--config', 'a b.json'], '/srv')).toBe("CONCLAVE_CONFIG='./a b.json' ");
   expect(configVariable(['status', '--config=/etc/c.json'], '/srv')).toBe('CONCLAVE_CONFIG=/etc/c.json ');
   expect(configVariable(['status'], '/srv')).toBe('');
   expect(configVariable(['status', '--config', 'cluster.config.json'], process.cwd())).toBe('');
 });
 
-it('JSON for programs holds the same value, and nothing that a terminal would obey or hide', () => {
+it('escapes control and invisible characters in JSON output without changing the value', () => {
   const value = { note: 'a\u001b[2J\u009b31m\u202eb\nc', emoji: '👩‍🚀' };
   const line = jsonLine(value);
   expect(line).not.toMatch(/[\p{Cc}\p{Cf}]/u);

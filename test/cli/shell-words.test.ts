@@ -4,15 +4,15 @@ import { configArgument, shellPath } from '../../src/cli/output.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { soundFile } from '../config/config-files.ts';
 
-describe('words for a shell', () => {
+describe('shell arguments in suggested commands', () => {
   it.each([
     ['n1', 'n1'],
     ['./a b', "'./a b'"],
     ["it's", "'it'\\''s'"],
     ['', "''"],
     ['$(rm)', "'$(rm)'"],
-  ])('%j is typed as %s', (word, typed) => {
-    expect(shellQuote(word)).toBe(typed);
+  ])('quotes %j as %s', (word, expected) => {
+    expect(shellQuote(word)).toBe(expected);
   });
 
   it.each([
@@ -21,11 +21,11 @@ describe('words for a shell', () => {
     ['/home/ann/chat', '/home/ann/chat'],
     ['/home/ann/other', '/home/ann/other'],
     ['/home/ann/chat/..data', './..data'],
-  ])('the path %s, seen from a folder, is typed as %s', (path, typed) => {
-    expect(shellPath(path, '/home/ann/chat')).toBe(typed);
+  ])('prints the path %s as %s from /home/ann/chat', (path, expected) => {
+    expect(shellPath(path, '/home/ann/chat')).toBe(expected);
   });
 
-  it('the configuration is named only if it is not the default one', () => {
+  it('adds --config only if the file is not the default one', () => {
     const config = resolveConfig(JSON.stringify(soundFile()), '/x/five.json');
     expect(configArgument(config, '/x')).toBe(' --config ./five.json');
     expect(

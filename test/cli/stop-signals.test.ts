@@ -9,17 +9,17 @@ afterEach(() => {
 });
 
 function listening(): {
-  readonly heard: string[];
+  readonly calls: string[];
   readonly signal: (name: NodeJS.Signals, atMs: number) => void;
 } {
-  const heard: string[] = [];
+  const calls: string[] = [];
   let nowMs = 0;
   stopListening = onStopSignals(
-    { stop: (signal) => heard.push(`stop ${signal}`), stopNow: (signal) => heard.push(`stop now ${signal}`) },
+    { stop: (signal) => calls.push(`stop ${signal}`), stopNow: (signal) => calls.push(`stop now ${signal}`) },
     () => nowMs,
   );
   return {
-    heard,
+    calls,
     signal: (name, atMs) => {
       nowMs = atMs;
       process.emit(name, name);
@@ -27,31 +27,31 @@ function listening(): {
   };
 }
 
-it('one Ctrl-C that arrives three times, also as another signal, is one wish to stop in good order', () => {
-  const { heard, signal } = listening();
+it('treats several signals within a second as one request for a graceful stop', () => {
+  const { calls, signal } = listening();
   signal('SIGINT', 0);
   signal('SIGINT', 3);
   signal('SIGTERM', 900);
-  expect(heard).toEqual(['stop SIGINT']);
+  expect(calls).toEqual(['stop SIGINT']);
 });
 
-it('asked again a second later, it stops at once', () => {
-  const { heard, signal } = listening();
+it('stops immediately on a second signal one second later', () => {
+  const { calls, signal } = listening();
   signal('SIGTERM', 0);
   signal('SIGTERM', 1_000);
-  expect(heard).toEqual(['stop SIGTERM', 'stop now SIGTERM']);
+  expect(calls).toEqual(['stop SIGTERM', 'stop now SIGTERM']);
 });
 
-it('a hangup is no wish to stop for what nohup has started; any other signal is', () => {
+it('ignores SIGHUP under nohup, but still stops on SIGTERM', () => {
   vi.stubEnv('_', '/usr/bin/nohup');
-  const { heard, signal } = listening();
+  const { calls, signal } = listening();
   signal('SIGHUP', 0);
-  expect(heard).toEqual([]);
+  expect(calls).toEqual([]);
   signal('SIGTERM', 5_000);
-  expect(heard).toEqual(['stop SIGTERM']);
+  expect(calls).toEqual(['stop SIGTERM']);
 });
 
-it('leaves no listener behind', () => {
+it('removes its signal listeners when unsubscribed', () => {
   const before = process.listenerCount('SIGINT');
   listening();
   stopListening();

@@ -1,3 +1,8 @@
+/*
+ * Tests `backupFiles`, which copies a cluster's uploaded files into a folder next to the backup. The fake
+ * node answers every request with `status`, and the folder starts with one file from an earlier backup.
+ */
+
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -26,13 +31,13 @@ afterEach(async () => {
 const backup = (): Promise<unknown> =>
   backupFiles(`127.0.0.1:${(server.address() as AddressInfo).port}`, join(folder, 'a.backup'), PLAIN);
 
-it('an earlier backup keeps its files when a node does not say which there are', async () => {
+it('fails and keeps the files of an earlier backup if the node cannot list its files', async () => {
   status = 503;
   await expect(backup()).rejects.toThrow('were not: 127.0.0.1');
   expect(readdirSync(join(folder, 'a.backup.files'))).toEqual([ID]);
 });
 
-it('a node of a release without files has none', async () => {
+it('copies nothing, without an error, from a node of a release that has no uploads', async () => {
   status = 404;
   expect(await backup()).toMatchObject({ copied: 0, missing: [] });
 });

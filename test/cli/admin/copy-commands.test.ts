@@ -1,3 +1,8 @@
+/*
+ * Tests `copyCommands`: the shell commands that an operator is shown for copying secret files to other
+ * machines.
+ */
+
 import { chownSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,12 +22,12 @@ beforeEach(() => {
 
 afterEach(() => rmSync(folder, { recursive: true }));
 
-it('files are copied into the folder that they have here', () => {
+it('suggests scp into the same folder on the other machine', () => {
   expect(copyCommands(nodes, [file])).toEqual([`scp -p ${file} 192.0.2.12:${folder}/`]);
 });
 
 it.runIf(process.getuid?.() === 0)(
-  'a file of the user that runs the node is still that of this user there (left out unless root)',
+  "suggests tar, which preserves the owner, for another user's file (runs only as root)",
   () => {
     chownSync(file, 4711, 4712);
     expect(copyCommands(nodes, [file])).toEqual([

@@ -1,3 +1,5 @@
+/* Tests `renderMembers`, the table that `conclave members` prints. */
+
 import { expect, it } from 'vitest';
 import { renderMembers } from '../../../src/cli/admin/change-cluster.ts';
 import { withoutColours } from '../../../src/cli/output.ts';
@@ -8,7 +10,7 @@ import { memberOf } from './some-members.ts';
 const render = (members: readonly MemberStatus[], answers: Parameters<typeof renderMembers>[1]): string =>
   `\n${renderMembers(members, answers, withoutColours)}\n`;
 
-it('the list shows who belongs to the cluster, what each says of itself, and what the leader knows of it', () => {
+it("lists each member with its own reported state and the leader's match index for it", () => {
   const peer = (id: string, matchIndex: number) => ({ id, connected: true, matchIndex, lastContactMs: 10 });
   expect(
     render(
@@ -34,7 +36,7 @@ n4  learner  voting          7  -         127.0.0.1:7004  -               127.0.
 `);
 });
 
-it('without a leader nobody knows how far the others are', () => {
+it('shows no match index while there is no leader', () => {
   expect(render([memberOf(1)], [up('n1')])).toBe(`
 ID  ROLE   STANDING  MATCH  FOLDER    PEER            CLIENT          HTTP            NOTE
 n1  voter  voting        -  01010101  127.0.0.1:7001  127.0.0.1:6661  127.0.0.1:8001

@@ -1,3 +1,8 @@
+/*
+ * Before a restore, `rivalsOf` lists the voters that may still have the old cluster's data. They could go on
+ * running as a second cluster.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { rivalsOf } from '../../../src/cli/admin/restore.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
@@ -12,31 +17,31 @@ const members = [
   member('n2', '192.0.2.12:8001'),
   member('n3', '192.0.2.13:8001'),
 ];
-const here = [nodeId('n3')];
+const localNodes = [nodeId('n3')];
 
-describe('who may still have the data of the old cluster', () => {
-  it('is every voter that is silent: it may only be cut off from here', () => {
-    expect(rivalsOf(members, [down('n1'), unproved('n2'), down('n3')], here)).toEqual([
+describe('restore check for nodes of the old cluster', () => {
+  it('reports every remote voter that does not answer, since it may only be partitioned', () => {
+    expect(rivalsOf(members, [down('n1'), unproved('n2'), down('n3')], localNodes)).toEqual([
       { node: 'n1', what: 'does not answer (127.0.0.1:8003 refuses connections)' },
       { node: 'n2', what: "does not answer (127.0.0.1:8003 rejected this command's key)" },
     ]);
   });
 
-  it('is a voter that runs with data, and none that was emptied', () => {
+  it('reports a running voter that has data, but not one that was emptied', () => {
     const answers = [up('n1', { lastIndex: 9 }), up('n2', { standing: 'starting', lastIndex: 0 })];
-    expect(rivalsOf(members, answers, here)).toEqual([
+    expect(rivalsOf(members, answers, localNodes)).toEqual([
       { node: 'n1', what: 'is still running, and its log ends at entry 9' },
     ]);
   });
 
-  it('is a voter of which nobody has said where it is, and no learner', () => {
+  it('reports a voter whose address is unknown, but not a learner', () => {
     const learner = { ...member('n2', '192.0.2.12:8001'), role: 'learner' } as const;
     expect(rivalsOf([member('n1', ''), learner], [], [])).toEqual([
       { node: 'n1', what: 'does not answer (its address is not known)' },
     ]);
   });
 
-  it('is no node of this machine that neither answers nor has a folder', () => {
+  it('ignores a node on this machine that is down and has no data folder', () => {
     expect(rivalsOf([member('n1', '127.0.0.1:8001')], [down('n1')], [])).toEqual([]);
   });
 });

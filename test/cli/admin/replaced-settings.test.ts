@@ -5,12 +5,12 @@ import { resolveConfig } from '../../../src/config/load-config.ts';
 const NODE = { id: 'n1', peer: '127.0.0.1:7001', client: '127.0.0.1:6666', http: '127.0.0.1:8001' };
 const config = resolveConfig(JSON.stringify({ nodes: [NODE], dataDir: '/x/my data' }), '/x/new.json');
 
-describe('the report of restore on shared settings', () => {
-  it('is empty if the file replaced nothing', () => {
+describe('restore report of replaced settings', () => {
+  it('is empty if the configuration file replaced no setting of the backup', () => {
     expect(describeReplaced([], config, {})).toEqual([]);
   });
 
-  it('lists each replaced value, and a quoted command that omits nodes which the new cluster lacks', () => {
+  it('lists replaced values, and a quoted command to revert those of nodes that still exist', () => {
     const replaced = [
       { name: 'publicUrl', before: '', after: 'https://chat.example' },
       { name: 'n1.publicUrl', before: 'http://[::1]:8001', after: '' },

@@ -1,6 +1,6 @@
 import type { MemberStatus } from '../../../src/status/node-status.ts';
 
-/** A voter by its number: n1, n2, … */
+/** The status of the voter n1, n2, … with the given number. */
 export function memberOf(number: number): MemberStatus {
   return {
     id: `n${number}`,

@@ -15,13 +15,13 @@ afterEach(() => {
   }
 });
 
-/** A node's HTTP that answers everything with this. */
-async function answering(code: number, body: unknown, asked: string[] = []): Promise<string> {
+/** Starts a fake node that gives every HTTP request the same response, and returns its address. */
+async function startFakeNode(code: number, body: unknown, received: string[] = []): Promise<string> {
   const server = createServer((request, reply) => {
     let sent = '';
     request.on('data', (part) => (sent += String(part)));
     request.on('end', () => {
-      asked.push(`${request.method} ${request.url} ${sent}`);
+      received.push(`${request.method} ${request.url} ${sent}`);
       reply.writeHead(code).end(typeof body === 'string' ? body : JSON.stringify(body));
     });
   });
@@ -32,29 +32,29 @@ async function answering(code: number, body: unknown, asked: string[] = []): Pro
 
 const request = { method: 'DELETE', path: '/members/n3' } as const;
 
-describe('a command that a node carries out', () => {
-  it('follows the way to the leader', async () => {
-    const asked: string[] = [];
-    const leader = await answering(200, { code: 'done', message: 'n3 is gone' }, asked);
-    const follower = await answering(307, {
+describe('sendAdminRequest', () => {
+  it('follows a redirect to the leader', async () => {
+    const received: string[] = [];
+    const leader = await startFakeNode(200, { code: 'done', message: 'n3 is gone' }, received);
+    const follower = await startFakeNode(307, {
       code: 'not-leader',
       message: 'n2 leads',
       leader: 'n2',
       http: leader,
     });
     expect(await sendAdminRequest(follower, request)).toEqual({ code: 'done', message: 'n3 is gone' });
-    expect(asked).toEqual(['DELETE /members/n3 {}']);
+    expect(received).toEqual(['DELETE /members/n3 {}']);
   });
 
-  it('does not go round in circles', async () => {
+  it('gives up on a redirect loop', async () => {
     const body = { code: 'not-leader', message: 'n2 leads', leader: 'n2', http: '' };
-    const one = await answering(307, body);
+    const one = await startFakeNode(307, body);
     body.http = one;
     expect((await sendAdminRequest(one, request)).code).toBe('not-leader');
   });
 
-  it('waits while the nodes elect a leader, also if they still name the one that died', async () => {
-    const gone = await answering(200, {});
+  it('retries during an election, even if the node still redirects to the dead leader', async () => {
+    const gone = await startFakeNode(200, {});
     servers.pop()?.close();
     const answers = [
       { code: 'not-leader', message: 'n1 leads', leader: 'n1', http: gone },
@@ -64,52 +64,52 @@ describe('a command that a node carries out', () => {
     const server = createServer((_, reply) => reply.end(JSON.stringify(answers.shift())));
     servers.push(server);
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    const at = `127.0.0.1:${(server.address() as { port: number }).port}`;
-    expect(await sendAdminRequest(at, request)).toEqual({ code: 'done', message: 'n3 is gone' });
+    const address = `127.0.0.1:${(server.address() as { port: number }).port}`;
+    expect(await sendAdminRequest(address, request)).toEqual({ code: 'done', message: 'n3 is gone' });
   });
 
-  it.runIf(IS_DEEP)('says that nothing was done if the leader cannot be reached from here', async () => {
-    const gone = await answering(200, {});
+  it.runIf(IS_DEEP)('reports that nothing was done if the leader is unreachable', async () => {
+    const gone = await startFakeNode(200, {});
     servers.pop()?.close();
-    const follower = await answering(307, { code: 'not-leader', message: '', leader: 'n1', http: gone });
+    const follower = await startFakeNode(307, { code: 'not-leader', message: '', leader: 'n1', http: gone });
     await expect(sendAdminRequest(follower, request)).rejects.toThrow(
       `${gone} refuses connections; nothing was done.`,
     );
   });
 
-  it('says what listens at the address if it is no node, and that nothing was done if nobody does', async () => {
-    const other = await answering(404, '<html>');
+  it('reports the HTTP status of another program, and that nothing was done on a closed port', async () => {
+    const other = await startFakeNode(404, '<html>');
     await expect(sendAdminRequest(other, request)).rejects.toThrow('(status 404)');
-    const gone = await answering(200, {});
+    const gone = await startFakeNode(200, {});
     servers.pop()?.close();
     await expect(sendAdminRequest(gone, request)).rejects.toThrow(
       `${gone} refuses connections; nothing was done.`,
     );
   });
 
-  it('may still be done if the node breaks off when it has read it', async () => {
-    const server = createServer((asked) => asked.socket.destroy());
+  it('warns that the request may take effect if the node drops the connection', async () => {
+    const server = createServer((received) => received.socket.destroy());
     servers.push(server);
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    const at = `127.0.0.1:${(server.address() as { port: number }).port}`;
-    await expect(sendAdminRequest(at, request)).rejects.toThrow(
-      `${at} closed the connection; it may still take effect.`,
+    const address = `127.0.0.1:${(server.address() as { port: number }).port}`;
+    await expect(sendAdminRequest(address, request)).rejects.toThrow(
+      `${address} closed the connection; it may still take effect.`,
     );
   });
 
-  it('may still be done if what answers does not speak HTTP', async () => {
+  it('warns that the request may take effect if the response is not HTTP', async () => {
     const other = createTcpServer((socket) =>
       socket.end('To get started, log in\n').on('error', () => undefined),
     );
     await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
-    const at = `127.0.0.1:${(other.address() as { port: number }).port}`;
-    await expect(sendAdminRequest(at, request)).rejects.toThrow(
-      `${at} does not speak HTTP; it may still take effect.`,
+    const address = `127.0.0.1:${(other.address() as { port: number }).port}`;
+    await expect(sendAdminRequest(address, request)).rejects.toThrow(
+      `${address} does not speak HTTP; it may still take effect.`,
     );
     other.close();
   });
 
-  it('is brought to the leader at once if it is known', () => {
+  it('is addressed to the leader if known, else to any running node (pickNodeAddress)', () => {
     const members = [memberOf(1), memberOf(2)];
     expect(pickNodeAddress([up('n1'), up('n2', { role: 'leader' })], members)).toBe('127.0.0.1:8002');
     expect(pickNodeAddress([down('n2'), up('n1')], members)).toBe('127.0.0.1:8001');

@@ -15,8 +15,8 @@ afterEach(() => {
   server = undefined;
 });
 
-/** Something that listens where a node should. */
-async function answering(code: number, body: string | null): Promise<{ host: string; port: number }> {
+/** Starts an HTTP server with a fixed response. With a `body` of null, it never responds. */
+async function startServer(code: number, body: string | null): Promise<{ host: string; port: number }> {
   server = createServer((_request, reply) => {
     if (body !== null) reply.writeHead(code).end(body);
   });
@@ -36,15 +36,15 @@ async function listenOnFirst(listener: Server, ports: readonly number[]): Promis
   throw new Error('all of them are taken');
 }
 
-describe('asking a node', () => {
-  it('gives its status', async () => {
-    const http = await answering(200, JSON.stringify(statusWith({})));
+describe('queryNode', () => {
+  it('returns the status of a running node', async () => {
+    const http = await startServer(200, JSON.stringify(statusWith({})));
     expect(await queryNode(nodeId('n1'), http)).toEqual({ kind: 'up', node: 'n1', status: statusWith({}) });
   });
 
-  it('understands one of version 0.1.0, which says less', async () => {
+  it('fills in defaults for the fields that version 0.1.0 does not report', async () => {
     const { folderGone, time: _, wrongClocks, unreached, ...early } = statusWith({});
-    const answer = await queryNode(nodeId('n1'), await answering(200, JSON.stringify(early)));
+    const answer = await queryNode(nodeId('n1'), await startServer(200, JSON.stringify(early)));
     expect(answer).toMatchObject({ kind: 'up', status: { folderGone, time: '', wrongClocks, unreached } });
     expect(judgeCluster([answer]).hints).toEqual([]);
   });
@@ -52,11 +52,11 @@ describe('asking a node', () => {
   it.each<[string, number, string | null, string]>([
     ['another node', 200, JSON.stringify(statusWith({ node: 'n2' })), 'is not node n1'],
     ['another program', 200, '<html>', 'does not answer with JSON'],
-    ['a program that says null', 200, 'null', 'is not node n1'],
-    ['a node in trouble', 500, '{}', 'answers with status 500'],
+    ['a program that returns null', 200, 'null', 'is not node n1'],
+    ['a failing node', 500, '{}', 'answers with status 500'],
     ['a process that was halted', 200, null, 'does not answer'],
-  ])('tells %s from a node that is up', async (_, code, body, why) => {
-    const http = await answering(code, body);
+  ])('reports the node as down if the address belongs to %s', async (_, code, body, why) => {
+    const http = await startServer(code, body);
     expect(await queryNode(nodeId('n1'), http)).toEqual({
       kind: 'down',
       node: 'n1',
@@ -64,20 +64,20 @@ describe('asking a node', () => {
     });
   });
 
-  it('lets nothing of an answer reach a terminal but as text: it may be forged', async () => {
+  it('escapes terminal control characters in the response, which may be forged', async () => {
     const alarms = ['\u001b]0;title\u0007\u009b2J\u202e', 'two\nlines'];
     const answer = await queryNode(
       nodeId('n1'),
-      await answering(200, JSON.stringify(statusWith({ alarms }))),
+      await startServer(200, JSON.stringify(statusWith({ alarms }))),
     );
     expect(answer).toMatchObject({
       status: { alarms: ['\\u{1b}]0;title\\u{7}\\u{9b}2J\\u{202e}', 'two\nlines'] },
     });
   });
 
-  it('is not led astray by an answer that is nested without end, nor by one that never ends', async () => {
+  it('rejects a deeply nested response and an endless one', async () => {
     const deep = `{"node":"n1","a":${'['.repeat(200_000)}${']'.repeat(200_000)}}`;
-    expect((await queryNode(nodeId('n1'), await answering(200, deep))).kind).toBe('down');
+    expect((await queryNode(nodeId('n1'), await startServer(200, deep))).kind).toBe('down');
     let sent = 0;
     server?.close();
     server = createServer((_request, reply) => {
@@ -90,22 +90,22 @@ describe('asking a node', () => {
       more();
     });
     await new Promise<void>((resolve) => server?.listen(0, '127.0.0.1', resolve));
-    const at = `127.0.0.1:${(server.address() as { port: number }).port}`;
-    await expect(requestHttp(at, '/status', { timeoutMs: 60_000, maxBytes: 1e6 })).rejects.toThrow(
+    const address = `127.0.0.1:${(server.address() as { port: number }).port}`;
+    await expect(requestHttp(address, '/status', { timeoutMs: 60_000, maxBytes: 1e6 })).rejects.toThrow(
       'too large',
     );
     expect(sent).toBeLessThan(100e6);
   });
 
-  it('does not take its own standstill for silence', async () => {
-    const http = await answering(200, JSON.stringify(statusWith({})));
-    const asked = queryNode(nodeId('n1'), http);
-    // Longer than a node may be silent.
+  it('does not time out because its own process was blocked', async () => {
+    const http = await startServer(200, JSON.stringify(statusWith({})));
+    const pending = queryNode(nodeId('n1'), http);
+    // Blocks this process for longer than the query's timeout.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_500);
-    expect((await asked).kind).toBe('up');
+    expect((await pending).kind).toBe('up');
   });
 
-  it('finds it at a port that web browsers refuse to go to', async () => {
+  it('reaches a node on a port that web browsers block', async () => {
     const listener = createServer((_request, reply) => reply.end(JSON.stringify(statusWith({}))));
     server = listener;
     const port = await listenOnFirst(listener, [10_080, 6_697, 6_679, 6_566, 5_061, 4_190]);
@@ -113,7 +113,7 @@ describe('asking a node', () => {
     expect(answer.kind).toBe('up');
   });
 
-  it('says so if what listens does not speak HTTP', async () => {
+  it('reports a server that does not speak HTTP', async () => {
     const chat = createTcpServer((socket) =>
       socket.end('To get started, log in\n').on('error', () => undefined),
     );
@@ -124,7 +124,7 @@ describe('asking a node', () => {
     chat.close();
   });
 
-  it('tells that nobody listens', async () => {
+  it('reports a refused connection', async () => {
     const [port = 0] = await findFreePorts(1);
     expect(await queryNode(nodeId('n1'), { host: '127.0.0.1', port })).toMatchObject({
       kind: 'down',
@@ -132,7 +132,7 @@ describe('asking a node', () => {
     });
   });
 
-  it('cannot find a node whose port is any free one', async () => {
+  it('reports that the port is unknown if the configuration sets it to 0', async () => {
     expect(await queryNode(nodeId('n1'), { host: '127.0.0.1', port: 0 })).toMatchObject({
       why: 'its HTTP port is unknown, because the configuration sets it to 0',
     });

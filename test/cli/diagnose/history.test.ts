@@ -31,31 +31,31 @@ function nodes(history: Partial<HistoryStatus> | null): readonly NodeStatus[] {
   return answer.kind === 'up' ? [answer.status] : [];
 }
 
-describe('what operators read about history', () => {
-  it('is its size alone if everything is kept', () => {
+describe('status lines about message history', () => {
+  it('show only the size if all history is kept', () => {
     expect(historySize(nodes({}))).toEqual([
       'History: 412,345 lines, space for about 460,000 more; memory limit 25 % used; history file 80 MB (not shown by du)',
     ]);
     expect([...historyRetention(nodes({})), ...historyFull(nodes({}))]).toEqual([]);
   });
 
-  it('is nothing if the nodes run an earlier release', () => {
+  it('are empty if the nodes run an older release', () => {
     for (const report of [historySize, historyRetention, historyFull])
       expect(report(nodes(null))).toEqual([]);
   });
 
-  it('names what an earlier chat deletes, how much a day, and the command that stops it', () => {
+  it("show an older cluster's retention limits, daily deletions and the command to stop them", () => {
     const earlier = { historyDays: 365, historyLines: 20_000, fullConversations: 2, deletedPerDay: 437 };
     expect(historyRetention(nodes(earlier))).toEqual([
       'Messages are deleted after 365 days and beyond 20,000 lines in a conversation (reached by 2): about 440 a day. To keep them: npx --no conclave limits history=keep',
     ]);
   });
 
-  it('names a higher limit if a conversation has reached that of history=keep', () => {
+  it('suggest a higher limit if a conversation has reached the limit of history=keep', () => {
     expect(historyRetention(nodes({ fullConversations: 1 }))[0]).toMatch(/limits historyLines=2000000$/);
   });
 
-  it('warns eight weeks before the memory is full, unless as much is deleted as is added', () => {
+  it('warn eight weeks before memory is full, unless deletions offset the growth', () => {
     expect(historyFull(nodes({ linesLeft: 100_000 }))[0]).toMatch(
       /reach memoryMB in about 50 days.*memoryMB=720$/,
     );
@@ -63,14 +63,14 @@ describe('what operators read about history', () => {
     expect(historyFull(nodes({ linesLeft: 100_000, addedPerDay: null }))).toEqual([]);
   });
 
-  it('reports deletions for lack of space even where no forecast is wanted', () => {
+  it('report deletions for lack of space even if the forecast is turned off', () => {
     const full = nodes({ linesLeft: 0, limitedBy: 'storedMessages', deletedPerDay: 2_000 });
     expect(historyFull(full, 0)[0]).toMatch(/oldest messages are deleted: about 2,000 a day.*history=keep$/);
   });
 });
 
 describe('limits history=keep', () => {
-  it('raises the limits to those of a new chat, lowers none, and skips those that old rules cannot change', () => {
+  it('raises limits to the current defaults, lowers none, and skips those the cluster lacks', () => {
     expect(keepChanges({ historyDays: 365, historyLines: 20_000, storedMessages: 2e6, rooms: 5 })).toEqual(
       KEEP_HISTORY,
     );

@@ -5,16 +5,17 @@ import { memberOf } from '../admin/some-members.ts';
 import { statusWith } from '../../transport/http/statuses.ts';
 
 const keys = { file: 'a1', secrets: 1, plainPeers: 'refused' } as const;
-const judge = (...all: (KeysStatus | null)[]) =>
-  compareSecrets(all.map((own, place) => statusWith({ node: `n${place + 1}`, keys: own })));
+/** Compares the nodes n1, n2, … with these secrets. Null stands for a node without a secret. */
+const compare = (...all: (KeysStatus | null)[]) =>
+  compareSecrets(all.map((own, index) => statusWith({ node: `n${index + 1}`, keys: own })));
 
-describe('what status says of the secret of a cluster', () => {
-  it('is nothing if all nodes have the same, or none', () => {
-    expect(judge(keys, keys)).toEqual({ hints: [], warnings: [] });
-    expect(judge(null, null)).toEqual({ hints: [], warnings: [] });
+describe('compareSecrets', () => {
+  it('reports nothing if all nodes have the same secret, or none has one', () => {
+    expect(compare(keys, keys)).toEqual({ hints: [], warnings: [] });
+    expect(compare(null, null)).toEqual({ hints: [], warnings: [] });
   });
 
-  it('is how to get one if nodes on several machines have none', () => {
+  it('suggests "secret new" if nodes on several machines have no secret', () => {
     const members = [{ ...memberOf(1), peer: '192.0.2.11:7001' }];
     expect(compareSecrets([statusWith({ keys: null, members })]).hints.join()).toContain(
       'conclave secret new',
@@ -22,17 +23,17 @@ describe('what status says of the secret of a cluster', () => {
     expect(compareSecrets([statusWith({ members })]).hints).toEqual([]);
   });
 
-  it('is what to type when all have the new one', () => {
-    expect(judge({ ...keys, secrets: 2 }, { ...keys, secrets: 2 }).hints.join()).toContain('secret finish');
-    const taking = { ...keys, plainPeers: 'taken' } as const;
-    expect(judge(taking, taking).hints.join()).toContain('secret finish');
+  it('suggests "secret finish" once all nodes have the new secret', () => {
+    expect(compare({ ...keys, secrets: 2 }, { ...keys, secrets: 2 }).hints.join()).toContain('secret finish');
+    const acceptingPlain = { ...keys, plainPeers: 'taken' } as const;
+    expect(compare(acceptingPlain, acceptingPlain).hints.join()).toContain('secret finish');
   });
 
-  it('is who lacks it, or has another file', () => {
-    expect(judge(keys, null, keys).warnings).toEqual([
+  it('warns about nodes that lack the secret or have a different file', () => {
+    expect(compare(keys, null, keys).warnings).toEqual([
       expect.stringContaining('n2 has no secret yet, but n1 and n3 have one'),
     ]);
-    expect(judge(keys, { ...keys, file: 'b2' }, keys).warnings).toEqual([
+    expect(compare(keys, { ...keys, file: 'b2' }, keys).warnings).toEqual([
       expect.stringContaining('(n1 and n3; n2)'),
     ]);
   });

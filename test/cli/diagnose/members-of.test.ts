@@ -6,40 +6,40 @@ import { down, up } from './answers.ts';
 
 const three = [memberOf(1), memberOf(2), memberOf(3)];
 const four = [...three, memberOf(4)];
-const known = (answers: Parameters<typeof membersOf>[0]): readonly string[] =>
+const memberIds = (answers: Parameters<typeof membersOf>[0]): readonly string[] =>
   membersOf(answers).map(({ id }) => id);
 
-describe('who belongs to the cluster', () => {
-  it('is said by the leader, whoever else knows less', () => {
-    expect(known([up('n1', { members: three }), up('n2', { role: 'leader', members: four })])).toHaveLength(
-      4,
-    );
+describe('membersOf', () => {
+  it("uses the leader's member list", () => {
+    expect(
+      memberIds([up('n1', { members: three }), up('n2', { role: 'leader', members: four })]),
+    ).toHaveLength(4);
   });
 
-  it('is said by whoever is furthest, while nobody leads', () => {
+  it('uses the list of the most up-to-date node while there is no leader', () => {
     const behind = up('n1', { members: four, commitIndex: 5 });
-    expect(known([behind, up('n2', { members: three, commitIndex: 9 })])).toHaveLength(3);
-    expect(known([up('n1', { members: four, term: 8 }), up('n2', { members: three, term: 7 })])).toHaveLength(
-      4,
-    );
+    expect(memberIds([behind, up('n2', { members: three, commitIndex: 9 })])).toHaveLength(3);
+    expect(
+      memberIds([up('n1', { members: four, term: 8 }), up('n2', { members: three, term: 7 })]),
+    ).toHaveLength(4);
   });
 
-  it('is unknown while no node knows it', () => {
-    expect(known([up('n1'), down('n2')])).toEqual([]);
+  it('is empty if no node reports members', () => {
+    expect(memberIds([up('n1'), down('n2')])).toEqual([]);
   });
 });
 
-describe('the verdict on a cluster whose members have changed', () => {
+describe('judgeCluster after a membership change', () => {
   const leader = up('n2', { role: 'leader', members: four });
 
-  it('counts the members of the log, not the nodes of the file', () => {
+  it('counts the members in the log, not the nodes in the configuration file', () => {
     expect(judgeCluster([up('n1'), leader, down('n3')])).toMatchObject({
       healthy: false,
       line: 'leader n2, term 7, has no majority: 2 of 4 follow it, need 3',
     });
   });
 
-  it('does not count a learner, nor a node that recovers', () => {
+  it('does not count a learner or a recovering node towards the majority', () => {
     const members = [...three, { ...memberOf(4), role: 'learner' as const }];
     const answers = [
       up('n1', { standing: 'recovering' }),
@@ -52,7 +52,7 @@ describe('the verdict on a cluster whose members have changed', () => {
     expect(warnings).toEqual(['n1: recovering, and not voting until the other nodes readmit it']);
   });
 
-  it('warns of a doubt and of a file that disagrees, in the words of the node', () => {
+  it("repeats a node's own warnings about its log and its configuration file", () => {
     const answers = [
       up('n1', { standing: 'recovering', doubt: 'its log was cut' }),
       leader,
@@ -61,7 +61,7 @@ describe('the verdict on a cluster whose members have changed', () => {
     expect(judgeCluster(answers).warnings).toEqual(['n1: its log was cut', 'n3: the file differs']);
   });
 
-  it('says once what several nodes say', () => {
+  it('merges identical warnings of several nodes', () => {
     const disagreement = 'the file differs';
     const answers = [up('n1', { disagreement }), leader, up('n3', { disagreement, alarms: ['look'] })];
     expect(judgeCluster(answers).warnings).toEqual(['n1 and n3: the file differs', 'n3: look']);

@@ -21,6 +21,6 @@ it.each([
   ],
   ['30.0.0', '2030-01-01', undefined],
   ['', '2030-01-01', undefined],
-])('the advice for Node.js %j on %s', (version, day, advice) => {
+])('advises an upgrade only near or after the end of support: Node.js %j on %s', (version, day, advice) => {
   expect(nodeJsAdvice(version, Date.parse(day))[0]).toBe(advice);
 });

@@ -1,3 +1,5 @@
+/* A support bundle contains the nodes' recent log lines. It must not leak secrets or personal data. */
+
 import { expect, it } from 'vitest';
 import { redacted } from '../../../src/cli/diagnose/bundle.ts';
 import { newSecret } from '../../../src/secrets/cluster-keys.ts';
@@ -10,11 +12,11 @@ it.each([
   ['POST /people/ann/ban, /hooks/k7mq', 'POST /people/[removed] /hooks/[removed]'],
   ['an email to <ann.b+c@example.co.uk> failed', 'an email to <[email]> failed'],
   ['conclave@n1.service at 192.0.2.11:8001', 'conclave@n1.service at 192.0.2.11:8001'],
-])('a bundle hides what may be private: case %#', (text, shown) => {
+])('redacts credentials and personal data, and nothing else (case %#)', (text, shown) => {
   expect(redacted(text)).toBe(shown);
 });
 
-it('a node remembers its last lines, and neither debug lines nor those about clients', () => {
+it('RecentLog keeps the last lines, except debug lines and lines about clients', () => {
   const recent = new RecentLog();
   for (let at = 0; at <= RECENT_LINES; at++) recent.add(`{"level":30,"msg":"${at}"}\n`);
   recent.add('{"level":20,"msg":"applied"}\n');

@@ -5,14 +5,14 @@ import { statusWith } from '../../transport/http/statuses.ts';
 
 const tick = { key: 'timings.tickMs', inForce: '10', inFile: '20' };
 const hints = (...all: Partial<NodeStatus>[]): readonly string[] =>
-  restartHints(all.map((it, place) => statusWith({ node: `n${place + 1}`, ...it })));
+  restartHints(all.map((it, index) => statusWith({ node: `n${index + 1}`, ...it })));
 
-describe('what status says of settings that wait for a restart', () => {
-  it('is nothing where none do, or where a node of an earlier release does not say', () => {
+describe('restartHints', () => {
+  it('is empty if no setting needs a restart, or an older release does not report them', () => {
     expect(hints({ waitingSettings: [] }, {})).toEqual([]);
   });
 
-  it('is which node, why, and what to type there', () => {
+  it('lists the node, its changed settings and the restart command', () => {
     const https = { key: 'n2.https', inForce: null, inFile: '"chat.example.com:8443"' };
     const irc = { key: 'n2.irc', inForce: '"127.0.0.1:6667"', inFile: null };
     const unit = { unit: 'conclave@n1.service' };
@@ -24,8 +24,8 @@ describe('what status says of settings that wait for a restart', () => {
     ]);
   });
 
-  it('is one line for all nodes of which the same is to be said, and no longer than it can be read', () => {
-    const many = Array.from({ length: 9 }, (_, place) => ({ ...tick, key: `storage.a${place}` }));
+  it('merges nodes with the same changes into one line, and shortens a long list', () => {
+    const many = Array.from({ length: 9 }, (_, index) => ({ ...tick, key: `storage.a${index}` }));
     const [line, ...others] = hints({ waitingSettings: many }, { waitingSettings: many });
     expect(others).toEqual([]);
     expect(line).toMatch(

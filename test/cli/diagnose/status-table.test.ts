@@ -8,7 +8,7 @@ import { down, unproved, up } from './answers.ts';
 const render = (answers: readonly NodeAnswer[]): string =>
   `\n${renderStatus(answers, judgeCluster(answers), withoutColours)}\n`;
 
-it('the verdict comes first, and the table shows every node, also a dead one', () => {
+it('prints the summary first, then a row for every node, including one that is down', () => {
   expect(
     render([
       up('n1', { appliedIndex: 118, stateHash: '00ff00ff00ff', connections: 12 }),
@@ -25,7 +25,7 @@ n3    down         -  -            -        -     -    -     -  -            -  
 `);
 });
 
-it('a node that waits says for what, and warnings follow the table', () => {
+it('shows what a starting node waits for, and prints warnings after the table', () => {
   expect(
     render([
       up('n1', { role: 'starting', leader: null, term: 0, waitingFor: 'n3', alarms: ['look at me'] }),
@@ -44,7 +44,7 @@ warning: n1: look at me
 `);
 });
 
-it('a node that does not take the key is not called dead', () => {
+it('shows a node that rejects the key as unknown, not as down', () => {
   expect(render([up('n1'), unproved('n2')])).toMatch(/\nn2 +unknown .* rejected this command's key\n/);
 });
 
@@ -67,7 +67,7 @@ describe('the summary of a cluster with one voter and a learner, as after recove
     expect(judgeCluster([leader, learner]).healthy).toBe(true);
   });
 
-  it('is ok if the learner follows, whatever a node that is no member does', () => {
+  it('is ok if the learner follows the leader, even if a non-member does not', () => {
     expect(render([leader, up('n1', { members }), up('n3', { members, leader: null })])).toMatch(/^\nok: /);
   });
 });

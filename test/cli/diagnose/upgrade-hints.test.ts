@@ -6,34 +6,37 @@ import { down, unproved, up } from './answers.ts';
 
 const members = [memberOf(1), memberOf(2), memberOf(3)];
 
-/** What the status hints at when each of three nodes reads so much; null for one that does not answer. */
+/**
+ * The status hints for three nodes, given the highest data format that each supports. Null means that it is
+ * down.
+ */
 function hints(...readable: readonly (number | null)[]): readonly string[] {
-  const answers = readable.map((highestReadable, place) => {
-    const node = `n${place + 1}`;
+  const answers = readable.map((highestReadable, index) => {
+    const node = `n${index + 1}`;
     const versions = { writes: 1, behaviour: 1, highestReadable: highestReadable ?? 0 };
-    const role = place === 0 ? 'leader' : 'follower';
+    const role = index === 0 ? 'leader' : 'follower';
     return highestReadable === null ? down(node) : up(node, { role, members, versions });
   });
   return judgeCluster(answers).hints;
 }
 
-describe('an upgrade, node by node', () => {
-  it('is not spoken of before it has begun', () => {
+describe('status hints for a rolling upgrade', () => {
+  it('are empty before any node is upgraded', () => {
     expect(hints(1, 1, 1)).toEqual([]);
     expect(hints(1, 1, null)).toEqual([]);
   });
 
-  it('is told while it is under way: who reads what already, who does not, and what is to be done', () => {
-    const until = 'Once all nodes support it, run npx --no conclave upgrade';
+  it('list which nodes support the new format and which do not, and the next step', () => {
+    const nextStep = 'Once all nodes support it, run npx --no conclave upgrade';
     expect(hints(1, 2, 1)).toEqual([
-      `an upgrade is in progress: n2 supports data format 2, n1 and n3 do not. ${until}`,
+      `an upgrade is in progress: n2 supports data format 2, n1 and n3 do not. ${nextStep}`,
     ]);
     expect(hints(2, 2, null)).toEqual([
-      `an upgrade is in progress: n1 and n2 support data format 2, n3 is down. ${until}`,
+      `an upgrade is in progress: n1 and n2 support data format 2, n3 is down. ${nextStep}`,
     ]);
   });
 
-  it('is not asked for by nodes that have just started and do not know yet that it is done', () => {
+  it('are empty while newly started nodes have not yet applied the finished upgrade', () => {
     const versions = { writes: 1, behaviour: 1, highestReadable: 2 };
     const starting = { members, versions, incarnation: null };
     const all = [up('n1', starting), up('n2', { ...starting, role: 'leader' }), up('n3', starting)];
@@ -42,24 +45,26 @@ describe('an upgrade, node by node', () => {
     expect(judgeCluster([done, ...all.slice(1)]).hints).toEqual([]);
   });
 
-  it('is hinted at once all nodes read more than is written', () => {
+  it('suggest "upgrade" once all nodes support a newer format than the one in use', () => {
     expect(hints(2, 2, 2)).toEqual([
       'all nodes support data format 2, but still use format 1. To switch, run npx --no conclave upgrade',
     ]);
   });
 
-  it('that is refused says what to type: to start a node or to remove it, and where an older program runs', () => {
-    const reads = (highestReadable: number) => ({
+  it('list the commands that fix outdated and unreachable nodes after a refused upgrade', () => {
+    const supporting = (highestReadable: number) => ({
       members,
       versions: { writes: 1, behaviour: 1, highestReadable },
     });
     const unit = 'conclave@n1.service';
-    expect(stepsBeforeUpgrade([up('n1', { ...reads(2), unit }), up('n2', reads(1)), down('n3')])).toEqual([
+    expect(
+      stepsBeforeUpgrade([up('n1', { ...supporting(2), unit }), up('n2', supporting(1)), down('n3')]),
+    ).toEqual([
       'Install the new version on the machine of n2, then restart the node: systemctl restart conclave@n2',
       'To keep n3, start it on its machine: systemctl start conclave@n3',
       'If it is permanently lost, remove it: npx --no conclave members remove n3',
     ]);
-    expect(stepsBeforeUpgrade([up('n1', reads(2)), up('n2', reads(2)), unproved('n3')])).toEqual([
+    expect(stepsBeforeUpgrade([up('n1', supporting(2)), up('n2', supporting(2)), unproved('n3')])).toEqual([
       "n3: 127.0.0.1:8003 rejected this command's key",
     ]);
   });

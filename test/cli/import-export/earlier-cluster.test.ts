@@ -11,37 +11,41 @@ afterEach(() => {
   }
 });
 
-/** Nodes of which the first one leads. Each gives the facts that are named here, or has no such route. */
-async function nodesWith(facts: readonly (object | null)[]): Promise<string> {
-  const made = facts.map(() => createServer());
-  servers.push(...made);
-  for (const server of made) await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const https = made.map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`);
-  const members = https.map((http, at) => ({
-    id: `n${at + 1}`,
+/**
+ * Starts a fake node for each element, and returns the address of the first, the leader. A node responds with
+ * its element as the import facts (what the cluster can import). Null stands for an older version without
+ * that route.
+ */
+async function startFakeNodes(facts: readonly (object | null)[]): Promise<string> {
+  const nodes = facts.map(() => createServer());
+  servers.push(...nodes);
+  for (const server of nodes) await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const addresses = nodes.map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const members = addresses.map((http, index) => ({
+    id: `n${index + 1}`,
     role: 'voter',
     http,
     peer: http,
     client: http,
   }));
-  for (const [at, server] of made.entries())
+  for (const [index, server] of nodes.entries())
     server.on('request', ({ method, url }, reply) => {
-      const role = at === 0 ? 'leader' : 'follower';
-      const known =
-        url === '/status' ? { node: `n${at + 1}`, role, leader: 'n1', term: 1, members } : facts[at];
+      const role = index === 0 ? 'leader' : 'follower';
+      const body =
+        url === '/status' ? { node: `n${index + 1}`, role, leader: 'n1', term: 1, members } : facts[index];
       const message = `There is no ${method} ${url}; there are the pages / and /cluster.`;
-      reply.statusCode = known === null ? 404 : 200;
-      reply.end(JSON.stringify(known ?? { code: 'not-found', message }));
+      reply.statusCode = body === null ? 404 : 200;
+      reply.end(JSON.stringify(body ?? { code: 'not-found', message }));
     });
-  return https[0] ?? '';
+  return addresses[0] ?? '';
 }
 
-it('an import says what to do where all nodes run an earlier program', async () => {
-  const ask = await nodesWith([null, null]);
+it('advises an upgrade if all nodes run a version without imports', async () => {
+  const ask = await startFakeNodes([null, null]);
   expect(await fetchImportFacts({ ask })).toMatch(/an older version.*conclave upgrade/);
 });
 
-it('an import asks a node that knows imports, whoever leads', async () => {
-  const ask = await nodesWith([null, { takes: false }]);
+it('fetches the import facts from a follower if the leader runs an older version', async () => {
+  const ask = await startFakeNodes([null, { takes: false }]);
   expect(await fetchImportFacts({ ask })).toEqual({ takes: false });
 });

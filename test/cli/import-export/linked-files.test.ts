@@ -4,24 +4,24 @@ import { buffer } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { LinkedFiles, isAtSlack } from '../../../src/cli/import-export/linked-files.ts';
 
-const MOST = 1_000;
+const MAX_BYTES = 1_000;
 const CAT = 'a picture of a cat';
 
 let server: Server;
-let at: string;
+let origin: string;
 let answer: (request: IncomingMessage, response: ServerResponse) => void;
-let asked: string[];
+let requestedPaths: string[];
 let files: LinkedFiles;
 
 beforeEach(async () => {
-  asked = [];
+  requestedPaths = [];
   server = createServer((request, response) => {
-    asked.push(request.url ?? '');
+    requestedPaths.push(request.url ?? '');
     answer(request, response);
   });
   await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening));
   const { port } = server.address() as AddressInfo;
-  at = `http://127.0.0.1:${port}`;
+  origin = `http://127.0.0.1:${port}`;
   const isTrusted = ({ pathname }: URL): boolean => !pathname.startsWith('/elsewhere');
   files = new LinkedFiles({ isTrusted, retryDelayMs: 1, idleTimeoutMs: 200 });
 });
@@ -30,55 +30,53 @@ afterEach(() => {
   server.close();
 });
 
-/** What comes of a link: a text, null, or why it broke off. */
-async function fetched(path: string): Promise<string | null> {
-  const body = await files.open(`${at}${path}`, MOST);
+/** Downloads `path` as text. Returns null if the file is missing, and throws if the download fails. */
+async function download(path: string): Promise<string | null> {
+  const body = await files.open(`${origin}${path}`, MAX_BYTES);
   return body === null ? null : (await buffer(body)).toString();
 }
 
-describe('a file that an export links', () => {
-  it('comes as it is, also where the server leads on', async () => {
+describe('LinkedFiles (downloads of files that an export links to)', () => {
+  it('follows a redirect and returns the file unchanged', async () => {
     answer = ({ url }, response) =>
       url === '/cat' ? response.writeHead(302, { location: '/there/cat' }).end() : response.end(CAT);
-    expect(await fetched('/cat')).toBe(CAT);
-    expect(asked).toEqual(['/cat', '/there/cat']);
+    expect(await download('/cat')).toBe(CAT);
+    expect(requestedPaths).toEqual(['/cat', '/there/cat']);
   });
 
   it.each([
-    [
-      'its link has ended, and a page to sign in is shown',
-      200,
-      { 'content-type': 'text/html; charset=utf-8' },
-    ],
+    ['the link has expired and leads to a sign-in page', 200, { 'content-type': 'text/html; charset=utf-8' }],
     ['it is gone', 404, {}],
     ['the token is missing', 403, {}],
-    ['the link leads in a circle', 302, { location: '/cat' }],
-    ['the link leads to somebody else', 302, { location: '/elsewhere/cat' }],
-    ['it is larger than the cluster takes', 200, { 'content-length': `${MOST + 1}` }],
-  ])('is missing if %s', async (_, status, headers) => {
+    ['the link redirects in a loop', 302, { location: '/cat' }],
+    ['the link redirects to an untrusted address', 302, { location: '/elsewhere/cat' }],
+    ['it exceeds the size limit', 200, { 'content-length': `${MAX_BYTES + 1}` }],
+  ])('treats the file as missing if %s', async (_, status, headers) => {
     answer = (_request, response) => response.writeHead(status, headers).end(status === 200 ? undefined : '');
-    expect(await fetched('/cat')).toBeNull();
-    expect(asked).not.toContain('/elsewhere/cat');
+    expect(await download('/cat')).toBeNull();
+    expect(requestedPaths).not.toContain('/elsewhere/cat');
   });
 
-  it('is asked for again while the server is busy', async () => {
+  it('retries after status 429 or 502', async () => {
     answer = (_, response) =>
-      asked.length < 3 ? response.writeHead(asked.length === 1 ? 429 : 502).end() : response.end(CAT);
-    expect(await fetched('/cat')).toBe(CAT);
+      requestedPaths.length < 3
+        ? response.writeHead(requestedPaths.length === 1 ? 429 : 502).end()
+        : response.end(CAT);
+    expect(await download('/cat')).toBe(CAT);
   });
 
-  it('fails if it breaks off, is too long, or the server falls silent', async () => {
+  it('fails if the response is truncated, too long or stalls', async () => {
     answer = ({ url }, response) => {
       if (url === '/short') response.writeHead(200, { 'content-length': '500' });
-      if (url === '/long') response.write('x'.repeat(MOST + 1), () => response.end());
+      if (url === '/long') response.write('x'.repeat(MAX_BYTES + 1), () => response.end());
       else response.write(CAT, () => url === '/short' && response.destroy());
     };
-    for (const path of ['/short', '/long', '/silent']) await expect(fetched(path)).rejects.toThrow();
+    for (const path of ['/short', '/long', '/silent']) await expect(download(path)).rejects.toThrow();
   });
 
-  it('ends the import if nobody answers: it is not the file that is missing', async () => {
+  it('aborts the import if the server is unreachable, instead of skipping the file', async () => {
     answer = (_, response) => response.destroy();
-    await expect(fetched('/cat')).rejects.toThrow(
+    await expect(download('/cat')).rejects.toThrow(
       /so the files of the export cannot be downloaded.*--no-files/,
     );
   });
@@ -91,7 +89,7 @@ describe('a file that an export links', () => {
     ['https://slack.com@example.org/cat.png', false],
     ['https://files.slack.com:8443/cat.png', false],
     ['http://files.slack.com/cat.png', false],
-  ])('is fetched from Slack only: %s', (link, isAt) => {
-    expect(isAtSlack(new URL(link))).toBe(isAt);
+  ])('trusts only HTTPS links to Slack: %s', (link, expected) => {
+    expect(isAtSlack(new URL(link))).toBe(expected);
   });
 });

@@ -1,3 +1,5 @@
+/* Tests the banner that `conclave up` prints once the local cluster is running. */
+
 import { expect, it } from 'vitest';
 import { withoutColours } from '../../../src/cli/output.ts';
 import { restartCommandLine, renderBanner } from '../../../src/cli/local/up.ts';
@@ -6,15 +8,15 @@ import { nodeId } from '../../../src/base/ordered-log.ts';
 import { soundFile } from '../../config/config-files.ts';
 
 const config = resolveConfig(JSON.stringify(soundFile()), '/home/ann/five.json');
-const nodes = config.nodes.map(({ id, peer, client, http }, place) => ({
+const nodes = config.nodes.map(({ id, peer, client, http }, index) => ({
   id,
-  pid: 4711 + place,
+  pid: 4711 + index,
   addresses: { peer, client, http },
 }));
 
 const clusterPage = 'http://localhost:41777/cluster#secret';
 
-it('the banner says who leads, how to chat, how to kill each node, and where the data lie', () => {
+it('shows the leader, how to chat, how to kill each node, and the data folder', () => {
   const verdict = 'leader n2, term 1, can lose 1 more node';
   expect(
     `${renderBanner({ config, nodes, outsiders: [], verdict, clusterPage, folder: '/home/ann' }, withoutColours)}\n`,
@@ -38,7 +40,7 @@ it('the banner says who leads, how to chat, how to kill each node, and where the
   );
 });
 
-it('a node that does not belong to the cluster is named with what to do, and not among those to talk to', () => {
+it('lists non-members separately, with advice on removing or adding them', () => {
   const facts = { config, nodes: nodes.slice(0, 1), verdict: 'leader n1', clusterPage, folder: '/home/ann' };
   const outsiders = [
     { id: nodeId('n2'), past: 'removed' },
@@ -53,7 +55,7 @@ it('a node that does not belong to the cluster is named with what to do, and not
   );
 });
 
-it('the line that brings a node back names the configuration if it must', () => {
+it('includes --config in the restart command if the file is not the default one', () => {
   expect(restartCommandLine(config, 'n2', '/home/ann')).toBe(
     'cd /home/ann && npx --no conclave node n2 --config ./five.json',
   );

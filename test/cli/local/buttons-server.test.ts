@@ -1,12 +1,14 @@
+/* The buttons server backs the cluster page of `conclave up`, whose buttons kill and restart local nodes. */
+
 import { describe, expect, it } from 'vitest';
 import { buildButtonsApp } from '../../../src/cli/local/buttons-server.ts';
 import { LinkTokens, type ControlAnswer } from '../../../src/cli/local/node-controls.ts';
 
 const headers = { host: 'localhost:4000', origin: 'http://localhost:4000' };
 
-function server(answer: ControlAnswer = { kind: 'done' }) {
-  let made = 0;
-  const tokens = new LinkTokens(() => `secret-${(made += 1)}`);
+function createApp(answer: ControlAnswer = { kind: 'done' }) {
+  let tokenCount = 0;
+  const tokens = new LinkTokens(() => `secret-${(tokenCount += 1)}`);
   const done: string[] = [];
   const app = buildButtonsApp({
     tokens,
@@ -40,16 +42,16 @@ function server(answer: ControlAnswer = { kind: 'done' }) {
   return { app, tokens, done, session, press };
 }
 
-describe('the server of the buttons', () => {
-  it('serves the replay only at the address that comes with a session', async () => {
-    const { app, tokens, session } = server();
+describe('buttons server', () => {
+  it('serves the replay only at the secret URL that a session receives', async () => {
+    const { app, tokens, session } = createApp();
     const { replay = '' } = await session(tokens.newToken());
     expect((await app.inject({ url: replay, headers })).body).toBe('<p>the election</p>');
     expect((await app.inject({ url: '/replay/guessed', headers })).statusCode).toBe(404);
   });
 
-  it('exchanges a token for a session once, and the session presses buttons', async () => {
-    const { tokens, done, session, press } = server();
+  it('exchanges a link token for a session only once, and accepts actions from the session', async () => {
+    const { tokens, done, session, press } = createApp();
     const token = tokens.newToken();
     const { session: first } = await session(token);
     expect(await press('/nodes/n2/kill', `Bearer ${first}`)).toEqual({ status: 200, code: 'done' });
@@ -58,8 +60,8 @@ describe('the server of the buttons', () => {
     expect(done).toEqual(['opened', 'kill n2']);
   });
 
-  it('does nothing without a session, and nothing that it does not know', async () => {
-    const { tokens, done, session, press } = server();
+  it('rejects actions without a valid session, and unknown actions', async () => {
+    const { tokens, done, session, press } = createApp();
     const token = tokens.newToken();
     for (const wrong of [undefined, '', 'Bearer ', `Bearer ${token}`, 'Bearer secret-2'])
       expect(await press('/nodes/n2/kill', wrong)).toMatchObject({ status: 401, code: 'no-session' });
@@ -68,9 +70,9 @@ describe('the server of the buttons', () => {
     expect(done).toEqual(['opened']);
   });
 
-  it('says why nothing was done', async () => {
+  it('responds with 409 and the reason if an action is refused', async () => {
     const why = 'n2 is already running.';
-    const { tokens, session, press } = server({ kind: 'refused', why });
+    const { tokens, session, press } = createApp({ kind: 'refused', why });
     const { session: good } = await session(tokens.newToken());
     expect(await press('/nodes/n2/bring-back', `Bearer ${good}`)).toEqual({
       status: 409,
@@ -79,10 +81,10 @@ describe('the server of the buttons', () => {
     });
   });
 
-  it('answers no other page and no rebound name, whatever they ask for', async () => {
-    const { app, tokens, done } = server();
+  it('rejects cross-origin and DNS rebinding requests on every route', async () => {
+    const { app, tokens, done } = createApp();
     const token = tokens.newToken();
-    for (const strange of [
+    for (const foreignHeaders of [
       { host: 'evil.example' },
       { host: 'localhost:4000', origin: 'http://localhost:8001' },
     ])
@@ -91,9 +93,9 @@ describe('the server of the buttons', () => {
         ['GET', '/events'],
         ['POST', '/session'],
       ] as const)
-        expect((await app.inject({ method, url, headers: strange, payload: { token } })).statusCode).toBe(
-          403,
-        );
+        expect(
+          (await app.inject({ method, url, headers: foreignHeaders, payload: { token } })).statusCode,
+        ).toBe(403);
     expect(done).toEqual([]);
     expect((await app.inject({ url: '/cluster', headers: { host: headers.host } })).body).toContain(
       'the page',

@@ -1,7 +1,9 @@
+/* `EventSplitter` splits a stream of server-sent events into whole events. */
+
 import { expect, it } from 'vitest';
 import { EventSplitter } from '../../../src/cli/local/buttons-server.ts';
 
-it('gives whole events, wherever the stream was cut, and leaves out what is none', () => {
+it('returns whole data events wherever the stream is cut, and skips comments and retry fields', () => {
   const stream = 'retry: 500\n\ndata: {"a":1}\n\n: a comment\n\ndata: {"b":2}\n\ndata: {"c"';
   for (let cut = 0; cut <= stream.length; cut += 1) {
     const splitter = new EventSplitter();
@@ -11,7 +13,7 @@ it('gives whole events, wherever the stream was cut, and leaves out what is none
   }
 });
 
-it('keeps little of what never ends', () => {
+it('recovers after an oversized event', () => {
   const splitter = new EventSplitter();
   for (let n = 0; n < 5; n += 1) splitter.push('x'.repeat(1 << 20));
   splitter.push('\n\n');

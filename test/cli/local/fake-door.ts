@@ -2,14 +2,14 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { once } from 'node:events';
 import { classifyByPrefix, type SenderConnection } from '../../../src/cli/local/chat-load.ts';
 
-/** A server of lines that is no chat, and counts what it is sent. */
+/** A minimal TCP server for benchmark tests, which records the lines that it receives. */
 export interface FakeDoor {
   readonly lines: readonly string[];
   readonly open: () => Promise<SenderConnection>;
   close(): Promise<void>;
 }
 
-/** `answer` gives the line that answers a message, or null for none. */
+/** `answer` returns the reply to a line, or null for no reply. */
 export async function openFakeDoor(
   answer: (line: string, count: number) => string | null,
 ): Promise<FakeDoor> {
@@ -32,12 +32,12 @@ export async function openFakeDoor(
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
-  let talks = 0;
+  let connectionCount = 0;
   return {
     lines,
     open: async () => {
-      talks += 1;
-      const talk = talks;
+      connectionCount += 1;
+      const connectionNumber = connectionCount;
       const socket = connect({ port, host: '127.0.0.1' });
       await once(socket, 'connect');
       let serial = 0;
@@ -49,7 +49,7 @@ export async function openFakeDoor(
         ]),
         nextLine: () => {
           serial += 1;
-          return `${talk}-${serial}\n`;
+          return `${connectionNumber}-${serial}\n`;
         },
         listener: null,
       };

@@ -2,18 +2,18 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Latencies } from '../../../src/cli/local/bench.ts';
 
-describe('latencies', () => {
-  it('has no quantile of nothing', () => {
+describe('Latencies', () => {
+  it('returns NaN as the quantile if there are no samples', () => {
     expect(new Latencies().quantile(0.5)).toBeNaN();
   });
 
-  it('gives the time that a share of the operations did not exceed', () => {
+  it('returns the latency that the given share of samples does not exceed', () => {
     const latencies = new Latencies();
     for (let ms = 100; ms >= 1; ms -= 1) latencies.add(ms);
     expect([0.01, 0.5, 0.99, 1].map((q) => latencies.quantile(q))).toEqual([1, 50, 99, 100]);
   });
 
-  it('keeps every time, however many there are and whenever it is asked', () => {
+  it('keeps every sample, including those added after a quantile was read', () => {
     const times = fc.array(fc.integer({ min: 0, max: 1_000_000 }), { minLength: 1, maxLength: 200 });
     fc.assert(
       fc.property(times, times, (before, after) => {

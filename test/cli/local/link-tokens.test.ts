@@ -1,12 +1,17 @@
+/*
+ * `conclave up` prints a link to its cluster page. The link contains a one-time token, which the page
+ * exchanges for a session.
+ */
+
 import { expect, it } from 'vitest';
 import { LinkTokens } from '../../../src/cli/local/node-controls.ts';
 
 function linkTokens(): LinkTokens {
-  let made = 0;
-  return new LinkTokens(() => `secret-${(made += 1)}`);
+  let count = 0;
+  return new LinkTokens(() => `secret-${(count += 1)}`);
 }
 
-it('a token is good once, and opens a session that lasts', () => {
+it('redeems a token only once, for a session that stays valid', () => {
   const tokens = linkTokens();
   const token = tokens.newToken();
   const session = tokens.redeem(token) ?? '';
@@ -15,7 +20,7 @@ it('a token is good once, and opens a session that lasts', () => {
   expect(tokens.redeem(token)).toBeNull();
 });
 
-it('a token is no session, a session is no token, and a guess is neither', () => {
+it('rejects a token used as a session, a session used as a token, and guessed tokens', () => {
   const tokens = linkTokens();
   const token = tokens.newToken();
   expect(tokens.isSession(token)).toBe(false);
@@ -24,7 +29,7 @@ it('a token is no session, a session is no token, and a guess is neither', () =>
   expect(tokens.redeem(session)).toBeNull();
 });
 
-it('keeps a bounded number of both', () => {
+it('drops the oldest token when there are too many', () => {
   const tokens = linkTokens();
   const [first = '', ...others] = Array.from({ length: 100 }, () => tokens.newToken());
   expect(tokens.redeem(first)).toBeNull();

@@ -6,7 +6,7 @@ import { nodeId } from '../../../src/base/ordered-log.ts';
 const address = { host: '127.0.0.1', port: 1 };
 const n1 = { id: nodeId('n1'), peer: address, client: address, http: address };
 
-/** A process that notes what is done to it. */
+/** Records the signals and messages that it receives. */
 class FakeProcess {
   readonly done: string[] = [];
   hasExited = false;
@@ -27,12 +27,12 @@ class FakeProcess {
 }
 
 let process: FakeProcess;
-let elsewhere: 'up' | 'down';
+let stateInOtherTerminal: 'up' | 'down';
 let controls: NodeControls;
 
 beforeEach(() => {
   process = new FakeProcess(1);
-  elsewhere = 'down';
+  stateInOtherTerminal = 'down';
   controls = new NodeControls({
     nodes: [n1],
     cluster: {
@@ -42,15 +42,15 @@ beforeEach(() => {
         return process as unknown as NodeProcess;
       },
     },
-    isUp: async () => elsewhere === 'up',
+    isUp: async () => stateInOtherTerminal === 'up',
     report: () => undefined,
   });
 });
 
 const states = () => controls.nodes.map(({ pid, state }) => `${pid} ${state}`);
 
-describe('what can be done to a node', () => {
-  it('is paused and goes on, is cut off and connected again', async () => {
+describe('NodeControls', () => {
+  it('pauses and resumes a node, and disconnects and reconnects it', async () => {
     for (const [action, state] of [
       ['pause', '1 paused'],
       ['bring-back', '1 running'],
@@ -63,7 +63,7 @@ describe('what can be done to a node', () => {
     expect(process.done).toEqual(['SIGSTOP', 'SIGCONT', 'off', 'on']);
   });
 
-  it('is killed, also while it is paused, and starts again as another process', async () => {
+  it('kills a paused node, and restarts it as a new process', async () => {
     await controls.act('n1', 'pause');
     const first = process;
     await controls.act('n1', 'kill');
@@ -74,28 +74,28 @@ describe('what can be done to a node', () => {
     expect(states()).toEqual(['2 running']);
   });
 
-  it('two clicks start one process', async () => {
+  it('starts only one process for two concurrent restart requests', async () => {
     await controls.act('n1', 'kill');
     const answers = await Promise.all([controls.act('n1', 'bring-back'), controls.act('n1', 'bring-back')]);
     expect(answers.map(({ kind }) => kind)).toEqual(['done', 'refused']);
     expect(states()).toEqual(['2 running']);
   });
 
-  it('is not started twice if somebody has brought it back in another terminal', async () => {
+  it('refuses to restart a node that already runs in another terminal', async () => {
     await controls.act('n1', 'kill');
-    elsewhere = 'up';
+    stateInOtherTerminal = 'up';
     expect(await controls.act('n1', 'bring-back')).toEqual({
       kind: 'refused',
       why: 'n1 is already running in another terminal.',
     });
   });
 
-  it('a node that nobody started here is left alone', async () => {
+  it('refuses to act on a node that it did not start', async () => {
     expect(await controls.act('n9', 'kill')).toMatchObject({ kind: 'refused' });
     expect(process.done).toEqual([]);
   });
 
-  it('lets a paused and a cut off node go when all are to stop', async () => {
+  it('resumes a paused node when faults are cleared for shutdown', async () => {
     await controls.act('n1', 'pause');
     controls.clearFaults();
     expect(process.done).toEqual(['SIGSTOP', 'SIGCONT']);

@@ -12,41 +12,41 @@ import { within } from '../../support/until.ts';
 const program = fileURLToPath(new URL('../fake-node.js', import.meta.url));
 
 let folder: string;
-let raised: LaunchedCluster | undefined;
+let launched: LaunchedCluster | undefined;
 let printed = '';
-let lookers: (() => void)[] = [];
+let outputWaiters: (() => void)[] = [];
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'conclave-up-'));
   printed = '';
-  lookers = [];
+  outputWaiters = [];
 });
 
 afterEach(async () => {
-  raised?.kill();
-  raised?.stop();
-  await raised?.outcome;
-  raised = undefined;
+  launched?.kill();
+  launched?.stop();
+  await launched?.outcome;
+  launched = undefined;
   rmSync(folder, { recursive: true });
 });
 
-/** Raises three fake nodes. */
-async function raise(
+/** Launches three fake nodes. `behaviour` maps node IDs to the behaviours in fake-node.js. */
+async function launch(
   behaviour: Readonly<Record<string, string>> = {},
   startupLog: 'all' | 'warnings' = 'all',
 ): Promise<LaunchedCluster> {
   const ports = await findFreePorts(9);
-  const at = (place: number): string => `127.0.0.1:${ports[place]}`;
+  const addressAt = (index: number): string => `127.0.0.1:${ports[index]}`;
   const nodes = ['n1', 'n2', 'n3'].map((id, n) => ({
     id,
-    peer: at(3 * n),
-    client: at(3 * n + 1),
-    http: at(3 * n + 2),
+    peer: addressAt(3 * n),
+    client: addressAt(3 * n + 1),
+    http: addressAt(3 * n + 2),
   }));
   const file = join(folder, 'three.json');
   writeFileSync(file, JSON.stringify({ nodes }));
   writeFileSync(join(folder, 'behaviour.json'), JSON.stringify(behaviour));
-  raised = launchCluster({
+  launched = launchCluster({
     config: loadConfig(file),
     folder,
     paint: withoutColours,
@@ -54,28 +54,28 @@ async function raise(
     startupLog,
     write: (text) => {
       printed += text;
-      for (const look of lookers.splice(0)) look();
+      for (const check of outputWaiters.splice(0)) check();
     },
   });
-  return raised;
+  return launched;
 }
 
 /** Resolves with the match once it has been printed. */
 function untilPrinted(pattern: RegExp): Promise<RegExpExecArray> {
   const match = new Promise<RegExpExecArray>((resolve) => {
-    const look = (): void => {
+    const check = (): void => {
       const match = pattern.exec(printed);
-      if (match === null) lookers.push(look);
+      if (match === null) outputWaiters.push(check);
       else resolve(match);
     };
-    look();
+    check();
   });
   return within(`${pattern.source} was printed`, match);
 }
 
-describe('raising all nodes of a configuration', () => {
-  it('tells what each node says, and who leads once all are ready; stops all when asked', async () => {
-    const cluster = await raise();
+describe('launchCluster (conclave up)', () => {
+  it("prints each node's log and the leader, and stops all nodes on request", async () => {
+    const cluster = await launch();
     await untilPrinted(/Conclave is up: leader n1, term 1, can lose 1 more node\./);
     expect(printed).toMatch(/^Starting three nodes…\n[^|]*Conclave is up/);
     for (const node of ['n1', 'n2', 'n3']) await untilPrinted(new RegExp(`^${node} \\| .*listening$`, 'm'));
@@ -85,8 +85,8 @@ describe('raising all nodes of a configuration', () => {
       expect(printed).toMatch(new RegExp(`^${node} \\| .*stopping$`, 'm'));
   });
 
-  it('can skip the routine lines of a start, but no warning and no later line', async () => {
-    const cluster = await raise({ n2: 'warns' }, 'warnings');
+  it('can hide routine startup lines, but still prints warnings and later lines', async () => {
+    const cluster = await launch({ n2: 'warns' }, 'warnings');
     await untilPrinted(/Ctrl-C stops all nodes\./);
     await untilPrinted(/^n2 \| .*the disk is slow$/m);
     cluster.stop();
@@ -96,16 +96,16 @@ describe('raising all nodes of a configuration', () => {
   });
 
   it('prints the whole log of a start that fails', async () => {
-    const cluster = await raise({ n1: 'warns', n2: 'cannot-start', n3: 'cannot-start' }, 'warnings');
+    const cluster = await launch({ n1: 'warns', n2: 'cannot-start', n3: 'cannot-start' }, 'warnings');
     await untilPrinted(/^n[23] \| .*reading the log$/m);
     expect(await cluster.outcome).toMatchObject({ kind: 'cannot-start' });
   });
 
-  it('waits for members only, and has another one neither counted nor brought back', async () => {
-    const cluster = await raise({ n3: 'removed' });
+  it('does not wait for a removed node, count it, or suggest restarting it', async () => {
+    const cluster = await launch({ n3: 'removed' });
     await untilPrinted(/Conclave is up: leader n1, term 1, cannot lose another node\./);
-    const outside = 'is no longer in the cluster: remove it from ./three.json';
-    expect(printed).toContain(`  n3  ${outside}\n`);
+    const advice = 'is no longer in the cluster: remove it from ./three.json';
+    expect(printed).toContain(`  n3  ${advice}\n`);
     const [, pid] = await untilPrinted(/^n3 \| .*is process (\d+)$/m);
     process.kill(Number(pid), 'SIGKILL');
     await untilPrinted(/^n3 \| not a member of the cluster, so there is no need to restart it$/m);
@@ -114,8 +114,8 @@ describe('raising all nodes of a configuration', () => {
     expect(await cluster.outcome).toEqual({ kind: 'stopped' });
   });
 
-  it('prints the pid of the node itself: killing it is the death of the node, and it is not brought back', async () => {
-    const cluster = await raise();
+  it("prints each node's pid, and the restart command after the node is killed", async () => {
+    const cluster = await launch();
     const [, pid] = await untilPrinted(/n2 {2}clients .*kill it: kill -9 (\d+)/);
     process.kill(Number(pid), 'SIGKILL');
     await untilPrinted(/to restart it/);
@@ -127,15 +127,15 @@ describe('raising all nodes of a configuration', () => {
     expect(await cluster.outcome).toEqual({ kind: 'stopped' });
   });
 
-  it('goes on without a node that cannot start, and tells why it cannot', async () => {
-    const cluster = await raise({ n2: 'cannot-start' });
+  it('continues without a node that cannot start, and prints the reason', async () => {
+    const cluster = await launch({ n2: 'cannot-start' });
     await untilPrinted(/^n2 \| cannot start; the others continue: nodes\[1\]\.client in .* is in use\.$/m);
     cluster.stop();
     expect(await cluster.outcome).toEqual({ kind: 'stopped' });
   });
 
-  it('stops the others and gives the sentence if too few can start', async () => {
-    const cluster = await raise({ n2: 'cannot-start', n3: 'cannot-start' });
+  it("fails with the nodes' error if too few can start", async () => {
+    const cluster = await launch({ n2: 'cannot-start', n3: 'cannot-start' });
     expect(await cluster.outcome).toEqual({
       kind: 'cannot-start',
       sentence: 'nodes[1].client in /x/cluster.config.json: 127.0.0.1:6667 is in use.',
@@ -143,8 +143,8 @@ describe('raising all nodes of a configuration', () => {
     expect(printed).not.toContain('Conclave is up');
   });
 
-  it('goes on when a node stops itself, and tells why it did', async () => {
-    const cluster = await raise({ n3: 'disk-fails' });
+  it('continues when a node exits with an error, and prints the error', async () => {
+    const cluster = await launch({ n3: 'disk-fails' });
     const [, pid] = await untilPrinted(/n3 {2}clients .*kill it: kill -9 (\d+)/);
     process.kill(Number(pid), 'SIGUSR2');
     await untilPrinted(/to restart it/);
@@ -154,14 +154,14 @@ describe('raising all nodes of a configuration', () => {
   });
 
   it('ends when no node is left', async () => {
-    const cluster = await raise();
+    const cluster = await launch();
     await untilPrinted(/Conclave is up/);
     cluster.kill();
     expect(await cluster.outcome).toEqual({ kind: 'none-left' });
   });
 
-  it('a node that will not stop can still be ended', async () => {
-    const cluster = await raise({ n1: 'deaf' });
+  it('can kill a node that ignores the request to stop', async () => {
+    const cluster = await launch({ n1: 'ignores-sigterm' });
     await untilPrinted(/Conclave is up/);
     cluster.stop();
     await untilPrinted(/n1 \| .*will not stop/);

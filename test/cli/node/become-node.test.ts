@@ -10,18 +10,18 @@ import {
   type ExecProcess,
 } from '../../../src/cli/node/node-flags.ts';
 
-/** `node --inspect bin/conclave.js node n1`, typed by hand. */
-const typed = {
+/** The process of a user who ran `node --inspect bin/conclave.js node n1`. */
+const manualStart = {
   execPath: '/usr/bin/node',
   execArgv: ['--inspect'],
   argv: ['/usr/bin/node', '/x/conclave.js', 'node', 'n1'],
   env: { HOME: '/home/ann', MALLOC_TRIM_THRESHOLD_: '1' },
 } satisfies ExecProcess;
 
-describe('a node that is started by hand', () => {
-  it('begins anew, in the same process, with the flags and variables of one that `conclave up` starts', () => {
+describe('applyNodeFlags', () => {
+  it('re-executes a manually started node with the flags and variables of "conclave up"', () => {
     const execve = vi.fn<NonNullable<ExecProcess['execve']>>();
-    applyNodeFlags({ ...typed, execve }, () => undefined);
+    applyNodeFlags({ ...manualStart, execve }, () => undefined);
     expect(execve).toHaveBeenCalledExactlyOnceWith(
       '/usr/bin/node',
       ['/usr/bin/node', ...NODE_FLAGS, '--inspect', '/x/conclave.js', 'node', 'n1'],
@@ -29,39 +29,39 @@ describe('a node that is started by hand', () => {
     );
   });
 
-  it('does so once, and not if a parent started it that waits for its messages', () => {
+  it('does nothing if the flags are already set or the process has an IPC parent', () => {
     const execve = vi.fn<NonNullable<ExecProcess['execve']>>();
-    const tellV8 = vi.fn<(flag: string) => void>();
-    applyNodeFlags({ ...typed, execve, execArgv: [...NODE_FLAGS] }, tellV8);
-    applyNodeFlags({ ...typed, execve, send: () => true }, tellV8);
+    const setV8Flag = vi.fn<(flag: string) => void>();
+    applyNodeFlags({ ...manualStart, execve, execArgv: [...NODE_FLAGS] }, setV8Flag);
+    applyNodeFlags({ ...manualStart, execve, send: () => true }, setV8Flag);
     expect(execve).not.toHaveBeenCalled();
-    expect(tellV8).not.toHaveBeenCalled();
+    expect(setV8Flag).not.toHaveBeenCalled();
   });
 
-  it('goes on with the flags that V8 still takes where Node cannot begin anew', () => {
-    const told: string[] = [];
-    applyNodeFlags(typed, (flag) => void told.push(flag));
+  it('falls back to setting V8 flags at run time if execve is missing or fails', () => {
+    const flagsSet: string[] = [];
+    applyNodeFlags(manualStart, (flag) => void flagsSet.push(flag));
     const execve = (): never => {
       throw new Error('not on this platform');
     };
-    applyNodeFlags({ ...typed, execve }, (flag) => void told.push(flag));
-    expect(told).toEqual([...runtimeFlags(), ...runtimeFlags()]);
+    applyNodeFlags({ ...manualStart, execve }, (flag) => void flagsSet.push(flag));
+    expect(flagsSet).toEqual([...runtimeFlags(), ...runtimeFlags()]);
   });
 });
 
-it('a node optimizes early only after its start, and not if its parent has chosen other flags', () => {
+it('optimizeEarly sets its flag after startup, unless the parent chose other flags', () => {
   expect(NODE_FLAGS).not.toContain(OPTIMIZE_EARLY);
   const flagsOf = (self: ExecProcess): string[] => {
     const flags: string[] = [];
     optimizeEarly(self, (flag) => void flags.push(flag));
     return flags;
   };
-  expect(flagsOf(typed)).toEqual([OPTIMIZE_EARLY]);
-  expect(flagsOf({ ...typed, execArgv: NODE_FLAGS, send: () => true })).toEqual([OPTIMIZE_EARLY]);
-  expect(flagsOf({ ...typed, send: () => true })).toEqual([]);
+  expect(flagsOf(manualStart)).toEqual([OPTIMIZE_EARLY]);
+  expect(flagsOf({ ...manualStart, execArgv: NODE_FLAGS, send: () => true })).toEqual([OPTIMIZE_EARLY]);
+  expect(flagsOf({ ...manualStart, send: () => true })).toEqual([]);
 });
 
-it('the first line of the command is one that every system and package manager understands', () => {
+it('bin/conclave.js has a portable shebang line without arguments', () => {
   const program = readFileSync(new URL('../../../bin/conclave.js', import.meta.url), 'utf8');
   expect(program.split('\n', 1)).toEqual(['#!/usr/bin/env node']);
 });

@@ -10,18 +10,18 @@ import { statusWith } from '../../transport/http/statuses.ts';
 import { memberOf } from '../admin/some-members.ts';
 
 let member: Server;
-let at: string;
-let asked: string[];
+let memberAddress: string;
+let requests: string[];
 let dataDir: string;
 let status: Parameters<typeof statusWith>[0];
 
-/** n1, which follows n2 and lets nobody change anything from elsewhere. */
+/** Starts a fake member, n1, that follows n2. It serves its status and settings, and refuses all changes. */
 beforeEach(async () => {
-  asked = [];
+  requests = [];
   status = { leader: 'n2', members: [memberOf(1), memberOf(2)] };
   dataDir = mkdtempSync(join(tmpdir(), 'conclave-join-'));
   member = createServer((request, reply) => {
-    asked.push(`${request.method} ${request.url}`);
+    requests.push(`${request.method} ${request.url}`);
     const answers: Record<string, object> = {
       '/status': statusWith(status),
       '/settings': {},
@@ -31,7 +31,7 @@ beforeEach(async () => {
     reply.end(JSON.stringify(answer ?? { code: 'not-allowed', message: 'only from there' }));
   });
   await new Promise<void>((resolve) => member.listen(0, '127.0.0.1', resolve));
-  at = `127.0.0.1:${(member.address() as { port: number }).port}`;
+  memberAddress = `127.0.0.1:${(member.address() as { port: number }).port}`;
 });
 
 afterEach(() => {
@@ -40,38 +40,40 @@ afterEach(() => {
   rmSync(dataDir, { recursive: true });
 });
 
-describe('a node that joins', () => {
-  it('is not taken in if it could not be started here', async () => {
-    const mayStart = (): Promise<void> => Promise.reject(new Error('the port is in use'));
+describe('joinCluster', () => {
+  it('does not request membership if the node could not start on this machine', async () => {
+    const checkCanStart = (): Promise<void> => Promise.reject(new Error('the port is in use'));
     const local = {
       dataDir: '/nowhere',
       configured: undefined,
       reads: { lowest: 1, highest: 1 },
-      checkCanStart: mayStart,
+      checkCanStart,
     };
-    await expect(joinCluster(nodeId('n4'), { join: at }, local)).rejects.toThrow('the port is in use');
-    expect(asked).toEqual(['GET /status', 'GET /settings']);
+    await expect(joinCluster(nodeId('n4'), { join: memberAddress }, local)).rejects.toThrow(
+      'the port is in use',
+    );
+    expect(requests).toEqual(['GET /status', 'GET /settings']);
   });
 
-  it('is not taken in by a cluster whose chat it could not hold, and is told what to do', async () => {
-    const mayStart = (): Promise<void> => Promise.resolve();
+  it("refuses to join if the cluster's memory limit exceeds the heap, and suggests fixes", async () => {
+    const checkCanStart = (): Promise<void> => Promise.resolve();
     const reads = { lowest: 1, highest: 5 };
     const local = {
       dataDir,
       configured: undefined,
       reads,
-      checkCanStart: mayStart,
+      checkCanStart,
       heapBytes: 1_000 * 2 ** 20,
     };
     const room = { usedBytes: 0, limitBytes: 900 * 2 ** 20 };
     const addresses = { peer: '192.0.2.14:7001', client: '192.0.2.14:6666', http: '192.0.2.14:8001' };
-    const join = () => joinCluster(nodeId('n4'), { join: at, ...addresses }, local);
+    const join = () => joinCluster(nodeId('n4'), { join: memberAddress, ...addresses }, local);
     status = { ...status, room, versions: { writes: 5, behaviour: 5, highestReadable: 5 } };
     await expect(join()).rejects.toThrow(
       'n4 has too little memory to join: the chat may use 900 MB, but this process can hold only 450 MB. ' +
         'Give the process more memory, for example with NODE_OPTIONS=--max-old-space-size=2000, or lower the limit first: npx --no conclave limits memoryMB=450',
     );
-    // Nobody can lower the limit of an earlier cluster.
+    // Before version 5 the limit cannot be lowered, so the node may join.
     status = { ...status, versions: { writes: 4, behaviour: 4, highestReadable: 4 } };
     await expect(join()).resolves.toBeDefined();
   });
@@ -79,56 +81,61 @@ describe('a node that joins', () => {
   it.each([
     [{}, 'add n4'],
     [{ replace: 'n1' }, 'replace n1 n4'],
-  ])(
-    'says what to type on the leader’s machine, so that it reaches this cluster from any folder',
-    async (options, verb) => {
-      const addresses = { peer: '192.0.2.14:7001', client: '192.0.2.14:6666', http: '192.0.2.14:8001' };
-      const mayStart = (): Promise<void> => Promise.resolve();
-      const local = {
-        dataDir,
-        configured: undefined,
-        reads: { lowest: 1, highest: 1 },
-        checkCanStart: mayStart,
-      };
-      const { sentences } = await joinCluster(nodeId('n4'), { join: at, ...addresses, ...options }, local);
-      expect(sentences[0]).toBe(
-        `Nodes can be added only from the leader's machine (n2). Run this there, in the node's folder: npx --no conclave members ${verb} --peer 192.0.2.14:7001 --client 192.0.2.14:6666 --http 192.0.2.14:8001 --ask 127.0.0.1:8002`,
-      );
-    },
-  );
+  ])('prints the command to run on the leader’s machine, including --ask', async (options, verb) => {
+    const addresses = { peer: '192.0.2.14:7001', client: '192.0.2.14:6666', http: '192.0.2.14:8001' };
+    const checkCanStart = (): Promise<void> => Promise.resolve();
+    const local = {
+      dataDir,
+      configured: undefined,
+      reads: { lowest: 1, highest: 1 },
+      checkCanStart,
+    };
+    const { sentences } = await joinCluster(
+      nodeId('n4'),
+      { join: memberAddress, ...addresses, ...options },
+      local,
+    );
+    expect(sentences[0]).toBe(
+      `Nodes can be added only from the leader's machine (n2). Run this there, in the node's folder: npx --no conclave members ${verb} --peer 192.0.2.14:7001 --client 192.0.2.14:6666 --http 192.0.2.14:8001 --ask 127.0.0.1:8002`,
+    );
+  });
 
-  it('has the TLS ports that its configuration gives it, wherever it is told to listen otherwise', async () => {
-    const at7 = (port: number) => ({ host: '192.0.2.14', port });
-    const own = { id: nodeId('n4'), peer: at7(7001), client: at7(6666), http: at7(8001) };
+  it('keeps the configured TLS ports and public URL, even if --client overrides an address', async () => {
+    const address = (port: number) => ({ host: '192.0.2.14', port });
+    const own = { id: nodeId('n4'), peer: address(7001), client: address(6666), http: address(8001) };
     const configured = {
       ...own,
-      clientTls: at7(6697),
-      https: at7(8443),
+      clientTls: address(6697),
+      https: address(8443),
       publicUrl: 'https://chat.example.com',
     };
-    const mayStart = (): Promise<void> => Promise.resolve();
-    const local = { dataDir, configured, reads: { lowest: 1, highest: 1 }, checkCanStart: mayStart };
+    const checkCanStart = (): Promise<void> => Promise.resolve();
+    const local = { dataDir, configured, reads: { lowest: 1, highest: 1 }, checkCanStart };
     for (const options of [{}, { client: '192.0.2.14:6667' }]) {
-      const { config } = await joinCluster(nodeId('n4'), { join: at, ...options }, local);
-      expect(config.nodes.at(-1)).toMatchObject({ clientTls: at7(6697), https: at7(8443) });
+      const { config } = await joinCluster(nodeId('n4'), { join: memberAddress, ...options }, local);
+      expect(config.nodes.at(-1)).toMatchObject({ clientTls: address(6697), https: address(8443) });
       expect(config.nodes.at(-1)?.publicUrl).toBe(configured.publicUrl);
     }
   });
 
-  it('takes an unreadable file of an earlier time for none, says so, and writes it anew', async () => {
+  it('rewrites an unreadable file from an earlier join, and reports it', async () => {
     const file = joinedFilePath(dataDir, nodeId('n4'));
     mkdirSync(join(dataDir, 'n4'));
     writeFileSync(file, '');
     expect(() => loadJoined(dataDir, nodeId('n4'))).toThrow('start this node with --join ADDRESS again');
     const addresses = { peer: '192.0.2.14:7001', client: '192.0.2.14:6666', http: '192.0.2.14:8001' };
-    const mayStart = (): Promise<void> => Promise.resolve();
+    const checkCanStart = (): Promise<void> => Promise.resolve();
     const local = {
       dataDir,
       configured: undefined,
       reads: { lowest: 1, highest: 1 },
-      checkCanStart: mayStart,
+      checkCanStart,
     };
-    const { sentences, config } = await joinCluster(nodeId('n4'), { join: at, ...addresses }, local);
+    const { sentences, config } = await joinCluster(
+      nodeId('n4'),
+      { join: memberAddress, ...addresses },
+      local,
+    );
     expect(sentences[0]).toBe(`${file} was unreadable and has been rewritten.`);
     expect(loadJoined(dataDir, nodeId('n4'))).toEqual(config);
   });

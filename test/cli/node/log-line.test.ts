@@ -6,26 +6,26 @@ const time = new Date(2026, 10, 22, 10, 0, 0, 123).getTime();
 const format = (record: Readonly<Record<string, unknown>>): string =>
   formatLogLine(JSON.stringify({ time, ...record }), withoutColours);
 
-describe('a readable log line', () => {
-  it('has time, weight, message and fields, without what everybody knows', () => {
+describe('formatLogLine', () => {
+  it('prints time, level, message and fields, but not pid, hostname or node', () => {
     expect(
       format({ level: 30, pid: 1, hostname: 'h', node: 'n1', msg: 'became leader', term: 7, from: 'n2' }),
     ).toBe('10:00:00.123 info  became leader term=7 from=n2');
   });
 
-  it('does not repeat as a field what the message says', () => {
+  it('omits fields whose values already appear in the message', () => {
     expect(
       format({ level: 30, msg: 'follows n1 in term 2', leader: 'n1', term: 2, reason: 'leader-found' }),
     ).toBe('10:00:00.123 info  follows n1 in term 2 reason=leader-found');
   });
 
-  it('quotes texts with blanks, and shows objects as JSON', () => {
+  it('quotes strings with spaces, and prints objects as JSON', () => {
     expect(format({ level: 40, msg: 'odd', why: 'no room', at: { file: 'x', offset: 3 } })).toBe(
       '10:00:00.123 warn  odd why="no room" at={"file":"x","offset":3}',
     );
   });
 
-  it('shows of an error what it says', () => {
+  it('prints only the message of an error', () => {
     expect(
       format({
         level: 60,
@@ -35,13 +35,16 @@ describe('a readable log line', () => {
     ).toBe('10:00:00.123 fatal the node stopped because of an error err="disk full"');
   });
 
-  it('lets nothing through that a terminal would obey, and no second line', () => {
+  it('replaces terminal control characters and newlines', () => {
     expect(format({ level: 30, msg: 'a\nb\u001b[2J', name2: '\u202e\u009b' })).toBe(
       '10:00:00.123 info  a?b?[2J name2=??',
     );
   });
 
-  it.each(['plain words', '{ half a record', '[1]'])('shows as it is what is no record: %s', (line) => {
-    expect(formatLogLine(line, withoutColours)).toBe(line);
-  });
+  it.each(['plain words', '{ half a record', '[1]'])(
+    'passes through a line that is not a log record: %s',
+    (line) => {
+      expect(formatLogLine(line, withoutColours)).toBe(line);
+    },
+  );
 });

@@ -1,3 +1,5 @@
+/* `isTransient` decides whether a failed start of a node is worth retrying, or needs an operator. */
+
 import { describe, expect, it } from 'vitest';
 import { CliError, NotYetError } from '../../../src/cli/output.ts';
 import { isTransient } from '../../../src/cli/node/node.ts';
@@ -5,26 +7,26 @@ import { ConfigError } from '../../../src/config/config-error.ts';
 import { DiskError, type DiskErrorCode } from '../../../src/disk/disk.ts';
 import { ListenError } from '../../../src/transport/listen-error.ts';
 
-const because = (cause: unknown): ConfigError =>
+const configError = (cause: unknown): ConfigError =>
   new ConfigError({ file: 'c', key: null, what: 'x' }, { cause });
-const listening = (code: string): ConfigError =>
-  because(new ListenError('n1:7001', Object.assign(new Error(code), { code })));
-const disk = (code: DiskErrorCode): ConfigError => because(new DiskError(code, '/data', 'x'));
+const listenError = (code: string): ConfigError =>
+  configError(new ListenError('n1:7001', Object.assign(new Error(code), { code })));
+const diskError = (code: DiskErrorCode): ConfigError => configError(new DiskError(code, '/data', 'x'));
 
-describe('a node that cannot start', () => {
+describe('isTransient', () => {
   it.each([
-    ['its name is not known yet', listening('ENOTFOUND')],
-    ['its address is not there yet', listening('EADDRNOTAVAIL')],
-    ['its port is still in use', listening('EADDRINUSE')],
-    ['its data folder is still in use', disk('locked')],
-    ['its disk is full', disk('no-space')],
+    ['its host name does not resolve yet', listenError('ENOTFOUND')],
+    ['its address is not assigned yet', listenError('EADDRNOTAVAIL')],
+    ['its port is still in use', listenError('EADDRINUSE')],
+    ['its data folder is still in use', diskError('locked')],
+    ['its disk is full', diskError('no-space')],
     ['its cluster does not answer yet', new NotYetError('x')],
-  ])('is worth another start if %s', (_, error) => expect(isTransient(error)).toBe(true));
+  ])("is true for a node's start error if %s", (_, error) => expect(isTransient(error)).toBe(true));
 
   it.each([
     ['its configuration is wrong', new ConfigError({ file: 'c', key: null, what: 'x' })],
-    ['it may not use its port', listening('EACCES')],
-    ['it may not read its data', disk('not-allowed')],
-    ['nobody knows its name', new CliError('x')],
-  ])('waits for a person if %s', (_, error) => expect(isTransient(error)).toBe(false));
+    ['it may not use its port', listenError('EACCES')],
+    ['it may not read its data', diskError('not-allowed')],
+    ['the command line is wrong', new CliError('x')],
+  ])("is false for a node's start error if %s", (_, error) => expect(isTransient(error)).toBe(false));
 });

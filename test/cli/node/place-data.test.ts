@@ -3,28 +3,28 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import type * as placing from '../../../src/cli/node/preflight.ts';
+import type * as preflightModule from '../../../src/cli/node/preflight.ts';
 
 const OWN_FILE = fileURLToPath(new URL('../../../cluster.config.json', import.meta.url));
 
-/** The folder in which the command is typed; beside it, the program. */
-let place: string;
-let here: string;
+/** A temporary folder that contains both the program and the working directory of the command. */
+let root: string;
+let cwd: string;
 
 beforeEach(() => {
-  place = realpathSync(mkdtempSync(join(tmpdir(), 'conclave-place-')));
-  here = join(place, 'here');
-  mkdirSync(here);
+  root = realpathSync(mkdtempSync(join(tmpdir(), 'conclave-place-')));
+  cwd = join(root, 'here');
+  mkdirSync(cwd);
 });
 
 afterEach(() => {
   vi.doUnmock('../../../src/config/folders.ts');
-  rmSync(place, { recursive: true });
+  rmSync(root, { recursive: true });
 });
 
-/** The function under test, of a program that lies in this folder. */
-async function programIn(folder: string): Promise<typeof placing> {
-  const program = join(place, folder);
+/** Imports the preflight module as if Conclave were installed in `folder`. */
+async function programIn(folder: string): Promise<typeof preflightModule> {
+  const program = join(root, folder);
   mkdirSync(program, { recursive: true });
   copyFileSync(OWN_FILE, join(program, 'cluster.config.json'));
   vi.resetModules();
@@ -38,74 +38,74 @@ async function programIn(folder: string): Promise<typeof placing> {
 
 const INSTALLED = 'lib/node_modules/conclave';
 
-describe('where data lie', () => {
-  it('is below the folder where the command was typed, if no configuration says it', async () => {
+describe('choice of the data folder', () => {
+  it('defaults to ./data in the working directory', async () => {
     for (const program of [INSTALLED, 'copied-program']) {
       const { configToStart } = await programIn(program);
-      expect(configToStart({}, here)).toMatchObject({ dataDir: join(here, 'data'), notices: [] });
-      expect(configToStart({}, here, ['n4']).dataDir).toBe(join(here, 'data'));
+      expect(configToStart({}, cwd)).toMatchObject({ dataDir: join(cwd, 'data'), notices: [] });
+      expect(configToStart({}, cwd, ['n4']).dataDir).toBe(join(cwd, 'data'));
     }
   });
 
-  it('is where --data says, or else beside the configuration of the user', async () => {
+  it("uses --data, or else a folder next to the user's configuration file", async () => {
     const { configToStart } = await programIn(INSTALLED);
-    expect(configToStart({ data: '../chat' }, here).dataDir).toBe(join(place, 'chat'));
-    mkdirSync(join(here, 'conf'));
-    copyFileSync(OWN_FILE, join(here, 'conf/three.json'));
-    expect(configToStart({ config: 'conf/three.json' }, here).dataDir).toBe(join(here, 'conf/data'));
-    copyFileSync(OWN_FILE, join(here, 'cluster.config.json'));
-    expect(configToStart({}, here).dataDir).toBe(join(here, 'data'));
+    expect(configToStart({ data: '../chat' }, cwd).dataDir).toBe(join(root, 'chat'));
+    mkdirSync(join(cwd, 'conf'));
+    copyFileSync(OWN_FILE, join(cwd, 'conf/three.json'));
+    expect(configToStart({ config: 'conf/three.json' }, cwd).dataDir).toBe(join(cwd, 'conf/data'));
+    copyFileSync(OWN_FILE, join(cwd, 'cluster.config.json'));
+    expect(configToStart({}, cwd).dataDir).toBe(join(cwd, 'data'));
   });
 
-  it('is ./data of a clone, for whoever works in it', async () => {
+  it('uses the data folder of a Git clone when run anywhere inside the clone', async () => {
     const { configToStart } = await programIn('clone');
-    mkdirSync(join(place, 'clone/docs'));
+    mkdirSync(join(root, 'clone/docs'));
     for (const folder of ['clone', 'clone/docs'])
-      expect(configToStart({}, join(place, folder)).dataDir).toBe(join(place, 'clone/data'));
+      expect(configToStart({}, join(root, folder)).dataDir).toBe(join(root, 'clone/data'));
   });
 
-  it('stays in a clone, wherever the command is typed, for nodes that have data there and not here', async () => {
+  it("uses a clone's data folder from outside if the nodes have data only there", async () => {
     const { configToStart } = await programIn('clone');
-    mkdirSync(join(place, 'clone/data/n1'), { recursive: true });
-    expect(configToStart({}, here).dataDir).toBe(join(place, 'clone/data'));
-    expect(configToStart({}, here, ['n4']).dataDir).toBe(join(here, 'data'));
-    mkdirSync(join(here, 'data/n1'), { recursive: true });
-    expect(configToStart({}, here).dataDir).toBe(join(here, 'data'));
+    mkdirSync(join(root, 'clone/data/n1'), { recursive: true });
+    expect(configToStart({}, cwd).dataDir).toBe(join(root, 'clone/data'));
+    expect(configToStart({}, cwd, ['n4']).dataDir).toBe(join(cwd, 'data'));
+    mkdirSync(join(cwd, 'data/n1'), { recursive: true });
+    expect(configToStart({}, cwd).dataDir).toBe(join(cwd, 'data'));
   });
 });
 
-describe('data that an earlier release left in the installed package', () => {
-  it('are not passed over: the command says where they are, and how to take them along', async () => {
+describe('data that an earlier release stored inside the installed package', () => {
+  it('stops the start, with the command to move the data', async () => {
     const { configToStart } = await programIn(INSTALLED);
-    const left = join(place, INSTALLED, 'data');
-    mkdirSync(join(left, 'n1'), { recursive: true });
-    expect(() => configToStart({}, here)).toThrow(
-      `An earlier release stored messages in ${left}, where the next install will delete them. Stop any nodes that use them, then run: mkdir -p ./data && mv ${left}/* ./data/ (or start without them: --data ./data)`,
+    const leftBehind = join(root, INSTALLED, 'data');
+    mkdirSync(join(leftBehind, 'n1'), { recursive: true });
+    expect(() => configToStart({}, cwd)).toThrow(
+      `An earlier release stored messages in ${leftBehind}, where the next install will delete them. Stop any nodes that use them, then run: mkdir -p ./data && mv ${leftBehind}/* ./data/ (or start without them: --data ./data)`,
     );
-    expect(configToStart({ data: './data' }, here).notices).toEqual([]);
+    expect(configToStart({ data: './data' }, cwd).notices).toEqual([]);
   });
 
-  it('are told of also when there are newer ones here', async () => {
+  it('causes only a notice if the working directory has data too', async () => {
     const { configToStart } = await programIn(INSTALLED);
-    mkdirSync(join(place, INSTALLED, 'data/n1'), { recursive: true });
-    mkdirSync(join(here, 'data/n1'), { recursive: true });
-    const { dataDir, notices } = configToStart({}, here);
-    expect(dataDir).toBe(join(here, 'data'));
+    mkdirSync(join(root, INSTALLED, 'data/n1'), { recursive: true });
+    mkdirSync(join(cwd, 'data/n1'), { recursive: true });
+    const { dataDir, notices } = configToStart({}, cwd);
+    expect(dataDir).toBe(join(cwd, 'data'));
     expect(notices).toEqual([expect.stringContaining('where the next install will delete them')]);
   });
 });
 
-describe('a path below a node_modules folder', () => {
-  it('is known as one before it exists, and behind a link', async () => {
+describe('isBelowNodeModules', () => {
+  it('detects paths that do not exist yet, and follows symbolic links', async () => {
     const { isBelowNodeModules } = await import('../../../src/config/folders.ts');
-    mkdirSync(join(place, INSTALLED), { recursive: true });
-    symlinkSync(join(place, INSTALLED), join(place, 'link'));
-    expect(isBelowNodeModules(join(place, INSTALLED, 'data/n1'))).toBe(true);
-    expect(isBelowNodeModules(join(place, 'link/data'))).toBe(true);
-    expect(isBelowNodeModules(join(here, 'node_modules/x'))).toBe(true);
-    expect(isBelowNodeModules(join(here, 'data'))).toBe(false);
-    // What `npm install FOLDER` makes: the data lie in the folder, and only the link is deleted.
-    symlinkSync(here, join(place, 'lib/node_modules/linked'));
-    expect(isBelowNodeModules(join(place, 'lib/node_modules/linked/data'))).toBe(false);
+    mkdirSync(join(root, INSTALLED), { recursive: true });
+    symlinkSync(join(root, INSTALLED), join(root, 'link'));
+    expect(isBelowNodeModules(join(root, INSTALLED, 'data/n1'))).toBe(true);
+    expect(isBelowNodeModules(join(root, 'link/data'))).toBe(true);
+    expect(isBelowNodeModules(join(cwd, 'node_modules/x'))).toBe(true);
+    expect(isBelowNodeModules(join(cwd, 'data'))).toBe(false);
+    // `npm install FOLDER` creates such a link. An install deletes only the link, so the data is safe.
+    symlinkSync(cwd, join(root, 'lib/node_modules/linked'));
+    expect(isBelowNodeModules(join(root, 'lib/node_modules/linked/data'))).toBe(false);
   });
 });

@@ -6,7 +6,7 @@ import { afterAll, describe, expect, it, vi } from 'vitest';
 import { preflight } from '../../../src/cli/node/preflight.ts';
 import { resolveConfig } from '../../../src/config/load-config.ts';
 
-// The superuser may enter any folder, so what the system says to others is put into its mouth.
+// Tests may run as root, which can access any folder, so the permission error is mocked.
 vi.mock('node:fs', async (importOriginal) => ({
   ...(await importOriginal<typeof fs>()),
   accessSync: () => {
@@ -17,8 +17,8 @@ vi.mock('node:fs', async (importOriginal) => ({
 const folder = mkdtempSync(join(tmpdir(), 'conclave-rights-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-describe('a data folder that this user has no rights to', () => {
-  it('is told with file and key before anything is started', async () => {
+describe('preflight with an inaccessible data folder', () => {
+  it('fails with an error that names the configuration file and key', async () => {
     const node = { id: 'n1', peer: '127.0.0.1:7001', client: '127.0.0.1:0', http: '127.0.0.1:0' };
     const config = resolveConfig(JSON.stringify({ dataDir: '.', nodes: [node] }), join(folder, 'c.json'));
     await expect(preflight(config, config.nodes)).rejects.toMatchObject({

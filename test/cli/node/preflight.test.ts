@@ -36,14 +36,14 @@ const failureOf = (config: ClusterConfig): Promise<unknown> =>
     (error: unknown) => error,
   );
 
-describe('before a node starts', () => {
-  it('all is well if its ports are free and its folder can be made; nothing is made yet', async () => {
+describe('preflight checks before a node starts', () => {
+  it('pass if the ports are free and the data folder can be created, without creating it', async () => {
     const { config } = await configOf('./new/data');
     expect(await failureOf(config)).toBe('no failure');
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  it('a port in use is told with the option, for a node that no configuration has yet', async () => {
+  it('name the command-line option of a busy port if the node is not in the configuration', async () => {
     const { config } = await configOf('./data');
     const [node] = config.nodes;
     const cause = Object.assign(new Error(), { code: 'EADDRINUSE' });
@@ -58,9 +58,9 @@ describe('before a node starts', () => {
     [0, 'peer'],
     [1, 'client'],
     [2, 'http'],
-  ])('a port in use is told with file and key', async (place, key) => {
+  ])('name the configuration file and key of a busy port', async (portIndex, key) => {
     const { config, ports } = await configOf('./data');
-    const port = ports[place] ?? 0;
+    const port = ports[portIndex] ?? 0;
     server = createServer((socket) => socket.destroy());
     await new Promise<void>((resolve) => server?.listen(port, '127.0.0.1', resolve));
     const failure = await failureOf(config);
@@ -70,7 +70,7 @@ describe('before a node starts', () => {
     );
   });
 
-  it('an address of another machine is told with file and key', async () => {
+  it('name the configuration key of an address that belongs to another machine', async () => {
     const text = JSON.stringify({
       nodes: [{ id: 'n1', peer: '192.0.2.1:7001', client: '127.0.0.1:0', http: '127.0.0.1:0' }],
     });
@@ -80,7 +80,7 @@ describe('before a node starts', () => {
     });
   });
 
-  it('a file in the place of the data folder is told with file and key', async () => {
+  it('name the configuration file and key if the data folder is a regular file', async () => {
     writeFileSync(join(folder, 'data'), '');
     const { config } = await configOf('./data');
     expect(await failureOf(config)).toMatchObject({
@@ -88,7 +88,7 @@ describe('before a node starts', () => {
     });
   });
 
-  it('a data folder below a node_modules is refused, named as whoever chose it has named it', async () => {
+  it('reject a data folder inside node_modules, and name the key or option that chose it', async () => {
     const { config } = await configOf('./node_modules/conclave/data');
     const why = `${config.dataDir} is inside a node_modules folder, where the next install may delete it. Move the data to another folder.`;
     expect(await failureOf(config)).toMatchObject({ message: `dataDir in ${config.file}: ${why}` });
@@ -99,8 +99,8 @@ describe('before a node starts', () => {
   });
 });
 
-describe('an address that cannot be listened on', () => {
-  it('of the node is given its key; any other error stays what it is', async () => {
+describe('withConfigKey', () => {
+  it("adds the configuration key to a listen error only if the address is the node's own", async () => {
     const { config, ports } = await configOf('./data');
     const [node] = config.nodes;
     const busy = new ListenError(
@@ -110,7 +110,7 @@ describe('an address that cannot be listened on', () => {
     const elsewhere = new ListenError('127.0.0.1:1', Object.assign(new Error('no'), { code: 'EACCES' }));
     expect(withConfigKey(busy, config, node!)).toMatchObject({ code: 'CONFIG', key: 'nodes[0].client' });
     expect(withConfigKey(elsewhere, config, node!)).toBe(elsewhere);
-    // What is changed in an installed package is gone with the next install.
+    // The next install would overwrite changes in the package, so the advice is to copy the file.
     const installed = { ...config, file: '/x/node_modules/conclave/cluster.config.json' };
     expect(withConfigKey(busy, installed, node!)).toMatchObject({
       code: 'CLI',

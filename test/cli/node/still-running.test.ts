@@ -1,3 +1,5 @@
+/* Tests the advice that a user gets for starting nodes that are already running. */
+
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -6,7 +8,7 @@ import { howToStop, stillRunning } from '../../../src/cli/node/preflight.ts';
 import { resolveConfig } from '../../../src/config/load-config.ts';
 import { statusWith } from '../../transport/http/statuses.ts';
 
-it('whoever starts nodes that run already is told their processes, and what to type', () => {
+it("howToStop lists the running nodes' pids and the kill command", () => {
   expect(howToStop([{ id: 'n2', pid: 71 }])).toBe(
     'n2 is still running (process 71), perhaps in another terminal. To stop it, press Ctrl-C there, or run: kill 71',
   );
@@ -21,17 +23,20 @@ it('whoever starts nodes that run already is told their processes, and what to t
   );
 });
 
-it('and where systemd runs them, what stops them there', () => {
+it('howToStop suggests systemctl for a node that systemd runs', () => {
   expect(howToStop([{ id: 'n2', pid: 71, unit: 'conclave@n2.service' }])).toBe(
     'n2 is still running. To stop it, run: systemctl stop conclave@n2',
   );
 });
 
-/** Which of the nodes on these hosts are found to run here, if all answer. */
-async function foundOn(hosts: readonly string[]): Promise<readonly string[]> {
-  const servers = hosts.map((_, place) =>
+/**
+ * Configures one responding node for each host, and returns "ID PID" for those that `stillRunning` considers
+ * local.
+ */
+async function runningLocally(hosts: readonly string[]): Promise<readonly string[]> {
+  const servers = hosts.map((_, index) =>
     createServer((_request, reply) =>
-      reply.end(JSON.stringify(statusWith({ node: `n${place + 1}`, pid: 70 }))),
+      reply.end(JSON.stringify(statusWith({ node: `n${index + 1}`, pid: 70 }))),
     ),
   );
   const ports: number[] = [];
@@ -39,11 +44,11 @@ async function foundOn(hosts: readonly string[]): Promise<readonly string[]> {
     await once(server.listen(0, '127.0.0.1'), 'listening');
     ports.push((server.address() as AddressInfo).port);
   }
-  const nodes = hosts.map((host, place) => ({
-    id: `n${place + 1}`,
+  const nodes = hosts.map((host, index) => ({
+    id: `n${index + 1}`,
     peer: `${host}:7001`,
     client: `${host}:6666`,
-    http: `127.0.0.1:${ports[place]}`,
+    http: `127.0.0.1:${ports[index]}`,
   }));
   const config = resolveConfig(JSON.stringify({ nodes }), '/c.json');
   const running = await stillRunning(config.nodes);
@@ -51,10 +56,10 @@ async function foundOn(hosts: readonly string[]): Promise<readonly string[]> {
   return running.map(({ id, pid }) => `${id} ${pid}`);
 }
 
-it('nobody is told to end a process by the number that it has on another machine', async () => {
-  expect(await foundOn(['127.0.0.1', '192.0.2.12'])).toEqual(['n1 70']);
+it('stillRunning ignores nodes on other machines, whose pids mean nothing here', async () => {
+  expect(await runningLocally(['127.0.0.1', '192.0.2.12'])).toEqual(['n1 70']);
 });
 
-it.each(['0.0.0.0', '[::]', '127.0.0.2'])('a node on %s runs on this machine', async (host) => {
-  expect(await foundOn([host])).toEqual(['n1 70']);
+it.each(['0.0.0.0', '[::]', '127.0.0.2'])('stillRunning treats a node on %s as local', async (host) => {
+  expect(await runningLocally([host])).toEqual(['n1 70']);
 });

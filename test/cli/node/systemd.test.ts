@@ -22,7 +22,7 @@ const logger = { error: vi.fn() };
 const VOTING = { standing: 'voting', leader: 'n2', incarnation: 1 } as const;
 const NO_TIMEOUT = Infinity;
 
-/** Puts a stand-in for `systemd-notify` on the path. */
+/** Puts a fake `systemd-notify` on the PATH. */
 const install = (script: string): void =>
   writeFileSync(join(folder, 'systemd-notify'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
 const nodeWith = (changes: Partial<NodeStatus>) => ({ status: () => statusWith(changes) });
@@ -41,8 +41,8 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-describe('a node tells systemd that it is ready', () => {
-  it('only once it votes, knows a leader and has caught up', async () => {
+describe('notifyReady', () => {
+  it('notifies systemd only once the node votes, knows a leader and has caught up', async () => {
     const stages: Partial<NodeStatus>[] = [
       { standing: 'recovering' },
       { leader: null },
@@ -54,17 +54,17 @@ describe('a node tells systemd that it is ready', () => {
     expect([stages, readFileSync(notified, 'utf8')]).toEqual([[], '--ready\n']);
   });
 
-  it('immediately while a new cluster waits for its other nodes', async () => {
+  it('notifies systemd immediately while a new cluster waits for its other nodes', async () => {
     await notifyReady(nodeWith({ standing: 'starting', leader: null }), logger, NO_TIMEOUT);
     expect(existsSync(notified)).toBe(true);
   });
 
-  it('after a timeout if it finds no majority', async () => {
+  it('notifies systemd after a timeout if the node finds no majority', async () => {
     await notifyReady(nodeWith({ ...VOTING, leader: null }), logger, 0);
     expect(existsSync(notified)).toBe(true);
   });
 
-  it.each([undefined, ''])('not at all if NOTIFY_SOCKET is %j', async (socket) => {
+  it.each([undefined, ''])('does nothing if NOTIFY_SOCKET is %j', async (socket) => {
     vi.stubEnv('NOTIFY_SOCKET', socket);
     await notifyReady(nodeWith(VOTING), logger);
     expect(existsSync(notified)).toBe(false);
@@ -79,10 +79,10 @@ it('a node logs an error if systemd-notify fails or is missing', async () => {
   expect(logger.error).toHaveBeenCalledTimes(2);
 });
 
-describe('the watchdog', () => {
+describe('feedWatchdog', () => {
   afterEach(() => void vi.useRealTimers());
 
-  it('gets four keep-alives within its timeout, and none after the node has begun to stop', async () => {
+  it('sends four keep-alives per timeout, and none after it is stopped', async () => {
     install(`echo "$@" >> '${notified}'`);
     vi.stubEnv('WATCHDOG_USEC', '60000000');
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
@@ -97,7 +97,7 @@ describe('the watchdog', () => {
     );
   });
 
-  it.each([undefined, '', '0', 'soon'])('gets none if WATCHDOG_USEC is %j', (timeout) => {
+  it.each([undefined, '', '0', 'soon'])('sends no keep-alives if WATCHDOG_USEC is %j', (timeout) => {
     vi.stubEnv('WATCHDOG_USEC', timeout);
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
     feedWatchdog(logger);

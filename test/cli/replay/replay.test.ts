@@ -1,3 +1,8 @@
+/*
+ * `conclave replay` runs the recorded inputs of each node through the Raft core again, checks every step, and
+ * renders an HTML timeline. Most recordings here come from in-memory clusters (`NodeLab`).
+ */
+
 import { readFileSync, readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { replay } from '../../../src/cli/replay/replay.ts';
@@ -16,7 +21,7 @@ const rowsOf = (page: string): readonly string[] =>
   [...page.matchAll(/<h3>(.*?)<\/h3>/g)].map(([, row]) => row!);
 const CLEAN = { warnings: [], violations: [] };
 
-/** The leader dies, and another is elected. */
+/** Kills the leader, and waits until another is elected. */
 function failOver(lab: NodeLab): {
   readonly old: LabNode;
   readonly next: LabNode;
@@ -30,14 +35,14 @@ function failOver(lab: NodeLab): {
   return { old, next, others: lab.running.filter((node) => node !== next) };
 }
 
-function submit(lab: NodeLab, count: number, body: (at: number) => string = String): void {
-  for (let at = 0; at < count; at += 1) {
-    lab.submit(lab.leader!, body(at));
+function submit(lab: NodeLab, count: number, body: (index: number) => string = String): void {
+  for (let index = 0; index < count; index += 1) {
+    lab.submit(lab.leader!, body(index));
     lab.settle();
   }
 }
 
-describe('a replay', () => {
+describe('replay', () => {
   it('shows a failover from the last heartbeat to the first commit', () => {
     const lab = bornLab(3);
     const { old, next, others } = failOver(lab);
@@ -57,7 +62,7 @@ describe('a replay', () => {
     expect(rowsOf(page)).toContainEqual(expect.stringMatching(/^Entry \d+ is committed/));
   });
 
-  it('shows it from one voter, if the winner has no recording', () => {
+  it("shows a failover from one voter's recording if the winner has none", () => {
     const { old, next, others } = failOver(bornLab(5));
     const { title, page } = replayOf(others.slice(0, 1));
     expect(title).toMatch(`${old.id} fell silent. ${next.id} took over`);
@@ -74,23 +79,20 @@ describe('a replay', () => {
     expect(replayOf(bornLab(1).nodes)).toMatchObject({ ...CLEAN, title: 'n1 was elected for term 2.' });
   });
 
-  it.runIf(IS_DEEP)(
-    'keeps the election through a long load, in which the old leader catches up from far behind',
-    () => {
-      const lab = bornLab(3, { settings: { ...LAB_SETTINGS, maxAppendBytes: 900, maxInflightBytes: 3_000 } });
-      const { old, next } = failOver(lab);
-      submit(lab, 9_000, (at) => 'x'.repeat(at % 97));
-      lab.start(old);
-      expect(lab.pass(50, () => lab.isSettled)).toBe(true);
-      expect(replayRecording(recordingOf(next)).stretches).toHaveLength(2);
-      expect(replayOf(lab.nodes)).toMatchObject({
-        ...CLEAN,
-        title: expect.stringContaining(`${old.id} fell silent`),
-      });
-    },
-  );
+  it.runIf(IS_DEEP)("still shows the election after a long load and the old leader's catch-up", () => {
+    const lab = bornLab(3, { settings: { ...LAB_SETTINGS, maxAppendBytes: 900, maxInflightBytes: 3_000 } });
+    const { old, next } = failOver(lab);
+    submit(lab, 9_000, (index) => 'x'.repeat(index % 97));
+    lab.start(old);
+    expect(lab.pass(50, () => lab.isSettled)).toBe(true);
+    expect(replayRecording(recordingOf(next)).stretches).toHaveLength(2);
+    expect(replayOf(lab.nodes)).toMatchObject({
+      ...CLEAN,
+      title: expect.stringContaining(`${old.id} fell silent`),
+    });
+  });
 
-  it('judges every step of a node that installs a snapshot, and of a membership change', () => {
+  it('checks every step of a snapshot installation and a membership change', () => {
     const lab = bornLab(3);
     const { old, next, others } = failOver(lab);
     submit(lab, 5);
@@ -108,7 +110,7 @@ describe('a replay', () => {
     expect(page).toMatch(/>(\d+) of \1 steps passed/);
   });
 
-  it('reports two leaders of one term', () => {
+  it('reports two leaders in one term as a violation', () => {
     const [one, other] = [bornLab(3), bornLab(3)];
     const old = one.leader!;
     const [first, second] = one.nodes.filter((node) => node !== old);
@@ -120,7 +122,7 @@ describe('a replay', () => {
     expect(title).toBe(`${second!.id} broke a rule of Raft.`);
   });
 
-  it('leaves out a segment with which the core disagrees, and warns', () => {
+  it('skips a segment that the core does not reproduce, and warns', () => {
     const { next, others } = failOver(bornLab(3));
     const recording = recordingOf(next);
     const segments = recording.segments.map((segment) => ({
@@ -135,7 +137,7 @@ describe('a replay', () => {
     expect(rowsOf(page).filter((row) => row.startsWith(next.id))).toEqual([]);
   });
 
-  it('shows the input with which a node stopped, from the recording that it left', () => {
+  it('shows the input that crashed a node', () => {
     const lab = bornLab(3);
     const leader = lab.leader!;
     const other = lab.nodes.find((node) => node !== leader)!;
@@ -156,32 +158,35 @@ describe('a replay', () => {
   });
 });
 
-describe('a recording', () => {
-  it('holds neither commands nor addresses', () => {
+describe('recording', () => {
+  it('contains neither commands nor addresses', () => {
     const lab = bornLab(3);
     submit(lab, 3, () => 'secret');
     for (const { node } of lab.nodes) expect(node.recording).not.toMatch(/secret|115,101,99|n\d:1|Buffer/);
   });
 
-  it('cannot put markup into the page', () => {
+  it('cannot inject markup into the page', () => {
     const lab = bornLab(1);
     const json = lab.at(0).node.recording!.replaceAll('n1@', '</script><img src=x>@');
     expect(replay({ recordings: recordingsIn(json, 'file'), missing: [] }).page).not.toContain('<img');
   });
 
   it.each([
-    ['no JSON', '<html>', 'cannot replay file: it is not a valid recording.'],
+    ['not JSON', '<html>', 'cannot replay file: it is not a valid recording.'],
     ['other JSON', '{"format":1}', 'not a valid recording'],
     ['a later format', '{"format":2}', 'recorded by a later release'],
-  ])('is refused if it is %s', (_, text, error) => {
+  ])('is rejected if it is %s', (_, text, error) => {
     expect(() => recordingsIn(text, 'file')).toThrow(error);
   });
 });
 
-/* Pages of real clusters. If one fails after a deliberate change of the core, record it again: see docs/raft.md. */
+/*
+ * Replay pages saved from real clusters. If one fails after a deliberate change of the core, record it again
+ * (see docs/raft.md).
+ */
 const FOLDER = new URL('recordings/', import.meta.url);
 
-it.each(readdirSync(FOLDER))('the core still does what %s has recorded, and all of it is legal', (name) => {
+it.each(readdirSync(FOLDER))('replays %s without differences or violations', (name) => {
   const recordings = recordingsIn(readFileSync(new URL(name, FOLDER), 'utf8'), name);
   expect(replay({ recordings, missing: [] })).toMatchObject(CLEAN);
 });

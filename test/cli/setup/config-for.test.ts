@@ -6,13 +6,13 @@ const load = (hosts: readonly string[], certificate = {}) =>
   resolveConfig(JSON.stringify(configFor(hosts, certificate)), '/x/cluster.config.json');
 
 describe('the configuration that conclave init writes', () => {
-  it('gives nodes on loopback addresses different IRC addresses, and keeps IRC local on other machines', () => {
+  it('keeps IRC on loopback, with distinct addresses for nodes that share a machine', () => {
     const { nodes } = load(['127.0.0.1', '127.0.0.2', '127.0.0.3']);
     expect(nodes.map(({ irc }) => irc?.host)).toEqual(['127.0.0.1', '127.0.0.2', '127.0.0.3']);
     expect(load(['192.0.2.11']).nodes[0]?.irc?.host).toBe('127.0.0.1');
   });
 
-  it('has a node on each machine, and can be used as it is', () => {
+  it('is valid as written, with one node for each host', () => {
     const { nodes, secretFile } = load(['192.0.2.11', 'Lima.example.com', 'fd00::3']);
     expect(nodes.map(({ id, peer }) => `${id} ${peer.host}`)).toEqual([
       'n1 192.0.2.11',
@@ -23,7 +23,7 @@ describe('the configuration that conclave init writes', () => {
     expect(secretFile).toBe('/x/cluster.secret.json');
   });
 
-  it('has the data where it is told to', () => {
+  it('uses --data as the data folder, and ./data by default', () => {
     expect(load(['192.0.2.11']).dataDir).toBe('/x/data');
     expect(load(['192.0.2.11'], { data: '/var/lib/conclave' }).dataDir).toBe('/var/lib/conclave');
   });
@@ -44,12 +44,12 @@ describe('the configuration that conclave init writes', () => {
     [['192.0.2.11:7001'], {}, 'without a port'],
     [['not a host'], {}, 'without a port'],
     [['192.0.2.11'], { cert: 'a' }, 'used together'],
-  ])('is not written for %j with %j', (hosts, certificate, why) => {
+  ])('is refused for the hosts %j with the options %j', (hosts, certificate, why) => {
     expect(() => configFor(hosts, certificate)).toThrow(why);
   });
 });
 
-it('takes host names as people write them, and writes them as they are looked up', () => {
+it('normalizes host names: lower case, no trailing dot, punycode', () => {
   const { nodes } = configFor(['Chat.example.com.', 'bücher.example', '[2001:db8::1]'], {});
   expect((nodes as { peer: string }[]).map(({ peer }) => peer)).toEqual([
     'chat.example.com:7001',

@@ -10,7 +10,7 @@ import { statusWith } from '../../transport/http/statuses.ts';
 const FILE = '/etc/conclave/cluster.config.json';
 const pem = (name: string): string =>
   fileURLToPath(new URL(`../../support/certificates/${name}.pem`, import.meta.url));
-/** For localhost and 127.0.0.1. */
+/** A certificate for localhost and 127.0.0.1. */
 const TLS = { certFile: pem('first'), keyFile: pem('first.key') };
 
 const entryAt = (id: string, host: string) => ({
@@ -28,14 +28,14 @@ function configWith(more: (host: string) => object = () => ({}), tls?: object): 
   }));
   return resolveConfig(JSON.stringify({ dataDir: '/var/lib/conclave', nodes, tls }), FILE);
 }
-/** @param address of the TLS port of n3. */
+/** A configuration with TLS. `address` overrides the TLS address of n3. */
 const withTls = (tls: object = TLS, address?: string): ClusterConfig =>
   configWith(
     (own) => ({ clientTls: own === '198.51.100.3' && address !== undefined ? address : `${own}:6696` }),
     tls,
   );
 
-/** n3 is down. */
+/** The nodes' answers, with n3 down. */
 const clusterOf = ({ nodes }: ClusterConfig): ClusterAnswers => ({
   answers: nodes.map(({ id }) =>
     id === 'n3'
@@ -60,14 +60,14 @@ const plan = async (options: JoinOptions, config = configWith()) =>
 
 afterEach(() => void vi.useRealTimers());
 
-describe('the node of a joining machine', () => {
-  it('gets the next id, and the address from which it reaches the cluster', async () => {
+describe('planNode for a joining machine', () => {
+  it('chooses the next ID, and the address from which the machine reaches the cluster', async () => {
     expect(await plan({ replace: 'n3' })).toEqual(entryAt('n4', '127.0.0.1'));
     expect(await plan({ id: 'east', address: '2001:db8::4' })).toEqual(entryAt('east', '[2001:db8::4]'));
     expect([nextId(['n1', 'n7', 'n1']), nextId(['a', 'b', 'c', 'a'])]).toEqual(['n8', 'n4']);
   });
 
-  it('keeps the id of the old node if it has its address', async () => {
+  it('reuses the ID of the replaced node if the address is the same', async () => {
     expect(await plan({ replace: 'n3', address: '198.51.100.3' })).toEqual(entryAt('n3', '198.51.100.3'));
   });
 
@@ -100,13 +100,13 @@ describe('the node of a joining machine', () => {
     [{ id: 'n5', address: '198.51.100.3' }, 'lists this machine as n3'],
     [{ id: 'N 5' }, 'invalid node id'],
     [{ address: '198.51.100.4:7001' }, 'without a port'],
-  ])('is refused with %j', async (options, message) => {
+  ])('rejects the options %j', async (options, message) => {
     await expect(plan(options)).rejects.toThrow(message);
   });
 });
 
 describe('the certificate of a joining machine', () => {
-  it('supplies the name of its TLS ports', async () => {
+  it('supplies the host name for the TLS ports', async () => {
     expect(await plan({ replace: 'n3' }, withTls())).toMatchObject({
       peer: '127.0.0.1:7001',
       clientTls: 'localhost:6696',
@@ -116,13 +116,13 @@ describe('the certificate of a joining machine', () => {
 
   it.each([
     [
-      'names no address of it',
+      'covers no address of the machine',
       { address: '198.51.100.4' },
       withTls(),
       'is for localhost and 127.0.0.1, not for this machine (198.51.100.4)',
     ],
     [
-      'names none, and its entry listens on all addresses',
+      'covers no address of a machine that listens on all addresses',
       { address: '198.51.100.3' },
       withTls(TLS, '0.0.0.0:6000'),
       'not for this machine',
@@ -134,13 +134,18 @@ describe('the certificate of a joining machine', () => {
       'not for 198.51.100.3',
     ],
     [
-      'lacks the name after --tls-name',
+      'lacks the name given with --tls-name',
       { tlsName: 'chat4.example.com' },
       withTls(),
       'not for chat4.example.com',
     ],
     ['is missing', {}, withTls({ ...TLS, certFile: pem('none') }), 'needs its own certificate first'],
-    ['has another key', {}, withTls({ ...TLS, keyFile: pem('second.key') }), 'is not the private key'],
+    [
+      'does not match the private key',
+      {},
+      withTls({ ...TLS, keyFile: pem('second.key') }),
+      'is not the private key',
+    ],
   ])('is refused if it %s', async (_case, options, config, message) => {
     await expect(plan({ replace: 'n3', ...options }, config)).rejects.toThrow(message);
   });
@@ -164,7 +169,7 @@ describe('the configuration after a join', () => {
     ['n2', 'n1,n4,n3'],
     ['n3', 'n1,n2,n4'],
     [undefined, 'n1,n2,n3,n4'],
-  ])('lists the new node in place of %s, keeps its comments, and is not changed twice', (old, ids) => {
+  ])('adds the new node once and keeps comments (replaced node: %s)', (old, ids) => {
     const changed = withNode(text, n4, old);
     expect(idsIn(changed)).toBe(ids);
     expect(changed).toMatch(/^\/\/ ours\n[^]*\/\/ large\n/);
@@ -174,7 +179,7 @@ describe('the configuration after a join', () => {
   it.each([
     ['n1', 'n2,n3,n4'],
     ['n3', 'n1,n2,n4'],
-  ])('loses %s if the operator has added the new node already', (old, ids) => {
+  ])('drops %s if the operator has already added the new node', (old, ids) => {
     expect(idsIn(withNode(withNode(text, n4, undefined), n4, old))).toBe(ids);
   });
 });

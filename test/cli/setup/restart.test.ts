@@ -1,3 +1,8 @@
+/*
+ * `conclave restart` restarts a node only if the cluster can spare it. The leader grants one restart permit
+ * at a time. `tryGetRestartPermit` returns null if the node may restart, or else the reason to wait.
+ */
+
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { NodeAnswer } from '../../../src/cli/api/query-node.ts';
@@ -9,7 +14,7 @@ import { PERMIT_MS } from '../../../src/transport/http/admin/restart-routes.ts';
 import { adminSourceWith } from '../../transport/http/admin/admin-source.ts';
 import { statusWith } from '../../transport/http/statuses.ts';
 
-/** A cluster whose leader answers with the real routes. */
+/** A fake cluster whose leader serves the real HTTP routes. */
 class Cluster implements RestartCluster {
   leader = 'n1';
   term = 1;
@@ -30,7 +35,7 @@ class Cluster implements RestartCluster {
   });
 
   constructor(size = 3) {
-    this.#ids = Array.from({ length: size }, (_, place) => `n${place + 1}`);
+    this.#ids = Array.from({ length: size }, (_, index) => `n${index + 1}`);
   }
 
   queryNodes = async (): Promise<readonly NodeAnswer[]> =>
@@ -73,7 +78,7 @@ class Cluster implements RestartCluster {
 afterEach(() => void vi.useRealTimers());
 
 describe('the restart permit', () => {
-  it('goes to one of two nodes that ask at once, and to the other once it is returned', async () => {
+  it('goes to one of two concurrent requests, and to the other after its release', async () => {
     const cluster = new Cluster();
     expect(await Promise.all(['n2', 'n3'].map((id) => cluster.turnOf(id)))).toEqual([
       null,
@@ -108,7 +113,7 @@ describe('the restart permit', () => {
 });
 
 describe('conclave restart', () => {
-  it('transfers leadership first, and then asks the new leader', async () => {
+  it('transfers leadership first, and then requests the permit from the new leader', async () => {
     const cluster = new Cluster();
     expect([await cluster.turnOf('n1'), cluster.leader]).toEqual(['It has transferred leadership.', 'n2']);
     expect(await cluster.turnOf('n1')).toBeNull();
@@ -120,7 +125,7 @@ describe('conclave restart', () => {
     expect([await cluster.turnOf('n1'), cluster.leader]).toEqual(['n3 is restarting.', 'n1']);
   });
 
-  it('waits while another node is down or recovering, but restarts that node', async () => {
+  it('waits while another node is down or recovering, but may restart that node itself', async () => {
     const [withDown, withRecovering] = [new Cluster(), new Cluster()];
     withDown.down.add('n3');
     withRecovering.changes.set('n3', { standing: 'recovering' });
@@ -136,7 +141,7 @@ describe('conclave restart', () => {
     expect(await cluster.turnOf('n2')).toBeNull();
   });
 
-  it('checks the cluster again after it has got the permit', async () => {
+  it('checks the cluster again after getting the permit', async () => {
     const [failing, electing] = [new Cluster(), new Cluster()];
     failing.meanwhile = () => failing.down.add('n3');
     electing.meanwhile = () => (electing.term += 1);
@@ -154,13 +159,13 @@ describe('conclave restart', () => {
     expect(await new Cluster(size).turnOf('n1')).toBeNull();
   });
 
-  it('takes turns by time if the leader is too old for permits', async () => {
+  it("staggers restarts by time if the leader's version has no permits", async () => {
     const cluster = new Cluster();
     cluster.tell = async () => ({ code: 'not-found', message: '' });
-    const whoGoesAfter = (ms: number) =>
+    const mayRestartAfter = (ms: number) =>
       Promise.all(['n1', 'n2', 'n3'].map(async (id) => (await cluster.turnOf(id, ms)) === null));
-    expect(await whoGoesAfter(0)).toEqual([true, false, false]);
-    expect(await whoGoesAfter(10_000)).toEqual([true, true, false]);
+    expect(await mayRestartAfter(0)).toEqual([true, false, false]);
+    expect(await mayRestartAfter(10_000)).toEqual([true, true, false]);
   });
 
   it('refuses an unknown node, and one that would not start again', async () => {
