@@ -1,12 +1,12 @@
 import { build } from 'esbuild';
 import { expect, it } from 'vitest';
 
-it('the client, apart from its way to the nodes and its state file, needs nothing of Node', async () => {
+it('the client core bundles for browsers without any Node.js API', async () => {
   const { outputFiles } = await build({
     entryPoints: ['src/client/chat-client.ts'],
     bundle: true,
     write: false,
-    // Whatever is imported of Node is an error then.
+    // With this platform, importing a Node.js module fails the build.
     platform: 'browser',
     format: 'esm',
     logLevel: 'silent',

@@ -9,19 +9,19 @@ beforeAll(async () => {
 });
 afterAll(() => chat.stop());
 
-it('a program makes a password for another, which logs in with it until it is ended', async () => {
+it('creates an app password that another client can log in with until it is deleted', async () => {
   await using ann = createClient({ nodes: [chat.address], as: 'device' });
   await ann.createAccount('ann', 'secret');
   const password = await ann.createAppPassword('my bot | 2');
   expect(password).toMatch(/^[\w-]{32}$/);
-  const [made, ...others] = await ann.appPasswords();
-  expect(made).toEqual({ name: 'my bot 2', created: expect.stringMatching(/^\d{4}-.*Z$/) });
+  const [listed, ...others] = await ann.appPasswords();
+  expect(listed).toEqual({ name: 'my bot 2', created: expect.stringMatching(/^\d{4}-.*Z$/) });
   expect(others).toEqual([]);
   await using bot = createClient({ nodes: [chat.address], as: 'device' });
   expect(await bot.login('ann', password)).toEqual({ name: 'ann', id: 'ann123' });
   await expect(bot.createAppPassword('mine')).rejects.toMatchObject({ code: 'DENIED' });
   await ann.deleteAppPassword('my bot 2');
   expect(await ann.appPasswords()).toEqual([]);
-  await using late = createClient({ nodes: [chat.address], as: 'device' });
-  await expect(late.login('ann', password)).rejects.toMatchObject({ code: 'NOT_FOUND' });
+  await using afterDeletion = createClient({ nodes: [chat.address], as: 'device' });
+  await expect(afterDeletion.login('ann', password)).rejects.toMatchObject({ code: 'NOT_FOUND' });
 });

@@ -1,3 +1,5 @@
+/* Tests clients that return after missing many messages. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -26,16 +28,20 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** Ann writes this many numbered messages. */
-async function write(to: string, count: number): Promise<readonly string[]> {
+/** Sends `count` numbered messages as ann, and returns their texts. */
+async function sendNumbered(to: string, count: number): Promise<readonly string[]> {
   const texts = Array.from({ length: count }, (_, at) => `<${at}>`);
   for (let at = 0; at < count; at += 500)
     await Promise.all(texts.slice(at, at + 500).map((text) => ann.send(to, text)));
   return texts;
 }
 
-/** An account that has joined a new room. */
-async function member(name: string, room: string, options: { readonly stateFile?: string } = {}) {
+/** Creates a room and an account that joins it, then disconnects the account. */
+async function createRoomWithMember(
+  name: string,
+  room: string,
+  options: { readonly stateFile?: string } = {},
+) {
   await ann.createRoom(room);
   const client = createClient({ nodes: nodes(), as: 'device', ...options });
   await client.createAccount(name);
@@ -51,61 +57,62 @@ function chatOf(name: string, conversation: string) {
 const terminal = (options: { readonly stateFile?: string } = {}) =>
   fakeTerminal({ nodes: nodes(), ...options });
 
-describe('a bot', () => {
-  it('gets every missed line once and in order, and holds a bounded number of them', async () => {
+describe('catch-up of a bot', () => {
+  it('delivers every missed line once and in order, without buffering them all', async () => {
     const stateFile = join(folder, 'bot.json');
-    await member('bot', '#busy', { stateFile });
-    const texts = await write('#busy', 3_500);
+    await createRoomWithMember('bot', '#busy', { stateFile });
+    const texts = await sendNumbered('#busy', 3_500);
     const bot = createClient({ nodes: nodes(), as: 'device', stateFile });
-    // Each reply comes behind the lines that the node has sent.
+    // A reply arrives after all lines sent before it, so these round trips let the node send all that it
+    // will.
     for (let round = 0; round < 5; round += 1) await bot.rooms();
     const sentUpTo = Math.max(
       ...Array.from(chat.service.all, (it) => (it.wantsAllLines ? it.feed!.upTo : 0)),
     );
     expect(sentUpTo).toBeLessThan(2_100);
-    const heard: string[] = [];
+    const received: string[] = [];
     // Saving the state after each message would take most of this test's time.
     for await (const { kind, text } of bot.messages({ acknowledge: 'by-hand' })) {
-      if (kind === 'text') heard.push(text);
+      if (kind === 'text') received.push(text);
       if (text === texts.at(-1)) break;
     }
     await bot.close();
-    expect(heard).toEqual(texts);
+    expect(received).toEqual(texts);
   });
 
-  it('is told of a gap at its first login, and the sender is told of the receipt', async () => {
-    await member('fresh', '#old');
+  it('reports a gap at the first login, and sends a receipt for a direct message', async () => {
+    await createRoomWithMember('fresh', '#old');
     const changes: Change[] = [];
     const onChange = (change: Change) => void changes.push(change);
     const sender = createClient({ nodes: nodes(), as: 'device', onChange });
     await sender.createAccount('sender');
     const { id } = await sender.send('fresh', 'psst');
-    await write('#old', 1_100);
-    const heard: string[] = [];
+    await sendNumbered('#old', 1_100);
+    const received: string[] = [];
     const fresh = createClient({
       nodes: nodes(),
       as: 'device',
       onChange,
-      onMessage: (it) => heard.push(it.text),
+      onMessage: (it) => received.push(it.text),
     });
     await fresh.login('fresh');
     await until('the receipt arrives', () => changes.some((it) => it.kind === 'received' && it.upTo === id));
     await Promise.all([fresh.close(), sender.close()]);
-    expect(heard).toEqual(['psst']);
+    expect(received).toEqual(['psst']);
     expect(changes).toContainEqual({ kind: 'gap', after: id - 1, upTo: id + 1_100 });
   });
 });
 
-describe('the terminal', () => {
+describe('catch-up of the terminal chat', () => {
   it('shows every missed line once and in order, and marks them as read without errors', async () => {
-    await member('tom', '#loud');
+    await createRoomWithMember('tom', '#loud');
     const tom = terminal();
     await tom.logIn('tom');
     await tom.type('/to #loud', 'tom → #loud');
     // The node holds the lines back and then drops the connection, as it does with a suspended terminal.
     const connection = [...chat.service.all].at(-1)!;
     connection.lineCredit = 0;
-    const texts = await write('#loud', 1_700);
+    const texts = await sendNumbered('#loud', 1_700);
     chat.service.dropSlowReader(connection);
     await until('all is read', () => chatOf('tom', '#loud').unread === 0);
     expect(await tom.quit()).toBe(true);
@@ -113,9 +120,9 @@ describe('the terminal', () => {
     expect(tom.screen()).not.toContain('Too many pending commands');
   });
 
-  it('marks a room as read only when its unread lines have been on the screen', async () => {
-    await member('una', '#long');
-    const texts = await write('#long', 110);
+  it('marks a room as read only after its unread lines were displayed', async () => {
+    await createRoomWithMember('una', '#long');
+    const texts = await sendNumbered('#long', 110);
     const una = terminal();
     await una.logIn('una');
     await una.type('/to #long', 'still unread');
@@ -130,7 +137,7 @@ describe('the terminal', () => {
   });
 
   it('shows the lines of a muted room when it is opened', async () => {
-    await member('max', '#muted');
+    await createRoomWithMember('max', '#muted');
     const phone = createClient({ nodes: nodes(), as: 'device' });
     await phone.login('max');
     await phone.setNotify('#muted', 'none');
@@ -146,8 +153,8 @@ describe('the terminal', () => {
     expect(max.screen().split('hidden so far')).toHaveLength(2);
   });
 
-  it('leaves a message in the mailbox if the output of a script is closed', async () => {
-    await member('sam', '#script');
+  it("leaves a message in the mailbox if writing it to a script's output fails", async () => {
+    await createRoomWithMember('sam', '#script');
     await ann.send('sam', 'psst');
     const output = new Writable({
       write: (text, _, done) => done(String(text).includes('psst') ? new Error('EPIPE') : null),

@@ -17,7 +17,7 @@ import { within } from '../support/until.ts';
 
 let chat: ServedChat;
 let clients: ChatClient[] = [];
-let names = 0;
+let accountCount = 0;
 
 beforeAll(async () => {
   chat = await serveChat();
@@ -36,14 +36,15 @@ function connect(options: Partial<ChatClientOptions> = {}): ChatClient {
   return client;
 }
 
-/** A client with an account of its own. */
+/** Connects a client and creates a new account for it. */
 async function newPerson(options: Partial<ChatClientOptions> = {}) {
   const client = connect(options);
-  names += 1;
-  const account = await client.createAccount(`Person${names}`);
+  accountCount += 1;
+  const account = await client.createAccount(`Person${accountCount}`);
   return { client, ...account };
 }
 
+/** The error code that the promise rejects with, or 'done' if it resolves. */
 const codeOf = (promise: Promise<unknown>): Promise<string> =>
   within(
     'it is answered',
@@ -53,7 +54,7 @@ const codeOf = (promise: Promise<unknown>): Promise<string> =>
     ),
   );
 
-/** The texts of the next messages, up to this many. */
+/** The texts of the next `count` messages, or fewer if the iteration ends. */
 async function take(
   client: ChatClient,
   count: number,
@@ -72,8 +73,8 @@ async function takeMessages(
   return messages;
 }
 
-describe('accounts', () => {
-  it('are created and logged in to, by their ID or their name, with a password or without', async () => {
+describe('ChatClient accounts', () => {
+  it('creates accounts and logs in by ID or name, with or without a password', async () => {
     const client = connect();
     expect(await client.createAccount('Ann')).toEqual({ name: 'Ann', id: 'Ann123' });
     expect(await client.createAccount('Bea', 'a|b c')).toEqual({ name: 'Bea', id: 'Bea123' });
@@ -83,7 +84,7 @@ describe('accounts', () => {
     expect(await codeOf(client.createAccount('ann'))).toBe('TAKEN');
   });
 
-  it('are listed, all or those that match', async () => {
+  it('lists all accounts, or those that match a pattern', async () => {
     const client = connect();
     await client.createAccount('Zoe.1');
     await client.createAccount('Zoe.2');
@@ -93,12 +94,12 @@ describe('accounts', () => {
     expect(await codeOf(client.listAccounts('('))).toBe('INVALID_COMMAND');
   });
 
-  it('are deleted once their mail was read', async () => {
+  it('deletes an account only after its mailbox was read', async () => {
     const [ann, ben] = [await newPerson(), await newPerson()];
     await ann.client.send(ben.name, 'hello');
     expect(await codeOf(ben.client.deleteAccount())).toBe('NOT_EMPTY');
     await take(ben.client, 1);
-    // It was read when messages are asked for again.
+    // Requesting the next message acknowledges the previous one.
     await take(ben.client, 1, { signal: AbortSignal.abort() });
     await ben.client.deleteAccount();
     expect(ben.client.account).toBeNull();
@@ -106,7 +107,7 @@ describe('accounts', () => {
     expect(await codeOf(ben.client.deleteAccount())).toBe('DENIED');
   });
 
-  it('that are open have mail that can be read without a login', async () => {
+  it('reads the mailbox of an account that has no password without logging in', async () => {
     const [ann, ben] = [await newPerson(), await newPerson()];
     await ben.client.close();
     expect((await ann.client.send(ben.id, 'a sends: b')).state).toBe('kept');
@@ -116,8 +117,8 @@ describe('accounts', () => {
   });
 });
 
-describe('sending', () => {
-  it('says what became of the message', async () => {
+describe('ChatClient.send', () => {
+  it('resolves with the ID, time and delivery state, or rejects with an error code', async () => {
     const [ann, ben] = [await newPerson(), await newPerson()];
     const sent = await ann.client.send(ben.name, 'one | two');
     expect(sent).toMatchObject({ state: 'pushed' });
@@ -127,7 +128,7 @@ describe('sending', () => {
     expect(await codeOf(connect().send(ben.name, 'hello'))).toBe('DENIED');
   });
 
-  it('takes a raw command as well, and resolves with its reply', async () => {
+  it('also accepts a raw command, and resolves with its reply', async () => {
     const { client } = await newPerson();
     expect(await client.send('3|nobody|hello')).toMatchObject({ code: 'not-found' });
     expect(await client.command('2|Nobody')).toMatchObject({ code: 'not-found' });
@@ -135,15 +136,15 @@ describe('sending', () => {
 
   it.each<[string, (client: ChatClient) => Promise<unknown>]>([
     ['a missing text', (client) => client.send('ann', undefined as unknown as string)],
-    ['a number for a text', (client) => client.send('ann', 5 as unknown as string)],
-    ['a recipient that would make another command', (client) => client.send('ann|hello', 'there')],
+    ['a number as the text', (client) => client.send('ann', 5 as unknown as string)],
+    ['a recipient that contains the field separator', (client) => client.send('ann|hello', 'there')],
     ['an empty name', (client) => client.createAccount('')],
-    ['a signal that is none', (client) => client.listAccounts('', { signal: 5 as never })],
-  ])('refuses %s, and does nothing', async (_, wrong) => {
-    expect(await codeOf(wrong(connect()))).toBe('BAD_ARGUMENT');
+    ['an invalid abort signal', (client) => client.listAccounts('', { signal: 5 as never })],
+  ])('rejects %s with BAD_ARGUMENT', async (_, invalidCall) => {
+    expect(await codeOf(invalidCall(connect()))).toBe('BAD_ARGUMENT');
   });
 
-  it('waits no longer than a signal says', async () => {
+  it('stops waiting when the signal is aborted or giveUpAfterMs has passed', async () => {
     const [port] = await findFreePorts(1);
     const nodes = [`127.0.0.1:${port}`];
     const client = createClient({ nodes });
@@ -163,15 +164,15 @@ describe('sending', () => {
   });
 });
 
-describe('messages', () => {
-  it('come in their order, and on where the last loop stopped', async () => {
+describe('ChatClient.messages', () => {
+  it('yields messages in order, and resumes where the last loop stopped', async () => {
     const [ann, ben] = [await newPerson(), await newPerson()];
     await Promise.all(['1', '2', '3', '4'].map((text) => ann.client.send(ben.name, text)));
     expect(await take(ben.client, 3)).toEqual(['1', '2', '3']);
     expect(await take(ben.client, 1)).toEqual(['4']);
   });
 
-  it('come again to the next run when the program died over them, and not when they were read', async () => {
+  it('redelivers unfinished messages to the next client, but not acknowledged ones', async () => {
     const [ann, ben] = [await newPerson(), await newPerson()];
     for (const text of ['read', 'in work', 'waiting']) await ann.client.send(ben.name, text);
     const loop = ben.client.messages();
@@ -183,7 +184,7 @@ describe('messages', () => {
     expect(await take(next, 2)).toEqual(['in work', 'waiting']);
   });
 
-  it('that were read by hand come again up to the first that was not', async () => {
+  it('redelivers only the unacknowledged message when acknowledging by hand', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'conclave-chat-client-'));
     try {
       const [ann, ben] = [await newPerson(), await newPerson({ stateFile: join(folder, 'state.json') })];
@@ -192,7 +193,8 @@ describe('messages', () => {
       ben.client.acknowledge(seen[0]!);
       ben.client.acknowledge(seen[2]!);
       await ben.client.close();
-      // The state file knows that the third was read, though the cluster could not be told.
+      // Acknowledgements are cumulative, so the third one is recorded in the state file
+      // alone.
       const next = connect({ stateFile: join(folder, 'state.json') });
       await next.login(ben.id);
       await ann.client.send(ben.name, '4');
@@ -202,7 +204,7 @@ describe('messages', () => {
     }
   });
 
-  it('end when the signal is aborted, and when the client is closed', async () => {
+  it('ends when the signal is aborted or the client is closed', async () => {
     const { client } = await newPerson();
     const controller = new AbortController();
     const [aborted, closed] = [take(client, 1, { signal: controller.signal }), take(client, 1)];
@@ -213,7 +215,7 @@ describe('messages', () => {
     expect(await take(client, 1)).toEqual([]);
   });
 
-  it('say so when somebody else has logged in, and go on after the next login', async () => {
+  it('throws LOGGED_OUT if another client takes over the account, until the next login', async () => {
     const [ann, ben] = [await newPerson(), await newPerson()];
     const loop = codeOf(take(ben.client, 1));
     const other = connect();
@@ -225,29 +227,29 @@ describe('messages', () => {
     expect(await take(ben.client, 1)).toEqual(['back']);
   });
 
-  it('go to onMessage if there is one', async () => {
+  it('throws if onMessage is set, which receives the messages instead', async () => {
     const ann = await newPerson();
-    const heard = new Promise<string>((resolve) => {
+    const received = new Promise<string>((resolve) => {
       void newPerson({ onMessage: ({ text }) => resolve(text) }).then(({ client, name }) => {
         expect(() => client.messages()).toThrow(ClientError);
         return ann.client.send(name, 'hello');
       });
     });
-    expect(await within('it is heard', heard)).toBe('hello');
+    expect(await within('it is heard', received)).toBe('hello');
   });
 });
 
-describe('making a client', () => {
+describe('createClient', () => {
   it.each<[unknown]>([[[]], ['127.0.0.1:6666'], [['nowhere']], [undefined]])(
-    'refuses the nodes %j',
+    'rejects the node list %j',
     (nodes) => {
       expect(() => createClient({ nodes } as ChatClientOptions)).toThrow(ClientError);
     },
   );
 });
 
-describe('a device', () => {
-  it('is sent what is said in rooms, and, if it wants that, what its account says elsewhere', async () => {
+describe('ChatClient as a device', () => {
+  it("receives room lines, including its account's own if ownMessages is set", async () => {
     const { client: laptop, name } = await newPerson({ as: 'device' });
     const phone = connect({ as: 'device', ownMessages: true });
     await phone.login(name);
@@ -265,10 +267,10 @@ describe('a device', () => {
     ]);
   });
 
-  it('is not sent what its account says itself: a bot that answers a room would answer itself', async () => {
+  it("omits its account's own lines by default, so that a bot does not reply to itself", async () => {
     const { client: bot } = await newPerson({ as: 'device' });
     const { client: guest, name } = await newPerson({ as: 'device' });
-    const heard = bot.messages();
+    const received = bot.messages();
     await bot.command('create|#bots');
     await bot.send('#bots', 'anybody here?');
     await guest.command('join|#bots');
@@ -277,11 +279,11 @@ describe('a device', () => {
       ['joined', ''],
       ['text', 'one line\nand another'],
     ])
-      expect((await within('a line comes', heard.next())).value).toMatchObject({ from: name, kind, text });
+      expect((await within('a line comes', received.next())).value).toMatchObject({ from: name, kind, text });
   });
 });
 
-it('a text of several lines is refused to a client that is no device, with what to do', async () => {
+it('rejects a multi-line text from a client that is not a device, and suggests the fix', async () => {
   const { client } = await newPerson();
   await expect(client.send('zoe', 'one\ntwo')).rejects.toMatchObject({
     code: 'INVALID_COMMAND',

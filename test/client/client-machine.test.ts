@@ -1,10 +1,16 @@
+/*
+ * Tests the client's state machine on a fake network. Protocol lines: `#N|…` is a numbered command or its
+ * reply, `@…` a pushed message, `!…` a notice. Command 0 logs in, 1 creates an account, 2 lists accounts and
+ * 3 sends a message. `hello|ID|FLOOR` identifies the client; FLOOR is its lowest unanswered command number.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { clientOptions, DrivenClient, threeNodes } from './driven-client.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { exchange, last, loggedIn } from './logged-in.ts';
 
-describe('a client', () => {
-  it('says hello, sends commands under growing numbers, and tells the reply with its lines', () => {
+describe('ClientMachine protocol handling', () => {
+  it('numbers its commands, and emits each reply with its lines', () => {
     const client = loggedIn();
     client.command('3|zoe|hello');
     expect(client.wire?.toNode).toBe('#2|3|zoe|hello\n');
@@ -19,7 +25,7 @@ describe('a client', () => {
     expect(lines).toHaveLength(1);
   });
 
-  it('understands replies that arrive one byte at a time, with \\r\\n', () => {
+  it('parses replies that arrive one byte at a time, with CRLF line endings', () => {
     const client = loggedIn();
     client.command('2');
     client.wire!.connection.output = '#2|+|one\r\n#2|ok|zwölf\r\n';
@@ -29,7 +35,7 @@ describe('a client', () => {
     expect(last(client.replies)).toMatchObject({ lines: ['one'], text: 'zwölf', code: 'ok' });
   });
 
-  it('ignores lines that make no sense, and replies to numbers that it never gave', () => {
+  it('ignores malformed lines, and replies to unknown command numbers', () => {
     const client = loggedIn();
     const before = client.events.length;
     client.wire!.connection.output = 'what\n#|ok|\n#99|ok|?\n@|x\n!\n#1e3|ok|\n#2\n@12|only\n\n';
@@ -40,7 +46,7 @@ describe('a client', () => {
     expect(last(client.replies).code).toBe('ok');
   });
 
-  it('takes a code that it does not know for a final refusal', () => {
+  it('treats an unknown reply code as a final refusal', () => {
     const client = loggedIn();
     client.command('2');
     client.wire!.connection.output = '#2|moonstruck|not today\n';
@@ -49,7 +55,7 @@ describe('a client', () => {
     expect(client.machine.unanswered).toBe(0);
   });
 
-  it('leaves a node that sends a line without end', () => {
+  it('switches nodes if a line exceeds maxLineBytes', () => {
     const client = loggedIn({ maxLineBytes: 100 });
     const { node } = client.wire!.connection;
     client.wire!.connection.output = 'x'.repeat(101);
@@ -57,7 +63,7 @@ describe('a client', () => {
     expect(client.wire?.connection.node).not.toBe(node);
   });
 
-  it('leaves a node whose reply never ends', () => {
+  it('switches nodes if a reply exceeds maxReplyBytes', () => {
     const client = loggedIn({ maxReplyBytes: 100 });
     const { node } = client.wire!.connection;
     client.command('2');
@@ -66,20 +72,20 @@ describe('a client', () => {
     expect(client.wire?.connection.node).not.toBe(node);
   });
 
-  it('stays a device when a node that is behind says that there are none', () => {
+  it('stays a device although a lagging node first rejects devices', () => {
     const client = new DrivenClient(new FakeCluster(), { ...clientOptions(), as: 'device' });
-    const answered = (code: string): string => {
+    const lineAfterHelloReply = (code: string): string => {
       client.wire!.toNode = '';
       client.wire!.connection.output = `!hello|${code}|\n`;
       client.deliverToClient();
       return client.wire!.toNode;
     };
-    expect(answered('invalid')).toMatch(/^hello\|[^|]+\|1\n$/);
-    expect(answered('conflict')).toMatch(/^hello\|[^|]+\|1\|device\n$/);
+    expect(lineAfterHelloReply('invalid')).toMatch(/^hello\|[^|]+\|1\n$/);
+    expect(lineAfterHelloReply('conflict')).toMatch(/^hello\|[^|]+\|1\|device\n$/);
     expect(client.machine.as).toBe('device');
   });
 
-  it('does not listen to what an abandoned connection still says', () => {
+  it('ignores input from an abandoned connection', () => {
     const client = loggedIn();
     client.command('2');
     const { attempt } = client.wire!;
@@ -92,8 +98,8 @@ describe('a client', () => {
   });
 });
 
-describe('when a node goes away', () => {
-  it('sends what is unanswered again, under the same numbers, at the next node, after a hello with its floor', () => {
+describe('ClientMachine failover', () => {
+  it('resends unanswered commands under the same numbers after a hello to the next node', () => {
     const client = loggedIn();
     client.command('3|zoe|one');
     client.command('3|zoe|two');
@@ -105,7 +111,7 @@ describe('when a node goes away', () => {
     expect(client.statuses.slice(-3)).toEqual(['lost', 'connecting', 'connected']);
   });
 
-  it('sends nothing behind a hello that is not answered, so that a late one carries nothing out of turn', () => {
+  it('sends nothing after an unanswered hello, so late delivery cannot reorder commands', () => {
     const client = loggedIn({ helloAfterReplies: 2 });
     client.command('3|zoe|one');
     client.deliverToNode();
@@ -120,7 +126,7 @@ describe('when a node goes away', () => {
     expect(client.cluster.sends).toEqual(['ann123: one', 'ann123: two', 'ann123: three']);
   });
 
-  it('moves on when a node owes an answer and is silent', () => {
+  it('switches nodes if a reply is outstanding for silenceMs', () => {
     const client = loggedIn({ silenceMs: 6_000 });
     const { node } = client.wire!.connection;
     client.command('2');
@@ -130,7 +136,7 @@ describe('when a node goes away', () => {
     expect(client.wire?.connection.node).not.toBe(node);
   });
 
-  it('stays where it waits for its password in a queue, as long as it hears of its place', () => {
+  it('stays connected while the node reports its position in the password queue', () => {
     const client = new DrivenClient(new FakeCluster(), { ...clientOptions(), passwords: 'in-queue' });
     client.deliverToNode();
     client.deliverToClient();
@@ -138,9 +144,9 @@ describe('when a node goes away', () => {
     client.wire!.toNode = '';
     const { node } = client.wire!.connection;
     client.command('0|ann123|secret');
-    for (let place = 12; place > 0; place -= 1) {
+    for (let position = 12; position > 0; position -= 1) {
       client.tick(4_000);
-      client.wire!.connection.output = `!place|${place}|8\n`;
+      client.wire!.connection.output = `!place|${position}|8\n`;
       client.deliverToClient();
     }
     expect(client.wire?.connection.node).toBe(node);
@@ -148,7 +154,7 @@ describe('when a node goes away', () => {
     expect(client.wire?.connection.node).not.toBe(node);
   });
 
-  it('asks an idle node whether it lives, and moves on when it does not', () => {
+  it('pings an idle node, and switches nodes if there is no reply', () => {
     const client = loggedIn({ pingMs: 15_000, silenceMs: 6_000 });
     const { node } = client.wire!.connection;
     client.tick(15_000);
@@ -157,7 +163,7 @@ describe('when a node goes away', () => {
     expect(client.wire?.connection.node).not.toBe(node);
   });
 
-  it('moves on at once when the node says that it shuts down', () => {
+  it('switches nodes immediately on a shutdown notice', () => {
     const client = loggedIn();
     const { node } = client.wire!.connection;
     client.command('3|zoe|hello');
@@ -168,7 +174,7 @@ describe('when a node goes away', () => {
     expect(client.cluster.sends).toEqual(['ann123: hello']);
   });
 
-  it('prefers the node that was said to lead', () => {
+  it('reconnects to the announced leader first', () => {
     const client = loggedIn();
     const next = threeNodes.find(({ id }) => id !== client.wire!.connection.node)!.id;
     const leader = threeNodes.find(({ id }) => id !== client.wire!.connection.node && id !== next)!.id;
@@ -178,7 +184,7 @@ describe('when a node goes away', () => {
     expect(client.wire?.connection.node).toBe(leader);
   });
 
-  it('waits longer and longer between attempts when all nodes are down', () => {
+  it('backs off between attempts when all nodes are down', () => {
     const client = loggedIn();
     for (const { id } of threeNodes) client.down.add(id);
     client.cut();
@@ -193,7 +199,7 @@ describe('when a node goes away', () => {
     expect(last(waits)).toBeGreaterThan(10 * waits[0]!);
   });
 
-  it('does not hurry back to a node that answers hello and hangs up, again and again', () => {
+  it('backs off from nodes that repeatedly accept hello and then disconnect', () => {
     const client = loggedIn();
     const connects = (): number => client.statuses.filter((status) => status === 'connecting').length;
     const before = connects();
@@ -205,7 +211,7 @@ describe('when a node goes away', () => {
     expect(last(client.statuses)).toBe('waiting');
   });
 
-  it('stops when another program keeps taking its identity', () => {
+  it('stops when another client keeps taking over its identity', () => {
     const client = loggedIn({ maxReplaced: 2 });
     for (let round = 0; round < 20 && last(client.statuses) !== 'stopped'; round += 1) {
       if (client.wire === null) client.tick(10_000);
@@ -220,12 +226,12 @@ describe('when a node goes away', () => {
   });
 });
 
-describe('when a command cannot be done now', () => {
+describe('ClientMachine retries', () => {
   it.each(['unavailable', 'busy', 'unknown, not done', 'unknown, done'] as const)(
-    'sends it again under the same number after "%s", and nothing overtakes it',
-    (mood) => {
+    'resends a command under the same number after "%s", before any later command',
+    (outcome) => {
       const client = loggedIn();
-      client.cluster.moods.push(mood);
+      client.cluster.moods.push(outcome);
       client.command('3|zoe|one');
       exchange(client);
       client.command('3|zoe|two');
@@ -242,11 +248,11 @@ describe('when a command cannot be done now', () => {
   );
 
   it.each(['unavailable', 'unknown, not done'] as const)(
-    'asks another node after one "%s", for its own may be cut off from those that go on',
-    (mood) => {
+    'switches nodes after one "%s", because its node may be partitioned',
+    (outcome) => {
       const client = loggedIn();
       const { node } = client.wire!.connection;
-      client.cluster.moods.push(mood);
+      client.cluster.moods.push(outcome);
       client.command('3|zoe|one');
       exchange(client);
       expect(client.wire?.connection.node).not.toBe(node);
@@ -256,7 +262,7 @@ describe('when a command cannot be done now', () => {
     },
   );
 
-  it('stays where it is when the node is only busy', () => {
+  it('stays with a node that is only busy', () => {
     const client = loggedIn();
     const { node } = client.wire!.connection;
     client.cluster.moods.push('busy');
@@ -266,11 +272,11 @@ describe('when a command cannot be done now', () => {
     expect(client.statuses).not.toContain('lost');
   });
 
-  it('stays at the last one when no node can, and goes round again later', () => {
+  it('stays with the last node if all are unavailable, and tries the others again later', () => {
     const client = loggedIn({ stableMs: 3_000 });
     client.cluster.moods.push(...Array.from({ length: 9 }, () => 'unavailable' as const));
     const visited = new Set([client.wire!.connection.node]);
-    const refusedAgain = (): void => {
+    const retry = (): void => {
       client.tick(Math.max(0, client.machine.wakeAtMs()! - client.nowMs));
       exchange(client);
       visited.add(client.wire!.connection.node);
@@ -278,17 +284,17 @@ describe('when a command cannot be done now', () => {
     client.command('3|zoe|one');
     exchange(client);
     visited.add(client.wire!.connection.node);
-    refusedAgain();
+    retry();
     expect(visited.size).toBe(3);
     const { node } = client.wire!.connection;
-    refusedAgain();
+    retry();
     expect(client.wire?.connection.node).toBe(node);
     client.tick(3_000);
     exchange(client);
     expect(client.wire?.connection.node).not.toBe(node);
   });
 
-  it('leaves a cut-off node although it only reads: the answer to the next sign of life says so', () => {
+  it('switches nodes when idle if the reply to a ping is "unavailable"', () => {
     const client = loggedIn({ pingMs: 15_000 });
     const { node } = client.wire!.connection;
     client.tick(15_000);
@@ -299,7 +305,7 @@ describe('when a command cannot be done now', () => {
     expect(client.wire?.connection.node).not.toBe(node);
   });
 
-  it('gives up at the deadline, saying that nothing was done if that is certain', () => {
+  it('reports "unavailable" at the deadline if the command certainly had no effect', () => {
     const client = loggedIn();
     client.cluster.moods.push('unavailable');
     client.command('3|zoe|one', 50);
@@ -310,7 +316,7 @@ describe('when a command cannot be done now', () => {
     expect(client.cluster.sends).toEqual([]);
   });
 
-  it('gives up at the deadline, saying that nobody can tell if an attempt had no answer', () => {
+  it('reports "unknown" at the deadline if an attempt got no reply', () => {
     const client = loggedIn();
     client.command('3|zoe|one', 50);
     client.cut();
@@ -321,14 +327,14 @@ describe('when a command cannot be done now', () => {
     expect(last(client.replies)).toMatchObject({ number: 2, code: 'unknown' });
   });
 
-  it('gives up what was never sent as certainly not done', () => {
+  it('reports "unavailable" at the deadline for a command that was never sent', () => {
     const client = new DrivenClient(new FakeCluster());
     client.command('3|zoe|one', 50);
     client.tick(50);
     expect(last(client.replies)).toMatchObject({ number: null, code: 'unavailable' });
   });
 
-  it('sends a login alone, so that nothing behind it is carried out for another account', () => {
+  it('sends a login by itself, so that no command runs under the wrong account', () => {
     const client = loggedIn();
     client.command('3|zoe|as ann');
     client.command('0|bob123');
@@ -338,7 +344,7 @@ describe('when a command cannot be done now', () => {
     expect(client.cluster.sends).toEqual(['ann123: as ann', 'bob123: as bob']);
   });
 
-  it('knows who it is after it has created an account with an invitation', () => {
+  it('tracks its login after registering with an invitation', () => {
     const client = loggedIn();
     client.command('register|w3nd-8kfa-m2xq|bob|secret');
     client.command('3|zoe|as bob');

@@ -27,8 +27,8 @@ const nodes = () => servers.map(({ node }) => node);
 const lastNode = (connected: readonly string[]): FakeServer =>
   servers.find(({ node }) => node.id === connected.at(-1))!;
 
-describe('a client on real sockets', () => {
-  it('goes on at another node when its own is killed, and everything takes effect once', async () => {
+describe('createCommandClient over real sockets', () => {
+  it('fails over when its node is killed, and every command takes effect exactly once', async () => {
     const connected: string[] = [];
     const shown: string[] = [];
     const client = createCommandClient({
@@ -39,10 +39,10 @@ describe('a client on real sockets', () => {
     await client.send('1|ann');
     cluster.give('ann123', 'kept');
     await client.send('3|zoe|before');
-    const under = Array.from({ length: 50 }, (_, n) => client.send(`3|zoe|${n}`));
+    const inFlight = Array.from({ length: 50 }, (_, n) => client.send(`3|zoe|${n}`));
     const stopped = lastNode(connected);
     await stopped.stop();
-    const replies = await Promise.all(under);
+    const replies = await Promise.all(inFlight);
     servers = servers.filter((server) => server !== stopped);
     expect(replies.every(({ code }) => code === 'ok')).toBe(true);
     expect(cluster.sends).toEqual(
@@ -53,14 +53,14 @@ describe('a client on real sockets', () => {
     expect(await client.close()).toBe('all-answered');
   });
 
-  it('rejects what it does not take, and everything once it is closed', async () => {
+  it('rejects an invalid command, and any command after close', async () => {
     const client = createCommandClient({ nodes: nodes() });
     await expect(client.send('#1|2')).rejects.toBeInstanceOf(ClientError);
     await client.close();
     await expect(client.send('2')).rejects.toMatchObject({ code: 'CLOSED' });
   });
 
-  it('gives up at the end what nobody answered, and says so', async () => {
+  it('reports unanswered commands when close times out', async () => {
     cluster.moods.push('mute');
     const client = createCommandClient({ nodes: nodes() });
     const reply = client.send('1|ann');
@@ -68,7 +68,7 @@ describe('a client on real sockets', () => {
     expect(['unknown', 'unavailable']).toContain((await reply).code);
   });
 
-  it('goes on with its state file where the last run was interrupted', async () => {
+  it('resends an interrupted command from its state file in the next run', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'conclave-client-'));
     try {
       const stateFile = join(folder, 'state.json');
@@ -94,8 +94,8 @@ describe('a client on real sockets', () => {
   });
 });
 
-describe('a chat for a script', () => {
-  it('sends each line, prints replies plainly, and is complete when all were answered', async () => {
+describe('pipedChat', () => {
+  it('sends each input line, prints plain replies, and returns true if all were answered', async () => {
     const output = new PassThrough();
     const errors = new PassThrough();
     const input = new PassThrough();
@@ -108,7 +108,7 @@ describe('a chat for a script', () => {
     expect(await readAll(errors.end())).toContain('connected to');
   });
 
-  it('is not complete when a line made no sense', async () => {
+  it('returns false if an input line was invalid', async () => {
     const input = new PassThrough();
     input.end('hello\n');
     const errors = new PassThrough();

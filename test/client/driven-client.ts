@@ -19,6 +19,7 @@ export const threeNodes: readonly ClientNode[] = [
   { id: 'n3', host: '127.0.0.1', port: 3 },
 ];
 
+/** One connection between the client and a node. */
 interface Wire {
   readonly attempt: number;
   readonly connection: FakeConnection;
@@ -39,7 +40,7 @@ export const clientOptions = (limits: Partial<ClientLimits> = {}): ClientMachine
   };
 };
 
-/** A client machine on a fake network to a fake cluster. Nothing happens unless it is told to. */
+/** Runs a `ClientMachine` against a `FakeCluster`. The test controls time and the delivery of every byte. */
 export class DrivenClient {
   readonly cluster: FakeCluster;
   readonly events: ClientEvent[] = [];
@@ -47,16 +48,16 @@ export class DrivenClient {
   readonly down = new Set<string>();
   nowMs = 0;
   wire: Wire | null = null;
-  /** Connections that the client has abandoned, with what was still on its way to the node. */
+  /** Connections that the client has abandoned, with their undelivered output. */
   readonly abandoned: Wire[] = [];
-  /** Texts that the user has read, in order: for a client that acknowledges what was read. */
+  /** The texts that the user has read, in order. Used with `acknowledge: 'when-read'`. */
   readonly read: string[] = [];
   #unread: PushedMessage[] = [];
-  #inHand: PushedMessage | null = null;
+  #beingRead: PushedMessage | null = null;
   #machine: ClientMachine;
   readonly #options: ClientMachineOptions;
   #savedText = '';
-  #tickets = 0;
+  #nextRequestId = 0;
   readonly #inputs: ClientInput[] = [];
 
   constructor(cluster: FakeCluster, options: ClientMachineOptions = clientOptions()) {
@@ -82,7 +83,9 @@ export class DrivenClient {
     return this.events.flatMap((event) => (event.kind === 'status' ? [event.status.kind] : []));
   }
 
-  /** As a socket would: an input that an effect leads to is handled after all effects of the input before it. */
+  /**
+   * Queues inputs that effects cause until all effects of the current input are done, as a real socket would.
+   */
   handle(input: ClientInput): void {
     this.#inputs.push(input);
     if (this.#inputs.length > 1) return;
@@ -90,24 +93,30 @@ export class DrivenClient {
       for (const effect of this.#machine.handle(next, this.nowMs)) this.#carryOut(effect);
       this.#inputs.shift();
     }
-    // A shell that were woken for a moment that has passed would turn in a tight loop.
+    // A wake-up time in the past would make the real client spin.
     const wakeAtMs = this.#machine.wakeAtMs();
     if (wakeAtMs !== null && wakeAtMs <= this.nowMs)
       throw new Error(`Woken in the past: ${wakeAtMs} <= ${this.nowMs}`);
   }
 
-  /** The user answers the message that he has in hand: it is read with the command. */
+  /** Replies to the message being read, which also acknowledges it. Returns false if there is none. */
   answer(line: string): boolean {
-    const message = this.#inHand;
+    const message = this.#beingRead;
     if (message === null) return false;
-    this.#inHand = null;
+    this.#beingRead = null;
     this.read.push(message.text);
-    this.handle({ kind: 'command', ticket: this.#tickets++, line, deadlineMs: null, answers: message.id });
+    this.handle({
+      kind: 'command',
+      ticket: this.#nextRequestId++,
+      line,
+      deadlineMs: null,
+      answers: message.id,
+    });
     return true;
   }
 
   command(line: string, deadlineMs: number | null = null): void {
-    this.handle({ kind: 'command', ticket: this.#tickets++, line, deadlineMs });
+    this.handle({ kind: 'command', ticket: this.#nextRequestId++, line, deadlineMs });
   }
 
   tick(ms: number): void {
@@ -115,27 +124,27 @@ export class DrivenClient {
     this.handle({ kind: 'tick' });
   }
 
-  /** The user takes the next message in hand, or is through with the one that he has. */
+  /** Starts reading the next message, or finishes and acknowledges the one being read. */
   readOn(): void {
-    const message = this.#inHand;
-    this.#inHand = message === null ? (this.#unread.shift() ?? null) : null;
+    const message = this.#beingRead;
+    this.#beingRead = message === null ? (this.#unread.shift() ?? null) : null;
     if (message === null) return;
     this.read.push(message.text);
     this.handle({ kind: 'read', id: message.id });
   }
 
-  /** The program dies here, and starts again with what it had saved. */
+  /** Simulates a crash and a restart from the saved state. */
   restart(): void {
     this.#abandon();
     const saved = parseSavedState(this.#savedText);
     if (saved === undefined) throw new Error(`The saved state cannot be read: ${this.#savedText}`);
     this.#machine = new ClientMachine({ ...this.#options, saved });
     this.#unread = [];
-    this.#inHand = null;
+    this.#beingRead = null;
     this.handle({ kind: 'start' });
   }
 
-  /** Up to so many characters of what the client wrote reach the node. */
+  /** Delivers up to `characters` of the client's output to the node. */
   deliverToNode(characters = Infinity): void {
     const wire = this.wire;
     if (wire === null) return;
@@ -144,7 +153,7 @@ export class DrivenClient {
     if (text !== '') this.cluster.receive(wire.connection, text);
   }
 
-  /** Up to so many characters of what the node wrote reach the client. */
+  /** Delivers up to `characters` of the node's output to the client. */
   deliverToClient(characters = Infinity): void {
     const wire = this.wire;
     if (wire === null || wire.connection.output === '') return;
@@ -153,7 +162,7 @@ export class DrivenClient {
     this.handle({ kind: 'bytes', attempt: wire.attempt, bytes: new TextEncoder().encode(text) });
   }
 
-  /** The client's side of the connection breaks. What was on its way to the node may still arrive, later. */
+  /** Breaks the connection on the client's side. Its undelivered output may still reach the node later. */
   cut(): void {
     const wire = this.wire;
     if (wire === null) return;
@@ -161,7 +170,7 @@ export class DrivenClient {
     this.handle({ kind: 'disconnected', attempt: wire.attempt, why: 'connection reset' });
   }
 
-  /** What an abandoned connection had on its way arrives at last; or never does, and the node notices its end. */
+  /** Delivers or drops the output of the oldest abandoned connection, then closes it on the node's side. */
   settleAbandoned(how: 'arrives' | 'is lost'): void {
     const wire = this.abandoned.shift();
     if (wire === undefined) return;
@@ -174,7 +183,7 @@ export class DrivenClient {
     if (this.wire?.connection.node === node) this.cut();
   }
 
-  /** Everything works from here on: until nothing is left to be done. */
+  /** Clears all faults, and runs until the client is idle. */
   heal(): void {
     this.down.clear();
     this.cluster.moods.length = 0;
@@ -182,7 +191,7 @@ export class DrivenClient {
     for (let turn = 0; turn < 3_000; turn += 1) {
       this.deliverToNode();
       this.deliverToClient();
-      while (this.#unread.length > 0 || this.#inHand !== null) this.readOn();
+      while (this.#unread.length > 0 || this.#beingRead !== null) this.readOn();
       const quiet = this.wire?.toNode === '' && this.wire.connection.output === '';
       if (quiet && this.#machine.unanswered === 0 && this.wire?.connection.inFlight.length === 0) return;
       if (quiet || this.wire === null)
@@ -196,7 +205,7 @@ export class DrivenClient {
     switch (effect.kind) {
       case 'event':
         this.events.push(effect.event);
-        if (this.#options.acknowledge === 'when-read') this.#note(effect.event);
+        if (this.#options.acknowledge === 'when-read') this.#trackUnread(effect.event);
         return;
       case 'save':
         this.#savedText = formatSavedState(this.#machine.savedState());
@@ -215,9 +224,10 @@ export class DrivenClient {
     }
   }
 
-  #note(event: ClientEvent): void {
+  #trackUnread(event: ClientEvent): void {
     if (event.kind === 'withdrawn') this.#unread = this.#unread.filter(({ id }) => !event.ids.includes(id));
-    if (event.kind === 'message' && event.message.id !== this.#inHand?.id) this.#unread.push(event.message);
+    if (event.kind === 'message' && event.message.id !== this.#beingRead?.id)
+      this.#unread.push(event.message);
   }
 
   #connect(attempt: number, node: string): void {

@@ -1,3 +1,5 @@
+/* Tests the client library's high-level methods against a real chat server. */
+
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import {
   ClientError,
@@ -31,7 +33,7 @@ async function person(name: string, options: Partial<ChatClientOptions> = {}): P
   return client;
 }
 
-/** Two people in a room, which the first of them owns. */
+/** Creates a room with an owner and a member, and returns their clients. */
 async function inRoom(room: string, owner: string, member: string): Promise<readonly DeviceClient[]> {
   const both = [await person(owner), await person(member)];
   await both[0]?.createRoom(room);
@@ -39,6 +41,7 @@ async function inRoom(room: string, owner: string, member: string): Promise<read
   return both;
 }
 
+/** The error code that the promise rejects with, or 'done' if it resolves. */
 const codeOf = (promise: Promise<unknown>): Promise<string> =>
   within(
     'it is answered',
@@ -48,35 +51,35 @@ const codeOf = (promise: Promise<unknown>): Promise<string> =>
     ),
   );
 
-describe('messages', () => {
-  it('are answered, changed and deleted, by what the client gave for them or by their IDs', async () => {
+describe('ChatClient message methods', () => {
+  it('reply to, edit and delete a message given as an object or an ID, and read its thread', async () => {
     const [ann, ben] = await inRoom('#tea', 'ann', 'ben');
-    const heard = ben!.messages();
-    const next = async () => (await within('a line comes', heard.next())).value;
-    const question = await ann!.send('#tea', 'tea?');
+    const incoming = ben!.messages();
+    const next = async () => (await within('a line comes', incoming.next())).value;
+    const original = await ann!.send('#tea', 'tea?');
     const answer = await ben!.reply(await next(), 'yes\nplease');
-    expect(await ben!.show(answer)).toMatchObject({ kind: 'text', about: question.id, text: 'yes\nplease' });
-    await ann!.edit(question, 'green tea?');
+    expect(await ben!.show(answer)).toMatchObject({ kind: 'text', about: original.id, text: 'yes\nplease' });
+    await ann!.edit(original, 'green tea?');
     const edit = await next();
-    expect(edit).toMatchObject({ kind: 'edit', about: question.id });
-    // An edit stands for the message that was changed.
+    expect(edit).toMatchObject({ kind: 'edit', about: original.id });
+    // Replying to an edit replies to the edited message.
     const second = await ben!.reply(edit, 'even better');
-    expect(await ann!.show(second.id)).toMatchObject({ about: question.id });
+    expect(await ann!.show(second.id)).toMatchObject({ about: original.id });
     await ben!.delete(answer.id);
     expect(await ann!.show(answer)).toMatchObject({ kind: 'deleted', text: '' });
-    expect(await codeOf(ben!.edit(question, 'no'))).toBe('DENIED');
+    expect(await codeOf(ben!.edit(original, 'no'))).toBe('DENIED');
     expect(await codeOf(ben!.show(1_000_000))).toBe('NOT_FOUND');
-    const texts = async (options?: object) => (await ann!.thread(question, options)).map(({ text }) => text);
+    const texts = async (options?: object) => (await ann!.thread(original, options)).map(({ text }) => text);
     const whole = await texts();
     expect(whole).toHaveLength(
-      (await texts({ limit: 1 })).length + (await texts({ after: question.id })).length,
+      (await texts({ limit: 1 })).length + (await texts({ after: original.id })).length,
     );
     expect(whole.slice(0, 1)).toEqual(await texts({ limit: 1 }));
     expect(whole.length).toBeGreaterThan(1);
     expect(await codeOf(ben!.thread(1_000_000))).toBe('NOT_FOUND');
   });
 
-  it('have reactions, of which a program is told', async () => {
+  it('add and remove reactions, and report them to onChange', async () => {
     const changes: Change[] = [];
     const [cat, dan] = await inRoom('#vote', 'cat', 'dan');
     const poll = await cat!.send('#vote', 'pizza?');
@@ -85,9 +88,14 @@ describe('messages', () => {
     const later = await cat!.send('#vote', 'now?');
     await dan!.react(later, '👍');
     const thumbs = { emoji: '👍', count: 1, by: ['dan'] };
-    const told = { kind: 'reactions', conversation: '#vote', message: later.id, reactions: [thumbs] };
-    await until('eve is told', () => changes.some(({ kind }) => kind === 'reactions'));
-    expect(changes).toContainEqual(told);
+    const expectedChange = {
+      kind: 'reactions',
+      conversation: '#vote',
+      message: later.id,
+      reactions: [thumbs],
+    };
+    await until('eve gets the change', () => changes.some(({ kind }) => kind === 'reactions'));
+    expect(changes).toContainEqual(expectedChange);
     await dan!.react(poll, '👍');
     await cat!.react(poll.id, '👍');
     await cat!.react(poll, '🎉');
@@ -102,7 +110,7 @@ describe('messages', () => {
     expect(await codeOf(cat!.react(poll, 'thumbs'))).toBe('INVALID_COMMAND');
   });
 
-  it('are pinned by operators, of which a program is told', async () => {
+  it('let only room operators pin messages, and report pins to onChange', async () => {
     const changes: Change[] = [];
     const [fay, gus] = await inRoom('#rules', 'fay', 'gus');
     const hal = await person('hal', { onChange: (change) => changes.push(change) });
@@ -111,15 +119,15 @@ describe('messages', () => {
     expect(await codeOf(gus!.pin(rule))).toBe('DENIED');
     await fay!.pin(rule);
     expect(await gus!.pins('#rules')).toMatchObject([{ id: rule.id, text: 'be kind' }]);
-    await until('hal is told', () => changes.some(({ kind }) => kind === 'pins'));
+    await until('hal gets the change', () => changes.some(({ kind }) => kind === 'pins'));
     expect(changes).toContainEqual({ kind: 'pins', conversation: '#rules', messages: [rule.id] });
     await fay!.unpin(rule);
     expect(await gus!.pins('#rules')).toEqual([]);
   });
 });
 
-describe('notices', () => {
-  it('reach a program only if it asks for them, and it does not answer them', async () => {
+describe('ChatClient notices', () => {
+  it('are delivered only with the notices option, and cannot be replied to', async () => {
     const [ida, jon] = [await person('ida'), await person('jon', { notices: true })];
     for (const to of ['ida', 'jon']) await (await person(`to-${to}`)).notice(to, 'disk full');
     await jon.send('ida', 'hello');
@@ -131,8 +139,8 @@ describe('notices', () => {
   });
 });
 
-describe('people', () => {
-  it('tell of themselves, and are found by each of their names', async () => {
+describe('ChatClient people methods', () => {
+  it('set and find profiles, and report presence and profile changes to onChange', async () => {
     const changes: Change[] = [];
     const kim = await person('kim', { onChange: (change) => changes.push(change) });
     const lea = await person('lea');
@@ -147,7 +155,7 @@ describe('people', () => {
     expect(await codeOf(kim.profile('le'))).toBe('NOT_FOUND');
     expect(await codeOf(kim.setName('lea'))).toBe('TAKEN');
     await lea.close();
-    await until('kim is told', () => changes.some(({ kind }) => kind === 'offline'));
+    await until('kim gets the change', () => changes.some(({ kind }) => kind === 'offline'));
     expect(changes).toEqual(
       expect.arrayContaining([
         { kind: 'online', name: 'lea' },
@@ -157,7 +165,7 @@ describe('people', () => {
     );
   });
 
-  it('are as many as were asked for, though a reply has fewer', async () => {
+  it('fetch several pages if the limit exceeds one reply', async () => {
     const max = await person('max');
     await Promise.all(Array.from({ length: 103 }, (_, n) => max.createAccount(`crowd${n}`)));
     expect(await max.people('crowd')).toHaveLength(100);
@@ -165,13 +173,13 @@ describe('people', () => {
     expect(await max.profile('crowd102')).toMatchObject({ name: 'crowd102' });
   });
 
-  it('that are bots are marked as such', async () => {
+  it('mark an account as a bot if its client has the bot option', async () => {
     const ned = await person('ned');
     await person('robot', { bot: true });
     await until('the bot is marked', async () => (await ned.profile('robot')).isBot);
   });
 
-  it('choose what notifies them', async () => {
+  it('set the notification level of a room', async () => {
     const [oda, pat] = await inRoom('#noise', 'oda', 'pat');
     await oda!.send('#noise', 'hello @pat');
     expect(await pat!.chats()).toMatchObject([
@@ -182,7 +190,7 @@ describe('people', () => {
   });
 });
 
-it('a room is changed, and its people have ranks', async () => {
+it("changes a room's topic, name and entry rule, and its members' ranks", async () => {
   const [quinn, ray] = await inRoom('#den', 'quinn', 'ray');
   const sue = await person('sue');
   await quinn!.setTopic('#den', 'a | b\\n');
@@ -208,7 +216,7 @@ it('a room is changed, and its people have ranks', async () => {
   expect(await codeOf(quinn!.setRank('#hall', 'ray', 'member'))).toBe('DENIED');
 });
 
-it('a room has webhooks, at addresses that nobody can guess', async () => {
+it('creates webhooks with random paths, which ordinary members cannot delete', async () => {
   const [tom, uma] = await inRoom('#alerts', 'tom', 'uma');
   const [first, second] = [
     await tom!.createHook('#alerts', 'build'),
@@ -224,7 +232,7 @@ it('a room has webhooks, at addresses that nobody can guess', async () => {
   expect(await tom!.hooks('#alerts')).toEqual([]);
 });
 
-it('newcomers are in the rooms that are meant for them, if their program asks for that', async () => {
+it('welcome() adds a new user to #general, but not a bot', async () => {
   const fresh = await serveChat();
   const [ann, robot] = [false, true].map((bot) => createClient({ nodes: [fresh.address], bot }));
   await ann!.createAccount('ann');
@@ -238,7 +246,7 @@ it('newcomers are in the rooms that are meant for them, if their program asks fo
   await fresh.stop();
 });
 
-it('a cluster of an earlier version refuses what it does not know, and bots chat there all the same', async () => {
+it('works as a bot on a version 3 cluster, which rejects newer commands', async () => {
   const old = await serveChat(3);
   const client = createClient({ nodes: [old.address], as: 'device', bot: true, onChange: () => undefined });
   await client.createAccount('ann');
@@ -251,13 +259,13 @@ it('a cluster of an earlier version refuses what it does not know, and bots chat
 });
 
 it.each<[string, (client: ChatClient) => Promise<unknown>]>([
-  ['no message', (client) => client.reply(undefined as never, 'hi')],
-  ['an ID that is none', (client) => client.delete(0)],
-  ['an emoji that would make another command', (client) => client.react(17, '👍|x')],
-  ['a rank that is none', (client) => client.setRank('#den', 'ann', 'king' as 'owner')],
-  ['a level that is none', (client) => client.setNotify('#den', 'loud' as 'all')],
-])('refuses %s, and does nothing', async (_, wrong) => {
+  ['a missing message', (client) => client.reply(undefined as never, 'hi')],
+  ['an invalid message ID', (client) => client.delete(0)],
+  ['an emoji that contains the field separator', (client) => client.react(17, '👍|x')],
+  ['an unknown rank', (client) => client.setRank('#den', 'ann', 'king' as 'owner')],
+  ['an unknown notification level', (client) => client.setNotify('#den', 'loud' as 'all')],
+])('rejects %s with BAD_ARGUMENT', async (_, invalidCall) => {
   const client = createClient({ nodes: [chat.address] });
   clients.push(client);
-  expect(await codeOf(wrong(client))).toBe('BAD_ARGUMENT');
+  expect(await codeOf(invalidCall(client))).toBe('BAD_ARGUMENT');
 });

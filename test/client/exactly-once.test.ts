@@ -1,3 +1,8 @@
+/*
+ * Property tests: the client runs random schedules of traffic and faults against a fake cluster. Every
+ * command must take effect once, and every incoming message must be shown once.
+ */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ClientMachineOptions } from '../../src/client/client-types.ts';
@@ -25,7 +30,7 @@ const account = fc.constantFrom('ann123', 'bob123');
 const node = fc.constantFrom('n1', 'n2', 'n3');
 const characters = fc.oneof(fc.integer({ min: 1, max: 60 }), fc.constant(10_000));
 
-const mishaps: fc.Arbitrary<Step>[] = [
+const faults: fc.Arbitrary<Step>[] = [
   fc.constant<Step>({ kind: 'cut' }),
   fc.record({ kind: fc.constant('kill' as const), node }),
   fc.record({ kind: fc.constant('revive' as const), node }),
@@ -46,19 +51,19 @@ const traffic: fc.Arbitrary<Step>[] = [
 const logins = fc.record({ kind: fc.constant('login' as const), id: account });
 const readings = fc.constantFrom<Step>({ kind: 'read-on' }, { kind: 'answer' });
 const restarts = fc.constant<Step>({ kind: 'restart' });
-const moods = fc.record({
+const refusals = fc.record({
   kind: fc.constant('mood' as const),
   mood: fc.constantFrom<Mood>('unavailable', 'busy', 'unknown, not done', 'unknown, done', 'mute'),
 });
 
-/** Traffic is likelier than mishaps, so that something is on its way when they come. */
+/** Traffic has double weight, so that faults tend to hit data in flight. */
 const steps = (more: readonly fc.Arbitrary<Step>[]): fc.Arbitrary<readonly Step[]> =>
-  fc.array(fc.oneof(...traffic, ...traffic, ...mishaps, ...more), { maxLength: 120, size: 'max' });
+  fc.array(fc.oneof(...traffic, ...traffic, ...faults, ...more), { maxLength: 120, size: 'max' });
 
 interface Run {
   readonly cluster: FakeCluster;
   readonly client: DrivenClient;
-  /** What should have taken effect, in order. */
+  /** The sends that should have taken effect, in order. */
   readonly sent: readonly string[];
 }
 
@@ -127,7 +132,7 @@ function run(
     }
   }
   client.heal();
-  // Whatever was kept for either account is shown once it is logged in to.
+  // Logs in to each account once more, to receive the rest of its mailbox.
   for (const id of ['ann123', 'bob123']) {
     client.command(`0|${id}`);
     client.heal();
@@ -139,14 +144,14 @@ function expectEachMessageShownOnce({ client, cluster }: Run): void {
   expect(client.shown.toSorted()).toEqual(cluster.given.toSorted());
 }
 
-describe('a client among nodes that come and go', () => {
-  it('has every command take effect once and in order, answers each once, and shows each message once', () => {
+describe('exactly-once delivery under node and network faults', () => {
+  it('applies commands once and in order, and emits each reply and message once', () => {
     fc.assert(
       fc.property(steps([]), (schedule) => {
         const outcome = run(schedule, 256);
         expect(outcome.cluster.sends).toEqual(outcome.sent);
-        const tickets = outcome.client.replies.map(({ ticket }) => ticket);
-        expect(new Set(tickets).size).toBe(tickets.length);
+        const requestIds = outcome.client.replies.map(({ ticket }) => ticket);
+        expect(new Set(requestIds).size).toBe(requestIds.length);
         expect(outcome.client.replies.every(({ code }) => code === 'ok')).toBe(true);
         expectEachMessageShownOnce(outcome);
       }),
@@ -154,7 +159,7 @@ describe('a client among nodes that come and go', () => {
     );
   });
 
-  it('keeps all of that when it changes accounts while messages come for both', () => {
+  it('holds when the client switches accounts while both receive messages', () => {
     fc.assert(
       fc.property(steps([logins]), (schedule) => {
         const outcome = run(schedule, 256);
@@ -165,9 +170,9 @@ describe('a client among nodes that come and go', () => {
     );
   });
 
-  it('keeps the order even through refusals for now when one command is in flight at a time', () => {
+  it('preserves order through temporary refusals with one command in flight', () => {
     fc.assert(
-      fc.property(steps([moods, logins]), (schedule) => {
+      fc.property(steps([refusals, logins]), (schedule) => {
         const outcome = run(schedule, 1);
         expect(outcome.cluster.sends).toEqual(outcome.sent);
         expectEachMessageShownOnce(outcome);
@@ -176,9 +181,9 @@ describe('a client among nodes that come and go', () => {
     );
   });
 
-  it('has every command take effect once, for the right account, whatever is refused for now while many are in flight', () => {
+  it('applies commands once, for the right account, through refusals with many in flight', () => {
     fc.assert(
-      fc.property(steps([moods, logins]), (schedule) => {
+      fc.property(steps([refusals, logins]), (schedule) => {
         const outcome = run(schedule, 256);
         expect(outcome.cluster.sends.toSorted()).toEqual(outcome.sent.toSorted());
         expectEachMessageShownOnce(outcome);
@@ -187,7 +192,7 @@ describe('a client among nodes that come and go', () => {
     );
   });
 
-  it('loses and doubles nothing when the program is restarted with its saved state', () => {
+  it('loses and duplicates nothing across restarts from the saved state', () => {
     fc.assert(
       fc.property(steps([restarts, logins]), (schedule) => {
         const outcome = run(schedule, 256);
@@ -198,7 +203,7 @@ describe('a client among nodes that come and go', () => {
     );
   });
 
-  it('has each message read once when a message counts as read only after the program is through with it', () => {
+  it('delivers each message once if it is acknowledged only after being read', () => {
     fc.assert(
       fc.property(steps([readings, readings, readings, restarts, logins]), (schedule) => {
         const { client, cluster, sent } = run(schedule, 256, 'when-read');

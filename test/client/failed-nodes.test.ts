@@ -4,8 +4,8 @@ import { threeNodes } from './driven-client.ts';
 
 const [n1, n2, n3] = threeNodes as [(typeof threeNodes)[0], (typeof threeNodes)[0], (typeof threeNodes)[0]];
 
-describe('why no node serves', () => {
-  it('is told with the addresses at which nobody was reached', () => {
+describe('FailedNodes.why', () => {
+  it('groups unreachable addresses by their error', () => {
     const failed = new FailedNodes();
     failed.record(n1, 'not-reached', 'connection refused');
     failed.record(n2, 'not-reached', 'it cannot be reached');
@@ -15,7 +15,7 @@ describe('why no node serves', () => {
     );
   });
 
-  it('is what a node says that was reached, whichever was tried last', () => {
+  it('prefers the refusal of a reachable node to later connection errors', () => {
     const failed = new FailedNodes();
     failed.record(n1, 'refused', 'no leader could be reached within 5 s');
     failed.record(n2, 'not-reached', 'connection refused');
@@ -24,7 +24,7 @@ describe('why no node serves', () => {
     expect(failed.why).toBe('127.0.0.1:1, 127.0.0.1:2: connection refused');
   });
 
-  it('begins anew when a node has served', () => {
+  it('forgets earlier failures after clear()', () => {
     const failed = new FailedNodes();
     failed.record(n1, 'refused', 'it is shutting down');
     failed.clear();

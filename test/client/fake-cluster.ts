@@ -1,6 +1,9 @@
 import { loginEffect } from '../../src/client/outbox.ts';
 
-/** How the cluster treats the next numbered commands, one after the other; `carry-out` when the list is at its end. */
+/**
+ * How the cluster handles a numbered command. `mute` sends no reply. The two `unknown` cases send the same
+ * reply, and differ in whether the command took effect.
+ */
 export type Mood = 'carry-out' | 'unavailable' | 'busy' | 'unknown, not done' | 'unknown, done' | 'mute';
 
 interface FakeClient {
@@ -20,10 +23,10 @@ interface FakeMessage {
   readonly text: string;
 }
 
-/** A connection as the cluster has it: lines in, text out. */
+/** The node's side of a connection. */
 export class FakeConnection {
   readonly node: string;
-  /** What was written to it and not read by the client yet. */
+  /** Written by the node, not yet delivered to the client. */
   output = '';
   input = '';
   clientId: string | null = null;
@@ -36,16 +39,18 @@ export class FakeConnection {
 }
 
 /**
- * A small model of what protocol.md promises to clients: floors, remembered results, logins that belong to the
- * client, pushes that stay in flight until they are acknowledged. All nodes share its state, as they share a log.
+ * A small model of the guarantees in docs/protocol.md. It remembers replies from each client's floor (its
+ * lowest unanswered number) upwards, keeps logins across connections, and keeps pushes in flight until they
+ * are acknowledged. All nodes share one state.
  */
 export class FakeCluster {
   readonly clients = new Map<string, FakeClient>();
   readonly accounts = new Map<string, FakeAccount>();
   /** Every send that took effect: `account: text`, in order. */
   readonly sends: string[] = [];
-  /** Texts of all messages given to an account, in order. */
+  /** The texts of all messages passed to `give`, in order. */
   readonly given: string[] = [];
+  /** The outcomes of the next numbered commands, in order. Once it is empty, commands succeed. */
   readonly moods: Mood[] = [];
   #nextMessageId = 1;
 
@@ -55,7 +60,7 @@ export class FakeCluster {
     return connection;
   }
 
-  /** Bytes (as text) arrive from the client. */
+  /** Handles text from the client, which may end in the middle of a line. */
   receive(connection: FakeConnection, text: string): void {
     connection.input += text;
     for (let end = connection.input.indexOf('\n'); end !== -1; end = connection.input.indexOf('\n')) {
@@ -65,7 +70,7 @@ export class FakeCluster {
     }
   }
 
-  /** The node notices that the connection has ended. */
+  /** Handles the end of a connection on the node's side. */
   ended(connection: FakeConnection): void {
     connection.open = false;
     this.#returnInFlight(connection);
@@ -73,7 +78,7 @@ export class FakeCluster {
     if (client?.connection === connection) client.connection = null;
   }
 
-  /** Somebody sends a message to this account. */
+  /** Sends a message from another user to this account. */
   give(account: string, text: string): void {
     const owner = this.#account(account);
     this.given.push(text);
@@ -81,6 +86,7 @@ export class FakeCluster {
     this.#flush(account);
   }
 
+  /** Expires a client's identity. */
   forget(clientId: string): void {
     const client = this.clients.get(clientId);
     if (client === undefined) return;
@@ -130,13 +136,13 @@ export class FakeCluster {
     if (before !== undefined) {
       return before.command === command ? before.reply.split('\n') : ['conflict|used for another command'];
     }
-    const mood = this.moods.shift() ?? 'carry-out';
-    if (mood === 'mute') return null;
-    if (mood === 'unavailable' || mood === 'busy') return [`${mood}|nothing was done`];
-    if (mood === 'unknown, not done') return ['unknown|may still be carried out'];
+    const outcome = this.moods.shift() ?? 'carry-out';
+    if (outcome === 'mute') return null;
+    if (outcome === 'unavailable' || outcome === 'busy') return [`${outcome}|nothing was done`];
+    if (outcome === 'unknown, not done') return ['unknown|may still be carried out'];
     const reply = this.#carryOut(connection, client, command);
     client.results.set(number, { command, reply });
-    return mood === 'unknown, done' ? ['unknown|may still be carried out'] : reply.split('\n');
+    return outcome === 'unknown, done' ? ['unknown|may still be carried out'] : reply.split('\n');
   }
 
   #carryOut(connection: FakeConnection, client: FakeClient, command: string): string {
@@ -145,8 +151,8 @@ export class FakeCluster {
       case '0':
       case '1':
       case 'register': {
-        const meaning = loginEffect(command);
-        if (meaning.kind === 'login') this.#login(client, meaning.id);
+        const effect = loginEffect(command);
+        if (effect.kind === 'login') this.#login(client, effect.id);
         return 'ok|logged in';
       }
       case '2':

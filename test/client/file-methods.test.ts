@@ -9,14 +9,17 @@ import { fileMethods } from '../../src/client/file-methods.ts';
 
 const FILE = { name: 'photo.jpg', bytes: new Uint8Array(300_000) };
 
-describe('an upload that the client repeats', () => {
+describe('sendFile retries', () => {
   const servers: Server[] = [];
   afterEach(() => {
     for (const server of servers.splice(0)) server.close().closeAllConnections();
   });
 
-  /** Nodes, each on its own port. The client goes on to the next one with each ticket. */
-  const nodes = async (...answers: readonly RequestListener[]): Promise<CommandSender> => {
+  /**
+   * Starts one HTTP server for each handler. The returned sender issues each upload ticket for the next
+   * server.
+   */
+  const startNodes = async (...answers: readonly RequestListener[]): Promise<CommandSender> => {
     const urls: string[] = [];
     for (const answer of answers) {
       const server = createServer(answer).listen(0, '127.0.0.1');
@@ -34,21 +37,21 @@ describe('an upload that the client repeats', () => {
     } as unknown as CommandSender;
   };
 
-  it('stops when two nodes broke off: the file may be what ended them', async () => {
-    let ended = 0;
+  it('gives up after two nodes drop the connection, since the file may be crashing them', async () => {
+    let dropped = 0;
     const die: RequestListener = (request) => {
-      ended += 1;
+      dropped += 1;
       request.socket.destroy();
     };
-    const carrier = await nodes(die, die, die);
-    await expect(fileMethods(carrier).sendFile('#hall', FILE)).rejects.toMatchObject({
+    const sender = await startNodes(die, die, die);
+    await expect(fileMethods(sender).sendFile('#hall', FILE)).rejects.toMatchObject({
       code: 'NOT_DONE',
       message: expect.stringContaining('The connection broke 2 times during the upload of photo.jpg'),
     });
-    expect(ended).toBe(2);
+    expect(dropped).toBe(2);
   });
 
-  it('names the fix if the certificate is from an unknown authority', async () => {
+  it('suggests NODE_EXTRA_CA_CERTS if the certificate is from an unknown authority', async () => {
     const [cert, key] = ['first.pem', 'first.key.pem'].map((name) =>
       readFileSync(new URL(`../support/certificates/${name}`, import.meta.url)),
     );
@@ -56,20 +59,20 @@ describe('an upload that the client repeats', () => {
     servers.push(server);
     await once(server, 'listening');
     const text = `https://127.0.0.1:${(server.address() as AddressInfo).port}/files?ticket=t`;
-    const carrier = { runCommand: async () => ({ text }) } as unknown as CommandSender;
-    await expect(fileMethods(carrier).sendFile('#hall', FILE)).rejects.toMatchObject({
+    const sender = { runCommand: async () => ({ text }) } as unknown as CommandSender;
+    await expect(fileMethods(sender).sendFile('#hall', FILE)).rejects.toMatchObject({
       code: 'NOT_DONE',
       message: expect.stringContaining('unknown authority; set NODE_EXTRA_CA_CERTS'),
     });
   });
 
-  it('goes on after one, and after nodes that are not there', async () => {
-    const take: RequestListener = (request, response) => {
+  it('succeeds after one dropped connection and two unreachable nodes', async () => {
+    const accept: RequestListener = (request, response) => {
       request.resume().once('end', () => response.end('{"id":"a"}'));
     };
-    const carrier = await nodes((request) => request.socket.destroy(), take, take, take);
-    // Nobody listens at the second and the third any more.
+    const sender = await startNodes((request) => request.socket.destroy(), accept, accept, accept);
+    // Makes the second and third nodes unreachable.
     for (const server of servers.slice(1, 3)) server.close();
-    await expect(fileMethods(carrier).sendFile('#hall', FILE)).resolves.toMatchObject({ id: 17 });
+    await expect(fileMethods(sender).sendFile('#hall', FILE)).resolves.toMatchObject({ id: 17 });
   });
 });

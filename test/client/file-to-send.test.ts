@@ -7,7 +7,7 @@ import { fileToSend } from '../../src/client/terminal/file-to-send.ts';
 const folder = mkdtempSync(join(tmpdir(), 'conclave-file-to-send-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-it('a photo is not sent if its location cannot be removed', async () => {
+it('refuses to send a photo whose location cannot be removed', async () => {
   const path = join(folder, 'huge.jpg');
   writeFileSync(path, '');
   // A sparse file, which is too large for `readFile`.
@@ -15,6 +15,9 @@ it('a photo is not sent if its location cannot be removed', async () => {
   await expect(fileToSend(path)).rejects.toThrow(/^huge\.jpg was not sent, because its location/);
 });
 
-it.each(['missing.jpg', 'missing.mp4'])('%s is left to the upload, which reports it', async (name) => {
-  expect(await fileToSend(join(folder, name))).toBe(join(folder, name));
-});
+it.each(['missing.jpg', 'missing.mp4'])(
+  'returns the path of %s unchanged, so that the upload reports the error',
+  async (name) => {
+    expect(await fileToSend(join(folder, name))).toBe(join(folder, name));
+  },
+);

@@ -3,8 +3,8 @@ import { Inbox } from '../../src/client/inbox.ts';
 
 const message = (id: number) => ({ id, from: 'ann', time: '', text: `text ${id}` });
 
-describe('an inbox', () => {
-  it('gives each message to one of those who ask, in order, and waits for the next', async () => {
+describe('Inbox', () => {
+  it('gives each message to one waiting caller, in order', async () => {
     const inbox = new Inbox();
     inbox.add(message(1));
     const [first, second, third] = [inbox.next(), inbox.next(), inbox.next()];
@@ -13,7 +13,7 @@ describe('an inbox', () => {
     expect((await Promise.all([first, second, third])).map((it) => it?.id)).toEqual([1, 2, 3]);
   });
 
-  it('takes a message that comes again as a new one only when the first was finished or withdrawn', async () => {
+  it('ignores a redelivered message until its first copy is finished or withdrawn', async () => {
     const inbox = new Inbox();
     inbox.add(message(1));
     inbox.add(message(2));
@@ -27,7 +27,7 @@ describe('an inbox', () => {
     expect((await inbox.next())?.id).toBe(1);
   });
 
-  it('says why nothing comes any more, but hands out first what is there, until it is opened again', async () => {
+  it("rejects with the interruption's error once it is empty, until it is reopened", async () => {
     const inbox = new Inbox();
     const waiting = inbox.next();
     inbox.interrupt(new Error('logged out'));
@@ -41,7 +41,7 @@ describe('an inbox', () => {
     expect((await next)?.id).toBe(2);
   });
 
-  it('gives nothing to whose signal was aborted, and nothing to anybody once it is closed', async () => {
+  it('resolves with null for an aborted caller, and for all callers once closed', async () => {
     const inbox = new Inbox();
     const controller = new AbortController();
     const [aborted, waiting] = [inbox.next(controller.signal), inbox.next()];

@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { NodeRotation, parseNodesNotice } from '../../src/client/nodes.ts';
 import { loggedIn } from './logged-in.ts';
 
-const at = (port: number, id = `n${port}`) => ({ id, host: '127.0.0.1', port });
+const nodeAt = (port: number, id = `n${port}`) => ({ id, host: '127.0.0.1', port });
 const rotation = (): NodeRotation =>
-  new NodeRotation([at(1), at(2)], { minMs: 10, maxMs: 100, random: () => 0 });
+  new NodeRotation([nodeAt(1), nodeAt(2)], { minMs: 10, maxMs: 100, random: () => 0 });
 
-describe('a notice of nodes', () => {
-  it('is read, and what makes no sense in it is left out', () => {
+describe('parseNodesNotice', () => {
+  it('parses the nodes and skips malformed entries', () => {
     expect(
       parseNodesNotice('n1 127.0.0.1:6666,n4 [::1]:6671,,n5,n6 nowhere,n7 a:0,n8 a:1 b, n9 chat.example:1'),
     ).toEqual([
@@ -18,10 +18,10 @@ describe('a notice of nodes', () => {
   });
 });
 
-describe('a client that learns where the nodes are', () => {
-  it('stays where it is, and tries the new ones too when that one fails', () => {
+describe('node discovery', () => {
+  it('stays with the current node, and tries newly learned nodes after a failure', () => {
     const nodes = rotation();
-    nodes.learn([at(1), at(4)]);
+    nodes.learn([nodeAt(1), nodeAt(4)]);
     const tried = [0, 1, 2].map(() => {
       const { port } = nodes.current;
       nodes.advanceAfterFailure();
@@ -30,9 +30,9 @@ describe('a client that learns where the nodes are', () => {
     expect(tried).toEqual([1, 4, 2]);
   });
 
-  it('does not try one node twice because it has two names', () => {
+  it('treats a known address with a new ID as the same node', () => {
     const nodes = rotation();
-    nodes.learn([at(1, 'oslo'), at(2, 'lima')]);
+    nodes.learn([nodeAt(1, 'oslo'), nodeAt(2, 'lima')]);
     expect([
       nodes.current.id,
       nodes.advanceAfterFailure(),
@@ -42,15 +42,15 @@ describe('a client that learns where the nodes are', () => {
     ]).toEqual(['oslo', 0, 'lima', true, 'oslo']);
   });
 
-  it('knows a new leader by its name', () => {
+  it('can prefer a newly learned node by its ID', () => {
     const nodes = rotation();
-    nodes.learn([at(1), at(3), at(4)]);
+    nodes.learn([nodeAt(1), nodeAt(3), nodeAt(4)]);
     nodes.prefer('n4');
     nodes.advanceAfterFailure();
     expect(nodes.current.port).toBe(4);
   });
 
-  it('forgets nothing over an empty list', () => {
+  it('keeps the known nodes if the new list is empty', () => {
     const nodes = rotation();
     nodes.learn([]);
     nodes.advanceAfterFailure();
@@ -59,8 +59,8 @@ describe('a client that learns where the nodes are', () => {
 
   it.each([
     ['from a notice', '!nodes|n4 127.0.0.1:4\n', []],
-    ['from its own program, which reaches them in another way', '', [at(4)]],
-  ])('finds a cluster that was moved, node by node, to other addresses: %s', (_how, notice, nodes) => {
+    ['from the application', '', [nodeAt(4)]],
+  ])('connects to a new node when all original nodes are down, if learned %s', (_how, notice, nodes) => {
     const client = loggedIn();
     client.wire!.connection.output = notice;
     client.deliverToClient();

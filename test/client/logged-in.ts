@@ -1,7 +1,7 @@
 import { DrivenClient, clientOptions } from './driven-client.ts';
 import { FakeCluster } from './fake-cluster.ts';
 
-/** A client that has made the account ann123, and has nothing to do. */
+/** An idle client that has created the account ann123. */
 export function loggedIn(limits: Parameters<typeof clientOptions>[0] = {}): DrivenClient {
   const client = new DrivenClient(new FakeCluster(), clientOptions(limits));
   client.command('1|ann');
@@ -9,7 +9,7 @@ export function loggedIn(limits: Parameters<typeof clientOptions>[0] = {}): Driv
   return client;
 }
 
-/** Both sides say what they have to say, until nobody has. */
+/** Delivers data in both directions until none is left. */
 export function exchange(client: DrivenClient): void {
   while (client.wire !== null && (client.wire.toNode !== '' || client.wire.connection.output !== '')) {
     client.deliverToNode();

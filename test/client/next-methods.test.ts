@@ -1,3 +1,5 @@
+/* Checks the protocol lines that the client's methods send, and that a node can parse them. */
+
 import { expect, it } from 'vitest';
 import { parseLine } from '../../src/chat/protocol/requests.ts';
 import { messageMethods } from '../../src/client/messages.ts';
@@ -5,8 +7,8 @@ import { readChange } from '../../src/client/notices.ts';
 import { peopleMethods } from '../../src/client/people.ts';
 import { roomMethods } from '../../src/client/room-methods.ts';
 
-/** Keeps the lines that the methods send. */
-function carrier() {
+/** A fake command sender that records each line and replies with success. */
+function recordingSender() {
   const lines: string[] = [];
   const done = async (line: string) => {
     lines.push(line);
@@ -15,8 +17,8 @@ function carrier() {
   return { lines, parts: { runCommand: done, escapeField: (text: string) => text } };
 }
 
-it('what the next version of the rules brings has methods, whose lines nodes understand', async () => {
-  const { lines, parts } = carrier();
+it('sends valid lines for room settings, group conversations, read marks and stars', async () => {
+  const { lines, parts } = recordingSender();
   const client = { ...roomMethods(parts), ...peopleMethods(parts, () => 'ann123') };
   await client.changeRoom('#den', { writes: 'operators', topics: 'all' });
   await client.setRank('#den', 'ben', 'speaker');
@@ -41,8 +43,8 @@ it('what the next version of the rules brings has methods, whose lines nodes und
     expect(parseLine(line, { maxPatternLength: 100 }).request, line).not.toMatchObject({ kind: 'invalid' });
 });
 
-it('the methods of version 6 send lines that nodes understand', async () => {
-  const { lines, parts } = carrier();
+it('sends valid lines for comments, Activity, display names and quiet hours', async () => {
+  const { lines, parts } = recordingSender();
   const client = { ...roomMethods(parts), ...messageMethods(parts), ...peopleMethods(parts, () => 'ann123') };
   await client.comment({ id: 17 }, 'yes');
   await client.muteThread(17, true);
@@ -63,7 +65,7 @@ it('the methods of version 6 send lines that nodes understand', async () => {
     expect(parseLine(line, { maxPatternLength: 100 }).request, line).not.toMatchObject({ kind: 'invalid' });
 });
 
-it('the notices of version 6 are changes', () => {
+it('parses the rules and activity-marks notices into changes', () => {
   expect(readChange('rules', '6')).toEqual({ kind: 'rules', version: 6 });
   expect(readChange('activity-marks', '17|20,23|')).toEqual({
     kind: 'activity-marks',
@@ -73,12 +75,12 @@ it('the notices of version 6 are changes', () => {
   });
 });
 
-it('what it brings is refused before anything is sent, if it cannot be', async () => {
-  const { lines, parts } = carrier();
+it('rejects invalid arguments before sending anything', async () => {
+  const { lines, parts } = recordingSender();
   const client = roomMethods(parts);
   await expect(client.changeRoom('#den', { writes: 'few' as never })).rejects.toThrowError('writes must be');
   await expect(client.talk([''])).rejects.toThrowError('names must be');
-  // What `send` gave has no conversation.
+  // The result of `send` has this shape: an ID without a conversation.
   await expect(client.markRead({ id: 17 } as never)).rejects.toThrowError('must include its conversation');
   expect(lines).toEqual([]);
 });

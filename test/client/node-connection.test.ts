@@ -2,7 +2,10 @@ import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { expect, it } from 'vitest';
 import { NodeConnection } from '../../src/client/create-client.ts';
 
-/** What a client is told of a port that behaves like this. */
+/**
+ * Connects to a server that runs `behave`, and returns the reason that `NodeConnection` gives for the
+ * disconnect.
+ */
 async function whyEnded(behave: (socket: Socket) => void): Promise<string> {
   const server = createServer((socket) => behave(socket.on('error', () => undefined)));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -22,11 +25,11 @@ it.each<[string, string, string]>([
     'this is an HTTP port; use the client port',
   ],
   [
-    'its port for other nodes',
+    'the peer port of a node',
     '',
     'it closed the connection without a greeting; check that this is its client port',
   ],
-  ['a port for clients', 'Welcome\n', 'it closed the connection'],
-])('%s is told apart when it ends a connection', async (_, answer, why) => {
+  ['the client port of a node', 'Welcome\n', 'it closed the connection'],
+])('explains a connection closed by %s', async (_, answer, why) => {
   expect(await whyEnded((socket) => socket.end(answer))).toBe(why);
 });

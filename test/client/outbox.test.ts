@@ -1,10 +1,16 @@
+/*
+ * Tests the client's queue of commands through `ClientMachine`, on a fake network. Command 2 lists accounts,
+ * 3 sends a message, 4 reads the mailbox, 5 deletes the account, and 6 acknowledges pushed messages. `#N|` numbers a
+ * command.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { DrivenClient, clientOptions } from './driven-client.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { exchange, last, loggedIn } from './logged-in.ts';
 
-describe('the outbox', () => {
-  it('refuses commands above its limit, clearly, and takes them again later', () => {
+describe('client outbox', () => {
+  it('refuses commands beyond maxWaiting, and accepts new ones once it has drained', () => {
     const client = new DrivenClient(new FakeCluster(), clientOptions({ maxWaiting: 2 }));
     for (const text of ['one', 'two', 'three']) client.command(`2|${text}`);
     expect(last(client.events)).toMatchObject({ kind: 'refused', ticket: 2, reason: 'outbox-full' });
@@ -14,14 +20,14 @@ describe('the outbox', () => {
     expect(client.replies).toHaveLength(3);
   });
 
-  it('has no more in flight than allowed', () => {
+  it('has at most maxInFlight commands in flight', () => {
     const client = loggedIn({ maxInFlight: 3 });
     for (let n = 0; n < 10; n += 1) client.command(`2|${n}`);
     expect(client.wire?.toNode.match(/#/g)).toHaveLength(3);
   });
 
   it.each(['#4|2', 'hello|me|1', '6|12', '', 'two\nlines', 'a\rb', `3|zoe|${'ü'.repeat(5_000)}`])(
-    'refuses what is no command for it to carry: %j',
+    'refuses a reserved, empty, multi-line or oversized command: %j',
     (line) => {
       const client = loggedIn();
       client.command(line);
@@ -29,7 +35,7 @@ describe('the outbox', () => {
     },
   );
 
-  it('raises the floor now and then, so that the cluster can forget', () => {
+  it('periodically raises its floor, so that the cluster can drop stored replies', () => {
     const client = loggedIn({ helloAfterReplies: 5 });
     for (let n = 0; n < 20; n += 1) {
       client.command('2');
@@ -38,7 +44,7 @@ describe('the outbox', () => {
     expect(Math.max(...[...client.cluster.clients.values()].map(({ floor }) => floor))).toBeGreaterThan(15);
   });
 
-  it('tells at the end what is certainly not done and of what nobody can tell', () => {
+  it('reports sent commands as "unknown" and unsent ones as "unavailable" on close', () => {
     const client = loggedIn({ maxInFlight: 1 });
     client.command('3|zoe|sent');
     client.command('3|zoe|waiting');
@@ -50,7 +56,7 @@ describe('the outbox', () => {
     expect(client.machine.wakeAtMs()).toBeNull();
   });
 
-  it('rests after bye, and connects again at the next command', () => {
+  it('goes idle after bye, and reconnects for the next command', () => {
     const client = loggedIn();
     client.command('bye');
     exchange(client);
@@ -62,8 +68,8 @@ describe('the outbox', () => {
   });
 });
 
-describe('when the cluster has forgotten the client', () => {
-  it('tells what is uncertain, sends what was certainly not done, and goes on as a new client', () => {
+describe('client whose identity has expired', () => {
+  it('reports the commands in doubt, and sends the unsent ones under a new identity', () => {
     const client = loggedIn({ maxInFlight: 1 });
     client.command('3|zoe|uncertain');
     client.command('2|not sent');
@@ -85,7 +91,7 @@ describe('when the cluster has forgotten the client', () => {
 });
 
 describe('pushed messages', () => {
-  it('are acknowledged by the newest of them, after a short while', () => {
+  it('are acknowledged together by the newest ID after ackAfterMs', () => {
     const client = loggedIn({ ackAfterMs: 100 });
     client.cluster.give('ann123', 'one');
     client.cluster.give('ann123', 'two');
@@ -96,7 +102,7 @@ describe('pushed messages', () => {
     expect(client.wire?.toNode).toBe('#2|6|2\n');
   });
 
-  it('are acknowledged before the account is deleted or changed, because afterwards they could not be', () => {
+  it('are acknowledged before the account is deleted, while that is still possible', () => {
     const client = loggedIn();
     client.cluster.give('ann123', 'one');
     exchange(client);
@@ -112,7 +118,7 @@ describe('pushed messages', () => {
     ]);
   });
 
-  it('are shown once though they are pushed again after a reconnect', () => {
+  it('are shown only once if they are pushed again after a reconnect', () => {
     const client = loggedIn();
     client.cluster.give('ann123', 'one');
     exchange(client);
@@ -122,7 +128,7 @@ describe('pushed messages', () => {
     expect(client.shown).toEqual(['one']);
   });
 
-  it('are shown although a newer one was shown before', () => {
+  it('are shown even if a message with a higher ID came first', () => {
     const client = loggedIn();
     client.wire!.connection.output =
       '@7|mason|2026-01-01T00:00:00.000Z|new\n@5|mason|2026-01-01T00:00:00.000Z|came back\n';

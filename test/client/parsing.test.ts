@@ -4,7 +4,7 @@ import { logoutReasonText } from '../../src/client/notices.ts';
 import { LineDecoder, parseServerLine } from '../../src/client/server-line.ts';
 import { parseNodeList } from '../../src/client/nodes.ts';
 
-describe('a line of a node', () => {
+describe('parseServerLine', () => {
   it.each([
     ['#7|+|a line|with bars', { kind: 'reply-line', number: 7, text: 'a line|with bars' }],
     ['#7|ok|', { kind: 'reply-end', number: 7, code: 'ok', text: '' }],
@@ -20,35 +20,35 @@ describe('a line of a node', () => {
     ['#0|ok|zero', { kind: 'other', text: '#0|ok|zero' }],
     ['#7|OK|shouted', { kind: 'other', text: '#7|OK|shouted' }],
     ['mason: hello', { kind: 'other', text: 'mason: hello' }],
-  ])('%j', (line, parsed) => {
+  ])('parses %j', (line, parsed) => {
     expect(parseServerLine(line)).toEqual(parsed);
   });
 
-  it('never throws, whatever it is', () => {
+  it('never throws on arbitrary input', () => {
     fc.assert(fc.property(fc.string({ unit: 'binary' }), (line) => void parseServerLine(line)));
   });
 });
 
-describe('the line splitter', () => {
-  it('finds the same lines however the bytes are cut', () => {
+describe('LineDecoder', () => {
+  it('finds the same lines however the bytes are split into chunks', () => {
     const texts = fc.array(fc.string({ unit: 'grapheme' }).map((text) => text.replace(/[\r\n]/g, '')));
     fc.assert(
-      fc.property(texts, fc.infiniteStream(fc.integer({ min: 1, max: 9 })), (lines, cuts) => {
+      fc.property(texts, fc.infiniteStream(fc.integer({ min: 1, max: 9 })), (lines, chunkSizes) => {
         const bytes = new TextEncoder().encode(lines.map((line) => `${line}\n`).join(''));
         const splitter = new LineDecoder(10_000);
         const found: string[] = [];
-        for (let at = 0; at < bytes.length;) {
-          const size = cuts.next().value ?? 1;
-          const split = splitter.push(bytes.subarray(at, at + size));
+        for (let offset = 0; offset < bytes.length;) {
+          const size = chunkSizes.next().value ?? 1;
+          const split = splitter.push(bytes.subarray(offset, offset + size));
           if (split.kind === 'lines') found.push(...split.lines);
-          at += size;
+          offset += size;
         }
         expect(found).toEqual(lines);
       }),
     );
   });
 
-  it('takes a line of exactly its limit, and no longer one', () => {
+  it('accepts a line of exactly the maximum length, and rejects a longer one', () => {
     expect(new LineDecoder(3).push(new TextEncoder().encode('abc\n'))).toEqual({
       kind: 'lines',
       lines: ['abc'],
@@ -58,8 +58,8 @@ describe('the line splitter', () => {
   });
 });
 
-describe('a node list', () => {
-  it('is addresses, with commas or without', () => {
+describe('parseNodeList', () => {
+  it('accepts addresses as separate items or separated by commas', () => {
     expect(parseNodeList(['127.0.0.1:6666, chat.example:1', '[::1]:2'])).toEqual([
       { id: '127.0.0.1:6666', host: '127.0.0.1', port: 6666 },
       { id: 'chat.example:1', host: 'chat.example', port: 1 },
@@ -67,12 +67,15 @@ describe('a node list', () => {
     ]);
   });
 
-  it.each([[[]], [['x']], [['x:0']], [['x:99999']], [['a:b:1']]])('refuses %j with a sentence', (list) => {
-    expect(() => parseNodeList(list)).toThrow(/127\.0\.0\.1:6666|65535/);
-  });
+  it.each([[[]], [['x']], [['x:0']], [['x:99999']], [['a:b:1']]])(
+    'rejects %j with a helpful message',
+    (list) => {
+      expect(() => parseNodeList(list)).toThrow(/127\.0\.0\.1:6666|65535/);
+    },
+  );
 });
 
-it('a word that a node gives as the reason of a logout reaches a terminal as text', () => {
+it('logoutReasonText explains a known reason, and escapes control characters in others', () => {
   expect(logoutReasonText('password')).toContain('the password was changed');
   expect(logoutReasonText('\u001b[2J')).toBe('the cluster ended the session (\\u{1b}[2J)');
 });

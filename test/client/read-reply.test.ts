@@ -16,7 +16,7 @@ const reply = (code: string, text: string, lines: readonly string[] = []) => ({
   text,
 });
 
-describe('a reply that is no success', () => {
+describe('assertOk', () => {
   it.each<[string, ClientErrorCode]>([
     ['taken', 'TAKEN'],
     ['not-found', 'NOT_FOUND'],
@@ -26,26 +26,29 @@ describe('a reply that is no success', () => {
     ['kept', 'KEPT'],
     ['a-code-of-later', 'REFUSED'],
     ['constructor', 'REFUSED'],
-  ])('%s is an error %s, without the line, which may hold a password', (code, expected) => {
-    const error = (() => {
-      try {
-        return assertOk(reply(code, ''));
-      } catch (thrown) {
-        return thrown;
-      }
-    })();
-    expect(error).toMatchObject({ name: 'ClientError', code: expected });
-    expect(JSON.stringify(error)).not.toContain('secret');
-  });
+  ])(
+    'throws the reply code %s as %s, without the command, which may contain a password',
+    (code, expected) => {
+      const error = (() => {
+        try {
+          return assertOk(reply(code, ''));
+        } catch (thrown) {
+          return thrown;
+        }
+      })();
+      expect(error).toMatchObject({ name: 'ClientError', code: expected });
+      expect(JSON.stringify(error)).not.toContain('secret');
+    },
+  );
 });
 
-describe('the values of replies', () => {
-  it('are none of an empty list and an empty mailbox', () => {
+describe('reply helpers', () => {
+  it('parse an empty account list and an empty mailbox as empty arrays', () => {
     expect(readNames(reply('ok', 'Showing all accounts: '))).toEqual([]);
     expect(readMailbox(reply('ok', 'No new messages'))).toEqual([]);
   });
 
-  it('know an ID by its end', () => {
+  it('turn a name into an account ID by appending "123", and leave an ID unchanged', () => {
     expect(['wayne', 'wayne123', '123'].map(accountId)).toEqual(['wayne123', 'wayne123', '123123']);
   });
 });

@@ -1,3 +1,5 @@
+/* Tests the client library's methods for rooms, history and search against a real chat server. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -27,6 +29,7 @@ async function person(name: string) {
   return client;
 }
 
+/** The error code that the promise rejects with, or 'done' if it resolves. */
 const codeOf = (promise: Promise<unknown>): Promise<string> =>
   within(
     'it is answered',
@@ -38,8 +41,8 @@ const codeOf = (promise: Promise<unknown>): Promise<string> =>
 
 const textsOf = (lines: readonly { readonly text: string }[]) => lines.map(({ text }) => text);
 
-describe('rooms', () => {
-  it('are created, joined and left, and the cluster’s refusals reject', async () => {
+describe('ChatClient rooms', () => {
+  it('can be created, joined and left, and refusals reject with an error code', async () => {
     const [ann, ben] = [await person('ann'), await person('ben')];
     expect(await codeOf(ben.joinRoom('#tea'))).toBe('NOT_FOUND');
     await ann.createRoom('#tea');
@@ -56,13 +59,13 @@ describe('rooms', () => {
     await expect(ben.members('#tea')).rejects.toMatchObject({ message: 'you are not in #tea' });
   });
 
-  it('are listed as their options made them', async () => {
+  it('are listed with their settings, and invite-only rooms are hidden from non-members', async () => {
     const [cat, dan] = [await person('cat'), await person('dan')];
     await cat.createRoom('#den', { entry: 'invited' });
     await cat.createRoom('#hall', { past: 'shown' });
     await cat.command('topic|#hall|one | two');
-    const usual = { writes: 'all', topics: 'all', talk: null };
-    const hall = { name: '#hall', entry: 'open', members: 1, past: 'shown', topic: 'one | two', ...usual };
+    const defaults = { writes: 'all', topics: 'all', talk: null };
+    const hall = { name: '#hall', entry: 'open', members: 1, past: 'shown', topic: 'one | two', ...defaults };
     expect(await cat.rooms()).toEqual(
       expect.arrayContaining([
         {
@@ -74,7 +77,7 @@ describe('rooms', () => {
           past: 'hidden',
           topic: '',
           mayWrite: true,
-          ...usual,
+          ...defaults,
         },
         { ...hall, role: 'owner', rank: 'owner', mayWrite: true },
       ]),
@@ -85,24 +88,24 @@ describe('rooms', () => {
     expect(await codeOf(dan.joinRoom('#den'))).toMatch(/NOT_FOUND|DENIED/);
   });
 
-  it('tell a device what happens in them, as objects', async () => {
+  it('deliver joins, messages, edits, deletions and leaves to a device as objects', async () => {
     const [eve, fay] = [await person('eve'), await person('fay')];
     await eve.createRoom('#news');
     const lines = eve.messages();
-    const heard = async () => {
+    const nextLine = async () => {
       const { value } = await within('a line comes', lines.next());
       return [value.conversation, value.kind, value.from, value.about, value.text];
     };
     await fay.joinRoom('#news');
-    expect(await heard()).toEqual(['#news', 'joined', 'fay', 0, '']);
+    expect(await nextLine()).toEqual(['#news', 'joined', 'fay', 0, '']);
     const { id } = await fay.send('#news', 'helo');
-    expect(await heard()).toEqual(['#news', 'text', 'fay', 0, 'helo']);
+    expect(await nextLine()).toEqual(['#news', 'text', 'fay', 0, 'helo']);
     await fay.command(`edit|${id}|hello`);
-    expect(await heard()).toEqual(['#news', 'edit', 'fay', id, 'hello']);
+    expect(await nextLine()).toEqual(['#news', 'edit', 'fay', id, 'hello']);
     await fay.command(`delete|${id}`);
-    expect(await heard()).toEqual(['#news', 'deletion', 'fay', id, '']);
+    expect(await nextLine()).toEqual(['#news', 'deletion', 'fay', id, '']);
     await fay.leaveRoom('#news');
-    expect(await heard()).toEqual(['#news', 'left', 'fay', 0, '']);
+    expect(await nextLine()).toEqual(['#news', 'left', 'fay', 0, '']);
   });
 });
 
@@ -113,7 +116,7 @@ describe('a device with a state file', () => {
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  const run = (name: string) => {
+  const startDevice = (name: string) => {
     const client = createClient({
       nodes: [chat.address],
       as: 'device',
@@ -123,33 +126,34 @@ describe('a device with a state file', () => {
     return client;
   };
 
-  it('hears in its next run who joined meanwhile, also if it logs in again', async () => {
-    const [first, guest] = [run('ned'), await person('guest')];
+  it('receives a join that it missed in its next run, even after a new login', async () => {
+    const [first, guest] = [startDevice('ned'), await person('guest')];
     await first.createAccount('ned');
     await first.createRoom('#door');
     await first.close();
     await guest.joinRoom('#door');
-    const second = run('ned');
+    const second = startDevice('ned');
     await second.login('ned');
     const { value } = await within('a line comes', second.messages().next());
     expect(value).toMatchObject({ kind: 'joined', from: 'guest' });
   });
 
-  it('gets a message again that it had answered, but was not through with', async () => {
-    const [first, asker] = [run('oda'), await person('asker')];
+  it('receives a message again that it replied to but never acknowledged', async () => {
+    const [first, asker] = [startDevice('oda'), await person('asker')];
     await first.createAccount('oda');
     await asker.send('oda', 'question');
     await first.messages().next();
-    // Its own line is newer than the question, and needs no reading.
+    // The client's own line has a higher ID and needs no acknowledgement. It must not acknowledge the earlier
+    // one.
     await first.send('asker', 'answer');
     await first.close();
-    const { value } = await within('a line comes', run('oda').messages().next());
+    const { value } = await within('a line comes', startDevice('oda').messages().next());
     expect(value).toMatchObject({ from: 'asker', text: 'question' });
   });
 });
 
-describe('history', () => {
-  it('has as many lines as were asked for, next to the message that was named', async () => {
+describe('ChatClient.history', () => {
+  it('returns the requested number of lines before or after a given message', async () => {
     const gil = await person('gil');
     await gil.createRoom('#long');
     const sent = await Promise.all(Array.from({ length: 230 }, (_, n) => gil.send('#long', `line ${n}`)));
@@ -162,11 +166,11 @@ describe('history', () => {
     expect(textsOf(await gil.history('#long', { after: idOf(5), limit: 120 }))).toEqual(texts(6, 126));
     expect(textsOf(await gil.history('#long', { after: idOf(5), before: idOf(9) }))).toEqual(texts(6, 9));
     expect(await gil.history('#long', { after: idOf(229) })).toEqual([]);
-    // The first line says that the room was joined.
+    // The extra line is the creator's join event.
     expect(await gil.history('#long', { limit: 1_000 })).toHaveLength(231);
   });
 
-  it('has texts as they were written, whoever asks', async () => {
+  it('returns special characters unchanged, to devices and to other clients', async () => {
     const hal = await person('hal');
     const text = 'a | b\nC:\\new\ttab';
     await hal.createRoom('#raw');
@@ -180,7 +184,7 @@ describe('history', () => {
   });
 });
 
-it('search finds lines by their words, everywhere or in one conversation, and goes on from there', async () => {
+it('search finds words in all conversations or in one, and pages with "before"', async () => {
   const [ida, jon] = [await person('ida'), await person('jon')];
   await ida.createRoom('#food');
   for (const text of ['green tea', 'black coffee', 'Black Tea']) await ida.send('#food', text);
@@ -194,7 +198,7 @@ it('search finds lines by their words, everywhere or in one conversation, and go
   expect(await codeOf(jon.search(' '))).toBe('INVALID_COMMAND');
 });
 
-it('search returns as many lines as were asked for, though a reply has fewer', async () => {
+it('search fetches several pages if the limit exceeds one reply', async () => {
   const kim = await person('kim');
   await kim.createRoom('#many');
   await Promise.all(Array.from({ length: 130 }, (_, n) => kim.send('#many', `word ${n}`)));
@@ -204,7 +208,7 @@ it('search returns as many lines as were asked for, though a reply has fewer', a
   expect(await kim.search('word', { in: '#many', limit: 1_000 })).toHaveLength(130);
 });
 
-it('chats say what is unread, until it is marked as read', async () => {
+it('chats reports unread counts until markRead is called', async () => {
   const [lea, max] = [await person('lea'), await person('max')];
   await max.send('lea', 'one');
   const { id, time } = await max.send('lea', 'two');
@@ -216,20 +220,20 @@ it('chats say what is unread, until it is marked as read', async () => {
 
 it.each<[string, (client: ChatClient) => Promise<unknown>]>([
   ['a room without #', (client) => client.joinRoom('lobby')],
-  ['a room that would make another command', (client) => client.createRoom('#lobby|invited')],
-  ['no room', (client) => client.members(undefined as unknown as string)],
-  ['a limit of nothing', (client) => client.history('#lobby', { limit: 0 })],
-  ['a message for its ID', (client) => client.history('#lobby', { before: {} as number })],
-  ['an entry that is none', (client) => client.createRoom('#lobby', { entry: 'closed' as 'open' })],
-  ['words that are none', (client) => client.search(5 as unknown as string)],
-  ['no line', (client) => client.markRead(undefined as never)],
-])('refuses %s, and does nothing', async (_, wrong) => {
+  ['a room name that contains the field separator', (client) => client.createRoom('#lobby|invited')],
+  ['a missing room', (client) => client.members(undefined as unknown as string)],
+  ['a limit of 0', (client) => client.history('#lobby', { limit: 0 })],
+  ['an object as a message ID', (client) => client.history('#lobby', { before: {} as number })],
+  ['an unknown entry rule', (client) => client.createRoom('#lobby', { entry: 'closed' as 'open' })],
+  ['a number as the search text', (client) => client.search(5 as unknown as string)],
+  ['a missing line to mark as read', (client) => client.markRead(undefined as never)],
+])('rejects %s with BAD_ARGUMENT', async (_, invalidCall) => {
   const client = createClient({ nodes: [chat.address] });
   clients.push(client);
-  expect(await codeOf(wrong(client))).toBe('BAD_ARGUMENT');
+  expect(await codeOf(invalidCall(client))).toBe('BAD_ARGUMENT');
 });
 
-it('a cluster that knows no rooms refuses them, and its messages are lines for a device all the same', async () => {
+it('refuses rooms on a version 1 cluster, but still delivers direct messages to a device', async () => {
   const old = await serveChat(1);
   const [ann, ben] = ['ann', 'ben'].map(() => createClient({ nodes: [old.address], as: 'device' }));
   await ann!.createAccount('ann');

@@ -26,8 +26,8 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-describe('the state file', () => {
-  it('gives back what was written, for its owner only, and leaves nothing else behind', () => {
+describe('client state file', () => {
+  it('round-trips the state, has mode 0600, and leaves no temporary file', () => {
     const path = join(folder, 'state.json');
     writeStateFile(path, { ...state, login: null });
     writeStateFile(path, state);
@@ -37,25 +37,25 @@ describe('the state file', () => {
     expect(readFileSync(path, 'utf8')).toBe(formatSavedState(state));
   });
 
-  it('is none at first', () => {
+  it('reads as null if it does not exist', () => {
     expect(readStateFile(join(folder, 'none.json'))).toBeNull();
   });
 
-  it('is refused with a sentence that names it when it is something else', () => {
+  it('is rejected with its path in the error if its content is invalid', () => {
     const path = join(folder, 'state.json');
     writeFileSync(path, '{"version":2}');
     expect(() => readStateFile(path)).toThrow(path);
   });
 
-  it('says so when it cannot be written', () => {
+  it('reports the error code if it cannot be written', () => {
     expect(() => writeStateFile(join(folder, 'no', 'such', 'folder'), state)).toThrow(
       /cannot be written \(ENOENT\)/,
     );
   });
 });
 
-describe('a saved state', () => {
-  it('is not taken if its numbers contradict each other', () => {
+describe('parseSavedState', () => {
+  it('rejects inconsistent command numbers, invalid JSON and an invalid client ID', () => {
     const twice = { ...state, unanswered: [state.unanswered[0], state.unanswered[0]] };
     expect(parseSavedState(JSON.stringify(twice))).toBeUndefined();
     expect(parseSavedState(JSON.stringify({ ...state, nextNumber: 4 }))).toBeUndefined();

@@ -1,15 +1,21 @@
+/*
+ * `ShownMessages` tracks the IDs of pushed messages, to suppress duplicates and to decide what to
+ * acknowledge. w1 and w2 are accounts. The argument after a message ID is the time in milliseconds. Passing a
+ * callback to the constructor means that a message is acknowledged only after `markRead`.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { ShownMessages } from '../../src/client/shown-messages.ts';
 
-/** Logged in as w2, and on the way to be logged in as w1. */
-function between(): ShownMessages {
+/** A tracker that is logged in as w2, with a login as w1 in flight. */
+function switchingAccounts(): ShownMessages {
   const shown = new ShownMessages([], 'w2');
   shown.loginBecomesUncertain();
   return shown;
 }
 
-describe('what a client has shown', () => {
-  it('is acknowledged for the login that it came for', () => {
+describe('ShownMessages during a login', () => {
+  it('acknowledges messages that arrived during the first login', () => {
     const shown = new ShownMessages([], null);
     shown.loginBecomesUncertain();
     shown.recordPush(2, 0);
@@ -18,8 +24,8 @@ describe('what a client has shown', () => {
     expect(shown.acknowledgement()).toEqual({ id: 5, covers: [2, 5] });
   });
 
-  it('is not acknowledged for the next login if the one before ended while that was asked for', () => {
-    const shown = between();
+  it("does not acknowledge the old account's messages under the new login", () => {
+    const shown = switchingAccounts();
     shown.recordPush(4, 0);
     shown.recordPush(6, 0);
     shown.loggedOut();
@@ -32,16 +38,16 @@ describe('what a client has shown', () => {
     expect(shown.recordPush(4, 0), 'it comes again at the next login of w2').toBe('shown-before');
   });
 
-  it('is acknowledged in no login if nobody can tell for which it came', () => {
-    const shown = between();
+  it('acknowledges nothing if it is unclear which account a message was for', () => {
+    const shown = switchingAccounts();
     shown.recordPush(4, 0);
     expect(shown.loginSettled({ kind: 'changed', login: 'w1' }, 0)).toBe('unclear');
     expect(shown.acknowledgement()).toBeNull();
   });
 });
 
-describe('what a device has shown', () => {
-  it('is in order: a line that was left out, and comes with others after a reconnect, is passed over', () => {
+describe('ShownMessages on a device', () => {
+  it('skips lines up to the newest shown ID after a reconnect, even ones never shown', () => {
     const shown = new ShownMessages([], 'w1');
     const push = (ids: readonly number[]) => ids.filter((id) => shown.recordDevicePush(id, 0) === 'new');
     expect(push([3, 9, 10])).toEqual([3, 9, 10]);
@@ -50,7 +56,7 @@ describe('what a device has shown', () => {
     expect(shown.acknowledgement()?.id).toBe(11);
   });
 
-  it('and not read comes again after another login as the same account', () => {
+  it('shows an unread line again after a new login to the same account', () => {
     const shown = new ShownMessages([], 'w1', () => undefined);
     for (const id of [3, 4, 5]) shown.recordDevicePush(id, 0);
     shown.markRead(3, 0);
@@ -61,13 +67,13 @@ describe('what a device has shown', () => {
     expect(shown.acknowledgement()?.id, 'the one that is not read is not acknowledged').toBe(3);
   });
 
-  it('and not read comes again to the next run, though later lines were read', () => {
+  it('shows an unread line again after a restart, although a later line was read', () => {
     const shown = new ShownMessages([5], 'w1', () => undefined);
     expect([4, 5, 6].filter((id) => shown.recordDevicePush(id, 0) === 'new')).toEqual([4, 6]);
     expect(shown.acknowledgement()).toBeNull();
   });
 
-  it('says nothing about the lines of another account', () => {
+  it('forgets the shown lines when the account changes', () => {
     const shown = new ShownMessages([], 'w1');
     shown.recordDevicePush(9, 0);
     shown.loginBecomesUncertain();
@@ -76,17 +82,17 @@ describe('what a device has shown', () => {
   });
 });
 
-describe('what was shown to somebody who says what he has read', () => {
+describe('ShownMessages with explicit read marks', () => {
   const withdrawn: number[] = [];
-  const shownTo = (ids: readonly number[]): ShownMessages => {
+  const afterPushing = (ids: readonly number[]): ShownMessages => {
     withdrawn.length = 0;
     const shown = new ShownMessages([], 'w1', (gone) => withdrawn.push(...gone));
     for (const id of ids) shown.recordPush(id, 0);
     return shown;
   };
 
-  it('is acknowledged up to the first that is unread, and remembered wherever it was read', () => {
-    const shown = shownTo([1, 2, 3]);
+  it('acknowledges up to the first unread message, and remembers all read ones', () => {
+    const shown = afterPushing([1, 2, 3]);
     expect([shown.acknowledgement(), shown.waitingSinceMs, shown.remembered]).toEqual([null, null, []]);
     shown.markRead(1, 5);
     shown.markRead(3, 6);
@@ -95,16 +101,16 @@ describe('what was shown to somebody who says what he has read', () => {
     expect(shown.remembered).toEqual([1, 3]);
   });
 
-  it('is not acknowledged by a newer one that was pushed before it', () => {
-    const shown = shownTo([5, 2]);
+  it('does not acknowledge a higher ID while a lower one pushed after it is unread', () => {
+    const shown = afterPushing([5, 2]);
     shown.markRead(5, 0);
     expect(shown.acknowledgement()).toBeNull();
     shown.markRead(2, 0);
     expect(shown.acknowledgement()).toEqual({ id: 2, covers: [2] });
   });
 
-  it('comes again as new after the login has ended, unless it was read', () => {
-    const shown = shownTo([1, 2]);
+  it('withdraws unread messages at logout, and treats them as new when pushed again', () => {
+    const shown = afterPushing([1, 2]);
     shown.markRead(1, 0);
     shown.loggedOut();
     expect(withdrawn).toEqual([2]);

@@ -10,11 +10,11 @@ const ANSWERS: Readonly<Record<string, Partial<ClientReply>>> = {
   rooms: { lines: ['#den|entry=open;members=2;role=owner;shows=joining|', '#hall|entry=open|'] },
 };
 
-const ask = (line: string): Promise<ClientReply> =>
+const sendCommand = (line: string): Promise<ClientReply> =>
   Promise.resolve({ ticket: 1, number: 1, line, code: 'ok', lines: [], text: 'none: ', ...ANSWERS[line] });
 
 it.each<[string, string | null, readonly string[]]>([
-  // Who is called in a room is mostly in it.
+  // In a room, a mention completes to matching members if there are any.
   ['hello @an', '#den', ['@Ann', '@andy']],
   ['hello @ant', '#den', ['@anton']],
   ['@al', '#den', ['@all']],
@@ -24,6 +24,6 @@ it.each<[string, string | null, readonly string[]]>([
   ['/join #d', null, ['#den']],
   ['/rea', null, ['/react', '/reactions', '/read']],
   ['what is 1+', '#den', []],
-])('%j, typed in %s, goes on as %j', async (line, partner, found) => {
-  expect(await completions(line, partner, ask)).toEqual(found);
+])('completes %j, typed in %s, to %j', async (line, conversation, expected) => {
+  expect(await completions(line, conversation, sendCommand)).toEqual(expected);
 });

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { DisplayNames } from '../../../src/client/terminal/display-names.ts';
 
-it('lines wait at most a second for a cluster that does not respond, and keep their order', () => {
+it('delays lines at most a second for display names that never arrive, and keeps their order', () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const names = new DisplayNames(() => new Promise(() => undefined));

@@ -4,10 +4,13 @@ import type { Paint } from '../../../src/client/terminal/styled-text.ts';
 import { interactiveChat } from '../../../src/client/terminal/terminal-chat.ts';
 import { until } from '../../support/until.ts';
 
-/** Shows styles as tags. */
+/** Renders styles as tags, such as `<bold>text</>`. */
 export const tagged: Paint = (style, text) => `<${style}>${text}</>`;
 
-/** `conclave chat` with a keyboard and a screen in memory. */
+/**
+ * Runs `conclave chat` on an in-memory terminal. `type` enters a line and waits for the expected output,
+ * `shows` only waits, and `texts` returns the numbered test messages (`<0>`, `<1>`, …) on the screen.
+ */
 export function fakeTerminal(options: Parameters<typeof interactiveChat>[0], paint?: Paint) {
   const input = Object.assign(new PassThrough(), { setRawMode: () => undefined });
   let screen = '';

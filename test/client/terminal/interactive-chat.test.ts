@@ -1,3 +1,8 @@
+/*
+ * Drives `conclave chat` on a fake terminal against a real chat server. `type(line, expected)` enters a line
+ * and waits until the screen shows `expected`.
+ */
+
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createClient, type DeviceClient } from '../../../src/client/index.ts';
 import type { Paint } from '../../../src/client/terminal/styled-text.ts';
@@ -31,7 +36,7 @@ async function signedUp(name: string, paint?: Paint) {
   return terminal;
 }
 
-it('asks for a name, creates the account, and logs in to it the next time', async () => {
+it('prompts for a name, creates the account, and logs in to it the next time', async () => {
   const first = open();
   await first.shows('Your name: ');
   await first.type('Zoë Weiß', 'Try Zoe.Weiss.');
@@ -47,7 +52,7 @@ it('asks for a name, creates the account, and logs in to it the next time', asyn
   expect(first.screen() + second.screen()).not.toContain('sesame');
 });
 
-it('creates no account for a mistyped name if the question is canceled', async () => {
+it('creates no account for a mistyped name if the password prompt is canceled', async () => {
   const terminal = open();
   await terminal.type('anm', 'anm is a new account');
   await terminal.type('\u0003', 'back): \n');
@@ -56,14 +61,14 @@ it('creates no account for a mistyped name if the question is canceled', async (
   expect(await ann.people('anm')).toEqual([]);
 });
 
-it('shows display names, dim times and markup, live and in results, and follows a new name', async () => {
+it('renders display names, times and markup, and picks up a changed display name', async () => {
   const bob = await signedUp('bob', tagged);
   await bob.type('/join #den', 'bob → #den');
   await ann.send('#den', 'a **new** line');
   await bob.shows('</> ann (Anna Müller): a <bold>new</> line');
   expect(bob.screen()).toMatch(/<dim>[\w ]*\d\d:\d\d<\/> ann \(Anna Müller\): a <bold>new/);
   await ann.setName('Anna Schmidt');
-  // The notice of the change comes before this reply.
+  // This round trip ensures that the notice of the name change has arrived.
   await bob.type('/people schmidt', 'Anna Schmidt');
   await ann.send('#den', 'hello @bob');
   await bob.shows('<bold><yellow>ann (Anna Schmidt)</></>: hello <bold>@bob</>');
@@ -71,14 +76,14 @@ it('shows display names, dim times and markup, live and in results, and follows 
   await bob.quit();
 });
 
-it('leaves markup as it was typed where colours are off', async () => {
+it('leaves markup as typed if colours are off', async () => {
   const cleo = await signedUp('cleo');
   await ann.send('cleo', '~~not~~ today');
   await cleo.shows('to you: ~~not~~ today');
   await cleo.quit();
 });
 
-it('confirms no message, and says once that the recipient is offline', async () => {
+it('prints no confirmation for sent messages, and reports an offline recipient once', async () => {
   await (await signedUp('eve')).quit();
   await until('eve is offline', async () => !(await ann.profile('eve')).isOnline);
   const dan = await signedUp('dan');

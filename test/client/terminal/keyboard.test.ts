@@ -3,7 +3,10 @@ import type { ReadStream, WriteStream } from 'node:tty';
 import { expect, it } from 'vitest';
 import { Keyboard } from '../../../src/client/terminal/keyboard.ts';
 
-/** A terminal that sends bytes as a test says, and gathers what was entered. */
+/**
+ * A `Keyboard` on a fake terminal. `send` writes text in chunks of the given size, and `entered` collects the
+ * input.
+ */
 function terminal() {
   const entered: string[] = [];
   const input = Object.assign(new PassThrough(), { setRawMode: () => undefined });
@@ -25,7 +28,7 @@ function terminal() {
 const LONG = '今日はとても良い天気です。👩‍🚀 Grüße! '.repeat(140);
 
 it.each([1, 7, 1_022, 4_096])(
-  'takes a long text that comes in pieces of %d bytes as it is',
+  'reads a long pasted text intact if it arrives in chunks of %d bytes',
   async (bytes) => {
     const { entered, keyboard, send } = terminal();
     for (const text of [LONG, `${LONG}\n${LONG}`]) await send(`\u001b[200~${text}\u001b[201~\r`, bytes);
@@ -34,7 +37,7 @@ it.each([1, 7, 1_022, 4_096])(
   },
 );
 
-it('takes a password in the same way', async () => {
+it('reads a non-ASCII password that arrives one byte at a time', async () => {
   const { keyboard, send } = terminal();
   const answer = keyboard.askHidden('Password: ');
   await send('grüße今日\r', 1);

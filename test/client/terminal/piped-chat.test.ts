@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { findFreePorts } from '../../../src/cli/node/preflight.ts';
 import { pipedChat } from '../../../src/client/terminal/terminal-chat.ts';
 
-it('a script ends when no node can serve, and is told where nobody listens, what was not done and what was not sent', async () => {
+it('gives up if no node is available, and reports the address and the unsent commands', async () => {
   const [port = 0] = await findFreePorts(1);
   const output = new PassThrough();
   const errors = new PassThrough();

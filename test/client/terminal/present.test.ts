@@ -10,14 +10,14 @@ import {
 } from '../../../src/client/terminal/present.ts';
 import { StatusReporter } from '../../../src/client/terminal/terminal-chat.ts';
 
-const reply = (part: Partial<ClientReply>): ClientReply => ({
+const reply = (overrides: Partial<ClientReply>): ClientReply => ({
   ticket: 1,
   number: 1,
   line: '2',
   code: 'ok',
   lines: [],
   text: '',
-  ...part,
+  ...overrides,
 });
 
 const sent = (state: string): ClientReply =>
@@ -29,8 +29,8 @@ const sent = (state: string): ClientReply =>
 
 const message = { id: 1, from: 'mason', time: '2026-01-01T12:05:00.000Z', text: 'hi' };
 
-describe('what is printed', () => {
-  it('is the reply in the words of the original protocol, without what is for programs', () => {
+describe('formatting of replies and messages', () => {
+  it("prints a reply's text without its machine-readable fields", () => {
     expect(presentReply(sent('pushed'))).toBe('Sender mason sends a new message hi to wayne');
     const mail = reply({
       line: '4|wayne123',
@@ -40,20 +40,20 @@ describe('what is printed', () => {
     expect(presentReply(mail)).toBe('undelivered message for user ID wayne123: \nann sends: hi');
   });
 
-  it('says in few words what became of a text, and a refusal in full', () => {
+  it('summarizes a delivery, and prints a refusal in full', () => {
     expect(presentDelivery(sent('pushed'), 'wayne')).toBe('sent to wayne');
     expect(presentDelivery(sent('kept'), 'wayne')).toBe('wayne is offline: saved in their mailbox');
     const refused = reply({ line: '3|nobody|hi', code: 'not-found', text: "Receiver: nobody doesn't exist" });
     expect(presentDelivery(refused, 'nobody')).toBe("Receiver: nobody doesn't exist");
   });
 
-  it('never lets a text of somebody else act on the terminal', () => {
+  it('escapes terminal control characters in received text', () => {
     const shown = presentMessage({ ...message, text: 'a\u001b[2Jb\u202ec' });
     expect(shown).toBe('mason: a\\u{1b}[2Jb\\u{202e}c');
     expect(presentReply(reply({ text: '\u001b]0;title\u0007' }))).not.toContain('\u001b');
   });
 
-  it('shows the time of a message, with its day if that is not today, and none that makes no sense', () => {
+  it('shows the time, adds the date if it is not today, and omits an invalid time', () => {
     const at = (hour: number, day = 2, year = 2026) => new Date(year, 0, day, hour, 5);
     const sentAt = (when: Date) => ({ ...message, time: when.toISOString() });
     expect(presentTime(sentAt(at(9)), at(23))).toBe('09:05');
@@ -62,7 +62,7 @@ describe('what is printed', () => {
     expect(presentTime({ ...message, time: 'yesterday' })).toBe('');
   });
 
-  it('counts a refusal as an answer, and what nobody can tell as none', () => {
+  it('counts a refusal as answered, but not an unknown or postponed outcome', () => {
     expect(['ok', 'taken', 'denied', 'invalid', 'full'].every((code) => isAnswered(reply({ code })))).toBe(
       true,
     );
@@ -72,64 +72,69 @@ describe('what is printed', () => {
   });
 });
 
-describe('the state of the connection', () => {
+describe('StatusReporter', () => {
   const node = (id: string): ClientNode => ({ id, host: 'h', port: 1 });
   const connected = (id: string): ClientStatus => ({ kind: 'connected', node: node(id), resent: 0 });
   const lost = (id: string): ClientStatus => ({ kind: 'lost', node: node(id), why: 'it broke' });
   const waiting: ClientStatus = { kind: 'waiting', delayMs: 5, why: 'connection refused' };
-  const told = (...statuses: readonly ClientStatus[]): readonly string[] => {
-    const teller = new StatusReporter();
-    return statuses.map((status) => teller.report(status)).filter((line) => line !== null);
+  const reportsFor = (...statuses: readonly ClientStatus[]): readonly string[] => {
+    const reporter = new StatusReporter();
+    return statuses.map((status) => reporter.report(status)).filter((line) => line !== null);
   };
 
-  it('is one line for a change of node', () => {
+  it('reports a failover in one line', () => {
     const connecting: ClientStatus = { kind: 'connecting', node: node('n2') };
-    expect(told(connected('n1'), lost('n1'), connecting, connected('n2'))).toEqual([
+    expect(reportsFor(connected('n1'), lost('n1'), connecting, connected('n2'))).toEqual([
       'connected to n1',
       'n1 is gone; connected to n2, nothing was lost',
     ]);
   });
 
-  it('does not call a node gone that still answers', () => {
+  it('reports a node that still responds as cut off, not as gone', () => {
     const cutOff: ClientStatus = { kind: 'lost', node: node('n1'), why: 'no leader', isUp: true };
-    expect(told(connected('n1'), cutOff, connected('n2')).slice(1)).toEqual([
+    expect(reportsFor(connected('n1'), cutOff, connected('n2')).slice(1)).toEqual([
       'n1 is cut off from the others; connected to n2, nothing was lost',
     ]);
   });
 
-  it('says once that nobody can be reached, and when somebody is', () => {
-    expect(told(connected('n1'), lost('n1'), waiting, waiting, waiting, connected('n1')).slice(1)).toEqual([
+  it('reports an outage once, and then the recovery', () => {
+    expect(
+      reportsFor(connected('n1'), lost('n1'), waiting, waiting, waiting, connected('n1')).slice(1),
+    ).toEqual([
       'no node is available (connection refused); retrying, and your messages will be sent later',
       'n1 is back, nothing was lost',
     ]);
   });
 
-  it('says of a command that has to wait what the cluster says of it', () => {
+  it("includes the cluster's reason when a command has to wait", () => {
     const text = 'The service is unavailable, nothing was done: the disks of most nodes are full';
-    expect(told({ kind: 'held', code: 'unavailable', text })).toEqual([
+    expect(reportsFor({ kind: 'held', code: 'unavailable', text })).toEqual([
       `your command is waiting, and will be retried: ${text}`,
     ]);
   });
 
-  it('tells whoever wonders that another node is being looked for, unless it was told already', () => {
-    const teller = new StatusReporter();
-    teller.report(connected('n1'));
-    expect(teller.stillLooking()).toBeNull();
-    teller.report(lost('n1'));
-    expect(teller.stillLooking()).toBe('n1 is gone; looking for another node');
-    teller.report(waiting);
-    expect(teller.stillLooking()).toBeNull();
+  it('reports the search for another node on request, unless it has reported an outage', () => {
+    const reporter = new StatusReporter();
+    reporter.report(connected('n1'));
+    expect(reporter.stillLooking()).toBeNull();
+    reporter.report(lost('n1'));
+    expect(reporter.stillLooking()).toBe('n1 is gone; looking for another node');
+    reporter.report(waiting);
+    expect(reporter.stillLooking()).toBeNull();
   });
 
-  it('is silent about a new connection to the same node that nobody needs to know of', () => {
-    expect(told(connected('n1'), connected('n1'))).toEqual(['connected to n1']);
+  it('does not report a routine reconnect to the same node', () => {
+    expect(reportsFor(connected('n1'), connected('n1'))).toEqual(['connected to n1']);
   });
 });
 
 const ESCAPE = '\u001b';
 const PIECES = new RegExp(`${ESCAPE}\\[(\\d*)([A-Z])|[^${ESCAPE}]`, 'gs');
 
-/** Enough of a terminal to see where things land: rows of text and a cursor. */
+/**
+ * A minimal terminal emulator. Applies `written` to the rows, and returns them followed by the cursor's row.
+ * It understands two escape sequences: cursor up (A) and erase below (J).
+ */
 function screenAfter(rows: readonly string[], cursorRow: number, written: string): readonly string[] {
   const screen = [...rows];
   let row = cursorRow;
@@ -142,22 +147,22 @@ function screenAfter(rows: readonly string[], cursorRow: number, written: string
   return [...screen, `cursor at ${row}`];
 }
 
-describe('a text that comes while a line is being typed', () => {
-  it('takes the place of the line, which readline draws anew below it', () => {
+describe('insertAbove (output while the user is typing)', () => {
+  it('overwrites the input line, so that readline can redraw it below', () => {
     const screen = screenAfter(['earlier', '> half a li'], 1, insertAbove('mason: hi', 0));
     expect(screen).toEqual(['earlier', 'mason: hi', 'cursor at 2']);
   });
 
-  it('clears all rows of a long line, and leaves the cursor as far below as it was', () => {
+  it("clears all rows of a wrapped input line, and keeps the cursor's row offset", () => {
     const screen = screenAfter(['earlier', '> a long line', 'that goes on'], 2, insertAbove('mason: hi', 1));
     expect(screen).toEqual(['earlier', 'mason: hi', 'cursor at 3']);
   });
 });
 
-describe('a hidden password', () => {
+describe('hidden password input', () => {
   const type = (...keys: readonly string[]) => keys.reduce(typeHidden, emptyHiddenInput);
 
-  it('is what was typed until Enter, corrections included', () => {
+  it('collects keys until Enter, applying Backspace and Ctrl-U and ignoring arrow keys', () => {
     expect(type('a', 'bc', '\u007f', 'ü', '\u001b[A', '\r')).toEqual({ kind: 'done', typed: 'abü' });
     expect(type('wrong', '\u0015', 'right\rmore')).toEqual({ kind: 'done', typed: 'right' });
   });

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { resolveTypedPaths } from '../../../src/client/terminal/file-to-send.ts';
 import { readTypedLine } from '../../../src/client/terminal/typed-line.ts';
 
-const situation = { who: 'person', partner: '#lobby', login: 'ann123' } as const;
+const context = { who: 'person', partner: '#lobby', login: 'ann123' } as const;
 
 const NAMES = [
   'notes.txt',
@@ -20,7 +20,7 @@ const NAMES = [
   '写真 `1`.jpg',
 ];
 
-/** What is written for a file that is dropped. */
+/** How each terminal quotes the path of a file that is dropped on it. */
 const TERMINALS: Readonly<Record<string, (path: string) => string>> = {
   'a person, and macOS Terminal while it pastes': (path) => path,
   'macOS Terminal, iTerm and Ghostty': (path) => path.replaceAll(/[^\p{L}\p{N}/._-]/gu, String.raw`\$&`),
@@ -32,7 +32,7 @@ const TERMINALS: Readonly<Record<string, (path: string) => string>> = {
   'file managers, from the clipboard': (path) => pathToFileURL(path).href,
 };
 
-describe('/send finds the file that is meant', () => {
+describe('paths after /send', () => {
   let folder: string;
   beforeAll(() => {
     folder = join(mkdtempSync(join(tmpdir(), 'conclave-send-')), "ann's files");
@@ -41,28 +41,28 @@ describe('/send finds the file that is meant', () => {
   });
   afterAll(() => rmSync(join(folder, '..'), { recursive: true }));
 
-  it.each(Object.keys(TERMINALS))('as written by %s', async (terminal) => {
+  it.each(Object.keys(TERMINALS))('are resolved as written by %s', async (terminal) => {
     for (const name of NAMES) {
       const path = join(folder, name);
-      const typed = readTypedLine(`/send ${TERMINALS[terminal]?.(path)} `, situation);
+      const typed = readTypedLine(`/send ${TERMINALS[terminal]?.(path)} `, context);
       expect(typed).toMatchObject({ kind: 'file' });
       expect(await resolveTypedPaths('typed' in typed ? typed.typed : '')).toEqual([path]);
     }
   });
 
-  it('or several', async () => {
+  it('can name several files', async () => {
     const paths = NAMES.slice(0, 3).map((name) => join(folder, name));
     const typed = paths.map((path) => `'${path.replaceAll("'", String.raw`'\''`)}'`).join(' ');
     expect(await resolveTypedPaths(typed)).toEqual(paths);
   });
 
-  it('however its accents are written', async () => {
+  it('match a file name in another Unicode normalization form', async () => {
     expect(await resolveTypedPaths(join(folder, 'März (2).pdf'.normalize('NFD')))).toEqual([
       join(folder, 'März (2).pdf'),
     ]);
   });
 
-  it('and names the likeliest one if there is none', async () => {
+  it('resolve to the likeliest reading if no such file exists', async () => {
     expect(await resolveTypedPaths(String.raw`/none/My\ photo\ \(2\).jpg`)).toEqual([
       '/none/My photo (2).jpg',
     ]);
@@ -70,7 +70,7 @@ describe('/send finds the file that is meant', () => {
   });
 });
 
-it('without a file, or somebody to send it to, /send says what is missing', () => {
-  expect(readTypedLine('/send', situation)).toMatchObject({ kind: 'explain' });
-  expect(readTypedLine('/send a.txt', { ...situation, partner: null })).toMatchObject({ kind: 'explain' });
+it('/send prints an explanation if the file or the recipient is missing', () => {
+  expect(readTypedLine('/send', context)).toMatchObject({ kind: 'explain' });
+  expect(readTypedLine('/send a.txt', { ...context, partner: null })).toMatchObject({ kind: 'explain' });
 });

@@ -17,7 +17,7 @@ it.each([
   ['> one\n> two\nyes', '\n<dim>│ </>one\n<dim>│ </>two\nyes'],
   ['run\n```\na\n  b\n```\nthen', 'run\n<cyan>a</>\n<cyan>  b</>\nthen'],
   [`*new* ${FILE}?bytes=5`, `<italic>new</> _draft_ (5 bytes) ${FILE}`],
-])('%j is rendered as %j', (text, shown) => {
+])('renders %j as %j', (text, shown) => {
   expect(styledText(text, tagged)).toBe(shown);
 });
 
@@ -30,7 +30,7 @@ it.each([
   '- X\n- b',
   '[X](https://example.com/X)',
   `X ${FILE}?bytes=5`,
-])('control characters in %j are written out', (form) => {
+])('escapes control characters at the X in %j', (form) => {
   const text = form.replaceAll('X', '\u001b[2J\u009b\r\u202eabc\u0007');
   expect(styledText(text, tagged).replaceAll('\n', '')).not.toMatch(/[\p{Cc}\p{Bidi_Control}]/u);
 });

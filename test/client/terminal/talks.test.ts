@@ -1,3 +1,8 @@
+/*
+ * `Conversations` is the terminal client's record of the open conversation (`partner`), the unread ones, and
+ * the messages on the screen.
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { ConversationLine } from '../../../src/client/server-line.ts';
 import { presentWhen } from '../../../src/client/terminal/present.ts';
@@ -14,34 +19,35 @@ const line = (id: number, conversation: string, from = 'bert'): ConversationLine
   text: 'hi',
 });
 
-describe('the prompt', () => {
-  it('says who one is, whom one talks to, and where something was not read', () => {
-    const talks = new Conversations();
-    expect(talks.prompt(null, 80)).toBe('> ');
-    expect(talks.prompt('anna', 80)).toBe('anna> ');
-    talks.partner = '#lobby';
-    expect(talks.recordIncoming(line(1, '#Lobby'), 'anna')).toBe('here');
-    for (const id of [2, 3]) talks.recordIncoming(line(id, 'bert'), 'anna');
-    talks.recordIncoming(line(4, '#tea'), 'anna');
-    talks.recordIncoming(line(5, 'bert', 'anna'), 'anna');
-    expect(talks.prompt('anna', 80)).toBe('anna → #lobby (unread: bert, #tea)> ');
-    expect(talks.prompt('anna', 40)).toBe('anna → #lobby (2)> ');
-    talks.clearUnread('Bert');
-    talks.clearUnread('#tea');
-    expect(talks.prompt('anna', 80)).toBe('anna → #lobby> ');
+describe('Conversations.prompt', () => {
+  it('shows the user, the open conversation and the conversations with unread messages', () => {
+    const conversations = new Conversations();
+    expect(conversations.prompt(null, 80)).toBe('> ');
+    expect(conversations.prompt('anna', 80)).toBe('anna> ');
+    conversations.partner = '#lobby';
+    expect(conversations.recordIncoming(line(1, '#Lobby'), 'anna')).toBe('here');
+    for (const id of [2, 3]) conversations.recordIncoming(line(id, 'bert'), 'anna');
+    conversations.recordIncoming(line(4, '#tea'), 'anna');
+    conversations.recordIncoming(line(5, 'bert', 'anna'), 'anna');
+    expect(conversations.prompt('anna', 80)).toBe('anna → #lobby (unread: bert, #tea)> ');
+    expect(conversations.prompt('anna', 40)).toBe('anna → #lobby (2)> ');
+    conversations.clearUnread('Bert');
+    conversations.clearUnread('#tea');
+    expect(conversations.prompt('anna', 80)).toBe('anna → #lobby> ');
   });
 });
 
-describe('a message that was shown', () => {
-  const talks = new Conversations();
-  talks.partner = '#tea';
+describe('Conversations with shown messages', () => {
+  const conversations = new Conversations();
+  conversations.partner = '#tea';
   for (const it of [line(1, '#tea', 'ann'), line(2, '#tea'), line(3, '#tea', 'me'), line(4, '#den')])
-    talks.recordShown(it);
-  talks.recordShown({ ...line(5, '#tea', 'eve'), kind: 'joined' });
+    conversations.recordShown(it);
+  conversations.recordShown({ ...line(5, '#tea', 'eve'), kind: 'joined' });
 
-  it('is found by its number, its author or its time, or as the last one there', () => {
+  it('finds a message by ID, author or time, or the last one in the open conversation', () => {
     const time = presentWhen(line(1, '#tea').time);
-    const find = (word: string | null, by: 'anybody' | 'others' = 'others') => talks.find(word, by, 'Me');
+    const find = (word: string | null, by: 'anybody' | 'others' = 'others') =>
+      conversations.find(word, by, 'Me');
     expect([find(null), find(null, 'anybody'), find('Ann'), find('@bert:'), find('me'), find('4')]).toEqual([
       2, 3, 1, 2, 3, 4,
     ]);
@@ -49,36 +55,39 @@ describe('a message that was shown', () => {
     expect([find('eve'), find('7'), find('')]).toEqual([undefined, undefined, undefined]);
   });
 
-  it('stands out if it calls or answers the person', () => {
-    const said = (part: Partial<ConversationLine>) =>
-      talks.addressesUser({ ...line(9, '#tea'), ...part }, 'me');
-    expect([said({ text: 'hi @Me' }), said({ text: '@all: tea' }), said({ about: 3 })]).toEqual([
-      true,
-      true,
-      true,
-    ]);
-    expect([said({}), said({ about: 1 }), said({ text: '@me', from: 'me' }), said({ text: '@meg' })]).toEqual(
-      [false, false, false, false],
-    );
+  it("detects mentions of the user and replies to the user's messages", () => {
+    const addressesUser = (overrides: Partial<ConversationLine>) =>
+      conversations.addressesUser({ ...line(9, '#tea'), ...overrides }, 'me');
+    expect([
+      addressesUser({ text: 'hi @Me' }),
+      addressesUser({ text: '@all: tea' }),
+      addressesUser({ about: 3 }),
+    ]).toEqual([true, true, true]);
+    expect([
+      addressesUser({}),
+      addressesUser({ about: 1 }),
+      addressesUser({ text: '@me', from: 'me' }),
+      addressesUser({ text: '@meg' }),
+    ]).toEqual([false, false, false, false]);
   });
 
-  it('tells of each reaction once, and not of one’s own', () => {
+  it("reports each new reaction once, except the user's own", () => {
     const thumbs = (...by: readonly string[]) => [{ emoji: '👍', count: by.length, by }];
-    expect(talks.updateReactions(1, thumbs('me', 'ann'), 'me')).toEqual(['ann 👍']);
-    expect(talks.updateReactions(1, thumbs('me', 'ann', 'bert'), 'me')).toEqual(['bert 👍']);
-    expect(talks.updateReactions(1, thumbs('ann', 'bert'), 'me')).toEqual([]);
+    expect(conversations.updateReactions(1, thumbs('me', 'ann'), 'me')).toEqual(['ann 👍']);
+    expect(conversations.updateReactions(1, thumbs('me', 'ann', 'bert'), 'me')).toEqual(['bert 👍']);
+    expect(conversations.updateReactions(1, thumbs('ann', 'bert'), 'me')).toEqual([]);
   });
 });
 
-it('a muted conversation is not unread', () => {
-  const talks = new Conversations();
-  talks.setMuted(['#Noise']);
-  talks.recordIncoming(line(1, '#noise'), 'anna');
-  expect(talks.prompt('anna', 80)).toBe('anna> ');
+it('does not list a muted conversation as unread', () => {
+  const conversations = new Conversations();
+  conversations.setMuted(['#Noise']);
+  conversations.recordIncoming(line(1, '#noise'), 'anna');
+  expect(conversations.prompt('anna', 80)).toBe('anna> ');
 });
 
-describe('keys', () => {
-  it('are told from what was pasted, however the terminal cuts them', () => {
+describe('PasteSplitter', () => {
+  it('separates keys from pasted text however the input is split into chunks', () => {
     const typed = 'a\u001b[200~one\r\ntwo\t\u001b[201~b\u001b[A';
     for (let size = 1; size <= typed.length; size++) {
       const keys = new PasteSplitter();
@@ -91,11 +100,12 @@ describe('keys', () => {
   });
 });
 
-it('what an operator removed cannot be quoted or answered any more', () => {
-  const talks = new Conversations();
-  talks.partner = '#tea';
-  for (const it of [line(1, '#tea', 'eve'), line(2, '#tea'), line(3, '#den', 'eve')]) talks.recordShown(it);
+it('forgets the text of messages that an operator purged from a room', () => {
+  const conversations = new Conversations();
+  conversations.partner = '#tea';
+  for (const it of [line(1, '#tea', 'eve'), line(2, '#tea'), line(3, '#den', 'eve')])
+    conversations.recordShown(it);
   const text = 'removed what eve wrote from 1 to 3';
-  talks.recordShown({ ...line(4, '#tea', 'an operator'), kind: 'clearing', text });
-  expect([1, 2, 3].map((id) => talks.textOf(id))).toEqual([undefined, 'hi', 'hi']);
+  conversations.recordShown({ ...line(4, '#tea', 'an operator'), kind: 'clearing', text });
+  expect([1, 2, 3].map((id) => conversations.textOf(id))).toEqual([undefined, 'hi', 'hi']);
 });

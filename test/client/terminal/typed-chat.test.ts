@@ -1,23 +1,32 @@
+/*
+ * `TypedChat` turns the lines that a user types into protocol commands, and prints the results. In `sent`,
+ * command 0 logs in, 1 creates an account, 2 lists accounts, 3 sends a message and 5 deletes an account. In
+ * `shown`, hints are in parentheses and errors start with "!".
+ */
+
 import { describe, expect, it } from 'vitest';
 import { ClientError } from '../../../src/client/requests.ts';
 import type { ClientReply } from '../../../src/client/client-types.ts';
 import { TypedChat, type LineOutcome } from '../../../src/client/terminal/typed-chat.ts';
 import type { ChatOutput } from '../../../src/client/terminal/chat-output.ts';
 
-interface Talk {
+interface ChatFixture {
   readonly conversation: TypedChat;
   readonly sent: string[];
   readonly shown: string[];
 }
 
-/** A conversation with a client that answers from a table, and a person who knows one password. */
-function talk(
+/**
+ * A `TypedChat` whose fake client replies from `answers`, or else succeeds with `text`. Password prompts
+ * return `password`, where null means canceled.
+ */
+function createChat(
   answers: Record<string, Partial<ClientReply>> = {},
   password: string | null = null,
   who: ChatOutput['who'] = 'person',
   as: 'program' | 'device' = 'program',
   text = 'done',
-): Talk {
+): ChatFixture {
   const sent: string[] = [];
   const shown: string[] = [];
   const client = {
@@ -35,38 +44,38 @@ function talk(
     print: (text) => void shown.push(text),
     printHint: (text) => void shown.push(`(${text})`),
     printError: (text) => void shown.push(`! ${text}`),
-    askPassword: (question) => {
-      shown.push(question);
+    askPassword: (prompt) => {
+      shown.push(prompt);
       return Promise.resolve(password);
     },
   });
   return { conversation, sent, shown };
 }
 
-describe('a conversation', () => {
-  it('is not begun with somebody who does not exist', async () => {
-    const { conversation, shown } = talk({ '2|(?i)wyne(123)?': { code: 'not-found' } });
+describe('TypedChat', () => {
+  it('does not open a conversation with an unknown user', async () => {
+    const { conversation, shown } = createChat({ '2|(?i)wyne(123)?': { code: 'not-found' } });
     expect(await conversation.enter('/to wyne')).toBe('not-sent');
     expect(conversation.partner).toBeNull();
     expect(shown).toEqual(['! Unknown user wyne. /list shows all accounts.']);
   });
 
-  it('sends what was pasted as one message, and tells a device what a line cannot hold', async () => {
-    const { conversation, sent } = talk({}, null, 'person', 'device');
+  it('sends pasted text as one message, escaping newlines, tabs and backslashes', async () => {
+    const { conversation, sent } = createChat({}, null, 'person', 'device');
     await conversation.enter('/to wayne');
     await conversation.sendPasted('a\n\tb \\');
     expect(sent.at(-1)).toBe('3|wayne|a\\n\\tb \\\\');
   });
 
-  it('never takes a password from the line of a person', async () => {
-    const { conversation, sent } = talk({}, 'unseen');
+  it('refuses a password on an interactive command line, and prompts for it instead', async () => {
+    const { conversation, sent } = createChat({}, 'unseen');
     expect(await conversation.enter('/create maria schmidt')).toBe('not-sent');
     await conversation.enter('/create maria');
     expect(sent).toEqual(['1|maria|unseen']);
   });
 
-  it('sends plain text to the partner, once there is one', async () => {
-    const { conversation, sent, shown } = talk();
+  it('sends plain text to the open conversation, and refuses it if none is open', async () => {
+    const { conversation, sent, shown } = createChat();
     const outcomes: LineOutcome[] = [];
     for (const typed of ['hello', '/to wayne hello', 'hello', '5|kim123', '/quit'])
       outcomes.push(await conversation.enter(typed));
@@ -75,25 +84,25 @@ describe('a conversation', () => {
     expect(shown[0]).toMatch(/^! No conversation is open/);
   });
 
-  it('asks for the password of a login at once, and shows it nowhere', async () => {
+  it('prompts for the password on /login, and never prints it', async () => {
     const unknown = { code: 'not-found', text: 'not recognized' };
-    const open = talk({}, '');
+    const open = createChat({}, '');
     await open.conversation.enter('/login open123');
     expect(open.sent).toEqual(['0|open123']);
-    const wrong = talk({ '0|wayne123|secret': unknown }, 'secret');
+    const wrong = createChat({ '0|wayne123|secret': unknown }, 'secret');
     expect(await wrong.conversation.enter('/login wayne')).toBe('refused');
     expect(wrong.sent).toEqual(['0|wayne123|secret']);
     expect(wrong.shown).toEqual([
       'Password for wayne (Enter: none): ',
       '! Wrong password, or there is no account wayne.',
     ]);
-    const declined = talk({}, null);
+    const declined = createChat({}, null);
     expect(await declined.conversation.enter('/login wayne123')).toBe('not-sent');
     expect(declined.sent).toEqual([]);
   });
 
-  it('changes and deletes the last message that was typed, and no other one', async () => {
-    const { conversation, sent, shown } = talk(
+  it('applies /edit and /undo only to the last message that was typed', async () => {
+    const { conversation, sent, shown } = createChat(
       {
         '3|wayne|first': { lines: ['id=7;at=2026-01-31T12:00:00.000Z;state=pushed'] },
         '3|wayne|lost': { code: 'not-found', text: 'nobody' },
@@ -113,9 +122,9 @@ describe('a conversation', () => {
     ]);
   });
 
-  it('answers, reacts and tells of both by the words of the message', async () => {
+  it('sends replies and reactions, and confirms them by quoting the original message', async () => {
     const sent7 = ['id=7;at=2026-01-31T12:00:00.000Z;state=said'];
-    const { conversation, sent, shown } = talk(
+    const { conversation, sent, shown } = createChat(
       {
         'history|#den|10': { lines: ['5|#den|ann||text|0|lunch?'] },
         'reply|5|see you': { lines: sent7, text: '[answered in #den]' },
@@ -143,8 +152,8 @@ describe('a conversation', () => {
     expect(shown.at(-1)).toBe('(bob 🎉 on "lunch?")');
   });
 
-  it('begins with what the other person tells, such as why they may not answer', async () => {
-    const { conversation, shown } = talk(
+  it("shows the other user's display name and away message on opening a conversation", async () => {
+    const { conversation, shown } = createChat(
       { 'people|@ann': { lines: ['ann|online=no;bot=no|Anna Müller||at lunch'] } },
       null,
       'person',
@@ -154,21 +163,21 @@ describe('a conversation', () => {
     expect(shown).toEqual(['(you are talking to ann (Anna Müller), away: at lunch)']);
   });
 
-  it('puts somebody who has made an account into the rooms for newcomers', async () => {
+  it('joins the default rooms after /create for a user, but not for a script', async () => {
     const rooms = {
       lines: ['#general|entry=open;members=2;role=member;shows=all|', '#den|entry=open;role=none|'],
     };
-    const person = talk({ rooms }, '', 'person', 'device');
+    const person = createChat({ rooms }, '', 'person', 'device');
     await person.conversation.enter('/create ann');
     expect(person.sent).toEqual(['1|ann', 'welcome', 'rooms']);
     expect(person.shown.at(-1)).toBe('(you are in #general; type /to #general to start)');
-    const script = talk({ rooms }, '', 'script');
+    const script = createChat({ rooms }, '', 'script');
     await script.conversation.enter('/create ann');
     expect(script.sent).toEqual(['1|ann']);
   });
 
-  it('makes a webhook with a code of its own, and tells the address', async () => {
-    const { conversation, sent, shown } = talk(
+  it('creates a webhook with a generated code, and prints its path', async () => {
+    const { conversation, sent, shown } = createChat(
       {},
       null,
       'person',
@@ -182,8 +191,8 @@ describe('a conversation', () => {
     expect(shown.at(-1)).toContain(`send a request to /hooks/${code} at`);
   });
 
-  it('stays in a room that is renamed', async () => {
-    const { conversation } = talk(
+  it('follows the open room when it is renamed', async () => {
+    const { conversation } = createChat(
       { 'history|#den|1': { lines: ['5|#hall|ann||room|0|renamed #den to #hall'] } },
       null,
       'person',
@@ -194,8 +203,8 @@ describe('a conversation', () => {
     expect(conversation.partner).toBe('#hall');
   });
 
-  it('deletes an account when a person has said so twice in a row', async () => {
-    const { conversation, sent, shown } = talk();
+  it('deletes an account only after the user repeats the command immediately', async () => {
+    const { conversation, sent, shown } = createChat();
     for (const typed of ['/delete ann123', '/list', '/delete ann123', '/delete ben123'])
       await conversation.enter(typed);
     expect(sent).toEqual(['2']);
@@ -206,14 +215,14 @@ describe('a conversation', () => {
     expect(sent).toEqual(['2', '5|ben123']);
   });
 
-  it('deletes an account at the first word of a script', async () => {
-    const { conversation, sent } = talk({}, null, 'script');
+  it('deletes an account without confirmation in a script', async () => {
+    const { conversation, sent } = createChat({}, null, 'script');
     await conversation.enter('/delete ann123');
     expect(sent).toEqual(['5|ann123']);
   });
 
-  it('explains what was not taken, and tells what has no answer', async () => {
-    const { conversation, shown } = talk({ '2': { code: 'unknown', text: 'nobody can tell' } });
+  it('prints the reason for a command that was rejected or got no answer', async () => {
+    const { conversation, shown } = createChat({ '2': { code: 'unknown', text: 'nobody can tell' } });
     expect(await conversation.enter('/raw 3|wayne|refused')).toBe('not-sent');
     expect(await conversation.enter('/list')).toBe('unanswered');
     expect(shown).toEqual(['! too many', 'nobody can tell']);

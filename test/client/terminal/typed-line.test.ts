@@ -5,16 +5,21 @@ import {
   type ParseContext,
 } from '../../../src/client/terminal/typed-line.ts';
 
-const alone: ParseContext = { who: 'script', partner: null, login: null };
-const inTalk: ParseContext = { who: 'script', partner: 'wayne', login: 'mason123' };
+const noConversation: ParseContext = { who: 'script', partner: null, login: null };
+const withWayne: ParseContext = { who: 'script', partner: 'wayne', login: 'mason123' };
 
-const line = (typed: string, situation = inTalk): unknown => {
-  const wanted = readTypedLine(typed, situation);
-  if (wanted.kind === 'delete') return `delete ${wanted.id}`;
-  return wanted.kind === 'send' ? wanted.line : wanted.kind;
+/**
+ * Parses a typed line. Returns the protocol line to send, or else the kind of action ('explain' prints a
+ * usage hint). Command 1 creates an account, 2 lists accounts, 3 sends a message, 4 reads the mailbox and 5
+ * deletes an account.
+ */
+const parse = (typed: string, context = withWayne): unknown => {
+  const action = readTypedLine(typed, context);
+  if (action.kind === 'delete') return `delete ${action.id}`;
+  return action.kind === 'send' ? action.line : action.kind;
 };
 
-describe('a typed line', () => {
+describe('readTypedLine', () => {
   it.each([
     ['5|kim123', '3|wayne|5|kim123'],
     ['1|apples|3 kg', '3|wayne|1|apples|3 kg'],
@@ -23,8 +28,8 @@ describe('a typed line', () => {
     ['/leave', 'explain'],
     ['/leave #hall', 'leave|#hall'],
     ['/search a word', 'search|a word'],
-  ])('%j, typed by a person in a talk with wayne, is %j', (typed, meant) => {
-    expect(line(typed, { ...inTalk, who: 'person' })).toBe(meant);
+  ])('parses %j from a user in a conversation with wayne as %j', (typed, expected) => {
+    expect(parse(typed, { ...withWayne, who: 'person' })).toBe(expected);
   });
 
   it.each([
@@ -56,20 +61,20 @@ describe('a typed line', () => {
     ['/away at lunch', 'profile|away|at lunch'],
     ['/name', 'explain'],
     ['/people', 'people|'],
-  ])('%j, typed in #den after ann wrote 17, ben 20 and I 21, is %j', (typed, meant) => {
+  ])('parses %j in #den, after messages 17 (ann), 20 (ben) and 21 (own), as %j', (typed, expected) => {
     const find = (word: string | null, by: 'anybody' | 'others') =>
       word === null ? (by === 'others' ? 20 : 21) : { ann: 17, '17': 17 }[word];
-    expect(line(typed, { who: 'person', partner: '#den', login: 'mason123', find })).toBe(meant);
+    expect(parse(typed, { who: 'person', partner: '#den', login: 'mason123', find })).toBe(expected);
   });
 
-  it('of a script names messages by their numbers', () => {
-    expect(line('/react 17 👍')).toBe('react|17|👍');
-    expect(line('/reply hello')).toBe('explain');
+  it('requires a message ID for /react and /reply in a script', () => {
+    expect(parse('/react 17 👍')).toBe('react|17|👍');
+    expect(parse('/reply hello')).toBe('explain');
   });
 
-  it('of a person who talks to nobody is never a command of the protocol', () => {
+  it("never treats a user's text as a protocol command, even with no conversation open", () => {
     for (const typed of ['5|kim123', '1|apples'])
-      expect(line(typed, { ...alone, who: 'person' })).toBe('explain');
+      expect(parse(typed, { ...noConversation, who: 'person' })).toBe('explain');
   });
 
   it.each([
@@ -94,8 +99,8 @@ describe('a typed line', () => {
     ['/create', 'explain'],
     ['/login', 'explain'],
     ['/to', 'explain'],
-  ])('%j, said to nobody, is %j', (typed, meant) => {
-    expect(line(typed, alone)).toBe(meant);
+  ])('parses %j from a script with no conversation open as %j', (typed, expected) => {
+    expect(parse(typed, noConversation)).toBe(expected);
   });
 
   it.each([
@@ -107,24 +112,26 @@ describe('a typed line', () => {
     ['3|ann|hello', '3|ann|hello'],
     ['/read', '4|mason123'],
     ['/delete', 'delete mason123'],
-  ])('%j, in a talk with wayne, is %j', (typed, meant) => {
-    expect(line(typed)).toBe(meant);
+  ])('parses %j from a script in a conversation with wayne as %j', (typed, expected) => {
+    expect(parse(typed)).toBe(expected);
   });
 
   it('keeps the password of a login as it was typed', () => {
-    expect(readTypedLine('/login wayne123 a|b c', alone)).toEqual({
+    expect(readTypedLine('/login wayne123 a|b c', noConversation)).toEqual({
       kind: 'login',
       id: 'wayne123',
       password: 'a|b c',
     });
   });
 
-  it('logs in by a name as well as by an ID', () => {
-    expect(readTypedLine('/login ann', alone)).toEqual(readTypedLine('/login ann123', alone));
+  it('accepts a name or an ID after /login', () => {
+    expect(readTypedLine('/login ann', noConversation)).toEqual(
+      readTypedLine('/login ann123', noConversation),
+    );
   });
 
-  it('names the partner', () => {
-    expect(readTypedLine('/to ann', inTalk)).toMatchObject({ kind: 'partner', name: 'ann' });
+  it('opens a conversation with /to', () => {
+    expect(readTypedLine('/to ann', withWayne)).toMatchObject({ kind: 'partner', name: 'ann' });
   });
 
   it.each([
@@ -144,12 +151,12 @@ describe('a typed line', () => {
     ['/undo', { kind: 'rewrite', line: 'delete|7', text: null }],
     ['/quit see you', { kind: 'quit' }],
     ['/login ann secret', { kind: 'explain' }],
-  ])('%j, typed by a person whose last message was 7, is understood', (typed, meant) => {
-    expect(readTypedLine(typed, { ...inTalk, who: 'person', last: { id: 7 } })).toMatchObject(meant);
+  ])('parses %j from a user whose last message has the ID 7', (typed, expected) => {
+    expect(readTypedLine(typed, { ...withWayne, who: 'person', last: { id: 7 } })).toMatchObject(expected);
   });
 });
 
-describe('a password', () => {
+describe('passwordQuestion', () => {
   it.each([
     ['/login anna', 'Password for anna (Enter: none): '],
     ['/create anna ', 'Password for anna (Enter: none): '],
@@ -157,15 +164,15 @@ describe('a password', () => {
     ['/login anna secret', null],
     ['/login', null],
     ['login anna', null],
-  ])('is asked for at once after %s, or not', (typed, question) => {
-    expect(passwordQuestion(typed, { login: null })).toBe(question);
+  ])('returns a prompt only for an account name without a password: %s', (typed, prompt) => {
+    expect(passwordQuestion(typed, { login: null })).toBe(prompt);
   });
 });
 
-describe('/create NAME of somebody who has an account', () => {
+describe('/create NAME while logged in', () => {
   const ann = { who: 'person', partner: null, login: 'ann123' } as const;
 
-  it('asks first whether a room was meant, and for no password: what is typed next is none', () => {
+  it('suggests creating a room instead, and does not prompt for a password', () => {
     expect(passwordQuestion('/create lobby', ann)).toBeNull();
     expect(readTypedLine('/create lobby', ann)).toEqual({
       kind: 'explain',
@@ -173,13 +180,13 @@ describe('/create NAME of somebody who has an account', () => {
     });
   });
 
-  it('makes the account when it is said again', () => {
+  it('creates the account if the command is repeated', () => {
     const again = { ...ann, isRepeated: true };
     expect(passwordQuestion('/create lobby', again)).toBe('Password for lobby (Enter: none): ');
     expect(readTypedLine('/create lobby', again)).toEqual({ kind: 'create', name: 'lobby' });
   });
 
-  it('is a command like any other in a script', () => {
+  it('creates the account without confirmation in a script', () => {
     expect(readTypedLine('/create lobby', { ...ann, who: 'script' })).toMatchObject({ line: '1|lobby' });
   });
 });
