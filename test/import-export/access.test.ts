@@ -1,3 +1,5 @@
+/* An import must not give anyone access that they lacked in Slack or Mattermost. */
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { accessReport } from '../../src/import-export/access-report.ts';
 import { reviewAccess } from '../../src/import-export/access.ts';
@@ -9,67 +11,74 @@ import { n1, send, type Chat } from '../chat/harness.ts';
 import { chatOfVersion5, dryRunIn, importInto, type ImportChoices } from './import-target.ts';
 import { READ_BYTES, Workplace, type Contents } from './made-archives.ts';
 
-let place: Workplace;
+let scratch: Workplace;
 let chat: Chat;
-let exports = 0;
+let exportCount = 0;
 beforeEach(() => {
-  place = new Workplace();
+  scratch = new Workplace();
   chat = chatOfVersion5({ storedMessages: 10_000, stateBytes: 10_000_000 });
   chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.now() });
 });
-afterEach(() => place.remove());
+afterEach(() => scratch.remove());
 
-const folderWith = (contents: Contents): string => place.unpacked(`export${(exports += 1)}`, contents);
-const imported = (contents: Contents, choices?: ImportChoices) =>
+const folderWith = (contents: Contents): string => scratch.unpacked(`export${(exportCount += 1)}`, contents);
+const runImport = (contents: Contents, choices?: ImportChoices) =>
   importInto(chat, folderWith(contents), choices);
 
-/** By room: who can join it, then its members, the owner first. */
+/** For each room, its entry rule ("open" or "invited") followed by its members, the owner first. */
 function rooms(): Readonly<Record<string, string>> {
-  const whole = chat.machine.whole();
+  const view = chat.machine.whole();
   return Object.fromEntries(
-    whole
+    view
       .rooms()
       .map((room) => [
         room.name,
-        [room.entry, ...whole.membersOf(room).map((it) => whole.nameOf(it))].join(' '),
+        [room.entry, ...view.membersOf(room).map((it) => view.nameOf(it))].join(' '),
       ]),
   );
 }
 
 function texts(name: string): readonly string[] {
-  const whole = chat.machine.whole();
-  const room = whole.rooms().find((it) => it.name === name);
+  const view = chat.machine.whole();
+  const room = view.rooms().find((it) => it.name === name);
   return room === undefined
     ? []
-    : Array.from(whole.textsIn(room.index), ({ from, text }) => `${from}: ${text}`);
+    : Array.from(view.textsIn(room.index), ({ from, text }) => `${from}: ${text}`);
 }
 
-/** What the command prints about access and earlier imports. */
+/** The output of a dry run: its report on access and on earlier imports. */
 const report = (contents: Contents): Promise<string> => dryRunIn(chat, folderWith(contents));
 
-const user = (name: string, more: object = {}): object => ({ id: name, name, team_id: 'T1', ...more });
-const channel = (name: string, members: readonly string[], more: object = {}): object => ({
+const user = (name: string, overrides: object = {}): object => ({
+  id: name,
+  name,
+  team_id: 'T1',
+  ...overrides,
+});
+const channel = (name: string, members: readonly string[], overrides: object = {}): object => ({
   id: `C-${name}`,
   name,
   members,
-  ...more,
+  ...overrides,
 });
 const USERS = [user('ann'), user('ben'), user('cem')];
-const slack = (channels: readonly object[], users = USERS, more: Contents = {}): Contents => ({
+const slack = (channels: readonly object[], users = USERS, overrides: Contents = {}): Contents => ({
   'users.json': users,
   'channels.json': channels,
-  ...more,
+  ...overrides,
 });
-/** A message on this day of September 2020. */
-const day = (folder: string, date: number, text: string, by = 'ann'): Contents => ({
-  [`${folder}/2020-09-${date}.json`]: [{ user: by, text, ts: `${Date.UTC(2020, 8, date) / 1_000}.000100` }],
+/** An export file with one message, on the given day of September 2020. */
+const day = (folder: string, date: number, text: string, author = 'ann'): Contents => ({
+  [`${folder}/2020-09-${date}.json`]: [
+    { user: author, text, ts: `${Date.UTC(2020, 8, date) / 1_000}.000100` },
+  ],
 });
 
 describe('importing from Slack', () => {
   it.each([{ is_private: true }, { is_group: true }, { is_private: 'true' }, { id: 'G012AB' }])(
-    'closes a channel in channels.json with %j',
+    'makes a channel in channels.json invite-only if it has %j',
     async (flags) => {
-      await imported(slack([channel('den', ['ann'], flags)]));
+      await runImport(slack([channel('den', ['ann'], flags)]));
       expect(rooms()).toEqual({ '#den': 'invited ann' });
     },
   );
@@ -79,15 +88,15 @@ describe('importing from Slack', () => {
       channel('D1', ['ann', 'ben'], { is_im: true }),
       channel('mpdm', ['ann', 'cem'], { is_mpim: true }),
     ];
-    await imported(slack(channels, USERS, { ...day('D1', 13, 'one'), ...day('mpdm', 13, 'two') }));
+    await runImport(slack(channels, USERS, { ...day('D1', 13, 'one'), ...day('mpdm', 13, 'two') }));
     expect(Object.values(rooms())).toEqual(['invited ann cem']);
     expect(chat.machine.whole().pairs()).toHaveLength(1);
   });
 
-  it('prefers the private entry of a channel, and the private owner of a shared folder', async () => {
+  it('treats a channel listed twice as private, and gives a shared folder to the private one', async () => {
     const groups = [channel('den', ['ann']), channel('plans', ['ann'], { id: 'G2' })];
     const channels = [channel('den', ['ann']), channel('plans', ['ann', 'ben'])];
-    await imported(slack(channels, USERS, { 'groups.json': groups, ...day('plans', 13, 'secret') }));
+    await runImport(slack(channels, USERS, { 'groups.json': groups, ...day('plans', 13, 'secret') }));
     expect(rooms()).toEqual({ '#den': 'invited ann', '#plans': 'open ann ben', '#plans2': 'invited ann' });
     expect([texts('#plans'), texts('#plans2')]).toEqual([[], ['ann: secret']]);
   });
@@ -100,7 +109,7 @@ describe('importing from Slack', () => {
     user('sam', { is_stranger: true }),
   ];
 
-  it('gives guests and people of other companies no account, and names them', async () => {
+  it('creates no account for guests and external users, and lists them', async () => {
     const contents = slack(
       [channel('shared', ['eve', 'gus', 'ann'])],
       OUTSIDERS,
@@ -109,19 +118,19 @@ describe('importing from Slack', () => {
     expect(await report(contents)).toMatch(
       /Guests get no account: gus, uli\n.*workspace get no account: eve, sam/,
     );
-    await imported(contents);
+    await runImport(contents);
     expect(chat.names()).toEqual(['ann', 'ben', 'cem']);
     expect(texts('#shared')).toEqual(['gus~: hi']);
   });
 
   it('admits the guests that the operator names, but not as owners', async () => {
-    await imported(slack([channel('shared', ['eve', 'gus', 'ann'], { creator: 'gus' })], OUTSIDERS), {
+    await runImport(slack([channel('shared', ['eve', 'gus', 'ann'], { creator: 'gus' })], OUTSIDERS), {
       guests: ['Gus'],
     });
     expect(rooms()).toEqual({ '#shared': 'open ann gus' });
   });
 
-  it('gives a room without its creator to an admin, but adds no admin to a private room', async () => {
+  it('makes an admin the owner if the creator is gone, but adds no admin to a private room', async () => {
     const users = [
       user('old', { deleted: true }),
       user('ann'),
@@ -138,7 +147,7 @@ describe('importing from Slack', () => {
       users,
     );
     expect(await report(contents)).toContain('can own them: #den (ann)');
-    await imported(contents);
+    await runImport(contents);
     expect(rooms()).toEqual({
       '#both': 'open cem ann ben',
       '#one': 'open ben ann',
@@ -155,7 +164,7 @@ describe('importing from Slack', () => {
       channel('few', ['ann'], closed),
       channel('many', ['ann', 'cem'], closed),
     ];
-    await imported(
+    await runImport(
       slack(channels, USERS, {
         ...day('lobby', 13, text),
         ...day('few', 13, text),
@@ -169,21 +178,21 @@ describe('importing from Slack', () => {
     ]);
   });
 
-  it('does not turn the mention of a former member into one of their namesake', async () => {
+  it('does not turn a mention of a former member into one of a user with the same name', async () => {
     const users = [...USERS, user('old', { name: 'ben', deleted: true })];
-    await imported(slack([channel('lobby', ['ann'])], users, day('lobby', 13, '<@old> left, <@ben> came')));
+    await runImport(slack([channel('lobby', ['ann'])], users, day('lobby', 13, '<@old> left, <@ben> came')));
     expect(texts('#lobby')).toEqual(['ann: @ben~ left, @ben came']);
   });
 
   it('keeps an announcement channel read-only', async () => {
     const properties = { posting_restricted_to: { type: ['admin'], user: ['ben'] } };
-    await imported(slack([channel('news', ['ann', 'ben'], { properties })]));
+    await runImport(slack([channel('news', ['ann', 'ben'], { properties })]));
     expect(chat.machine.whole().rooms()).toMatchObject([{ writes: 'operators' }]);
   });
 
-  it('imports every workspace of Enterprise Grid, closed to the others', async () => {
+  it('imports every Enterprise Grid workspace, each closed to members of the others', async () => {
     const [ann, ben] = [user('ann'), user('ben', { team_id: 'T2' })];
-    await imported({
+    await runImport({
       'org_users.json': [ann, ben],
       'channels.json': [channel('all-hands', ['ann', 'ben']), channel('some', ['ann'])],
       'teams/berlin/users.json': [ann],
@@ -203,7 +212,7 @@ describe('importing from Slack', () => {
 
   it('gives different names to former members whose names have no Latin letters', async () => {
     const users = [...USERS, user('太郎', { deleted: true }), user('花子', { deleted: true })];
-    await imported(
+    await runImport(
       slack([channel('a1', ['ann'])], users, {
         ...day('a1', 13, 'one', '太郎'),
         ...day('a1', 14, 'two', '花子'),
@@ -219,7 +228,7 @@ describe('importing from Slack', () => {
       [...users, user('cem', { profile: { email: 'cem@example.org' } })],
     );
     expect(await report(contents)).toContain('ann (Desk@example.org), ben (Desk@example.org)');
-    await imported(contents);
+    await runImport(contents);
     expect(
       chat.machine
         .whole()
@@ -232,15 +241,15 @@ describe('importing from Slack', () => {
 const mattermost = (...records: readonly Record<string, object>[]): Contents => ({
   'import.jsonl': records.map((it) => JSON.stringify({ type: Object.keys(it)[0], ...it })).join('\n'),
 });
-const team = (name: string, more: object = {}) => ({ team: { name, type: 'I', ...more } });
-const room = (of: string, name: string, more: object = {}) => ({
-  channel: { team: of, name, type: 'O', ...more },
+const team = (name: string, overrides: object = {}) => ({ team: { name, type: 'I', ...overrides } });
+const room = (teamName: string, name: string, overrides: object = {}) => ({
+  channel: { team: teamName, name, type: 'O', ...overrides },
 });
-const member = (username: string, of: string, channels: readonly string[], more: object = {}) => ({
+const member = (username: string, teamName: string, channels: readonly string[], overrides: object = {}) => ({
   user: {
     username,
-    teams: [{ name: of, roles: 'team_user', channels: channels.map((name) => ({ name })) }],
-    ...more,
+    teams: [{ name: teamName, roles: 'team_user', channels: channels.map((name) => ({ name })) }],
+    ...overrides,
   },
 });
 
@@ -249,8 +258,8 @@ describe('importing from Mattermost', () => {
     [{ type: 'I' }, 'invited'],
     [{ type: 'O', allow_open_invite: false }, 'invited'],
     [{ type: 'O', allow_open_invite: true }, 'open'],
-  ])('makes a public channel of a team with %j %s', async (settings, entry) => {
-    await imported(
+  ])('imports a public channel of a team with %j as %s', async (settings, entry) => {
+    await runImport(
       mattermost(
         team('board', settings),
         room('board', 'pay'),
@@ -261,8 +270,8 @@ describe('importing from Mattermost', () => {
     expect(rooms()).toEqual({ '#pay': `${entry} bea` });
   });
 
-  it('keeps the channels of the only team open, and leaves out guests, remote users and people without a team', async () => {
-    await imported(
+  it("keeps a single team's channels open, and skips guests, remote and teamless users", async () => {
+    await runImport(
       mattermost(
         team('acme'),
         room('acme', 'lunch'),
@@ -279,7 +288,7 @@ describe('importing from Mattermost', () => {
   });
 
   it('keeps a moderated channel read-only, and a display name in the topic', async () => {
-    await imported(
+    await runImport(
       mattermost(
         { scheme: { name: 's1', default_channel_user_role: { permissions: ['read_channel'] } } },
         room('acme', 'news', { scheme: 's1', display_name: '営業', header: 'Read this' }),
@@ -293,16 +302,16 @@ describe('importing from Mattermost', () => {
     ]);
   });
 
-  it('recognizes the server after a new team comes first', async () => {
+  it('recognizes the same server if a later export lists a new team first', async () => {
     const records = [team('acme'), room('acme', 'plans'), member('ann', 'acme', ['plans'])];
-    await imported(mattermost(...records));
-    await imported(mattermost(team('beta'), ...records));
+    await runImport(mattermost(...records));
+    await runImport(mattermost(team('beta'), ...records));
     expect(rooms()).toEqual({ '#plans': 'open ann' });
   });
 });
 
 describe('a username that has another email address in a later export', () => {
-  const said = (message: string, at: number) => ({
+  const directPost = (message: string, at: number) => ({
     direct_post: { channel_members: ['max', 'eva'], user: 'eva', message, create_at: 1_600_000_000_000 + at },
   });
   const eva = member('eva', 'acme', [], { email: 'eva@example.org' });
@@ -310,48 +319,48 @@ describe('a username that has another email address in a later export', () => {
     team('acme'),
     eva,
     member('max', 'acme', [], { email: 'max@example.org' }),
-    said('one', 1),
+    directPost('one', 1),
   );
   const second = mattermost(
     room('acme', 'pay', { type: 'P' }),
     eva,
     member('max', 'acme', ['pay'], { email: 'new@example.org' }),
-    said('two', 2),
+    directPost('two', 2),
   );
   const directMessages = (): readonly string[] => {
-    const whole = chat.machine.whole();
-    return whole
+    const view = chat.machine.whole();
+    return view
       .pairs()
       .map(({ index, first: one, second: other }) =>
-        [one.name, other.name, ...Array.from(whole.textsIn(index), ({ text }) => text)].join(' '),
+        [one.name, other.name, ...Array.from(view.textsIn(index), ({ text }) => text)].join(' '),
       );
   };
 
-  it('is another person, however often the export is imported', async () => {
-    await imported(first);
-    await imported(second, { same: ['nobody'] });
-    await imported(second);
+  it('gets a separate account, however often the export is imported', async () => {
+    await runImport(first);
+    await runImport(second, { same: ['nobody'] });
+    await runImport(second);
     expect(rooms()).toEqual({ '#pay': 'invited max2' });
     expect(directMessages()).toEqual(['eva max one', 'eva max2 two']);
   });
 
-  it('is the same person if the operator says so', async () => {
-    await imported(first);
+  it('keeps its account if the operator passes --same', async () => {
+    await runImport(first);
     const facts = chat.machine.whole().facts();
     const archive = withReusedNames(await openArchive(folderWith(second), READ_BYTES), facts, []);
     expect(sameNameQuestion(planFor(archive, facts, { same: null, takeNames: false }))).toMatch(
       /max has the address max@example.org here, but new@example.org in the export.*--same max\./,
     );
-    await imported(second, { same: ['max'] });
+    await runImport(second, { same: ['max'] });
     expect(rooms()).toEqual({ '#pay': 'invited max' });
     expect(directMessages()).toEqual(['eva max one two']);
   });
 });
 
 describe('importing again', () => {
-  it('leaves people who were invited here out of the command that fixes the other rooms', async () => {
+  it('suggests a separate --restrict for a room with members who were invited locally', async () => {
     const closed = { is_private: true };
-    await imported(slack([channel('den', ['ann'], closed), channel('pay', ['ann'])]));
+    await runImport(slack([channel('den', ['ann'], closed), channel('pay', ['ann'])]));
     const facts = chat.machine.whole().facts();
     const archive = await openArchive(
       folderWith(slack([channel('den', ['ann'], closed), channel('pay', ['ann'], closed)])),
@@ -368,8 +377,8 @@ describe('importing again', () => {
     );
   });
 
-  it('lists a room that is private there and open here, with the people who joined it', async () => {
-    await imported(slack([channel('den', ['ann'])]));
+  it('lists a room that is private in Slack but open here, and who has joined it', async () => {
+    await runImport(slack([channel('den', ['ann'])]));
     const [nosy, shy] = [chat.person('nosy'), chat.person('shy')];
     for (const seat of [nosy, shy]) chat.do(seat, { kind: 'join', room: '#den' });
     chat.do(shy, { kind: 'leave', room: '#den' });
@@ -378,23 +387,23 @@ describe('importing again', () => {
     expect(text).toContain('#den is private in Slack and open here. Joined since the import: nosy, shy');
     expect(text).toMatch(/no access in Slack: nosy\n.*\n.*\$ import --restrict=den/);
     expect(text).toContain('#den: 1 newer message (2020-09-14)');
-    expect(await imported(closed)).toMatchObject({ lines: 0 });
+    expect(await runImport(closed)).toMatchObject({ lines: 0 });
   });
 
-  it('lists people who left, and keeps new private messages and rooms from them', async () => {
-    await imported(slack([channel('den', ['ann', 'ben'], { is_private: true })]));
+  it('lists people who left, and withholds new private messages and rooms from them', async () => {
+    await runImport(slack([channel('den', ['ann', 'ben'], { is_private: true })]));
     const users = [user('ann'), user('ben', { deleted: true })];
     const channels = ['den', 'new'].map((name) => channel(name, ['ann', 'ben'], { is_private: true }));
     const friday = slack(channels, users, day('den', 14, 'about ben'));
     expect(await report(friday)).toMatch(
       /ben is deactivated.*\n.*\$ people ban ben\n.*cem is not in the export/,
     );
-    await imported(friday);
+    await runImport(friday);
     expect([texts('#den'), rooms()['#new']]).toEqual([[], 'invited ann']);
   });
 
   it('lists open rooms that the export no longer has, rooms archived since, and arbitrary owners', async () => {
-    await imported(slack([channel('gone', ['ann']), channel('old', ['ann', 'ben'])]));
+    await runImport(slack([channel('gone', ['ann']), channel('old', ['ann', 'ben'])]));
     const users = [user('ann'), user('ben', { is_owner: true }), user('cem')];
     const text = await report(slack([channel('old', ['ann', 'ben'], { is_archived: true })], users));
     expect(text).toContain('Open here, but not in this export: #gone');
@@ -402,8 +411,8 @@ describe('importing again', () => {
     expect(text).toContain('ann can transfer it to ben');
   });
 
-  it('says so if the export lists no members of a room that should be private', async () => {
-    await imported(slack([channel('den', ['ann'])]));
+  it('warns if the export lists no members of a room that should be private', async () => {
+    await runImport(slack([channel('den', ['ann'])]));
     expect(await report(slack([channel('den', [], { is_private: true })]))).toContain(
       'lists no members of #den',
     );
@@ -415,19 +424,19 @@ describe('importing again', () => {
       USERS,
       day('a1', 13, 'hi'),
     );
-    await imported(contents);
+    await runImport(contents);
     chat.do(chat.person('zoe'), { kind: 'join', room: '#a1' });
     expect(await report(contents)).toBe('');
   });
 
-  it('counts the messages before, between and after those that it can no longer add to', async () => {
+  it('counts older and newer messages that can no longer be added to a room', async () => {
     const days = (...dates: readonly number[]): Contents =>
       slack(
         [channel('a1', ['ann'])],
         USERS,
         Object.assign({}, ...dates.map((date) => day('a1', date, 'hi'))),
       );
-    await imported(days(12, 15));
+    await runImport(days(12, 15));
     expect(await report(days(11, 12, 14, 15))).toMatch(
       /#a1: 2 older messages \(2020-09-11 to 2020-09-14\)[^]*--undo --yes/,
     );
@@ -439,21 +448,21 @@ describe('importing again', () => {
     expect(text).not.toContain('$ import');
   });
 
-  it('reads the times of a long room in pages', async () => {
+  it('pages through the timestamps of a room with many imported messages', async () => {
     const messages = Array.from({ length: 2_100 }, (_, at) => ({
       user: 'ann',
       text: 'hi',
       ts: `${1_600_000_000 + at}`,
     }));
-    await imported(slack([channel('a1', ['ann'])], USERS, { 'a1/2020-09-13.json': messages }));
+    await runImport(slack([channel('a1', ['ann'])], USERS, { 'a1/2020-09-13.json': messages }));
     const first = chat.machine.whole().importedLines('slack T1 C-a1', 0);
     const second = chat.machine.whole().importedLines('slack T1 C-a1', first.next ?? 0);
     expect([...first.times, ...second.times]).toEqual(messages.map(({ ts }) => 1_000 * Number(ts)));
     expect(second.next).toBeNull();
   });
 
-  it('finds an import that was filed under the team of an external user', async () => {
-    await imported(slack([channel('den', ['ann'])], [user('ann', { team_id: 'T9' })]));
+  it("finds an earlier import that was recorded under an external user's team ID", async () => {
+    await runImport(slack([channel('den', ['ann'])], [user('ann', { team_id: 'T9' })]));
     const users = [user('eve', { team_id: 'T9' }), ...USERS];
     expect(await report(slack([channel('den', ['ann'], { is_private: true })], users))).toContain(
       'open here',

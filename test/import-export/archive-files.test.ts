@@ -5,9 +5,9 @@ import { linesOf, openFiles } from '../../src/import-export/archive-files.ts';
 import { openArchive } from '../../src/import-export/survey.ts';
 import { READ_BYTES, Workplace, linesIn, slackWith, type Contents } from './made-archives.ts';
 
-let place: Workplace;
-beforeEach(() => (place = new Workplace()));
-afterEach(() => place.remove());
+let scratch: Workplace;
+beforeEach(() => (scratch = new Workplace()));
+afterEach(() => scratch.remove());
 
 const textsIn = async (path: string): Promise<readonly string[]> => {
   const archive = await openArchive(path, READ_BYTES);
@@ -20,94 +20,102 @@ const textsIn = async (path: string): Promise<readonly string[]> => {
 
 const HELLO = ['hello', 'hi @U1'];
 
-/** The same files as somebody's computer has packed them again. */
-const within = (folder: string, contents: Contents): Contents =>
+/** Moves all files into a top-level folder, as unpacking and zipping an export again does. */
+const inFolder = (folder: string, contents: Contents): Contents =>
   Object.fromEntries(Object.entries(contents).map(([name, content]) => [`${folder}/${name}`, content]));
 
-describe('an archive', () => {
-  it('is read from a zip file, and from the folder into which it was unpacked', async () => {
-    expect(await textsIn(await place.zip('slack.zip', slackWith()))).toEqual(HELLO);
-    expect(await textsIn(place.unpacked('slack', slackWith()))).toEqual(HELLO);
+describe('reading the files of an export', () => {
+  it('reads a zip file or an unpacked folder', async () => {
+    expect(await textsIn(await scratch.zip('slack.zip', slackWith()))).toEqual(HELLO);
+    expect(await textsIn(scratch.unpacked('slack', slackWith()))).toEqual(HELLO);
   });
 
-  it('may have been unpacked and packed again on a Mac', async () => {
-    const path = await place.zip('again.zip', {
+  it('reads an export that was zipped again on macOS', async () => {
+    const path = await scratch.zip('again.zip', {
       '__MACOSX/Our export/._users.json': 'Mac OS X',
       '__MACOSX/Our export/general/._2020-09-13.json': 'Mac OS X',
       'Our export/.DS_Store': 'Bud1',
-      ...within('Our export', slackWith()),
+      ...inFolder('Our export', slackWith()),
     });
     expect(await textsIn(path)).toEqual(HELLO);
   });
 
-  it('has umlauts in names, written in either way', async () => {
+  it('matches folder names in another Unicode normalization form', async () => {
     const name = 'büro';
     const contents = slackWith({
       'channels.json': [{ id: 'C1', name, members: [] }],
       [`${name.normalize('NFD')}/2020-09-14.json`]: [{ user: 'U1', text: 'grüß dich', ts: '1600084800.1' }],
     });
-    expect(await textsIn(await place.zip('a.zip', contents))).toEqual(['grüß dich']);
-    expect(await textsIn(place.unpacked('a', contents))).toEqual(['grüß dich']);
+    expect(await textsIn(await scratch.zip('a.zip', contents))).toEqual(['grüß dich']);
+    expect(await textsIn(scratch.unpacked('a', contents))).toEqual(['grüß dich']);
   });
 
-  it('leads nowhere: names with dots are names, and links are passed over', async () => {
-    const folder = place.unpacked('slack', slackWith());
-    mkdirSync(join(place.folder, 'outside'));
+  it('does not follow symbolic links out of the folder', async () => {
+    const folder = scratch.unpacked('slack', slackWith());
+    mkdirSync(join(scratch.folder, 'outside'));
     writeFileSync(
-      join(place.folder, 'outside', '2020-09-15.json'),
+      join(scratch.folder, 'outside', '2020-09-15.json'),
       '[{"text":"secret","ts":"1600100000.1"}]',
     );
-    symlinkSync(join(place.folder, 'outside'), join(folder, 'linked'));
-    symlinkSync(join(place.folder, 'outside', '2020-09-15.json'), join(folder, 'general', '2020-09-15.json'));
+    symlinkSync(join(scratch.folder, 'outside'), join(folder, 'linked'));
+    symlinkSync(
+      join(scratch.folder, 'outside', '2020-09-15.json'),
+      join(folder, 'general', '2020-09-15.json'),
+    );
     const files = await openFiles(folder);
     expect([...files.names].sort()).toEqual(['channels.json', 'general/2020-09-13.json', 'users.json']);
     expect(await textsIn(folder)).toEqual(HELLO);
   });
 
-  it('says that a folder has names which are no text', async () => {
-    const folder = place.unpacked('slack', slackWith());
+  it('rejects a folder with file names that are not UTF-8', async () => {
+    const folder = scratch.unpacked('slack', slackWith());
     writeFileSync(Buffer.concat([Buffer.from(`${folder}/b`), Buffer.from([0xfc]), Buffer.from('ro')]), '');
     await expect(textsIn(folder)).rejects.toThrow(/is not written in UTF-8\. Import the zip file/);
   });
 
-  it.each(['slack.z01', 'slack.zip.001'])('says how to join parts: %s', async (name) => {
-    await expect(openFiles(await place.zip(name, {}))).rejects.toThrow(
-      /is one part of an archive.* whole\.zip/,
-    );
-  });
+  it.each(['slack.z01', 'slack.zip.001'])(
+    'explains how to join the parts of a split zip file: %s',
+    async (name) => {
+      await expect(openFiles(await scratch.zip(name, {}))).rejects.toThrow(
+        /is one part of an archive.* whole\.zip/,
+      );
+    },
+  );
 
-  it('says what it needs when it is something else', async () => {
-    const other = await place.zip('photos.zip', { 'a.jpg': 'a' });
+  it('explains the problem with an unrelated, nested, damaged or missing zip file', async () => {
+    const other = await scratch.zip('photos.zip', { 'a.jpg': 'a' });
     await expect(textsIn(other)).rejects.toThrow(
       'it has neither channels.json nor a file that ends with .jsonl',
     );
-    const nested = await place.zip('outer.zip', { 'slack.zip': 'PK' });
+    const nested = await scratch.zip('outer.zip', { 'slack.zip': 'PK' });
     await expect(textsIn(nested)).rejects.toThrow('and import slack.zip');
-    const odd = await place.zip('odd.zip', { '\u{1b}[2Jslack.zip': 'PK' });
+    const odd = await scratch.zip('odd.zip', { '\u{1b}[2Jslack.zip': 'PK' });
     await expect(textsIn(odd)).rejects.toThrow('and import \\u{1b}[2Jslack.zip');
-    writeFileSync(join(place.folder, 'half.zip'), 'PK but not really');
-    await expect(textsIn(join(place.folder, 'half.zip'))).rejects.toThrow('is not a zip file, or is damaged');
-    await expect(textsIn(join(place.folder, 'none.zip'))).rejects.toThrow('there is no file');
+    writeFileSync(join(scratch.folder, 'half.zip'), 'PK but not really');
+    await expect(textsIn(join(scratch.folder, 'half.zip'))).rejects.toThrow(
+      'is not a zip file, or is damaged',
+    );
+    await expect(textsIn(join(scratch.folder, 'none.zip'))).rejects.toThrow('there is no file');
   });
 
-  it('says how to convert other formats', async () => {
-    const dump = place.unpacked('dump', { 'channels.json': [], 'C012ABCDE.json': {} });
+  it('explains how to convert slackdump and Zulip exports', async () => {
+    const dump = scratch.unpacked('dump', { 'channels.json': [], 'C012ABCDE.json': {} });
     await expect(textsIn(dump)).rejects.toThrow('slackdump convert -f export');
-    writeFileSync(join(place.folder, 'zulip.tar.gz'), '');
-    await expect(textsIn(join(place.folder, 'zulip.tar.gz'))).rejects.toThrow(/Unpack it.*Zulip/);
+    writeFileSync(join(scratch.folder, 'zulip.tar.gz'), '');
+    await expect(textsIn(join(scratch.folder, 'zulip.tar.gz'))).rejects.toThrow(/Unpack it.*Zulip/);
   });
 
   it('names a compression method that it cannot read', async () => {
-    const path = await place.zip('slack.zip', { 'channels.json': [] });
+    const path = await scratch.zip('slack.zip', { 'channels.json': [] });
     const bytes = readFileSync(path);
-    // The method in the central directory.
+    // Sets the compression method in the zip's central directory to 9 (Deflate64).
     bytes.writeUInt16LE(9, bytes.indexOf('PK\x01\x02') + 10);
     writeFileSync(path, bytes);
     await expect(textsIn(path)).rejects.toThrow(/Deflate64.*Unpack it, and import the folder/);
   });
 
-  it('is read a part at a time, and names the option for a larger one', async () => {
-    const path = await place.zip(
+  it('skips a file above the read limit, and suggests --read-mb', async () => {
+    const path = await scratch.zip(
       'slack.zip',
       slackWith({
         'general/2020-09-14.json': [{ user: 'U1', text: 'x'.repeat(READ_BYTES), ts: '1600084800.1' }],
@@ -121,10 +129,10 @@ describe('an archive', () => {
     await archive.close();
   });
 
-  it('gives lines of any length, and no more of one than is read at once', async () => {
+  it('streams long lines, and yields an error in place of a line above the limit', async () => {
     const long = 'y'.repeat(200_000);
     const files = await openFiles(
-      await place.zip('lines.zip', { 'a.jsonl': `\ufeffone\n\n${long}\n${'z'.repeat(300_000)}\nlast` }),
+      await scratch.zip('lines.zip', { 'a.jsonl': `\ufeffone\n\n${long}\n${'z'.repeat(300_000)}\nlast` }),
     );
     const lines: unknown[] = [];
     for await (const line of linesOf(files, 'a.jsonl', 250_000))

@@ -1,3 +1,8 @@
+/*
+ * An import converts emoji names, mentions and markup in prose, but must leave code and URLs unchanged. In
+ * these tests it appends "2" to every username, and renames every room to #lobby.
+ */
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Names } from '../../src/import-export/archive.ts';
 import { openArchive } from '../../src/import-export/survey.ts';
@@ -12,14 +17,14 @@ import {
   type Contents,
 } from './made-archives.ts';
 
-let place: Workplace;
-beforeEach(() => (place = new Workplace()));
-afterEach(() => place.remove());
+let scratch: Workplace;
+beforeEach(() => (scratch = new Workplace()));
+afterEach(() => scratch.remove());
 
 const NAMES: Names = { person: (id) => `${id}2`, room: () => 'lobby' };
 
 async function textOf(contents: Contents): Promise<string> {
-  const archive = await openArchive(place.unpacked('export', contents), READ_BYTES);
+  const archive = await openArchive(scratch.unpacked('export', contents), READ_BYTES);
   return (await linesIn(archive, NAMES)).map(({ text }) => text).join('');
 }
 
@@ -76,7 +81,7 @@ describe('text of a Mattermost post', () => {
     },
   );
 
-  it('leaves no remains of terminal colors', async () => {
+  it('removes ANSI color sequences completely', async () => {
     expect(await fromMattermost('\u001b[1;31mFAILED\u001b[0m a[1m]')).toBe('FAILED a[1m]');
   });
 
@@ -86,7 +91,7 @@ describe('text of a Mattermost post', () => {
   });
 
   it.each(['`', '` ``', '`a\n', '> ', '- ', ' ', '~', '](', 'a.b', '://', '1'])(
-    'is read if it has the maximum length and consists of %j',
+    'is parsed at nearly the maximum length if it only repeats %j',
     async (unit) => {
       expect(await fromMattermost(`${unit.repeat(99_000 / unit.length)}x`)).toMatch(/x$/);
     },
@@ -103,7 +108,7 @@ describe('text of a Conclave export', () => {
 
 describe('text of a Slack message', () => {
   it.each(['SELECT\n  name FROM users', '---\na: 1', 'json\n{}', 'a b\nc', 'one'])(
-    'shows every line of the code block %j',
+    'keeps every line of the code block %j',
     async (code) => {
       expect(codeIn(await fromSlack(`\`\`\`${code}\`\`\``))).toMatchObject([{ text: code }]);
     },
@@ -115,7 +120,7 @@ describe('text of a Slack message', () => {
     ['<https://example.org/a:id:7|`abc`>', '[`abc`](https://example.org/a:id:7)'],
     ['*run `a:id:7` now*', '**run `a:id:7` now**'],
     ['``a:id:7 *b*``', '``a:id:7 *b*``'],
-  ])('keeps the URL or code in %j', async (theirs, ours) => {
-    expect(await fromSlack(theirs)).toBe(ours);
+  ])('keeps the URL or code in %j', async (slackText, ours) => {
+    expect(await fromSlack(slackText)).toBe(ours);
   });
 });

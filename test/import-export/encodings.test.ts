@@ -4,9 +4,9 @@ import { nextChat } from '../chat/harness.ts';
 import { importInto } from './import-target.ts';
 import { READ_BYTES, Workplace, linesIn, mattermostText, slackWith, type Contents } from './made-archives.ts';
 
-let place: Workplace;
-beforeEach(() => (place = new Workplace()));
-afterEach(() => place.remove());
+let scratch: Workplace;
+beforeEach(() => (scratch = new Workplace()));
+afterEach(() => scratch.remove());
 
 type Encode = (text: string) => Buffer;
 
@@ -20,7 +20,7 @@ const mattermost = (encode: Encode, message: string): Contents => ({
 });
 
 async function textsIn(contents: Contents): Promise<readonly string[]> {
-  const archive = await openArchive(place.unpacked('export', contents), READ_BYTES);
+  const archive = await openArchive(scratch.unpacked('export', contents), READ_BYTES);
   return (await linesIn(archive)).map(({ text }) => text);
 }
 
@@ -29,7 +29,7 @@ const utf32: Encode = (text) => Buffer.from(Uint32Array.from(text, (it) => it.co
 describe.each([
   ['Slack', slack, DAY],
   ['Mattermost', mattermost, 'import.jsonl, line 4'],
-])('encoding of a %s export', (_, exportOf, where) => {
+])('encoding of a %s export', (_, exportOf, location) => {
   it.each<[string, Encode]>([
     ['UTF-8 with a byte order mark', (text) => Buffer.from(`\ufeff${text}`)],
     ['UTF-16LE with a byte order mark', (text) => Buffer.from(`\ufeff${text}`, 'utf16le')],
@@ -37,31 +37,35 @@ describe.each([
     ['UTF-16LE', (text) => Buffer.from(text, 'utf16le')],
     ['UTF-16BE', (text) => Buffer.from(text, 'utf16le').swap16()],
   ])('is decoded if it is %s', async (_name, encode) => {
-    // 上 contains the byte of a line feed in UTF-16, and the text crosses the boundary of a read.
+    // In UTF-16, 上 contains a line feed byte. The text is long enough to span two reads.
     const text = `Grüße上\ufffd${'🎉'.repeat(18_000)}`;
     expect((await textsIn(exportOf(encode, text))).join('')).toBe(text);
   });
 
   it.each<[string, Encode, string]>([
-    ['Windows-1252', (text) => Buffer.from(text, 'latin1'), `${where} is not UTF-8.*iconv -f WINDOWS-1252`],
+    [
+      'Windows-1252',
+      (text) => Buffer.from(text, 'latin1'),
+      `${location} is not UTF-8.*iconv -f WINDOWS-1252`,
+    ],
     ['UTF-32LE', (text) => utf32(`\ufeff${text}`), 'is UTF-32.*iconv -f UTF-32LE'],
     ['UTF-32BE', (text) => utf32(text).swap32(), 'is UTF-32.*iconv -f UTF-32BE'],
   ])('is refused before anything is stored if it is %s', async (_name, encode, message) => {
     const chat = nextChat();
     const hash = chat.machine.stateHash();
-    const path = place.unpacked('export', exportOf(encode, 'Grüße'));
+    const path = scratch.unpacked('export', exportOf(encode, 'Grüße'));
     await expect(importInto(chat, path)).rejects.toThrow(new RegExp(message));
     expect(chat.machine.stateHash()).toBe(hash);
   });
 });
 
 describe('lines of a Mattermost export', () => {
-  it('are read if each has a byte order mark, as in joined files', async () => {
+  it('are read if each has a byte order mark, as in concatenated files', async () => {
     const text = mattermostText({ message: 'hi' }).replaceAll(/^/gm, '\ufeff');
     expect(await textsIn({ 'import.jsonl': text })).toEqual(['hi']);
   });
 
-  it('are read up to a cut in the middle of a character', async () => {
+  it('are read up to the last whole line if the file ends inside a character', async () => {
     const bytes = Buffer.from(mattermostText({ message: 'hi' }, { message: '🎉' }));
     expect(await textsIn({ 'import.jsonl': bytes.subarray(0, -5) })).toEqual(['hi']);
   });

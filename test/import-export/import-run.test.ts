@@ -1,3 +1,9 @@
+/*
+ * Imports small Slack exports into an in-memory chat. The default export has ann (U1), ben (U2), the
+ * deactivated cem (U3), a bot (B9), and two messages in #general. Authors without an account get a "~" after
+ * their name.
+ */
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ImportResult } from '../../src/import-export/import-run.ts';
 import { writeMattermost } from '../../src/import-export/mattermost-writer.ts';
@@ -10,44 +16,44 @@ import { SLACK_PEOPLE, Workplace, slackWith, type Contents } from './made-archiv
 const NODE: Seat = { node: n1, number: 0 };
 const ALL = { direction: 'before', from: Infinity, max: 100 } as const;
 
-let place: Workplace;
+let scratch: Workplace;
 let chat: Chat;
-/** The IDs of files. */
+/** The IDs of the files that the import has uploaded. */
 let uploaded: string[];
 beforeEach(() => {
   uploaded = [];
-  place = new Workplace();
+  scratch = new Workplace();
   chat = nextChat();
   chat.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
 });
-afterEach(() => place.remove());
+afterEach(() => scratch.remove());
 
-const imported = (
+const runImport = (
   path: string,
   { into = chat, ...choices }: ImportChoices & { readonly into?: Chat } = {},
 ): Promise<ImportResult> => importInto(into, path, { ...choices, uploaded });
 
-/** What somebody reads in a conversation. */
-function read(
+/** The [author, text] pairs that the user `name` sees in a conversation, or the reason for a refusal. */
+function messagesSeenBy(
   name: string,
   conversation: string,
-  of = chat,
+  source = chat,
 ): readonly (readonly [string, string])[] | string {
   const account =
-    of.machine
+    source.machine
       .whole()
       .facts()
       .people.find((it) => it.name === name)?.account ?? 0;
-  const page = of.machine.conversations()?.page(accountIndex(account), conversation, ALL) ?? 'no-room';
+  const page = source.machine.conversations()?.page(accountIndex(account), conversation, ALL) ?? 'no-room';
   return typeof page === 'string' ? page : page.lines.map(({ from, text }) => [from, text] as const);
 }
 
-/** The whole name of a talk. */
-const talk = (begins: string): string =>
+/** The full name of the group conversation that starts with `prefix`. */
+const groupName = (prefix: string): string =>
   chat.machine
     .whole()
     .rooms()
-    .find(({ name }) => name.startsWith(begins))?.name ?? '';
+    .find(({ name }) => name.startsWith(prefix))?.name ?? '';
 
 const HELLO = [
   ['ann', 'hello'],
@@ -61,37 +67,40 @@ const day = (...messages: readonly (readonly [user: string, text: string, second
   })),
 });
 
-describe('an import', () => {
-  it('brings rooms, and whoever has left keeps their name', async () => {
-    const path = await place.zip('a.zip', slackWith(day(['U3', 'bye', 1])));
-    expect(await imported(path)).toMatchObject({ lines: 3, alreadyImported: 0, changedRooms: [] });
-    expect(read('ann', '#general')).toEqual([...HELLO, ['cem~', 'bye']]);
+describe('ImportRun', () => {
+  it('imports rooms, and keeps the names of former members without creating accounts', async () => {
+    const path = await scratch.zip('a.zip', slackWith(day(['U3', 'bye', 1])));
+    expect(await runImport(path)).toMatchObject({ lines: 3, alreadyImported: 0, changedRooms: [] });
+    expect(messagesSeenBy('ann', '#general')).toEqual([...HELLO, ['cem~', 'bye']]);
     expect(chat.names()).toEqual(['ann', 'ben']);
   });
 
-  it('does nothing when it is repeated', async () => {
-    const path = await place.zip('a.zip', slackWith());
-    await imported(path);
+  it('changes nothing when it is repeated', async () => {
+    const path = await scratch.zip('a.zip', slackWith());
+    await runImport(path);
     const hash = chat.machine.stateHash();
-    expect(await imported(path)).toMatchObject({ lines: 0, alreadyImported: 2 });
+    expect(await runImport(path)).toMatchObject({ lines: 0, alreadyImported: 2 });
     expect(chat.machine.stateHash()).toBe(hash);
   });
 
-  it('goes on where it was broken off, and lets nobody in before it is complete', async () => {
-    const path = await place.zip(
+  it('resumes after an interruption, and hides rooms until they are complete', async () => {
+    const path = await scratch.zip(
       'a.zip',
       slackWith({
         'channels.json': ['general', 'other'].map((name) => ({ id: `C-${name}`, name, members: ['U1'] })),
         'other/2020-09-14.json': [{ user: 'U2', text: 'there', ts: '1600084800.1' }],
       }),
     );
-    await expect(imported(path, { mostBatches: 2 })).rejects.toThrow('the cable is out');
-    expect(read('ann', '#general')).toBe('no-room');
-    expect(await imported(path)).toMatchObject({ lines: 0, alreadyImported: 3 });
-    expect([read('ann', '#general'), read('ann', '#other')]).toEqual([HELLO, [['ben', 'there']]]);
+    await expect(runImport(path, { maxBatches: 2 })).rejects.toThrow('the cable is out');
+    expect(messagesSeenBy('ann', '#general')).toBe('no-room');
+    expect(await runImport(path)).toMatchObject({ lines: 0, alreadyImported: 3 });
+    expect([messagesSeenBy('ann', '#general'), messagesSeenBy('ann', '#other')]).toEqual([
+      HELLO,
+      [['ben', 'there']],
+    ]);
   });
 
-  it('brings what a later export has more, but under version 5 not behind what was written here', async () => {
+  it("adds a later export's messages, but under version 5 not to rooms with local posts", async () => {
     chat = chatOfVersion5({});
     chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.now() });
     const rooms = (more: Contents = {}): Contents =>
@@ -100,7 +109,7 @@ describe('an import', () => {
         'other/2020-09-13.json': [{ user: 'U2', text: 'there', ts: '1600000000.1' }],
         ...more,
       });
-    await imported(await place.zip('monday.zip', rooms()));
+    await runImport(await scratch.zip('monday.zip', rooms()));
     const zoe = chat.person('zoe');
     for (const room of ['#general', '#other']) chat.do(zoe, { kind: 'join', room });
     chat.do(zoe, send('#other', 'first here'));
@@ -108,30 +117,30 @@ describe('an import', () => {
       ...day(['U1', 'a week later', 1]),
       'other/2020-09-14.json': [{ user: 'U2', text: 'too late', ts: '1600084800.1' }],
     });
-    expect(await imported(await place.zip('friday.zip', friday))).toMatchObject({
+    expect(await runImport(await scratch.zip('friday.zip', friday))).toMatchObject({
       lines: 1,
       alreadyImported: 3,
       changedRooms: ['#other'],
     });
-    expect(read('ann', '#general')).toEqual([...HELLO, ['ann', 'a week later']]);
+    expect(messagesSeenBy('ann', '#general')).toEqual([...HELLO, ['ann', 'a week later']]);
   });
 
-  it('does not count lines as imported if somebody posts before their batch is applied', async () => {
-    await imported(await place.zip('monday.zip', slackWith()));
+  it('does not count lines as imported if a user posts before their batch is applied', async () => {
+    await runImport(await scratch.zip('monday.zip', slackWith()));
     const zoe = chat.person('zoe');
     chat.do(zoe, { kind: 'join', room: '#general' });
     const newer = Array.from({ length: 600 }, (_, at) => ['U1', `line ${at}`, at + 1] as const);
-    const friday = await place.zip('friday.zip', slackWith(day(...newer)));
+    const friday = await scratch.zip('friday.zip', slackWith(day(...newer)));
     const beforeBatch = (): void => void chat.do(zoe, send('#general', 'first'));
-    expect(await imported(friday, { beforeBatch })).toMatchObject({
+    expect(await runImport(friday, { beforeBatch })).toMatchObject({
       lines: 0,
       alreadyImported: 2,
       changedRooms: ['#general'],
     });
-    expect(JSON.stringify(read('ann', '#general'))).not.toContain('line ');
+    expect(JSON.stringify(messagesSeenBy('ann', '#general'))).not.toContain('line ');
   });
 
-  it('brings a file with each message that shares it', async () => {
+  it('uploads a separate copy of a file for each message that shares it', async () => {
     const files = [{ id: 'F1', name: 'cat.png', size: 5, url_private: 'https://files.slack.com/cat.png' }];
     const shared = [1, 2].map((second) => ({
       user: 'U1',
@@ -139,14 +148,14 @@ describe('an import', () => {
       ts: `${1_600_084_800 + second}.1`,
       files,
     }));
-    await imported(await place.zip('a.zip', slackWith({ 'general/2020-09-14.json': shared })));
+    await runImport(await scratch.zip('a.zip', slackWith({ 'general/2020-09-14.json': shared })));
     expect(new Set(uploaded).size).toBe(2);
     expect(chat.machine.files()?.count).toBe(2);
   });
 
-  it('puts two into their conversation, and others into a room that only they find', async () => {
+  it('imports direct messages, using a private group if a participant has no account', async () => {
     const day = [{ user: 'U1', text: 'psst', ts: '1600000000.1' }];
-    const path = await place.zip(
+    const path = await scratch.zip(
       'a.zip',
       slackWith({
         'dms.json': [
@@ -160,14 +169,14 @@ describe('an import', () => {
         ),
       }),
     );
-    expect(await imported(path)).toMatchObject({ lines: 5, desertedRooms: 1 });
+    expect(await runImport(path)).toMatchObject({ lines: 5, desertedRooms: 1 });
     const PSST = [['ann', 'psst']];
-    expect([read('ben', 'ann'), read('ann', talk('#ann-cem~')), read('ben', talk('#ann-ben-cem~'))]).toEqual([
-      PSST,
-      PSST,
-      PSST,
-    ]);
-    expect(read('ben', talk('#ann-cem~'))).toBe('no-room');
+    expect([
+      messagesSeenBy('ben', 'ann'),
+      messagesSeenBy('ann', groupName('#ann-cem~')),
+      messagesSeenBy('ben', groupName('#ann-ben-cem~')),
+    ]).toEqual([PSST, PSST, PSST]);
+    expect(messagesSeenBy('ben', groupName('#ann-cem~'))).toBe('no-room');
     const rooms = chat.machine.whole().rooms();
     expect(rooms.toSorted((a, b) => (a.name < b.name ? -1 : 1))).toMatchObject([
       { topic: 'from Slack, with cem~', talk: [1, 2] },
@@ -176,10 +185,10 @@ describe('an import', () => {
     ]);
   });
 
-  it('begins no talk in which nobody said a word, and a room for more people than a talk takes', async () => {
+  it('skips an empty group conversation, and turns an oversized one into a private room', async () => {
     const people = Array.from({ length: 21 }, (_, at) => ({ id: `U${at}`, team_id: 'T1', name: `p${at}` }));
     const members = people.map(({ id }) => id);
-    const path = await place.zip('a.zip', {
+    const path = await scratch.zip('a.zip', {
       'users.json': people,
       'mpims.json': [
         { id: 'G1', name: 'quiet', members: members.slice(0, 3) },
@@ -187,55 +196,55 @@ describe('an import', () => {
       ],
       'loud/2020-09-13.json': [{ user: 'U1', text: 'psst', ts: '1600000000.1' }],
     });
-    await imported(path);
+    await runImport(path);
     expect(chat.machine.whole().rooms()).toMatchObject([{ talk: null, entry: 'invited', members: 21 }]);
   });
 
-  it('puts people who came to the workspace since into its rooms, and nobody else', async () => {
+  it('adds new workspace members to their rooms, but not users who left a room here', async () => {
     const monday = { id: 'C1', name: 'general', members: ['U1', 'U2'] };
     const [ann, ben] = [chat.person('ann'), chat.person('ben')];
     const same = ['ann', 'ben'];
-    await imported(await place.zip('monday.zip', slackWith({ 'channels.json': [monday] })), { same });
+    await runImport(await scratch.zip('monday.zip', slackWith({ 'channels.json': [monday] })), { same });
     chat.do(ann, send('#general', 'first here'));
     chat.do(ben, { kind: 'leave', room: '#general' });
     const friday = slackWith({
       'users.json': [...SLACK_PEOPLE, { id: 'U7', team_id: 'T0001', name: 'zoe' }],
       'channels.json': [{ ...monday, members: ['U1', 'U2', 'U7'] }],
     });
-    await imported(await place.zip('friday.zip', friday));
-    expect(read('zoe', '#general')).toContainEqual(['ann', 'first here']);
-    expect(read('ben', '#general')).toBe('not-a-member');
+    await runImport(await scratch.zip('friday.zip', friday));
+    expect(messagesSeenBy('zoe', '#general')).toContainEqual(['ann', 'first here']);
+    expect(messagesSeenBy('ben', '#general')).toBe('not-a-member');
   });
 
-  it('leaves what two have said to each other, and begins a room beside it', async () => {
+  it('imports into a separate group if two users already have direct messages here', async () => {
     const ann = chat.person('ann');
     chat.person('ben');
     chat.do(ann, send('ben', 'hello here'));
-    const path = await place.zip(
+    const path = await scratch.zip(
       'a.zip',
       slackWith({
         'dms.json': [{ id: 'D1', members: ['U1', 'U2'] }],
         'D1/2020-09-13.json': [{ user: 'U1', text: 'psst', ts: '1600000000.1' }],
       }),
     );
-    await imported(path, { same: ['ann', 'ben'] });
-    expect(read('ben', 'ann')).toEqual([['ann', 'hello here']]);
-    expect(read('ben', talk('#ann-ben~'))).toEqual([['ann', 'psst']]);
+    await runImport(path, { same: ['ann', 'ben'] });
+    expect(messagesSeenBy('ben', 'ann')).toEqual([['ann', 'hello here']]);
+    expect(messagesSeenBy('ben', groupName('#ann-ben~'))).toEqual([['ann', 'psst']]);
   });
 
-  it('leaves the oldest behind where the limits leave no space', async () => {
+  it('skips the oldest messages if the limits leave too little space', async () => {
     chat = nextChat({ storedMessages: 8 });
     chat.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
     const later = [1, 2, 3].map((second): [string, string, number] => ['U1', `${second}`, second]);
-    const path = await place.zip('a.zip', slackWith(day(...later)));
-    expect(await imported(path)).toMatchObject({ lines: 4, skippedForSpace: 1 });
-    expect(read('ann', '#general')).toHaveLength(4);
+    const path = await scratch.zip('a.zip', slackWith(day(...later)));
+    expect(await runImport(path)).toMatchObject({ lines: 4, skippedForSpace: 1 });
+    expect(messagesSeenBy('ann', '#general')).toHaveLength(4);
   });
 
-  it('stops before any message if the cluster has no space for an account', async () => {
+  it('fails before importing any message if the account limit is reached', async () => {
     chat = nextChat({ accounts: 1 });
     chat.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
-    await expect(imported(await place.zip('a.zip', slackWith()))).rejects.toThrow(
+    await expect(runImport(await scratch.zip('a.zip', slackWith()))).rejects.toThrow(
       /no account could be created for ben.*"accounts"/,
     );
     expect(chat.machine.whole().rooms()).toEqual([]);
@@ -252,22 +261,22 @@ describe('an import', () => {
     ],
   ])('gives %j different accounts, although one name is the ID of the other', async (names, accounts) => {
     const users = names.map((name, at) => ({ id: `U${at + 1}`, name }));
-    await imported(await place.zip('a.zip', slackWith({ 'users.json': users })));
+    await runImport(await scratch.zip('a.zip', slackWith({ 'users.json': users })));
     expect(chat.names()).toEqual(accounts);
   });
 
-  it('makes the same chat of one that went out', async () => {
-    await imported(await place.zip('a.zip', slackWith(day(['U3', '*bye* :tada:', 1]))));
-    const path = `${place.folder}/out.zip`;
-    const whole = chat.machine.whole();
+  it('restores the same chat from its own export', async () => {
+    await runImport(await scratch.zip('a.zip', slackWith(day(['U3', '*bye* :tada:', 1]))));
+    const path = `${scratch.folder}/out.zip`;
+    const view = chat.machine.whole();
     await writeMattermost(
-      { chat: whole, identity: 'f00d', version: '1', files: '', existingFileIds: new Set() },
+      { chat: view, identity: 'f00d', version: '1', files: '', existingFileIds: new Set() },
       path,
     );
     const other = nextChat();
     other.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
-    await imported(path, { into: other });
-    expect(read('ben', '#general', other)).toEqual(read('ben', '#general'));
+    await runImport(path, { into: other });
+    expect(messagesSeenBy('ben', '#general', other)).toEqual(messagesSeenBy('ben', '#general'));
     const [before, after] = [chat, other].map((it) => it.machine.whole().rooms()[0]);
     expect(after).toMatchObject({
       name: before?.name,
@@ -278,6 +287,6 @@ describe('an import', () => {
   });
 });
 
-it('an origin names the workspace and what it is there', () => {
+it("originOf joins the export's origin and the record's ID", () => {
   expect(originOf({ origin: 'slack T1' }, { id: 'C1' })).toBe('slack T1 C1');
 });

@@ -1,3 +1,5 @@
+/* Runs imports and dry runs against an in-memory chat instead of a cluster. */
+
 import { createHash } from 'node:crypto';
 import type { Archive } from '../../src/import-export/archive.ts';
 import {
@@ -24,26 +26,29 @@ const NODE: Seat = { node: n1, number: 0 };
 export interface ImportChoices {
   readonly same?: readonly string[] | null;
   readonly guests?: readonly string[];
-  /** It stops taking lines after so many batches. */
-  readonly mostBatches?: number;
-  /** Is called before each batch is applied. */
+  /** Simulates a lost connection after this many batches. */
+  readonly maxBatches?: number;
+  /** Called before each batch is applied. */
   readonly beforeBatch?: () => void;
-  /** Is given the IDs of files. */
+  /** Collects the IDs of uploaded files. */
   readonly uploaded?: string[];
 }
 
-/** A cluster of one machine. */
-const clusterOf = (
+/**
+ * An `ImportTarget` that applies commands directly to `chat`. `bring` and `bring-people` are the stored kinds
+ * of the commands that import messages and accounts.
+ */
+const importTargetFor = (
   chat: Chat,
   archive: Archive,
-  { mostBatches = Infinity, uploaded = [], beforeBatch }: ImportChoices,
+  { maxBatches = Infinity, uploaded = [], beforeBatch }: ImportChoices,
 ): ImportTarget => {
   let batches = 0;
   return {
     facts: async () => chat.machine.whole().facts(),
     linesOf: linesOf(chat),
     async createAccounts(people, from) {
-      const coming = people.map(({ source, name, status, hasSharedMail }) => ({
+      const accounts = people.map(({ source, name, status, hasSharedMail }) => ({
         origin: originOf(archive, source),
         account: accountIndex(
           status === 'same'
@@ -59,11 +64,11 @@ const clusterOf = (
         passwordHash: 'x',
         forMs: 1,
       }));
-      chat.do(NODE, { kind: 'bring-people', by: 'root', from, people: coming });
+      chat.do(NODE, { kind: 'bring-people', by: 'root', from, people: accounts });
     },
     async importBatch(batch: Batch) {
       batches += 1;
-      if (batches > mostBatches) throw new Error('the cable is out');
+      if (batches > maxBatches) throw new Error('the cable is out');
       beforeBatch?.();
       const result = chat.do(NODE, { kind: 'bring', ...batch } as unknown as CommandBody);
       if (result.kind === 'done') return { kind: 'done', lastMs: result.wallTimeMs };
@@ -71,18 +76,18 @@ const clusterOf = (
     },
     upload: async ({ id, name, bytes }) => {
       uploaded.push(id);
-      const made = createHash('sha256').update(id).digest('hex').slice(0, 32);
-      return { id: made, name, bytes, type: 'image/png', checksum: 'c', width: null, height: null };
+      const fileId = createHash('sha256').update(id).digest('hex').slice(0, 32);
+      return { id: fileId, name, bytes, type: 'image/png', checksum: 'c', width: null, height: null };
     },
   };
 };
 
 const linesOf = (chat: Chat) => async (origin: string) => chat.machine.whole().importedLines(origin, 0);
 
-/** What a dry run prints about access and earlier imports. */
+/** The report on access and earlier imports that a dry run prints. */
 export async function dryRunIn(chat: Chat, path: string): Promise<string> {
-  const whole = chat.machine.whole();
-  const facts = whole.facts();
+  const view = chat.machine.whole();
+  const facts = view.facts();
   const archive = withEarlierOrigin(await openArchive(path, READ_BYTES), facts);
   const plan = planFor(archive, facts, { same: null, takeNames: false });
   const found = await survey(archive, plan, () => undefined);
@@ -91,7 +96,7 @@ export async function dryRunIn(chat: Chat, path: string): Promise<string> {
   const review = reviewAccess(archive, plan, after);
   const gaps = await findGaps(archive, found, after, review, linesOf(chat));
   found.lines.close();
-  const joined = new Map(facts.rooms.map(({ origin }) => [origin, whole.importedLines(origin, 0).joined]));
+  const joined = new Map(facts.rooms.map(({ origin }) => [origin, view.importedLines(origin, 0).joined]));
   const commands = {
     cluster: (words: string, name = '') => `$ ${words} ${name}`,
     again: (more: string) => `$ import ${more}`,
@@ -100,14 +105,14 @@ export async function dryRunIn(chat: Chat, path: string): Promise<string> {
   return accessReport(archive, plan, { review, gaps, lost, newMembers, joined }, commands).join('\n');
 }
 
-/** A chat under the last rules by which an import takes nothing away. */
+/** A chat on version 5 of the rules, the last in which an import revokes no rights. */
 export function chatOfVersion5(limits: Partial<ChatLimits>): Chat {
   const chat = new Chat(limits);
   chat.machine.behaviourChanged(5);
   return chat;
 }
 
-/** Brings an archive into a chat. */
+/** Imports the export at `path` into `chat`, with the same steps as `conclave import`. */
 export async function importInto(
   chat: Chat,
   path: string,
@@ -133,7 +138,7 @@ export async function importInto(
       archive,
       found,
       plan,
-      clusterOf(chat, archive, choices),
+      importTargetFor(chat, archive, choices),
       () => undefined,
     ).run();
   } finally {

@@ -6,12 +6,12 @@ import { n1, nextChat, type Chat } from '../chat/harness.ts';
 import { chatOfVersion5, importInto } from './import-target.ts';
 import { READ_BYTES, Workplace, mattermostWith, slackWith, type Contents } from './made-archives.ts';
 
-let place: Workplace;
-beforeEach(() => (place = new Workplace()));
-afterEach(() => place.remove());
+let scratch: Workplace;
+beforeEach(() => (scratch = new Workplace()));
+afterEach(() => scratch.remove());
 
 async function reportFor(contents: Contents, chat: Chat = nextChat()): Promise<string> {
-  const archive = await openArchive(await place.zip('export.zip', contents), READ_BYTES);
+  const archive = await openArchive(await scratch.zip('export.zip', contents), READ_BYTES);
   const facts = chat.machine.whole().facts();
   const plan = planFor(archive, facts, { same: null, takeNames: false });
   const found = await survey(archive, plan, () => undefined);
@@ -21,7 +21,7 @@ async function reportFor(contents: Contents, chat: Chat = nextChat()): Promise<s
   return lines.join('\n');
 }
 
-const said = (second: number, user: string, text: string, more: object = {}): object => ({
+const message = (second: number, user: string, text: string, more: object = {}): object => ({
   user,
   text,
   ts: `${1_600_000_000 + second}.1`,
@@ -29,7 +29,7 @@ const said = (second: number, user: string, text: string, more: object = {}): ob
 });
 
 describe('import report', () => {
-  it('names channels without a folder, and folders without a channel', async () => {
+  it('lists channels without a folder, and folders without a channel', async () => {
     const report = await reportFor(slackWith({ 'channels.json': [{ id: 'C1', name: 'renamed' }] }));
     expect(report).toMatch(/empty +The export has no messages for #renamed\./);
     expect(report).toContain('the folder general belongs to no room');
@@ -38,22 +38,25 @@ describe('import report', () => {
   it.each([
     ['NFC', 'NFD'],
     ['NFD', 'NFC'],
-  ])('counts the messages of a katakana channel in %s whose folder is in %s', async (listed, filed) => {
-    const report = await reportFor({
-      'channels.json': [{ id: 'C1', name: 'プロジェクト'.normalize(listed) }],
-      [`${'プロジェクト'.normalize(filed)}/2020-09-13.json`]: [said(1, 'U1', 'hi')],
-    });
-    expect(report).toMatch(/1 room, 1 message/);
-    expect(report).not.toMatch(/empty|unreadable/);
-  });
+  ])(
+    'counts the messages of a katakana channel in %s whose folder is in %s',
+    async (channelForm, folderForm) => {
+      const report = await reportFor({
+        'channels.json': [{ id: 'C1', name: 'プロジェクト'.normalize(channelForm) }],
+        [`${'プロジェクト'.normalize(folderForm)}/2020-09-13.json`]: [message(1, 'U1', 'hi')],
+      });
+      expect(report).toMatch(/1 room, 1 message/);
+      expect(report).not.toMatch(/empty|unreadable/);
+    },
+  );
 
-  it('names a day file that holds no list', async () => {
-    const report = await reportFor(slackWith({ 'general/2020-09-14.json': said(1, 'U1', 'alone') }));
+  it('reports a day file that is not a JSON list', async () => {
+    const report = await reportFor(slackWith({ 'general/2020-09-14.json': message(1, 'U1', 'alone') }));
     expect(report).toContain('general/2020-09-14.json is not a JSON list');
   });
 
-  it('names an empty day file, and counts records of an unknown type', async () => {
-    const unknown = [said(1, 'U1', 'hi', { type: 'post' })];
+  it('reports an empty day file, and counts records of an unknown type', async () => {
+    const unknown = [message(1, 'U1', 'hi', { type: 'post' })];
     const report = await reportFor(
       slackWith({ 'general/2020-09-14.json': '', 'general/2020-09-15.json': unknown }),
     );
@@ -61,12 +64,12 @@ describe('import report', () => {
     expect(report).toContain('records that are not messages: 1');
   });
 
-  it('names a second Mattermost file, but no attachment', async () => {
+  it('reports a second Mattermost export file, but not an attached .jsonl file', async () => {
     const report = await reportFor({ ...mattermostWith(), 'import2.jsonl': '', 'data/a/log.jsonl': '' });
     expect(report).toMatch(/1 record is skipped\.\n.*import2\.jsonl is another export/);
   });
 
-  it('counts messages that are cut', async () => {
+  it('counts messages that are truncated', async () => {
     const report = await reportFor(mattermostWith({ message: 'x'.repeat(100_001) }));
     expect(report).toContain('ends of messages above 100,000 characters: 1');
   });
@@ -79,38 +82,38 @@ describe('import report', () => {
   });
 });
 
-describe('a Slack user whom users.json lacks', () => {
-  async function imported(contents: Contents) {
+describe('import of a Slack user who is missing from users.json', () => {
+  async function runImport(contents: Contents) {
     const chat = nextChat();
     chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.now() });
-    await importInto(chat, place.unpacked('export', slackWith(contents)), { guests: ['all'] });
-    const whole = chat.machine.whole();
-    const general = whole.rooms().find(({ name }) => name === '#general')!;
-    const lines = Array.from(whole.textsIn(general.index), ({ from, text }) => `${from}: ${text}`);
-    return { lines, topics: whole.rooms().map(({ topic }) => topic), accounts: chat.names() };
+    await importInto(chat, scratch.unpacked('export', slackWith(contents)), { guests: ['all'] });
+    const view = chat.machine.whole();
+    const general = view.rooms().find(({ name }) => name === '#general')!;
+    const lines = Array.from(view.textsIn(general.index), ({ from, text }) => `${from}: ${text}`);
+    return { lines, topics: view.rooms().map(({ topic }) => topic), accounts: chat.names() };
   }
 
-  it('has the name from any message everywhere, and gets no account', async () => {
-    const { lines, topics, accounts } = await imported({
+  it('takes the name from any message, uses it everywhere, and creates no account', async () => {
+    const { lines, topics, accounts } = await runImport({
       'general/2020-09-13.json': [
-        said(1, 'U9', 'hi'),
-        said(2, 'U8', 'hi <@U9> <@U7>'),
-        said(3, 'U8', '<@U8|yan> has joined', { subtype: 'channel_join' }),
+        message(1, 'U9', 'hi'),
+        message(2, 'U8', 'hi <@U9> <@U7>'),
+        message(3, 'U8', '<@U8|yan> has joined', { subtype: 'channel_join' }),
       ],
       'dms.json': [{ id: 'D1', members: ['U1', 'U9'] }],
-      'D1/2020-09-14.json': [said(4, 'U9', 'psst', { user_profile: { name: 'zoe' } })],
+      'D1/2020-09-14.json': [message(4, 'U9', 'psst', { user_profile: { name: 'zoe' } })],
     });
     expect(lines).toEqual(['zoe~: hi', 'yan~: hi @zoe @U7']);
     expect(topics).toContain('from Slack, with zoe~');
     expect(accounts).toEqual(['ann', 'ben']);
   });
 
-  it('is not mistaken for a listed person of the same name', async () => {
-    const { lines } = await imported({
+  it('does not confuse the user with a listed person of the same name', async () => {
+    const { lines } = await runImport({
       'general/2020-09-13.json': [
-        said(1, 'U9', 'hi', { user_profile: { name: 'ann' } }),
-        said(2, 'U8', '<@U9>', { user_profile: { name: 'cem' } }),
-        said(3, 'U3', 'bye'),
+        message(1, 'U9', 'hi', { user_profile: { name: 'ann' } }),
+        message(2, 'U8', '<@U9>', { user_profile: { name: 'cem' } }),
+        message(3, 'U3', 'bye'),
       ],
     });
     expect(lines).toEqual(['ann~: hi', 'cem2~: @ann~', 'cem~: bye']);

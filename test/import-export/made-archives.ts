@@ -1,3 +1,5 @@
+/* Builds small Slack and Mattermost exports for tests. */
+
 import { createWriteStream, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -6,18 +8,17 @@ import yazl from 'yazl';
 import type { Archive, ArchiveLine, Names } from '../../src/import-export/archive.ts';
 import { LineStore, type SortedLine } from '../../src/import-export/survey.ts';
 
-/** Files by their names: a text, or what becomes JSON. */
+/** File contents by path. Buffers and strings are written as they are, anything else as JSON. */
 export type Contents = Readonly<Record<string, unknown>>;
 
-const MOST = 1_000_000;
-export const READ_BYTES = MOST;
+export const READ_BYTES = 1_000_000;
 
 const bytesOf = (content: unknown): Buffer =>
   Buffer.isBuffer(content)
     ? content
     : Buffer.from(typeof content === 'string' ? content : JSON.stringify(content));
 
-/** A folder that is gone when the test ends. */
+/** A temporary folder in which to write exports, zipped or unpacked. Call `remove` after the test. */
 export class Workplace {
   readonly folder = mkdtempSync(join(tmpdir(), 'conclave-archives-'));
 
@@ -48,10 +49,10 @@ export interface ReadLine extends SortedLine {
   readonly room: string;
 }
 
-const AS_THERE: Names = { person: () => undefined, room: () => undefined };
+const NO_RENAMES: Names = { person: () => undefined, room: () => undefined };
 
-/** All lines, as an import would bring them. */
-export async function linesIn(archive: Archive, names: Names = AS_THERE): Promise<readonly ReadLine[]> {
+/** All lines of an export, in the order of an import. */
+export async function linesIn(archive: Archive, names: Names = NO_RENAMES): Promise<readonly ReadLine[]> {
   const store = new LineStore();
   try {
     await archive.readLines(store, names);
@@ -95,7 +96,7 @@ export const SLACK_PEOPLE = [
   person('B9', 'ticker', { is_bot: true }),
 ];
 
-/** A small workspace, as Slack exports it. */
+/** A small Slack export with two messages in #general. `changes` adds or replaces files. */
 export const slackWith = (changes: Contents = {}): Contents => ({
   'users.json': SLACK_PEOPLE,
   'channels.json': [

@@ -1,3 +1,8 @@
+/*
+ * Builds one chat full of edge cases, exports it in Mattermost's bulk format, and checks that Mattermost
+ * could import the result. `driver.all(user, …)` runs protocol commands as that user; `3|…` sends a message.
+ */
+
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openFiles, readText } from '../../src/import-export/archive-files.ts';
@@ -26,8 +31,8 @@ interface Line {
   readonly channel?: { readonly name: string; readonly type: string };
 }
 
-const place = new Workplace();
-afterAll(() => place.remove());
+const scratch = new Workplace();
+afterAll(() => scratch.remove());
 
 let exported: ExportSummary;
 let lines: readonly Line[];
@@ -35,10 +40,10 @@ let users: ReadonlyMap<string, User>;
 let posts: readonly Post[];
 
 beforeAll(async () => {
-  const talk = new Typed('Ann', 'system', 'troll', 'quiet', 'spammer', 'j..r');
-  talk.node({ kind: 'clock', wallTimeMs: Date.now() });
+  const driver = new Typed('Ann', 'system', 'troll', 'quiet', 'spammer', 'j..r');
+  driver.node({ kind: 'clock', wallTimeMs: Date.now() });
   const former = ['olga', 'otto', 'ann'];
-  const path = place.unpacked('slack', {
+  const path = scratch.unpacked('slack', {
     'users.json': [
       { id: 'U1', name: 'mara', profile: { email: 'mara@example.org' } },
       ...former.map((name) => ({ id: name, name, deleted: true })),
@@ -46,24 +51,26 @@ beforeAll(async () => {
     'channels.json': [{ id: 'C1', name: 'plans', members: ['U1'] }],
     'plans/2020-09-13.json': former.map((user, at) => ({ user, text: `by ${user}`, ts: `160000000${at}.1` })),
   });
-  await importInto(talk.chat, path);
-  talk.all(
+  await importInto(driver.chat, path);
+  driver.all(
     'Ann',
     'create|#town-square|invited',
     'create|#lobby|all',
     '3|#lobby|hello',
     'rank|#lobby|troll|banned',
   );
-  const hello = talk.views.linesAfter(talk.account('Ann'), 0, 100, 'all').find((it) => it.text === 'hello');
-  talk.all('quiet', 'join|#lobby', `react|${hello?.id}|👍🏽`);
-  talk.all('troll', 'create|#odd|all', '3|#odd|+1', '3|#odd|+1', `3|#odd|${'word '.repeat(8_000)}word`);
-  const odd = talk.views.linesAfter(talk.account('troll'), 0, 100, 'all').find((it) => it.text === '+1');
-  talk.all('troll', `reply|${odd?.id}|ok`, `reply|${odd?.id}|ok`, `react|${odd?.id}|🧑🏼‍🦼‍➡️`);
-  talk.do('quiet', { kind: 'delete', id: 'quiet123' });
-  talk.node({ kind: 'operate', by: 'root', order: { kind: 'ban', name: 'spammer', note: '' } });
+  const hello = driver.views
+    .linesAfter(driver.account('Ann'), 0, 100, 'all')
+    .find((it) => it.text === 'hello');
+  driver.all('quiet', 'join|#lobby', `react|${hello?.id}|👍🏽`);
+  driver.all('troll', 'create|#odd|all', '3|#odd|+1', '3|#odd|+1', `3|#odd|${'word '.repeat(8_000)}word`);
+  const odd = driver.views.linesAfter(driver.account('troll'), 0, 100, 'all').find((it) => it.text === '+1');
+  driver.all('troll', `reply|${odd?.id}|ok`, `reply|${odd?.id}|ok`, `react|${odd?.id}|🧑🏼‍🦼‍➡️`);
+  driver.do('quiet', { kind: 'delete', id: 'quiet123' });
+  driver.node({ kind: 'operate', by: 'root', order: { kind: 'ban', name: 'spammer', note: '' } });
 
-  const zip = join(place.folder, 'out.zip');
-  const source = { chat: talk.chat.machine.whole(), identity: 'f00d', version: '1', files: '' };
+  const zip = join(scratch.folder, 'out.zip');
+  const source = { chat: driver.chat.machine.whole(), identity: 'f00d', version: '1', files: '' };
   exported = await writeMattermost({ ...source, existingFileIds: new Set() }, zip);
   const files = await openFiles(zip);
   const text = await readText(files, 'import.jsonl', READ_BYTES);
@@ -76,7 +83,7 @@ beforeAll(async () => {
   posts = lines.flatMap(({ post }) => post ?? []);
 });
 
-it('exports each author without an account as a deactivated user of their own', () => {
+it('exports each author without an account as a separate deactivated user', () => {
   const authors = posts.filter(({ message }) => message.startsWith('by ')).map(({ user }) => user);
   expect(authors).toEqual(['olga', 'otto', 'ann-2']);
   for (const name of authors) expect(users.get(name)?.delete_at).toBeGreaterThan(0);
@@ -96,24 +103,24 @@ it('lists the deleted user of a reaction, and keeps the skin tone', () => {
   expect(users.has(reaction?.user ?? '')).toBe(true);
 });
 
-it('deactivates banned accounts, and closes a room from which somebody is banned', () => {
+it('deactivates banned accounts, and makes a room private if it has a ban', () => {
   expect([users.get('spammer')?.delete_at === 0, users.get('troll')?.delete_at === 0]).toEqual([false, true]);
   expect(lines.find(({ channel }) => channel?.name === 'lobby')?.channel?.type).toBe('P');
   expect(exported).toMatchObject({ closed: ['#lobby'], withHiddenHistory: ['#town-square'] });
 });
 
-it('does not merge a private #town-square into the channel that everybody is in', () => {
+it("does not merge a private #town-square into Mattermost's default channel", () => {
   expect(lines.map(({ channel }) => channel?.name)).not.toContain('town-square');
 });
 
-it('gives each message of a channel its own time, in order, because Mattermost merges equal posts', () => {
+it('gives each message of a channel a unique time, since Mattermost merges equal posts', () => {
   const [first, ...others] = posts.filter(({ channel }) => channel === 'odd');
   const times = [first!, ...others, ...first!.replies].map((it) => it.create_at);
   expect(first?.replies).toHaveLength(2);
   expect(times).toEqual([...new Set(times)].toSorted((a, b) => a - b));
 });
 
-it('stays within the limits at which Mattermost ends an import', () => {
+it('splits long messages, and keeps emoji names and email addresses valid for Mattermost', () => {
   const parts = posts.filter(({ message }) => message.startsWith('word')).map(({ message }) => message);
   expect(parts.join(' ')).toBe(`${'word '.repeat(8_000)}word`);
   for (const { length } of parts) expect(length).toBeLessThanOrEqual(16_383);

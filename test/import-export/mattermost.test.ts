@@ -9,13 +9,13 @@ import { textWithFile } from '../../src/chat/text/file-address.ts';
 import { Typed } from '../chat/conversations/typed.ts';
 import { READ_BYTES, Workplace, linesIn } from './made-archives.ts';
 
-let place: Workplace;
-let open: Archive | undefined;
-beforeEach(() => (place = new Workplace()));
+let scratch: Workplace;
+let openedArchive: Archive | undefined;
+beforeEach(() => (scratch = new Workplace()));
 afterEach(async () => {
-  await open?.close();
-  open = undefined;
-  place.remove();
+  await openedArchive?.close();
+  openedArchive = undefined;
+  scratch.remove();
 });
 
 const AT = 1_600_000_000_000;
@@ -40,8 +40,8 @@ const post = (message: string, more: object = {}): object => ({
   post: { team: 'crew', channel: 'town-square', user: 'ann', message, create_at: AT, ...more },
 });
 
-/** A bulk export with these records behind the usual ones. */
-async function opened(...records: readonly unknown[]): Promise<Archive> {
+/** Opens a bulk export with one team, one channel and three users, followed by `records`. */
+async function openExport(...records: readonly unknown[]): Promise<Archive> {
   const all = [
     { type: 'version', version: 1 },
     { type: 'team', team: { name: 'crew', display_name: 'Crew' } },
@@ -52,13 +52,13 @@ async function opened(...records: readonly unknown[]): Promise<Archive> {
     ...records,
   ];
   const text = all.map((it) => (typeof it === 'string' ? it : JSON.stringify(it))).join('\n');
-  const path = await place.zip('export.zip', { 'import.jsonl': text, 'data/2020/ab12/cat.png': 'a cat' });
-  return (open = await openArchive(path, READ_BYTES));
+  const path = await scratch.zip('export.zip', { 'import.jsonl': text, 'data/2020/ab12/cat.png': 'a cat' });
+  return (openedArchive = await openArchive(path, READ_BYTES));
 }
 
-describe("Mattermost's export", () => {
-  it('has people and rooms, the owner first', async () => {
-    const { people, rooms, origin } = await opened(
+describe('reading a Mattermost export', () => {
+  it("reads people and rooms, and lists a room's owner first", async () => {
+    const { people, rooms, origin } = await openExport(
       {
         type: 'direct_channel',
         direct_channel: { participants: [{ username: 'ben' }, { username: 'ann' }] },
@@ -81,8 +81,8 @@ describe("Mattermost's export", () => {
     ]);
   });
 
-  it('has posts in any order, with answers, reactions, pins and files', async () => {
-    const archive = await opened(
+  it('sorts posts by time, and reads replies, reactions, pins and files', async () => {
+    const archive = await openExport(
       post('second', {
         create_at: AT + 5,
         is_pinned: true,
@@ -107,8 +107,8 @@ describe("Mattermost's export", () => {
     expect(archive.notes.unsupported).toEqual(new Map([['files that are not in the export', 1]]));
   });
 
-  it('mentions people and rooms as they are called here', async () => {
-    const archive = await opened(
+  it('rewrites mentions to the new names, and turns webhook posts into notices', async () => {
+    const archive = await openExport(
       post('@ben, see ~town-square. `@ben` @here! ann@ben.example :tada:'),
       post('ok', { props: { from_webhook: 'true', override_username: 'Build' }, create_at: AT + 1 }),
     );
@@ -119,8 +119,8 @@ describe("Mattermost's export", () => {
     ]);
   });
 
-  it('counts odd records, and goes on', async () => {
-    const archive = await opened(
+  it('reports malformed records and continues', async () => {
+    const archive = await openExport(
       '{"type":"post","post":',
       post('no time', { create_at: 'soon' }),
       post('lost', { channel: 'nowhere' }),
@@ -139,44 +139,44 @@ describe("Mattermost's export", () => {
     ]);
   });
 
-  it('knows the emoji names and skin tones of Mattermost', async () => {
-    const archive = await opened(
+  it("converts Mattermost's emoji names and skin tones", async () => {
+    const archive = await openExport(
       post(':thinking: :rofl: :+1_light_skin_tone: :v_medium_dark_skin_tone: :man-running_dark_skin_tone:'),
     );
     expect(await linesIn(archive)).toMatchObject([{ text: '🤔 🤣 👍🏻 ✌🏾 🏃🏿‍♂️' }]);
   });
 
-  it('rejects times in seconds, and ignores our properties in a foreign export', async () => {
+  it('rejects times in seconds, and ignores Conclave properties in a foreign export', async () => {
     const props = { conclave: { from: 'boss', kind: 'notice' } };
-    const archive = await opened(post('seconds', { create_at: AT / 1_000 }), post('hi', { props }));
+    const archive = await openExport(post('seconds', { create_at: AT / 1_000 }), post('hi', { props }));
     expect(await linesIn(archive)).toMatchObject([{ from: 'ann', kind: 'text' }]);
     expect(archive.notes.malformedSamples).toEqual([
       expect.stringContaining('create_at must be in milliseconds'),
     ]);
   });
 
-  it('finds files if the zip has a folder around the export', async () => {
+  it('finds attachments if the zip file has a top-level folder', async () => {
     const records = [channel('town-square'), post('', { attachments: [{ path: 'a/cat.png' }] })];
-    const path = await place.zip('export.zip', {
+    const path = await scratch.zip('export.zip', {
       'export/import.jsonl': records.map((it) => JSON.stringify(it)).join('\n'),
       'export/data/a/cat.png': 'a cat',
     });
-    open = await openArchive(path, READ_BYTES);
-    expect(await linesIn(open)).toMatchObject([{ file: { from: 'archive', bytes: 5 } }]);
+    openedArchive = await openArchive(path, READ_BYTES);
+    expect(await linesIn(openedArchive)).toMatchObject([{ file: { from: 'archive', bytes: 5 } }]);
   });
 
-  it('may have as many reactions to one post as fit into a line', async () => {
+  it('reads a post with 150,000 reactions', async () => {
     const reactions = Array.from({ length: 150_000 }, () => ({ emoji_name: '+1', user: 'b' }));
     const text = [channel('town-square'), post('hi', { reactions })]
       .map((it) => JSON.stringify(it))
       .join('\n');
-    open = await openArchive(await place.zip('many.zip', { 'a.jsonl': text }), 10_000_000);
-    const [line] = await linesIn(open);
+    openedArchive = await openArchive(await scratch.zip('many.zip', { 'a.jsonl': text }), 10_000_000);
+    const [line] = await linesIn(openedArchive);
     expect(line?.reactions[0]?.by).toHaveLength(reactions.length);
   });
 
-  it('takes no more of a name than people read, wherever it is mentioned', async () => {
-    const archive = await opened(
+  it('truncates usernames and display names to 100 characters', async () => {
+    const archive = await openExport(
       user('dora', { username: 'd'.repeat(100_000), nickname: 'D'.repeat(100_000) }),
       post('hi', { user: 'd'.repeat(100_000) }),
     );
@@ -185,44 +185,44 @@ describe("Mattermost's export", () => {
     expect((await linesIn(archive))[0]?.from).toHaveLength(100);
   });
 
-  it('is known although somebody has sent a file that is called like a part of another export', async () => {
+  it('detects the format even if an attachment is named channels.json', async () => {
     const records = [channel('town-square'), post('hi')].map((it) => JSON.stringify(it)).join('\n');
-    const path = await place.zip('export.zip', {
+    const path = await scratch.zip('export.zip', {
       'import.jsonl': records,
       'data/files/1/channels.json': '[]',
       'data/files/2/constructor': 'a bridge',
     });
-    open = await openArchive(path, READ_BYTES);
-    expect((await linesIn(open)).map(({ text }) => text)).toEqual(['hi']);
+    openedArchive = await openArchive(path, READ_BYTES);
+    expect((await linesIn(openedArchive)).map(({ text }) => text)).toEqual(['hi']);
   });
 });
 
-describe('a chat that goes out', () => {
+describe("exporting a chat in Mattermost's format", () => {
   const ID = 'ab'.repeat(16);
 
-  function chat(): Typed {
-    const talk = new Typed('ann', 'Ben.B', 'cem');
-    talk.node({ kind: 'clock', wallTimeMs: AT });
-    talk.all('ann', 'create|#Lobby', 'topic|#Lobby|all things', 'create|#den|invited');
-    talk.all('Ben.B', 'join|#Lobby', '3|#Lobby|hello');
-    talk.type('cem', 'join|#Lobby');
-    return talk;
+  function sampleChat(): Typed {
+    const driver = new Typed('ann', 'Ben.B', 'cem');
+    driver.node({ kind: 'clock', wallTimeMs: AT });
+    driver.all('ann', 'create|#Lobby', 'topic|#Lobby|all things', 'create|#den|invited');
+    driver.all('Ben.B', 'join|#Lobby', '3|#Lobby|hello');
+    driver.type('cem', 'join|#Lobby');
+    return driver;
   }
 
-  function sendCat(talk: Typed): void {
+  function sendCat(driver: Typed): void {
     const file = { id: ID, name: 'a cat.png', type: 'image/png', bytes: 5, checksum: 'c' };
     const text = textWithFile('look', { ...file, width: null, height: null, isGone: false });
-    talk.do('ann', { kind: 'file', to: '#Lobby', text, file });
+    driver.do('ann', { kind: 'file', to: '#Lobby', text, file });
   }
 
-  async function out(talk: Typed): Promise<string> {
-    const files = join(place.folder, 'saved.files');
+  async function exportChat(driver: Typed): Promise<string> {
+    const files = join(scratch.folder, 'saved.files');
     mkdirSync(files);
     writeFileSync(join(files, ID), 'a cat');
-    const path = join(place.folder, 'chat.zip');
+    const path = join(scratch.folder, 'chat.zip');
     await writeMattermost(
       {
-        chat: talk.chat.machine.whole(),
+        chat: driver.chat.machine.whole(),
         identity: 'f00d',
         version: '1',
         files,
@@ -233,23 +233,23 @@ describe('a chat that goes out', () => {
     return path;
   }
 
-  it('is not written at all if a file cannot be read', async () => {
-    const talk = chat();
-    sendCat(talk);
-    mkdirSync(join(place.folder, 'saved.files', ID), { recursive: true });
-    const source = { chat: talk.chat.machine.whole(), identity: 'f00d', version: '1' };
-    const path = join(place.folder, 'chat.zip');
-    const files = { files: join(place.folder, 'saved.files'), existingFileIds: new Set([ID]) };
+  it('leaves no output file if an uploaded file cannot be read', async () => {
+    const driver = sampleChat();
+    sendCat(driver);
+    mkdirSync(join(scratch.folder, 'saved.files', ID), { recursive: true });
+    const source = { chat: driver.chat.machine.whole(), identity: 'f00d', version: '1' };
+    const path = join(scratch.folder, 'chat.zip');
+    const files = { files: join(scratch.folder, 'saved.files'), existingFileIds: new Set([ID]) };
     await expect(writeMattermost({ ...source, ...files }, path)).rejects.toThrow(/cannot be read/);
-    expect(readdirSync(place.folder)).toEqual(['saved.files']);
+    expect(readdirSync(scratch.folder)).toEqual(['saved.files']);
   });
 
-  it('comes in again as it was', async () => {
-    const talk = chat();
+  it('writes people, rooms and messages that read back unchanged', async () => {
+    const driver = sampleChat();
     const idOf = (text: string): number =>
-      talk.views.linesAfter(talk.account('ann'), 0, 100, 'all').find((it) => it.text === text)?.id ?? 0;
+      driver.views.linesAfter(driver.account('ann'), 0, 100, 'all').find((it) => it.text === text)?.id ?? 0;
     const id = idOf('hello');
-    talk.all(
+    driver.all(
       'ann',
       `reply|${id}|an answer`,
       `react|${id}|👍`,
@@ -257,32 +257,34 @@ describe('a chat that goes out', () => {
       '3|Ben.B|just us',
       '3|ann|a note',
     );
-    talk.all(
+    driver.all(
       'cem',
       `reply|${idOf('an answer')}|an answer to the answer`,
       'notice|#Lobby|beep',
       `react|${id}|👍`,
     );
-    talk.type('Ben.B', `edit|${id}|hello there`);
-    sendCat(talk);
-    talk.do('cem', { kind: 'delete', id: 'cem123' });
-    open = await openArchive(await out(talk), READ_BYTES);
-    expect(open.format).toBe('Conclave');
-    expect(open.people).toMatchObject([
+    driver.type('Ben.B', `edit|${id}|hello there`);
+    sendCat(driver);
+    driver.do('cem', { kind: 'delete', id: 'cem123' });
+    openedArchive = await openArchive(await exportChat(driver), READ_BYTES);
+    expect(openedArchive.format).toBe('Conclave');
+    expect(openedArchive.people).toMatchObject([
       { name: 'ann', standing: 'here', mail: '' },
       { name: 'Ben.B', standing: 'here' },
       { name: 'cem', standing: 'left' },
     ]);
-    expect(open.rooms).toMatchObject([
+    expect(openedArchive.rooms).toMatchObject([
       { name: 'Lobby', kind: 'open', topic: 'all things', members: ['ann', 'ben.b'] },
       { name: 'den', kind: 'invited', members: ['ann'] },
       { kind: 'direct', members: ['ann', 'ben.b'] },
       { kind: 'direct', members: ['ann'] },
     ]);
-    // The two told each other before there was a clock.
-    const lines = (await linesIn(open)).toSorted((a, b) => Number(b.atMs > AT) - Number(a.atMs > AT));
-    const answered = (ms: number): string => lines.find(({ atMs }) => atMs === ms)?.text ?? '';
-    expect(lines.map((it) => [it.room, it.by, it.text, answered(it.replyToMs), it.kind])).toEqual([
+    // Moves the direct messages, which have the earliest timestamps, after the room's lines.
+    const lines = (await linesIn(openedArchive)).toSorted(
+      (a, b) => Number(b.atMs > AT) - Number(a.atMs > AT),
+    );
+    const textAt = (ms: number): string => lines.find(({ atMs }) => atMs === ms)?.text ?? '';
+    expect(lines.map((it) => [it.room, it.by, it.text, textAt(it.replyToMs), it.kind])).toEqual([
       ['Lobby', 'ben.b', 'hello there', '', 'edited'],
       ['Lobby', 'ann', 'an answer', 'hello there', 'text'],
       ['Lobby', 'cem', 'an answer to the answer', 'an answer', 'text'],
@@ -295,8 +297,8 @@ describe('a chat that goes out', () => {
     expect(lines[4]?.file).toMatchObject({ name: 'a cat.png', bytes: 5 });
   });
 
-  it('is in the order that Mattermost wants, with a mail address for everybody', async () => {
-    const files = await openFiles(await out(chat()));
+  it("writes records in Mattermost's required order, with an email address for each user", async () => {
+    const files = await openFiles(await exportChat(sampleChat()));
     const records = (await readText(files, 'import.jsonl', READ_BYTES))
       .trim()
       .split('\n')

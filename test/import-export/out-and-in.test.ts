@@ -1,3 +1,8 @@
+/*
+ * Builds a chat that uses every feature, exports it, and imports it into an empty chat. `driver.all(user, …)`
+ * runs protocol commands as that user; `3|…` sends a message.
+ */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -14,35 +19,32 @@ import { Workplace } from './made-archives.ts';
 const AT = 1_700_000_000_000;
 const ID = 'ab'.repeat(16);
 
-let place: Workplace;
+let scratch: Workplace;
 beforeEach(() => {
-  place = new Workplace();
+  scratch = new Workplace();
 });
-afterEach(() => place.remove());
+afterEach(() => scratch.remove());
 
-/** Everything that people see, by names instead of numbers. */
-function seen(machine: ChatMachine) {
-  const whole = machine.whole();
-  const nameOf = (account: AccountIndex): string => whole.nameOf(account) ?? 'nobody';
+/** Everything that users can see, with names in place of internal IDs, so that two chats can be compared. */
+function visibleState(machine: ChatMachine) {
+  const view = machine.whole();
+  const accountName = (account: AccountIndex): string => view.nameOf(account) ?? 'nobody';
   const linesOf = (index: ConversationIndex) =>
-    Array.from(
-      whole.textsIn(index),
-      ({ about, from, kind, text, wallTimeMs, metadata: margin, isPinned, flags }) => ({
-        flags,
-        from,
-        kind,
-        text: fileIn(text)?.caption ?? text,
-        wallTimeMs,
-        answers: about === 0 ? '' : (whole.text(about)?.text ?? ''),
-        reactions: (margin?.reactions ?? []).map(({ emoji, by }) => [emoji, by.map(nameOf)]),
-        file: margin?.file?.name ?? '',
-        isPinned,
-      }),
-    );
+    Array.from(view.textsIn(index), ({ about, from, kind, text, wallTimeMs, metadata, isPinned, flags }) => ({
+      flags,
+      from,
+      kind,
+      text: fileIn(text)?.caption ?? text,
+      wallTimeMs,
+      answers: about === 0 ? '' : (view.text(about)?.text ?? ''),
+      reactions: (metadata?.reactions ?? []).map(({ emoji, by }) => [emoji, by.map(accountName)]),
+      file: metadata?.file?.name ?? '',
+      isPinned,
+    }));
   return {
-    people: Array.from(whole.people(), ({ name, displayName, isBot }) => [name, displayName, isBot]),
-    // Their order says nothing.
-    rooms: whole
+    people: Array.from(view.people(), ({ name, displayName, isBot }) => [name, displayName, isBot]),
+    // Sorted, because the order of rooms does not matter.
+    rooms: view
       .rooms()
       .toSorted((a, b) => (a.name < b.name ? -1 : 1))
       .map((room) => ({
@@ -50,40 +52,38 @@ function seen(machine: ChatMachine) {
         displayName: room.displayName,
         topic: room.topic,
         settings: [room.entry, room.shows, room.writes, room.topics],
-        talk: room.talk?.map(nameOf) ?? null,
-        owner: nameOf(room.owner),
-        members: whole
+        talk: room.talk?.map(accountName) ?? null,
+        owner: accountName(room.owner),
+        members: view
           .membersOf(room)
           .map((account) => [
-            nameOf(account),
+            accountName(account),
             memberOf(room, account)?.rank,
             memberOf(room, account)?.speaks,
           ]),
         lines: linesOf(room.index),
       })),
-    pairs: whole
-      .pairs()
-      .map(({ index, first, second }) => [first.name, second.name, linesOf(index)] as const),
+    pairs: view.pairs().map(({ index, first, second }) => [first.name, second.name, linesOf(index)] as const),
   };
 }
 
-it('a chat that went out and comes in again is the same', async () => {
-  const talk = new Typed('ann', 'Ben.B', 'cem').upgraded();
-  talk.node({ kind: 'clock', wallTimeMs: AT });
+it('restores the same chat from its own export', async () => {
+  const driver = new Typed('ann', 'Ben.B', 'cem').upgraded();
+  driver.node({ kind: 'clock', wallTimeMs: AT });
   const idOf = (text: string): number =>
-    talk.views.linesAfter(talk.account('ann'), 0, 200, 'all').find((it) => it.text === text)?.id ?? 0;
+    driver.views.linesAfter(driver.account('ann'), 0, 200, 'all').find((it) => it.text === text)?.id ?? 0;
   const file = { id: ID, name: 'a cat.png', type: 'image/png', bytes: 5, checksum: 'c' };
-  talk.all(
+  driver.all(
     'ann',
     'profile|name|Anna Müller',
     'create|#Lobby',
     'topic|#Lobby|all things',
     'create|#den|invited',
   );
-  talk.all('ann', 'create|#old', '3|#old|it was nice', 'room|#old|writes|nobody');
-  talk.all('Ben.B', 'join|#Lobby', '3|#Lobby|hello');
-  talk.all('cem', 'join|#Lobby', '3|#Lobby|as @here and :tada: say, ~Lobby is @all of it, @ben.b and #den');
-  talk.all(
+  driver.all('ann', 'create|#old', '3|#old|it was nice', 'room|#old|writes|nobody');
+  driver.all('Ben.B', 'join|#Lobby', '3|#Lobby|hello');
+  driver.all('cem', 'join|#Lobby', '3|#Lobby|as @here and :tada: say, ~Lobby is @all of it, @ben.b and #den');
+  driver.all(
     'cem',
     '3|#Lobby|/me waves',
     '3|#Lobby|  two spaces',
@@ -91,38 +91,44 @@ it('a chat that went out and comes in again is the same', async () => {
     'notice|#Lobby|beep',
   );
   const hello = idOf('hello');
-  talk.all('ann', `reply|${hello}|an answer`, `react|${hello}|👍🏽`, `react|${hello}|👍`, `react|${hello}|❤️`);
-  talk.all('ann', `react|${hello}|🫩`, `pin|${idOf('/me waves')}`, `pin|${hello}`);
-  talk.all('cem', `reply|${idOf('an answer')}|an answer to the answer`, `react|${hello}|👍`);
-  talk.all('Ben.B', `reply|${idOf('beep')}|to a notice`, `edit|${hello}|hello there`);
-  talk.do('ann', {
+  driver.all(
+    'ann',
+    `reply|${hello}|an answer`,
+    `react|${hello}|👍🏽`,
+    `react|${hello}|👍`,
+    `react|${hello}|❤️`,
+  );
+  driver.all('ann', `react|${hello}|🫩`, `pin|${idOf('/me waves')}`, `pin|${hello}`);
+  driver.all('cem', `reply|${idOf('an answer')}|an answer to the answer`, `react|${hello}|👍`);
+  driver.all('Ben.B', `reply|${idOf('beep')}|to a notice`, `edit|${hello}|hello there`);
+  driver.do('ann', {
     kind: 'file',
     to: '#Lobby',
     text: textWithFile('look', { ...file, width: null, height: null, isGone: false }),
     file,
   });
-  talk.all(
+  driver.all(
     'cem',
     `comment|${hello}|in the thread only`,
     'create|#Büro Süd',
     'create|#ops',
     'room|#ops|display|Betrieb',
   );
-  talk.all('ann', 'rank|#Lobby|Ben.B|operator', 'rank|#Lobby|cem|speaker', 'room|#Lobby|writes|operators');
-  talk.all('ann', 'room|#Lobby|topics|operators', 'room|#Lobby|shows|all');
-  talk.all('ann', '3|Ben.B|just us', '3|ann|a note', 'talk|Ben.B,cem');
-  const among = talk.chat.machine.whole().rooms().at(-1)?.name ?? '';
-  talk.all('ann', `3|${among}|the three of us`);
-  const before = seen(talk.chat.machine);
+  driver.all('ann', 'rank|#Lobby|Ben.B|operator', 'rank|#Lobby|cem|speaker', 'room|#Lobby|writes|operators');
+  driver.all('ann', 'room|#Lobby|topics|operators', 'room|#Lobby|shows|all');
+  driver.all('ann', '3|Ben.B|just us', '3|ann|a note', 'talk|Ben.B,cem');
+  const groupName = driver.chat.machine.whole().rooms().at(-1)?.name ?? '';
+  driver.all('ann', `3|${groupName}|the three of us`);
+  const before = visibleState(driver.chat.machine);
 
-  const files = join(place.folder, 'saved.files');
+  const files = join(scratch.folder, 'saved.files');
   mkdirSync(files);
   writeFileSync(join(files, ID), 'a cat');
-  const path = join(place.folder, 'chat.zip');
-  const source = { chat: talk.chat.machine.whole(), identity: 'f00d', version: '1', files };
+  const path = join(scratch.folder, 'chat.zip');
+  const source = { chat: driver.chat.machine.whole(), identity: 'f00d', version: '1', files };
   await writeMattermost({ ...source, existingFileIds: new Set([ID]) }, path);
   const other = nextChat();
   other.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: AT + 3_600_000 });
   await importInto(other, path);
-  expect(seen(other.machine)).toEqual(before);
+  expect(visibleState(other.machine)).toEqual(before);
 });

@@ -5,15 +5,18 @@ import { openArchive, survey, type Survey } from '../../src/import-export/survey
 import { nextChat } from '../chat/harness.ts';
 import { READ_BYTES, Workplace, slackWith } from './made-archives.ts';
 
-let place: Workplace;
+let scratch: Workplace;
 beforeEach(() => {
-  place = new Workplace();
+  scratch = new Workplace();
 });
-afterEach(() => place.remove());
+afterEach(() => scratch.remove());
 
-/** What is said of an export with two messages. */
+/**
+ * The import report for an export with two messages, on a cluster with the given limit. `size` overrides the
+ * measured size of the export.
+ */
 async function reportFor(storedMessages: number, size: Partial<Survey> = {}): Promise<string> {
-  const archive = await openArchive(await place.zip('a.zip', slackWith()), READ_BYTES);
+  const archive = await openArchive(await scratch.zip('a.zip', slackWith()), READ_BYTES);
   const facts = nextChat({ storedMessages }).machine.whole().facts();
   const plan = planFor(archive, facts, { same: null, takeNames: false });
   const found = await survey(archive, plan, () => undefined);
@@ -23,7 +26,7 @@ async function reportFor(storedMessages: number, size: Partial<Survey> = {}): Pr
   return lines.join('\n');
 }
 
-it('names a limit that leaves space for what people will write, once the old one is reached', async () => {
+it('suggests a higher storedMessages limit if the import would reach or approach it', async () => {
   expect(await reportFor(2)).toMatch(
     /2 messages, and the cluster has space for 1\. The oldest are skipped\.\n.*storedMessages=6/,
   );
@@ -31,7 +34,7 @@ it('names a limit that leaves space for what people will write, once the old one
   expect(await reportFor(6)).not.toContain('storedMessages');
 });
 
-it('names the disk space of a large import, and the command that keeps its messages', async () => {
+it('shows the disk space that a large import needs, and the command to keep its history', async () => {
   const report = await reportFor(100, { textBytes: 2 ** 30 });
   expect(report).toMatch(/needs +up to 7(\.\d)? GB of disk space on each node/);
   expect(report).toMatch(/kept for 365 days.*\n.*limits history=keep/);

@@ -11,19 +11,19 @@ import {
   type ReadLine,
 } from './made-archives.ts';
 
-let place: Workplace;
-let open: Archive | undefined;
-beforeEach(() => (place = new Workplace()));
+let scratch: Workplace;
+let openedArchive: Archive | undefined;
+beforeEach(() => (scratch = new Workplace()));
 afterEach(async () => {
-  await open?.close();
-  open = undefined;
-  place.remove();
+  await openedArchive?.close();
+  openedArchive = undefined;
+  scratch.remove();
 });
 
-const opened = async (changes: Contents = {}): Promise<Archive> =>
-  (open = await openArchive(await place.zip('slack.zip', slackWith(changes)), READ_BYTES));
+const openExport = async (changes: Contents = {}): Promise<Archive> =>
+  (openedArchive = await openArchive(await scratch.zip('slack.zip', slackWith(changes)), READ_BYTES));
 
-/** What becomes of messages in #general, on one day. */
+/** Reads an export that has these messages in #general, one second apart. */
 async function linesOf(...messages: readonly object[]): Promise<readonly ReadLine[]> {
   const timed = messages.map((it, at) => ({
     type: 'message',
@@ -31,15 +31,15 @@ async function linesOf(...messages: readonly object[]): Promise<readonly ReadLin
     ts: `160000000${at}.000100`,
     ...it,
   }));
-  return linesIn(await opened({ 'general/2020-09-13.json': timed }));
+  return linesIn(await openExport({ 'general/2020-09-13.json': timed }));
 }
 
 const textsOf = async (...messages: readonly object[]): Promise<readonly string[]> =>
   (await linesOf(...messages)).map(({ text }) => text);
 
-describe("Slack's export", () => {
-  it('has people and rooms, the owner first', async () => {
-    const { people, rooms, origin } = await opened({
+describe('reading a Slack export', () => {
+  it("reads people and rooms, and lists a room's owner first", async () => {
+    const { people, rooms, origin } = await openExport({
       'groups.json': [{ id: 'G1', name: 'den', members: ['U1'], is_archived: true }],
       'mpims.json': [{ id: 'G2', name: 'mpdm-ann--ben--cem-1', members: ['U1', 'U2', 'U3'] }],
       'dms.json': [{ id: 'D1', members: ['U1', 'U2'] }],
@@ -59,23 +59,23 @@ describe("Slack's export", () => {
     ]);
   });
 
-  it('has messages with their times, authors and pins', async () => {
-    expect(await linesIn(await opened())).toMatchObject([
+  it('reads messages with their times, authors and pins', async () => {
+    expect(await linesIn(await openExport())).toMatchObject([
       { atMs: 1_600_000_000_000, by: 'U1', from: 'ann', kind: 'text', text: 'hello', isPinned: true },
       { atMs: 1_600_000_001_000, by: 'U2', text: 'hi @U1', isPinned: false },
     ]);
   });
 
-  it('has direct messages in folders that have their ID for a name', async () => {
-    const archive = await opened({
+  it('reads direct messages from folders named after their ID', async () => {
+    const archive = await openExport({
       'dms.json': [{ id: 'D1', members: ['U1', 'U2'] }],
       'D1/2020-09-13.json': [{ user: 'U1', text: 'psst', ts: '1600000000.1' }],
     });
     expect((await linesIn(archive)).at(-1)).toMatchObject({ room: 'D1', text: 'psst' });
   });
 
-  it('makes threads answers, also over days, and loses only the link if the first message is gone', async () => {
-    const archive = await opened({
+  it('links thread replies across days, and keeps a reply whose parent is gone', async () => {
+    const archive = await openExport({
       'general/2020-09-13.json': [
         { user: 'U1', text: 'lunch?', ts: '1600000000.000100', thread_ts: '1600000000.000100' },
         { user: 'U2', text: 'gone', ts: '1600000002.000100', thread_ts: '1500000000.000100' },
@@ -99,7 +99,7 @@ describe("Slack's export", () => {
     ]);
   });
 
-  it('has reactions by the names of emoji, with tones, and counts what a team has drawn itself', async () => {
+  it('converts reactions with skin tones, and counts custom emoji as unsupported', async () => {
     const users = ['U1', 'U2'];
     const [first] = await linesOf({
       text: 'done',
@@ -113,10 +113,10 @@ describe("Slack's export", () => {
       { emoji: '👍', by: users },
       { emoji: '👏🏻', by: ['U2'] },
     ]);
-    expect(open?.notes.unsupported).toEqual(new Map([['reactions with custom emoji', 1]]));
+    expect(openedArchive?.notes.unsupported).toEqual(new Map([['reactions with custom emoji', 1]]));
   });
 
-  it('tells uploads within one second apart, and drops a repeated one', async () => {
+  it('keeps different uploads with the same timestamp, and drops a duplicate', async () => {
     const upload = (id: string): object => ({
       text: '',
       ts: '1600000000',
@@ -126,11 +126,11 @@ describe("Slack's export", () => {
     expect(lines.map(({ file }) => file?.name)).toEqual(['F1.png', 'F2.png']);
   });
 
-  it('has files on its server or in the archive, and says which it no longer has', async () => {
+  it('finds files on the web or in the export, and counts those that Slack has deleted', async () => {
     const url = 'https://files.example/F1/plan.pdf?t=xoxe-1';
     const file = { id: 'F1', name: 'plan.pdf', size: 81_234, mode: 'hosted', url_private_download: url };
     const lines = await linesIn(
-      await opened({
+      await openExport({
         '__uploads/F22222/cat.png': 'a cat',
         'general/2020-09-13.json': [
           { user: 'U1', text: 'the plan', ts: '1600000000.1', files: [file] },
@@ -158,11 +158,11 @@ describe("Slack's export", () => {
       ['', 'archive', '__uploads/F22222/cat.png'],
       ['see\nBudget https://docs.example/1', undefined, undefined],
     ]);
-    expect(open?.notes.unsupported).toEqual(new Map([['files that Slack no longer has', 2]]));
-    expect(open?.notes.malformedCount).toBe(0);
+    expect(openedArchive?.notes.unsupported).toEqual(new Map([['files that Slack no longer has', 2]]));
+    expect(openedArchive?.notes.malformedCount).toBe(0);
   });
 
-  it('has notices of programs, with what stands in their attachments', async () => {
+  it('turns bot messages into notices, including the text of their attachments', async () => {
     const lines = await linesOf(
       { subtype: 'bot_message', user: undefined, username: 'Build', text: 'ok' },
       { bot_id: 'B1', user: 'B9', text: '', attachments: [{ title: 'Disk full', text: 'on db1' }] },
@@ -173,7 +173,7 @@ describe("Slack's export", () => {
     ]);
   });
 
-  it('leaves out what Slack says of rooms, and what it hides', async () => {
+  it('skips join and leave events, and deleted or hidden messages', async () => {
     const texts = await textsOf(
       { subtype: 'channel_join', text: '<@U1> has joined' },
       { subtype: 'tombstone', text: 'This message was deleted.' },
@@ -185,14 +185,14 @@ describe("Slack's export", () => {
     expect(texts).toEqual(['/me waves', 'corrected']);
   });
 
-  it('names who said something of a file, as it was written until 2018', async () => {
+  it('finds the author of a file comment in the format used until 2018', async () => {
     const comment = { user: 'U2', comment: 'nice' };
     const lines = await linesOf({ subtype: 'file_comment', user: undefined, text: 'nice', comment });
     expect(lines).toMatchObject([{ by: 'U2', from: 'ben' }]);
   });
 
-  it('names people by their messages when it lists none', async () => {
-    const archive = await opened({
+  it('takes author names from the messages if users.json is empty', async () => {
+    const archive = await openExport({
       'users.json': '',
       'general/2020-09-13.json': [
         { user: 'U1', text: 'hello', ts: '1600000000.1', user_profile: { name: 'ann', real_name: 'Ann' } },
@@ -202,8 +202,8 @@ describe("Slack's export", () => {
     expect(await linesIn(archive)).toMatchObject([{ by: 'U1', from: 'ann' }]);
   });
 
-  it('counts odd records, and goes on', async () => {
-    const archive = await opened({
+  it('reports malformed records and continues', async () => {
+    const archive = await openExport({
       'users.json': [...SLACK_PEOPLE, null, { name: 'nobody' }],
       'general/2020-09-12.json': '[{"text": "cut off',
       'general/2020-09-13.json': [
@@ -286,7 +286,7 @@ describe("Slack's export", () => {
       },
       '[Build](https://a.example) **ok**',
     ],
-  ])('reads blocks and attachments beside %s', async (_, message, text) => {
+  ])('combines text, blocks and attachments for %s', async (_, message, text) => {
     expect(await textsOf(message)).toEqual([text]);
   });
 
@@ -298,7 +298,9 @@ describe("Slack's export", () => {
         { type: 'emoji', name: 'tada' },
       ),
     ];
-    const archive = await opened({ 'general/2020-09-13.json': [{ user: 'U1', ts: '1600000000.1', blocks }] });
+    const archive = await openExport({
+      'general/2020-09-13.json': [{ user: 'U1', ts: '1600000000.1', blocks }],
+    });
     expect(await linesIn(archive, { person: () => 'ben', room: () => 'lobby' })).toMatchObject([
       { text: '@ben#lobby🎉' },
     ]);
@@ -326,7 +328,7 @@ describe("Slack's export", () => {
     ]);
   });
 
-  it('keeps different messages of one second, and names Slackbot', async () => {
+  it('keeps different messages with the same timestamp, and names Slackbot', async () => {
     const ts = '1600000000';
     const lines = await linesOf(
       { ts, text: 'one' },
@@ -336,7 +338,7 @@ describe("Slack's export", () => {
     expect(lines.map(({ from, text }) => `${from} ${text}`)).toEqual(['ann one', 'ann two', 'slackbot two']);
   });
 
-  it('continues a long code block in the next line', async () => {
+  it('splits a long code block into messages that are each fenced', async () => {
     const texts = await textsOf({ text: `\`\`\`\n${'let a = 1;\n'.repeat(1_000)}\`\`\`` });
     expect(texts.map((text) => /^```\n(?:let a = 1;\n)+```$/.test(text))).toEqual([true, true]);
   });
@@ -346,19 +348,19 @@ describe("Slack's export", () => {
     ['büro', 'b├╝ro'],
     ['büro', 'bÃ¼ro'],
   ])('finds the folder of %s under the garbled name %s', async (name, folder) => {
-    const archive = await opened({
+    const archive = await openExport({
       'channels.json': [{ id: 'C9', name }],
       [`${folder}/2020-09-13.json`]: [{ user: 'U1', text: 'found', ts: '1600000000.1' }],
     });
     expect(await linesIn(archive)).toMatchObject([{ room: name, text: 'found' }]);
   });
 
-  it('may have a day twice', async () => {
+  it('drops a duplicate message', async () => {
     const day = { user: 'U1', text: 'once', ts: '1600000000.1' };
     expect(await textsOf(day, day)).toEqual(['once']);
   });
 
-  it('has texts that are longer than a line, which become several', async () => {
+  it('splits a text that is too long into several messages', async () => {
     const words = 'word '.repeat(3_000).trim();
     const texts = await textsOf({ text: words }, { text: 'short' });
     expect(texts).toHaveLength(3);
@@ -366,7 +368,7 @@ describe("Slack's export", () => {
   });
 });
 
-describe("Slack's marks", () => {
+describe('conversion of Slack markup', () => {
   it.each([
     ['*bold* and _italic_ and ~gone~', '**bold** and _italic_ and ~~gone~~'],
     ['2*3*4 and a * b * c', '2*3*4 and a * b * c'],
@@ -380,14 +382,14 @@ describe("Slack's marks", () => {
     ['`*a* :tada: &lt;b&gt;` *c*', '`*a* :tada: <b>` **c**'],
     ['```\n*a* <https://example.org|x>\n``` *b*', '```\n*a* x\n``` **b**'],
     ['&lt;b&gt; &amp;amp;', '<b> &amp;'],
-  ])('%s', async (theirs, ours) => {
-    const archive = await opened({
-      'general/2020-09-13.json': [{ user: 'U1', text: theirs, ts: '1600000000.1' }],
+  ])('converts %s', async (slackText, expected) => {
+    const archive = await openExport({
+      'general/2020-09-13.json': [{ user: 'U1', text: slackText, ts: '1600000000.1' }],
     });
     const names = {
       person: (id: string) => (id === 'U1' ? 'anna' : undefined),
       room: (id: string) => (id === 'C1' ? 'lobby' : undefined),
     };
-    expect((await linesIn(archive, names)).map(({ text }) => text)).toEqual([ours]);
+    expect((await linesIn(archive, names)).map(({ text }) => text)).toEqual([expected]);
   });
 });

@@ -4,28 +4,31 @@ import { n1, nextChat, type Chat } from '../chat/harness.ts';
 import { chatOfVersion5, importInto } from './import-target.ts';
 import { Workplace, mattermostWith, slackWith, type Contents } from './made-archives.ts';
 
-let place: Workplace;
+let scratch: Workplace;
 let chat: Chat;
-let exports = 0;
+let exportCount = 0;
 beforeEach(() => {
-  place = new Workplace();
+  scratch = new Workplace();
   chat = nextChat();
 });
-afterEach(() => place.remove());
+afterEach(() => scratch.remove());
 
-/** Imports an export. Returns the room's messages as `text`, `reply to parent` or `comment in parent`. */
-async function imported(contents: Contents): Promise<readonly string[]> {
+/**
+ * Imports an export, and returns the room's messages as `TEXT`, `TEXT to PARENT` (an ordinary reply) or
+ * `TEXT in PARENT` (a reply that appears only in its thread). Texts are cut to 7 characters.
+ */
+async function runImport(contents: Contents): Promise<readonly string[]> {
   chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.now() });
-  await importInto(chat, place.unpacked(`export${(exports += 1)}`, contents));
-  const whole = chat.machine.whole();
-  return Array.from(whole.textsIn(whole.rooms()[0]!.index), ({ text, about, flags }) => {
-    const link = about === 0 ? '' : ` ${flags === FLAG.thread ? 'in' : 'to'} ${whole.text(about)?.text}`;
+  await importInto(chat, scratch.unpacked(`export${(exportCount += 1)}`, contents));
+  const view = chat.machine.whole();
+  return Array.from(view.textsIn(view.rooms()[0]!.index), ({ text, about, flags }) => {
+    const link = about === 0 ? '' : ` ${flags === FLAG.thread ? 'in' : 'to'} ${view.text(about)?.text}`;
     return `${text.slice(0, 7)}${link}`;
   });
 }
 
 const tsOf = (second: number): string => `${1_600_000_000 + second}.000100`;
-const said = (second: number, text: string, thread?: number, more: object = {}): object => ({
+const message = (second: number, text: string, thread?: number, more: object = {}): object => ({
   user: 'U1',
   text,
   ts: tsOf(second),
@@ -37,26 +40,26 @@ const slack = (...messages: readonly object[]): Contents =>
 
 describe('import of Slack threads', () => {
   const thread = slack(
-    said(1, 'root', 1),
-    said(2, 'quiet', 1),
-    said(3, 'loud', 1, { subtype: 'thread_broadcast' }),
+    message(1, 'root', 1),
+    message(2, 'quiet', 1),
+    message(3, 'loud', 1, { subtype: 'thread_broadcast' }),
   );
 
   it('keeps replies in their thread, unless they were also sent to the channel', async () => {
-    expect(await imported(thread)).toEqual(['root', 'quiet in root', 'loud to root']);
+    expect(await runImport(thread)).toEqual(['root', 'quiet in root', 'loud to root']);
   });
 
-  it('makes ordinary replies under version 5, and doubles none after an upgrade', async () => {
+  it('imports ordinary replies under version 5, and duplicates none after an upgrade', async () => {
     chat = chatOfVersion5({});
     const replies = ['root', 'quiet to root', 'loud to root'];
-    expect(await imported(thread)).toEqual(replies);
+    expect(await runImport(thread)).toEqual(replies);
     chat.machine.behaviourChanged(6);
-    expect(await imported(thread)).toEqual(replies);
+    expect(await runImport(thread)).toEqual(replies);
   });
 
   it('keeps every part of a long reply and each of its files in the thread', async () => {
     const files = ['F1', 'F2'].map((id) => ({ id, name: id, url_private: `https://files.slack.com/${id}` }));
-    const lines = await imported(slack(said(1, 'root', 1), said(2, 'x'.repeat(9_000), 1, { files })));
+    const lines = await runImport(slack(message(1, 'root', 1), message(2, 'x'.repeat(9_000), 1, { files })));
     expect(lines).toEqual([
       'root',
       'xxxxxxx in root',
@@ -68,17 +71,19 @@ describe('import of Slack threads', () => {
 
   it.each([
     ['is outside the export', []],
-    ['was deleted', [said(1, 'This message was deleted.', 1, { subtype: 'tombstone' })]],
-    ['is a huddle', [said(1, '', 1, { subtype: 'huddle_thread' })]],
+    ['was deleted', [message(1, 'This message was deleted.', 1, { subtype: 'tombstone' })]],
+    ['is a huddle', [message(1, '', 1, { subtype: 'huddle_thread' })]],
   ])('starts a thread with its first reply if the root %s', async (_, root) => {
-    const lines = await imported(slack(...root, said(2, 'A1', 1), said(3, 'between'), said(4, 'A2', 1)));
+    const lines = await runImport(
+      slack(...root, message(2, 'A1', 1), message(3, 'between'), message(4, 'A2', 1)),
+    );
     expect(lines).toEqual(['A1', 'between', 'A2 in A1']);
   });
 
   it('continues a thread whose root came with an earlier export', async () => {
-    await imported(slack(said(1, 'root'), said(3, 'other')));
-    const later = slack(said(4, 'A1', 1), said(5, 'B1', 2), said(6, 'A2', 1), said(7, 'B2', 2));
-    expect(await imported(later)).toEqual(['root', 'other', 'A1 in root', 'B1', 'A2 in root', 'B2 in B1']);
+    await runImport(slack(message(1, 'root'), message(3, 'other')));
+    const later = slack(message(4, 'A1', 1), message(5, 'B1', 2), message(6, 'A2', 1), message(7, 'B2', 2));
+    expect(await runImport(later)).toEqual(['root', 'other', 'A1 in root', 'B1', 'A2 in root', 'B2 in B1']);
   });
 });
 
@@ -88,12 +93,12 @@ describe('import of Mattermost threads', () => {
   const replies = [2, 1].map((it) => ({ user: 'ann', message: `A${it}`, create_at: AT + it }));
 
   it('keeps replies in their thread', async () => {
-    const lines = await imported(mattermostWith({ message: 'root', replies }));
+    const lines = await runImport(mattermostWith({ message: 'root', replies }));
     expect(lines).toEqual(['root', 'A1 in root', 'A2 in root']);
   });
 
   it('starts a thread with its oldest reply if the root was deleted', async () => {
-    const lines = await imported(mattermostWith({ message: 'root', delete_at: AT, replies }));
+    const lines = await runImport(mattermostWith({ message: 'root', delete_at: AT, replies }));
     expect(lines).toEqual(['A1', 'A2 in A1']);
   });
 });
