@@ -4,13 +4,16 @@ import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 
 const BUILD = fileURLToPath(new URL('../../bin/build.js', import.meta.url));
-/** Tests of these folders start no node. */
+/** The tests in these folders start no node, so they need no bundle. */
 const WITHOUT_NODES = /^(\.\/)?test\/(base|chat|client|file-store|keys|node|raft|simulation|transport)\b/;
 
-/** Runs once before all tests: processes that tests start load a bundle much faster than the sources one by one. */
+/**
+ * Vitest's global setup. Builds the bundle, which the processes that tests start load much faster than the
+ * sources.
+ */
 export function setup(): void {
   const named = process.argv.filter((word) => /^(\.\/)?test\//.test(word));
   if (named.length > 0 && named.every((word) => WITHOUT_NODES.test(word))) return;
-  // The copies in which bugs are planted have no `bin/`.
+  // The copies of the project for mutation tests have no `bin/`.
   if (existsSync(BUILD)) execFileSync(process.execPath, [BUILD], { stdio: 'inherit' });
 }

@@ -4,10 +4,13 @@ import { vi } from 'vitest';
 import { run } from '../../src/cli/main.ts';
 import { until, within } from './until.ts';
 
-/** Also how the program names itself in a folder where npx would not find it. */
+/** The path of `conclave`. Its own output uses this path too, in a folder where npx would not find it. */
 export const BIN = fileURLToPath(new URL('../../bin/conclave.js', import.meta.url));
-/** They ask or tell a cluster something, and end. To start a process for one takes longer than that. */
-const BRIEF: ReadonlySet<string> = new Set([
+/**
+ * Short commands, which run in the test's process because starting a new one would take longer than the
+ * command.
+ */
+const IN_PROCESS_COMMANDS: ReadonlySet<string> = new Set([
   'backup',
   'doctor',
   'init',
@@ -32,7 +35,7 @@ export interface CommandResult extends CommandEnd {
   readonly stderr: string;
 }
 
-/** `conclave …` as a person or a script runs it: a process of its own, with its outputs kept. */
+/** Runs `conclave …` as a child process, and collects its output. */
 export class Command {
   readonly ended: Promise<CommandEnd>;
   stdout = '';
@@ -40,9 +43,9 @@ export class Command {
   readonly #child: ChildProcess;
 
   /**
-   * @param folder the folder in which the command is typed.
-   * @param program another one than this project's, by its file.
-   * @param variables of the environment, besides those of this process.
+   * @param folder the working directory.
+   * @param program the entry point, to run another release.
+   * @param variables additional environment variables.
    */
   constructor(
     args: readonly string[],
@@ -65,15 +68,18 @@ export class Command {
     });
   }
 
-  /** Runs a command to its end: a brief one in this process, if nothing is typed into it. */
+  /**
+   * Runs a command to completion. A short one runs in this process, unless it has input or extra variables.
+   */
   static async run(
     args: readonly string[],
     folder: string,
     input = '',
     variables: Readonly<Record<string, string>> = {},
   ): Promise<CommandResult> {
-    const isBrief = BRIEF.has(args[0] ?? '') && input === '' && Object.keys(variables).length === 0;
-    if (isBrief && !isRunningHere) return runHere(args, folder);
+    const canRunInProcess =
+      IN_PROCESS_COMMANDS.has(args[0] ?? '') && input === '' && Object.keys(variables).length === 0;
+    if (canRunInProcess && !isRunningInProcess) return runInProcess(args, folder);
     const command = new Command(args, folder, BIN, variables);
     command.#child.stdin?.end(input);
     try {
@@ -92,7 +98,7 @@ export class Command {
     return this.#child.exitCode !== null || this.#child.signalCode !== null;
   }
 
-  /** Waits until its standard output holds this, and resolves with the match. */
+  /** Waits until standard output matches the pattern, and resolves with the match. */
   untilPrinted(pattern: RegExp): Promise<RegExpExecArray> {
     return until(`${pattern} is printed`, () => {
       const match = pattern.exec(this.stdout);
@@ -102,7 +108,7 @@ export class Command {
     });
   }
 
-  /** Types a line into it. */
+  /** Writes a line to standard input. */
   type(line: string): void {
     this.#child.stdin?.write(`${line}\n`);
   }
@@ -116,13 +122,13 @@ export class Command {
   }
 }
 
-/** The folder and the outputs of this process are those of one command at a time. */
-let isRunningHere = false;
+/** Only one command at a time can use this process's working directory and output streams. */
+let isRunningInProcess = false;
 
-async function runHere(args: readonly string[], folder: string): Promise<CommandResult> {
-  isRunningHere = true;
+async function runInProcess(args: readonly string[], folder: string): Promise<CommandResult> {
+  isRunningInProcess = true;
   const before = process.cwd();
-  const outputs = [process.stdout, process.stderr].map(recorded);
+  const outputs = [process.stdout, process.stderr].map(capture);
   process.chdir(folder);
   try {
     const code = await within(`conclave ${args.join(' ')} ended`, run(['node', 'conclave', ...args]));
@@ -130,13 +136,13 @@ async function runHere(args: readonly string[], folder: string): Promise<Command
     return { code, signal: null, stdout, stderr };
   } finally {
     process.chdir(before);
-    for (const { giveBack } of outputs) giveBack();
-    isRunningHere = false;
+    for (const { restore } of outputs) restore();
+    isRunningInProcess = false;
   }
 }
 
-/** Keeps what is written to a stream of this process until it is given back. */
-function recorded(stream: NodeJS.WriteStream) {
+/** Captures the writes to one of this process's streams, until `restore` is called. */
+function capture(stream: NodeJS.WriteStream) {
   let text = '';
   const write = vi.spyOn(stream, 'write').mockImplementation((chunk, ...rest) => {
     text += typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString();
@@ -144,5 +150,5 @@ function recorded(stream: NodeJS.WriteStream) {
     if (typeof written === 'function') process.nextTick(written);
     return true;
   });
-  return { text: () => text, giveBack: () => write.mockRestore() };
+  return { text: () => text, restore: () => write.mockRestore() };
 }

@@ -1,3 +1,5 @@
+/* OpenID Connect providers and a minimal browser, for tests of single sign-on. */
+
 import { createHash, generateKeyPairSync, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -13,15 +15,18 @@ const file = (name: string): string =>
 
 export const CLIENT = { client: 'conclave', secret: 'a-secret-of-the-chat' };
 
-/** Making one takes long. Nodes do not know it: what comes straight from the provider needs no proof. */
+/**
+ * Generated once, because that is slow. Nodes don't verify the signature, since they get tokens directly from
+ * the provider.
+ */
 const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
 
-type Answer = (request: IncomingMessage, reply: ServerResponse) => void;
+type Handler = (request: IncomingMessage, reply: ServerResponse) => void;
 
-/** Something on this machine that speaks HTTPS. */
+/** An HTTPS server on loopback, with a test certificate. */
 class SecureServer {
   readonly ca = file('authority.pem');
-  answer: Answer = (_request, reply) => void reply.writeHead(404).end();
+  answer: Handler = (_request, reply) => void reply.writeHead(404).end();
   readonly #server = createServer({ cert: file('first.pem'), key: file('first.key.pem') }, (request, reply) =>
     this.answer(request, reply),
   );
@@ -46,60 +51,63 @@ class SecureServer {
   }
 }
 
-/** Who is at the provider, as it knows them. */
+/** A user's claims at the provider. */
 export interface Employee {
   readonly sub: string;
   readonly [claim: string]: unknown;
 }
 
-interface Kept {
+interface StoredItem {
   readonly uid?: string;
   readonly kind?: string;
   readonly grantId?: string;
   consumed?: number;
 }
 
-/** What a provider remembers, until the test is over. */
-const memoryOf = () => {
-  const kept = new Map<string, Kept>();
+/** Returns a storage adapter for oidc-provider that keeps everything in memory. */
+const createMemoryAdapter = () => {
+  const items = new Map<string, StoredItem>();
   return class Memory {
     readonly kind: string;
     constructor(kind: string) {
       this.kind = kind;
     }
-    upsert = async (id: string, it: Kept) => void kept.set(`${this.kind} ${id}`, it);
-    find = async (id: string) => kept.get(`${this.kind} ${id}`);
+    upsert = async (id: string, it: StoredItem) => void items.set(`${this.kind} ${id}`, it);
+    find = async (id: string) => items.get(`${this.kind} ${id}`);
     findByUid = async (uid: string) =>
-      [...kept.values()].find((it) => it.uid === uid && it.kind === this.kind);
+      [...items.values()].find((it) => it.uid === uid && it.kind === this.kind);
     consume = async (id: string) => {
-      const it = kept.get(`${this.kind} ${id}`);
+      const it = items.get(`${this.kind} ${id}`);
       if (it !== undefined) it.consumed = 1;
     };
-    destroy = async (id: string) => void kept.delete(`${this.kind} ${id}`);
+    destroy = async (id: string) => void items.delete(`${this.kind} ${id}`);
     revokeByGrantId = async (grantId: string) => {
-      for (const [key, it] of kept) if (it.grantId === grantId) kept.delete(key);
+      for (const [key, it] of items) if (it.grantId === grantId) items.delete(key);
     };
   };
 };
 
-/** A certified provider of logins, on this machine. Nobody types anything there: the person is who `atKeyboard` says. */
+/**
+ * A provider built on the certified oidc-provider package. It has no login form, and logs in `currentUser` at
+ * once.
+ */
 export class CompanyProvider extends SecureServer {
-  /** What happens while they look at its page. */
+  /** Runs while the browser is on the provider's login page. */
   meanwhile: () => Promise<void> = async () => undefined;
   atKeyboard: Employee = { sub: '42', email: 'ann@example.com', email_verified: true, name: 'Anna Müller' };
 
-  /** @param back where it may send browsers. */
-  static async open(back: readonly string[]): Promise<CompanyProvider> {
+  /** @param redirectUris the URLs that the provider may send browsers back to. */
+  static async open(redirectUris: readonly string[]): Promise<CompanyProvider> {
     const it = await new CompanyProvider().listen();
     const people = new Map<string, Employee>();
     const provider = new Provider(it.issuer, {
-      adapter: memoryOf(),
+      adapter: createMemoryAdapter(),
       ttl: { Interaction: 600, Grant: 600, Session: 600, AccessToken: 600, IdToken: 600 },
       clients: [
         {
           client_id: CLIENT.client,
           client_secret: CLIENT.secret,
-          redirect_uris: [...back],
+          redirect_uris: [...redirectUris],
           token_endpoint_auth_method: 'client_secret_post',
         },
       ],
@@ -142,15 +150,15 @@ interface GrantContext {
   };
 }
 
-/** One that does what no certified provider does. */
+/** A minimal provider that tests can configure to behave in ways that a certified one does not. */
 export class OddProvider extends SecureServer {
-  /** How far its clock is ahead. */
+  /** How many seconds its clock is ahead. */
   skewS = 0;
-  /** What it says instead, in its token. */
+  /** Claims that are added to its ID token, or replace the default ones. */
   readonly claims: Record<string, unknown> = {};
-  /** How it answers all requests, if it is not as usual. */
-  instead: Answer | null = null;
-  /** Follows the host in its issuer. */
+  /** If set, handles all requests instead of the normal endpoints. */
+  instead: Handler | null = null;
+  /** The path after the host in its issuer URL. */
   path = '';
   /** Added to its discovery document. */
   readonly metadata: Record<string, unknown> = {};
@@ -160,20 +168,20 @@ export class OddProvider extends SecureServer {
   readonly tokenRequests: string[] = [];
   /** The scope of each authorization request. */
   readonly scopes: string[] = [];
-  /** It answers `invalid_scope` to this one. */
+  /** A scope that it rejects with `invalid_scope`. */
   forbiddenScope: string | null = null;
-  /** Null: it has no UserInfo endpoint. A number is a status. */
+  /** The UserInfo response: claims, an HTTP status, or null for no such endpoint. */
   userInfo: Record<string, unknown> | number | null = null;
-  readonly #asked = new Map<string, URLSearchParams>();
+  readonly #authorizations = new Map<string, URLSearchParams>();
 
   static async open(): Promise<OddProvider> {
     const it = await new OddProvider().listen();
     it.answer = (request, reply) =>
-      it.instead === null ? void it.#usual(request, reply) : it.instead(request, reply);
+      it.instead === null ? void it.#handle(request, reply) : it.instead(request, reply);
     return it;
   }
 
-  async #usual(request: IncomingMessage, reply: ServerResponse): Promise<void> {
+  async #handle(request: IncomingMessage, reply: ServerResponse): Promise<void> {
     const { issuer } = this;
     const url = new URL(request.url ?? '/', issuer);
     const json = (value: object, status = 200): void =>
@@ -195,15 +203,15 @@ export class OddProvider extends SecureServer {
         : json({ sub: '42', ...this.userInfo });
     if (url.pathname === '/auth') {
       const code = randomBytes(9).toString('hex');
-      this.#asked.set(code, url.searchParams);
-      const back = new URL(url.searchParams.get('redirect_uri') ?? '');
+      this.#authorizations.set(code, url.searchParams);
+      const redirect = new URL(url.searchParams.get('redirect_uri') ?? '');
       const scope = url.searchParams.get('scope') ?? '';
       this.scopes.push(scope);
       if (scope.split(' ').some((it) => it === this.forbiddenScope))
-        back.searchParams.set('error', 'invalid_scope');
-      else back.searchParams.set('code', code);
-      back.searchParams.set('state', url.searchParams.get('state') ?? '');
-      return void reply.writeHead(302, { location: back.href }).end();
+        redirect.searchParams.set('error', 'invalid_scope');
+      else redirect.searchParams.set('code', code);
+      redirect.searchParams.set('state', url.searchParams.get('state') ?? '');
+      return void reply.writeHead(302, { location: redirect.href }).end();
     }
     const pieces: Buffer[] = [];
     for await (const piece of request) pieces.push(piece as Buffer);
@@ -215,16 +223,16 @@ export class OddProvider extends SecureServer {
     this.tokenRequests.push(method);
     if (method !== (this.clientAuth ?? method)) return json({ error: 'invalid_client' }, 401);
     const code = form.get('code') ?? '';
-    const asked = this.#asked.get(code);
-    this.#asked.delete(code);
+    const authorization = this.#authorizations.get(code);
+    this.#authorizations.delete(code);
     const challenge = createHash('sha256')
       .update(form.get('code_verifier') ?? '')
       .digest('base64url');
-    if (asked === undefined || challenge !== asked.get('code_challenge'))
+    if (authorization === undefined || challenge !== authorization.get('code_challenge'))
       return json({ error: 'invalid_grant' }, 400);
     const nowS = Math.floor(Date.now() / 1_000) + this.skewS;
     const claims = {
-      nonce: asked.get('nonce'),
+      nonce: authorization.get('nonce'),
       sub: '42',
       iss: issuer + this.path,
       aud: CLIENT.client,
@@ -237,7 +245,7 @@ export class OddProvider extends SecureServer {
   }
 }
 
-/** A browser that keeps cookies and follows links as far as it is told. */
+/** A minimal browser that keeps cookies and follows redirects. */
 export class LoginBrowser {
   readonly #ca: string;
   readonly cookies = new Map<string, string>();
@@ -246,7 +254,7 @@ export class LoginBrowser {
     this.#ca = ca;
   }
 
-  /** Opens an address and goes where it leads, up to one that begins with `until`, which it does not open. */
+  /** Follows redirects from `address`. Returns the first URL that starts with `until`, without opening it. */
   async visit(address: string, until: string): Promise<string> {
     let url = address;
     for (let steps = 0; steps < 10 && !url.startsWith(until); steps += 1) {

@@ -6,7 +6,7 @@ import { NOTHING_WRONG, reckon } from './reckoning.ts';
 import { NumberedTalker, PlainTalker, untilHeardAnew, type Talker } from './talkers.ts';
 import { until } from './until.ts';
 
-/** Is there all the time, and is away all the time. */
+/** The two recipients. The listener is online throughout, and the sleeper is offline until the end. */
 const [LISTENER, SLEEPER] = ['listener', 'sleeper'] as const;
 
 interface Reader {
@@ -14,74 +14,77 @@ interface Reader {
   readonly received: PushedMessage[];
 }
 
-/** Programs and people who talk over all nodes of a cluster, to somebody who listens and to somebody who is away. */
+/**
+ * A real cluster with two senders on each node, which keep sending messages to one online and one offline
+ * recipient.
+ */
 export class Crowd {
-  readonly raised: RealCluster;
+  readonly cluster: RealCluster;
   readonly #numbered: readonly NumberedTalker[];
-  readonly #talkers: readonly Talker[];
+  readonly #senders: readonly Talker[];
   readonly #listener: Reader;
-  #talks: readonly Promise<void>[] = [];
+  #running: readonly Promise<void>[] = [];
 
-  private constructor(raised: RealCluster) {
+  private constructor(cluster: RealCluster) {
     const recipients = [LISTENER, SLEEPER];
-    this.raised = raised;
-    this.#listener = this.#read('n2');
-    this.#numbered = raised.ids.map(
-      (node) => new NumberedTalker(`program-${node}`, recipients, raised, node),
+    this.cluster = cluster;
+    this.#listener = this.#createReader('n2');
+    this.#numbered = cluster.ids.map(
+      (node) => new NumberedTalker(`program-${node}`, recipients, cluster, node),
     );
-    this.#talkers = [
+    this.#senders = [
       ...this.#numbered,
-      ...raised.ids.map((node) => new PlainTalker(`person-${node}`, recipients, raised, node)),
+      ...cluster.ids.map((node) => new PlainTalker(`person-${node}`, recipients, cluster, node)),
     ];
   }
 
-  /** Raises a cluster, and lets them talk. */
+  /** Starts the cluster and the senders. */
   static async gather(options: RealClusterOptions = {}): Promise<Crowd> {
-    const raised = await RealCluster.raise({ limits: { mailboxMessages: 1_000_000 }, ...options });
+    const cluster = await RealCluster.raise({ limits: { mailboxMessages: 1_000_000 }, ...options });
     try {
-      const crowd = new Crowd(raised);
-      await crowd.#begin();
-      return crowd;
+      const load = new Crowd(cluster);
+      await load.#begin();
+      return load;
     } catch (error) {
-      await raised.remove();
+      await cluster.remove();
       throw error;
     }
   }
 
   async #begin(): Promise<void> {
     await this.#listener.client.send(`1|${LISTENER}`);
-    const founder = await this.raised.connect('n1');
-    await founder.ask(`1|${SLEEPER}`);
-    founder.destroy();
-    for (const talker of this.#talkers) await (talker as NumberedTalker | PlainTalker).join();
-    this.#talks = this.#talkers.map((talker) => talker.talk());
+    const setup = await this.cluster.connect('n1');
+    await setup.ask(`1|${SLEEPER}`);
+    setup.destroy();
+    for (const sender of this.#senders) await (sender as NumberedTalker | PlainTalker).join();
+    this.#running = this.#senders.map((sender) => sender.talk());
     await this.untilHeard();
   }
 
-  /** Waits until a message is acknowledged that was begun after this moment. */
+  /** Waits until a message that was sent after this call is acknowledged. */
   untilHeard(): Promise<void> {
-    return untilHeardAnew(this.#talkers);
+    return untilHeardAnew(this.#senders);
   }
 
-  /** Everybody holds their breath until this is done. */
+  /** Pauses all senders while `act` runs. */
   async inSilence(act: () => Promise<void>): Promise<void> {
-    for (const talker of this.#talkers) talker.rest();
+    for (const sender of this.#senders) sender.rest();
     await act();
-    for (const talker of this.#talkers) talker.goOn();
+    for (const sender of this.#senders) sender.goOn();
   }
 
-  /** Compares the states of all nodes at one place of the log. */
+  /** Checks that all nodes have the same state hash at the same log index. */
   expectEqualStates(): Promise<void> {
     return this.inSilence(async () => {
-      expect(new Set(await this.raised.hashesAtOneIndex()).size).toBe(1);
+      expect(new Set(await this.cluster.hashesAtOneIndex()).size).toBe(1);
     });
   }
 
-  /** Ends the talk, and compares what was acknowledged with what those who were spoken to have read. */
+  /** Stops the senders, and checks that the recipients got every acknowledged message once and in order. */
   async expectNothingLost(): Promise<void> {
-    for (const talker of this.#talkers) talker.stop();
-    await Promise.all(this.#talks);
-    const sleeper = this.#read('n2');
+    for (const sender of this.#senders) sender.stop();
+    await Promise.all(this.#running);
+    const sleeper = this.#createReader('n2');
     await sleeper.client.send(`0|${SLEEPER}123`);
     for (const [name, { client, received }] of [
       [LISTENER, this.#listener],
@@ -90,24 +93,24 @@ export class Crowd {
       const last = { to: name, text: `${name} may go 1000000` };
       await this.#numbered[0]?.say(last);
       await until(`${name} has read everything`, () => received.some(({ text }) => text === last.text));
-      expect(reckon(this.#talkers, name, received)).toEqual(NOTHING_WRONG);
+      expect(reckon(this.#senders, name, received)).toEqual(NOTHING_WRONG);
       await client.close();
     }
-    await Promise.all(this.#numbered.map((talker) => talker.close()));
-    expect(new Set(await this.raised.hashesAtOneIndex()).size).toBe(1);
+    await Promise.all(this.#numbered.map((sender) => sender.close()));
+    expect(new Set(await this.cluster.hashesAtOneIndex()).size).toBe(1);
   }
 
-  /** Ends everything, however far it has come. */
+  /** Stops the senders and removes the cluster, also after a failed test. */
   async disperse(): Promise<void> {
-    for (const talker of this.#talkers) talker.stop();
+    for (const sender of this.#senders) sender.stop();
     await Promise.all([this.#listener.client, ...this.#numbered].map((one) => one.close(0)));
-    await this.raised.remove();
+    await this.cluster.remove();
   }
 
-  #read(node: string): Reader {
+  #createReader(node: string): Reader {
     const received: PushedMessage[] = [];
     const client = createCommandClient({
-      nodes: this.raised.clientNodes(node),
+      nodes: this.cluster.clientNodes(node),
       onMessage: (message) => received.push(message),
     });
     return { client, received };

@@ -1,4 +1,7 @@
-/* The setup of a deep run: every `ChatMachine` of a test keeps all but its last messages in a history file. */
+/*
+ * A Vitest setup file for deep runs. It makes every `ChatMachine` keep all but its newest messages in a
+ * history file, so that the ordinary tests cover that path too.
+ */
 
 import { vi } from 'vitest';
 import type * as Original from '../../src/chat/chat-machine.ts';
@@ -10,8 +13,11 @@ vi.mock('../../src/chat/chat-machine.ts', async (importOriginal) => {
   const { SmallHistory } = await import('./history-in-file.ts');
   type History = InstanceType<typeof SmallHistory>;
 
-  /** These tests complete no I/O, so each read finishes before its call returns. */
-  const eager = ({ file, raw }: History): ColdStore => ({
+  /**
+   * Wraps the file so that each read finishes before its call returns, because these tests never wait for
+   * I/O.
+   */
+  const synchronousStore = ({ file, raw }: History): ColdStore => ({
     slabBytes: file.slabBytes,
     warmBytes: file.warmBytes,
     put(bytes, onFree) {
@@ -30,7 +36,7 @@ vi.mock('../../src/chat/chat-machine.ts', async (importOriginal) => {
 
     constructor(options: ConstructorParameters<typeof original.ChatMachine>[0] = {}) {
       const history = new SmallHistory({ slabBytes: 1_000, pageBytes: 512, cachedPages: 16 });
-      super({ cold: eager(history), ...options });
+      super({ cold: synchronousStore(history), ...options });
       this.#history = options.cold === undefined ? history : null;
     }
 

@@ -6,7 +6,7 @@ import { Command } from './command.ts';
 import type { RealCluster } from './real-cluster.ts';
 import { until, within } from './until.ts';
 
-/** A node that is in no configuration: it joins a cluster by itself, as a process of its own. */
+/** A node process that is not in the cluster's configuration, and joins with `--join`. */
 export class ExtraNode {
   readonly id: string;
   readonly http: Address;
@@ -24,12 +24,12 @@ export class ExtraNode {
     this.http = { host: '127.0.0.1', port: http };
   }
 
-  /** Finds addresses for it; starts nothing. */
+  /** Reserves ports for the node, without starting it. */
   static async prepare(cluster: RealCluster, id: string): Promise<ExtraNode> {
     return new ExtraNode(cluster, id, await cluster.ports.take(3));
   }
 
-  /** Its addresses as arguments of a command. */
+  /** The command-line flags for its addresses. */
   get addresses(): readonly string[] {
     const { peer, client, http } = this;
     return ['--peer', peer, '--client', client, '--http', http].map((word) =>
@@ -37,7 +37,7 @@ export class ExtraNode {
     );
   }
 
-  /** Starts it with these arguments; without any, as a node that has joined before. */
+  /** Starts the node with these extra arguments. A node that has joined before needs none. */
   start(...args: readonly string[]): void {
     const { folder, config } = this.#cluster;
     this.#command = new Command(
@@ -51,7 +51,7 @@ export class ExtraNode {
     return answer.kind === 'answered' ? (answer.status ?? undefined) : undefined;
   }
 
-  /** Waits until it serves, and is a member of this role by its own log. */
+  /** Waits until the node is ready, and reports itself as a member with this role. */
   async untilMember(role: 'voter' | 'learner'): Promise<void> {
     await until(`${this.id} is ready`, () => {
       if (this.#command?.isOver === true) throw new Error(`${this.id} has ended:\n${this.#command.stderr}`);

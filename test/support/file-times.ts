@@ -1,10 +1,13 @@
 import { relative } from 'node:path';
 import type { Reporter, TestCase, TestModule } from 'vitest/node';
 
-const SHOWN = 15;
+const SHOWN_FILES = 15;
 const SHOWN_CHARACTERS = 2_000;
 
-/** Says at the end of a run which files took longest. They run side by side, so each waits for the others, too. */
+/**
+ * A Vitest reporter that lists the slowest test files after a run. Files run in parallel, so their times
+ * include waiting for each other.
+ */
 export default class FileTimes implements Reporter {
   /** Prints a failure at once. Vitest prints it only at the end, which can be many minutes later. */
   onTestCaseResult(test: TestCase): void {
@@ -15,14 +18,14 @@ export default class FileTimes implements Reporter {
   }
 
   onTestRunEnd(modules: readonly TestModule[]): void {
-    // The process that ran them is gone.
+    // A file stays unfinished if its worker process died.
     const unfinished = modules.filter((module) => ['queued', 'pending'].includes(module.state()));
     for (const module of unfinished) {
       const left = [...module.children.allTests('pending')].map(({ fullName }) => fullName);
       console.log(`\nNever ended: ${relative(process.cwd(), module.moduleId)}\n  ${left.join('\n  ')}`);
     }
-    // Who runs a few files sees them anyway.
-    if (modules.length <= SHOWN) return;
+    // A run of a few files needs no ranking.
+    if (modules.length <= SHOWN_FILES) return;
     const times = modules.map((module) => {
       const { duration, collectDuration, setupDuration } = module.diagnostic();
       const { processorMs = 0 } = module.meta() as { readonly processorMs?: number };
@@ -37,14 +40,14 @@ export default class FileTimes implements Reporter {
 interface FileTime {
   readonly file: string;
   readonly ms: number;
-  /** Of the processes that it starts, too (`processor-time.ts`). */
+  /** Includes child processes (see `processor-time.ts`). */
   readonly processorMs: number;
 }
 
-function longest(times: readonly FileTime[], by: 'ms' | 'processorMs'): string {
-  const all = times.reduce((sum, it) => sum + it[by], 0);
-  const most = times.toSorted((a, b) => b[by] - a[by]).slice(0, SHOWN);
-  return [...most.map((it) => [it[by], it.file] as const), [all, 'all files together'] as const]
+function longest(times: readonly FileTime[], measure: 'ms' | 'processorMs'): string {
+  const all = times.reduce((sum, it) => sum + it[measure], 0);
+  const slowest = times.toSorted((a, b) => b[measure] - a[measure]).slice(0, SHOWN_FILES);
+  return [...slowest.map((it) => [it[measure], it.file] as const), [all, 'all files together'] as const]
     .map(([ms, what]) => `${seconds(ms).padStart(9)}  ${what}`)
     .join('\n');
 }

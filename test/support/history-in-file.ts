@@ -4,7 +4,7 @@ import { HistoryFile, type HistoryFileSizes } from '../../src/disk/history-file.
 import { HistoryKeeper } from '../../src/node/history/history-keeper.ts';
 import { MemoryFile } from './memory-file.ts';
 
-/** A history file in memory, so small that nearly every message goes there. */
+/** A history file backed by memory. Its sizes are so small that nearly every message moves into it. */
 export class SmallHistory {
   readonly raw = new MemoryFile();
   readonly file: HistoryFile;
@@ -15,7 +15,7 @@ export class SmallHistory {
     this.file = new HistoryFile(this.raw, (error) => this.failures.push(error), all);
   }
 
-  /** Does the background work of a node that has nothing else to do, for this many hours. */
+  /** Runs the background work of an idle node, for this many simulated hours. */
   idle(machine: ChatMachine, hours = 0, isSnapshotOpen = false): void {
     const keeper = new HistoryKeeper({
       file: this.file,
@@ -31,7 +31,7 @@ export class SmallHistory {
     this.raw.settle();
   }
 
-  /** Runs a view to its end, and completes the reads that it waits for. */
+  /** Runs a query's generator to completion, and completes the reads that it waits for. */
   finish<Result>(view: Generator<unknown, Result>): Result {
     for (;;) {
       const step = view.next();

@@ -1,4 +1,4 @@
-/** What the tests use of it: it comes without types. */
+/** irc-framework ships no types. This declares the part that the tests use. */
 declare module 'irc-framework' {
   class Client {
     connection?: { end(): void };
@@ -8,7 +8,7 @@ declare module 'irc-framework' {
     raw(line: string): void;
     say(target: string, text: string): void;
     quit(message?: string): void;
-    /** Each event has a shape of its own. */
+    /** `never` lets each listener declare its own event type. */
     on(name: string, listener: (event: never) => void): void;
     once(name: string, listener: (event: never) => void): void;
   }

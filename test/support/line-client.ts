@@ -3,24 +3,24 @@ import { GREETING } from '../../src/chat/protocol/replies.ts';
 import type { Address } from '../../src/config/address.ts';
 import { within } from './until.ts';
 
-/** A name that no test gives to anybody. */
-const NOBODY = 'nobody-at-all';
+/** An account name that no test creates. */
+const UNUSED_NAME = 'nobody-at-all';
 
-/** The connection ended before the line that was waited for. */
+/** The connection closed before the expected line arrived. */
 export class ConnectionEndedError extends Error {
   override readonly name = 'ConnectionEndedError';
   readonly code = 'CONNECTION_ENDED';
 }
 
-/** A connection as `nc` makes one: writes what it is told, and hands out the lines that come, one after the other. */
+/** A plain TCP client like `nc`. It writes commands, and returns the received lines one at a time. */
 export class LineClient {
-  /** Resolves when the connection is over, whoever ended it. */
+  /** Resolves when either side has closed the connection. */
   readonly closed: Promise<void>;
   readonly #socket: Socket;
   readonly #lines: string[] = [];
   #unfinished = '';
   #over = false;
-  #onNews: () => void = () => undefined;
+  #wakeReader: () => void = () => undefined;
 
   private constructor(socket: Socket) {
     this.#socket = socket;
@@ -30,13 +30,13 @@ export class LineClient {
         .on('error', () => undefined)
         .on('close', () => {
           this.#over = true;
-          this.#onNews();
+          this.#wakeReader();
           resolve();
         });
     });
   }
 
-  /** Connects, and reads the greeting. @throws {ConnectionEndedError} if nobody listens. */
+  /** Connects, and reads the greeting. @throws {ConnectionEndedError} if the port is closed. */
   static async connect({ host, port }: Address): Promise<LineClient> {
     const client = new LineClient(connect({ host, port, noDelay: true }));
     const greeting = await client.nextLine();
@@ -48,46 +48,52 @@ export class LineClient {
     return this.#over;
   }
 
-  /** One command, with its end of line. */
+  /** Sends one command, followed by a newline. */
   send(command: string): void {
     this.write(`${command}\n`);
   }
 
-  /** Bytes as they are, in one write. */
+  /** Sends the text unchanged, in one write. */
   write(text: string): void {
     this.#socket.write(text);
   }
 
-  /** The next line, without its end. One reader at a time. @throws {ConnectionEndedError} if there is none. */
+  /**
+   * Returns the next line, without its newline. Calls must not overlap.
+   * @throws {ConnectionEndedError} if the connection closes first.
+   */
   async nextLine(): Promise<string> {
-    const line = await within('a line came', this.#untilNews());
+    const line = await within('a line came', this.#takeLine());
     if (line === undefined) throw new ConnectionEndedError('the connection ended before a line came');
     return line;
   }
 
-  /** Sends a command and resolves with the line that comes next. */
+  /** Sends a command, and resolves with the next line. */
   async ask(command: string): Promise<string> {
     this.send(command);
     return this.nextLine();
   }
 
-  /** Sends a command and resolves with all lines of its reply, however many: up to the reply of a second, known one. */
+  /**
+   * Sends a command, and resolves with all lines of its reply. A second command with a known reply marks the
+   * end.
+   */
   async askAll(command: string): Promise<readonly string[]> {
-    const end = `Account matched to: ${NOBODY} doesn't exist`;
+    const end = `Account matched to: ${UNUSED_NAME} doesn't exist`;
     this.send(command);
-    this.send(`2|${NOBODY}`);
+    this.send(`2|${UNUSED_NAME}`);
     const lines: string[] = [];
     for (let line = await this.nextLine(); line !== end; line = await this.nextLine()) lines.push(line);
     return lines;
   }
 
-  /** Everything that comes until the server ends the connection. */
+  /** Waits until the server closes the connection, and returns the unread lines. */
   async untilEnd(): Promise<readonly string[]> {
     await within('the server ended the connection', this.closed);
     return this.#lines.splice(0);
   }
 
-  /** Ends its own half: nothing more will be sent, and what comes is read. */
+  /** Half-closes the connection. Replies can still be read. */
   end(): void {
     this.#socket.end();
   }
@@ -96,10 +102,10 @@ export class LineClient {
     this.#socket.destroy();
   }
 
-  async #untilNews(): Promise<string | undefined> {
+  async #takeLine(): Promise<string | undefined> {
     while (this.#lines.length === 0 && !this.#over) {
       await new Promise<void>((resolve) => {
-        this.#onNews = resolve;
+        this.#wakeReader = resolve;
       });
     }
     return this.#lines.shift();
@@ -109,6 +115,6 @@ export class LineClient {
     const parts = (this.#unfinished + text).split('\n');
     this.#unfinished = parts.pop() ?? '';
     this.#lines.push(...parts);
-    this.#onNews();
+    this.#wakeReader();
   }
 }

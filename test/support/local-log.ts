@@ -16,22 +16,24 @@ interface Waiting {
   readonly command: Uint8Array;
 }
 
-/** What the nodes of a `LocalLog` share: one replica that stands for all of them, and the order of commands. */
+/**
+ * The state that several `LocalLog`s share: one chat machine that stands for all replicas, and the log index.
+ */
 export class LocalCluster {
   readonly machine: ChatMachine;
   readonly logs: LocalLog[] = [];
   index = 0;
   incarnation = 0;
-  /** Stands still unless a test moves it. */
+  /** The cluster time. It changes only when a test sets it. */
   timeMs = 0;
-  /** How many commands were applied, of all nodes. */
+  /** The number of commands applied, from all nodes. */
   applied = 0;
 
   constructor(machine: ChatMachine) {
     this.machine = machine;
   }
 
-  /** The state comes back as a snapshot, and what this node was to look at in the one before is forgotten. */
+  /** Restores the state from its own snapshot, and discards this node's list of changed connections. */
   jump(node: NodeId): void {
     this.machine.takeChangedConnections(node);
     const restore = this.machine.beginRestore();
@@ -49,8 +51,8 @@ export class LocalCluster {
 }
 
 /**
- * An ordered log in memory, under a test's control: nothing happens until `run`, and a test decides what does. Applies to
- * one real chat machine.
+ * An in-memory replacement for Raft, which applies commands to a real chat machine. Nothing happens until the
+ * test calls `run`, or one of the methods that simulate failures.
  */
 export class LocalLog implements OrderedLog {
   readonly node: NodeId;
@@ -72,13 +74,16 @@ export class LocalLog implements OrderedLog {
     this.#leader = node;
   }
 
-  /** Begins the node's first incarnation, or lets a test do so later: a process that starts does not have one yet. */
+  /**
+   * Sets the listener, and begins the node's first incarnation (one run of its process). With 'later', the
+   * test calls `begin` itself, since a starting process has no incarnation yet.
+   */
   attach(listener: LogListener<ChatResult>, incarnation: 'at-once' | 'later' = 'at-once'): void {
     this.#listener = listener;
     if (incarnation === 'at-once') this.begin();
   }
 
-  /** The node's process dies: nobody hears what is applied. */
+  /** Simulates the death of the node's process: results are no longer reported. */
   detach(): void {
     this.#listener = null;
   }
@@ -108,20 +113,20 @@ export class LocalLog implements OrderedLog {
     return this.#leader;
   }
 
-  // ---- what a test does ----
+  // ---- controls for tests ----
 
-  /** Commands that were submitted and not applied. */
+  /** The number of commands that were submitted but not applied. */
   get open(): number {
     return this.#unnumbered.length + this.#numbered.length;
   }
 
-  /** Would a turn do anything? */
+  /** Whether `run` has anything to do. */
   get wantsTurn(): boolean {
     const commands = this.#incarnation === 0 ? 0 : this.open;
     return this.#quorum === 'present' && commands + this.#reads.length > 0;
   }
 
-  /** From now on commands wait and reads fail: there is no quorum. */
+  /** From now on, commands wait and reads fail. */
   loseQuorum(): void {
     this.#quorum = 'absent';
     this.elect(null);
@@ -137,18 +142,21 @@ export class LocalLog implements OrderedLog {
     this.#listener?.leaderChanged(leader);
   }
 
-  /** Refuses all further commands; null takes them again. */
+  /** Refuses all further commands for this reason. Null accepts them again. */
   refuse(reason: 'full' | 'stopping' | 'no-room' | null): void {
     this.#refusal = reason;
   }
 
-  /** Numbers what was submitted: from here on it is in doubt. */
+  /**
+   * Gives the submitted commands their sequence numbers. From then on they cannot be withdrawn, and are in
+   * doubt.
+   */
   number(): void {
-    // Without an incarnation there is nothing to number them under.
+    // Sequence numbers belong to an incarnation, so there must be one.
     if (this.#incarnation > 0) this.#numbered.push(...this.#unnumbered.splice(0));
   }
 
-  /** One turn: applies what waits, or only that many commands, and answers the reads. Says whether anything happened. */
+  /** Applies up to `atMost` waiting commands, and completes the reads. Returns whether anything happened. */
   run(atMost = Number.POSITIVE_INFINITY): boolean {
     if (this.#quorum === 'absent') return this.#failReads();
     this.number();
@@ -163,7 +171,10 @@ export class LocalLog implements OrderedLog {
     return commands.length + reads.length > 0;
   }
 
-  /** Applies all that waits and brings it in a snapshot: the node never sees the results. */
+  /**
+   * Applies all waiting commands, but delivers them to the node as a snapshot, so it never sees their
+   * results.
+   */
   runUnseen(): void {
     this.number();
     const commands = this.#numbered.splice(0);
@@ -174,18 +185,18 @@ export class LocalLog implements OrderedLog {
     this.#allCaughtUp();
   }
 
-  /** This node's replica lags: it looks at nothing until `runUnseen`. */
+  /** Makes this node's replica lag. It gets no `caughtUp` calls until `runUnseen`. */
   lag(): void {
     this.#replica = 'lags';
   }
 
-  /** Everything numbered is void: it was never applied and never will be. */
+  /** Reports all waiting commands as void: never applied, and never to be. */
   voidAll(): void {
     this.number();
     for (const { id } of this.#numbered.splice(0)) this.#listener?.voided(id);
   }
 
-  /** Begins an incarnation; what the one before it had is over. */
+  /** Begins a new incarnation, which ends the previous one and its connections. */
   begin(): void {
     this.#cluster.incarnation += 1;
     this.#cluster.index += 1;
@@ -200,7 +211,7 @@ export class LocalLog implements OrderedLog {
     this.#allCaughtUp();
   }
 
-  /** The others end this node's incarnation. */
+  /** Ends this node's incarnation, as the other nodes do when it is unresponsive. */
   endIncarnation(): void {
     this.#cluster.incarnation += 1;
     this.#cluster.index += 1;

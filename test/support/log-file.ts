@@ -7,13 +7,13 @@ import { recoverLog } from '../../src/raft/storage/recover-log.ts';
 import { scanSnapshots } from '../../src/raft/storage/snapshot-file.ts';
 import { readSegment, type FoundBatch } from '../../src/raft/storage/log-reader.ts';
 
-/** The last segment of a dead node's log, as it lies on the disk. */
+/** The last segment file of a stopped node's Raft log. */
 export interface LogFile {
   readonly path: string;
-  /** Where the last record ends. */
+  /** The offset at which the last record ends. */
   readonly end: number;
   readonly batches: readonly FoundBatch[];
-  /** A batch that would be the next one, as its writer would have written it. */
+  /** The bytes of a valid batch that could be appended next. */
   readonly nextBatch: Uint8Array;
 }
 
@@ -40,12 +40,12 @@ export async function readLogFile(folder: string): Promise<LogFile> {
   }
 }
 
-/** Who votes, by the newest membership that the node of this folder has acknowledged. */
+/** Returns the voters of the newest membership that this folder's node has acknowledged. */
 export function votersNotedIn(folder: string): readonly string[] {
   return readIdentity(new NodeDisk(folder))?.voters ?? [];
 }
 
-/** Puts bytes over those of a file, which keeps its length. */
+/** Overwrites part of a file, without truncating it. */
 export function overwrite(path: string, offset: number, bytes: Uint8Array): void {
   const file = openSync(path, 'r+');
   try {

@@ -10,23 +10,23 @@ const file = (name: string): string =>
 export interface Received {
   readonly from: string;
   readonly to: readonly string[];
-  /** By whom it was handed over; null: it asked for no password. */
+  /** The authenticated SMTP user, or null without a login. */
   readonly user: string | null;
   readonly isSecure: boolean;
   /** The client's name in EHLO. */
   readonly greeting: string;
-  /** Headers by their names in lower case. */
+  /** The headers, by lowercase name. */
   readonly headers: ReadonlyMap<string, string>;
   readonly text: string;
 }
 
-/** A mail server on this machine, which keeps all that it gets. */
+/** An SMTP server on loopback that records every email. */
 export class TestMailServer {
   readonly ca = file('authority.pem');
   readonly mails: Received[] = [];
-  /** Why it takes nothing; null: it does. */
+  /** If set, the server rejects every email with this error text. */
   refuses: string | null = null;
-  /** False: it keeps an email, and never replies. */
+  /** If false, the server records an email but never confirms it. */
   confirms = true;
   readonly #server: SMTPServer;
 
@@ -55,7 +55,7 @@ export class TestMailServer {
     return (this.#server.server.address() as AddressInfo).port;
   }
 
-  /** As operators name it. */
+  /** The URL that an operator would configure. */
   get address(): string {
     return `smtp://localhost:${this.port}`;
   }
@@ -87,13 +87,13 @@ export class TestMailServer {
       isSecure: secure,
       greeting: hostNameAppearsAs,
       headers: new Map(headers),
-      text: plain(body.join('\r\n\r\n'), new Map(headers).get('content-transfer-encoding') ?? ''),
+      text: decodeBody(body.join('\r\n\r\n'), new Map(headers).get('content-transfer-encoding') ?? ''),
     });
     if (this.confirms) done();
   }
 }
 
-function plain(body: string, encoding: string): string {
+function decodeBody(body: string, encoding: string): string {
   if (encoding === 'base64') return Buffer.from(body, 'base64').toString();
   const joined = encoding === 'quoted-printable' ? body.replaceAll('=\r\n', '') : body;
   const text =

@@ -8,13 +8,15 @@ export class MemoryFile implements RawFile {
   bytes = Buffer.alloc(0);
   /** While it is full, a write that extends the file stores half of its bytes and fails. */
   isFull = false;
-  /** Asked at each read. */
+  /** Called before each read. Returns the fault to inject, or null. */
   misread: () => Misread | null = () => null;
   readonly #queued: (() => void)[] = [];
   readonly #later: (complete: () => void) => void;
   #size = 0;
 
-  /** @param later schedules the completion of an asynchronous call. Without it, they complete in `settle`. */
+  /**
+   * @param later schedules the completion of an asynchronous call. By default, calls complete in `settle`.
+   */
   constructor(later?: (complete: () => void) => void) {
     this.#later = later ?? ((complete) => this.#queued.push(complete));
   }

@@ -1,7 +1,9 @@
+/* Describes a made-up future release with another format for log batches, for upgrade tests. */
+
 import { BatchFormats, FIRST_BATCH_FORMAT, type BatchFormat } from '../../src/raft/driver/command-batch.ts';
 import type { Program } from '../../src/raft/driver/versions.ts';
 
-/** What a version to come has otherwise in its batches: another first byte, and so many bytes more at the end of their head. */
+/** The future format has a different first byte, and this many more bytes at the end of its header. */
 const EXTRA_BYTES = 8;
 const NEXT_FORMAT: BatchFormat = {
   id: 200,
@@ -23,7 +25,10 @@ const NEXT_FORMAT: BatchFormat = {
   },
 };
 
-/** A program whose newest version is this one: it writes batches in another way, and goes by rules of its own. */
+/**
+ * Returns a program whose newest version is `version`. That version has the future batch format and its own
+ * rules.
+ */
 export const programOf = (version: number): Program => ({
   reads: { lowest: 1, highest: version },
   behaviour: version,
@@ -35,5 +40,5 @@ export const programOf = (version: number): Program => ({
   ),
 });
 
-/** What comes next to a program that knows the first version only. */
+/** The successor of a program that supports only version 1. */
 export const NEXT_PROGRAM: Program = programOf(2);

@@ -1,7 +1,7 @@
 import { RULES, rulesOfVersion, type Rules } from '../../src/chat/versions.ts';
 import { NEWEST } from '../../src/chat/newest-version.ts';
 
-/** The version of the rules that is being built. Nodes of this project do not go by it. */
+/** The unreleased version of the chat rules that is in development. Real nodes don't use it yet. */
 export const NEXT = NEWEST + 1;
 
 /** All released rules and the next ones. */

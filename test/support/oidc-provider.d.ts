@@ -1,4 +1,4 @@
-/** Has no declarations of its own. */
+/** oidc-provider ships no types. This declares the part that the tests use. */
 declare module 'oidc-provider' {
   import type { IncomingMessage, ServerResponse } from 'node:http';
 

@@ -5,10 +5,12 @@ interface Proxy {
   readonly close: () => void;
 }
 
-/** One address for all nodes: passes a connection on to the first one that takes it. */
-export async function proxyTo(ports: readonly number[], at = 0): Promise<Proxy> {
+/**
+ * Starts a TCP proxy on loopback, which forwards each connection to the first of the ports that accepts it.
+ */
+export async function proxyTo(ports: readonly number[], listenPort = 0): Promise<Proxy> {
   const sockets = new Set<Socket>();
-  const pass = (client: Socket, [port, ...others]: readonly number[]): void => {
+  const forward = (client: Socket, [port, ...others]: readonly number[]): void => {
     if (port === undefined) {
       client.destroy();
       return;
@@ -20,16 +22,16 @@ export async function proxyTo(ports: readonly number[], at = 0): Promise<Proxy> 
       isOpen = true;
       client.pipe(node).pipe(client);
     });
-    node.on('error', () => (isOpen ? client.destroy() : pass(client, others)));
+    node.on('error', () => (isOpen ? client.destroy() : forward(client, others)));
     node.on('close', () => isOpen && client.destroy());
     client.on('close', () => node.destroy());
   };
   const server: Server = createServer((client) => {
     sockets.add(client);
     client.on('error', () => undefined);
-    pass(client, ports);
+    forward(client, ports);
   });
-  await new Promise<void>((resolve) => server.listen(at, '127.0.0.1', resolve));
+  await new Promise<void>((resolve) => server.listen(listenPort, '127.0.0.1', resolve));
   const close = (): void => {
     server.close();
     for (const socket of sockets) socket.destroy();

@@ -9,7 +9,7 @@ import ece from 'http_ece';
 const file = (name: string): string =>
   readFileSync(fileURLToPath(new URL(`certificates/${name}`, import.meta.url)), 'utf8');
 
-/** A browser that has asked for notices: it alone can read them. */
+/** A browser's push subscription. It holds the key that decrypts the notifications. */
 export class Browser {
   readonly #pair: ECDH = createECDH('prime256v1');
   readonly key = this.#pair.generateKeys('base64url');
@@ -26,14 +26,14 @@ interface Notice {
   readonly body: Buffer;
 }
 
-/** What it answers; `silence`: nothing. */
+/** The service's HTTP response to a notification. With `silence`, it never responds. */
 export type PushAnswering =
   { readonly status: number; readonly headers?: Readonly<Record<string, string>> } | 'silence';
 
-/** A push service of our own, on this machine. */
+/** A Web Push service on loopback that records every notification. */
 export class PushService {
   readonly notices: Notice[] = [];
-  /** One for each notice; then 201. */
+  /** The responses to the next notifications. When the list is empty, the status is 201. */
   readonly answers: PushAnswering[] = [];
   readonly ca = file('authority.pem');
   readonly #server = createServer(
@@ -56,7 +56,7 @@ export class PushService {
     return service;
   }
 
-  /** As operators name it. */
+  /** The `host:port` that an operator would allow. */
   get name(): string {
     return `localhost:${(this.#server.address() as AddressInfo).port}`;
   }

@@ -1,13 +1,13 @@
 import process from 'node:process';
 
 /**
- * Whether all tests run at full length, as with `npm run test:deep` and in CI. `npm test` leaves out the long hunts:
+ * Whether this is a deep run (`npm run test:deep`, and CI). `npm test` skips the slow tests, which use
  * `describe.runIf(IS_DEEP)`.
  */
 export const IS_DEEP = process.env['TEST_DEPTH'] === 'deep';
 
-/** `npm test` makes every twelfth of them. */
+/** `npm test` divides the number of random runs by this. */
 const SHARE = 12;
 
-/** How many runs of random input to make: all with `npm run test:deep`, a twelfth with `npm test`. For tests that take more than a moment. */
+/** Scales the number of runs of a slow randomized test: all in a deep run, and a twelfth otherwise. */
 export const randomRuns = (runs: number): number => (IS_DEEP ? runs : Math.ceil(runs / SHARE));

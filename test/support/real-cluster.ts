@@ -13,33 +13,37 @@ import { ReservedPorts } from './reserved-ports.ts';
 import { until, within } from './until.ts';
 
 const PLAIN_PORTS = 3;
-/** A node writes two files of the log full of zeros when it starts. With 16 MiB each, all tests together would wait for the disk. */
+/**
+ * A starting node preallocates two log segments. At the default of 16 MiB each, the tests would be waiting
+ * for the disk.
+ */
 const SEGMENT_BYTES = 1_048_576;
 const TLS_PORTS = 3;
 
 export interface RealClusterOptions {
-  /** How many nodes; three if nothing is said. */
+  /** The number of nodes. The default is three. */
   readonly nodes?: number;
   readonly timings?: Readonly<Record<string, number>>;
   readonly limits?: Readonly<Record<string, number>>;
+  /** The abuse limits, under their key in the configuration. */
   readonly strangers?: Readonly<Record<string, number | readonly string[]>>;
   readonly storage?: Readonly<Record<string, number>>;
-  /** The certificate with which the nodes also listen for TLS. */
+  /** If set, the nodes also listen for TLS, with this certificate. */
   readonly tls?: { readonly certFile: string; readonly keyFile: string };
-  /** By which its nodes and operators know each other. */
+  /** The cluster secret, which authenticates nodes and operators. */
   readonly secret?: string;
-  /** Where browsers find it, if not at each node. */
+  /** The URL for browsers, if it is not each node's own address. */
   readonly publicUrl?: string;
-  /** Whether its nodes have a port for IRC clients. */
+  /** Whether the nodes listen for IRC clients. */
   readonly irc?: boolean;
 }
 
-/** Nodes n1, n2, … as real processes, with a configuration and data in a temporary folder of their own. */
+/** Runs nodes n1, n2, … as real processes, with their configuration and data in a temporary folder. */
 export class RealCluster {
   readonly folder: string;
   readonly config: ClusterConfig;
   readonly ids: readonly string[];
-  /** Of this cluster and whoever joins it, until it is removed. */
+  /** The ports of this cluster and of nodes that join it. They stay reserved until `remove`. */
   readonly ports: ReservedPorts;
   readonly #processes: LocalCluster;
   readonly #lines = new Map<string, string[]>();
@@ -57,7 +61,7 @@ export class RealCluster {
     });
   }
 
-  /** Writes the configuration; starts nothing. */
+  /** Writes the configuration, without starting any node. */
   static async prepare(options: RealClusterOptions = {}): Promise<RealCluster> {
     const {
       nodes: count = 3,
@@ -73,11 +77,11 @@ export class RealCluster {
     const reserved = new ReservedPorts();
     const portsPerNode = PLAIN_PORTS + (tls === undefined ? 0 : TLS_PORTS) + (irc ? 1 : 0);
     const ports = await reserved.take(count * portsPerNode);
-    const at = (place: number): string => `127.0.0.1:${ports[place]}`;
-    const nodes = Array.from({ length: count }, (_, place) => {
-      const first = place * portsPerNode;
+    const at = (index: number): string => `127.0.0.1:${ports[index]}`;
+    const nodes = Array.from({ length: count }, (_, index) => {
+      const first = index * portsPerNode;
       const plain = {
-        id: `n${place + 1}`,
+        id: `n${index + 1}`,
         peer: at(first),
         client: at(first + 1),
         http: at(first + 2),
@@ -102,16 +106,16 @@ export class RealCluster {
     return new RealCluster(folder, loadConfig(file), reserved);
   }
 
-  /** Starts all nodes and waits until every one serves. */
+  /** Prepares a cluster, starts all nodes, and waits until they are ready. */
   static async raise(options: RealClusterOptions = {}): Promise<RealCluster> {
     const cluster = await RealCluster.prepare(options);
     try {
       cluster.startAll();
       await cluster.untilReady();
     } catch (error) {
-      const said = cluster.ids.flatMap((id) => cluster.linesOf(id).map((line) => `${id} | ${line}`));
+      const logs = cluster.ids.flatMap((id) => cluster.linesOf(id).map((line) => `${id} | ${line}`));
       await cluster.remove();
-      throw new Error(`the cluster did not come up:\n${said.join('\n')}`, { cause: error });
+      throw new Error(`the cluster did not come up:\n${logs.join('\n')}`, { cause: error });
     }
     return cluster;
   }
@@ -120,44 +124,44 @@ export class RealCluster {
     this.#processes.startAll();
   }
 
-  /** `program`: another one than this project's, by its file. */
+  /** Starts one node. `program` is the entry point of another release to run. */
   start(id: string, program?: string): NodeProcess {
     return this.#processes.start(this.node(id), program);
   }
 
-  /** Waits until every node that lives is ready. */
+  /** Waits until every running node is ready. */
   async untilReady(): Promise<void> {
-    for (const { id } of this.#living()) await this.untilNodeReady(id);
+    for (const { id } of this.#running()) await this.untilNodeReady(id);
   }
 
   async untilNodeReady(id: string): Promise<void> {
     const { http } = this.node(id);
     await until(`${id} is ready`, async () => {
-      if (this.process(id).hasExited) throw new Error(await this.#howItEnded(id));
+      if (this.process(id).hasExited) throw new Error(await this.#describeExit(id));
       return checkReady(http);
     });
   }
 
-  async #howItEnded(id: string): Promise<string> {
+  async #describeExit(id: string): Promise<string> {
     const process = this.process(id);
     const { code, signal } = await process.exited;
     const why = process.failure?.sentence ?? this.linesOf(id).join('\n');
     return `${id} has ended with ${signal ?? `exit code ${code}`}: ${why}`;
   }
 
-  /** Sends a signal to one node; of one that ends a process, waits until the process is gone. */
+  /** Sends a terminating signal to a node, and waits until its process has exited. */
   async kill(id: string, signal: NodeJS.Signals = 'SIGKILL'): Promise<NodeExit> {
     this.process(id).signal(signal);
     return this.untilEnded(id);
   }
 
   async killAll(signal: NodeJS.Signals = 'SIGKILL'): Promise<readonly NodeExit[]> {
-    const living = this.#living();
-    for (const { child } of living) child.signal(signal);
-    return Promise.all(living.map(({ id }) => this.untilEnded(id)));
+    const running = this.#running();
+    for (const { child } of running) child.signal(signal);
+    return Promise.all(running.map(({ id }) => this.untilEnded(id)));
   }
 
-  /** Stops a process without ending it, or lets it go on. */
+  /** Freezes or resumes a node's process. */
   signal(id: string, signal: 'SIGSTOP' | 'SIGCONT'): void {
     this.process(id).signal(signal);
   }
@@ -182,31 +186,34 @@ export class RealCluster {
     return nodeDataDir(this.config, this.node(id).id);
   }
 
-  /** What a node has printed, in all its lives. */
+  /** Returns all lines that a node has printed, across restarts. */
   linesOf(id: string): readonly string[] {
     return this.#linesOf(id);
   }
 
-  /** Waits for a line of a node's log that holds this text; throws if the node ends without it. `since`: passes so many lines over. */
-  untilSaid(id: string, text: string, since = 0): Promise<string> {
+  /**
+   * Waits for a log line that contains the text, after the first `skipLines` lines. Throws if the node exits
+   * first.
+   */
+  untilSaid(id: string, text: string, skipLines = 0): Promise<string> {
     return until(`${id} says: ${text}`, async () => {
       const { hasExited: isOver } = this.process(id);
       const line = this.linesOf(id)
-        .slice(since)
+        .slice(skipLines)
         .find((candidate) => candidate.includes(text));
-      if (line === undefined && isOver) throw new Error(await this.#howItEnded(id));
+      if (line === undefined && isOver) throw new Error(await this.#describeExit(id));
       return line;
     });
   }
 
-  /** undefined of a node that does not answer. */
+  /** Returns undefined if the node does not respond. */
   async status(id: string): Promise<NodeStatus | undefined> {
     const node = this.node(id);
     const answer = await queryNode(node.id, node.http);
     return answer.kind === 'up' ? answer.status : undefined;
   }
 
-  /** The node that leads: waits until a majority follows it. */
+  /** Waits until a majority follows one leader, and returns its ID. */
   leader(): Promise<string> {
     return until('there is a leader', async () => {
       const { healthy, leader } = await this.#processes.verdict();
@@ -214,7 +221,7 @@ export class RealCluster {
     });
   }
 
-  /** One of those that do not lead. */
+  /** Returns the ID of a node that is not the leader. */
   async follower(): Promise<string> {
     const leader = await this.leader();
     return this.others(leader)[0] ?? leader;
@@ -235,7 +242,9 @@ export class RealCluster {
     });
   }
 
-  /** Waits until a node votes, and has applied as much as the leader had. */
+  /**
+   * Waits until a node is ready, votes, knows a leader, and no longer suspects that its log is incomplete.
+   */
   async untilHealed(id: string): Promise<void> {
     await this.untilNodeReady(id);
     await until(`${id} votes and is known by its folder`, async () => {
@@ -244,19 +253,19 @@ export class RealCluster {
     });
   }
 
-  /** A connection to a node, the greeting read. Ended with the cluster. */
+  /** Connects to a node, and reads the greeting. `remove` closes the connection. */
   async connect(id: string): Promise<LineClient> {
     const client = await LineClient.connect(this.node(id).client);
     this.#clients.push(client);
     return client;
   }
 
-  /** All nodes for a client, one of them first. */
+  /** Returns the node list for the client library, starting with `first`. */
   clientNodes(first: string): readonly ClientNode[] {
     return [first, ...this.others(first)].map((id) => ({ id, ...this.node(id).client }));
   }
 
-  /** Ends every process and connection, and removes the folder. */
+  /** Kills all processes, closes all connections, and deletes the folder. */
   async remove(): Promise<void> {
     for (const client of this.#clients) client.destroy();
     this.#processes.kill();
@@ -265,7 +274,7 @@ export class RealCluster {
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 5 });
   }
 
-  #living(): readonly { readonly id: string; readonly child: NodeProcess }[] {
+  #running(): readonly { readonly id: string; readonly child: NodeProcess }[] {
     return this.#processes.processes
       .filter((child) => !child.hasExited)
       .map((child) => ({ id: child.node, child }));

@@ -2,26 +2,32 @@ import { describe, expect, it } from 'vitest';
 import { NOTHING_WRONG, reckon } from './reckoning.ts';
 import { Sayings, type Talker } from './talkers.ts';
 
-function talker(name: string, acknowledged: readonly number[], doubtful: readonly number[] = []): Talker {
-  const sayings = new Sayings();
-  const said = (count: number): { to: string; text: string } => ({ to: 'wayne', text: `${name} ${count}` });
-  sayings.acknowledged.push(...acknowledged.map(said));
-  sayings.doubtful.push(...doubtful.map(said));
+/** A sender whose messages to wayne with these numbers were acknowledged, or have an unknown outcome. */
+function fakeSender(name: string, acknowledged: readonly number[], doubtful: readonly number[] = []): Talker {
+  const outcomes = new Sayings();
+  const message = (count: number): { to: string; text: string } => ({
+    to: 'wayne',
+    text: `${name} ${count}`,
+  });
+  outcomes.acknowledged.push(...acknowledged.map(message));
+  outcomes.doubtful.push(...doubtful.map(message));
   const idle = (): void => undefined;
-  return { name, sayings, talk: () => Promise.resolve(), stop: idle, rest: idle, goOn: idle };
+  return { name, outcomes, talk: () => Promise.resolve(), stop: idle, rest: idle, goOn: idle };
 }
 
 const received = (from: string, ...counts: readonly number[]) =>
-  counts.map((count, place) => ({ id: place + 1, from, time: '', text: `${from} ${count}` }));
+  counts.map((count, index) => ({ id: index + 1, from, time: '', text: `${from} ${count}` }));
 
-describe('the reckoning between talkers and a recipient', () => {
-  it('finds nothing wrong if all that was acknowledged came once and in order, whatever became of the doubtful', () => {
-    expect(reckon([talker('ann', [1, 3], [2, 4])], 'wayne', received('ann', 1, 2, 3))).toEqual(NOTHING_WRONG);
+describe('checkDelivery', () => {
+  it('accepts acknowledged messages that arrive once and in order, and optional in-doubt ones', () => {
+    expect(reckon([fakeSender('ann', [1, 3], [2, 4])], 'wayne', received('ann', 1, 2, 3))).toEqual(
+      NOTHING_WRONG,
+    );
   });
 
-  it('finds what is lost, doubled, invented and out of order', () => {
+  it('reports lost, duplicated, never-sent and reordered messages', () => {
     const messages = received('ann', 1, 3, 2, 3, 9);
-    expect(reckon([talker('ann', [1, 2, 3, 4])], 'wayne', messages)).toEqual({
+    expect(reckon([fakeSender('ann', [1, 2, 3, 4])], 'wayne', messages)).toEqual({
       ...NOTHING_WRONG,
       lost: ['ann 4'],
       doubled: ['ann 3'],

@@ -1,17 +1,17 @@
 import type { PushedMessage } from '../../src/client/server-line.ts';
 import type { Talker } from './talkers.ts';
 
-/** What went wrong between talkers and one recipient: every list must be empty. */
+/** The delivery errors between the senders and one recipient. A test expects every list to be empty. */
 export interface Reckoning {
   /** Acknowledged, and never received. */
   readonly lost: readonly string[];
-  /** Received as more than one message. */
+  /** Received more than once. */
   readonly doubled: readonly string[];
   /** Received, though it was refused or never sent. */
   readonly invented: readonly string[];
   /** Received after a later one of the same sender. */
   readonly outOfOrder: readonly string[];
-  /** Replies to the talkers that nobody expects. */
+  /** Unexpected replies to the senders. */
   readonly surprises: readonly string[];
 }
 
@@ -23,15 +23,15 @@ export const NOTHING_WRONG: Reckoning = {
   surprises: [],
 };
 
-/** Compares what the talkers were told with what their recipient received. Pure. */
+/** Compares the outcomes that the senders saw with the messages that the recipient received. */
 export function reckon(
-  talkers: readonly Talker[],
+  senders: readonly Talker[],
   recipient: string,
   received: readonly PushedMessage[],
 ): Reckoning {
   const textsOf = (pick: 'acknowledged' | 'doubtful'): readonly string[] =>
-    talkers.flatMap(({ sayings }) =>
-      sayings[pick].filter(({ to }) => to === recipient).map(({ text }) => text),
+    senders.flatMap(({ outcomes }) =>
+      outcomes[pick].filter(({ to }) => to === recipient).map(({ text }) => text),
     );
   const acknowledged = textsOf('acknowledged');
   const possible = new Set([...acknowledged, ...textsOf('doubtful')]);
@@ -42,11 +42,11 @@ export function reckon(
     doubled: repeated(texts),
     invented: texts.filter((text) => !possible.has(text)),
     outOfOrder: outOfOrder(received),
-    surprises: talkers.flatMap(({ sayings }) => sayings.surprises),
+    surprises: senders.flatMap(({ outcomes }) => outcomes.surprises),
   };
 }
 
-/** Every text ends with its sender's count. */
+/** Returns the texts that arrived late. Every text ends with its sender's sequence number. */
 function outOfOrder(received: readonly PushedMessage[]): readonly string[] {
   const highest = new Map<string, number>();
   return received

@@ -1,12 +1,15 @@
 import { createServer, type Server } from 'node:net';
 import { findFreePorts } from '../../src/cli/node/preflight.ts';
 
-/** Another address of this machine, where no node listens: whoever listens there has reserved the port. */
-const ASIDE = '127.0.0.2';
+/**
+ * A loopback address that no node uses. Listening on a port there marks the same port of 127.0.0.1 as
+ * reserved.
+ */
+const RESERVATION_HOST = '127.0.0.2';
 
 /**
- * Ports of 127.0.0.1 that no other cluster of a test takes, not even while the node that they belong to is down. They are free again after
- * `release`, or when this process ends.
+ * Reserves ports of 127.0.0.1, so that no other test's cluster takes one while its node is down. They are
+ * free again after `release`, or when this process exits.
  */
 export class ReservedPorts {
   readonly #holders: Server[] = [];
@@ -28,9 +31,9 @@ export class ReservedPorts {
     return new Promise((resolve) => {
       const holder = createServer().unref();
       holder
-        // A system without that address, such as macOS, has nothing to reserve a port with.
+        // Systems without that address, such as macOS, use the port without a reservation.
         .once('error', (error) => resolve('code' in error && error.code !== 'EADDRINUSE'))
-        .listen({ host: ASIDE, port }, () => {
+        .listen({ host: RESERVATION_HOST, port }, () => {
           this.#holders.push(holder);
           resolve(true);
         });

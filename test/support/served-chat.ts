@@ -11,7 +11,9 @@ import { NEXT, NEXT_RULES } from './next-rules.ts';
 
 export const CLOCK = { nowMs: () => performance.now(), wallTimeMs: () => Date.now() };
 
-/** The real chat on a real port, in this process, over a log in memory that runs by itself. */
+/**
+ * The real chat server on a real port, in this process. An in-memory log replaces Raft, and runs on a timer.
+ */
 export interface ServedChat {
   readonly machine: ChatMachine;
   readonly server: PipeServer;
@@ -22,7 +24,7 @@ export interface ServedChat {
   stop(): Promise<void>;
 }
 
-/** @param version of the chat's rules; the newest that is released unless given. */
+/** @param version the version of the chat rules. The default is the newest released one. */
 export async function serveChat(
   version?: number,
   maxConnections = 100,

@@ -2,7 +2,10 @@ import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { build } from 'esbuild';
 
-/** Runs the function on each text, and asks V8 how often each branch and each body of a loop was run. */
+/**
+ * The source of a worker that runs the function on each text, and sums V8's coverage counters for its
+ * branches and loop bodies.
+ */
 const COUNTING = `
   const { Session } = require('node:inspector');
   const { parentPort, workerData: { code, name, texts } } = require('node:worker_threads');
@@ -27,8 +30,8 @@ const COUNTING = `
 `;
 
 /**
- * How many steps a function of a module takes for each of these texts: the same numbers each time, whatever else the machine does. What the engine does by
- * itself, such as looking for a pattern, is not counted.
+ * Counts the steps that a module's function takes for each text. Unlike a timing, the count does not depend
+ * on the machine's load. Work inside the engine, such as matching a regular expression, is not counted.
  */
 export async function stepsOf(
   module: URL,

@@ -2,19 +2,19 @@ import { connect, type Socket } from 'node:net';
 import type { Address } from '../../src/config/address.ts';
 import { until } from './until.ts';
 
-/** How much of what came last is kept. */
-const TAIL = 4_096;
+/** How much of the latest output is kept. */
+const TAIL_BYTES = 4_096;
 
-/** Somebody who writes to a port whatever he likes, and counts what comes back. */
+/** A TCP client that writes arbitrary bytes, and counts the bytes and lines that it receives. */
 export class Stranger {
   readonly #socket: Socket;
   bytes = 0;
-  /** The last that came. */
+  /** The last bytes received. */
   tail = '';
   lines = 0;
   isOver = false;
 
-  /** `from`: one of this machine's addresses. */
+  /** `from` is the local address to connect from. */
   constructor({ host, port }: Address, from?: string) {
     this.#socket = connect({ host, port, ...(from === undefined ? {} : { localAddress: from }) });
     this.#socket.on('error', () => undefined).on('close', () => (this.isOver = true));
@@ -22,7 +22,7 @@ export class Stranger {
       const text = bytes.toString('latin1');
       this.bytes += bytes.length;
       this.lines += text.split('\n').length - 1;
-      this.tail = (this.tail + text).slice(-TAIL);
+      this.tail = (this.tail + text).slice(-TAIL_BYTES);
     });
   }
 
@@ -30,14 +30,14 @@ export class Stranger {
     this.#socket.write(text);
   }
 
-  /** Takes no more of what comes. */
+  /** Stops reading, so that the server's output backs up. */
   turnDeaf(): void {
     this.#socket.pause();
   }
 
-  /** Resolves with what came last, once it has this in it. */
+  /** Waits until `tail` contains the text, and resolves with `tail`. */
   untilTold(text: string | RegExp): Promise<string> {
-    return until(`a stranger is told ${String(text)}`, async () =>
+    return until(`the client receives ${String(text)}`, async () =>
       (typeof text === 'string' ? this.tail.includes(text) : text.test(this.tail)) ? this.tail : undefined,
     );
   }

@@ -1,49 +1,54 @@
+/*
+ * Clients that keep sending messages to a cluster during a test, and record the outcome of each.
+ * delivery-check.ts compares the outcomes with what arrived.
+ */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import { createCommandClient, type CommandClient } from '../../src/client/create-client.ts';
 import { ConnectionEndedError, LineClient } from './line-client.ts';
 import type { RealCluster } from './real-cluster.ts';
 import { until } from './until.ts';
 
-/** Between two messages of one talker: load that leaves a small machine room to start nodes. */
-const BREATH_MS = 5;
+/** The pause between a sender's messages. It leaves a small machine enough processor time to start nodes. */
+const SEND_INTERVAL_MS = 5;
 
 export interface Said {
   readonly to: string;
   readonly text: string;
 }
 
-/** What one talker was told about its messages, each of which has its own text. */
+/** The outcomes of one sender's messages. Each message has a unique text. */
 export class Sayings {
   readonly acknowledged: Said[] = [];
-  /** Told to be certainly not done. */
+  /** The node replied that nothing was done. */
   readonly refused: Said[] = [];
-  /** Nobody said what became of it. */
+  /** The outcome is unknown. */
   readonly doubtful: Said[] = [];
-  /** Replies that nobody expects. */
+  /** Unexpected replies. */
   readonly surprises: string[] = [];
-  /** How many were begun, and the number of the newest acknowledged one. */
+  /** The number of messages sent so far. `newestAcknowledged` is the number of the last acknowledged one. */
   begun = 0;
   newestAcknowledged = 0;
 }
 
 export interface Talker {
   readonly name: string;
-  readonly sayings: Sayings;
-  /** Talks until `stop`. */
+  readonly outcomes: Sayings;
+  /** Sends messages until `stop` is called. */
   talk(): Promise<void>;
-  /** Ends after the message that is on its way. */
+  /** Stops after the message in flight. */
   stop(): void;
-  /** Says nothing more after the message that is on its way, until it goes on. */
+  /** Pauses after the message in flight, until `resume` is called. */
   rest(): void;
   goOn(): void;
 }
 
 /** Sends one message after the other, alternating between the recipients. */
-abstract class Alternating implements Talker {
+abstract class BaseSender implements Talker {
   readonly name: string;
-  readonly sayings = new Sayings();
+  readonly outcomes = new Sayings();
   protected enough = false;
-  #rest: Promise<void> | null = null;
+  #paused: Promise<void> | null = null;
   #wake: () => void = () => undefined;
   readonly #recipients: readonly string[];
 
@@ -60,36 +65,39 @@ abstract class Alternating implements Talker {
   }
 
   rest(): void {
-    this.#rest ??= new Promise((resolve) => {
+    this.#paused ??= new Promise((resolve) => {
       this.#wake = resolve;
     });
   }
 
   goOn(): void {
     this.#wake();
-    this.#rest = null;
+    this.#paused = null;
   }
 
-  /** Between two messages. */
+  /** Waits for the send interval, and for as long as the sender is paused. */
   protected async breathe(): Promise<void> {
-    await pause(BREATH_MS);
-    await this.#rest;
+    await pause(SEND_INTERVAL_MS);
+    await this.#paused;
   }
 
   protected next(): Said {
-    this.sayings.begun += 1;
-    const count = this.sayings.begun;
+    this.outcomes.begun += 1;
+    const count = this.outcomes.begun;
     return { to: this.#recipients[count % this.#recipients.length] ?? '', text: `${this.name} ${count}` };
   }
 
-  protected acknowledge(said: Said): void {
-    this.sayings.acknowledged.push(said);
-    this.sayings.newestAcknowledged = this.sayings.begun;
+  protected acknowledge(message: Said): void {
+    this.outcomes.acknowledged.push(message);
+    this.outcomes.newestAcknowledged = this.outcomes.begun;
   }
 }
 
-/** A program: numbers its commands, and moves from node to node. Each of its messages is acknowledged in the end. */
-export class NumberedTalker extends Alternating {
+/**
+ * Uses the client library, which numbers its requests and fails over between nodes. Every message is
+ * eventually acknowledged.
+ */
+export class NumberedTalker extends BaseSender {
   readonly #client: CommandClient;
 
   constructor(name: string, recipients: readonly string[], cluster: RealCluster, firstNode: string) {
@@ -112,10 +120,10 @@ export class NumberedTalker extends Alternating {
     }
   }
 
-  async say(said: Said): Promise<void> {
-    const { code, text } = await this.#client.send(`3|${said.to}|${said.text}`);
-    if (code === 'ok') this.acknowledge(said);
-    else this.sayings.surprises.push(`${code}: ${text}`);
+  async say(message: Said): Promise<void> {
+    const { code, text } = await this.#client.send(`3|${message.to}|${message.text}`);
+    if (code === 'ok') this.acknowledge(message);
+    else this.outcomes.surprises.push(`${code}: ${text}`);
   }
 
   close(waitMs?: number): Promise<unknown> {
@@ -127,8 +135,11 @@ const DONE = /^(Sender \S+ sends a new message |message from \S+ has been delive
 const NOT_DONE = 'The service is unavailable, nothing was done: ';
 const MAYBE_DONE = 'The service is unavailable, the command may still be carried out: ';
 
-/** A person with `nc`, faithful to one node: when it dies, waits until it is back and logs in again. */
-export class PlainTalker extends Alternating {
+/**
+ * Acts like a user with `nc`, who stays with one node. When the node dies, it waits for the restart and logs
+ * in again.
+ */
+export class PlainTalker extends BaseSender {
   readonly #cluster: RealCluster;
   readonly #node: string;
 
@@ -149,7 +160,7 @@ export class PlainTalker extends Alternating {
       const client = await until<LineClient | 'enough'>(`${this.name} is connected`, () =>
         this.enough ? 'enough' : this.#connect(),
       );
-      if (client !== 'enough') await this.#talkTo(client);
+      if (client !== 'enough') await this.#sendOn(client);
     }
   }
 
@@ -162,39 +173,39 @@ export class PlainTalker extends Alternating {
     }
   }
 
-  /** Until it is enough or the connection ends. */
-  async #talkTo(client: LineClient): Promise<void> {
-    let open: Said | undefined;
+  /** Logs in, and sends until the sender is stopped or the connection closes. */
+  async #sendOn(client: LineClient): Promise<void> {
+    let inFlight: Said | undefined;
     try {
       const login = `user : ${this.name} is now logged in`;
-      while ((await client.ask(`0|${this.name}123`)) !== login) await pause(BREATH_MS);
+      while ((await client.ask(`0|${this.name}123`)) !== login) await pause(SEND_INTERVAL_MS);
       while (!this.enough) {
-        open = this.next();
-        const reply = await client.ask(`3|${open.to}|${open.text}`);
-        this.#note(open, reply);
-        open = undefined;
+        inFlight = this.next();
+        const reply = await client.ask(`3|${inFlight.to}|${inFlight.text}`);
+        this.#recordOutcome(inFlight, reply);
+        inFlight = undefined;
         await this.breathe();
       }
     } catch (error) {
       if (!(error instanceof ConnectionEndedError)) throw error;
-      if (open !== undefined) this.sayings.doubtful.push(open);
+      if (inFlight !== undefined) this.outcomes.doubtful.push(inFlight);
     } finally {
       client.destroy();
     }
   }
 
-  #note(said: Said, reply: string): void {
-    if (DONE.test(reply)) this.acknowledge(said);
-    else if (reply.startsWith(NOT_DONE)) this.sayings.refused.push(said);
-    else if (reply.startsWith(MAYBE_DONE)) this.sayings.doubtful.push(said);
-    else this.sayings.surprises.push(reply);
+  #recordOutcome(message: Said, reply: string): void {
+    if (DONE.test(reply)) this.acknowledge(message);
+    else if (reply.startsWith(NOT_DONE)) this.outcomes.refused.push(message);
+    else if (reply.startsWith(MAYBE_DONE)) this.outcomes.doubtful.push(message);
+    else this.outcomes.surprises.push(reply);
   }
 }
 
-/** Waits until a message that was begun after this moment is acknowledged. */
-export async function untilHeardAnew(talkers: readonly Talker[]): Promise<void> {
-  const begunBefore = new Map(talkers.map((talker) => [talker, talker.sayings.begun]));
+/** Waits until a message that was sent after this call is acknowledged. */
+export async function untilHeardAnew(senders: readonly Talker[]): Promise<void> {
+  const begunBefore = new Map(senders.map((sender) => [sender, sender.outcomes.begun]));
   await until('a new message is acknowledged', () =>
-    [...begunBefore].some(([{ sayings }, begun]) => sayings.newestAcknowledged > begun),
+    [...begunBefore].some(([{ outcomes }, begun]) => outcomes.newestAcknowledged > begun),
   );
 }
