@@ -2,7 +2,11 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 
-/** All files below a folder, compressed together: what several nodes have alike counts once. `isKept` is asked of each path in it. */
+/**
+ * Packs the files below a folder whose relative path passes `isKept`. The format is one JSON line of
+ * `[path, length]` pairs, then the files' bytes. It is compressed as a whole, so data that several nodes
+ * share is stored once.
+ */
 export function packFolder(folder: string, isKept: (path: string) => boolean = () => true): Uint8Array {
   const files = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -24,7 +28,7 @@ export function compress(bytes: Uint8Array): Uint8Array {
   });
 }
 
-/** Puts them back, below a folder that is made if it is missing. */
+/** Unpacks the result of `packFolder` into a folder, which is created if needed. */
 export function unpackFolder(archive: Uint8Array, folder: string): void {
   const whole = brotliDecompressSync(archive);
   let at = whole.indexOf('\n') + 1;

@@ -1,59 +1,68 @@
-/** What a release has stored, in the words in which it told people and programs of it. */
+/**
+ * Describes the data of a stored release, as the replies that the release gave when it was recorded. Tests
+ * expect the same replies from the current version. The property names match the stored JSON, and cannot
+ * change.
+ */
 export interface Contents {
-  /** As its log has them. */
+  /** The nodes, with the peer addresses in the stored log. */
   readonly nodes: readonly { readonly id: string; readonly peer: string }[];
   readonly accounts: readonly StoredAccount[];
   readonly program: StoredProgram;
-  /** A program that was forgotten: a client ID. */
+  /** The ID of a client that has expired. */
   readonly forgotten: string;
   readonly chat: StoredChat;
-  /** Absent if the release knew no rooms. */
+  /** Rooms and devices. Absent if the release had no rooms. */
   readonly talk?: StoredTalk;
-  /** Absent if operators could do nothing for people. */
+  /** The results of operator commands. Absent if the release had none for accounts. */
   readonly operated?: {
-    /** The code of an invitation that is still good. */
+    /** The code of an invitation that is still valid. */
     readonly invitation: string;
-    /** The login of somebody who is banned, and what it is answered. */
+    /** The login command of a banned user, and its reply. */
     readonly refused: { readonly command: string; readonly reply: readonly string[] };
   };
   /** Commands of one connection with their replies. Absent before version 6 of the rules. */
   readonly version6?: StoredTalk['asked'];
-  /** State hashes, each with the index of the last entry that was applied then. */
+  /** State hashes, each with the index of the last applied entry. */
   readonly hashes: readonly (readonly [index: number, hash: string])[];
 }
 
 export interface StoredAccount {
   readonly name: string;
-  /** null: an open one. */
+  /** Null if the account has no password. */
   readonly password: string | null;
-  /** What `4` shows, in its order. */
+  /** The account's mailbox, as command `4` lists it. */
   readonly mail: readonly string[];
 }
 
-/** What `conclave chat --state` leaves when it is killed. */
+/** The state that `conclave chat --state` saved before it was killed. */
 export interface StoredChat {
-  /** The text of its file. */
+  /** The text of the state file. */
   readonly state: string;
-  /** A message that it may have sent for all it knows, and that never arrived, as its recipient will see it. */
+  /**
+   * A message that the client sent but that never reached a node, as it will appear in the mailbox of `to`.
+   */
   readonly owes: string;
   readonly to: string;
 }
 
-/** A client of part 2 of the protocol. */
+/**
+ * A client that numbers its requests (part 2 of the protocol). `floor` is the lowest number whose reply it
+ * may still lack.
+ */
 export interface StoredProgram {
   readonly clientId: string;
   readonly floor: number;
-  /** Commands at or above its floor, and all lines of what each was answered. */
+  /** Its commands at or above the floor, each with all lines of the reply. */
   readonly answered: readonly { readonly command: string; readonly reply: readonly string[] }[];
-  /** The same below its floor. */
+  /** Its commands below the floor. */
   readonly confirmed: readonly string[];
-  /** Lines that it was pushed and has not acknowledged. */
+  /** Lines that were pushed to it, and that it has not acknowledged. */
   readonly unacknowledged: readonly string[];
 }
 
 /** Rooms, history and a device. */
 export interface StoredTalk {
-  /** An open account, and what it was answered. */
+  /** An account without a password. `asked` holds its queries and their replies. */
   readonly account: string;
   readonly asked: readonly { readonly command: string; readonly reply: readonly string[] }[];
   /** The client ID of a device, and the lines that it has not acknowledged. */

@@ -1,28 +1,34 @@
-/** A connection to a node, line by line. */
+/** A line-based connection to a node. */
 export interface Lines {
   send(line: string): void;
   nextLine(): Promise<string>;
 }
 
-/** Asks one thing after the other, and tells replies from messages that come meanwhile. Notices are passed over. */
+/**
+ * Sends one request at a time, and separates replies from pushed messages. Skips notices, which start with
+ * `!`.
+ */
 export class Dialogue {
-  /** Messages, each as its line. */
+  /** The pushed messages, one line each. */
   readonly pushed: string[] = [];
   readonly #lines: Lines;
-  #asked = 0;
+  #requestCount = 0;
 
   constructor(lines: Lines) {
     this.#lines = lines;
   }
 
-  /** A command as people type it. Resolves with all lines of its reply. */
+  /** Sends an untagged command. Resolves with all lines of its reply, without tags and codes. */
   async ask(command: string): Promise<readonly string[]> {
-    this.#asked += 1;
-    const reply = await this.askTagged(`#t${this.#asked}|${command}`);
+    this.#requestCount += 1;
+    const reply = await this.askTagged(`#t${this.#requestCount}|${command}`);
     return reply.map((line) => line.replace(/^#[^|]*\|[^|]*\|/, ''));
   }
 
-  /** `#tag|command`. Resolves with all lines of its reply as they are. What is certainly not done for now is asked again. */
+  /**
+   * Sends `#tag|command`, and resolves with the raw lines of its reply. Retries while the node is unavailable
+   * or busy.
+   */
   async askTagged(line: string): Promise<readonly string[]> {
     const tag = line.slice(0, line.indexOf('|') + 1);
     for (;;) {
@@ -43,7 +49,7 @@ export class Dialogue {
     }
   }
 
-  /** Waits until so many messages have come since they were last taken, and takes them. */
+  /** Waits until at least `count` messages have been pushed, then removes and returns all of them. */
   async takePushed(count: number): Promise<readonly string[]> {
     while (this.pushed.length < count) this.pushed.push(await this.#nextLine());
     return this.pushed.splice(0);

@@ -2,15 +2,18 @@ import { expect } from 'vitest';
 import type { Contents, StoredProgram, StoredTalk } from './contents.ts';
 import type { Dialogue } from './dialogue.ts';
 
-/** Asks for all that a release has stored, as people and programs do: everything is there, as it was. The mail is taken out by it. */
+/**
+ * Checks through the protocol that all data of a stored release is intact. This empties the mailboxes, so it
+ * works only once.
+ */
 export async function expectWhole(
-  { accounts, program, forgotten, talk, operated, version6 }: Contents,
+  { accounts, program, forgotten, talk: conversations, operated, version6 }: Contents,
   connect: () => Dialogue | Promise<Dialogue>,
 ): Promise<void> {
-  await expectProgram(program, await connect());
+  await expectClientResumes(program, await connect());
   const [expired] = await (await connect()).askTagged(`#hello|hello|${forgotten}|2`);
   expect(expired).toMatch(/^#hello\|expired\|/);
-  if (talk !== undefined) await expectTalk(talk, connect);
+  if (conversations !== undefined) await expectConversations(conversations, connect);
   if (version6 !== undefined) await expectReplies(version6, await connect());
   if (operated !== undefined) {
     const { command, reply } = operated.refused;
@@ -27,7 +30,7 @@ export async function expectWhole(
   }
 }
 
-async function expectTalk(
+async function expectConversations(
   { account, asked, device, unacknowledged }: StoredTalk,
   connect: () => Dialogue | Promise<Dialogue>,
 ): Promise<void> {
@@ -41,18 +44,24 @@ async function expectTalk(
 
 async function expectReplies(asked: StoredTalk['asked'], person: Dialogue): Promise<void> {
   for (const { command, reply } of asked)
-    expect(withoutNewFacts(await person.askTagged(`#q|${command}`), reply)).toEqual(reply);
+    expect(withoutNewFields(await person.askTagged(`#q|${command}`), reply)).toEqual(reply);
 }
 
-/** By the protocol, later releases may add facts at the end of a line, each behind a `;`. */
-const withoutNewFacts = (lines: readonly string[], stored: readonly string[]): readonly string[] =>
-  lines.map((line, place) => {
-    const known = stored[place];
+/**
+ * Strips the fields that the stored lines lack. The protocol lets later releases append fields to a line,
+ * each after a `;`.
+ */
+const withoutNewFields = (lines: readonly string[], stored: readonly string[]): readonly string[] =>
+  lines.map((line, index) => {
+    const known = stored[index];
     return known !== undefined && line.startsWith(`${known};`) ? known : line;
   });
 
-/** It comes back as if its connection had been lost. */
-async function expectProgram(program: StoredProgram, dialogue: Dialogue): Promise<void> {
+/**
+ * Reconnects the stored client, and checks that it gets its unacknowledged messages and its earlier replies
+ * again.
+ */
+async function expectClientResumes(program: StoredProgram, dialogue: Dialogue): Promise<void> {
   const hello = `#hello|hello|${program.clientId}|${program.floor}`;
   expect(await dialogue.askTagged(hello)).toEqual(['#hello|ok|Hello']);
   expect(await dialogue.takePushed(program.unacknowledged.length)).toEqual(program.unacknowledged);

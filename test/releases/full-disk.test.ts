@@ -8,7 +8,10 @@ import { unpackData } from './stored-release.ts';
 
 const SEGMENT_BYTES = 65_536;
 
-/** What a node of 0.4.0 has stored that never took a snapshot: all of its log is there. */
+/**
+ * Returns a simulated disk with the data of a 0.4.0 node that never took a snapshot, and so has its whole
+ * log.
+ */
 function storedLog(): SimDisk {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-full-'));
   unpackData('0.4.0', folder);
@@ -34,7 +37,7 @@ function open(disk: SimDisk, alarms: string[]): OpenedFolder {
   });
 }
 
-/** Takes a snapshot of everything, and drops no log, as 0.4.0 did. */
+/** Takes a snapshot without truncating the log, as 0.4.0 did. */
 function takeSnapshot(disk: SimDisk): void {
   const { recovered, snapshots } = open(disk, []);
   const { index, term, clusterTimeMs } = recovered.entries.at(-1)!;
@@ -47,11 +50,11 @@ function takeSnapshot(disk: SimDisk): void {
 const segmentsOf = (disk: SimDisk): readonly string[] =>
   disk.list().filter((name) => name.startsWith('log-'));
 
-describe('a folder of 0.4.0 that has filled its disk with log', () => {
+describe('a 0.4.0 data folder whose log has filled the disk', () => {
   it.each([
     ['a disk that writes in place', false],
     ['a disk that copies on write', true],
-  ])('opens on %s, with room again before anything is written', (_, copiesOnWrite) => {
+  ])('opens on %s, and frees space by deleting old segments', (_, copiesOnWrite) => {
     const disk = storedLog();
     takeSnapshot(disk);
     const before = segmentsOf(disk);

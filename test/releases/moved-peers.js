@@ -1,6 +1,7 @@
 /*
- * Preloaded into nodes whose log names addresses at which they do not listen: leads each connection to where its peer is now, as a router would. The
- * addresses, old and new, stand in MOVED_PEERS as JSON.
+ * Preloaded into nodes that run on stored data, whose log has outdated peer addresses. Redirects each
+ * connection to the peer's current address. MOVED_PEERS holds a JSON object that maps old addresses to new
+ * ones.
  */
 import { syncBuiltinESMExports } from 'node:module';
 import net from 'node:net';
@@ -9,7 +10,7 @@ const moved = JSON.parse(process.env.MOVED_PEERS ?? '{}');
 const { connect } = net;
 
 net.connect = (options, ...rest) => {
-  const now = moved[`${options?.host}:${options?.port}`];
-  return connect(now === undefined ? options : { ...options, ...now }, ...rest);
+  const current = moved[`${options?.host}:${options?.port}`];
+  return connect(current === undefined ? options : { ...options, ...current }, ...rest);
 };
 syncBuiltinESMExports();

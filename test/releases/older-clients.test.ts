@@ -8,7 +8,10 @@ import { serveChat } from '../support/served-chat.ts';
 import { until } from '../support/until.ts';
 import { unpackProgram } from './stored-release.ts';
 
-/** What a terminal client of an earlier release shows, without colours, prompts and what moves the cursor. */
+/**
+ * Runs an older release's terminal client in a pseudo-terminal, and captures its output without escape
+ * sequences.
+ */
 class OldTerminal {
   #output = '';
   readonly #type: (line: string) => void;
@@ -36,9 +39,9 @@ class OldTerminal {
   }
 }
 
-// The `script` of other systems takes other arguments.
+// `script` takes different arguments on other systems.
 it.runIf(process.platform === 'linux')(
-  'terminal clients of 0.1.0 and 0.3.0 show what today’s people say and do as text, or not at all',
+  'terminal clients of 0.1.0 and 0.3.0 show newer events as plain text, or ignore them',
   async () => {
     const folder = temporaryFolder();
     const chat = await serveChat();
@@ -57,14 +60,14 @@ it.runIf(process.platform === 'linux')(
     const ann = createClient({ nodes: [chat.address], as: 'device' });
     await ann.createAccount('ann');
     await ann.createRoom('#den');
-    // It says so before it talks there.
+    // The prompt shows when the client has switched to the room.
     await third.types('/join #den', 'third → #den> ');
     for (const to of ['first', '#den']) {
-      const question = await ann.send(to, 'lunch?');
-      await ann.react(question, '👍');
-      await ann.pin(question);
+      const original = await ann.send(to, 'lunch?');
+      await ann.react(original, '👍');
+      await ann.pin(original);
       await ann.notice(to, 'the bell rings');
-      const answer = await ann.reply(question, 'helo');
+      const answer = await ann.reply(original, 'helo');
       await ann.edit(answer, 'hello');
     }
     await ann.setName('Anna Müller');

@@ -16,8 +16,11 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.remove());
 
-/** Its folder, with this clone for the installed package. */
-function compiled(name: string): string {
+/**
+ * Compiles a file of programs/ in a temporary project that has this checkout as its `conclave` package.
+ * Returns the project's folder.
+ */
+function compileProgram(name: string): string {
   const folder = temporaryFolder();
   mkdirSync(join(folder, 'node_modules'));
   symlinkSync(ROOT, join(folder, 'node_modules/conclave'));
@@ -35,12 +38,12 @@ function compiled(name: string): string {
   return folder;
 }
 
-/** What it says comes from a cluster of 0.4.1. */
-it('a program for 0.4.1 compiles, and does the same on a cluster of today', () => {
-  const folder = compiled('for-0.4.1');
+/** The expected output was recorded on a 0.4.1 cluster. */
+it('a program written for the 0.4.1 API still compiles, and gives the same output', () => {
+  const folder = compileProgram('for-0.4.1');
   const nodes = cluster.ids.map((id) => formatAddress(cluster.node(id).client));
-  const said = execFileSync(process.execPath, ['for-0.4.1.js', folder, ...nodes], { cwd: folder });
-  expect(JSON.parse(said.toString())).toEqual({
+  const output = execFileSync(process.execPath, ['for-0.4.1.js', folder, ...nodes], { cwd: folder });
+  expect(JSON.parse(output.toString())).toEqual({
     heard: ['#tea', 'ann', true, null],
     messages: {
       reaction: ['👍', 1, ['ann']],

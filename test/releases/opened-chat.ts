@@ -6,10 +6,12 @@ import { piecesOf, restore } from '../chat/snapshot/carry.ts';
 import { PipeHarness, type HarnessNode, type Person } from '../transport/pipe/pipe-harness.ts';
 import { Dialogue, type Lines } from './dialogue.ts';
 
-/** Above those of all processes that there were. */
+/** Higher than any incarnation (one run of a node) in the stored data. */
 const INCARNATION = 1_000_000;
 
-/** People and programs at a state, as if its nodes had been started again. */
+/**
+ * Serves a restored chat state in memory, as if all its nodes had restarted, so that tests can connect to it.
+ */
 export class OpenedChat {
   readonly #harness = new PipeHarness();
   readonly #node: HarnessNode;
@@ -35,7 +37,7 @@ export class OpenedChat {
   }
 }
 
-/** Lines of a connection without a socket; passwords are checked as a real node does it. */
+/** A connection without a socket. Passwords go through the real hasher. */
 class HarnessLines implements Lines {
   readonly #harness: PipeHarness;
   readonly #node: HarnessNode;
@@ -62,7 +64,7 @@ class HarnessLines implements Lines {
     return this.#lines.shift() ?? '';
   }
 
-  /** Whether there were any. */
+  /** Runs the pending password jobs. Returns whether there were any. */
   async #checkPasswords(): Promise<boolean> {
     const jobs = this.#node.output.passwords.splice(0);
     const hasher = new PasswordHasher();

@@ -10,15 +10,15 @@ import { SnapshotLoader } from '../../src/raft/driver/snapshot-state.ts';
 import { TurnTime } from '../../src/raft/driver/turn-time.ts';
 import { openRaftFolder, type RaftFolder } from '../../src/raft/runtime/raft-folder.ts';
 
-/** The state that a node of today's program comes to by what lies in its folder, without a process and without others. */
+/** The state that the current code computes from one node's data folder, without starting a node. */
 export interface OpenedState {
   readonly machine: ChatMachine;
   readonly lastIndex: number;
-  /** The hash after each entry, and that of the snapshot: by the index. */
+  /** The state hash at the snapshot and after each later entry, by log index. */
   readonly hashes: ReadonlyMap<number, string>;
-  /** What the folder's own words of it are. */
+  /** The folder's metadata. `doubt` is null unless the log looks damaged. */
   readonly folder: Pick<RaftFolder, 'doubt' | 'clusterId' | 'members'>;
-  /** The last entry that the snapshot stands for; 0 if there is none. */
+  /** The last entry that the snapshot covers, or 0 without a snapshot. */
   readonly snapshotIndex: number;
 }
 
@@ -41,14 +41,14 @@ export async function openState(
     const machine = new ChatMachine();
     const applier = new Applier<ChatResult>(machine, THIS_RELEASE.program);
     const hashes = new Map<number, string>();
-    const note = (): unknown =>
+    const recordHash = (): unknown =>
       hashes.set(applier.appliedIndex, replicatedStateHash(machine.stateHash(), applier.sessions));
-    if (await loadSnapshot(folder, machine, applier)) note();
+    if (await loadSnapshot(folder, machine, applier)) recordHash();
     const snapshotIndex = applier.appliedIndex;
     for (const entry of folder.recovered.entries) {
       if (entry.index <= snapshotIndex) continue;
-      applier.apply(isStored(entry) ? await readAgain(folder, entry) : entry, NOBODY);
-      note();
+      applier.apply(isStored(entry) ? await readAgain(folder, entry) : entry, IGNORE_EVENTS);
+      recordHash();
     }
     return { machine, lastIndex: applier.appliedIndex, hashes, folder, snapshotIndex };
   } finally {
@@ -56,7 +56,7 @@ export async function openState(
   }
 }
 
-/** A start keeps only the last commands in memory, and reads the others again to apply them. */
+/** Reads an entry's payload from disk. Opening a folder keeps only the newest payloads in memory. */
 const readAgain = ({ store }: RaftFolder, entry: Entry): Promise<Entry> =>
   new Promise((resolve, reject) => {
     store.readEntries?.([entry], (read) => {
@@ -65,13 +65,13 @@ const readAgain = ({ store }: RaftFolder, entry: Entry): Promise<Entry> =>
     });
   });
 
-const NOBODY = {
+const IGNORE_EVENTS = {
   command: () => undefined,
   incarnationChanged: () => undefined,
   versionRaised: () => undefined,
 };
 
-/** Whether there is one. */
+/** Loads the newest snapshot. Returns false if there is none. */
 async function loadSnapshot(
   { snapshots: store }: RaftFolder,
   machine: ChatMachine,

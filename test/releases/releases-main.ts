@@ -6,7 +6,10 @@ import { unpackData, unpackProgram } from './stored-release.ts';
 
 const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
 
-/** Keeps a release, with what it stores, for the tests of those that come after it; and gives one back to look at. */
+/**
+ * The command line for stored releases. `record` stores a release and its data for the compatibility tests,
+ * and `unpack` extracts one.
+ */
 export async function main(argv: readonly string[]): Promise<void> {
   const program = new Command('releases');
   program

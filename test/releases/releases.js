@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// TypeScript runs in this very process, as in bin/conclave.js.
+// Loads TypeScript in this process, as bin/conclave.js does.
 import { registerTypeScript } from '../../bin/typescript.js';
 
 registerTypeScript();

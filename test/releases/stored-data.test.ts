@@ -1,3 +1,8 @@
+/*
+ * The current code must read the data folders of every stored release. `contents` holds the hashes and
+ * replies that the release gave when it was recorded.
+ */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +15,7 @@ import { OpenedChat } from './opened-chat.ts';
 import { openState, type OpenedState } from './opened-state.ts';
 import { contentsOf, RELEASES, unpackData } from './stored-release.ts';
 
-describe.each(RELEASES)('what version %s has stored', (version) => {
+describe.each(RELEASES)('data stored by release %s', (version) => {
   const contents = contentsOf(version);
   const ids = contents.nodes.map(({ id }) => id);
   const states: OpenedState[] = [];
@@ -25,25 +30,25 @@ describe.each(RELEASES)('what version %s has stored', (version) => {
 
   afterAll(() => rmSync(join(dataDir, '..'), { recursive: true, force: true }));
 
-  it('opens without a doubt, and names its cluster', () => {
+  it('opens undamaged, with the recorded members and one cluster ID', () => {
     expect(states.map(({ folder }) => folder.doubt)).toEqual(ids.map(() => null));
     expect(new Set(states.map(({ folder }) => folder.clusterId)).size).toBe(1);
     const members = contents.nodes.map((node) => expect.objectContaining({ ...node, role: 'voter' }));
     for (const { folder } of states) expect(folder.members?.members).toEqual(members);
   });
 
-  it('has the same state after every entry, from a snapshot on and from the first entry on', () => {
+  it('reproduces the recorded state hashes, from a snapshot and from the full log', () => {
     expect(states.map(({ snapshotIndex }) => snapshotIndex > 0)).toEqual([true, true, false]);
     for (const { hashes, snapshotIndex, lastIndex } of states) {
-      const told = contents.hashes.filter(([index]) => index >= snapshotIndex);
-      expect(told.map(([index]) => [index, hashes.get(index)])).toEqual(told);
-      expect(told.at(-1)?.[0]).toBe(lastIndex);
+      const recorded = contents.hashes.filter(([index]) => index >= snapshotIndex);
+      expect(recorded.map(([index]) => [index, hashes.get(index)])).toEqual(recorded);
+      expect(recorded.at(-1)?.[0]).toBe(lastIndex);
       expect(lastIndex).toBeGreaterThan(snapshotIndex);
     }
   });
 
-  it('is whole for people and programs: accounts, passwords, mail, results and what was not acknowledged', async () => {
-    // All three have the same state by now.
+  it('keeps accounts, passwords, mailboxes, replies and unacknowledged messages', async () => {
+    // All three nodes have the same state, so one is enough.
     const chat = new OpenedChat(states[0]!.machine, ids);
     const { name, password } = contents.accounts.find((account) => account.password !== null)!;
     const [refusal] = await chat.connect().ask(`0|${name}123|${password}?`);
@@ -51,12 +56,12 @@ describe.each(RELEASES)('what version %s has stored', (version) => {
     await expectWhole(contents, () => chat.connect());
   });
 
-  it('is understood where a node that joined has kept something', () => {
+  it('has readable member lists on the nodes that joined', () => {
     const joined = ids.flatMap((id) => loadJoined(dataDir, nodeId(id))?.nodes.map((node) => node.id) ?? []);
     expect(joined).toEqual(['n1', 'n2', 'n1', 'n2', 'n3']);
   });
 
-  it('lets a chat go on that has kept a message without an answer', async () => {
+  it('lets a saved chat client resend its unanswered message', async () => {
     const { state, to, owes } = contents.chat;
     const { clientId, unanswered } = parseSavedState(state)!;
     const chat = new OpenedChat(states[0]!.machine, ids);

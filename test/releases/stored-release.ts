@@ -5,31 +5,37 @@ import { brotliDecompressSync } from 'node:zlib';
 import { unpackFolder } from './archive.ts';
 import type { Contents } from './contents.ts';
 
-/** Every release that was kept, the oldest first. */
+/** The releases whose program and data are stored in this folder, oldest first. */
 export const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.4.1', '0.5.0', '0.5.1', '0.6.0'] as const;
 
-/** The file of a release to run with `node`, from the folder that it was put into. */
+/** The entry point of a release, relative to the folder that it was unpacked into. */
 export const PROGRAM = 'bin/conclave.js';
 
-/** Where a release is kept. */
+/** Returns the paths of a stored release's files. */
 export function releaseOf(version: string) {
   const folder = fileURLToPath(new URL(version, import.meta.url));
   const file = (name: string): string => join(folder, `${name}.br`);
   return { folder, program: file('program'), data: file('data'), contents: file('contents') };
 }
 
-/** What its data hold. */
+/** Returns the description of a release's stored data. */
 export function contentsOf(version: string): Contents {
   return JSON.parse(brotliDecompressSync(readFileSync(releaseOf(version).contents)).toString()) as Contents;
 }
 
-/** Puts the program of a release into a folder, with the configuration of the nodes that stored its data. Returns the file to start it with. */
+/**
+ * Unpacks a release's program, and the configuration that its data was recorded with. Returns the file to
+ * run.
+ */
 export function unpackProgram(version: string, folder: string): string {
   unpackFolder(readFileSync(releaseOf(version).program), folder);
   return join(folder, PROGRAM);
 }
 
-/** Puts what it stored into `data` below a folder: a folder for each node, as if each had just been killed. */
+/**
+ * Unpacks a release's data into `<folder>/data`. Each node's folder is as the node left it when it was
+ * killed.
+ */
 export function unpackData(version: string, folder: string): void {
   unpackFolder(readFileSync(releaseOf(version).data), folder);
 }

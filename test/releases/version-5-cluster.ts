@@ -3,7 +3,10 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { unpackProgram } from './stored-release.ts';
 
-/** One node of today's program, in a cluster that 0.5.1 has founded and that has not run `conclave upgrade`. */
+/**
+ * Starts one node of the current version that still uses rules version 5. Release 0.5.1 bootstraps the
+ * cluster, and `conclave upgrade` is not run.
+ */
 export async function raiseUnderVersion5(
   options: Parameters<typeof RealCluster.prepare>[0] = {},
 ): Promise<RealCluster> {

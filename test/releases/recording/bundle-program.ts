@@ -2,7 +2,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { build, type Plugin } from 'esbuild';
 
-/** zod brings its messages in forty languages, and we write our own. */
+/** Leaves out zod's forty translations, because Conclave writes its own messages. */
 const withoutLanguages: Plugin = {
   name: 'without-languages',
   setup: (bundle) => {
@@ -12,12 +12,15 @@ const withoutLanguages: Plugin = {
   },
 };
 
-/** Dependencies that are CommonJS ask for modules of Node by `require`. */
+/** CommonJS dependencies load Node's modules with `require`, which an ES module lacks. */
 const REQUIRE = "import{createRequire as _require}from'node:module';const require=_require(import.meta.url);";
 
 const PROGRAM = "import { main } from './src/cli/main.ts'; await main(process.argv);";
 
-/** The whole program of a checkout as one file, with the licences of all that is in it. `program`: what the file does. */
+/**
+ * Bundles a checkout into one file, followed by the licenses of all bundled packages. `program` is the source
+ * of the entry point.
+ */
 export async function bundleProgram(checkout: string, program = PROGRAM): Promise<string> {
   const { outputFiles, metafile } = await build({
     absWorkingDir: checkout,
@@ -29,7 +32,7 @@ export async function bundleProgram(checkout: string, program = PROGRAM): Promis
     metafile: true,
     bundle: true,
     minify: true,
-    // Some say their modules only there, and load others by themselves in the older form.
+    // Prefers ES modules, because the CommonJS builds of some packages load files at run time.
     mainFields: ['module', 'main'],
     platform: 'node',
     format: 'esm',
@@ -47,7 +50,7 @@ export async function bundleProgram(checkout: string, program = PROGRAM): Promis
   return `${outputFiles[0]?.text ?? ''}\n/*\n${licences.join('\n\n')}\n*/\n`;
 }
 
-/** The folder of the installed package that a file belongs to. */
+/** Returns the folder of the installed package that contains the file. */
 function packageOf(file: string): string | null {
   return /^.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? null;
 }

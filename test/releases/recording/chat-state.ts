@@ -11,7 +11,10 @@ import { BOX } from './story.ts';
 const LOGIN = 'keeper';
 const TEXT = 'was it sent? 📴';
 
-/** Lets `conclave chat --state` of a release log in at a node, and then talk to one that takes a message and never answers. */
+/**
+ * Records the state file of a release's `conclave chat --state` with an unanswered message in it. The client
+ * logs in at a real node, then sends the message to a fake node that never replies.
+ */
 export async function recordChatState(program: string, folder: string, node: string): Promise<StoredChat> {
   const file = join(folder, 'chat.state');
   const chat = (at: string, line: string): ChildProcess => {
@@ -20,7 +23,7 @@ export async function recordChatState(program: string, folder: string, node: str
     child.stdin?.write(`${line}\n`);
     return child;
   };
-  // One that ends by itself logs off.
+  // Uses SIGKILL, because a client that exits normally logs out.
   const kill = async (child: ChildProcess): Promise<void> => {
     child.kill('SIGKILL');
     await once(child, 'exit');
@@ -32,19 +35,19 @@ export async function recordChatState(program: string, folder: string, node: str
   );
   await kill(first);
 
-  let heard = '';
+  let received = '';
   const silent = createServer((socket) => {
     socket.on('error', () => undefined).write(`${GREETING}\n`);
     socket.once('data', () => socket.write('!hello|ok|Hello\n'));
     socket.on('data', (chunk) => {
-      heard += String(chunk);
+      received += String(chunk);
     });
   }).listen(0, '127.0.0.1');
   await once(silent, 'listening');
   const { port } = silent.address() as AddressInfo;
-  const hopeless = chat(`127.0.0.1:${port}`, `3|${BOX}|${TEXT}`);
-  await until('it has been sent', () => heard.includes(TEXT));
-  await kill(hopeless);
+  const unanswered = chat(`127.0.0.1:${port}`, `3|${BOX}|${TEXT}`);
+  await until('it has been sent', () => received.includes(TEXT));
+  await kill(unanswered);
   silent.close();
   return { state: readFileSync(file, 'utf8'), owes: `${LOGIN} sends: ${TEXT}`, to: BOX };
 }

@@ -9,7 +9,10 @@ import { LineClient } from '../../support/line-client.ts';
 import { until } from '../../support/until.ts';
 import { Dialogue } from '../dialogue.ts';
 
-/** Below the ports that tests find for themselves: what the data say of their nodes must not be true of others. */
+/**
+ * Below the range of free ports that tests use, so that an address in the stored data never belongs to
+ * another test's node.
+ */
 const FIRST_PORT = 19_101;
 const HOST = '127.0.0.1';
 const TIMEOUT_MS = 60_000;
@@ -21,8 +24,8 @@ export interface RecordedNode {
   readonly http: string;
 }
 
-const NODES: readonly RecordedNode[] = ['n1', 'n2', 'n3'].map((id, place) => {
-  const at = (endpoint: number): string => `${HOST}:${FIRST_PORT + 3 * place + endpoint}`;
+const NODES: readonly RecordedNode[] = ['n1', 'n2', 'n3'].map((id, index) => {
+  const at = (endpoint: number): string => `${HOST}:${FIRST_PORT + 3 * index + endpoint}`;
   return { id, peer: at(0), client: at(1), http: at(2) };
 });
 
@@ -32,10 +35,13 @@ interface Status {
   readonly members: readonly { readonly id: string; readonly role: string }[];
 }
 
-/** The nodes of a release that is being recorded. Only what every release has is used: its command, its HTTP and its pipe. */
+/**
+ * Runs the nodes of a release that is being recorded. It uses only what every release has: the command line,
+ * HTTP and the pipe protocol.
+ */
 export class OldCluster {
   readonly nodes = NODES;
-  /** What the nodes said of their states. */
+  /** The state hashes that the nodes reported, by log index. */
   readonly hashes = new Map<number, string>();
   readonly #program: string;
   readonly #folder: string;
@@ -43,14 +49,17 @@ export class OldCluster {
   readonly #processes: ChildProcess[] = [];
   readonly #clients: LineClient[] = [];
 
-  /** `folder`: for its configuration and its data. `settings`: what the configuration says besides its nodes. */
+  /** `folder` holds the configuration and the data. `settings` are added to the configuration. */
   constructor(program: string, folder: string, settings: object) {
     this.#program = program;
     this.#folder = folder;
     this.#settings = settings;
   }
 
-  /** The first node founds a cluster, and the others join it: what a node keeps when it joins is stored, too. */
+  /**
+   * The first node bootstraps the cluster and the others join, so that the stored data includes the files of
+   * joined nodes.
+   */
   async raise(): Promise<void> {
     const [first, ...others] = this.nodes;
     if (first === undefined) return;
@@ -75,8 +84,13 @@ export class OldCluster {
     path: string,
     body: Readonly<Record<string, unknown>>,
   ): Promise<Readonly<Record<string, unknown>> | null> {
-    const asked = { method: 'POST', body, timeoutMs: TIMEOUT_MS, credentials: this.#ways() } as const;
-    const reply = await requestHttp(this.#node('n1').http, path, asked);
+    const options = {
+      method: 'POST',
+      body,
+      timeoutMs: TIMEOUT_MS,
+      credentials: this.#credentials(),
+    } as const;
+    const reply = await requestHttp(this.#node('n1').http, path, options);
     if (reply.status === 404) return null;
     const answer = reply.json() as Readonly<Record<string, unknown>>;
     if (reply.status !== 200) throw new Error(`${path}: ${JSON.stringify(answer)}`);
@@ -88,18 +102,18 @@ export class OldCluster {
     if (!response.ok) throw new Error(`no snapshot: ${await response.text()}`);
   }
 
-  /** Notes the hashes that the nodes tell, all the while. */
+  /** Records the nodes' state hashes until the signal aborts. */
   async watch(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) for (const node of this.nodes) await this.#look(node);
+    while (!signal.aborted) for (const node of this.nodes) await this.#recordHash(node);
   }
 
-  /** Waits until nothing more happens and all nodes have all of it. */
+  /** Waits until the log stops growing, and all nodes have applied all of it. */
   async untilQuiet(): Promise<void> {
     let before = '';
     await until('all nodes are quiet', async () => {
       // Longer than the second between a leader's `trim` commands.
       await new Promise((resolve) => setTimeout(resolve, 1_500));
-      const reached = await Promise.all(this.nodes.map((node) => this.#look(node)));
+      const reached = await Promise.all(this.nodes.map((node) => this.#recordHash(node)));
       const now = reached.join();
       const isQuiet = now === before && new Set(reached).size === 1;
       before = now;
@@ -107,7 +121,10 @@ export class OldCluster {
     });
   }
 
-  /** As if the power had failed: their connections stay in what they stored. */
+  /**
+   * Kills the nodes before closing the clients, as in a power failure. The stored state therefore has open
+   * connections.
+   */
   async kill(): Promise<void> {
     const running = this.#processes.filter(
       ({ exitCode, signalCode }) => exitCode === null && signalCode === null,
@@ -137,9 +154,9 @@ export class OldCluster {
     });
   }
 
-  /** Returns how far the node is. */
-  async #look(node: RecordedNode): Promise<number> {
-    const status = await until(`${node.id} answers`, () => statusOf(node, this.#ways()));
+  /** Records a node's state hash, and returns its applied index. */
+  async #recordHash(node: RecordedNode): Promise<number> {
+    const status = await until(`${node.id} answers`, () => statusOf(node, this.#credentials()));
     const { appliedIndex, stateHash } = status;
     const known = this.hashes.get(appliedIndex) ?? stateHash;
     if (known !== stateHash) throw new Error(`the nodes have different states at ${appliedIndex}`);
@@ -147,8 +164,10 @@ export class OldCluster {
     return appliedIndex;
   }
 
-  /** As operators, who read what the nodes keep in their folders. Earlier releases ask for nothing. */
-  #ways(): readonly Credentials[] {
+  /**
+   * Returns the operator's credentials, which are read from the nodes' folders. Older releases require none.
+   */
+  #credentials(): readonly Credentials[] {
     return operatorCredentials({
       config: join(this.#folder, 'cluster.config.json'),
       data: join(this.#folder, 'data'),

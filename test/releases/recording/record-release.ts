@@ -17,7 +17,7 @@ import { recordChatState } from './chat-state.ts';
 import { OldCluster } from './old-cluster.ts';
 import { STORY_LIMITS, tellStory } from './story.ts';
 
-/** Segments as small as they may be: they are reserved whole. */
+/** The smallest allowed segment size, because each segment is preallocated in full. */
 const SEGMENT_BYTES = 65_536;
 
 const DATA = 'data/';
@@ -30,7 +30,10 @@ const THREADS = [
   'node/history/search-thread',
 ];
 
-/** Bundles the program in a checkout, lets it store what the story tells, and keeps both. Returns a sentence about it. */
+/**
+ * Bundles a checkout, runs the scenario on it, and stores the bundle and its data as a release. Returns a
+ * message for the user.
+ */
 export async function recordRelease(checkout: string): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-release-'));
   try {
@@ -52,7 +55,7 @@ export async function recordRelease(checkout: string): Promise<string> {
       release.program,
       packFolder(folder, (path) => !path.startsWith(DATA)),
     );
-    // The locks are those of the processes that were killed.
+    // Leaves out the lock files of the killed processes.
     writeFileSync(
       release.data,
       packFolder(folder, (path) => path.startsWith(DATA) && !path.endsWith('/lock')),
@@ -66,7 +69,7 @@ export async function recordRelease(checkout: string): Promise<string> {
 
 async function recordData(program: string, folder: string): Promise<Contents> {
   const cluster = new OldCluster(program, folder, {
-    // Nobody's patience ends while this machine does other things.
+    // Long timeouts, so that none expires on a busy machine.
     timings: { electionTimeoutMs: 5_000, nodeSilenceMs: 60_000, commandTimeoutMs: 60_000 },
     limits: STORY_LIMITS,
     storage: { segmentBytes: SEGMENT_BYTES, trailingBytes: 0 },
@@ -74,22 +77,22 @@ async function recordData(program: string, folder: string): Promise<Contents> {
   const chatFolder = mkdtempSync(join(tmpdir(), 'conclave-chat-'));
   try {
     await cluster.raise();
-    const told = new AbortController();
-    const watching = cluster.watch(told.signal);
-    const story = await tellStory({
+    const scenarioDone = new AbortController();
+    const watching = cluster.watch(scenarioDone.signal);
+    const scenario = await tellStory({
       connect: (node) => cluster.connect(node),
       order: (path, body) => cluster.order(path, body),
-      // The last one keeps its log from the first entry on.
+      // The last node takes no snapshot, so it keeps its log from the first entry on.
       takeSnapshots: async () => {
         for (const { id } of cluster.nodes.slice(0, -1)) await cluster.takeSnapshot(id);
       },
     });
     const chat = await recordChatState(program, chatFolder, cluster.nodes[0]?.client ?? '');
-    told.abort();
+    scenarioDone.abort();
     await watching;
     await cluster.untilQuiet();
     return {
-      ...story,
+      ...scenario,
       nodes: cluster.nodes.map(({ id, peer }) => ({ id, peer })),
       chat,
       hashes: [...cluster.hashes].sort(([a], [b]) => a - b),

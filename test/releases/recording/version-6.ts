@@ -1,37 +1,43 @@
-/* Stores every record, field and flag that version 6 of the rules has added. */
+/* The part of the recorded scenario that stores every record, field and flag that rules version 6 added. */
 
 import type { Dialogue } from '../dialogue.ts';
 import type { Stage } from './story.ts';
 import { must } from './talk.ts';
 
-/** One pixel. */
+/** A GIF of one pixel. */
 const GIF = Buffer.from('R0lGODlhAQABAIAAAAAAAP///yH5BAEAAAAALAAAAAABAAEAAAIBRAA7', 'base64');
-/** A deleted account leaves one of them every 100 ms, while `roomsOfAccount` is 5. */
+/**
+ * The rooms of an account that gets deleted. It leaves one every 100 ms while `roomsOfAccount` is 5, so the
+ * snapshots catch it midway.
+ */
 const ROOMS_TO_LEAVE = 150;
 const IMPORTED_MS = Date.UTC(2020, 0, 31);
 const LATER_MS = 60_000;
 
-/** The story's first two accounts. */
+/** The numbers of the scenario's first two accounts. */
 const [WAYNE, MASON] = [1, 2];
 
 export class Version6 {
-  readonly #stage: Stage;
+  readonly #cluster: Stage;
   readonly #ida: Dialogue;
   readonly #jon: Dialogue;
   #round = 0;
 
-  private constructor(stage: Stage, ida: Dialogue, jon: Dialogue) {
-    this.#stage = stage;
+  private constructor(cluster: Stage, ida: Dialogue, jon: Dialogue) {
+    this.#cluster = cluster;
     this.#ida = ida;
     this.#jon = jon;
   }
 
-  /** Null if the release is older. Otherwise a deleted account is still leaving its rooms, so take the snapshots next. */
-  static async begin(stage: Stage): Promise<Version6 | null> {
-    const ida = await stage.connect('n1');
+  /**
+   * Runs the part before the snapshots, or returns null for an older release. Take the snapshots right
+   * afterwards, while a deleted account is still leaving its rooms.
+   */
+  static async begin(cluster: Stage): Promise<Version6 | null> {
+    const ida = await cluster.connect('n1');
     const [answer = ''] = await ida.ask('mute|1|no');
     if (answer.includes('is no command')) return null;
-    const it = new Version6(stage, ida, await stage.connect('n2'));
+    const it = new Version6(cluster, ida, await cluster.connect('n2'));
     await must(it.#ida, '1|ida');
     await must(it.#jon, '1|jon');
     await it.#storeAll();
@@ -44,13 +50,15 @@ export class Version6 {
     const [last = ''] = await this.#jon.askTagged(`#q|create|#left-${ROOMS_TO_LEAVE}`);
     if (!last.startsWith('#q|taken|'))
       throw new Error('The departure ended before the snapshots. Record again.');
-    await this.#order('/limits', { roomsOfAccount: 500 });
+    await this.#operatorCommand('/limits', { roomsOfAccount: 500 });
     await this.#storeAll();
     // Each message also deletes one of the abandoned rooms. An idle leader would take a second for each.
     await must(this.#ida, ...Array.from({ length: ROOMS_TO_LEAVE }, (_, at) => `3|#album-1|${at}`));
   }
 
-  /** Questions with their replies. None shows a file, whose URL names the node. */
+  /**
+   * Returns queries with their replies. None shows a file, because a file's URL contains the node's address.
+   */
   async asked(): Promise<readonly { command: string; reply: readonly string[] }[]> {
     const asked = [];
     for (const command of ['0|jon123', 'flags|on', 'history|#Büro 1', 'history|#Büro 2', 'people|@jon'])
@@ -69,13 +77,13 @@ export class Version6 {
       `invite|#album-${round}|jon`,
     );
     await must(jon, `join|${room}`);
-    const question = await idOf(jon, `3|${room}|lunch?`);
+    const parent = await sendForId(jon, `3|${room}|lunch?`);
     const [first, second] = [
-      await idOf(ida, `comment|${question}|soon`),
-      await idOf(ida, `comment|${question}|now`),
+      await sendForId(ida, `comment|${parent}|soon`),
+      await sendForId(ida, `comment|${parent}|now`),
     ];
     await must(ida, `edit|${first}|at noon`);
-    await must(jon, `activity-read|${question}`, `activity-read|${second}|only`, `mute|${question}|yes`);
+    await must(jon, `activity-read|${parent}`, `activity-read|${second}|only`, `mute|${parent}|yes`);
     await must(ida, `files|#album-${round}|${await upload(ida)},${await upload(ida)}|two dots`);
     await must(
       jon,
@@ -84,17 +92,23 @@ export class Version6 {
       'profile|until|2100-01-01T00:00Z',
       'profile|hours|22:00-07:00 Europe/Berlin',
     );
-    await this.#order('/settings', { invitationsPerUser: 5, 'strangers.accountsPerHour': 1_000 + round });
+    await this.#operatorCommand('/settings', {
+      invitationsPerUser: 5,
+      'strangers.accountsPerHour': 1_000 + round,
+    });
     await must(ida, `invitation|theUsedCodeOfRound${round}`, `invitation|theOpenCodeOfRound${round}`);
     await must(
-      await this.#stage.connect('n3'),
+      await this.#cluster.connect('n3'),
       `register|theUsedCodeOfRound${round}|kim${round}|secret`,
       'bye',
     );
     await this.#import(round);
   }
 
-  /** A room and a direct conversation with late lines, a reaction of somebody who left, and a revoked member. */
+  /**
+   * Imports a room and a direct conversation, with late lines, a former user's reaction, and a revoked
+   * member.
+   */
   async #import(round: number): Promise<void> {
     const authors = [{ account: WAYNE, name: 'wayne' }];
     const line = { by: 0, answersBeforeMs: 0, kind: 'text', reactions: [], file: null, isPinned: false };
@@ -108,7 +122,7 @@ export class Version6 {
     const pair = { origin: 'slack D', beginning: { kind: 'pair', one: WAYNE, other: MASON }, authors };
     const members = [WAYNE, MASON].map((account) => ({ account, rank: 'member' }));
     const opening = { members, entry: 'invited', shows: 'all', writes: 'all', topics: 'all' };
-    await this.#order('/import', {
+    await this.#operatorCommand('/import', {
       ...room,
       after: 0,
       lines: [...lines, comment],
@@ -116,36 +130,36 @@ export class Version6 {
       opening,
       displayName: `東京 ${round}`,
     });
-    if (round === 1) await this.#order('/import', { ...pair, after: 0, lines, opening: null });
+    if (round === 1) await this.#operatorCommand('/import', { ...pair, after: 0, lines, opening: null });
     const late = { lines: [{ ...line, text: 'late', laterMs: LATER_MS }], opening: null, isLate: true };
     for (const [batch, after] of [
       [room, IMPORTED_MS + LATER_MS],
       [pair, IMPORTED_MS + (round - 1) * LATER_MS],
     ] as const) {
-      const { lastMs } = await this.#order('/import', { ...batch, ...late, after });
+      const { lastMs } = await this.#operatorCommand('/import', { ...batch, ...late, after });
       if (lastMs !== after + LATER_MS) throw new Error(`${batch.origin} did not take its late line`);
     }
     const revoked = { members: [{ account: MASON, rank: 'none' }], closes: false, archives: true };
-    await this.#order('/import/revoke', { origin: room.origin, ...revoked });
+    await this.#operatorCommand('/import/revoke', { origin: room.origin, ...revoked });
   }
 
   async #beginDeparture(): Promise<void> {
-    const leaver = await this.#stage.connect('n3');
+    const leaver = await this.#cluster.connect('n3');
     const rooms = Array.from({ length: ROOMS_TO_LEAVE }, (_, at) => `create|#left-${at + 1}|invited`);
     await must(leaver, '1|lea', ...rooms);
-    await this.#order('/limits', { roomsOfAccount: 5 });
+    await this.#operatorCommand('/limits', { roomsOfAccount: 5 });
     await must(leaver, '5|lea123');
   }
 
-  async #order(path: string, body: Readonly<Record<string, unknown>>) {
-    const answer = await this.#stage.order(path, body);
+  async #operatorCommand(path: string, body: Readonly<Record<string, unknown>>) {
+    const answer = await this.#cluster.order(path, body);
     if (answer === null) throw new Error(`${path} does not exist`);
     return answer;
   }
 }
 
 /** Sends a message, and returns its ID. */
-async function idOf(dialogue: Dialogue, command: string): Promise<string> {
+async function sendForId(dialogue: Dialogue, command: string): Promise<string> {
   const reply = (await dialogue.ask(command)).join('\n');
   const [, id] = /^id=(\d+)/.exec(reply) ?? [];
   if (id === undefined) throw new Error(`${command}: ${reply}`);
