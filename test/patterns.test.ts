@@ -5,7 +5,10 @@ import { checkSync } from 'recheck';
 import { expect, it } from 'vitest';
 import { IS_DEEP } from './support/random-runs.ts';
 
-/** Their patterns see what came from outside: texts, names, answers of nodes, files. */
+/**
+ * The folders of `src` whose regular expressions run on untrusted input: texts, names, replies of nodes, and
+ * files.
+ */
 const FOLDERS = ['chat', 'client', 'web', 'transport', 'node', 'file-store'];
 const SOURCE = join(import.meta.dirname, '../src');
 
@@ -15,21 +18,22 @@ interface Pattern {
   readonly file: string;
 }
 
-interface Found {
+interface AstNode {
   readonly type?: string;
   readonly regex?: Omit<Pattern, 'file'>;
 }
 
+/** Returns a file's regex literals. `JSON.stringify` only serves to visit every node of the syntax tree. */
 function patternsIn(file: string): readonly Pattern[] {
   const found: Pattern[] = [];
-  JSON.stringify(parseSync(file, readFileSync(file, 'utf8')).program, (_, node: Found | null) => {
+  JSON.stringify(parseSync(file, readFileSync(file, 'utf8')).program, (_, node: AstNode | null) => {
     if (node?.type === 'Literal' && node.regex !== undefined) found.push({ ...node.regex, file });
     return typeof node === 'bigint' ? 0 : node;
   });
   return found;
 }
 
-it('no pattern that reads what came from outside looks back again and again', () => {
+it('no regular expression on untrusted input can backtrack catastrophically (ReDoS)', () => {
   const files = FOLDERS.flatMap((folder) =>
     readdirSync(join(SOURCE, folder), { recursive: true, encoding: 'utf8' })
       .filter((name) => /\.(tsx?|js)$/.test(name))
@@ -39,11 +43,11 @@ it('no pattern that reads what came from outside looks back again and again', ()
     files.flatMap(patternsIn).map((it) => [`/${it.pattern}/${it.flags}`, it] as const),
   );
   expect(patterns.size).toBeGreaterThan(200);
-  const some = [...patterns].filter((_, place) => IS_DEEP || place % 40 === 0);
-  const slow = some.flatMap(([written, { pattern, flags, file }]) => {
+  const sample = [...patterns].filter((_, index) => IS_DEEP || index % 40 === 0);
+  const slow = sample.flatMap(([literal, { pattern, flags, file }]) => {
     const found = checkSync(pattern, flags, { timeout: 60_000 });
     const example = found.status === 'vulnerable' ? `, as with ${found.attack.pattern}` : '';
-    return found.status === 'safe' ? [] : [`${file}: ${written} is ${found.status}${example}`];
+    return found.status === 'safe' ? [] : [`${file}: ${literal} is ${found.status}${example}`];
   });
   expect(slow).toEqual([]);
 });

@@ -18,13 +18,13 @@ function bench(...args: readonly string[]): Promise<CommandResult> {
   return Command.run(['bench', ...args, '--config', cluster.config.file], cluster.folder);
 }
 
-async function stored(): Promise<number> {
+async function storedMessageCount(): Promise<number> {
   const leader = await cluster.leader();
   return (await cluster.status(leader))?.messages ?? Number.NaN;
 }
 
 describe.runIf(IS_DEEP)('conclave bench', () => {
-  it('says how much was acknowledged and how long it took; all of that is stored afterwards', async () => {
+  it('reports the rate, and every acknowledged message is stored', async () => {
     const { code, stdout, stderr } = await bench(
       '--seconds',
       '1',
@@ -38,11 +38,11 @@ describe.runIf(IS_DEEP)('conclave bench', () => {
     const result = JSON.parse(stdout) as LoadResult;
     expect(result).toMatchObject({ inFlight: 8, connections: 2, refused: 0, unanswered: 0, pushed: null });
     expect(result.rate).toBeGreaterThan(0);
-    expect(await stored()).toBe(result.acknowledgedInAll);
+    expect(await storedMessageCount()).toBe(result.acknowledgedInAll);
   });
 
-  it('with recipients who are online it leaves their accounts and history behind, and says so', async () => {
-    const before = await stored();
+  it('reports the accounts and messages that --online leaves in the cluster', async () => {
+    const before = await storedMessageCount();
     const { code, stdout } = await bench('--seconds', '1', '--in-flight', '4', '--spread', '--online');
     expect(code).toBe(0);
     expect(stdout).toMatch(/^\d+ messages per second acknowledged, 4 in flight over 4 connections$/m);
@@ -51,10 +51,10 @@ describe.runIf(IS_DEEP)('conclave bench', () => {
       /^left in the cluster: the benchmark accounts, whose names start with b\w{8}, and (\d+) messages between them where history is kept$/m.exec(
         stdout,
       ) ?? [];
-    expect(await stored()).toBe(before + Number(count));
+    expect(await storedMessageCount()).toBe(before + Number(count));
   });
 
-  it('gives its accounts a password where the cluster requires one, as one made by init does', async () => {
+  it('gives its accounts a password if the cluster requires one', async () => {
     expect((await Command.run(['settings', 'openAccounts=nowhere'], cluster.folder)).code).toBe(0);
     await cluster.hashesAtOneIndex();
     const { code, stderr } = await bench('--seconds', '1', '--in-flight', '1', '--online');
@@ -66,13 +66,13 @@ describe.runIf(IS_DEEP)('conclave bench', () => {
     expect(await accounts()).toBe(before + 4);
   });
 
-  it('refuses a number that is none, with exit code 2', async () => {
+  it('rejects a non-numeric --in-flight with exit code 2', async () => {
     const { code, stderr } = await bench('--in-flight', 'many');
     expect(code).toBe(2);
     expect(stderr).toContain('It must be a whole number from 1 to 9999999.');
   });
 
-  it('says so, and puts no load on anybody, when there is no leader', async () => {
+  it('refuses to run when there is no leader', async () => {
     for (const id of cluster.ids.slice(1)) await cluster.kill(id);
     await until('the last one follows nobody', async () => (await cluster.status('n1'))?.leader === null);
     const { code, stderr } = await bench('--seconds', '1');

@@ -1,3 +1,8 @@
+/*
+ * The support bundle must not leak private data. Every name, password and message here contains PLANTED, so
+ * that a leak is easy to find.
+ */
+
 import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -51,14 +56,14 @@ describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
 
   afterAll(() => cluster?.remove());
 
-  it('has the settings, logs and last election of a running cluster', async () => {
+  it('contains the settings, logs and last election of a running cluster', async () => {
     const text = await bundle();
     expect(text).toMatch(/== n2: log, from the running node ==\n[^=]*\d{4}-\S+Z info /);
     expect(text).toMatch(/== n3: settings ==[^=]*"electionTimeoutMs"[^=]*"historyDays"/);
     expect(await conclave('replay', '--from', 'conclave-bundle.txt')).toContain('replay.html');
   });
 
-  it('ban names an operator key that is named like the account', async () => {
+  it('people ban points out an operator key that is named like the banned account', async () => {
     await conclave('keys', 'add', 'bob-laptop');
     secrets.push(
       (JSON.parse(readFileSync(join(cluster.folder, 'bob-laptop.key.json'), 'utf8')) as { key: string }).key,
@@ -70,7 +75,7 @@ describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
     expect(await conclave('people', 'ban', 'PLANTEDann')).not.toContain('revoke');
   });
 
-  it('has the logs of stopped nodes on this machine, from their folders or the journal', async () => {
+  it('contains the logs of stopped local nodes, from their folders or the systemd journal', async () => {
     await cluster.kill('n3');
     const file = join(cluster.folder, 'conclave-bundle.txt');
     writeFileSync(file, '');

@@ -16,7 +16,7 @@ function run(args: readonly string[], input?: string): Promise<CommandResult> {
   return Command.run([...args, '--config', cluster.config.file], cluster.folder, input);
 }
 
-/** The words of the line that begins with this. */
+/** Returns the columns of a node's row in the output of `conclave status`. */
 function row({ stdout }: CommandResult, id: string): readonly string[] {
   return (
     stdout
@@ -26,9 +26,9 @@ function row({ stdout }: CommandResult, id: string): readonly string[] {
   );
 }
 
-/** In this order: the nodes die one after the other. */
-describe('the commands against a cluster that loses its nodes', () => {
-  it('conclave chat carries out piped lines and prints the replies; exit code 0 means that all were done', async () => {
+/** These tests run in order, and kill one node after another. */
+describe('conclave chat and status while nodes fail', () => {
+  it('chat runs piped commands, prints the replies, and exits with 0 only if all succeed', async () => {
     expect(await run(['chat'], '2|nobody at all\n')).toMatchObject({ code: 1 });
     expect(await run(['chat'], '1|zed\n2\n')).toMatchObject({ code: 0 });
     const { code, stdout } = await run(['chat'], '1|ann\n2|a.n\n3|nobody|hi\n3|ann|to myself\n');
@@ -45,7 +45,7 @@ describe('the commands against a cluster that loses its nodes', () => {
     ]);
   });
 
-  it('conclave status shows every node and who leads, with exit code 0', async () => {
+  it('status shows every node and the leader, and exits with 0', async () => {
     const leader = await cluster.leader();
     const result = await run(['status']);
     expect(result.code).toBe(0);
@@ -56,7 +56,7 @@ describe('the commands against a cluster that loses its nodes', () => {
     }
   });
 
-  it('conclave status shows a dead node as down, and that no other may be lost, with exit code 0', async () => {
+  it('status shows a dead node as down and the cluster as degraded, and exits with 0', async () => {
     const victim = await cluster.leader();
     await cluster.kill(victim);
     const successor = await until('the others have a leader', async () => {
@@ -71,13 +71,13 @@ describe('the commands against a cluster that loses its nodes', () => {
     );
   });
 
-  it('conclave chat finds a node that lives, and goes on with the same accounts', async () => {
+  it('chat connects to a surviving node, which has the same accounts', async () => {
     const { code, stdout } = await run(['chat'], '0|ann123\n2\n');
     expect(code).toBe(0);
     expect(stdout).toBe('user : ann is now logged in\nShowing all accounts: zed,ann\n');
   });
 
-  it('conclave status says how many nodes are missing when there is no majority, with exit code 1', async () => {
+  it('status lists the missing nodes and exits with 1 when there is no majority', async () => {
     const victim = await cluster.leader();
     await cluster.kill(victim);
     const [survivor = ''] = cluster.ids.filter((id) => !cluster.process(id).hasExited);
@@ -89,7 +89,7 @@ describe('the commands against a cluster that loses its nodes', () => {
 });
 
 describe.runIf(IS_DEEP)('conclave demo', () => {
-  it('kills a leader under load, prints how long the chat stood still, and ends with exit code 0', async () => {
+  it('kills the leader under load, prints the length of the pause, and exits with 0', async () => {
     const { code, stdout } = await Command.run(['demo'], cluster.folder);
     expect(stdout).toMatch(/The chat paused for \d+ ms/);
     expect(stdout).toContain('Passed: no acknowledged message was lost or duplicated.');

@@ -11,21 +11,21 @@ let cluster: RealCluster;
 
 afterEach(() => cluster.remove());
 
-/** What a browser hears of a node. */
-async function webClient(id: string): Promise<{ readonly socket: WebSocket; readonly heard: string[] }> {
+/** Opens a WebSocket as a browser does, and collects the messages after the greeting. */
+async function webClient(id: string): Promise<{ readonly socket: WebSocket; readonly received: string[] }> {
   const http = formatAddress(cluster.node(id).http);
   const socket = new WebSocket(`ws://${http}/pipe`, { origin: `http://${http}` });
-  const heard: string[] = [];
-  socket.on('message', (data: Buffer) => heard.push(data.toString('utf8')));
+  const received: string[] = [];
+  socket.on('message', (data: Buffer) => received.push(data.toString('utf8')));
   await once(socket, 'open');
-  await until('the greeting is there', () => heard.length > 0);
-  heard.length = 0;
-  return { socket, heard };
+  await until('the greeting is there', () => received.length > 0);
+  received.length = 0;
+  return { socket, received };
 }
 
-describe('a leader that is cut off', () => {
+describe('a leader whose network is turned off', () => {
   it.each(IS_DEEP ? (['plain', 'encrypted'] as const) : (['encrypted'] as const))(
-    'hears neither nodes nor clients and reaches none, until it is connected again: %s peers',
+    'is replaced, and answers no client until the network is back (%s peers)',
     async (peers) => {
       cluster = await RealCluster.prepare();
       if (peers === 'encrypted') {
@@ -34,38 +34,41 @@ describe('a leader that is cut off', () => {
       }
       cluster.startAll();
       await cluster.untilReady();
-      const old = await cluster.leader();
-      const term = (await cluster.status(old))?.term ?? 0;
-      const pipe = await cluster.connect(old);
-      const web = await webClient(old);
+      const oldLeader = await cluster.leader();
+      const term = (await cluster.status(oldLeader))?.term ?? 0;
+      const pipe = await cluster.connect(oldLeader);
+      const web = await webClient(oldLeader);
 
-      cluster.process(old).send({ kind: 'network', state: 'off' });
-      const next = await until('another node leads', async () => {
-        const statuses = await Promise.all(cluster.others(old).map((id) => cluster.status(id)));
+      cluster.process(oldLeader).send({ kind: 'network', state: 'off' });
+      const newLeader = await until('another node leads', async () => {
+        const statuses = await Promise.all(cluster.others(oldLeader).map((id) => cluster.status(id)));
         return statuses.find((status) => status?.role === 'leader' && status.term > term)?.node;
       });
       await until(
-        `${old} has noticed that it is alone`,
-        async () => (await cluster.status(old))?.leader === null,
+        `${oldLeader} has noticed that it is alone`,
+        async () => (await cluster.status(oldLeader))?.leader === null,
       );
       const answers: string[] = [];
       const asked = pipe.ask('2').then((answer) => answers.push(answer));
       web.socket.send('2\n');
-      // Time enough for an answer: the new leader gives one.
-      await (await cluster.connect(next)).ask('1|ann');
-      expect([...answers, ...web.heard]).toEqual([]);
-      // Whoever comes now is not heard either, not even through a browser.
-      const late = new WebSocket(`ws://${formatAddress(cluster.node(old).http)}/pipe`);
-      let lateHeard = '';
+      // A round trip to the new leader gives the old one enough time to reply, if it could.
+      await (await cluster.connect(newLeader)).ask('1|ann');
+      expect([...answers, ...web.received]).toEqual([]);
+      // New connections get no reply either, even over WebSocket.
+      const late = new WebSocket(`ws://${formatAddress(cluster.node(oldLeader).http)}/pipe`);
+      let lateReceived = '';
       late.on('message', (data: Buffer) => {
-        lateHeard += data.toString('utf8');
+        lateReceived += data.toString('utf8');
       });
       late.on('error', () => undefined);
 
-      cluster.process(old).send({ kind: 'network', state: 'on' });
+      cluster.process(oldLeader).send({ kind: 'network', state: 'on' });
       await asked;
-      await until(`${old} follows ${next}`, async () => (await cluster.status(old))?.leader === next);
-      await until('the browsers are heard again', () => web.heard.length > 0 && lateHeard !== '');
+      await until(
+        `${oldLeader} follows ${newLeader}`,
+        async () => (await cluster.status(oldLeader))?.leader === newLeader,
+      );
+      await until('both WebSockets have received data', () => web.received.length > 0 && lateReceived !== '');
       late.close();
       web.socket.close();
     },

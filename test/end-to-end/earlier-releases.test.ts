@@ -1,3 +1,8 @@
+/*
+ * Starts each stored release (test/releases) on its own stored data, and upgrades it to the current version
+ * under load.
+ */
+
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import packageJson from '../../package.json' with { type: 'json' };
@@ -20,16 +25,16 @@ import { contentsOf, RELEASES, unpackData, unpackProgram } from '../releases/sto
 const LISTENER = 'listener';
 const MOVED_PEERS = new URL('../releases/moved-peers.js', import.meta.url).href;
 
-/** What is kept of the present release is no earlier one. */
-const EARLIER = RELEASES.filter((version) => version !== packageJson.version);
+/** The stored releases, except the current version. */
+const OLDER_RELEASES = RELEASES.filter((version) => version !== packageJson.version);
 
-describe.runIf(IS_DEEP).each(EARLIER)('nodes of version %s, with what they had stored', (version) => {
+describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version) => {
   const contents = contentsOf(version);
   const received: PushedMessage[] = [];
   let cluster: RealCluster;
   let listener: CommandClient;
-  let program: NumberedTalker;
-  let person: PlainTalker;
+  let numberedSender: NumberedTalker;
+  let plainSender: PlainTalker;
 
   beforeAll(async () => {
     cluster = await RealCluster.prepare();
@@ -45,29 +50,32 @@ describe.runIf(IS_DEEP).each(EARLIER)('nodes of version %s, with what they had s
       onMessage: (message) => received.push(message),
     });
     await listener.send(`1|${LISTENER}`);
-    program = new NumberedTalker('program-1', [LISTENER], cluster, 'n1');
-    person = new PlainTalker('person-3', [LISTENER], cluster, 'n3');
-    await program.join();
-    await person.join();
+    numberedSender = new NumberedTalker('program-1', [LISTENER], cluster, 'n1');
+    plainSender = new PlainTalker('person-3', [LISTENER], cluster, 'n3');
+    await numberedSender.join();
+    await plainSender.join();
   });
 
   afterAll(async () => {
     vi.unstubAllEnvs();
-    for (const talker of [program, person]) talker?.stop();
-    await Promise.all([listener?.close(0), program?.close(0)]);
+    for (const sender of [numberedSender, plainSender]) sender?.stop();
+    await Promise.all([listener?.close(0), numberedSender?.close(0)]);
     await cluster?.remove();
   });
 
-  /** Stops a node in good order and starts it with the present program. */
+  /** Stops a node cleanly, and restarts it with the current version. */
   async function upgrade(id: string): Promise<void> {
     expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
     cluster.start(id);
     await cluster.untilNodeReady(id);
-    await untilHeardAnew([program, person]);
+    await untilHeardAnew([numberedSender, plainSender]);
   }
 
-  /** Hands leadership over. Whom a node names as its leader is asked where it is now, not where its log has it. */
-  async function lead(to: string): Promise<void> {
+  /**
+   * Makes a node the leader. The request goes to the leader's configured address, because the addresses in
+   * the stored log are out of date.
+   */
+  async function transferLeadership(to: string): Promise<void> {
     await until(`${to} leads`, async () => {
       const leader = (await cluster.status(to))?.leader;
       if (leader === to) return true;
@@ -79,47 +87,51 @@ describe.runIf(IS_DEEP).each(EARLIER)('nodes of version %s, with what they had s
         }).catch(() => undefined);
       return false;
     });
-    await untilHeardAnew([program, person]);
+    await untilHeardAnew([numberedSender, plainSender]);
   }
 
-  /** The newest version is in force from here on. Leaders may change meanwhile. */
-  async function raiseVersion(): Promise<void> {
+  /**
+   * Runs `conclave upgrade` until the cluster writes the newest format. It retries because the leader may
+   * change.
+   */
+  async function activateNewestVersion(): Promise<void> {
     const written = `the cluster writes version ${THIS_RELEASE.program.reads.highest}`;
     await until(written, async () => {
       const { stdout } = await Command.run(['upgrade', '--config', cluster.config.file], cluster.folder);
       return stdout.startsWith(written);
     });
-    await untilHeardAnew([program, person]);
+    await untilHeardAnew([numberedSender, plainSender]);
   }
 
-  it('are upgraded one by one while people talk, whoever leads, and then all together: nothing is lost or doubled', async () => {
-    const talkers = [program, person];
-    const talks = talkers.map((talker) => talker.talk());
-    // An old node leads from here on.
+  it('loses and duplicates no message during a rolling upgrade under load', async () => {
+    const senders = [numberedSender, plainSender];
+    const running = senders.map((sender) => sender.talk());
+    // After this, a node of the old release is the leader.
     await upgrade('n1');
-    await lead('n1');
+    await transferLeadership('n1');
     await upgrade('n2');
     await upgrade('n3');
     const early = await cluster.connect('n1');
-    const knowsPeople = ((await cluster.status('n1'))?.versions.behaviour ?? 0) >= VERSION_WITH_PEOPLE;
+    const supportsPasswordChange =
+      ((await cluster.status('n1'))?.versions.behaviour ?? 0) >= VERSION_WITH_PEOPLE;
     expect(await early.ask('password|old|new')).toContain(
-      knowsPeople ? 'Please create or login your account first' : '"password" is no command',
+      supportsPasswordChange ? 'Please create or login your account first' : '"password" is no command',
     );
-    await raiseVersion();
-    for (const talker of talkers) talker.stop();
-    await Promise.all(talks);
+    await activateNewestVersion();
+    for (const sender of senders) sender.stop();
+    await Promise.all(running);
     const last = { to: LISTENER, text: 'program-1 1000000' };
-    await program.say(last);
+    await numberedSender.say(last);
     await until('everything has been read', () => received.some(({ text }) => text === last.text));
-    expect(reckon(talkers, LISTENER, received)).toEqual(NOTHING_WRONG);
+    expect(reckon(senders, LISTENER, received)).toEqual(NOTHING_WRONG);
     expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
   });
 
-  it('have all of it afterwards', async () => {
+  it('keeps all stored data', async () => {
     await expectWhole(contents, async () => new Dialogue(await cluster.connect('n2')));
   });
 
-  it('have rooms and history then, on every node', async () => {
+  it('supports rooms and history afterwards', async () => {
     const [ann, bob] = [await cluster.connect('n1'), await cluster.connect('n3')];
     for (const [client, name] of [
       [ann, 'ann-of-today'],

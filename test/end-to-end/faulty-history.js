@@ -1,4 +1,7 @@
-/* The node's program, with a history file that is full or returns wrong bytes while a file `full` or `damaged` exists beside the node's folder. */
+/*
+ * Runs Conclave with faults in its history file. Writes fail with ENOSPC while `<data folder>.full` exists.
+ * Reads return a flipped bit while `<data folder>.damaged` exists.
+ */
 
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
@@ -6,7 +9,7 @@ import { dirname } from 'node:path';
 
 const { openSync, read, readSync, write, writeSync } = fs;
 let history = { descriptor: -1, folder: '' };
-const has = (descriptor, fault) =>
+const hasFault = (descriptor, fault) =>
   descriptor === history.descriptor && fs.existsSync(`${history.folder}.${fault}`);
 const noSpace = () => Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' });
 
@@ -17,20 +20,22 @@ fs.openSync = (path, ...rest) => {
 };
 fs.readSync = (descriptor, into, ...rest) => {
   const count = readSync(descriptor, into, ...rest);
-  if (has(descriptor, 'damaged')) into[0] ^= 1;
+  if (hasFault(descriptor, 'damaged')) into[0] ^= 1;
   return count;
 };
 fs.read = (descriptor, into, ...rest) => {
   const done = rest.pop();
   read(descriptor, into, ...rest, (...outcome) => {
-    if (has(descriptor, 'damaged')) into[0] ^= 1;
+    if (hasFault(descriptor, 'damaged')) into[0] ^= 1;
     done(...outcome);
   });
 };
 fs.write = (descriptor, ...rest) =>
-  has(descriptor, 'full') ? void setImmediate(() => rest.at(-1)(noSpace(), 0)) : write(descriptor, ...rest);
+  hasFault(descriptor, 'full')
+    ? void setImmediate(() => rest.at(-1)(noSpace(), 0))
+    : write(descriptor, ...rest);
 fs.writeSync = (descriptor, ...rest) => {
-  if (has(descriptor, 'full')) throw noSpace();
+  if (hasFault(descriptor, 'full')) throw noSpace();
   return writeSync(descriptor, ...rest);
 };
 syncBuiltinESMExports();

@@ -17,7 +17,7 @@ const PIXEL = Buffer.from(
   'base64',
 );
 
-/** In bytes. */
+/** In bytes per second. */
 const MEGABIT_PER_SECOND = 125_000;
 
 interface Uploaded {
@@ -25,7 +25,7 @@ interface Uploaded {
   readonly path: string;
 }
 
-describe('files', () => {
+describe('uploaded files', () => {
   let cluster: RealCluster;
 
   const site = (node: string): string => {
@@ -34,32 +34,32 @@ describe('files', () => {
   };
   const login = async (node: string): Promise<LineClient> => {
     const client = await cluster.connect(node);
-    // On a busy machine, a password may have to wait too long.
+    // Retries, because the password check may time out on a busy machine.
     await until('ann is logged in', async () =>
       (await client.ask('0|ann123|secret words')).endsWith('is now logged in'),
     );
     return client;
   };
   const upload = async (
-    by: LineClient,
+    client: LineClient,
     node: string,
     name: string,
     body: Buffer<ArrayBuffer> | ReadableStream,
     length = 'length' in body ? body.length : 0,
   ): Promise<Response> => {
-    const told = await until('there is a key for tickets', async () => {
-      const line = await by.ask(`upload|${length}`);
+    const reply = await until('there is a key for tickets', async () => {
+      const line = await client.ask(`upload|${length}`);
       return line.includes('ticket=') ? line : undefined;
     });
-    const ticket = /ticket=([\w.-]+)/.exec(told)?.[1] ?? '';
-    return fetch(`${site(node)}/files?name=${encodeURIComponent(name)}&ticket=${ticket}`, {
+    const uploadTicket = /ticket=([\w.-]+)/.exec(reply)?.[1] ?? '';
+    return fetch(`${site(node)}/files?name=${encodeURIComponent(name)}&ticket=${uploadTicket}`, {
       method: 'POST',
       body,
-      // What comes piece by piece needs it.
+      // `fetch` requires this for a streamed body.
       ...({ duplex: 'half' } as object),
     });
   };
-  const bytesAt = async (node: string, path: string): Promise<Buffer | undefined> => {
+  const download = async (node: string, path: string): Promise<Buffer | undefined> => {
     const answer = await fetch(site(node) + path);
     return answer.ok ? Buffer.from(await answer.arrayBuffer()) : undefined;
   };
@@ -79,48 +79,48 @@ describe('files', () => {
   });
   afterAll(() => cluster.remove());
 
-  it('are served by every node, and go with their message', async () => {
+  it('are served by every node, and deleted with their message', async () => {
     const ann = await login('n1');
     const name = 'صورة 🐱.png';
     const answer = await upload(ann, 'n1', name, PIXEL);
     const file = (await answer.json()) as Uploaded;
     expect(file).toMatchObject({ name, type: 'image/png', bytes: PIXEL.length, width: 1, height: 1 });
-    expect(await bytesAt('n1', file.path)).toBeUndefined();
+    expect(await download('n1', file.path)).toBeUndefined();
 
     expect(await ann.ask(`file|#hall|${file.id}|look`)).toBe('[sent to #hall]');
     for (const node of cluster.ids)
-      expect(await until(`${node} has it`, () => bytesAt(node, file.path))).toEqual(PIXEL);
-    const said = (await ann.askAll('history|#hall')).find((line) => line.includes('look')) ?? '';
-    expect(said).toContain(`look ${name} (${PIXEL.length} bytes) ${site('n1')}${file.path}`);
+      expect(await until(`${node} has it`, () => download(node, file.path))).toEqual(PIXEL);
+    const historyLine = (await ann.askAll('history|#hall')).find((line) => line.includes('look')) ?? '';
+    expect(historyLine).toContain(`look ${name} (${PIXEL.length} bytes) ${site('n1')}${file.path}`);
     expect(await ann.ask(`file|#hall|${file.id}|again`)).toContain('was sent already');
 
-    await ann.ask(`delete|${/^\[(\d+)/.exec(said)?.[1]}`);
+    await ann.ask(`delete|${/^\[(\d+)/.exec(historyLine)?.[1]}`);
     for (const node of cluster.ids) {
-      await until(`${node} has removed it`, async () => (await bytesAt(node, file.path)) === undefined);
+      await until(`${node} has removed it`, async () => (await download(node, file.path)) === undefined);
       await until(`${node} has no bytes of it`, async () =>
         readdirSync(join(cluster.dataDir(node), 'files')).every((it) => !it.startsWith(file.id)),
       );
     }
   });
 
-  it('cannot be brought back with their ticket after a deletion', async () => {
+  it('cannot be uploaded again with the same upload ticket after deletion', async () => {
     const ann = await login('n1');
-    const ticket = /ticket=([\w.-]+)/.exec(await ann.ask('upload|7'))?.[1] ?? '';
+    const uploadTicket = /ticket=([\w.-]+)/.exec(await ann.ask('upload|7'))?.[1] ?? '';
     const post = (node: string, body: string): Promise<Response> =>
-      fetch(`${site(node)}/files?name=invoice.txt&ticket=${ticket}`, { method: 'POST', body });
+      fetch(`${site(node)}/files?name=invoice.txt&ticket=${uploadTicket}`, { method: 'POST', body });
     const file = (await (await post('n1', 'invoice')).json()) as Uploaded;
     await ann.ask(`file|#hall|${file.id}|`);
-    for (const node of cluster.ids) await until(`${node} has it`, () => bytesAt(node, file.path));
-    const said = (await ann.askAll('history|#hall')).find((line) => line.includes(file.id)) ?? '';
-    await ann.ask(`delete|${/^\[(\d+)/.exec(said)?.[1]}`);
+    for (const node of cluster.ids) await until(`${node} has it`, () => download(node, file.path));
+    const historyLine = (await ann.askAll('history|#hall')).find((line) => line.includes(file.id)) ?? '';
+    await ann.ask(`delete|${/^\[(\d+)/.exec(historyLine)?.[1]}`);
     for (const node of cluster.ids) {
-      await until(`${node} has removed it`, async () => (await bytesAt(node, file.path)) === undefined);
+      await until(`${node} has removed it`, async () => (await download(node, file.path)) === undefined);
       expect(await (await post(node, 'forgery')).json()).toMatchObject({ code: 'sent-already' });
     }
     expect(await ann.ask(`file|#hall|${file.id}|`)).toContain('uploaded no file');
   });
 
-  it('end no node, even if reading their size would never end', async () => {
+  it('do not hang a node if a malformed image makes the size parser loop forever', async () => {
     const ann = await login('n1');
     const icon = Buffer.from('69636e730000001049434e2300000000', 'hex');
     const file = await (await upload(ann, 'n1', 'a.icns', icon)).json();
@@ -128,7 +128,7 @@ describe('files', () => {
     expect(await (await upload(ann, 'n1', 'a.png', PIXEL)).json()).toMatchObject({ width: 1 });
   });
 
-  it('are sent and read by programs', async () => {
+  it('can be sent and read with the client library', async () => {
     const nodes = cluster.clientNodes('n2');
     const ann = createClient({ nodes, as: 'device', ownMessages: true });
     await ann.login('ann', 'secret words');
@@ -150,7 +150,7 @@ describe('files', () => {
     await ann.close();
   });
 
-  it('are in backups, and in what is restored from them', async () => {
+  it('are included in backups and restored from them', async () => {
     const ann = await login('n1');
     const bytes = randomBytes(100_000);
     const { id } = (await (await upload(ann, 'n1', 'kept.bin', bytes)).json()) as Uploaded;
@@ -168,40 +168,37 @@ describe('files', () => {
     expect(file.equals(bytes)).toBe(true);
   });
 
-  it.runIf(IS_DEEP)(
-    'arrive over a line of 1 Mbit/s, which takes longer than any other request may',
-    async () => {
-      const ann = await login('n2');
-      const bytes = randomBytes(2_000_000);
-      const line = new ReadableStream({
-        async pull(controller) {
-          const at = sent;
-          sent += MEGABIT_PER_SECOND / 10;
-          await sleep(100);
-          controller.enqueue(bytes.subarray(at, sent));
-          if (sent >= bytes.length) controller.close();
-        },
-      });
-      let sent = 0;
-      const answer = await upload(ann, 'n2', 'slow.bin', line, bytes.length);
-      expect(await answer.json()).toMatchObject({ bytes: bytes.length });
-    },
-  );
+  it.runIf(IS_DEEP)('can arrive at 1 Mbit/s, which exceeds the timeout of other requests', async () => {
+    const ann = await login('n2');
+    const bytes = randomBytes(2_000_000);
+    const line = new ReadableStream({
+      async pull(controller) {
+        const at = sent;
+        sent += MEGABIT_PER_SECOND / 10;
+        await sleep(100);
+        controller.enqueue(bytes.subarray(at, sent));
+        if (sent >= bytes.length) controller.close();
+      },
+    });
+    let sent = 0;
+    const answer = await upload(ann, 'n2', 'slow.bin', line, bytes.length);
+    expect(await answer.json()).toMatchObject({ bytes: bytes.length });
+  });
 
-  it('are on a majority of disks before anybody is told that they were uploaded', async () => {
+  it('survive the death of the receiving node right after the upload is confirmed', async () => {
     const ann = await login('n3');
     const bytes = randomBytes(3_000_000);
     const file = (await (await upload(ann, 'n3', 'film.bin', bytes)).json()) as Uploaded;
     await cluster.kill('n3');
 
     const elsewhere = await login('n1');
-    // Perhaps the leader has died.
-    const told = await until('there is a leader', async () => {
+    // Retries, because the killed node may have been the leader.
+    const reply = await until('there is a leader', async () => {
       const answer = await elsewhere.ask(`file|#hall|${file.id}|`);
       return answer.includes('nothing was done') ? undefined : answer;
     });
-    expect(told).toBe('[sent to #hall]');
+    expect(reply).toBe('[sent to #hall]');
     for (const node of ['n1', 'n2'])
-      expect((await until(`${node} has it`, () => bytesAt(node, file.path)))?.equals(bytes)).toBe(true);
+      expect((await until(`${node} has it`, () => download(node, file.path)))?.equals(bytes)).toBe(true);
   });
 });

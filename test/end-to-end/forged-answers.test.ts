@@ -8,32 +8,32 @@ import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import { statusWith } from '../transport/http/statuses.ts';
 import { Command, type CommandResult } from '../support/command.ts';
 
-/** Somebody who listens where a node should, and says that all is well. */
-let forger: Server;
-let at: string;
+/** An HTTP server at a node's address. It reports a healthy cluster, but does not have the secret. */
+let impostor: Server;
+let impostorAddress: string;
 let folder: string;
-const asked: string[] = [];
+const receivedRequests: string[] = [];
 
-const UNPROVED = "rejected this command's key";
+const KEY_REJECTED = "rejected this command's key";
 
 beforeAll(async () => {
-  forger = createServer((request, reply) => {
-    asked.push(`${request.method} ${request.url}`);
+  impostor = createServer((request, reply) => {
+    receivedRequests.push(`${request.method} ${request.url}`);
     const member = {
       id: 'n1',
       role: 'voter',
       folderId: 'ab',
       peer: '127.0.0.1:7001',
-      client: at,
-      http: at,
+      client: impostorAddress,
+      http: impostorAddress,
       promote: false,
       replaces: null,
     } as const;
     const status = statusWith({ node: 'n1', role: 'leader', leader: 'n1', members: [member] });
     reply.end(JSON.stringify(request.url === '/status' ? status : { historyDays: 365 }));
   });
-  await new Promise<void>((resolve) => forger.listen(0, '127.0.0.1', resolve));
-  at = `127.0.0.1:${(forger.address() as { port: number }).port}`;
+  await new Promise<void>((resolve) => impostor.listen(0, '127.0.0.1', resolve));
+  impostorAddress = `127.0.0.1:${(impostor.address() as { port: number }).port}`;
   folder = mkdtempSync(join(tmpdir(), 'conclave-forged-'));
   writeSecretFile(join(folder, 'cluster.secret.json'), {
     secrets: [newSecret(), newSecret()],
@@ -44,23 +44,23 @@ beforeAll(async () => {
 });
 
 afterAll(() => {
-  forger?.closeAllConnections();
-  forger?.close();
+  impostor?.closeAllConnections();
+  impostor?.close();
   rmSync(folder, { recursive: true, force: true });
 });
 
 afterEach(() => {
-  asked.length = 0;
+  receivedRequests.length = 0;
 });
 
 function configure(more: object, file = 'cluster.config.json'): void {
-  const nodes = [{ id: 'n1', peer: '127.0.0.1:7001', client: '127.0.0.1:6666', http: at }];
+  const nodes = [{ id: 'n1', peer: '127.0.0.1:7001', client: '127.0.0.1:6666', http: impostorAddress }];
   writeFileSync(join(folder, file), JSON.stringify({ nodes, ...more }));
 }
 
 const conclave = (...args: readonly string[]): Promise<CommandResult> => Command.run(args, folder);
 
-describe('with a secret, whoever cannot prove to be a node', () => {
+describe("a server that poses as a node without the cluster's secret", () => {
   it.each([
     'limits',
     'snapshot',
@@ -71,27 +71,29 @@ describe('with a secret, whoever cannot prove to be a node', () => {
     'bench --seconds 1',
     'recover',
     'node n4 --join THERE',
-  ])('is told nothing by conclave %s, and not believed', async (words) => {
-    const { code, stdout, stderr } = await conclave(...words.replace('THERE', at).split(' '));
+  ])('gets no request from conclave %s, and is not trusted', async (words) => {
+    const { code, stdout, stderr } = await conclave(...words.replace('THERE', impostorAddress).split(' '));
     expect(code).not.toBe(0);
     expect(`${stdout}${stderr}`).not.toMatch(/leader n1|historyDays=365/);
-    expect(asked).toEqual([]);
+    expect(receivedRequests).toEqual([]);
   });
 
-  it('is named by status and doctor, with what to do', async () => {
-    expect((await conclave('status')).stdout).toMatch(new RegExp(`^n1 +unknown .* ${at} ${UNPROVED}`, 'm'));
+  it('is reported by status and doctor as rejecting the key', async () => {
+    expect((await conclave('status')).stdout).toMatch(
+      new RegExp(`^n1 +unknown .* ${impostorAddress} ${KEY_REJECTED}`, 'm'),
+    );
     const { stdout } = await conclave('doctor');
-    expect(stdout).toContain(`n1: ${at} ${UNPROVED}`);
+    expect(stdout).toContain(`n1: ${impostorAddress} ${KEY_REJECTED}`);
     expect(stdout).not.toContain('Start it');
-    expect(asked).toEqual([]);
+    expect(receivedRequests).toEqual([]);
   });
 });
 
-describe('whoever reads without a key', () => {
-  it('is answered and warned if he asks another cluster, or may not read the secret', async () => {
+describe('conclave status without a key', () => {
+  it('warns of unauthenticated responses with --ask, or if the secret file is missing', async () => {
     configure({ secretFile: './nowhere.json' }, 'without.json');
     for (const args of [
-      ['--ask', at],
+      ['--ask', impostorAddress],
       ['--config', 'without.json'],
     ]) {
       const { stdout, stderr } = await conclave('status', ...args);
@@ -100,7 +102,7 @@ describe('whoever reads without a key', () => {
     }
   });
 
-  it('is not warned if the cluster has no secret, also with a key of another one', async () => {
+  it("does not warn if the cluster has no secret, even with another cluster's key", async () => {
     configure({}, 'plain.json');
     expect((await conclave('keys', 'add', 'anna')).code).toBe(0);
     for (const variables of [{}, { CONCLAVE_KEY: 'anna.key.json' }]) {

@@ -1,3 +1,8 @@
+/*
+ * Nodes move old messages from memory to a history file. These tests share one cluster, run in order, and
+ * inject disk faults with faulty-history.js.
+ */
+
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -8,29 +13,33 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
 const PROGRAM = join(import.meta.dirname, 'faulty-history.js');
-/** With 8,000 characters each, they are a third more than stays in memory. */
+/** At 8,000 characters each, this many messages exceed what a node keeps in memory by a third. */
 const LINES = 2_800;
 
-/** The lines of the reply to a request. */
+/** Sends a request, and returns the lines of its reply. */
 async function ask(client: LineClient, request: string): Promise<readonly string[]> {
   return (await client.askAll(`#q|${request}`)).filter((line) => line.startsWith('#q|'));
 }
 
-describe.runIf(IS_DEEP)('a cluster with more history than stays in memory', () => {
+describe.runIf(IS_DEEP)('history file', () => {
   let cluster: RealCluster;
-  let first: string;
-  const fault = (id: string, name: string): string => `${cluster.dataDir(id)}.${name}`;
+  let needleId: string;
+  /** The path of the marker file that turns a fault on for a node. */
+  const faultFile = (id: string, name: string): string => `${cluster.dataDir(id)}.${name}`;
   const conclave = async (...args: readonly string[]): Promise<string> =>
     (await Command.run(args, cluster.folder)).stdout;
 
-  async function annAt(id: string): Promise<LineClient> {
+  async function logInAnn(id: string): Promise<LineClient> {
     const ann = await cluster.connect(id);
     await ask(ann, '0|ann123');
     return ann;
   }
 
+  /**
+   * Pages through the search results for "needle", and returns the first line that is not a request for more.
+   */
   async function findNeedle(id: string): Promise<string> {
-    const ann = await annAt(id);
+    const ann = await logInAnn(id);
     for (let below = ''; ;) {
       const [line = ''] = await ask(ann, `search|needle||${below}`);
       if (!line.startsWith('#q|ok|more|')) return line;
@@ -43,20 +52,20 @@ describe.runIf(IS_DEEP)('a cluster with more history than stays in memory', () =
     for (const id of cluster.ids) cluster.start(id, PROGRAM);
     await cluster.untilReady();
     await until('the limits are set', async () => (await conclave('limits')).includes('historyDays=36500'));
-    writeFileSync(fault('n2', 'full'), '');
+    writeFileSync(faultFile('n2', 'full'), '');
     const ann = await cluster.connect('n1');
     for (const request of ['1|ann', 'create|#tea', '3|#tea|the needle']) await ask(ann, request);
-    first = (await ask(ann, 'search|needle'))[0]!.split('|')[2]!;
+    needleId = (await ask(ann, 'search|needle'))[0]!.split('|')[2]!;
     for (let line = 0; line < LINES; line++) ann.send(`3|#tea|${line} ${'x'.repeat(8_000)}`);
     await ask(ann, 'chats');
   });
 
   afterAll(() => cluster?.remove());
 
-  it('keeps old messages in memory while the file cannot grow, warns, and writes them later', async () => {
+  it('keeps old messages in memory while the disk is full, warns, and writes them later', async () => {
     await until('n2 warns', async () => (await cluster.status('n2'))?.alarms.join().includes('history file'));
     expect(await findNeedle('n2')).toContain('the needle');
-    rmSync(fault('n2', 'full'));
+    rmSync(faultFile('n2', 'full'));
     await until('n2 has written them, and prepared searches in its thread', async () => {
       const { history, alarms = [] } = (await cluster.status('n2')) ?? {};
       return (
@@ -67,19 +76,19 @@ describe.runIf(IS_DEEP)('a cluster with more history than stays in memory', () =
     expect(await findNeedle('n2')).toContain('the needle');
   });
 
-  it('stops a node that reads wrong bytes in apply, and the node is well after a restart', async () => {
+  it('stops a node that reads corrupt bytes while applying a command; a restart repairs it', async () => {
     await until(
       'n3 has written its file',
       async () => (await cluster.status('n3'))?.history?.unwrittenBytes === 0,
     );
-    writeFileSync(fault('n3', 'damaged'), '');
+    writeFileSync(faultFile('n3', 'damaged'), '');
     await cluster.leader();
-    (await annAt('n1')).send(`edit|${first}|the new needle`);
+    (await logInAnn('n1')).send(`edit|${needleId}|the new needle`);
     expect(await cluster.untilEnded('n3')).toMatchObject({ code: 1 });
     expect(cluster.process('n3').failure?.sentence).toMatch(
       /history file \(wrong checksum.*start the node again/,
     );
-    rmSync(fault('n3', 'damaged'));
+    rmSync(faultFile('n3', 'damaged'));
     cluster.start('n3', PROGRAM);
     await cluster.untilHealed('n3');
     expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
@@ -93,25 +102,25 @@ describe.runIf(IS_DEEP)('a cluster with more history than stays in memory', () =
       );
   });
 
-  it('ends with the same message if a search meets the damage while other clients are active', async () => {
+  it('stops a node with the same error if a search reads corrupt bytes', async () => {
     await until('n3 has written its file', async () => {
       const { history } = (await cluster.status('n3')) ?? {};
       return history?.unwrittenBytes === 0 && history.unpreparedBytes === 0;
     });
-    const ann = await annAt('n3');
+    const ann = await logInAnn('n3');
     const logged = cluster.linesOf('n3').length;
-    writeFileSync(fault('n3', 'damaged'), '');
+    writeFileSync(faultFile('n3', 'damaged'), '');
     for (let search = 0; search < 20; search++) ann.send(`search|${search} xxx`);
     expect(await cluster.untilEnded('n3')).toMatchObject({ code: 1 });
     expect(cluster.process('n3').failure?.sentence).toMatch(/history file \(wrong checksum/);
     expect(cluster.linesOf('n3').slice(logged).join('\n')).not.toMatch(/^\s+at /m);
-    rmSync(fault('n3', 'damaged'));
+    rmSync(faultFile('n3', 'damaged'));
     cluster.start('n3', PROGRAM);
     await cluster.untilHealed('n3');
     expect(await conclave('doctor')).toContain('n3: this node stopped 2 times');
   });
 
-  it('reports what lower limits delete, until an operator types history=keep', async () => {
+  it('reports that lower limits delete history, until the operator sets history=keep', async () => {
     expect(await conclave('status')).toMatch(/History: 2,8\d\d lines.*history file/);
     await conclave('limits', 'historyDays=365', 'storedMessages=2000000');
     for (const command of ['status', 'doctor', 'upgrade'])

@@ -21,11 +21,11 @@ afterEach(async () => {
   rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
 });
 
-it('conclave init makes a cluster that starts, and takes commands from whoever has its files', async () => {
-  const made = await Command.run(['init', '127.0.0.1'], folder);
-  expect([made.code, made.stderr]).toEqual([0, '']);
-  expect(made.stdout).toContain(`cd ${realpathSync(folder)} && ${BIN} node n1`);
-  expect(made.stdout).toContain(`${BIN} people push on`);
+it('conclave init creates a working cluster whose operator commands require its secret', async () => {
+  const result = await Command.run(['init', '127.0.0.1'], folder);
+  expect([result.code, result.stderr]).toEqual([0, '']);
+  expect(result.stdout).toContain(`cd ${realpathSync(folder)} && ${BIN} node n1`);
+  expect(result.stdout).toContain(`${BIN} people push on`);
   expect(statSync(join(folder, 'cluster.secret.json')).mode & 0o777).toBe(0o600);
 
   const again = await Command.run(['init', '127.0.0.1'], folder);
@@ -57,7 +57,7 @@ it('conclave init makes a cluster that starts, and takes commands from whoever h
   ]);
 });
 
-it('conclave init leaves the data of a trial cluster alone, and prints commands for its own folder', async () => {
+it("conclave init leaves a trial cluster's data alone, and uses a folder of its own", async () => {
   mkdirSync(join(folder, 'data/n1'), { recursive: true });
   writeFileSync(join(folder, 'data/n1/identity.json'), '{}');
   const { stdout } = await Command.run(['init', '192.0.2.11', '192.0.2.12', '192.0.2.13'], folder);
@@ -66,12 +66,12 @@ it('conclave init leaves the data of a trial cluster alone, and prints commands 
   expect(statSync(join(folder, 'cluster/cluster.secret.json')).mode & 0o777).toBe(0o600);
 });
 
-it('a node that has no secret, and whose others are not all on its machine, warns', async () => {
+it('a node warns if it has no secret and a peer is on another machine', async () => {
   const taken = (await ports.take(4)).values();
   const at = (host: string): string => `${host}:${taken.next().value}`;
   const nodes = [
     { id: 'n1', peer: at('127.0.0.1'), client: at('127.0.0.1'), http: at('127.0.0.1') },
-    // By its name somewhere else, and by all rules for such names here.
+    // The node treats this name as remote, but names under `.localhost` resolve to this machine.
     { id: 'n2', peer: at('n2.localhost'), client: 'n2.localhost:1', http: 'n2.localhost:2' },
   ];
   writeFileSync(join(folder, 'cluster.config.json'), JSON.stringify({ nodes }));

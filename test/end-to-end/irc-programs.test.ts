@@ -1,3 +1,8 @@
+/*
+ * Runs real IRC software (irssi, WeeChat, HexChat, Limnoria, ZNC) through a proxy in front of a cluster, and
+ * kills the node that it is connected to.
+ */
+
 import { spawn, spawnSync } from 'node:child_process';
 import { chownSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
@@ -15,15 +20,18 @@ import { until, within } from '../support/until.ts';
 const LINES = 20;
 const PASSWORD = 'password-of-zoe';
 
-interface Program {
+interface IrcProgram {
   readonly name: string;
-  /** Writes its settings, and gives the command line with which it connects to this port and logs everything into the folder. */
+  /**
+   * Writes the client's settings, and returns a command line that connects to the port and logs to the
+   * folder.
+   */
   readonly prepare: (folder: string, port: number) => readonly string[];
-  /** It has windows instead of a terminal. */
+  /** Set for a graphical client, which needs an X server instead of tmux. */
   readonly shownOn?: 'Xvfb';
 }
 
-const PROGRAMS: readonly Program[] = [
+const IRC_CLIENTS: readonly IrcProgram[] = [
   {
     name: 'irssi',
     prepare: (folder, port) => {
@@ -42,7 +50,7 @@ const PROGRAMS: readonly Program[] = [
       '--run-command',
       [
         '/set logger.file.flush_delay 0',
-        // The same under the names that it has in different versions.
+        // The option is called `ssl` or `tls`, depending on the version.
         '/set irc.server_default.ssl off',
         '/set irc.server_default.tls off',
         `/server add c 127.0.0.1/${port} -nicks=zoe -password=${PASSWORD} -autoreconnect_delay=1`,
@@ -57,7 +65,7 @@ const PROGRAMS: readonly Program[] = [
       const settings = { gui_slist_skip: 1, irc_nick1: 'zoe', irc_logging: 1, irc_logmask: 'room.log' };
       const lines = Object.entries({ ...settings, net_reconnect_delay: 1 }).map((it) => it.join(' = '));
       writeFileSync(join(folder, 'hexchat.conf'), `${lines.join('\n')}\n`);
-      // Connects by itself, and logs in by SASL.
+      // F=25 connects automatically, and L=6 logs in with SASL.
       const network = ['N=c', 'L=6', 'F=25', 'I=zoe', 'U=zoe', `P=${PASSWORD}`, `S=127.0.0.1/${port}`];
       writeFileSync(join(folder, 'servlist.conf'), `v=2.16.1\n\n${network.join('\n')}\n`);
       return ['hexchat', '-d', folder];
@@ -65,26 +73,26 @@ const PROGRAMS: readonly Program[] = [
   },
 ];
 
-const isThere = (name: string): boolean => spawnSync('which', [name]).status === 0;
-const missing = ['tmux', 'Xvfb', 'supybot', 'znc', ...PROGRAMS.map(({ name }) => name)].filter(
-  (name) => !isThere(name),
+const isInstalled = (name: string): boolean => spawnSync('which', [name]).status === 0;
+const missing = ['tmux', 'Xvfb', 'supybot', 'znc', ...IRC_CLIENTS.map(({ name }) => name)].filter(
+  (name) => !isInstalled(name),
 );
 if (IS_DEEP && missing.length > 0)
   console.warn(`No ${missing.join(' and no ')}: the tests that need it are left out.`);
 
-const closings: (() => unknown)[] = [];
+const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
-  for (const close of closings.splice(0).toReversed()) await close();
+  for (const close of cleanups.splice(0).toReversed()) await close();
 });
 
-async function oneAddress(ports: readonly number[]): Promise<number> {
+async function startProxy(ports: readonly number[]): Promise<number> {
   const { port, close } = await proxyTo(ports);
-  closings.push(close);
+  cleanups.push(close);
   return port;
 }
 
-/** The numbers of the lines that the program has shown, in their order. */
-function shownIn(folder: string): readonly number[] {
+/** Returns the N of each "line N" in the client's log, in order. */
+function loggedLineNumbers(folder: string): readonly number[] {
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' });
   const text = files
     .filter((file) => file.endsWith('room.log') || file.endsWith('#lobby.weechatlog'))
@@ -93,8 +101,8 @@ function shownIn(folder: string): readonly number[] {
   return Array.from(text.matchAll(/\bline (\d+)\b/g), ([, number]) => Number(number));
 }
 
-/** A program that is asked to end writes its settings first. */
-function removed(folder: string): true | undefined {
+/** Removes the folder. This can fail while an exiting client still writes its settings. */
+function tryRemove(folder: string): true | undefined {
   try {
     rmSync(folder, { recursive: true, force: true });
     return true;
@@ -103,7 +111,9 @@ function removed(folder: string): true | undefined {
   }
 }
 
-/** The client has confirmed what ann wrote to zoe, and all before that: it is not sent again. */
+/**
+ * Waits until zoe's client has acknowledged ann's direct message. Nothing up to that message is sent again.
+ */
 const untilReceived = (ann: LineClient): Promise<true> =>
   until('zoe has confirmed', async () => {
     let chats = await ann.ask('#1|chats');
@@ -112,12 +122,14 @@ const untilReceived = (ann: LineClient): Promise<true> =>
     return last !== undefined && last === received ? true : undefined;
   });
 
-it.each(PROGRAMS.filter(({ name, shownOn = 'tmux' }) => ![name, shownOn].some((it) => missing.includes(it))))(
-  '$name loses its node in the middle of a conversation, and shows every line once',
+it.each(
+  IRC_CLIENTS.filter(({ name, shownOn = 'tmux' }) => ![name, shownOn].some((it) => missing.includes(it))),
+)(
+  '$name shows every message exactly once when its node dies mid-conversation',
   { skip: !IS_DEEP },
   async ({ name, prepare, shownOn }) => {
     const cluster = await RealCluster.raise({ irc: true, timings: { commandTimeoutMs: 30_000 } });
-    closings.push(() => cluster.remove());
+    cleanups.push(() => cluster.remove());
     const [home = '', other = ''] = cluster.ids;
     const owner = await cluster.connect(other);
     await owner.ask(`1|zoe|${PASSWORD}`);
@@ -130,8 +142,8 @@ it.each(PROGRAMS.filter(({ name, shownOn = 'tmux' }) => ![name, shownOn].some((i
     await ann.ask('join|#lobby');
 
     const folder = mkdtempSync(join(tmpdir(), 'conclave-irc-'));
-    closings.push(() => until(`${name} has ended, and writes nothing more`, () => removed(folder)));
-    const port = await oneAddress(cluster.ids.map((id) => cluster.node(id).irc?.port ?? 0));
+    cleanups.push(() => until(`${name} has ended, and writes nothing more`, () => tryRemove(folder)));
+    const port = await startProxy(cluster.ids.map((id) => cluster.node(id).irc?.port ?? 0));
     const tmux = (...words: readonly string[]): number | null =>
       spawnSync('tmux', ['-S', join(folder, 'tmux'), ...words], { stdio: 'ignore' }).status;
     const [command = '', ...words] = prepare(folder, port);
@@ -139,7 +151,7 @@ it.each(PROGRAMS.filter(({ name, shownOn = 'tmux' }) => ![name, shownOn].some((i
       expect(tmux('-f', '/dev/null', 'new-session', '-d', '-x', '120', '-y', '40', command, ...words)).toBe(
         0,
       );
-      closings.push(() => tmux('kill-server'));
+      cleanups.push(() => tmux('kill-server'));
     } else {
       const display = await openDisplay(shownOn);
       run(folder, command, [...words, `--display=${display}`]);
@@ -158,49 +170,54 @@ it.each(PROGRAMS.filter(({ name, shownOn = 'tmux' }) => ![name, shownOn].some((i
         await cluster.kill(home);
       }
     }
-    await until(`${name} shows the rest`, () => shownIn(folder).includes(LINES));
-    expect(shownIn(folder)).toEqual(Array.from({ length: LINES }, (_, place) => place + 1));
+    await until(`${name} shows the rest`, () => loggedLineNumbers(folder).includes(LINES));
+    expect(loggedLineNumbers(folder)).toEqual(Array.from({ length: LINES }, (_, index) => index + 1));
   },
 );
 
-const NOBODY = 65_534;
+const NOBODY_UID = 65_534;
 
-/** Runs a program until the test is over. Some refuse to be run by root. */
+/**
+ * Runs a program until the test ends. Root runs it as the user `nobody`, because some programs refuse root.
+ */
 function run(folder: string, command: string, words: readonly string[]): void {
   const isRoot = process.getuid?.() === 0;
   const all = readdirSync(folder, { recursive: true, encoding: 'utf8' });
-  if (isRoot) for (const name of ['', ...all]) chownSync(join(folder, name), NOBODY, NOBODY);
+  if (isRoot) for (const name of ['', ...all]) chownSync(join(folder, name), NOBODY_UID, NOBODY_UID);
   const env = { ...process.env, HOME: folder };
-  const as = isRoot ? { uid: NOBODY, gid: NOBODY } : {};
+  const as = isRoot ? { uid: NOBODY_UID, gid: NOBODY_UID } : {};
   const child = spawn(command, words, { cwd: folder, stdio: 'ignore', env, ...as });
-  closings.push(async () => {
+  cleanups.push(async () => {
     const ended = new Promise((resolve) => child.once('exit', resolve));
     if (child.exitCode === null && child.signalCode === null && child.kill('SIGKILL')) await ended;
   });
 }
 
-/** Without a screen, and for every user of this machine. */
+/** Starts a headless X server that any local user can access, and returns its display name. */
 async function openDisplay(server: string): Promise<string> {
   const child = spawn(server, ['-displayfd', '3', '-ac', '-nolisten', 'tcp'], {
     stdio: ['ignore', 'ignore', 'ignore', 'pipe'],
   });
-  closings.push(() => child.kill());
+  cleanups.push(() => child.kill());
   const number = new Promise<string>((resolve) => {
     createInterface(child.stdio[3] as NodeJS.ReadableStream).once('line', resolve);
   });
   return `:${await within('there is a display', number)}`;
 }
 
-/** zoe is in a room with ann, and a program is to log in as zoe. */
+/**
+ * Starts a cluster behind a proxy, with zoe and ann in #lobby. The program under test logs in as zoe, at the
+ * first node.
+ */
 async function roomForZoe(): Promise<{
   readonly ann: LineClient;
   readonly folder: string;
   readonly port: number;
-  readonly loggedIn: (place: number) => Promise<unknown>;
+  readonly loggedIn: (nodeIndex: number) => Promise<unknown>;
   readonly killHome: () => Promise<unknown>;
 }> {
   const cluster = await RealCluster.raise({ irc: true, timings: { commandTimeoutMs: 30_000 } });
-  closings.push(() => cluster.remove());
+  cleanups.push(() => cluster.remove());
   const [home = '', , other = ''] = cluster.ids;
   const owner = await cluster.connect(other);
   await owner.ask(`1|zoe|${PASSWORD}`);
@@ -210,14 +227,14 @@ async function roomForZoe(): Promise<{
   await ann.ask('1|ann');
   await ann.ask('join|#lobby');
   const folder = mkdtempSync(join(tmpdir(), 'conclave-irc-'));
-  closings.push(() => until('the program has ended, and writes nothing more', () => removed(folder)));
+  cleanups.push(() => until('the program has ended, and writes nothing more', () => tryRemove(folder)));
   return {
     ann,
     folder,
-    port: await oneAddress(cluster.ids.map((id) => cluster.node(id).irc?.port ?? 0)),
-    loggedIn: (place) =>
+    port: await startProxy(cluster.ids.map((id) => cluster.node(id).irc?.port ?? 0)),
+    loggedIn: (nodeIndex) =>
       until('the program is in', async () => {
-        const { http } = cluster.node(cluster.ids[place] ?? '');
+        const { http } = cluster.node(cluster.ids[nodeIndex] ?? '');
         const metrics = await fetch(`http://${http.host}:${http.port}/metrics`);
         return (await metrics.text()).includes('conclave_irc_logins_total{result="ok"} 1');
       }),
@@ -226,8 +243,8 @@ async function roomForZoe(): Promise<{
 }
 
 it(
-  'the bot Limnoria answers each question once, also after its node has died',
-  { skip: !IS_DEEP || !isThere('supybot') },
+  'the bot Limnoria answers each command once, before and after its node dies',
+  { skip: !IS_DEEP || !isInstalled('supybot') },
   async () => {
     const { ann, folder, port, loggedIn, killHome } = await roomForZoe();
     const settings = {
@@ -264,14 +281,14 @@ it(
 );
 
 it(
-  'who reads through the bouncer ZNC sees every line once, also after its node has died',
-  { skip: !IS_DEEP || !isThere('znc') },
+  'the bouncer ZNC relays every message exactly once when its node dies',
+  { skip: !IS_DEEP || !isInstalled('znc') },
   async () => {
     const { ann, folder, port, loggedIn, killHome } = await roomForZoe();
-    const own = await freePort();
+    const zncPort = await freePort();
     const server = `\t<Network c>\n\t\tServer = 127.0.0.1 ${port} ${PASSWORD}\n\t</Network>\n`;
     const user = `<User zoe>\n\tNick = zoe\n\tPass = plain#through-znc\n${server}</User>\n`;
-    const listener = `<Listener l>\n\tPort = ${own}\n\tIPv6 = false\n\tSSL = false\n</Listener>\n`;
+    const listener = `<Listener l>\n\tPort = ${zncPort}\n\tIPv6 = false\n\tSSL = false\n</Listener>\n`;
     mkdirSync(join(folder, 'configs'));
     writeFileSync(
       join(folder, 'configs', 'znc.conf'),
@@ -279,8 +296,8 @@ it(
     );
     run(folder, 'znc', ['--foreground', '--datadir', folder]);
     await loggedIn(0);
-    const zoe = await IrcClient.connect(own);
-    closings.push(() => zoe.drop());
+    const zoe = await IrcClient.connect(zncPort);
+    cleanups.push(() => zoe.drop());
     zoe.say('PASS zoe/c:through-znc', 'NICK zoe', 'USER zoe 0 * :zoe');
     await zoe.until(/ JOIN :?#lobby$/);
     await ann.ask('3|#lobby|line 1');

@@ -9,33 +9,33 @@ const LINES = 20;
 
 type IrcClient = InstanceType<typeof irc.Client>;
 
-let cluster: RealCluster | undefined;
+let clusterToRemove: RealCluster | undefined;
 const clients: IrcClient[] = [];
 
 afterEach(async () => {
   for (const client of clients.splice(0)) client.connection?.end();
-  await cluster?.remove();
-  cluster = undefined;
+  await clusterToRemove?.remove();
+  clusterToRemove = undefined;
 });
 
-interface Guest {
+interface IrcUser {
   readonly nick: string;
   readonly password?: string;
-  /** Everything that others write to it. */
-  readonly heard?: string[];
+  /** Collects the messages that the client receives. */
+  readonly received?: string[];
 }
 
-/** An IRC client at this node, once it is in. */
+/** Connects an IRC client to a node, and waits until it has registered. */
 async function connect(
-  raised: RealCluster,
+  cluster: RealCluster,
   node: string,
-  { nick, password, heard = [] }: Guest,
+  { nick, password, received = [] }: IrcUser,
 ): Promise<IrcClient> {
-  const { irc: address } = raised.node(node);
+  const { irc: address } = cluster.node(node);
   const client = new irc.Client();
   clients.push(client);
-  // Before it connects: what it missed comes right behind the welcome.
-  client.on('privmsg', ({ message }: { message: string }) => heard.push(message));
+  // Subscribes before connecting, because missed messages arrive right after the welcome.
+  client.on('privmsg', ({ message }: { message: string }) => received.push(message));
   client.connect({
     host: address?.host ?? '',
     port: address?.port ?? 0,
@@ -51,86 +51,82 @@ async function connect(
   return client;
 }
 
-it('an IRC client that loses its node misses nothing and sees nothing twice, and others do not notice', async () => {
-  const raised = await RealCluster.raise({ irc: true, timings: { commandTimeoutMs: 30_000 } });
-  cluster = raised;
-  const [home = '', other = '', third = ''] = raised.ids;
-  const owner = await raised.connect(other);
+it('an IRC client that changes nodes gets each message once, and others see no quit or join', async () => {
+  const cluster = await RealCluster.raise({ irc: true, timings: { commandTimeoutMs: 30_000 } });
+  clusterToRemove = cluster;
+  const [home = '', other = '', third = ''] = cluster.ids;
+  const owner = await cluster.connect(other);
   await owner.ask('1|zoe|password of zoe');
-  // Else this connection would receive what is written to zoe.
+  // Otherwise this connection would receive zoe's messages.
   await owner.ask('bye');
 
-  const heard: string[] = [];
-  const login = { nick: 'zoe', password: 'password of zoe', heard };
-  const zoe = await connect(raised, home, login);
-  await inRoom(zoe);
-  const ann = await connect(raised, other, { nick: 'ann' });
-  const comings: string[] = [];
-  await inRoom(ann);
+  const received: string[] = [];
+  const login = { nick: 'zoe', password: 'password of zoe', received };
+  const zoe = await connect(cluster, home, login);
+  await joinLobby(zoe);
+  const ann = await connect(cluster, other, { nick: 'ann' });
+  const presenceEvents: string[] = [];
+  await joinLobby(ann);
   for (const event of ['quit', 'part', 'join'] as const)
-    ann.on(event, ({ nick }: { nick: string }) => nick === 'zoe' && comings.push(event));
+    ann.on(event, ({ nick }: { nick: string }) => nick === 'zoe' && presenceEvents.push(event));
 
   const say = (from: number, to: number): void => {
-    for (let place = from; place < to; place += 1) ann.say('#lobby', `line ${place}`);
+    for (let index = from; index < to; index += 1) ann.say('#lobby', `line ${index}`);
   };
   say(0, LINES / 2);
   ann.say('zoe', 'in private');
-  await untilReceived(await raised.connect(third));
-  await raised.kill(home);
+  await untilReceived(await cluster.connect(third));
+  await cluster.kill(home);
   say(LINES / 2, LINES);
-  await connect(raised, third, login);
-  await until('zoe has heard the rest', async () => heard.length > LINES || undefined);
-  const lines = Array.from({ length: LINES }, (_, place) => `line ${place}`);
-  expect(heard).toEqual([...lines.slice(0, LINES / 2), 'in private', ...lines.slice(LINES / 2)]);
-  expect(comings).toEqual([]);
+  await connect(cluster, third, login);
+  await until('zoe has received the rest', async () => received.length > LINES || undefined);
+  const lines = Array.from({ length: LINES }, (_, index) => `line ${index}`);
+  expect(received).toEqual([...lines.slice(0, LINES / 2), 'in private', ...lines.slice(LINES / 2)]);
+  expect(presenceEvents).toEqual([]);
 });
 
-it(
-  'IRC clients of one node read why somebody of another node was put out, left, or quit',
-  { skip: !IS_DEEP },
-  async () => {
-    const raised = await RealCluster.raise({ irc: true, timings: { commandTimeoutMs: 30_000 } });
-    cluster = raised;
-    const [first = '', second = '', third = ''] = raised.ids;
-    const owner = await connect(raised, first, { nick: 'ann' });
-    await inRoom(owner);
-    const [bob, reader] = [
-      await connect(raised, second, { nick: 'bob' }),
-      await connect(raised, third, { nick: 'eve' }),
-    ];
-    for (const client of [bob, reader]) await inRoom(client);
-    const reasons: string[] = [];
-    for (const event of ['kick', 'part', 'quit'] as const)
-      reader.on(event, ({ message }: { message: string }) => reasons.push(message));
-    // A node ignores JOIN until it has applied the departure itself, which may be later than on eve's node.
-    let departures = 0;
-    for (const event of ['kick', 'part'] as const) bob.on(event, () => (departures += 1));
-    owner.raw('KICK #lobby bob :enough for today');
-    await until('both know that bob is out', async () => reasons.length === 1 && departures === 1);
-    await inRoom(bob);
-    bob.part('#lobby', 'I do not like it here');
-    await until('both know that bob has left', async () => reasons.length === 2 && departures === 2);
-    await inRoom(bob);
-    bob.quit('see you');
-    await until('eve knows that bob is gone', async () => reasons.length === 3 || undefined);
-    expect(reasons).toEqual(['enough for today', 'I do not like it here', 'Quit: see you']);
-  },
-);
+it('IRC clients see the reasons for KICK, PART and QUIT from other nodes', { skip: !IS_DEEP }, async () => {
+  const cluster = await RealCluster.raise({ irc: true, timings: { commandTimeoutMs: 30_000 } });
+  clusterToRemove = cluster;
+  const [first = '', second = '', third = ''] = cluster.ids;
+  const owner = await connect(cluster, first, { nick: 'ann' });
+  await joinLobby(owner);
+  const [bob, reader] = [
+    await connect(cluster, second, { nick: 'bob' }),
+    await connect(cluster, third, { nick: 'eve' }),
+  ];
+  for (const client of [bob, reader]) await joinLobby(client);
+  const reasons: string[] = [];
+  for (const event of ['kick', 'part', 'quit'] as const)
+    reader.on(event, ({ message }: { message: string }) => reasons.push(message));
+  // A node ignores JOIN until it has applied the departure itself, which may be later than on eve's node.
+  let departures = 0;
+  for (const event of ['kick', 'part'] as const) bob.on(event, () => (departures += 1));
+  owner.raw('KICK #lobby bob :enough for today');
+  await until('both know that bob is out', async () => reasons.length === 1 && departures === 1);
+  await joinLobby(bob);
+  bob.part('#lobby', 'I do not like it here');
+  await until('both know that bob has left', async () => reasons.length === 2 && departures === 2);
+  await joinLobby(bob);
+  bob.quit('see you');
+  await until('eve knows that bob is gone', async () => reasons.length === 3 || undefined);
+  expect(reasons).toEqual(['enough for today', 'I do not like it here', 'Quit: see you']);
+});
 
-/** Joins the room, and waits until it has. */
-async function inRoom(client: IrcClient): Promise<void> {
+/** Joins #lobby, and waits for the member list. */
+async function joinLobby(client: IrcClient): Promise<void> {
   let hasJoined = false;
   client.on('userlist', () => (hasJoined = true));
   client.join('#lobby');
   await until('the client is in #lobby', async () => hasJoined);
 }
 
-/** What ann wrote to zoe has arrived, and the cluster knows: then it is not sent again. */
+/** Waits until zoe's client has acknowledged ann's direct message, so that it is not sent again. */
 async function untilReceived(ann: LineClient): Promise<void> {
   await ann.ask('0|ann123');
   await until('zoe has confirmed', async () => {
     const chat = await ann.ask('#1|chats');
-    // The end of the list.
+    // Skips to the end of the reply.
     if (!chat.includes('|ok|')) while (!(await ann.nextLine()).includes('|ok|'));
     const [, last = '', received] = /zoe\|last=(\d+);.*received=(\d+)/.exec(chat) ?? [];
     return (last !== '' && last === received) || undefined;

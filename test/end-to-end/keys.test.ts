@@ -10,23 +10,23 @@ import { ExtraNode } from '../support/extra-node.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import { until } from '../support/until.ts';
 
-let crowd: Crowd;
+let load: Crowd;
 
 beforeAll(async () => {
-  if (IS_DEEP) crowd = await Crowd.gather();
+  if (IS_DEEP) load = await Crowd.gather();
 });
 
-afterAll(() => crowd?.disperse());
+afterAll(() => load?.disperse());
 
 const conclave = (...args: readonly string[]): Promise<CommandResult> =>
-  Command.run([...args, '--config', crowd.raised.config.file], crowd.raised.folder);
+  Command.run([...args, '--config', load.cluster.config.file], load.cluster.folder);
 
-const secretFile = (): string => join(crowd.raised.folder, 'cluster.secret.json');
+const secretFile = (): string => join(load.cluster.folder, 'cluster.secret.json');
 
-/** Waits until all nodes say this of their keys. */
+/** Waits until every node's status reports this number of secrets and this policy for unencrypted peers. */
 async function untilKeys(expected: { readonly secrets: number; readonly plainPeers: string }): Promise<void> {
   await until(`all nodes have keys like ${JSON.stringify(expected)}`, async () => {
-    const statuses = await Promise.all(crowd.raised.ids.map((id) => crowd.raised.status(id)));
+    const statuses = await Promise.all(load.cluster.ids.map((id) => load.cluster.status(id)));
     return statuses.every(
       (status) =>
         status?.keys?.secrets === expected.secrets && status.keys.plainPeers === expected.plainPeers,
@@ -35,46 +35,46 @@ async function untilKeys(expected: { readonly secrets: number; readonly plainPee
 }
 
 const post = (id: string, path: string): Promise<Response> =>
-  fetch(`http://${formatAddress(crowd.raised.node(id).http)}${path}`, { method: 'POST' });
+  fetch(`http://${formatAddress(load.cluster.node(id).http)}${path}`, { method: 'POST' });
 
-// One cluster goes through all of it, under load.
-describe.runIf(IS_DEEP)('a cluster that had no secret', () => {
-  it('takes one up node by node, while people and programs talk', async () => {
+// The tests share one cluster, which starts without a secret and is under load. They run in order.
+describe.runIf(IS_DEEP)('cluster secret and operator keys', () => {
+  it('adopts a first secret node by node under load', async () => {
     const made = await conclave('secret', 'new');
     expect([made.code, made.stderr]).toEqual([0, '']);
-    for (const id of crowd.raised.ids) {
-      expect(await crowd.raised.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
-      crowd.raised.start(id);
-      await crowd.raised.untilNodeReady(id);
-      await crowd.untilHeard();
+    for (const id of load.cluster.ids) {
+      expect(await load.cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
+      load.cluster.start(id);
+      await load.cluster.untilNodeReady(id);
+      await load.untilHeard();
       const { stdout } = await conclave('status');
       expect(stdout).toContain(id === 'n3' ? 'conclave.js secret finish' : 'no secret yet');
       expect((await conclave('secret', 'finish')).code).toBe(id === 'n3' ? 0 : 2);
     }
     await untilKeys({ secrets: 1, plainPeers: 'refused' });
-    await crowd.untilHeard();
+    await load.untilHeard();
   });
 
-  it('goes by operators from then on, and not by where somebody sits', async () => {
-    const leader = await crowd.raised.leader();
+  it('requires a key for operator commands afterwards, even from localhost', async () => {
+    const leader = await load.cluster.leader();
     const refused = await post(leader, '/transfer');
     expect(refused.status).toBe(403);
     expect(await refused.text()).toContain('CONCLAVE_KEY');
     expect(await conclave('transfer', 'n2')).toMatchObject({ code: 0, stderr: '' });
   });
 
-  it('takes commands of an operator who has nothing but his key, until that is revoked', async () => {
-    const elsewhere = join(crowd.raised.folder, 'data');
+  it('accepts commands with an operator key until the key is revoked', async () => {
+    const elsewhere = join(load.cluster.folder, 'data');
     const added = await conclave('keys', 'add', 'anna');
     expect([added.code, added.stderr]).toEqual([0, '']);
     expect((await conclave('keys')).stdout).toMatch(/^anna +\d{4}-\d\d-\d\d$/m);
-    const key = { CONCLAVE_KEY: join(crowd.raised.folder, 'anna.key.json') };
+    const key = { CONCLAVE_KEY: join(load.cluster.folder, 'anna.key.json') };
     const transfer = (): Promise<CommandResult> => Command.run(['transfer'], elsewhere, '', key);
 
     await until('all nodes know the key', async () => (await transfer()).code === 0);
     await until('the log says who it was', () =>
-      crowd.raised.ids.some((id) =>
-        crowd.raised
+      load.cluster.ids.some((id) =>
+        load.cluster
           .linesOf(id)
           .some((line) => line.includes('"operator":"anna","request":"POST /transfer"')),
       ),
@@ -85,10 +85,10 @@ describe.runIf(IS_DEEP)('a cluster that had no secret', () => {
     expect((await transfer()).stderr).toContain("rejected this command's key");
   });
 
-  it('takes in a node that has the secret, wherever it is typed, and tells one without what it lacks', async () => {
-    const join = ['--join', formatAddress(crowd.raised.node('n1').http)];
-    const n4 = await ExtraNode.prepare(crowd.raised, 'n4');
-    const elsewhere = mkdtempSync(`${crowd.raised.folder}-elsewhere-`);
+  it('lets a node join with the secret, and names the missing file to one without it', async () => {
+    const join = ['--join', formatAddress(load.cluster.node('n1').http)];
+    const n4 = await ExtraNode.prepare(load.cluster, 'n4');
+    const elsewhere = mkdtempSync(`${load.cluster.folder}-elsewhere-`);
     try {
       const without = await Command.run(['node', 'n4', ...join, ...n4.addresses], elsewhere);
       expect([without.code, without.stderr]).toEqual([2, expect.stringContaining('cluster.secret.json')]);
@@ -104,58 +104,60 @@ describe.runIf(IS_DEEP)('a cluster that had no secret', () => {
     }
   });
 
-  it('changes its secret while everybody talks, and restarts nothing', async () => {
+  it('rotates the secret under load without a restart', async () => {
     const [old = ''] = readSecretFile(secretFile()).secrets;
-    const pids = crowd.raised.ids.map((id) => crowd.raised.process(id).pid);
+    const pids = load.cluster.ids.map((id) => load.cluster.process(id).pid);
     expect((await conclave('secret', 'new')).code).toBe(0);
     await untilKeys({ secrets: 2, plainPeers: 'refused' });
-    await crowd.untilHeard();
+    await load.untilHeard();
     expect((await conclave('secret', 'finish')).code).toBe(0);
     await untilKeys({ secrets: 1, plainPeers: 'refused' });
-    await crowd.untilHeard();
+    await load.untilHeard();
     expect(readSecretFile(secretFile()).secrets).not.toContain(old);
-    expect(crowd.raised.ids.map((id) => crowd.raised.process(id).pid)).toEqual(pids);
+    expect(load.cluster.ids.map((id) => load.cluster.process(id).pid)).toEqual(pids);
   });
 
-  it('does not finish a change of the secret while a node is too slow to tell which it has', async () => {
-    const slow = await crowd.raised.follower();
-    crowd.raised.signal(slow, 'SIGSTOP');
+  it('does not finish a rotation while a node is unresponsive, unless --without names it', async () => {
+    const pausedNode = await load.cluster.follower();
+    load.cluster.signal(pausedNode, 'SIGSTOP');
     expect((await conclave('secret', 'new')).code).toBe(0);
-    const refused = await conclave('secret', 'finish').finally(() => crowd.raised.signal(slow, 'SIGCONT'));
-    expect([refused.code, readSecretFile(secretFile()).secrets.length]).toEqual([2, 2]);
-    expect(refused.stderr).toMatch(new RegExp(`secret finish --without .*${slow}`));
-    await untilKeys({ secrets: 2, plainPeers: 'refused' });
-    crowd.raised.signal(slow, 'SIGSTOP');
-    const finished = await conclave('secret', 'finish', '--without', slow).finally(() =>
-      crowd.raised.signal(slow, 'SIGCONT'),
+    const refused = await conclave('secret', 'finish').finally(() =>
+      load.cluster.signal(pausedNode, 'SIGCONT'),
     );
-    expect(finished.stdout).toContain(`${slow} did not respond. Copy the file there`);
+    expect([refused.code, readSecretFile(secretFile()).secrets.length]).toEqual([2, 2]);
+    expect(refused.stderr).toMatch(new RegExp(`secret finish --without .*${pausedNode}`));
+    await untilKeys({ secrets: 2, plainPeers: 'refused' });
+    load.cluster.signal(pausedNode, 'SIGSTOP');
+    const finished = await conclave('secret', 'finish', '--without', pausedNode).finally(() =>
+      load.cluster.signal(pausedNode, 'SIGCONT'),
+    );
+    expect(finished.stdout).toContain(`${pausedNode} did not respond. Copy the file there`);
     await untilKeys({ secrets: 1, plainPeers: 'refused' });
-    await crowd.untilHeard();
+    await load.untilHeard();
   });
 
-  it('keeps its keys when their file is spoiled, and says so, also of rights that are too wide', async () => {
+  it('keeps its keys if the secret file is corrupt, and warns about loose permissions', async () => {
     const before = readFileSync(secretFile());
     writeFileSync(secretFile(), before.subarray(0, 200));
-    await crowd.raised.untilSaid('n1', 'is not valid JSON');
-    await crowd.untilHeard();
+    await load.cluster.untilSaid('n1', 'is not valid JSON');
+    await load.untilHeard();
     writeFileSync(secretFile(), before);
     chmodSync(secretFile(), 0o644);
-    await crowd.raised.untilSaid('n1', 'chmod 600');
+    await load.cluster.untilSaid('n1', 'chmod 600');
     expect((await conclave('transfer')).stderr).toContain('chmod 600');
     chmodSync(secretFile(), 0o600);
   });
 
-  it('says its secrets to nobody, and has lost nothing', async () => {
-    await crowd.expectNothingLost();
+  it('loses no message, and leaks no secret to logs, status or process arguments', async () => {
+    await load.expectNothingLost();
     const { secrets } = readSecretFile(secretFile());
-    const said = [
-      ...crowd.raised.ids.flatMap((id) => crowd.raised.linesOf(id)),
-      ...(await Promise.all(crowd.raised.ids.map((id) => crowd.raised.status(id)))).map((status) =>
+    const published = [
+      ...load.cluster.ids.flatMap((id) => load.cluster.linesOf(id)),
+      ...(await Promise.all(load.cluster.ids.map((id) => load.cluster.status(id)))).map((status) =>
         JSON.stringify(status),
       ),
       execFileSync('ps', ['-A', '-ww', '-o', 'args']).toString(),
     ].join('\n');
-    for (const secret of secrets) expect(said.includes(secret)).toBe(false);
+    for (const secret of secrets) expect(published.includes(secret)).toBe(false);
   });
 });

@@ -3,35 +3,35 @@ import { RealCluster } from '../support/real-cluster.ts';
 
 const MESSAGES = 200;
 
-let cluster: RealCluster | undefined;
+let clusterToRemove: RealCluster | undefined;
 
 afterEach(async () => {
-  await cluster?.remove();
-  cluster = undefined;
+  await clusterToRemove?.remove();
+  clusterToRemove = undefined;
 });
 
 describe('a connection to a follower', () => {
-  it('stays open while the leader is killed, and its commands are answered, once and in order', async () => {
-    const raised = await RealCluster.raise({ timings: { commandTimeoutMs: 30_000 } });
-    cluster = raised;
-    const leader = await raised.leader();
-    const [follower = '', other = ''] = raised.others(leader);
-    const sleeper = await raised.connect(other);
-    await sleeper.ask('1|wayne');
-    await sleeper.ask('bye');
-    const mason = await raised.connect(follower);
+  it('stays open when the leader is killed, and each command is applied once, in order', async () => {
+    const cluster = await RealCluster.raise({ timings: { commandTimeoutMs: 30_000 } });
+    clusterToRemove = cluster;
+    const leader = await cluster.leader();
+    const [follower = '', other = ''] = cluster.others(leader);
+    const offlineUser = await cluster.connect(other);
+    await offlineUser.ask('1|wayne');
+    await offlineUser.ask('bye');
+    const mason = await cluster.connect(follower);
     await mason.ask('1|mason');
 
-    const texts = Array.from({ length: MESSAGES }, (_, place) => `message ${place}`);
+    const texts = Array.from({ length: MESSAGES }, (_, index) => `message ${index}`);
     const halfway = MESSAGES / 2;
     for (const text of texts.slice(0, halfway)) mason.send(`3|wayne|${text}`);
-    const death = raised.kill(leader);
+    const death = cluster.kill(leader);
     for (const text of texts.slice(halfway)) mason.send(`3|wayne|${text}`);
     await death;
-    const kept = "message from mason has been delivered to wayne's mailbox";
-    for (const text of texts) expect([text, await mason.nextLine()]).toEqual([text, kept]);
+    const storedReply = "message from mason has been delivered to wayne's mailbox";
+    for (const text of texts) expect([text, await mason.nextLine()]).toEqual([text, storedReply]);
 
-    expect(await mason.ask('3|wayne|afterwards')).toBe(kept);
+    expect(await mason.ask('3|wayne|afterwards')).toBe(storedReply);
     expect(await mason.askAll('4|wayne123')).toEqual([
       'undelivered message for user ID wayne123: ',
       ...[...texts, 'afterwards'].map((text) => `mason sends: ${text}`),

@@ -8,17 +8,17 @@ import { NumberedTalker, PlainTalker, untilHeardAnew } from '../support/talkers.
 import { until } from '../support/until.ts';
 
 const KILLS = randomRuns(20);
-/** Online all the time, and away all the time. */
+/** `listener` is online throughout. `sleeper` is offline until the end. */
 const RECIPIENTS = ['listener', 'sleeper'] as const;
 
-let cluster: RealCluster | undefined;
+let clusterToRemove: RealCluster | undefined;
 let listeners: Listener[] = [];
 
 afterEach(async () => {
   await Promise.all(listeners.map(({ client }) => client.close(0)));
   listeners = [];
-  await cluster?.remove();
-  cluster = undefined;
+  await clusterToRemove?.remove();
+  clusterToRemove = undefined;
 });
 
 interface Listener {
@@ -26,10 +26,10 @@ interface Listener {
   readonly received: PushedMessage[];
 }
 
-function listen(raised: RealCluster, node: string): Listener {
+function listen(cluster: RealCluster, node: string): Listener {
   const received: PushedMessage[] = [];
   const client = createCommandClient({
-    nodes: raised.clientNodes(node),
+    nodes: cluster.clientNodes(node),
     onMessage: (message) => received.push(message),
   });
   listeners.push({ client, received });
@@ -37,35 +37,35 @@ function listen(raised: RealCluster, node: string): Listener {
 }
 
 describe('kill -9 of the leader under load', () => {
-  it('again and again: nothing acknowledged is lost or doubled, and every sender is heard in order', async () => {
-    const raised = await RealCluster.raise({ limits: { mailboxMessages: 1_000_000 } });
-    cluster = raised;
-    const listener = listen(raised, 'n2');
+  it('loses, duplicates and reorders no acknowledged message over repeated kills', async () => {
+    const cluster = await RealCluster.raise({ limits: { mailboxMessages: 1_000_000 } });
+    clusterToRemove = cluster;
+    const listener = listen(cluster, 'n2');
     await listener.client.send('1|listener');
-    const founder = await raised.connect('n1');
-    await founder.ask('1|sleeper');
-    founder.destroy();
+    const setup = await cluster.connect('n1');
+    await setup.ask('1|sleeper');
+    setup.destroy();
 
-    const numbered = raised.ids.map(
-      (node) => new NumberedTalker(`program-${node}`, RECIPIENTS, raised, node),
+    const numbered = cluster.ids.map(
+      (node) => new NumberedTalker(`program-${node}`, RECIPIENTS, cluster, node),
     );
-    const plain = raised.ids.map((node) => new PlainTalker(`person-${node}`, RECIPIENTS, raised, node));
-    const talkers = [...numbered, ...plain];
-    for (const talker of talkers) await talker.join();
-    const talks = talkers.map((talker) => talker.talk());
-    await untilHeardAnew(talkers);
+    const plain = cluster.ids.map((node) => new PlainTalker(`person-${node}`, RECIPIENTS, cluster, node));
+    const senders = [...numbered, ...plain];
+    for (const sender of senders) await sender.join();
+    const running = senders.map((sender) => sender.talk());
+    await untilHeardAnew(senders);
 
     for (let kill = 1; kill <= KILLS; kill += 1) {
-      const leader = await raised.leader();
-      await raised.kill(leader);
-      await untilHeardAnew(talkers);
-      raised.start(leader);
-      await raised.untilNodeReady(leader);
+      const leader = await cluster.leader();
+      await cluster.kill(leader);
+      await untilHeardAnew(senders);
+      cluster.start(leader);
+      await cluster.untilNodeReady(leader);
     }
 
-    for (const talker of talkers) talker.stop();
-    await Promise.all(talks);
-    const sleeper = listen(raised, 'n3');
+    for (const sender of senders) sender.stop();
+    await Promise.all(running);
+    const sleeper = listen(cluster, 'n3');
     await sleeper.client.send('0|sleeper123');
     for (const [name, { received }] of [
       ['listener', listener],
@@ -74,12 +74,12 @@ describe('kill -9 of the leader under load', () => {
       const last = { to: name, text: `${name} may go 1000000` };
       await numbered[0]?.say(last);
       await until(`${name} has read everything`, () => received.some(({ text }) => text === last.text));
-      expect(reckon(talkers, name, received)).toEqual(NOTHING_WRONG);
+      expect(reckon(senders, name, received)).toEqual(NOTHING_WRONG);
       expect(new Set(received.map(({ from }) => from))).toEqual(
-        new Set(talkers.map((talker) => talker.name)),
+        new Set(senders.map((sender) => sender.name)),
       );
     }
-    await Promise.all(numbered.map((talker) => talker.close()));
-    expect(new Set(await raised.hashesAtOneIndex()).size).toBe(1);
+    await Promise.all(numbered.map((sender) => sender.close()));
+    expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
   });
 });

@@ -11,11 +11,11 @@ let cluster: RealCluster;
 
 const limits = (...words: readonly string[]): Promise<CommandResult> =>
   Command.run(['limits', ...words], cluster.folder);
-const shown = async (): Promise<string> => (await limits()).stdout;
+const currentLimits = async (): Promise<string> => (await limits()).stdout;
 const untilLimitsAreSet = (): Promise<unknown> =>
-  until('the limits are set', async () => (await shown()).includes('historyDays=36500'));
+  until('the limits are set', async () => (await currentLimits()).includes('historyDays=36500'));
 
-/** Runs the command as if on a terminal, where the operator types this. */
+/** Runs `conclave limits` on a fake terminal, where the operator answers the prompt with `typed`. */
 async function onTerminal(typed: string, ...words: readonly string[]): Promise<CommandResult> {
   const keyboard = Object.assign(Readable.from([typed]), { isTTY: true });
   const stdin = vi.spyOn(process, 'stdin', 'get').mockReturnValue(keyboard as typeof process.stdin);
@@ -47,10 +47,10 @@ describe('conclave limits', () => {
     const { code, stdout, stderr } = await onTerminal(typed, 'historyLines=10', 'rooms=5');
     expect(stdout).toContain('Lowering historyLines from 1000000 to 10 deletes about 190 messages');
     expect([code, stderr]).toEqual([1, 'conclave: nothing was changed.\n']);
-    expect(await shown()).toMatch(/rooms=1000\n[^]*historyLines=1000000\n/);
+    expect(await currentLimits()).toMatch(/rooms=1000\n[^]*historyLines=1000000\n/);
   });
 
-  it('goes on after a yes, and explains what historyDays spares', async () => {
+  it('applies the change after a yes, and explains which messages historyDays keeps', async () => {
     const { code, stdout } = await onTerminal('y\n', 'historyDays=30');
     expect(code).toBe(0);
     expect(stdout).toMatch(/deletes no messages now[^]*Pinned[^]*import[^]*\[y\/N\] Set historyDays to 30/);
@@ -80,7 +80,7 @@ describe('conclave limits', () => {
     expect(await limits(change)).toMatchObject({ code: 2, stderr: expect.stringContaining(explanation) });
   });
 
-  it('prints the count and the undo command without a terminal, and deletes without clients', async () => {
+  it('without a terminal, prints the count and the undo command, and an idle node deletes', async () => {
     const { code, stdout } = await limits('historyLines=100', 'rooms=5');
     expect(code).toBe(0);
     expect(stdout).toMatch(/deletes about 100 messages[^?]* limits historyLines=1000000 rooms=9\n$/);
@@ -89,7 +89,7 @@ describe('conclave limits', () => {
 });
 
 describe('the limits of a new cluster', () => {
-  it('stay as the operator set them when another founding node becomes the leader', async () => {
+  it("keep the operator's values when another initial node becomes the leader", async () => {
     cluster = await RealCluster.raise();
     onTestFinished(() => cluster.remove());
     await untilLimitsAreSet();
@@ -97,7 +97,7 @@ describe('the limits of a new cluster', () => {
     await cluster.kill(await cluster.leader(), 'SIGTERM');
     // This write follows whatever the new leader submits on its own.
     await until('the new leader stores a change', async () => (await limits('blocked=7')).code === 0);
-    expect(await shown()).toContain('historyDays=30\n');
+    expect(await currentLimits()).toContain('historyDays=30\n');
   });
 });
 
@@ -112,6 +112,6 @@ describe.runIf(IS_DEEP)('conclave limits with a node of 0.6.0', () => {
     const { code, stdout } = await onTerminal('y\n', 'historyDays=3');
     expect(code).toBe(0);
     expect(stdout).toMatch(/from 36500 to 3 deletes an unknown number of messages[^]*historyDays=36500\n$/);
-    expect(await shown()).toContain('historyDays=3\n');
+    expect(await currentLimits()).toContain('historyDays=3\n');
   });
 });

@@ -1,3 +1,5 @@
+/* Kills n2, damages its Raft log on disk, and checks how it recovers after a restart. */
+
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RECORD_HEADER_BYTES } from '../../src/raft/storage/records.ts';
@@ -9,24 +11,25 @@ import { until } from '../support/until.ts';
 
 const VICTIM = 'n2';
 
-/** One for all: at the end of each test everybody is well, and the messages of the next one are there. */
-let raised: RealCluster;
+/** Shared by all tests. Each test starts with three healthy nodes, and 20 messages in wayne's mailbox. */
+let cluster: RealCluster;
 
 beforeAll(async () => {
-  raised = await RealCluster.raise({ timings: { commandTimeoutMs: 500 } });
-  // To someone who is away: nothing is pushed, so the log is at rest when the last reply is there.
-  const away = await raised.connect('n1');
-  await away.ask('1|wayne');
-  await away.ask('1|mason');
-  await away.ask('bye');
-  await away.closed;
+  cluster = await RealCluster.raise({ timings: { commandTimeoutMs: 500 } });
+  // wayne stays offline, so nothing is pushed, and the log stops growing after the last reply.
+  const setup = await cluster.connect('n1');
+  await setup.ask('1|wayne');
+  await setup.ask('1|mason');
+  await setup.ask('bye');
+  await setup.closed;
   await send(1, 20);
 });
 
-afterAll(() => raised?.remove());
+afterAll(() => cluster?.remove());
 
+/** Sends wayne the messages with the numbers `first` to `last`. */
 async function send(first: number, last: number): Promise<void> {
-  const client = await raised.connect('n1');
+  const client = await cluster.connect('n1');
   await client.ask('0|mason123');
   for (let count = first; count <= last; count += 1) {
     expect(await client.ask(`3|wayne|${count}`)).toBe(
@@ -35,15 +38,15 @@ async function send(first: number, last: number): Promise<void> {
   }
 }
 
-/** The victim is dead, and has all messages in its log. Gives how many lines it has said so far. */
+/** Kills the victim once it has all entries. Returns the number of lines that it has printed so far. */
 async function killVictim(): Promise<number> {
-  await raised.hashesAtOneIndex();
-  await raised.kill(VICTIM);
-  return raised.linesOf(VICTIM).length;
+  await cluster.hashesAtOneIndex();
+  await cluster.kill(VICTIM);
+  return cluster.linesOf(VICTIM).length;
 }
 
 async function expectMessages(at: string, last: number): Promise<void> {
-  const client = await raised.connect(at);
+  const client = await cluster.connect(at);
   await client.ask('0|wayne123');
   expect(await client.ask('4|wayne123')).toBe('undelivered message for user ID wayne123: ');
   for (let count = 1; count <= last; count += 1)
@@ -52,18 +55,18 @@ async function expectMessages(at: string, last: number): Promise<void> {
   await client.closed;
 }
 
-/** The victim comes back by itself, and carries the cluster together with one of the others. */
-async function expectHealed(): Promise<void> {
-  await raised.untilHealed(VICTIM);
-  expect(new Set(await raised.hashesAtOneIndex()).size).toBe(1);
-  await raised.kill('n3');
+/** Checks that the victim recovers by itself, and can form a majority with n1. Then refills the mailbox. */
+async function expectRepaired(): Promise<void> {
+  await cluster.untilHealed(VICTIM);
+  expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
+  await cluster.kill('n3');
   await until('n1 and n2 agree on a leader', async () => {
-    const [one, two] = await Promise.all(['n1', VICTIM].map((id) => raised.status(id)));
+    const [one, two] = await Promise.all(['n1', VICTIM].map((id) => cluster.status(id)));
     return one?.leader !== null && one?.leader !== 'n3' && one?.leader === two?.leader;
   });
   await expectMessages(VICTIM, 20);
-  raised.start('n3');
-  await raised.untilReady();
+  cluster.start('n3');
+  await cluster.untilReady();
   await send(1, 20);
 }
 
@@ -73,94 +76,94 @@ describe('a torn log tail', () => {
     ['garbage', () => Buffer.from('not a record of any kind, but as long as some of them are')],
   ];
   it.each(IS_DEEP ? tails : tails.slice(0, 1))(
-    'of %s is cut and said so in the log, and the node rejoins',
+    'is truncated and logged once, and the node rejoins (%s)',
     async (_what, tailOf) => {
-      const since = await killVictim();
-      const { path, end, nextBatch } = await readLogFile(raised.dataDir(VICTIM));
+      const logStart = await killVictim();
+      const { path, end, nextBatch } = await readLogFile(cluster.dataDir(VICTIM));
       const tail = tailOf(nextBatch);
       overwrite(path, end, tail);
 
-      raised.start(VICTIM);
-      const line = await raised.untilSaid(VICTIM, 'torn tail', since);
+      cluster.start(VICTIM);
+      const line = await cluster.untilSaid(VICTIM, 'torn tail', logStart);
       expect(JSON.parse(line)).toMatchObject({ file: path, offset: end, bytes: endOfData(tail, 0) });
-      await raised.untilReady();
-      expect(new Set(await raised.hashesAtOneIndex()).size).toBe(1);
+      await cluster.untilReady();
+      expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
 
-      await raised.kill(VICTIM);
-      raised.start(VICTIM);
-      await raised.untilReady();
+      await cluster.kill(VICTIM);
+      cluster.start(VICTIM);
+      await cluster.untilReady();
       expect(
-        raised
+        cluster
           .linesOf(VICTIM)
-          .slice(since)
-          .filter((said) => said.includes('torn tail')),
+          .slice(logStart)
+          .filter((entry) => entry.includes('torn tail')),
       ).toEqual([line]);
     },
   );
 });
 
-describe('a log that no crash explains', () => {
+describe('log damage that a crash cannot cause', () => {
   it.runIf(IS_DEEP)(
-    'with a flipped byte before valid records: its node says where, and is mended by the others',
+    'reports the offset of a flipped byte before valid records, and is repaired by peers',
     async () => {
-      const since = await killVictim();
-      const { path, batches } = await readLogFile(raised.dataDir(VICTIM));
+      const logStart = await killVictim();
+      const { path, batches } = await readLogFile(cluster.dataDir(VICTIM));
       const { start } = batches[Math.floor(batches.length / 2)] ?? { start: 0 };
       const offset = start + RECORD_HEADER_BYTES + 1;
       const [byte = 0] = readFileSync(path).subarray(offset);
       overwrite(path, offset, Uint8Array.of(byte ^ 0x10));
-      raised.start(VICTIM);
-      expect(JSON.parse(await raised.untilSaid(VICTIM, '"doubt":"damaged"', since))).toMatchObject({
+      cluster.start(VICTIM);
+      expect(JSON.parse(await cluster.untilSaid(VICTIM, '"doubt":"damaged"', logStart))).toMatchObject({
         offset: start,
       });
-      await expectHealed();
+      await expectRepaired();
     },
   );
 
   it.runIf(IS_DEEP)(
-    'that ends before its mark: its node says where, and is mended by the others',
+    'reports the offset if the log ends before its durable mark, and is repaired by peers',
     async () => {
-      const since = await killVictim();
-      const { path, end, batches } = await readLogFile(raised.dataDir(VICTIM));
+      const logStart = await killVictim();
+      const { path, end, batches } = await readLogFile(cluster.dataDir(VICTIM));
       const { start } = batches.at(-1) ?? { start: 0 };
       const half = start + Math.floor((end - start) / 2);
-      // Not zeros: the second half of a small record may be nothing else, and then nothing would be lost.
+      // Not zeros: the second half of a small record may be zeros already, and then nothing would be damaged.
       overwrite(path, half, new Uint8Array(end - half).fill(0xee));
-      raised.start(VICTIM);
-      expect(JSON.parse(await raised.untilSaid(VICTIM, '"doubt":"suspect"', since))).toMatchObject({
+      cluster.start(VICTIM);
+      expect(JSON.parse(await cluster.untilSaid(VICTIM, '"doubt":"suspect"', logStart))).toMatchObject({
         offset: start,
       });
-      await expectHealed();
+      await expectRepaired();
     },
   );
 
   it.runIf(IS_DEEP)(
-    'cut by a third, while another node lags and the third is dead: nothing acknowledged is lost',
+    'loses no acknowledged message if one log is truncated, one node lags and one is down',
     async () => {
-      raised.signal('n3', 'SIGSTOP');
+      cluster.signal('n3', 'SIGSTOP');
       await until('n1 or n2 leads', async () => {
-        const leader = (await raised.status('n1'))?.leader;
+        const leader = (await cluster.status('n1'))?.leader;
         return leader === 'n1' || leader === 'n2';
       });
       await send(21, 60);
-      await raised.kill('n1');
-      await raised.kill(VICTIM);
-      const since = raised.linesOf(VICTIM).length;
-      const { path, end, batches } = await readLogFile(raised.dataDir(VICTIM));
+      await cluster.kill('n1');
+      await cluster.kill(VICTIM);
+      const logStart = cluster.linesOf(VICTIM).length;
+      const { path, end, batches } = await readLogFile(cluster.dataDir(VICTIM));
       const { start } = batches[Math.floor((batches.length * 2) / 3)] ?? { start: end };
       overwrite(path, start, new Uint8Array(end - start));
-      raised.start(VICTIM);
-      raised.signal('n3', 'SIGCONT');
-      await raised.untilSaid(VICTIM, 'recovering: ', since);
+      cluster.start(VICTIM);
+      cluster.signal('n3', 'SIGCONT');
+      await cluster.untilSaid(VICTIM, 'recovering: ', logStart);
       await until('both have heard that nobody leads', async () => {
-        const both = await Promise.all([VICTIM, 'n3'].map((id) => raised.status(id)));
+        const both = await Promise.all([VICTIM, 'n3'].map((id) => cluster.status(id)));
         return both.every((status) => status !== undefined && status.leader === null);
       });
-      // The one that lags and the one that was cut must not go on without the one that knows.
-      const early = await raised.connect('n3');
+      // The lagging node and the truncated one must wait for n1, which alone has all entries.
+      const early = await cluster.connect('n3');
       expect(await early.ask('2')).toMatch(/^The service is unavailable, nothing was done: /);
-      raised.start('n1');
-      await raised.untilHealed(VICTIM);
+      cluster.start('n1');
+      await cluster.untilHealed(VICTIM);
       await expectMessages(VICTIM, 60);
     },
   );

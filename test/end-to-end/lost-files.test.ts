@@ -8,23 +8,25 @@ import { IS_DEEP } from '../support/random-runs.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
-/** Of files, from none to more than a node passes on at once. */
+/** File sizes in bytes, from empty to more than a node transfers at once. */
 const SIZES = [0, 1, 100_000, 3_000_000, 12_000_000];
 
 let cluster: RealCluster;
 afterEach(() => cluster.remove());
 
-/** Sends a file of each size into a room, and waits until all nodes have them. Gives their checksums. */
-async function raiseWithFiles(): Promise<readonly string[]> {
+/**
+ * Starts a cluster, sends a file of each size, and waits until all nodes have them. Returns their checksums.
+ */
+async function launchWithFiles(): Promise<readonly string[]> {
   cluster = await RealCluster.raise();
   const ann = createClient({ nodes: cluster.clientNodes('n1'), as: 'device' });
   await ann.createAccount('ann', 'secret words');
   await ann.login('ann', 'secret words');
-  const files = SIZES.map((size, place) => Buffer.alloc(size, `bytes of file ${place}`));
-  for (const [place, bytes] of files.entries()) await ann.sendFile('ann', { name: `${place}.bin`, bytes });
+  const files = SIZES.map((size, index) => Buffer.alloc(size, `bytes of file ${index}`));
+  for (const [index, bytes] of files.entries()) await ann.sendFile('ann', { name: `${index}.bin`, bytes });
   await ann.close();
   const sent = files.map(checksumOf).toSorted();
-  for (const node of cluster.ids) await untilAllAreAt(node, sent);
+  for (const node of cluster.ids) await untilNodeHasFiles(node, sent);
   return sent;
 }
 
@@ -36,14 +38,14 @@ function checksumsAt(node: string): readonly string[] {
   return names.map((name) => checksumOf(readFileSync(join(folder, name)))).toSorted();
 }
 
-const untilAllAreAt = (node: string, sent: readonly string[]): Promise<true> =>
+const untilNodeHasFiles = (node: string, sent: readonly string[]): Promise<true> =>
   until(`${node} has all files`, () => checksumsAt(node).join() === sent.join());
 
-describe('files', () => {
+describe('uploaded files after data loss', () => {
   it.runIf(IS_DEEP)(
-    'are all fetched by a node that lost its folder, and status counts down what is missing',
+    'are fetched by a node that lost its folder, while its count of missing files falls',
     async () => {
-      const sent = await raiseWithFiles();
+      const sent = await launchWithFiles();
       await cluster.kill('n2');
       rmSync(cluster.dataDir('n2'), { recursive: true });
       cluster.start('n2');
@@ -62,7 +64,7 @@ describe('files', () => {
   );
 
   it.runIf(IS_DEEP)('survive when all disks are replaced, each as soon as status allows it', async () => {
-    const sent = await raiseWithFiles();
+    const sent = await launchWithFiles();
     for (const node of cluster.ids) {
       await until(`${node} can be lost`, async () => {
         const { stdout } = await Command.run(['status', '--config', cluster.config.file], cluster.folder);
@@ -72,23 +74,23 @@ describe('files', () => {
       rmSync(cluster.dataDir(node), { recursive: true });
       cluster.start(node);
     }
-    for (const node of cluster.ids) await untilAllAreAt(node, sent);
+    for (const node of cluster.ids) await untilNodeHasFiles(node, sent);
   });
 
-  it.runIf(IS_DEEP)('are all there after two of three nodes were lost for ever', async () => {
-    const sent = await raiseWithFiles();
+  it.runIf(IS_DEEP)('survive conclave recover after two of three nodes are lost', async () => {
+    const sent = await launchWithFiles();
     await cluster.killAll();
     for (const node of ['n1', 'n3']) rmSync(cluster.dataDir(node), { recursive: true });
     const config = ['--config', cluster.config.file];
     const asked = await Command.run(['recover', ...config], cluster.folder);
-    const typed = /\S+conclave\.js (recover n2 --yes.*)/.exec(asked.stdout)?.[1]?.split(' ') ?? [];
-    const recovered = await Command.run([...typed], cluster.folder);
+    const suggestedArgs = /\S+conclave\.js (recover n2 --yes.*)/.exec(asked.stdout)?.[1]?.split(' ') ?? [];
+    const recovered = await Command.run([...suggestedArgs], cluster.folder);
     expect(recovered).toMatchObject({ code: 0, stderr: '' });
     expect(recovered.stdout).toContain(`It includes ${SIZES.length} files.`);
     cluster.startAll();
     for (const node of cluster.ids) {
       await cluster.untilHealed(node);
-      await untilAllAreAt(node, sent);
+      await untilNodeHasFiles(node, sent);
     }
     const saved = await Command.run(['status', ...config], cluster.folder);
     expect(saved.stdout).not.toContain('fetches');

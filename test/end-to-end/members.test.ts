@@ -10,37 +10,37 @@ import { NumberedTalker, untilHeardAnew } from '../support/talkers.ts';
 import { until } from '../support/until.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 
-/** One for all: the last test leaves it with another node. */
-let raised: RealCluster;
+/** Shared by all tests. The last one replaces n3 with n5. */
+let cluster: RealCluster;
 let n4: ExtraNode;
-/** Another one, for n4 has been a member before. */
+/** The replacement needs a new ID, because n4 has been a member before. */
 let n5: ExtraNode;
 
 beforeAll(async () => {
-  raised = await RealCluster.raise({ limits: { mailboxMessages: 1_000_000 } });
-  n4 = await ExtraNode.prepare(raised, 'n4');
-  n5 = await ExtraNode.prepare(raised, 'n5');
+  cluster = await RealCluster.raise({ limits: { mailboxMessages: 1_000_000 } });
+  n4 = await ExtraNode.prepare(cluster, 'n4');
+  n5 = await ExtraNode.prepare(cluster, 'n5');
 });
 
 afterAll(async () => {
   await Promise.all([n4?.kill(), n5?.kill()]);
-  await raised?.remove();
+  await cluster?.remove();
 });
 
 function conclave(...args: readonly string[]): Promise<CommandResult> {
-  return Command.run([...args, '--config', raised.config.file], raised.folder);
+  return Command.run([...args, '--config', cluster.config.file], cluster.folder);
 }
 
-describe('a node that joins', () => {
-  it('learns everything from the others, votes, needs no --join the next time, and the clients hear of it', async () => {
-    const person = await raised.connect('n1');
+describe('joining and removing a node', () => {
+  it('copies the state to the new node, promotes it, notifies clients, and survives a restart', async () => {
+    const person = await cluster.connect('n1');
     await person.ask('1|wayne');
-    const program = await raised.connect('n2');
-    await program.ask('hello|Zk3nq8w1RtY5uIoP7aSdF2|1');
+    const client = await cluster.connect('n2');
+    await client.ask('hello|Zk3nq8w1RtY5uIoP7aSdF2|1');
 
-    n4.start('--join', formatAddress(raised.node('n2').http), ...n4.addresses);
+    n4.start('--join', formatAddress(cluster.node('n2').http), ...n4.addresses);
     await n4.untilMember('voter');
-    const notice = await program.nextLine();
+    const notice = await client.nextLine();
     expect(notice).toContain(`n4 ${formatAddress(n4.client)}`);
 
     const listed = await conclave('members');
@@ -57,51 +57,51 @@ describe('a node that joins', () => {
 
     const removed = await conclave('members', 'remove', 'n4');
     expect([removed.code, removed.stderr]).toEqual([0, '']);
-    await until('n1 knows three members', async () => (await raised.status('n1'))?.members.length === 3);
+    await until('n1 knows three members', async () => (await cluster.status('n1'))?.members.length === 3);
     await n4.kill();
   });
 
-  it('is refused, with a sentence, what cannot be', async () => {
+  it('explains an unknown or invalid node ID, and an unreachable --join address', async () => {
     const unknown = await conclave('members', 'remove', 'n9');
     expect([unknown.code, unknown.stdout]).toEqual([1, '']);
     expect(unknown.stderr).toContain('n9 is not a member of this cluster');
     const noId = await conclave('members', 'remove', 'N 9');
     expect(noId.stderr).toContain('invalid node id "N 9"');
-    const nowhere = await conclave('node', 'n4', '--join', formatAddress(n4.http));
-    expect(nowhere.code).toBe(1);
-    expect(nowhere.stderr).toContain(`--join ${formatAddress(n4.http)}: `);
-    const unborn = await conclave('node', 'n9');
-    expect(unborn.stderr).toContain('To add a new node, pass --join');
+    const unreachable = await conclave('node', 'n4', '--join', formatAddress(n4.http));
+    expect(unreachable.code).toBe(1);
+    expect(unreachable.stderr).toContain(`--join ${formatAddress(n4.http)}: `);
+    const unconfigured = await conclave('node', 'n9');
+    expect(unconfigured.stderr).toContain('To add a new node, pass --join');
   });
 });
 
-describe.runIf(IS_DEEP)('a node that is replaced under load', () => {
-  it('is gone when the new one votes; nothing acknowledged is lost or doubled', async () => {
-    const founder = await raised.connect('n1');
-    await founder.ask('1|sleeper');
-    // From here on it is away: everything is kept for it.
-    await founder.ask('bye');
-    await founder.closed;
-    const talkers = ['n1', 'n2'].map(
-      (node) => new NumberedTalker(`program-${node}`, ['sleeper'], raised, node),
+describe.runIf(IS_DEEP)('replacing a node under load', () => {
+  it('removes the old node once the new one votes, and loses or duplicates no message', async () => {
+    const setup = await cluster.connect('n1');
+    await setup.ask('1|sleeper');
+    // The account goes offline, so its messages wait in its mailbox.
+    await setup.ask('bye');
+    await setup.closed;
+    const senders = ['n1', 'n2'].map(
+      (node) => new NumberedTalker(`program-${node}`, ['sleeper'], cluster, node),
     );
-    for (const talker of talkers) await talker.join();
-    const talks = talkers.map((talker) => talker.talk());
-    await untilHeardAnew(talkers);
+    for (const sender of senders) await sender.join();
+    const running = senders.map((sender) => sender.talk());
+    await untilHeardAnew(senders);
 
-    await raised.kill('n3');
+    await cluster.kill('n3');
     const replaced = await conclave('members', 'replace', 'n3', 'n5', ...n5.addresses);
     expect([replaced.code, replaced.stderr]).toEqual([0, '']);
-    // Where it is to listen has been said already.
-    n5.start('--join', formatAddress(raised.node('n1').http));
+    // No address flags are needed, because `members replace` has stored them.
+    n5.start('--join', formatAddress(cluster.node('n1').http));
     await n5.untilMember('voter');
     await until('n3 is no member any more', async () => {
       const { members = [] } = (await n5.status()) ?? {};
       return members.length === 3 && members.every(({ id }) => id !== 'n3');
     });
-    await untilHeardAnew(talkers);
-    for (const talker of talkers) talker.stop();
-    await Promise.all(talks);
+    await untilHeardAnew(senders);
+    for (const sender of senders) sender.stop();
+    await Promise.all(running);
 
     const received: PushedMessage[] = [];
     const sleeper = createCommandClient({
@@ -109,10 +109,10 @@ describe.runIf(IS_DEEP)('a node that is replaced under load', () => {
       onMessage: (message) => received.push(message),
     });
     await sleeper.send('0|sleeper123');
-    const sent = talkers.reduce((sum, { sayings }) => sum + sayings.acknowledged.length, 0);
+    const sent = senders.reduce((sum, { outcomes }) => sum + outcomes.acknowledged.length, 0);
     await until('the sleeper has read everything', () => received.length >= sent);
-    expect(reckon(talkers, 'sleeper', received)).toEqual(NOTHING_WRONG);
+    expect(reckon(senders, 'sleeper', received)).toEqual(NOTHING_WRONG);
     await sleeper.close();
-    await Promise.all(talkers.map((talker) => talker.close()));
+    await Promise.all(senders.map((sender) => sender.close()));
   });
 });

@@ -13,21 +13,21 @@ import { until } from '../support/until.ts';
 
 const MEGABYTE = 2 ** 20;
 
-/** The version of the chat's rules that nodes of 0.4.0 know. */
-const BEFORE = 4;
+/** The newest version of the chat rules that release 0.4.0 supports. */
+const OLD_RULES_VERSION = 4;
 
-/** n1 and n2 have 0.4.0, and n3 this program. */
-describe.runIf(IS_DEEP)('nodes of which one knows later rules', () => {
+/** n1 and n2 run release 0.4.0, and n3 runs the current version. The tests run in order. */
+describe.runIf(IS_DEEP)('a cluster in which one node supports newer rules', () => {
   let cluster: RealCluster;
-  let old: string;
+  let oldProgram: string;
 
   beforeAll(async () => {
     cluster = await RealCluster.prepare();
-    old = unpackProgram('0.4.0', join(cluster.folder, 'old'));
-    for (const id of cluster.ids) cluster.start(id, old);
+    oldProgram = unpackProgram('0.4.0', join(cluster.folder, 'old'));
+    for (const id of cluster.ids) cluster.start(id, oldProgram);
     await cluster.untilReady();
-    // A new cluster goes by what its first leader knows, if all others do.
-    await untilRules(BEFORE);
+    // A new cluster uses its first leader's newest rules, if all nodes support them.
+    await untilRules(OLD_RULES_VERSION);
     await cluster.kill('n3');
     cluster.start('n3');
     await cluster.untilHealed('n3');
@@ -47,19 +47,19 @@ describe.runIf(IS_DEEP)('nodes of which one knows later rules', () => {
     return { status: reply.status, message: String((reply.json() as { message?: unknown }).message) };
   };
 
-  /** `conclave …` of this program. */
+  /** Runs a `conclave` command of the current version, and returns all its output. */
   async function conclave(...args: readonly string[]): Promise<string> {
     const command = new Command([...args, '--config', cluster.config.file], cluster.folder);
     await command.ended;
     return command.stdout + command.stderr;
   }
 
-  it('stay the same whatever of these rules is sent to any of them, and say why nothing comes of it', async () => {
-    const words = [...COMMANDS, ...QUESTIONS].filter(({ since }) => since > BEFORE);
+  it('refuses commands of the newer rules on every node, and keeps the states equal', async () => {
+    const newRequests = [...COMMANDS, ...QUESTIONS].filter(({ since }) => since > OLD_RULES_VERSION);
     for (const id of cluster.ids) {
       const person = await cluster.connect(id);
       await person.ask(`1|visitor-at-${id}`);
-      for (const { spoken } of words)
+      for (const { spoken } of newRequests)
         expect(await person.ask(spoken.line), `${id}: ${spoken.line}`).toContain(
           `"${commandWordOf(spoken.line)}" is no command`,
         );
@@ -72,7 +72,7 @@ describe.runIf(IS_DEEP)('nodes of which one knows later rules', () => {
     expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
   });
 
-  it('go by them after the upgrade: a flood is cleared, and limits are raised as far as the smallest node can hold', async () => {
+  it('can purge messages and raise limits up to the available memory after the upgrade', async () => {
     const [ann, spammer] = [await cluster.connect('n3'), await cluster.connect('n3')];
     await ann.ask('1|ann');
     await spammer.ask('1|spammer');
@@ -98,8 +98,8 @@ describe.runIf(IS_DEEP)('nodes of which one knows later rules', () => {
     const history = await ann.askAll('history|#hall');
     expect(history.filter((line) => line.includes('buy'))).toEqual([]);
 
-    const room = (await cluster.status('n1'))?.room.limitBytes ?? 0;
-    const megabytes = Math.floor(room / MEGABYTE) + 1;
+    const limitBytes = (await cluster.status('n1'))?.room.limitBytes ?? 0;
+    const megabytes = Math.floor(limitBytes / MEGABYTE) + 1;
     expect(await conclave('limits', `memoryMB=${megabytes}`, 'accounts=300000')).toBe(
       `Set memoryMB to ${megabytes}, accounts to 300000.\n`,
     );
@@ -115,9 +115,9 @@ describe.runIf(IS_DEEP)('nodes of which one knows later rules', () => {
     expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
   });
 
-  it('do not go back after that: an earlier program says why it stops, and changes nothing', async () => {
+  it('stops an old release with an explanation after the upgrade, and leaves its data intact', async () => {
     await cluster.kill('n1', 'SIGTERM');
-    cluster.start('n1', old);
+    cluster.start('n1', oldProgram);
     await cluster.untilEnded('n1');
     expect(cluster.process('n1').failure?.sentence).toMatch(
       /^The cluster writes version 6 .* Nothing was changed\. Start this node with a program that reads version 6/,

@@ -13,26 +13,26 @@ const tls = {
   keyFile: join(certificates, 'first.key.pem'),
 };
 
-let raised: RealCluster;
+let cluster: RealCluster;
 
 beforeAll(async () => {
-  raised = await RealCluster.raise({ tls });
+  cluster = await RealCluster.raise({ tls });
 });
 
 afterAll(async () => {
-  await raised?.remove();
+  await cluster?.remove();
 });
 
-const ask = (id: string, path: string, options: RequestInit = {}): Promise<Response> =>
-  fetch(`http://${formatAddress(raised.node(id).http)}${path}`, options);
+const request = (id: string, path: string, options: RequestInit = {}): Promise<Response> =>
+  fetch(`http://${formatAddress(cluster.node(id).http)}${path}`, options);
 
 const scrape = async (id: string): Promise<string> => {
-  const reply = await ask(id, '/metrics');
+  const reply = await request(id, '/metrics');
   expect(reply.status).toBe(200);
   return reply.text();
 };
 
-const valueOf = (text: string, name: string): number =>
+const metricValue = (text: string, name: string): number =>
   Number(
     text
       .split('\n')
@@ -41,63 +41,63 @@ const valueOf = (text: string, name: string): number =>
   );
 
 const doctor = (...args: readonly string[]): ReturnType<typeof Command.run> =>
-  Command.run(['doctor', ...args], raised.folder);
+  Command.run(['doctor', ...args], cluster.folder);
 
-describe('the metrics of a node', () => {
-  it('are all there, once it has a certificate and a snapshot', async () => {
-    expect((await ask('n1', '/snapshot', { method: 'POST' })).status).toBe(200);
-    const reply = await ask('n1', '/metrics');
+describe('GET /metrics', () => {
+  it('lists every metric once the node has a certificate and a snapshot', async () => {
+    expect((await request('n1', '/snapshot', { method: 'POST' })).status).toBe(200);
+    const reply = await request('n1', '/metrics');
     expect([reply.status, reply.headers.get('content-type')]).toEqual([
       200,
       'text/plain; version=0.0.4; charset=utf-8',
     ]);
     const names = [...(await reply.text()).matchAll(/^# TYPE (\S+) /gm)].map(([, name]) => name);
-    // Nobody has asked it for a backup yet.
+    // This metric appears only after the first backup.
     const known = METRICS.filter(({ name }) => name !== 'conclave_backup_last_timestamp_seconds');
     expect(names).toEqual(known.map(({ name }) => name));
   });
 
-  it('count what people do, and tell neither who they are nor what they say', async () => {
-    const client = await raised.connect('n2');
+  it('counts commands and connections without revealing names, texts or passwords', async () => {
+    const client = await cluster.connect('n2');
     client.send('1|wilhelmina|opensesame');
     expect(await client.nextLine()).toContain('Success');
     client.send('3|wilhelmina|xylophone');
     await client.nextLine();
-    const other = await raised.connect('n2');
+    const other = await cluster.connect('n2');
     other.send('0|wilhelmina123|wrongpassword');
     await other.nextLine();
     const text = await scrape('n2');
     expect(text).toMatch(/^conclave_pipe_commands_total\{result="created"\} 1$/m);
     expect(text).toMatch(/^conclave_pipe_commands_total\{result="sent"\} 1$/m);
-    expect(valueOf(text, 'conclave_pipe_wrong_passwords_total')).toBe(1);
-    expect(valueOf(text, 'conclave_pipe_connections_opened_total')).toBe(2);
-    expect(valueOf(text, 'conclave_chat_accounts')).toBe(1);
-    expect(valueOf(text, 'conclave_disk_sync_duration_seconds_count')).toBeGreaterThan(0);
+    expect(metricValue(text, 'conclave_pipe_wrong_passwords_total')).toBe(1);
+    expect(metricValue(text, 'conclave_pipe_connections_opened_total')).toBe(2);
+    expect(metricValue(text, 'conclave_chat_accounts')).toBe(1);
+    expect(metricValue(text, 'conclave_disk_sync_duration_seconds_count')).toBeGreaterThan(0);
     expect(text).not.toMatch(/wilhelmina|xylophone|opensesame|wrongpassword/);
   });
 
-  it('reckon as status does how many nodes the cluster can lose', async () => {
+  it('reports the size of the majority, and that each node is part of it', async () => {
     await until('all nodes follow a leader', async () => {
-      const all = await Promise.all(raised.ids.map(scrape));
-      return all.every((text) => valueOf(text, 'conclave_raft_in_quorum') === 1);
+      const all = await Promise.all(cluster.ids.map(scrape));
+      return all.every((text) => metricValue(text, 'conclave_raft_in_quorum') === 1);
     });
-    expect(valueOf(await scrape('n1'), 'conclave_raft_quorum')).toBe(2);
+    expect(metricValue(await scrape('n1'), 'conclave_raft_quorum')).toBe(2);
   });
 });
 
 describe('conclave doctor', () => {
-  it('ends with 0 only if it finds nothing to do', async () => {
+  it('exits with 0 only if it finds no problem', async () => {
     const { code, stdout, stderr } = await doctor();
     expect(stderr).toBe('');
-    // On a busy machine the nodes may have alarms.
+    // On a busy machine, the nodes may report warnings.
     expect(code === 0).toBe(stdout.startsWith('Nothing to do: all 3 nodes are healthy'));
     expect(stdout).toContain('Not known yet: when the disks of n1, n2 and n3 will be full');
     expect(stdout).not.toContain('differs between nodes');
   });
 
-  it('names a node that is down, and how to start it; also without a configuration', async () => {
-    await raised.kill('n3');
-    const at = formatAddress(raised.node('n1').http);
+  it('names a node that is down and the command to start it, also with --ask', async () => {
+    await cluster.kill('n3');
+    const at = formatAddress(cluster.node('n1').http);
     for (const args of [[], ['--ask', at]]) {
       const { code, stdout } = await doctor(...args);
       expect(code).toBe(1);
@@ -107,7 +107,7 @@ describe('conclave doctor', () => {
     }
   });
 
-  it('says which file cannot be used', async () => {
+  it('names a missing configuration file', async () => {
     const { code, stderr } = await doctor('--config', 'missing.json');
     expect([code, stderr]).toEqual([2, expect.stringContaining('missing.json')]);
   });

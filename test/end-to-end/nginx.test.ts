@@ -1,3 +1,5 @@
+/* Runs nginx in front of a node, with the configuration blocks from docs/web.md. */
+
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
@@ -10,11 +12,11 @@ import { IS_DEEP } from '../support/random-runs.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until, within } from '../support/until.ts';
 
-const isThere = spawnSync('nginx', ['-v']).status === 0;
-if (IS_DEEP && !isThere) console.warn('No nginx: its tests are left out.');
+const hasNginx = spawnSync('nginx', ['-v']).status === 0;
+if (IS_DEEP && !hasNginx) console.warn('No nginx: its tests are left out.');
 
 const manual = readFileSync(new URL('../../docs/web.md', import.meta.url), 'utf8');
-const [location = '', outside = ''] = Array.from(
+const [location = '', httpBlock = ''] = Array.from(
   manual.matchAll(/```nginx\n(.*?)```/gs),
   ([, block = '']) => block,
 );
@@ -22,17 +24,17 @@ const [location = '', outside = ''] = Array.from(
 let folder = '';
 let port = 0;
 let cluster: RealCluster | undefined;
-const closings: (() => unknown)[] = [];
+const cleanups: (() => unknown)[] = [];
 
 beforeAll(async () => {
-  if (!IS_DEEP || !isThere) return;
+  if (!IS_DEEP || !hasNginx) return;
   cluster = await RealCluster.raise({ nodes: 1 });
   [port = 0] = await cluster.ports.take(1);
   folder = mkdtempSync(join(tmpdir(), 'conclave-nginx-'));
   const http = formatAddress(cluster.node('n1').http);
-  const [, ...others] = outside.match(/server \S+;/g) ?? [];
+  const [, ...others] = httpBlock.match(/server \S+;/g) ?? [];
   const upstream = others
-    .reduce((text, line) => text.replace(line, ''), outside)
+    .reduce((text, line) => text.replace(line, ''), httpBlock)
     .replace(/server \S+;/, `server ${http};`);
   const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
     (it) => `${it}_temp_path ${folder}/${it};`,
@@ -44,20 +46,20 @@ beforeAll(async () => {
   );
   const nginx = spawn('nginx', ['-p', folder, '-c', join(folder, 'nginx.conf')], { stdio: 'ignore' });
   const ended = new Promise((resolve) => nginx.on('exit', resolve));
-  closings.push(async () => {
+  cleanups.push(async () => {
     nginx.kill('SIGTERM');
     await ended;
   });
-  await until('nginx answers', () => answers(port));
+  await until('nginx answers', () => isServing(port));
 });
 
 afterAll(async () => {
-  for (const close of closings) await close();
+  for (const close of cleanups) await close();
   await cluster?.remove();
   if (folder !== '') rmSync(folder, { recursive: true, force: true });
 });
 
-const answers = (at: number): Promise<true | undefined> =>
+const isServing = (at: number): Promise<true | undefined> =>
   new Promise((resolve) => {
     get({ host: '127.0.0.1', port: at, path: '/', agent: false }, (reply) => {
       reply.resume();
@@ -65,25 +67,25 @@ const answers = (at: number): Promise<true | undefined> =>
     }).on('error', () => resolve(undefined));
   });
 
-/** The first message, or why there is none. */
-async function first(path: string, protocol: string | undefined, origin: string): Promise<string> {
+/** Opens a WebSocket through nginx. Returns the first message, or the text of the connection error. */
+async function firstMessage(path: string, protocol: string | undefined, origin: string): Promise<string> {
   const socket = new WebSocket(`ws://127.0.0.1:${port}${path}`, protocol, { origin });
   socket.on('open', () => socket.send('CAP LS 302'));
   const message = new Promise<string>((resolve) => {
     socket.on('message', (data) => resolve((data as Buffer).toString()));
     socket.on('error', (error) => resolve(error.message));
   });
-  const heard = await within('the node answers', message);
+  const received = await within('the node answers', message);
   socket.terminate();
-  return heard;
+  return received;
 }
 
-it.skipIf(!IS_DEEP || !isThere)(
-  'the settings for nginx in the manual let pages and IRC clients in browsers through, and nobody from other sites',
+it.skipIf(!IS_DEEP || !hasNginx)(
+  "the manual's nginx configuration passes chat and IRC WebSockets, except cross-origin ones",
   async () => {
     const own = 'http://127.0.0.1';
-    expect(await first('/irc', 'text.ircv3.net', own)).toMatch(/ CAP \* LS /);
-    expect(await first('/pipe', undefined, own)).toMatch(/Conclave|Welcome|chat/i);
-    expect(await first('/irc', 'text.ircv3.net', 'http://elsewhere.example')).toContain('403');
+    expect(await firstMessage('/irc', 'text.ircv3.net', own)).toMatch(/ CAP \* LS /);
+    expect(await firstMessage('/pipe', undefined, own)).toMatch(/Conclave|Welcome|chat/i);
+    expect(await firstMessage('/irc', 'text.ircv3.net', 'http://elsewhere.example')).toContain('403');
   },
 );

@@ -3,66 +3,66 @@ import { createCommandClient, type CommandClient } from '../../src/client/create
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
-let raised: RealCluster;
+let cluster: RealCluster;
 let client: CommandClient | undefined;
 
 beforeAll(async () => {
-  raised = await RealCluster.raise({ timings: { commandTimeoutMs: 500 } });
+  cluster = await RealCluster.raise({ timings: { commandTimeoutMs: 500 } });
 });
 
 afterAll(async () => {
   await client?.close(0);
-  await raised?.remove();
+  await cluster?.remove();
 });
 
-describe('without a quorum', () => {
-  it('a command that a leader took just before it lost its followers is never called not done if it is done later', async () => {
-    const leader = await raised.leader();
-    const dead = raised.others(leader);
-    const sleeper = await raised.connect(leader);
-    await sleeper.ask('1|ann');
-    await sleeper.ask('bye');
-    const plain = await raised.connect(leader);
+describe('a cluster without a majority', () => {
+  it('never reports a command as not done if it is applied later', async () => {
+    const leader = await cluster.leader();
+    const dead = cluster.others(leader);
+    const offlineUser = await cluster.connect(leader);
+    await offlineUser.ask('1|ann');
+    await offlineUser.ask('bye');
+    const plain = await cluster.connect(leader);
     await plain.ask('1|bob');
-    await Promise.all(dead.map((id) => raised.kill(id)));
+    await Promise.all(dead.map((id) => cluster.kill(id)));
     const reply = await plain.ask('3|ann|taken?');
     expect(reply).toMatch(/^The service is unavailable, /);
-    for (const id of dead) raised.start(id);
-    await raised.untilReady();
+    for (const id of dead) cluster.start(id);
+    await cluster.untilReady();
     expect(await plain.ask('3|ann|later')).toBe("message from bob has been delivered to ann's mailbox");
-    const [, ...kept] = await plain.askAll('4|ann123');
-    expect(kept.at(-1)).toBe('bob sends: later');
-    const before = kept.slice(0, -1);
+    const [, ...mailbox] = await plain.askAll('4|ann123');
+    expect(mailbox.at(-1)).toBe('bob sends: later');
+    const before = mailbox.slice(0, -1);
     if (before.length > 0) {
       expect(before).toEqual(['bob sends: taken?']);
       expect(reply).toContain('the command may still be carried out');
     }
   });
 
-  it('commands are answered as certainly not done; with it back, the same connection works, and a numbered command was done once', async () => {
-    const survivor = await raised.follower();
-    const dead = raised.others(survivor);
-    const person = await raised.connect(survivor);
+  it('refuses plain commands, then resumes and applies a pending numbered command once', async () => {
+    const survivor = await cluster.follower();
+    const dead = cluster.others(survivor);
+    const person = await cluster.connect(survivor);
     await person.ask('1|wayne');
     await person.ask('bye');
-    const plain = await raised.connect(survivor);
+    const plain = await cluster.connect(survivor);
     await plain.ask('1|mason');
     client = createCommandClient({
-      nodes: raised.clientNodes(survivor).slice(0, 1),
+      nodes: cluster.clientNodes(survivor).slice(0, 1),
       limits: { maxInFlight: 1 },
     });
     await client.send('1|program');
 
-    await Promise.all(dead.map((id) => raised.kill(id)));
-    await until('the survivor follows nobody', async () => (await raised.status(survivor))?.leader === null);
+    await Promise.all(dead.map((id) => cluster.kill(id)));
+    await until('the survivor follows nobody', async () => (await cluster.status(survivor))?.leader === null);
     const numbered = client.send('3|wayne|numbered');
     for (const command of ['1|late', '3|wayne|lost', '2', '4|mason123']) {
       expect(await plain.ask(command)).toMatch(/^The service is unavailable, nothing was done: no leader/);
     }
     expect(client.unanswered).toBe(1);
 
-    for (const id of dead) raised.start(id);
-    await raised.untilReady();
+    for (const id of dead) cluster.start(id);
+    await cluster.untilReady();
     expect((await numbered).code).toBe('ok');
     expect(await plain.ask('3|wayne|hello')).toBe("message from mason has been delivered to wayne's mailbox");
     expect(await plain.ask('2')).toBe('Showing all accounts: ann,bob,wayne,mason,program');
@@ -72,8 +72,8 @@ describe('without a quorum', () => {
       'mason sends: hello',
     ]);
 
-    await Promise.all(dead.map((id) => raised.kill(id)));
-    expect(await raised.kill(survivor, 'SIGTERM'), 'it can be stopped all the same').toEqual({
+    await Promise.all(dead.map((id) => cluster.kill(id)));
+    expect(await cluster.kill(survivor, 'SIGTERM'), 'it can be stopped all the same').toEqual({
       code: 0,
       signal: null,
     });

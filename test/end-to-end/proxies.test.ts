@@ -1,3 +1,8 @@
+/*
+ * Runs nginx, Caddy and HAProxy with the documented configurations. The HTTP server behind them delays file
+ * requests as long as a real node can.
+ */
+
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,20 +20,20 @@ import { statusWith } from '../transport/http/statuses.ts';
 import { adminSourceWith } from '../transport/http/admin/admin-source.ts';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
-const [location = '', outside = ''] = Array.from(
+const [location = '', httpBlock = ''] = Array.from(
   read('docs/web.md').matchAll(/```nginx\n(.*?)```/gs),
   ([, settings = '']) => settings,
 );
 
-/** How long a node looks for a file on the others, and waits until a majority has an upload. */
-const FINDS_AFTER_MS = 20_000;
-const SPREADS_AFTER_MS = 40_000;
-/** As large as a file may be, unless the operator has set another limit. */
+/** The longest that a node searches its peers for a file, and waits for a majority to store an upload. */
+const LOOKUP_DELAY_MS = 20_000;
+const REPLICATION_DELAY_MS = 40_000;
+/** The largest file that the default limit allows. */
 const UPLOAD = Buffer.alloc(25 * 2 ** 20, 'x');
 
 interface Proxy {
   readonly name: string;
-  /** Its configuration as it stands in the manual, but for addresses and certificates. */
+  /** Returns the documented configuration, with test addresses and without certificates. */
   readonly config: (port: number, node: number, folder: string) => string;
   readonly args: (file: string, folder: string) => readonly string[];
   readonly version: string;
@@ -41,7 +46,7 @@ const PROXIES: readonly Proxy[] = [
       const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
         (it) => `${it}_temp_path ${folder}/${it};`,
       );
-      const nodes = outside
+      const nodes = httpBlock
         .replace('192.0.2.11:8001', `127.0.0.1:${node}`)
         .replaceAll(/ +server 192.*\n/g, '');
       const server = `server { listen 127.0.0.1:${port}; ${location} }`;
@@ -71,12 +76,12 @@ const PROXIES: readonly Proxy[] = [
   },
 ];
 
-const isThere = ({ name, version }: Proxy): boolean => spawnSync(name, [version]).status === 0;
+const isInstalled = ({ name, version }: Proxy): boolean => spawnSync(name, [version]).status === 0;
 
-describe.runIf(IS_DEEP)('the settings in the manual, while a node is silent for as long as it may be', () => {
+describe.runIf(IS_DEEP)('documented proxy configurations', () => {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-proxies-'));
   const file = { id: 'a'.repeat(32), name: 'a.txt', type: 'text/plain', bytes: 5, checksum: 'b' };
-  const closings: (() => unknown)[] = [];
+  const cleanups: (() => unknown)[] = [];
   let node: HttpServer;
   const ports = new ReservedPorts();
 
@@ -84,11 +89,11 @@ describe.runIf(IS_DEEP)('the settings in the manual, while a node is silent for 
     writeFileSync(join(folder, file.id), 'found');
     const store = {
       path: folder,
-      find: () => sleep(FINDS_AFTER_MS, folder),
+      find: () => sleep(LOOKUP_DELAY_MS, folder),
       receive: async ({ body }: { readonly body: AsyncIterable<Uint8Array> }) => {
         let bytes = 0;
         for await (const { byteLength } of body) bytes += byteLength;
-        return sleep(SPREADS_AFTER_MS, { ...file, bytes, width: null, height: null, account: 1 });
+        return sleep(REPLICATION_DELAY_MS, { ...file, bytes, width: null, height: null, account: 1 });
       },
     } as unknown as FileStore;
     const views = { limits: { file: UPLOAD.length }, uploadKey: 'a key', find: () => file };
@@ -102,47 +107,54 @@ describe.runIf(IS_DEEP)('the settings in the manual, while a node is silent for 
   });
 
   afterAll(async () => {
-    for (const close of closings) await close();
+    for (const close of cleanups) await close();
     await node.close();
     ports.release();
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it.concurrent.each(PROXIES)('let files through $name', async (proxy) => {
-    if (!isThere(proxy)) return console.warn(`No ${proxy.name}: its test is left out.`);
-    const [port = 0] = await ports.take(1);
-    const own = join(folder, proxy.name);
-    mkdirSync(own);
-    const config = join(own, 'config');
-    writeFileSync(config, proxy.config(port, node.address.port, own));
-    const running = spawn(proxy.name, proxy.args(config, own), {
-      stdio: ['ignore', 'ignore', 'pipe'],
-      env: { ...process.env, HOME: own, XDG_DATA_HOME: own, XDG_CONFIG_HOME: own },
-    });
-    let said = '';
-    running.stderr.on('data', (part) => (said += part));
-    const ended = new Promise((resolve) => running.on('exit', resolve));
-    closings.push(() => {
-      running.kill('SIGTERM');
-      return ended;
-    });
-    const site = `http://127.0.0.1:${port}`;
-    await until(`${proxy.name} answers`, async () => {
-      if (running.exitCode !== null) throw new Error(`${proxy.name} ended: ${said}`);
-      return fetch(`${site}/healthz`).then(
-        ({ ok }) => ok,
-        () => false,
-      );
-    });
-    const ticket = writeTicket('a key', { id: 'b'.repeat(32), account: 1, untilMs: Date.now() + 600_000 });
-    const [found, uploaded] = await Promise.all([
-      fetch(`${site}/files/${file.id}/${file.name}`),
-      fetch(`${site}/files?name=a&ticket=${ticket}`, { method: 'POST', body: UPLOAD }),
-    ]);
-    expect([found.status, await found.text()]).toEqual([200, 'found']);
-    expect([uploaded.status, await uploaded.json()]).toEqual([
-      200,
-      expect.objectContaining({ bytes: UPLOAD.length }),
-    ]);
-  });
+  it.concurrent.each(PROXIES)(
+    'pass a slow download and a slow upload of maximum size through $name',
+    async (proxy) => {
+      if (!isInstalled(proxy)) return console.warn(`No ${proxy.name}: its test is left out.`);
+      const [port = 0] = await ports.take(1);
+      const proxyFolder = join(folder, proxy.name);
+      mkdirSync(proxyFolder);
+      const config = join(proxyFolder, 'config');
+      writeFileSync(config, proxy.config(port, node.address.port, proxyFolder));
+      const running = spawn(proxy.name, proxy.args(config, proxyFolder), {
+        stdio: ['ignore', 'ignore', 'pipe'],
+        env: { ...process.env, HOME: proxyFolder, XDG_DATA_HOME: proxyFolder, XDG_CONFIG_HOME: proxyFolder },
+      });
+      let stderr = '';
+      running.stderr.on('data', (part) => (stderr += part));
+      const ended = new Promise((resolve) => running.on('exit', resolve));
+      cleanups.push(() => {
+        running.kill('SIGTERM');
+        return ended;
+      });
+      const site = `http://127.0.0.1:${port}`;
+      await until(`${proxy.name} answers`, async () => {
+        if (running.exitCode !== null) throw new Error(`${proxy.name} ended: ${stderr}`);
+        return fetch(`${site}/healthz`).then(
+          ({ ok }) => ok,
+          () => false,
+        );
+      });
+      const uploadTicket = writeTicket('a key', {
+        id: 'b'.repeat(32),
+        account: 1,
+        untilMs: Date.now() + 600_000,
+      });
+      const [found, uploaded] = await Promise.all([
+        fetch(`${site}/files/${file.id}/${file.name}`),
+        fetch(`${site}/files?name=a&ticket=${uploadTicket}`, { method: 'POST', body: UPLOAD }),
+      ]);
+      expect([found.status, await found.text()]).toEqual([200, 'found']);
+      expect([uploaded.status, await uploaded.json()]).toEqual([
+        200,
+        expect.objectContaining({ bytes: UPLOAD.length }),
+      ]);
+    },
+  );
 });

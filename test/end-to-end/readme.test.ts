@@ -1,3 +1,8 @@
+/*
+ * Checks the examples in our README against a real cluster. Also replays the two sessions in the README of
+ * the predecessor, the chat server whose protocol Conclave stays compatible with.
+ */
+
 import { readFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { GREETING } from '../../src/chat/protocol/replies.ts';
@@ -7,7 +12,7 @@ import { Command } from '../support/command.ts';
 import { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
-/** One for all: whoever comes in the one conversation is gone before the next. */
+/** Shared by all tests. Each replay deletes its accounts before the next one starts. */
 let cluster: RealCluster;
 
 beforeAll(async () => {
@@ -16,7 +21,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster?.remove());
 
-/** The two conversations of the predecessor's README, as they stand there. */
+/** The two sessions in the predecessor's README, verbatim. */
 const PREDECESSOR = {
   mason: `
 To get started on this chat room, please create or login your account first and type command as instructed in the documentation
@@ -68,8 +73,8 @@ bye
 
 type Person = keyof typeof PREDECESSOR;
 
-/** In which order they spoke: the README's server shows it. */
-const SPOKEN: readonly (readonly [Person, string])[] = [
+/** The order of the commands across both sessions, taken from the server output in that README. */
+const COMMAND_SEQUENCE: readonly (readonly [Person, string])[] = [
   ['wayne', '1|wayne'],
   ['mason', '1|mason'],
   ['wayne', '2|w.yne'],
@@ -81,21 +86,21 @@ const SPOKEN: readonly (readonly [Person, string])[] = [
   ['wayne', '5|wayne1234'],
 ];
 
-interface Habits {
+interface ClientStyle {
   readonly say: (client: LineClient, command: string) => void;
   readonly leave: (client: LineClient) => void;
-  /** What is still read after leaving. */
+  /** The lines that arrive after leaving. */
   readonly farewell: readonly string[];
 }
 
-const framed: Habits = {
+const lineClient: ClientStyle = {
   say: (client, command) => client.send(command),
   leave: (client) => client.send('bye'),
   farewell: ['Goodbye'],
 };
 
-/** The original client writes no ends of lines, and its `bye` is a half-close. */
-const original: Habits = {
+/** The predecessor's client sends no newlines, and half-closes the socket instead of sending `bye`. */
+const originalClient: ClientStyle = {
   say: (client, command) => client.write(command),
   leave: (client) => client.end(),
   farewell: [],
@@ -106,59 +111,62 @@ async function removeWayne(): Promise<void> {
   expect(await cleaner.ask('5|wayne123')).toBe('Your account has been deleted');
 }
 
-/** Plays both conversations; resolves with what each of the two saw on the screen. */
-async function play(nodes: Readonly<Record<Person, string>>, habits: Habits): Promise<void> {
+/** Replays both sessions, and checks that each user sees exactly the README's text. */
+async function replayPredecessorSessions(
+  nodes: Readonly<Record<Person, string>>,
+  style: ClientStyle,
+): Promise<void> {
   const clients = { wayne: await cluster.connect(nodes.wayne), mason: await cluster.connect(nodes.mason) };
   const screens: Record<Person, string[]> = { wayne: [GREETING], mason: [GREETING] };
   const read = async (person: Person): Promise<void> =>
     void screens[person].push(await clients[person].nextLine());
-  for (const [person, command] of SPOKEN) {
+  for (const [person, command] of COMMAND_SEQUENCE) {
     screens[person].push(command);
-    habits.say(clients[person], command);
+    style.say(clients[person], command);
     await read(person);
     if (command === '3|wayne|hello') await read('wayne');
   }
   for (const person of ['mason', 'wayne'] as const) {
     screens[person].push('bye');
-    habits.leave(clients[person]);
-    expect(await clients[person].untilEnd()).toEqual(habits.farewell);
+    style.leave(clients[person]);
+    expect(await clients[person].untilEnd()).toEqual(style.farewell);
     expect(visible(screens[person])).toEqual(visible(PREDECESSOR[person].split('\n')));
   }
 }
 
-/** Without trailing blanks and empty lines. */
+/** Drops trailing spaces and empty lines. */
 function visible(screen: readonly string[]): readonly string[] {
   return screen.map((line) => line.trimEnd()).filter((line) => line !== '');
 }
 
-describe("the conversations of the predecessor's README", () => {
+describe("sessions in the predecessor's README", () => {
   afterEach(removeWayne);
 
-  it('go word for word over two connections to the leader', async () => {
+  it('match exactly with both clients on the leader', async () => {
     const leader = await cluster.leader();
-    await play({ wayne: leader, mason: leader }, framed);
+    await replayPredecessorSessions({ wayne: leader, mason: leader }, lineClient);
   });
 
-  it('go word for word over two different nodes', async () => {
+  it('match exactly with one client on the leader and one on a follower', async () => {
     const leader = await cluster.leader();
-    await play({ wayne: await cluster.follower(), mason: leader }, framed);
+    await replayPredecessorSessions({ wayne: await cluster.follower(), mason: leader }, lineClient);
   });
 
-  it('go word for word over the two nodes that do not lead', async () => {
+  it('match exactly with the clients on two followers', async () => {
     const [wayne = '', mason = ''] = cluster.others(await cluster.leader());
-    await play({ wayne, mason }, framed);
+    await replayPredecessorSessions({ wayne, mason }, lineClient);
   });
 
-  it("go word for word with the original client's habits", async () => {
+  it('match exactly with a client that sends no newlines', async () => {
     const leader = await cluster.leader();
-    await play({ wayne: leader, mason: await cluster.follower() }, original);
+    await replayPredecessorSessions({ wayne: leader, mason: await cluster.follower() }, originalClient);
   });
 });
 
-describe('a script that writes into nc', () => {
+describe('a script piped into nc', () => {
   afterEach(removeWayne);
 
-  it('gets the greeting and a reply a line, and then the server closes', async () => {
+  it('gets one reply per line, and then the server closes the connection', async () => {
     const client = await cluster.connect('n2');
     client.write('1|wayne\n2\n');
     client.end();
@@ -172,16 +180,16 @@ describe('a script that writes into nc', () => {
 const repository = new URL('../../', import.meta.url).pathname;
 const readme = readFileSync(new URL('README.md', `file://${repository}`), 'utf8');
 
-/** The lines of the code block behind a comment in the README. */
-function blockAfter(mark: string): readonly string[] {
-  const block = new RegExp(`<!-- ${mark} -->\\n\\n?\`\`\`text\\n([\\s\\S]*?)\\n\`\`\``).exec(readme)?.[1];
-  if (block === undefined) throw new Error(`the README has no block marked ${mark}`);
+/** Returns the lines of the code block that follows an HTML comment in the README. */
+function blockAfter(marker: string): readonly string[] {
+  const block = new RegExp(`<!-- ${marker} -->\\n\\n?\`\`\`text\\n([\\s\\S]*?)\\n\`\`\``).exec(readme)?.[1];
+  if (block === undefined) throw new Error(`the README has no block marked ${marker}`);
   return block.split('\n');
 }
 
-/** Types what the README types, and reads what it shows, to the letter but for trailing blanks. */
-async function hold(mark: string, node: string): Promise<void> {
-  const [, greeting, ...rest] = blockAfter(mark);
+/** Sends the inputs of a README example, and compares the replies, ignoring trailing spaces. */
+async function replayReadmeSession(marker: string, node: string): Promise<void> {
+  const [, greeting, ...rest] = blockAfter(marker);
   const client = await LineClient.connect(cluster.node(node).client);
   expect(greeting).toMatch(/^To get started/);
   for (const line of rest) {
@@ -191,10 +199,10 @@ async function hold(mark: string, node: string): Promise<void> {
   client.destroy();
 }
 
-describe('the README', () => {
-  it('shows conversations that happen just so, over two nodes, and piped input to the client', async () => {
-    await hold('conversation: 6666', 'n1');
-    await hold('conversation: 6667', 'n2');
+describe('README', () => {
+  it('shows sessions on two nodes and a piped chat that match the real replies', async () => {
+    await replayReadmeSession('conversation: 6666', 'n1');
+    await replayReadmeSession('conversation: 6667', 'n2');
 
     const [line = '', ...replies] = blockAfter('piped');
     const input = /printf '(.*)' \|/.exec(line)?.[1]?.replaceAll('\\n', '\n');
@@ -203,12 +211,12 @@ describe('the README', () => {
     expect(chat.code).toBe(0);
   });
 
-  it('shows the block that npm start prints with the configuration that comes with it', () => {
+  it('shows the banner that npm start prints with the default configuration', () => {
     const config = loadConfig(`${repository}cluster.config.json`);
     const printed = renderBanner(
       {
         config,
-        nodes: config.nodes.map((addresses, place) => ({ id: addresses.id, pid: 28160 + place, addresses })),
+        nodes: config.nodes.map((addresses, index) => ({ id: addresses.id, pid: 28160 + index, addresses })),
         outsiders: [],
         verdict: 'leader n1, term 2, can lose 1 more node',
         clusterPage: 'http://localhost:41777/cluster#Zk0cUu2Tn1LrGx8yQdW4Fg',
@@ -219,7 +227,7 @@ describe('the README', () => {
     expect(blockAfter('shape: up')).toEqual(printed.split('\n'));
   });
 
-  it('names only files and scripts that are there', () => {
+  it('mentions only files and npm scripts that exist', () => {
     const scripts = Object.keys(
       (JSON.parse(readFileSync(`${repository}package.json`, 'utf8')) as { scripts: object }).scripts,
     );

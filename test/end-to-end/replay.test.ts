@@ -19,7 +19,7 @@ async function conclave(...args: readonly string[]): Promise<CommandResult> {
 const read = (name: string): string => readFileSync(join(cluster.folder, name), 'utf8');
 
 describe('conclave replay', () => {
-  it('shows the election after kill -9 of the leader, and again from the page alone', async () => {
+  it('shows the election after the leader is killed, and can rebuild it from the saved page', async () => {
     cluster = await RealCluster.raise();
     const old = await cluster.leader();
     await cluster.kill(old);

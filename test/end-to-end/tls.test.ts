@@ -16,76 +16,79 @@ import { until, within } from '../support/until.ts';
 const certificates = fileURLToPath(new URL('../support/certificates/', import.meta.url));
 const authority = join(certificates, 'authority.pem');
 const ca = readFileSync(authority);
-const trusting = { NODE_EXTRA_CA_CERTS: authority };
+const trustTestCa = { NODE_EXTRA_CA_CERTS: authority };
 
 let folder: string;
-let raised: RealCluster;
+let cluster: RealCluster;
 
-const use = (name: string): void => {
+const installCertificate = (name: string): void => {
   copyFileSync(join(certificates, `${name}.key.pem`), join(folder, 'key.pem'));
   copyFileSync(join(certificates, `${name}.pem`), join(folder, 'cert.pem'));
 };
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'conclave-tls-'));
-  use('first');
+  installCertificate('first');
   const tls = { certFile: join(folder, 'cert.pem'), keyFile: join(folder, 'key.pem') };
-  raised = await RealCluster.raise({ tls });
+  cluster = await RealCluster.raise({ tls });
 });
 
 afterAll(async () => {
-  await raised?.remove();
+  await cluster?.remove();
   rmSync(folder, { recursive: true, force: true });
 });
 
 const portOf = (id: string, endpoint: 'clientTls' | 'https' | 'ircTls'): number =>
-  raised.node(id)[endpoint]?.port ?? 0;
+  cluster.node(id)[endpoint]?.port ?? 0;
 
-/** Connects, and says something. Resolves with the answer up to this text, and leaves the connection open. */
-async function talk(
+/**
+ * Connects with TLS, sends `input`, and waits until the output contains `expected`. The connection stays
+ * open.
+ */
+async function sendOverTls(
   id: string,
-  said: string,
-  upTo: string,
-): Promise<{ readonly socket: TLSSocket; readonly heard: () => string }> {
+  input: string,
+  expected: string,
+): Promise<{ readonly socket: TLSSocket; readonly received: () => string }> {
   const socket = connect({ host: '127.0.0.1', port: portOf(id, 'clientTls'), ca });
-  let heard = '';
-  socket.setEncoding('utf8').on('data', (text) => (heard += String(text)));
+  let received = '';
+  socket.setEncoding('utf8').on('data', (text) => (received += String(text)));
   const failed = new Promise<never>((_, reject) => {
     socket.on('error', reject);
   });
-  socket.write(said);
-  await Promise.race([failed, until(`${id} says ${upTo}`, () => heard.includes(upTo))]);
-  return { socket, heard: () => heard };
+  socket.write(input);
+  await Promise.race([failed, until(`${id} says ${expected}`, () => received.includes(expected))]);
+  return { socket, received: () => received };
 }
 
-describe('people who connect with TLS', () => {
-  it('are served as without, and told the TLS ports of the other nodes', async () => {
-    const { socket, heard } = await talk('n1', 'hello|Zk3nq8w1RtY5uIoP7aSdF2|1\n', '!nodes|');
-    expect(heard()).toContain(GREETING);
-    const all = raised.ids.map((id) => `${id} 127.0.0.1:${portOf(id, 'clientTls')}`).join(',');
-    expect(heard()).toContain(`!nodes|${all}\n`);
+describe('chat clients with TLS', () => {
+  it('get the greeting, and the TLS ports of all nodes', async () => {
+    const { socket, received } = await sendOverTls('n1', 'hello|Zk3nq8w1RtY5uIoP7aSdF2|1\n', '!nodes|');
+    expect(received()).toContain(GREETING);
+    const all = cluster.ids.map((id) => `${id} 127.0.0.1:${portOf(id, 'clientTls')}`).join(',');
+    expect(received()).toContain(`!nodes|${all}\n`);
     socket.destroy();
   });
 
-  it('move to another node when theirs dies, though they were given one address', async () => {
+  it('fail over to another node, even if they were given only one address', async () => {
     const chat = new Command(
       ['chat', '--nodes', `tls://127.0.0.1:${portOf('n1', 'clientTls')}`],
       folder,
       undefined,
-      trusting,
+      trustTestCa,
     );
     chat.type('/create zoe');
     await chat.untilPrinted(/zoe123/);
-    await raised.kill('n1');
+    await cluster.kill('n1');
     chat.type('/list');
     await chat.untilPrinted(/Showing all accounts: .*zoe/);
     chat.type('/quit');
     await chat.ended;
-    raised.start('n1');
-    await raised.untilNodeReady('n1');
+    cluster.start('n1');
+    await cluster.untilNodeReady('n1');
   });
 
-  it('are told why if the certificate is of nobody they know, or the port is another one', async () => {
+  it('explain an untrusted certificate, and a port without TLS', async () => {
     const chat = async (port: number, variables = {}): Promise<string> => {
       const command = new Command(
         ['chat', '--nodes', `tls://127.0.0.1:${port}`],
@@ -106,10 +109,10 @@ describe('people who connect with TLS', () => {
       }
     };
     expect(await chat(portOf('n1', 'clientTls'))).toContain('NODE_EXTRA_CA_CERTS');
-    expect(await chat(raised.node('n1').client.port, trusting)).toContain('does not use TLS');
+    expect(await chat(cluster.node('n1').client.port, trustTestCa)).toContain('does not use TLS');
   });
 
-  it('read the pages over HTTPS, and chat in them', async () => {
+  it('load the page over HTTPS, and connect over a secure WebSocket', async () => {
     const port = portOf('n2', 'https');
     const status = await new Promise<number>((resolve, reject) => {
       get({ host: '127.0.0.1', port, path: '/', ca, agent: false }, (reply) => {
@@ -128,16 +131,16 @@ describe('people who connect with TLS', () => {
 });
 
 describe('IRC clients with TLS', () => {
-  it('log in with their password, by a certificate that they can trust', async () => {
+  it('log in with a password, and can verify the certificate', async () => {
     const port = portOf('n2', 'ircTls');
-    const { socket } = await talk('n2', '1|iris|the password of iris\n', 'iris123');
+    const { socket } = await sendOverTls('n2', '1|iris|the password of iris\n', 'iris123');
     socket.destroy();
     const client = new irc.Client();
     const room = new Promise<string>((resolve) =>
       client.on('join', ({ channel }: { channel: string }) => resolve(channel)),
     );
     client.on('registered', () => client.join('#garden'));
-    // It cannot be told of an authority of one's own while it runs; the next connection checks the certificate.
+    // irc-framework cannot be given our test CA at run time, so a second connection verifies the certificate.
     const account = { account: 'iris', password: 'the password of iris' };
     client.connect({ host: '127.0.0.1', port, tls: true, rejectUnauthorized: false, nick: 'iris', account });
     expect(await within('she is in the room', room)).toBe('#garden');
@@ -153,54 +156,54 @@ describe('IRC clients with TLS', () => {
   });
 });
 
-describe('a certificate that is renewed', () => {
-  it('is in use within seconds, and nobody who is connected or connects meanwhile notices', async () => {
-    const before = await talk('n3', '1|mason\n', 'mason123');
+describe('certificate reloading', () => {
+  it('switches to a renewed certificate without disturbing old or new connections', async () => {
+    const before = await sendOverTls('n3', '1|mason\n', 'mason123');
     const seen = new Set<string>();
     const connecting = until('the second certificate is shown', async () => {
-      const { socket } = await talk('n3', '2\n', 'mason');
+      const { socket } = await sendOverTls('n3', '2\n', 'mason');
       const { CN } = socket.getPeerCertificate().subject;
       seen.add(String(CN));
       socket.destroy();
       return CN === 'second';
     });
-    use('second');
+    installCertificate('second');
     await connecting;
     expect([...seen].at(-1)).toBe('second');
     before.socket.write('3|mason|still there\n');
-    await until('the older connection is answered', () => before.heard().includes('mason: still there'));
+    await until('the older connection is answered', () => before.received().includes('mason: still there'));
     before.socket.destroy();
   });
 
-  it.runIf(IS_DEEP)('may lie in other files, which the configuration names while the node runs', async () => {
-    const config = readFileSync(raised.config.file, 'utf8');
+  it.runIf(IS_DEEP)('follows a change of the file names in the configuration', async () => {
+    const config = readFileSync(cluster.config.file, 'utf8');
     for (const name of ['cert.pem', 'key.pem'])
       copyFileSync(join(folder, name), join(folder, `moved-${name}`));
     const changeTo = async (text: string, certFile: string): Promise<void> => {
-      const since = raised.ids.map((id) => raised.linesOf(id).length);
-      writeFileSync(raised.config.file, text);
-      for (const [at, id] of raised.ids.entries())
-        await raised.untilSaid(id, `reloaded the certificate ${join(folder, certFile)}`, since[at]);
+      const since = cluster.ids.map((id) => cluster.linesOf(id).length);
+      writeFileSync(cluster.config.file, text);
+      for (const [at, id] of cluster.ids.entries())
+        await cluster.untilSaid(id, `reloaded the certificate ${join(folder, certFile)}`, since[at]);
     };
     await changeTo(
       config.replace('cert.pem', 'moved-cert.pem').replace('key.pem', 'moved-key.pem'),
       'moved-cert.pem',
     );
-    const { socket } = await talk('n1', '2\n', 'mason');
+    const { socket } = await sendOverTls('n1', '2\n', 'mason');
     socket.destroy();
-    expect((await raised.status('n1'))?.waitingSettings).toEqual([]);
+    expect((await cluster.status('n1'))?.waitingSettings).toEqual([]);
     await changeTo(config, 'cert.pem');
   });
 
-  it('changes nothing while it cannot be used, and status says what is wrong', async () => {
+  it('keeps the old certificate and warns while the new file is invalid', async () => {
     writeFileSync(join(folder, 'cert.pem'), 'not yet written');
-    // On a busy machine there may be an alarm of the disk beside it.
-    const isInAlarm = async (): Promise<boolean | undefined> =>
-      (await raised.status('n2'))?.alarms.some((alarm) => alarm.includes('is not a PEM certificate'));
-    await until('status says so', isInAlarm);
-    const { socket } = await talk('n2', '2\n', 'mason');
+    // On a busy machine, there may also be a warning about the disk.
+    const hasCertificateWarning = async (): Promise<boolean | undefined> =>
+      (await cluster.status('n2'))?.alarms.some((alarm) => alarm.includes('is not a PEM certificate'));
+    await until('status says so', hasCertificateWarning);
+    const { socket } = await sendOverTls('n2', '2\n', 'mason');
     socket.destroy();
-    use('second');
-    await until('status has nothing to say of it', async () => (await isInAlarm()) === false);
+    installCertificate('second');
+    await until('status has nothing to say of it', async () => (await hasCertificateWarning()) === false);
   });
 });

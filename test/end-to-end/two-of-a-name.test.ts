@@ -8,18 +8,18 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 
-let cluster: RealCluster | undefined;
+let clusterToRemove: RealCluster | undefined;
 let second: Command | undefined;
 
 afterEach(async () => {
   second?.kill();
   await second?.ended;
-  await cluster?.remove();
+  await clusterToRemove?.remove();
   second = undefined;
-  cluster = undefined;
+  clusterToRemove = undefined;
 });
 
-/** A second n3, as on another machine: with ports and an empty data folder of its own. */
+/** Starts a second n3 as if on another machine, with its own ports and an empty data folder. */
 async function startSecond({ folder, config }: RealCluster): Promise<Command> {
   const [peer, client, http] = (await findFreePorts(3)).map((port) => `127.0.0.1:${port}`);
   const nodes = config.nodes.map((node) =>
@@ -37,19 +37,24 @@ async function startSecond({ folder, config }: RealCluster): Promise<Command> {
   return new Command(['node', 'n3', '--config', file], folder);
 }
 
-describe('a second process under the name of a node', () => {
-  it.runIf(IS_DEEP)('is turned away and told why, the others say so, and the first goes on', async () => {
-    cluster = await RealCluster.raise();
-    const raised = cluster;
-    second = await startSecond(raised);
-    await second.untilPrinted(/refuses this node: another process runs as n3/);
-    await until('the others say so', async () => {
-      const statuses = await Promise.all(['n1', 'n2'].map((id) => raised.status(id)));
-      return statuses.every((it) => it?.alarms.some((alarm) => alarm.startsWith('two processes run as n3')));
-    });
-    const client = await raised.connect('n3');
-    await until('n3 serves', async () => !(await client.ask('2')).includes('unavailable'));
-    const { standing } = (await raised.status('n3')) ?? {};
-    expect(standing).toBe('voting');
-  });
+describe('a second process with the same node ID', () => {
+  it.runIf(IS_DEEP)(
+    'is refused with a reason, the other nodes warn, and the first process keeps voting',
+    async () => {
+      clusterToRemove = await RealCluster.raise();
+      const cluster = clusterToRemove;
+      second = await startSecond(cluster);
+      await second.untilPrinted(/refuses this node: another process runs as n3/);
+      await until('the others say so', async () => {
+        const statuses = await Promise.all(['n1', 'n2'].map((id) => cluster.status(id)));
+        return statuses.every((it) =>
+          it?.alarms.some((alarm) => alarm.startsWith('two processes run as n3')),
+        );
+      });
+      const client = await cluster.connect('n3');
+      await until('n3 serves', async () => !(await client.ask('2')).includes('unavailable'));
+      const { standing } = (await cluster.status('n3')) ?? {};
+      expect(standing).toBe('voting');
+    },
+  );
 });

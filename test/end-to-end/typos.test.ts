@@ -4,8 +4,8 @@ import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import { raiseUnderVersion5 } from '../releases/version-5-cluster.ts';
 import { Command } from '../support/command.ts';
 
-it('node and up start with the last valid settings, and status and doctor name the typo once', async () => {
-  // Under version 5 the file decides `openAccounts`, which shows whose settings are in use.
+it('node and up start with the last valid settings, and status and doctor report the typo once', async () => {
+  // Under rules version 5, `openAccounts` comes from the file, so its effect shows which settings are in use.
   const cluster = await raiseUnderVersion5({ secret: newSecret() });
   onTestFinished(() => cluster.remove());
   const { file } = cluster.config;

@@ -9,12 +9,12 @@ import { IS_DEEP } from '../support/random-runs.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
-/** Its configuration, folder and addresses: the processes are those of `conclave up`. */
+/** Provides only the configuration, folder and addresses. `conclave up` starts the processes. */
 let cluster: RealCluster;
 let commands: Command[] = [];
 let server: Server | undefined;
 
-/** Ends what was typed, with all nodes that it has started. */
+/** Kills the commands that the tests started, and waits until their nodes have exited. */
 async function endCommands(): Promise<void> {
   const pids = commands.flatMap((command) => nodePids(command));
   for (const command of commands) command.kill();
@@ -23,19 +23,19 @@ async function endCommands(): Promise<void> {
   commands = [];
 }
 
-function type(args: readonly string[], folder = cluster.folder): Command {
+function startCommand(args: readonly string[], folder = cluster.folder): Command {
   const command = new Command(args, folder);
   commands.push(command);
   return command;
 }
 
 async function up(): Promise<Command> {
-  const command = type(['up']);
+  const command = startCommand(['up']);
   await command.untilPrinted(/Ctrl-C stops all nodes\./);
   return command;
 }
 
-/** The pids that the block prints, in the order of the nodes. */
+/** Returns the node PIDs from the startup banner, in the order of the nodes. */
 function nodePids({ stdout }: Command): readonly number[] {
   return [...stdout.matchAll(/kill -9 (\d+)/g)].map(([, pid]) => Number(pid));
 }
@@ -53,7 +53,7 @@ async function expectNoneLeft(pids: readonly number[]): Promise<void> {
   for (const pid of pids) await until(`node process ${pid} has stopped`, () => !isAlive(pid));
 }
 
-// One folder, and what is typed there: each test goes on from the one before.
+// The tests share one folder, and each continues from the previous one.
 describe('conclave up', () => {
   let first: Command;
 
@@ -67,7 +67,7 @@ describe('conclave up', () => {
     await cluster.remove();
   });
 
-  it('prints who leads, the client ports, the line to chat, the lines to kill, and where the data lie', async () => {
+  it('prints the leader, the addresses, the chat and kill commands, and the data folder', async () => {
     const { stdout } = first;
     expect(stdout).toMatch(/Conclave is up: leader n[123], term \d+, can lose 1 more node\./);
     expect(stdout).toContain(`${BIN} chat`);
@@ -87,7 +87,7 @@ describe('conclave up', () => {
     expect(nodePids(first)).toEqual(pids);
   });
 
-  it('does not bring a killed node back, and prints the line that does', async () => {
+  it('does not restart a killed node, and prints a command that does', async () => {
     const [, second = 0] = nodePids(first);
     process.kill(second, 'SIGKILL');
     const [, line = ''] = await first.untilPrinted(
@@ -97,7 +97,7 @@ describe('conclave up', () => {
     expect(await cluster.status('n2')).toBeUndefined();
 
     const [, ...args] = line.split(' ');
-    const node = type(args);
+    const node = startCommand(args);
     await until('n2 is back and follows', async () => {
       if (node.isOver) throw new Error(node.stderr);
       return (await cluster.status('n2'))?.leader;
@@ -108,7 +108,7 @@ describe('conclave up', () => {
     expect(await node.ended).toEqual({ code: 0, signal: null });
   });
 
-  it('ends all nodes and then itself, with exit code 0, on Ctrl-C', async () => {
+  it('stops all nodes and exits with 0 on Ctrl-C', async () => {
     const ann = await cluster.connect('n1');
     await ann.ask('1|ann');
     first.signal('SIGINT');
@@ -116,10 +116,10 @@ describe('conclave up', () => {
     expect(nodePids(first).filter(isAlive)).toEqual([]);
   });
 
-  it('finds accounts and messages again, from another folder with --config too, and prints lines that work from there', async () => {
+  it('reuses the data from another folder with --config, and adapts the printed commands', async () => {
     const elsewhere = join(cluster.folder, 'else where');
     mkdirSync(elsewhere);
-    const command = type(['up', '--config', cluster.config.file], elsewhere);
+    const command = startCommand(['up', '--config', cluster.config.file], elsewhere);
     await command.untilPrinted(/Ctrl-C stops all nodes\./);
     expect(command.stdout).toMatch(/conclave\.js status --config \S+/);
     expect(command.stdout).toContain(`Data is stored in ${join(cluster.folder, 'data')}.`);
@@ -130,7 +130,7 @@ describe('conclave up', () => {
   });
 
   it.runIf(IS_DEEP)(
-    'greets after a node was replaced though the file is as it was, and names the one that does not belong there',
+    'starts with an outdated configuration, and names the node that was replaced',
     async () => {
       const before = await up();
       const n4 = await ExtraNode.prepare(cluster, 'n4');
@@ -153,7 +153,7 @@ describe('conclave up', () => {
     },
   );
 
-  it('leaves no node behind when it is killed itself', async () => {
+  it('leaves no node running when it is killed', async () => {
     const command = await up();
     const pids = nodePids(command);
     expect(pids.length).toBeGreaterThan(1);
@@ -164,7 +164,7 @@ describe('conclave up', () => {
   });
 });
 
-describe('conclave up, in a folder of its own,', () => {
+describe('conclave up in a fresh folder', () => {
   afterEach(async () => {
     await endCommands();
     await new Promise((resolve) => {
@@ -176,13 +176,13 @@ describe('conclave up, in a folder of its own,', () => {
   });
 
   it.runIf(IS_DEEP)(
-    'leaves no node behind either when the data are removed under the nodes, and each is asked to end as well',
+    'leaves no node running when it is killed, the data is deleted, and nodes get SIGTERM',
     async () => {
       cluster = await RealCluster.prepare();
       const command = await up();
       const pids = nodePids(command);
       command.kill();
-      // The nodes still write there.
+      // Retries, because the nodes are still writing to the folder.
       await until('the data are gone', () => {
         try {
           rmSync(join(cluster.folder, 'data'), { recursive: true, force: true });
@@ -197,7 +197,7 @@ describe('conclave up, in a folder of its own,', () => {
     },
   );
 
-  it('refuses a busy port with exit code 2 and one sentence that names the file and the key', async () => {
+  it('exits with 2 if a port is in use, and names the file and the key in one line', async () => {
     cluster = await RealCluster.prepare();
     const { host, port } = cluster.node('n2').client;
     const busy = createServer();

@@ -8,7 +8,7 @@ describe.runIf(IS_DEEP)('conclave upgrade from 0.5.1', () => {
   let cluster: RealCluster;
   afterAll(() => cluster?.remove());
 
-  it('lists the settings that it moved, and doctor only notes a later change of one', async () => {
+  it('lists the settings that it moves into the cluster; an outdated file causes no warning', async () => {
     cluster = await raiseUnderVersion5({ strangers: { wrongPasswords: 7 } });
     const conclave = (...args: string[]) => Command.run(args, cluster.folder);
     expect((await conclave('upgrade')).stdout).toContain(

@@ -1,3 +1,8 @@
+/*
+ * Upgrades a loaded cluster from the current version to a made-up next release (next-version/). Only the next
+ * rules redirect messages for `OLD_NAME` to `NEW_NAME`, so such a message shows which rules a node applies.
+ */
+
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -10,40 +15,44 @@ import { IS_DEEP } from '../support/random-runs.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { buildNextProgram } from './next-version/next-program.ts';
-import { DEPARTED, HEIR, NEXT_RELEASE } from './next-version/next-release.ts';
+import { OLD_NAME, NEW_NAME, NEXT_RELEASE } from './next-version/next-release.ts';
 
-/** What this program reads, and what the next one does. */
-const NOW = THIS_RELEASE.program.reads.highest;
+/** The newest format version that the current release reads, and the one that the next release reads. */
+const CURRENT = THIS_RELEASE.program.reads.highest;
 const NEXT = NEXT_RELEASE.program.reads.highest;
 const TOO_OLD =
-  `The cluster writes version ${NEXT} (rules ${NEXT}); this program reads versions 1 to ${NOW} (rules up to ${NOW}). Nothing was changed. ` +
+  `The cluster writes version ${NEXT} (rules ${NEXT}); this program reads versions 1 to ${CURRENT} (rules up to ${CURRENT}). Nothing was changed. ` +
   `Upgrade this node to a release that reads version ${NEXT}, as the other nodes do.`;
-const THIS_CONCLAVE = undefined;
+/** Makes `RealCluster.start` run the current version. */
+const CURRENT_PROGRAM = undefined;
 
-let crowd: Crowd;
-let raised: RealCluster;
-let nextConclave: string;
-let mourners: readonly Mourner[];
+let load: Crowd;
+let cluster: RealCluster;
+let nextProgram: string;
+let probes: readonly RulesProbe[];
 
 beforeAll(async () => {
-  // Snapshots are taken and sent all the while.
-  crowd = await Crowd.gather({
+  // Small limits make the nodes take and send snapshots constantly.
+  load = await Crowd.gather({
     storage: { segmentBytes: 65_536, snapshotBytes: 131_072, trailingBytes: 65_536 },
   });
-  ({ raised } = crowd);
-  nextConclave = await buildNextProgram(join(raised.folder, 'next'));
-  const notary = await raised.connect('n1');
-  await notary.ask(`1|${HEIR}`);
-  await notary.ask('bye');
+  ({ cluster } = load);
+  nextProgram = await buildNextProgram(join(cluster.folder, 'next'));
+  const setup = await cluster.connect('n1');
+  await setup.ask(`1|${NEW_NAME}`);
+  await setup.ask('bye');
 });
 
-afterAll(() => crowd.disperse());
+afterAll(() => load.disperse());
 
-/** Types a command until this is its answer: on a busy machine leaders change, and a node may not answer in time. */
+/**
+ * Repeats a command until it gives this exit code and text. On a busy machine, leaders change and nodes time
+ * out.
+ */
 async function expectAnswer(args: readonly string[], code: number, text: string): Promise<void> {
   let answer = { code: -1 as number | null, printed: '' };
   const asExpected = async (): Promise<boolean> => {
-    const end = await Command.run([...args, '--config', raised.config.file], raised.folder);
+    const end = await Command.run([...args, '--config', cluster.config.file], cluster.folder);
     answer = { code: end.code, printed: `${end.stdout}${end.stderr}` };
     return answer.code === code && answer.printed.includes(text);
   };
@@ -51,112 +60,118 @@ async function expectAnswer(args: readonly string[], code: number, text: string)
   expect(answer).toEqual({ code, printed: expect.stringContaining(text) });
 }
 
-/** Nodes that work as hard as they can may not find the time to tell how they are. */
+/** Pauses the load first, because saturated nodes may not answer the status request in time. */
 function expectStatus(text: string): Promise<void> {
-  return crowd.inSilence(() => expectAnswer(['status'], 0, text));
+  return load.inSilence(() => expectAnswer(['status'], 0, text));
 }
 
-/** Stops a node in good order and starts it with a program, while everybody talks; then all states are equal. */
-async function install(id: string, program: string | undefined): Promise<void> {
-  expect(await raised.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
-  await crowd.untilHeard();
-  raised.start(id, program);
-  await raised.untilNodeReady(id);
-  await crowd.untilHeard();
-  const mourner = await Mourner.at(id);
-  expect(await mourner.write(), 'by the rules of all, not of this program').toBe('refused');
-  await crowd.expectEqualStates();
+/**
+ * Restarts a node cleanly with the given program. Then checks that it still applies the old rules, and that
+ * all states match.
+ */
+async function restartWith(id: string, program: string | undefined): Promise<void> {
+  expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
+  await load.untilHeard();
+  cluster.start(id, program);
+  await cluster.untilNodeReady(id);
+  await load.untilHeard();
+  const probe = await RulesProbe.at(id);
+  expect(await probe.write(), 'the cluster still uses the old rules').toBe('refused');
+  await load.expectEqualStates();
 }
 
-/** Starts a node that is down with the next program; then all states are equal. */
-async function comeBack(id: string): Promise<void> {
-  raised.start(id, nextConclave);
-  await raised.untilNodeReady(id);
-  await crowd.expectEqualStates();
+/** Starts a stopped node with the next release, and checks that all states match. */
+async function startWithNextProgram(id: string): Promise<void> {
+  cluster.start(id, nextProgram);
+  await cluster.untilNodeReady(id);
+  await load.expectEqualStates();
 }
 
-/** Starts a node that is down with the old program, which must give up, and say why. */
+/** Starts a stopped node with the current release, and checks that it exits as too old. */
 async function expectTooOld(id: string): Promise<void> {
-  raised.start(id, THIS_CONCLAVE);
-  await raised.untilEnded(id);
-  expect(raised.process(id).failure?.sentence).toBe(TOO_OLD);
-  await crowd.untilHeard();
+  cluster.start(id, CURRENT_PROGRAM);
+  await cluster.untilEnded(id);
+  expect(cluster.process(id).failure?.sentence).toBe(TOO_OLD);
+  await load.untilHeard();
 }
 
 async function makeLeader(id: string): Promise<void> {
   await expectAnswer(['transfer', id], 0, id);
-  await until(`${id} leads`, async () => (await raised.status(id))?.role === 'leader');
+  await until(`${id} leads`, async () => (await cluster.status(id))?.role === 'leader');
 }
 
-/** What a node says of itself, once it says anything: a busy one may take its time. */
+/** Waits for a node's status, which a busy node may be slow to return. */
 function statusOf(id: string) {
-  return until(`${id} tells its status`, () => raised.status(id));
+  return until(`${id} tells its status`, () => cluster.status(id));
 }
 
 function allVersions() {
-  return Promise.all(raised.ids.map(async (id) => (await statusOf(id)).versions));
+  return Promise.all(cluster.ids.map(async (id) => (await statusOf(id)).versions));
 }
 
-/** Somebody at a node who writes to the departed, and keeps count of what arrived at the heir. */
-class Mourner {
+/**
+ * A user who sends messages to `OLD_NAME` through one node, and records whether each was refused or
+ * redirected.
+ */
+class RulesProbe {
   static #count = 0;
   readonly #client: LineClient;
   readonly #name: string;
-  /** What became of each message, in their order. */
-  readonly outcomes: ('refused' | 'inherited')[] = [];
+  /** The outcome of each message, in order. */
+  readonly outcomes: ('refused' | 'redirected')[] = [];
 
   private constructor(client: LineClient, name: string) {
     this.#client = client;
     this.#name = name;
   }
 
-  static async at(id: string): Promise<Mourner> {
-    const client = await raised.connect(id);
-    Mourner.#count += 1;
-    const name = `mourner-${Mourner.#count}`;
+  static async at(id: string): Promise<RulesProbe> {
+    const client = await cluster.connect(id);
+    RulesProbe.#count += 1;
+    const name = `mourner-${RulesProbe.#count}`;
     await client.ask(`1|${name}`);
-    return new Mourner(client, name);
+    return new RulesProbe(client, name);
   }
 
-  async write(): Promise<'refused' | 'inherited'> {
-    const line = `3|${DEPARTED}|${this.outcomes.length}`;
+  async write(): Promise<'refused' | 'redirected'> {
+    const line = `3|${OLD_NAME}|${this.outcomes.length}`;
     const reply = await until('it is known what became of a message', async () => {
       const answer = await this.#client.ask(line);
       return answer.includes('nothing was done') ? undefined : answer;
     });
-    const outcome = reply === `Receiver: ${DEPARTED} doesn't exist` ? 'refused' : 'inherited';
-    if (outcome === 'inherited')
-      expect(reply).toBe(`message from ${this.#name} has been delivered to ${HEIR}'s mailbox`);
+    const outcome = reply === `Receiver: ${OLD_NAME} doesn't exist` ? 'refused' : 'redirected';
+    if (outcome === 'redirected')
+      expect(reply).toBe(`message from ${this.#name} has been delivered to ${NEW_NAME}'s mailbox`);
     this.outcomes.push(outcome);
     return outcome;
   }
 
   async writeUntilInherited(): Promise<void> {
-    await until('the next rules hold', async () => (await this.write()) === 'inherited');
+    await until('the next rules hold', async () => (await this.write()) === 'redirected');
   }
 
-  /** As the heir should find them. */
-  get inherited(): readonly string[] {
-    return this.outcomes.flatMap((outcome, place) =>
-      outcome === 'inherited' ? [`${this.#name} sends: ${place}`] : [],
+  /** The lines that this probe should have left in the mailbox of `NEW_NAME`. */
+  get redirected(): readonly string[] {
+    return this.outcomes.flatMap((outcome, index) =>
+      outcome === 'redirected' ? [`${this.#name} sends: ${index}`] : [],
     );
   }
 }
 
-// Each step goes on from the one before.
+// Each test continues from the previous one.
 describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
-  it('goes node by node, and back: each stops, starts with the other program, and has the same state as the rest', async () => {
-    await install('n1', nextConclave);
-    await install('n2', nextConclave);
-    await install('n2', THIS_CONCLAVE);
+  it('upgrades and downgrades single nodes while all states stay equal', async () => {
+    await restartWith('n1', nextProgram);
+    await restartWith('n2', nextProgram);
+    await restartWith('n2', CURRENT_PROGRAM);
   });
 
-  it('is not brought into force before all nodes can read it, whoever leads, and status says how far it is', async () => {
+  it('refuses to activate the new version until all nodes support it, and reports progress', async () => {
     await makeLeader('n3');
     await expectAnswer(
       ['upgrade'],
       1,
-      `n1 runs a newer program, which reads version ${NEXT}; the leader, n3, reads only up to version ${NOW}: upgrade n3 first`,
+      `n1 runs a newer program, which reads version ${NEXT}; the leader, n3, reads only up to version ${CURRENT}: upgrade n3 first`,
     );
     await makeLeader('n1');
     await expectAnswer(
@@ -168,61 +183,61 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
       `an upgrade is in progress: n1 supports data format ${NEXT}, n2 and n3 do not. Once all nodes support it, run ${BIN} upgrade`,
     );
 
-    await install('n2', nextConclave);
-    await raised.kill('n3', 'SIGTERM');
-    await raised.leader();
+    await restartWith('n2', nextProgram);
+    await cluster.kill('n3', 'SIGTERM');
+    await cluster.leader();
     await expectAnswer(['upgrade'], 1, 'n3 cannot be reached, so the versions supported there are unknown');
-    await comeBack('n3');
-    const versions = { writes: NOW, behaviour: NOW, highestReadable: NEXT };
+    await startWithNextProgram('n3');
+    const versions = { writes: CURRENT, behaviour: CURRENT, highestReadable: NEXT };
     expect(await allVersions()).toEqual([versions, versions, versions]);
-    mourners = await Promise.all(raised.ids.map((id) => Mourner.at(id)));
-    for (const mourner of mourners) expect(await mourner.write()).toBe('refused');
+    probes = await Promise.all(cluster.ids.map((id) => RulesProbe.at(id)));
+    for (const probe of probes) expect(await probe.write()).toBe('refused');
   });
 
-  it('is in force on all nodes from one place of the log on: another format is written, and commands have other results', async () => {
+  it('switches all nodes to the new format and rules at the same log entry', async () => {
     await expectStatus(
-      `all nodes support data format ${NEXT}, but still use format ${NOW}. To switch, run ${BIN} upgrade`,
+      `all nodes support data format ${NEXT}, but still use format ${CURRENT}. To switch, run ${BIN} upgrade`,
     );
-    const mourning = Promise.all(mourners.map((mourner) => mourner.writeUntilInherited()));
+    const probing = Promise.all(probes.map((probe) => probe.writeUntilInherited()));
     await expectAnswer(['upgrade'], 0, `the cluster writes version ${NEXT}`);
-    await mourning;
+    await probing;
     const versions = { writes: NEXT, behaviour: NEXT, highestReadable: NEXT };
     expect(await allVersions()).toEqual([versions, versions, versions]);
-    for (const mourner of mourners) expect(await mourner.write()).toBe('inherited');
-    await crowd.untilHeard();
-    await crowd.expectEqualStates();
+    for (const probe of probes) expect(await probe.write()).toBe('redirected');
+    await load.untilHeard();
+    await load.expectEqualStates();
     await expectAnswer(['upgrade'], 0, `the cluster writes version ${NEXT} already`);
   });
 
-  it('leaves a log that is applied again as it was: old entries by the old rules', async () => {
-    await raised.kill('n1');
-    await comeBack('n1');
+  it('replays old entries under the old rules after a restart', async () => {
+    await cluster.kill('n1');
+    await startWithNextProgram('n1');
   });
 
-  it('keeps the old program out, which says why and what to do, and harms neither its folder nor the others', async () => {
-    await raised.kill('n2', 'SIGTERM');
+  it('refuses to start or join with the old release, explains why, and damages no data', async () => {
+    await cluster.kill('n2', 'SIGTERM');
     await expectTooOld('n2');
-    await comeBack('n2');
+    await startWithNextProgram('n2');
 
-    await raised.kill('n3');
-    rmSync(raised.dataDir('n3'), { recursive: true });
+    await cluster.kill('n3');
+    rmSync(cluster.dataDir('n3'), { recursive: true });
     await expectTooOld('n3');
-    await comeBack('n3');
-    await raised.untilHealed('n3');
+    await startWithNextProgram('n3');
+    await cluster.untilHealed('n3');
 
-    const at = formatAddress(raised.node('n1').http);
+    const at = formatAddress(cluster.node('n1').http);
     await expectAnswer(
       ['node', 'n4', '--join', at],
       2,
-      `n4 cannot join: the cluster uses data format ${NEXT}, but this version supports versions 1 to ${NOW}. Install the version that the other nodes run.`,
+      `n4 cannot join: the cluster uses data format ${NEXT}, but this version supports versions 1 to ${CURRENT}. Install the version that the other nodes run.`,
     );
     expect((await statusOf('n1')).members).toHaveLength(3);
   });
 
-  it('loses nothing and does nothing twice, by the old rules or by the new', async () => {
-    const executor = await raised.connect('n2');
-    const [, ...found] = await executor.askAll(`4|${HEIR}123`);
-    expect(found.toSorted()).toEqual(mourners.flatMap(({ inherited }) => inherited).toSorted());
-    await crowd.expectNothingLost();
+  it('loses and duplicates no message under either version of the rules', async () => {
+    const reader = await cluster.connect('n2');
+    const [, ...found] = await reader.askAll(`4|${NEW_NAME}123`);
+    expect(found.toSorted()).toEqual(probes.flatMap(({ redirected }) => redirected).toSorted());
+    await load.expectNothingLost();
   });
 });

@@ -14,34 +14,34 @@ import { IS_DEEP } from '../support/random-runs.ts';
 
 const AUTHORITY = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 
-let raised: RealCluster;
+let cluster: RealCluster;
 let ann: LineClient;
 let service: PushService;
 
 beforeAll(async () => {
-  // The nodes are to trust our push service.
+  // Makes the nodes trust the test push service's certificate.
   process.env['NODE_EXTRA_CA_CERTS'] = AUTHORITY;
   service = await PushService.open();
-  raised = await RealCluster.raise({ timings: { commandTimeoutMs: 60_000 } });
-  ann = await raised.connect('n1');
+  cluster = await RealCluster.raise({ timings: { commandTimeoutMs: 60_000 } });
+  ann = await cluster.connect('n1');
   await ann.ask('1|ann');
   await until('the cluster knows rooms', async () => (await ann.ask('create|#ops')).includes('#ops'));
 });
 
 afterAll(async () => {
   delete process.env['NODE_EXTRA_CA_CERTS'];
-  await raised?.remove();
+  await cluster?.remove();
   service?.close();
 });
 
 const people = async (...args: readonly string[]): Promise<string> => {
-  const { code, stdout, stderr } = await Command.run(['people', ...args], raised.folder);
+  const { code, stdout, stderr } = await Command.run(['people', ...args], cluster.folder);
   expect({ code, stderr }, `conclave people ${args.join(' ')}`).toEqual({ code: 0, stderr: '' });
   return stdout;
 };
 
-/** The next line that ann reads with this in it. */
-const heard = (text: string): Promise<string> =>
+/** Returns the next line on ann's connection that contains the text. */
+const untilAnnReceives = (text: string): Promise<string> =>
   within(
     `ann reads of ${text}`,
     (async () => {
@@ -51,51 +51,51 @@ const heard = (text: string): Promise<string> =>
     })(),
   );
 
-const httpOf = (id: string): string => formatAddress(raised.node(id).http);
+const httpOf = (id: string): string => formatAddress(cluster.node(id).http);
 
-/** Makes a webhook, and gives its path. */
-const madeHook = async (name: string): Promise<string> =>
+/** Creates a webhook in #ops, and returns its URL path. */
+const createWebhook = async (name: string): Promise<string> =>
   /\/hooks\/[\w-]+/.exec(await people('hook', 'ops', name))?.[0] ?? 'there is none';
 
 const post = (path: string, body: string, id = 'n2'): Promise<Response> =>
   fetch(`http://${httpOf(id)}${path}`, { method: 'POST', body });
 
 describe('webhooks', () => {
-  it('bring a text from any node to who is in the room', async () => {
-    const path = await madeHook('backup');
-    for (const id of raised.ids) {
+  it("deliver a text from any node to the room's members", async () => {
+    const path = await createWebhook('backup');
+    for (const id of cluster.ids) {
       const reply = await post(path, `no backup of ${id}`, id);
       expect([reply.status, await reply.text()]).toEqual([200, 'ok']);
-      expect(await heard(id)).toBe(`backup-bot in #ops: no backup of ${id}`);
+      expect(await untilAnnReceives(id)).toBe(`backup-bot in #ops: no backup of ${id}`);
     }
     expect(await people('hooks')).toMatch(/^#ops +backup +\S+/m);
   });
 
-  it('are to be replaced when their maker goes', async () => {
-    const bob = await raised.connect('n3');
+  it('are reported as ownerless after their creator is banned, until they are replaced', async () => {
+    const bob = await cluster.connect('n3');
     await bob.ask('1|bob');
     await bob.ask('create|#build');
     await bob.ask('hook|#build|ci|bob-knows-this-code');
     await ann.ask('join|#build');
     expect(await people('ban', 'bob')).toContain('conclave.js people hook build ci');
-    const { stdout } = await Command.run(['doctor'], raised.folder);
+    const { stdout } = await Command.run(['doctor'], cluster.folder);
     expect(stdout).toContain('The webhook ci in #build has no owner: bob');
     await people('hook', 'build', 'ci');
     expect((await post('/hooks/bob-knows-this-code', 'x')).status).toBe(404);
-    expect((await Command.run(['doctor'], raised.folder)).stdout).not.toContain('has no owner');
+    expect((await Command.run(['doctor'], cluster.folder)).stdout).not.toContain('has no owner');
   });
 });
 
-/** Debian calls it otherwise than its makers do. */
+/** Debian's package renames the binary. */
 const ALERTMANAGERS = ['alertmanager', 'prometheus-alertmanager'];
-const isThere = (program: string): boolean => spawnSync(program, ['--version']).status === 0;
-const alertmanager = ALERTMANAGERS.find(isThere);
-const hasBoth = alertmanager !== undefined && isThere('prometheus');
+const isInstalled = (program: string): boolean => spawnSync(program, ['--version']).status === 0;
+const alertmanager = ALERTMANAGERS.find(isInstalled);
+const hasBoth = alertmanager !== undefined && isInstalled('prometheus');
 
 describe('Prometheus and Alertmanager', () => {
   const children: ChildProcess[] = [];
   const run = (program: string, ...args: readonly string[]): void => {
-    const child = spawn(program, args, { cwd: raised.folder, stdio: 'ignore' });
+    const child = spawn(program, args, { cwd: cluster.folder, stdio: 'ignore' });
     children.push(child);
   };
 
@@ -107,11 +107,12 @@ describe('Prometheus and Alertmanager', () => {
   });
 
   it.runIf(hasBoth)(
-    'tell a room of a node that died (left out without prometheus and alertmanager)',
+    'post an alert to a room when a node dies (skipped unless both are installed)',
     async () => {
-      const path = await madeHook('alerts');
-      const [alerting = 0, scraping = 0] = await raised.ports.take(2);
-      const file = (name: string, text: string): void => writeFileSync(join(raised.folder, name), text);
+      const path = await createWebhook('alerts');
+      const [alertmanagerPort = 0, prometheusPort = 0] = await cluster.ports.take(2);
+      const file = (name: string, content: string): void =>
+        writeFileSync(join(cluster.folder, name), content);
       file(
         'alertmanager.yml',
         `route: { receiver: chat, group_by: ['...'], group_wait: 0s }
@@ -132,66 +133,68 @@ receivers:
         'prometheus.yml',
         `global: { scrape_interval: 1s, evaluation_interval: 1s }
 rule_files: [alerts.yml]
-alerting: { alertmanagers: [{ static_configs: [{ targets: ['127.0.0.1:${alerting}'] }] }] }
+alerting: { alertmanagers: [{ static_configs: [{ targets: ['127.0.0.1:${alertmanagerPort}'] }] }] }
 scrape_configs:
   - job_name: conclave
-    static_configs: [{ targets: ${JSON.stringify(raised.ids.map(httpOf))} }]
+    static_configs: [{ targets: ${JSON.stringify(cluster.ids.map(httpOf))} }]
 `,
       );
       run(
         alertmanager ?? '',
         '--config.file=alertmanager.yml',
-        `--web.listen-address=127.0.0.1:${alerting}`,
+        `--web.listen-address=127.0.0.1:${alertmanagerPort}`,
         '--cluster.listen-address=',
         '--storage.path=alertmanager',
       );
       run(
         'prometheus',
         '--config.file=prometheus.yml',
-        `--web.listen-address=127.0.0.1:${scraping}`,
+        `--web.listen-address=127.0.0.1:${prometheusPort}`,
         '--storage.tsdb.path=prometheus',
       );
       await until('Alertmanager is ready', async () => {
-        const reply = await fetch(`http://127.0.0.1:${alerting}/-/ready`).catch(() => null);
+        const reply = await fetch(`http://127.0.0.1:${alertmanagerPort}/-/ready`).catch(() => null);
         return reply?.ok === true;
       });
       await until('Prometheus sees all nodes', async () => {
-        const reply = await fetch(`http://127.0.0.1:${scraping}/api/v1/query?query=sum(up)`).catch(
+        const reply = await fetch(`http://127.0.0.1:${prometheusPort}/api/v1/query?query=sum(up)`).catch(
           () => null,
         );
         return (await reply?.text())?.includes('"3"') === true;
       });
-      await raised.kill('n3');
-      const line = await heard(`The node at ${httpOf('n3')} does not answer.`);
+      await cluster.kill('n3');
+      const line = await untilAnnReceives(`The node at ${httpOf('n3')} does not answer.`);
       expect(line).toMatch(/^alerts-bot in #ops: \[FIRING:1\] ConclaveNodeDown/);
-      raised.start('n3');
-      await raised.untilHealed('n3');
+      cluster.start('n3');
+      await cluster.untilHealed('n3');
     },
   );
 });
 
-describe('push notices', () => {
+describe('push notifications', () => {
   const phone = new Browser();
-  const conclave = async (cluster: RealCluster, ...args: readonly string[]): Promise<string> => {
-    const { code, stdout, stderr } = await Command.run([...args], cluster.folder);
+  const conclave = async (target: RealCluster, ...args: readonly string[]): Promise<string> => {
+    const { code, stdout, stderr } = await Command.run([...args], target.folder);
     expect({ code, stderr }, `conclave ${args.join(' ')}`).toEqual({ code: 0, stderr: '' });
     return stdout;
   };
 
-  it('of a node that dies before it has sent them are lost, and nothing else', async () => {
+  it('are lost if their node dies before sending them, but the message stays unread', async () => {
     await people('push', 'on');
     await people('push-services', service.name);
-    const rob = await raised.connect('n2');
+    const rob = await cluster.connect('n2');
     await rob.ask('1|rob');
-    const asked = `push|${service.addressOf('rob')}|${phone.key}|${phone.auth}`;
-    await until('the browser is known', async () => (await rob.ask(asked)).includes('is told of messages'));
+    const subscribe = `push|${service.addressOf('rob')}|${phone.key}|${phone.auth}`;
+    await until('the browser is known', async () =>
+      (await rob.ask(subscribe)).includes('is told of messages'),
+    );
 
-    const [dora, cleo] = [await raised.connect('n1'), await raised.connect('n3')];
+    const [dora, cleo] = [await cluster.connect('n1'), await cluster.connect('n3')];
     await dora.ask('1|dora');
     await cleo.ask('1|cleo');
-    // Rob is online, so the node gives him half a minute.
+    // Rob is online, so the node delays the notification by 30 seconds.
     await dora.ask('3|rob|never told');
-    await raised.kill('n1');
+    await cluster.kill('n1');
 
     expect(await rob.nextLine()).toBe('dora: never told');
     const chats = await until('the others have a leader', async () => {
@@ -205,47 +208,44 @@ describe('push notices', () => {
     expect(phone.read(service.notices[0]!.body)).toMatchObject({ from: 'cleo', text: 'told' });
   });
 
-  it.runIf(IS_DEEP)(
-    'are off after a restore, and so are webhooks, until an operator has decided: it may be a rehearsal',
-    async () => {
-      await people('hook', 'ops', 'banned');
-      await people('ban', 'banned-bot', 'too loud');
-      const path = await madeHook('nightly');
-      const file = join(raised.folder, 'night.backup');
-      await conclave(raised, 'backup', file);
-      const copy = await RealCluster.prepare({ nodes: 1 });
-      try {
-        expect(await conclave(copy, 'restore', file)).toContain(
-          'In case this is a rehearsal, push notifications are off',
-        );
-        copy.startAll();
-        await copy.untilHealed('n1');
-        expect(await conclave(copy, 'status')).toContain('conclave.js people push on');
-        const guest = await copy.connect('n1');
-        await guest.ask('1|gus');
-        await guest.ask('3|rob|a rehearsal');
-        const postThere = async (): Promise<readonly [number, string]> => {
-          const http = formatAddress(copy.node('n1').http);
-          const reply = await fetch(`http://${http}${path}`, { method: 'POST', body: 'no backup' });
-          return [reply.status, await reply.text()];
-        };
-        expect(await postThere()).toEqual([503, expect.stringContaining('restored from a backup')]);
+  it.runIf(IS_DEEP)('stay off after a restore, like webhooks, until an operator turns them on', async () => {
+    await people('hook', 'ops', 'banned');
+    await people('ban', 'banned-bot', 'too loud');
+    const path = await createWebhook('nightly');
+    const file = join(cluster.folder, 'night.backup');
+    await conclave(cluster, 'backup', file);
+    const copy = await RealCluster.prepare({ nodes: 1 });
+    try {
+      expect(await conclave(copy, 'restore', file)).toContain(
+        'In case this is a rehearsal, push notifications are off',
+      );
+      copy.startAll();
+      await copy.untilHealed('n1');
+      expect(await conclave(copy, 'status')).toContain('conclave.js people push on');
+      const guest = await copy.connect('n1');
+      await guest.ask('1|gus');
+      await guest.ask('3|rob|a rehearsal');
+      const postThere = async (): Promise<readonly [number, string]> => {
+        const http = formatAddress(copy.node('n1').http);
+        const reply = await fetch(`http://${http}${path}`, { method: 'POST', body: 'no backup' });
+        return [reply.status, await reply.text()];
+      };
+      expect(await postThere()).toEqual([503, expect.stringContaining('restored from a backup')]);
 
-        expect(await conclave(copy, 'people', 'hooks', 'on')).toContain('banned-bot is still banned');
-        expect(await postThere()).toEqual([200, 'ok']);
-        await conclave(copy, 'people', 'push', 'on');
-        expect(await conclave(copy, 'status')).not.toContain('rehearsal');
-        await guest.ask('3|rob|for real');
-        const read = (): readonly unknown[] => service.notices.map(({ body }) => phone.read(body));
-        await until('rob is told', () => read().some((it) => JSON.stringify(it).includes('for real')));
-        expect(JSON.stringify(read())).not.toContain('a rehearsal');
+      expect(await conclave(copy, 'people', 'hooks', 'on')).toContain('banned-bot is still banned');
+      expect(await postThere()).toEqual([200, 'ok']);
+      await conclave(copy, 'people', 'push', 'on');
+      expect(await conclave(copy, 'status')).not.toContain('rehearsal');
+      await guest.ask('3|rob|for real');
+      const read = (): readonly unknown[] => service.notices.map(({ body }) => phone.read(body));
+      await until('rob is told', () => read().some((it) => JSON.stringify(it).includes('for real')));
+      expect(JSON.stringify(read())).not.toContain('a rehearsal');
 
-        await conclave(copy, 'people', 'hooks', 'off');
-        expect((await postThere())[0]).toBe(403);
-        expect(await conclave(copy, 'people', 'hooks')).toMatch(/nightly .* disabled: webhooks are off/);
-      } finally {
-        await copy.remove();
-      }
-    },
-  );
+      await conclave(copy, 'people', 'hooks', 'off');
+      expect((await postThere())[0]).toBe(403);
+      expect(await conclave(copy, 'people', 'hooks')).toMatch(/nightly .* disabled: webhooks are off/);
+    } finally {
+      await copy.remove();
+    }
+  });
 });

@@ -1,6 +1,6 @@
 /*
- * Machines for rehearsing the manual without root. Each is a folder with its own host name. Small scripts
- * stand in for systemd and ssh.
+ * Fake machines for running the manual's procedures without root. Each is a folder with its own host name.
+ * Small scripts stand in for systemd and ssh.
  */
 
 import { execFile } from 'node:child_process';
@@ -141,7 +141,7 @@ export class Machine {
   }
 }
 
-/** The machines of one rehearsal. */
+/** All machines of one test. */
 export class Site {
   readonly folder = mkdtempSync(join(tmpdir(), 'conclave-manual-'));
   /** Stands for /mnt/backups on every machine. */

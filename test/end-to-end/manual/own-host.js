@@ -8,10 +8,10 @@ import { syncBuiltinESMExports } from 'node:module';
 import { Server } from 'node:net';
 import os from 'node:os';
 
-const own = process.env.TEST_HOST;
+const ownHost = process.env.TEST_HOST;
 const isMachine = (host) => typeof host === 'string' && host.endsWith('.localhost');
 
-os.hostname = () => own;
+os.hostname = () => ownHost;
 
 for (const resolver of [dns, dns.promises]) {
   const { lookup } = resolver;
@@ -21,7 +21,7 @@ for (const resolver of [dns, dns.promises]) {
 const listen = Reflect.get(Server.prototype, 'listen');
 Server.prototype.listen = function (...args) {
   const host = args[0]?.host;
-  if (!isMachine(host) || host === own) return listen.apply(this, args);
+  if (!isMachine(host) || host === ownHost) return listen.apply(this, args);
   const error = Object.assign(new Error(`listen EADDRNOTAVAIL: ${host}`), { code: 'EADDRNOTAVAIL' });
   process.nextTick(() => this.emit('error', error));
   return this;

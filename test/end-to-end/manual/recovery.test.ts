@@ -14,7 +14,7 @@ import { sectionOf, stepsOf, type Step } from './steps.ts';
 const IDS = ['n1', 'n2', 'n3'] as const;
 const RECOVERY = 'trouble.md#most-nodes-have-lost-their-data';
 const RESTORE = 'running.md#restoring-a-backup';
-/** The value in the files, which `conclave settings` then supersedes. */
+/** The configuration files set this value, and `conclave settings` then overrides it with `SUPERSEDED`. */
 const IN_FILES = { strangers: { wrongPasswords: 7 } };
 const SUPERSEDED = 'strangers.wrongPasswords=4';
 
@@ -98,16 +98,16 @@ async function followStep(step: Step, { here, others = [] }: Situation, printed:
     for (const { id, host } of others) here.edit((text) => text.replaceAll(`m${id.at(-1)}.localhost`, host));
   const quoted = /the command that .* printed, such as `([^`]+)`/.exec(prose)?.[1];
   if (quoted !== undefined) expect(printed).toContain(`  ${quoted}\n`);
-  const places = /(every|each) machine/.test(prose)
+  const targets = /(every|each) machine/.test(prose)
     ? machines
     : /[Oo]n (each|the) (new|old) machine/.test(prose)
       ? others
       : null;
   let output = '';
-  for (const machine of places ?? [here])
+  for (const machine of targets ?? [here])
     for (const written of commands) {
       const command = written
-        .replace(/\bn\d\b/g, (id) => (places === null ? id : machine.id))
+        .replace(/\bn\d\b/g, (id) => (targets === null ? id : machine.id))
         .replace(/192\.0\.2\.1(\d)/g, (_, n: string) => (step.isBorrowed ? here : machines[+n - 1]!).host)
         .replaceAll('/mnt/backups', site.backups)
         .replaceAll('/var/lib', join(machine.root, 'var/lib'));
@@ -132,7 +132,7 @@ async function expectWorkingChat(): Promise<void> {
   for (const machine of machines) expect(await machine.run('conclave settings')).toContain(`${SUPERSEDED}\n`);
 }
 
-describe.runIf(IS_DEEP)('the manual', () => {
+describe.runIf(IS_DEEP)('recovery procedures in the manual', () => {
   beforeEach(async () => {
     site = await Site.open();
     machines = IDS.map((id) => site.addMachine(id));
@@ -175,7 +175,7 @@ describe.runIf(IS_DEEP)('the manual', () => {
   });
 
   describe('Restoring a backup', () => {
-    it('restores the chat on the running machines, and brings back a setting that their files replaced', async () => {
+    it('restores the chat on the running machines, including a setting that the files override', async () => {
       const printed = await follow(RESTORE, { here: machines[0]!, skip: /If the machines are new/ });
       expect(printed).toContain('strangers.wrongPasswords is now 7 (backup: 4)');
       await expectWorkingChat();

@@ -3,7 +3,7 @@ import { connect, type Socket } from 'node:net';
 import type { Address } from '../../../src/config/address.ts';
 import { within } from '../../support/until.ts';
 
-/** A connection that writes many lines at once, and keeps nothing that it was not waiting for. */
+/** A connection that writes many lines at once, and discards any line that arrives between exchanges. */
 abstract class Flooder {
   readonly #socket: Socket;
   #rest = '';
@@ -23,21 +23,24 @@ abstract class Flooder {
     });
   }
 
-  /** Resolves with the lines that come until `isLast` says so, or the connection ends. */
+  /**
+   * Writes the lines. Resolves with the lines received until `isLast` matches, or until the connection
+   * closes.
+   */
   protected async exchange(lines: readonly string[], isLast: (line: string) => boolean): Promise<string[]> {
     if (this.#socket.destroyed) throw new Error(`the connection was closed before ${lines[0]}`);
-    const heard: string[] = [];
+    const received: string[] = [];
     const over = new Promise<void>((resolve) => {
       this.#onClose = resolve;
       this.#onLine = (line) => {
-        heard.push(line);
+        received.push(line);
         if (isLast(line)) resolve();
       };
     });
     this.#socket.write(`${lines.join('\n')}\n`);
     await within(`${lines[0]?.slice(0, 80)} was answered`, over);
     this.#onLine = () => undefined;
-    return heard;
+    return received;
   }
 
   close(): void {
@@ -45,13 +48,13 @@ abstract class Flooder {
   }
 }
 
-const isEnd = (line: string): boolean => /^#\d+\|[a-z]/.test(line);
+const isLastReplyLine = (line: string): boolean => /^#\d+\|[a-z]/.test(line);
 
 export class PipeFlooder extends Flooder {
   #clientId: string | null = null;
   #next = 1;
 
-  /** Becomes a device, and logs in as the account. */
+  /** Logs in as a device, which receives the messages of all the account's conversations. */
   async asDevice(name: string): Promise<this> {
     this.#clientId = randomBytes(18).toString('base64url');
     await this.send([`0|${name}123`]);
@@ -60,8 +63,8 @@ export class PipeFlooder extends Flooder {
 
   /** Resolves with the last line of each reply, without its tag. */
   async send(commands: readonly string[]): Promise<readonly string[]> {
-    const heard = await this.lines(...commands);
-    return heard.filter(isEnd).map((line) => line.slice(line.indexOf('|') + 1, 200));
+    const received = await this.lines(...commands);
+    return received.filter(isLastReplyLine).map((line) => line.slice(line.indexOf('|') + 1, 200));
   }
 
   /** Resolves with all lines up to the end of the last reply. */
@@ -69,12 +72,15 @@ export class PipeFlooder extends Flooder {
     const hello = this.#clientId === null ? [] : [`hello|${this.#clientId}|${this.#next}|device`];
     const tagged = commands.map((command) => `#${this.#next++}|${command}`);
     const last = `#${this.#next - 1}|`;
-    return this.exchange([...hello, ...tagged], (line) => line.startsWith(last) && isEnd(line));
+    return this.exchange([...hello, ...tagged], (line) => line.startsWith(last) && isLastReplyLine(line));
   }
 }
 
 export class IrcFlooder extends Flooder {
-  /** Resolves with the last lines once the client has been put into so many rooms. */
+  /**
+   * Logs in, and waits for the end of the member list (366) of this many rooms. Resolves with the last lines
+   * received.
+   */
   async logIn(name: string, password: string, rooms: number): Promise<readonly string[]> {
     const capabilities =
       'batch labeled-response message-tags echo-message server-time draft/chathistory away-notify';
@@ -86,12 +92,15 @@ export class IrcFlooder extends Flooder {
       'CAP END',
     ];
     let left = rooms;
-    const heard = await this.exchange(lines, (line) => line.includes(' 366 ') && --left === 0);
+    const received = await this.exchange(lines, (line) => line.includes(' 366 ') && --left === 0);
     // Other lines may follow the last room in the same packet.
-    return left > 0 ? heard.slice(-3) : heard.filter((line) => line.includes(' 366 ')).slice(-1);
+    return left > 0 ? received.slice(-3) : received.filter((line) => line.includes(' 366 ')).slice(-1);
   }
 
-  /** Resolves with the lines up to the end of the last answer. Its label finds that: a `PING` would have to wait for the rate limit. */
+  /**
+   * Resolves with the lines up to the end of the last reply. A label marks that reply, because a trailing
+   * `PING` would wait for the rate limit.
+   */
   send(commands: readonly string[]): Promise<readonly string[]> {
     const last = commands.at(-1)!;
     const labelled = last.startsWith('@') ? `@label=last;${last.slice(1)}` : `@label=last ${last}`;

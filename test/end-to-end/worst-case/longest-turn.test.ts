@@ -1,3 +1,9 @@
+/*
+ * No request may block a node's event loop for long. This runs every command and route against a chat near
+ * its limits, and measures the longest turn (one uninterrupted piece of work). A step is one such scenario.
+ * An actor is one of three identical accounts that run the steps.
+ */
+
 import { Writable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { PauseNotes } from '../../../bench/pauses/pause-notes.ts';
@@ -22,22 +28,22 @@ const LONGEST_TURN_MS = 50;
 /** A garbage collection, the compiler or a busy cache can lengthen any turn. None of them can shorten one, so the best attempt counts. */
 const ATTEMPTS_PER_ACTOR = 3;
 const SLOW_COMMAND = new URL('slow-command.js', import.meta.url);
-/** Devices in #big that are sent whatever happens there. */
+/** The number of devices that are online in the room #big, and receive all its events. */
 const AUDIENCE = 20;
 const APP_PASSWORD = 'an-app-password-for-irc';
 
-describe('the walk has a step for', () => {
-  it('each command and question', () => {
+describe('coverage of the worst-case steps', () => {
+  it('includes every command and query', () => {
     expect(Object.keys({ ...PIPE_STEPS, ...VERSION_6_STEPS, ...DELETION_STEPS })).toEqual(
       expect.arrayContaining(PROTOCOL_REQUESTS.flatMap(({ kind, since }) => (since <= NEWEST ? kind : []))),
     );
   });
 
-  it('each IRC command', () => {
+  it('includes every IRC command', () => {
     expect(Object.keys(IRC_STEPS).sort()).toEqual([...IRC_COMMANDS.keys()].sort());
   });
 
-  it('each HTTP route', async () => {
+  it('includes every HTTP route', async () => {
     // Routes are only listed here, so each of their sources can be empty.
     const sources = ['source', 'metrics', 'events', 'hooks', 'files', 'logins', 'mail'].map((name) => [
       name,
@@ -53,10 +59,10 @@ describe('the walk has a step for', () => {
     const app = buildHttpApp(options as HttpServerOptions);
     await app.ready();
     const routes = routesOf(app).flatMap(({ method, url }) => (method === 'HEAD' ? [] : `${method} ${url}`));
-    const walked = Object.keys({ ...HTTP_STEPS, ...VERSION_6_STEPS, ...DELETION_STEPS }).filter((it) =>
+    const covered = Object.keys({ ...HTTP_STEPS, ...VERSION_6_STEPS, ...DELETION_STEPS }).filter((it) =>
       /^[A-Z]+ /.test(it),
     );
-    expect(walked.sort()).toEqual(routes.sort());
+    expect(covered.sort()).toEqual(routes.sort());
   });
 });
 
@@ -69,7 +75,7 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
     const secret = newSecret();
     const devices: PipeFlooder[] = [];
     const ircClients = new Map<string, IrcFlooder>();
-    const lasting: { close(): void }[] = [];
+    const longLived: { close(): void }[] = [];
     let cluster: RealCluster;
     let notes: PauseNotes;
     let landmarks: Landmarks;
@@ -93,12 +99,12 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
       for (const name of times(AUDIENCE, (at) => person(400 + at))) {
         const listener = await new PipeFlooder(client).asDevice(name);
         await listener.send(['who|on']);
-        lasting.push(listener);
+        longLived.push(listener);
       }
     });
 
     afterAll(async () => {
-      for (const connection of lasting) connection.close();
+      for (const connection of longLived) connection.close();
       await cluster.remove();
       servers.close();
       vi.unstubAllEnvs();
@@ -144,7 +150,7 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
       const keep = <It extends { close(): void }>(it: It, among = opened): It => (among.push(it), it);
       const round = number % ACTORS.length;
       const name = ACTORS[round]!;
-      if (needsDevice) devices[round] ??= await keep(new PipeFlooder(client), lasting).asDevice(name);
+      if (needsDevice) devices[round] ??= await keep(new PipeFlooder(client), longLived).asDevice(name);
       const notedBefore = notes.read().length;
       const answers = await run({
         ...landmarks,
@@ -161,7 +167,7 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
       });
       expect(answers.find((it) => expects.test(it)) ?? answers.slice(0, 3).join('\n')).toMatch(expects);
       for (const connection of opened) connection.close();
-      await (lasting[0] as PipeFlooder).send(['welcome', 'blocked']);
+      await (longLived[0] as PipeFlooder).send(['welcome', 'blocked']);
       return Math.max(
         0,
         ...notes
@@ -171,7 +177,10 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
       );
     }
 
-    /** Each actor tries the step until one stays within the limit, and again if it can be repeated. Resolves with the shortest of the longest turns. */
+    /**
+     * Repeats the step, rotating through the actors, until one attempt stays within the limit. Resolves with
+     * the best attempt's longest turn.
+     */
     async function bestOf(title: string, step: Step, needsDevice = true): Promise<number> {
       const turns: number[] = [];
       const attempts = ACTORS.length * (UNREPEATABLE.has(title) ? 1 : ATTEMPTS_PER_ACTOR);
@@ -195,7 +204,7 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
     async function logInOverIrc({ name, device }: Attempt): Promise<IrcFlooder> {
       ircClients.get(name)?.close();
       const client = new IrcFlooder(cluster.node('n1').irc!);
-      lasting.push(client);
+      longLived.push(client);
       ircClients.set(name, client);
       await device.send([`app|irc|${APP_PASSWORD}`]);
       expect(String(await client.logIn(name, APP_PASSWORD, TALKS + ROOMS))).toContain('End of /NAMES');
@@ -217,10 +226,12 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
     }
 
     const pipeSteps = Object.entries(PIPE_STEPS);
-    // These come before any device, which would receive the mail that `collect` is to find.
+    // These run before any device logs in, because a device would receive the mailbox that `collect` must
+    // find.
     it.each(pipeSteps.slice(0, 3))('%s', (kind, step) => check(kind, step, false));
 
-    // The rate limit holds the client back after so many rooms, so the other steps run in between.
+    // After joining so many rooms the client is rate-limited, so the other pipe steps run before the IRC
+    // commands.
     it('a login over IRC', () =>
       check('IRC login', { run: (attempt) => logInOverIrc(attempt).then(() => ['in']), expects: /in/ }));
 
@@ -232,7 +243,7 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
 
     it.each(Object.entries(OUTSIDE_STEPS))('%s', (title, step) => check(title, step));
 
-    it('finds a planted command that takes 60 ms', async () => {
+    it('detects a deliberately slow command of 60 ms', async () => {
       const planted: Step = { run: (it) => it.connect().send(['planted-slow-command']), expects: /^invalid/ };
       expect(await bestOf('the planted command', planted)).toBeGreaterThan(LONGEST_TURN_MS);
     });

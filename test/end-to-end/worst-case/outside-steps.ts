@@ -1,4 +1,7 @@
-/* Steps for which the node calls other servers: a mail server, a push service and a provider of logins, all in this process. */
+/*
+ * Worst-case steps (see longest-turn.test.ts) in which the node calls a mail server, a push service or an
+ * identity provider. All three run in this process.
+ */
 
 import { fileURLToPath } from 'node:url';
 import { hashOf } from '../../../src/transport/sso/single-sign-on.ts';
@@ -9,7 +12,7 @@ import { until } from '../../support/until.ts';
 import type { Attempt, Step } from './steps.ts';
 import { longText, person, times } from './worst-chat.ts';
 
-/** Nodes must trust it. */
+/** The CA certificate of these servers, which the node must trust. */
 export const AUTHORITY = fileURLToPath(new URL('../../support/certificates/authority.pem', import.meta.url));
 
 export class OtherServers {
@@ -35,11 +38,11 @@ export class OtherServers {
 
 const DONE = /^200 /;
 const TAB = 'the-code-of-a-tab';
-/** Members of #big with a browser each. */
+/** The number of members of #big who subscribe to push notifications. */
 const SUBSCRIBERS = 300;
 const subscriber = (at: number): string => person(1_100 + at);
 
-const order = (path: string, body: (servers: OtherServers) => object): Step => ({
+const operatorCommand = (path: string, body: (servers: OtherServers) => object): Step => ({
   run: async ({ http, servers }) => [await http('POST', path, body(servers))],
   expects: DONE,
 });
@@ -51,7 +54,10 @@ const mailTo = ({ servers }: Attempt, address: string): Promise<string> =>
     () => servers.mail.mails.find(({ to }) => to.includes(address))?.text,
   );
 
-/** Logs in at the provider, which knows the user by this email address. Resolves with the node's answer to the ticket. */
+/**
+ * Logs in through the provider with this email address and very large claims. Resolves with the node's reply
+ * to the login ticket.
+ */
 async function singleSignOn(attempt: Attempt, email: string): Promise<readonly string[]> {
   const { provider } = attempt.servers;
   const groups = times(1_000, (at) => `/a/group/with/a/long/name/${at}`);
@@ -64,14 +70,20 @@ async function singleSignOn(attempt: Attempt, email: string): Promise<readonly s
     groups: [...groups, 'chat'],
   });
   const browser = new LoginBrowser(provider.ca);
-  const back = await browser.visit(`${attempt.site}/login?for=${hashOf(TAB)}`, `${attempt.site}/login/done`);
-  const { location = '' } = (await browser.open(back)).headers;
+  const callbackUrl = await browser.visit(
+    `${attempt.site}/login?for=${hashOf(TAB)}`,
+    `${attempt.site}/login/done`,
+  );
+  const { location = '' } = (await browser.open(callbackUrl)).headers;
   return attempt.connect().send([`vouch|${location.replace('/#entry=', '')}|${TAB}`]);
 }
 
 /** In the order in which they run. */
 export const OUTSIDE_STEPS: Readonly<Record<string, Step>> = {
-  'turning on email': order('/mail', ({ mail }) => ({ server: mail.address, from: 'chat@example.com' })),
+  'turning on email': operatorCommand('/mail', ({ mail }) => ({
+    server: mail.address,
+    from: 'chat@example.com',
+  })),
   'confirming an email address': {
     async run(attempt) {
       const address = `${attempt.name}@example.com`;
@@ -102,7 +114,7 @@ export const OUTSIDE_STEPS: Readonly<Record<string, Step>> = {
     },
     expects: /#invitation=/,
   },
-  'turning on single sign-on': order('/login', ({ provider }) => ({
+  'turning on single sign-on': operatorCommand('/login', ({ provider }) => ({
     issuer: provider.issuer,
     ...CLIENT,
     only: 'groups=chat',

@@ -1,4 +1,7 @@
-/* Loaded into the node: plants a command that takes 60 ms of processor time, which the walk must find. */
+/*
+ * Preloaded into the node. Adds a command that burns 60 ms of processor time, to prove that
+ * longest-turn.test.ts detects slow turns.
+ */
 import { readFileSync } from 'node:fs';
 import { Socket } from 'node:net';
 

@@ -1,3 +1,8 @@
+/*
+ * The steps of longest-turn.test.ts. Each step is the most expensive known way to use one command or route in
+ * the chat that worst-chat.ts builds.
+ */
+
 import { randomBytes } from 'node:crypto';
 import { until } from '../../support/until.ts';
 import type { PipeFlooder } from './flooder.ts';
@@ -16,34 +21,37 @@ import {
 
 /** What one attempt at a step can use. */
 export interface Attempt extends Landmarks {
-  /** From 0 on. */
+  /** The number of the attempt, from 0. */
   readonly number: number;
-  /** 0, 1 or 2: the actor. Later attempts use the same actors again. */
+  /** The index of the actor: 0, 1 or 2. Later attempts use the same actors again. */
   readonly round: number;
   /** The node's HTTP address, as a URL. */
   readonly site: string;
   readonly servers: OtherServers;
-  /** The actor, with a device that is logged in. */
+  /** The actor's account name. `device` is logged in to it. */
   readonly name: string;
   readonly device: PipeFlooder;
   /** A new connection, which is closed after the attempt. */
   readonly connect: () => PipeFlooder;
-  /** As an operator. Resolves with the status, a blank and the body. */
+  /** Makes a request as an operator. Resolves with "<status> <body>". */
   readonly http: (method: string, path: string, body?: object) => Promise<string>;
-  /** As anybody. Resolves with the status and a blank. */
+  /** Makes a request without credentials. Resolves with "<status> ". */
   get(path: string, method?: string): Promise<string>;
-  /** As anybody, with these bytes. */
+  /** Posts the body without credentials. Resolves with "<status> <body>". */
   post(path: string, type: string, body: string | Buffer): Promise<string>;
 }
 
-/** Resolves with the answers. At least one must match `expects`, so that a step cannot decay into a cheap refusal unnoticed. */
+/**
+ * `run` resolves with the replies. At least one must match `expects`, so that a step cannot turn into a cheap
+ * refusal unnoticed.
+ */
 export interface Step {
   readonly run: (attempt: Attempt) => Promise<readonly string[]>;
   readonly expects: RegExp;
 }
 
 export const OK = /^ok\|/;
-/** Commands that are sent at once. */
+/** The number of commands that a step sends at once. */
 export const MANY = 100;
 const FEW = 3;
 
@@ -52,29 +60,33 @@ type Line = (at: number, attempt: Attempt) => string | readonly string[];
 const linesOf = (count: number, line: Line, attempt: Attempt): readonly string[] =>
   times(count, (at) => line(at, attempt)).flat();
 
+/** A step that sends `count` lines from the actor's device. */
 export const device = (count: number, line: Line, expects = OK): Step => ({
   run: (attempt) => attempt.device.send(linesOf(count, line, attempt)),
   expects,
 });
 
-/** On a plain connection that is not logged in. */
+/** A step that sends `count` lines on a new connection, which is not logged in at first. */
 export const stranger = (count: number, line: Line, expects = OK): Step => ({
   run: (attempt) => attempt.connect().send(linesOf(count, line, attempt)),
   expects,
 });
 
 export const code = (): string => randomBytes(18).toString('base64url');
-const own = (at: number, { own: all, name }: Attempt): number => all.get(name)![at]!;
-/** Different people in each round. */
-const nth = (first: number, at: number, { round }: Attempt): string => person(first + round * MANY + at);
+/** Returns the ID of one of the actor's own messages. */
+const ownMessage = (at: number, { own: all, name }: Attempt): number => all.get(name)![at]!;
+/** Returns a different user in each round. */
+const personForRound = (first: number, at: number, { round }: Attempt): string =>
+  person(first + round * MANY + at);
+/** Returns the account that a destructive step uses up. Each `step` number has three, one for each round. */
 export const victim = (step: number, { round }: Attempt): string => VICTIMS[3 * step + round]!;
 const react = (word: string): Step =>
   device(MANY, (at, { reactedTo }) => times(5, (it) => `${word}|${reactedTo[at]}|${EMOJI[it]}`));
 
 export async function upload(attempt: Attempt, bytes: string | Buffer): Promise<string> {
-  const [ticket = ''] = await attempt.device.send([`upload|${Buffer.byteLength(bytes)}`]);
+  const [uploadReply = ''] = await attempt.device.send([`upload|${Buffer.byteLength(bytes)}`]);
   const answer = await attempt.post(
-    `${ticket.slice(ticket.indexOf('/files'))}&name=a.txt`,
+    `${uploadReply.slice(uploadReply.indexOf('/files'))}&name=a.txt`,
     'text/plain',
     bytes,
   );
@@ -86,7 +98,10 @@ const withFile = (line: (id: string, attempt: Attempt) => string): Step => ({
   expects: OK,
 });
 
-/** One step for each command and question, in the order in which they run. Email, single sign-on and push are off until `OUTSIDE_STEPS`. */
+/**
+ * One step for each command and query, keyed by its stored kind, in the order in which they run. Email,
+ * single sign-on and push are off until `EXTERNAL_SERVICE_STEPS`.
+ */
 export const PIPE_STEPS: Readonly<Record<string, Step>> = {
   help: stranger(2_000, () => 'help'),
   unknown: stranger(MANY, (at) => longText(at), /^invalid/),
@@ -133,8 +148,8 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
   send: device(MANY, (at) => [`3|#big|${longText(at)}`, `3|${person(at)}|${longText(at)}`, '3|#big|@all']),
   notice: device(MANY, (at) => `notice|#big|${longText(at)}`),
   reply: device(MANY, (at, { reactedTo }) => `reply|${reactedTo[at]}|${longText(at)}`),
-  edit: device(MANY, (at, attempt) => `edit|${own(at, attempt)}|${longText(at + 1)}`),
-  erase: device(MANY, (at, attempt) => `delete|${own(at, attempt)}`),
+  edit: device(MANY, (at, attempt) => `edit|${ownMessage(at, attempt)}|${longText(at + 1)}`),
+  erase: device(MANY, (at, attempt) => `delete|${ownMessage(at, attempt)}`),
   upload: device(MANY, () => 'upload|1000'),
   file: withFile((id) => `file|#big|${id}|${longText(1).slice(0, 7_000)}`),
   answer: withFile((id, { thread }) => `answer|${thread}|${id}|${longText(1).slice(0, 7_000)}`),
@@ -157,22 +172,22 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
     `profile|status|${at}`,
   ]),
   found: device(MANY, (_, { name }) => [`create|#${name}`, `leave|#${name}`]),
-  talk: device(MANY, (at, attempt) => `talk|${VICTIMS.join()},${nth(5_000, at, attempt)}`),
+  talk: device(MANY, (at, attempt) => `talk|${VICTIMS.join()},${personForRound(5_000, at, attempt)}`),
   join: stranger(1, (_, attempt) => [
-    `0|${nth(6_000, 0, attempt)}123`,
+    `0|${personForRound(6_000, 0, attempt)}123`,
     ...times(3 * MANY, (at) => `join|#room${at}`),
   ]),
   leave: stranger(1, (_, attempt) => [
-    `0|${nth(1_000, 0, attempt)}123`,
+    `0|${personForRound(1_000, 0, attempt)}123`,
     ...times(MANY, () => ['leave|#big', 'join|#big']).flat(),
   ]),
   welcome: device(MANY, () => 'welcome'),
   topic: device(MANY, (at) => `topic|#big|${'é'.repeat(240)}${at}`),
   invite: device(MANY, (at, attempt) => [
-    `invite|#big|${nth(7_000, at, attempt)}`,
-    `rank|#big|${nth(7_000, at, attempt)}|none`,
+    `invite|#big|${personForRound(7_000, at, attempt)}`,
+    `rank|#big|${personForRound(7_000, at, attempt)}|none`,
   ]),
-  remove: device(MANY / 2, (at, attempt) => `remove|#big|${nth(MEMBERS - 3 * MANY, at, attempt)}`),
+  remove: device(MANY / 2, (at, attempt) => `remove|#big|${personForRound(MEMBERS - 3 * MANY, at, attempt)}`),
   rank: device(MANY, (at) => [
     `rank|#big|${person(200 + at)}|speaker`,
     `rank|#big|${person(200 + at)}|member`,
@@ -208,7 +223,9 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
 const list = (word: (at: number) => string): string => times(10, word).join();
 const IRC_TEXT = 'é @all '.repeat(50);
 
-/** Each is sent by an actor, who is in all its rooms and talks. */
+/**
+ * The lines for each IRC command. An actor sends them after joining all its rooms and group conversations.
+ */
 export const IRC_STEPS: Readonly<Record<string, readonly string[]>> = {
   PRIVMSG: [`PRIVMSG #big :${IRC_TEXT}`, `PRIVMSG ${list(person)} :hello`],
   NOTICE: [`NOTICE #big :${IRC_TEXT}`],
@@ -246,7 +263,7 @@ export const IRC_STEPS: Readonly<Record<string, readonly string[]>> = {
       .map((word) => [word, [`${word} ${'a '.repeat(200)}`]]),
   ),
   QUIT: [`QUIT :${IRC_TEXT}`],
-  // Last, because the rate limit holds the client back for a minute after it.
+  // Runs last, because the client is rate-limited for a minute afterwards.
   CHATHISTORY: [
     'CHATHISTORY LATEST #big * 100',
     'CHATHISTORY TARGETS timestamp=1970-01-01T00:00:00Z timestamp=2100-01-01T00:00:00Z 100',
@@ -256,6 +273,7 @@ export const IRC_STEPS: Readonly<Record<string, readonly string[]>> = {
 const DONE = /^200 /;
 const REFUSED = /^[45]\d\d /;
 
+/** A step that makes `count` concurrent HTTP requests. */
 export const request = (ask: (attempt: Attempt) => Promise<string>, expects = DONE, count = 1): Step => ({
   run: (attempt) => Promise.all(times(count, () => ask(attempt))),
   expects,
@@ -280,7 +298,7 @@ const post = (path: string, body: object, expects = DONE): readonly [string, Ste
   request((attempt) => attempt.http('POST', path, body), expects),
 ];
 
-/** An order about one of the victims. */
+/** A step that runs an operator command on one of the victims. */
 export const order = (verb: string, step: number, body: object = {}): readonly [string, Step] => [
   `POST /people/:name/${verb}`,
   request((attempt) => attempt.http('POST', `/people/${victim(step, attempt)}/${verb}`, body)),
@@ -304,7 +322,10 @@ export const IMPORTED_LINE = {
   isPinned: false,
 };
 
-/** One step for each route. No address in them leads anywhere: nodes, providers and mail servers are only named in requests that are refused. */
+/**
+ * One step for each HTTP route. None makes the node contact another host, because the requests that would
+ * configure one are refused.
+ */
 export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
   ...['/status', '/healthz', '/readyz', '/metrics', '/metrics/targets', '/nodes', '/settings', '/limits'].map(
     (path) => [`GET ${path}`, request((attempt) => attempt.get(path), DONE, 100)] as const,

@@ -1,4 +1,7 @@
-/** An actor can take these steps only once: a second time they are refused, or find less to do. */
+/**
+ * The titles of the steps in longest-turn.test.ts that each account can run only once. A second run would be
+ * refused, or have less work to do.
+ */
 export const UNREPEATABLE: ReadonlySet<string> = new Set([
   ...'collect create erase react unreact read star notify acknowledge talk join remove unhook unapp change-password'.split(
     ' ',

@@ -1,4 +1,7 @@
-/* Steps for the commands and routes of version 6 of the rules, and for what it divides into short commands. */
+/*
+ * Worst-case steps (see longest-turn.test.ts) for the commands and routes of rules version 6, and for the
+ * deletions that it splits into short commands.
+ */
 
 import { until } from '../../support/until.ts';
 import { picture } from '../../web/media-bytes.ts';
@@ -120,11 +123,14 @@ export const VERSION_6_STEPS: Readonly<Record<string, Step>> = {
   ),
 };
 
-/** Also measures the turns in which the account leaves its rooms. #big is the last of them. */
-const deleting = (nameOf: (attempt: Attempt) => string, { run, expects }: Step): Step => ({
+/**
+ * Extends a step that deletes an account, so that it also measures the turns in which the account leaves its
+ * rooms. #big is the last of them.
+ */
+const deleting = (accountName: (attempt: Attempt) => string, { run, expects }: Step): Step => ({
   async run(attempt) {
     const answers = await run(attempt);
-    const name = nameOf(attempt);
+    const name = accountName(attempt);
     await until(`${name} has left #big`, async () =>
       (await attempt.device.lines('history|#big|before|99999999|5')).some(
         (line) => line.includes(`|${name}|`) && line.includes('|left|'),
@@ -135,9 +141,10 @@ const deleting = (nameOf: (attempt: Attempt) => string, { run, expects }: Step):
   expects,
 });
 
-const quitter = (attempt: Attempt): string => victim(1, attempt);
-/** Another account in each attempt. */
-const expelled = (attempt: Attempt): string => victim([4, 3, 2][Math.floor(attempt.number / 3)]!, attempt);
+const selfDeleted = (attempt: Attempt): string => victim(1, attempt);
+/** Returns a different account in each attempt. */
+const deletedByOperator = (attempt: Attempt): string =>
+  victim([4, 3, 2][Math.floor(attempt.number / 3)]!, attempt);
 
 /** These run last, because other steps need the victims. */
 export const DELETION_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
@@ -147,15 +154,15 @@ export const DELETION_STEPS: Readonly<Record<string, Step>> = Object.fromEntries
   [
     'delete',
     deleting(
-      quitter,
-      stranger(1, (_, attempt) => `5|${quitter(attempt)}123`),
+      selfDeleted,
+      stranger(1, (_, attempt) => `5|${selfDeleted(attempt)}123`),
     ),
   ],
   [
     'DELETE /people/:name',
     deleting(
-      expelled,
-      request((attempt) => attempt.http('DELETE', `/people/${expelled(attempt)}`)),
+      deletedByOperator,
+      request((attempt) => attempt.http('DELETE', `/people/${deletedByOperator(attempt)}`)),
     ),
   ],
 ]);

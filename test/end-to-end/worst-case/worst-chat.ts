@@ -1,3 +1,8 @@
+/*
+ * Builds the chat that longest-turn.test.ts runs against: 20,000 users, thousands of conversations, and one
+ * huge room, #big.
+ */
+
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId, type AccountIndex, type MessageId } from '../../../src/chat/ids.ts';
@@ -20,24 +25,27 @@ export const times = <It>(count: number, make: (at: number) => It): It[] =>
 
 /** Accounts with the same worst state. Each attempt at a step uses another one, so that no cache helps it. */
 export const ACTORS = ['ann', 'ben', 'cleo'] as const;
-/** They are in all talks, too, and are deleted, banned or cleared in the end. */
+/** Accounts that are in all group conversations too, and that the last steps delete, ban or clear. */
 export const VICTIMS = times(15, (at) => `victim${at}`);
-/** Each is the last member of many talks, and of rooms with many invitations, which end with the account. */
+/**
+ * Each is the last member of many group conversations, and of rooms with many invitations. Deleting the
+ * account deletes them all.
+ */
 export const LONERS = times(3, (at) => `loner${at}`);
 export const person = (at: number): string => `user${at}x`;
 
 const PEOPLE = 20_000;
 export const TALKS = 4_500;
-/** The most that the default limits allow from version 6 of the rules on. */
-const MOST_TALKS = 10_000;
-const PAIRS = 3_000;
+/** The maximum that the default limits allow from rules version 6 on. */
+const MAX_GROUP_CONVERSATIONS = 10_000;
+const DIRECT_CONVERSATIONS = 3_000;
 export const ROOMS = 300;
-/** In #big: `person(0)` and the following. The next ones are invited. */
+/** The number of members of #big, from `person(0)` on. The users after them are invited. */
 export const MEMBERS = 1_800;
-/** The actors block the last people. */
+/** The actors block all users from this index on. */
 export const FIRST_BLOCKED = PEOPLE - 900;
 
-/** With the active ones, nearly the limit of 10,000. */
+/** Blocks that were lifted. With the active ones, they nearly reach the limit of 10,000. */
 const ENDED_BLOCKS = 8_500;
 
 export const EMOJI = times(20, (at) => String.fromCodePoint(0x1f600 + at));
@@ -60,7 +68,7 @@ export const longText = (at: number): string => LONG_TEXTS[at % LONG_TEXTS.lengt
 
 /** Messages in #big that the steps refer to. */
 export interface Landmarks {
-  /** It has 5,000 replies, each of which answers the one before. */
+  /** The root of a thread with 5,000 replies, each of which answers the previous one. */
   readonly thread: MessageId;
   /** Long messages with 940 reactions each. */
   readonly reactedTo: readonly MessageId[];
@@ -73,11 +81,11 @@ export type Size = 'large' | 'largest';
 
 class Builder {
   /** If set, the next command makes these changes instead of its own. */
-  #planted: readonly Change[] | null = null;
+  #injected: readonly Change[] | null = null;
   readonly #newest: Rules = (...given) =>
-    this.#planted === null
+    this.#injected === null
       ? THIS_RELEASE.rules.at(-1)!(...given)
-      : { result: { kind: 'noted' }, changes: this.#planted };
+      : { result: { kind: 'noted' }, changes: this.#injected };
   readonly machine = new ChatMachine({ rules: [...THIS_RELEASE.rules.slice(0, -1), this.#newest] });
   readonly chat = new Chat(
     { accounts: 200_000, storedMessages: 2_000_000, mailboxMessages: 10_000, clientsWithoutAccount: 1_000 },
@@ -98,17 +106,17 @@ class Builder {
   }
 
   /** Makes changes directly, where the commands for them would take minutes. */
-  #plant(changes: readonly Change[]): void {
-    this.#planted = changes;
+  #inject(changes: readonly Change[]): void {
+    this.#injected = changes;
     this.#asNode({ kind: 'trim' });
-    this.#planted = null;
+    this.#injected = null;
   }
 
   #account(name: string): AccountIndex {
     return this.machine.credentialById(`${name}123`)!.account;
   }
 
-  /** Returns the ID of the last line. */
+  /** Runs a command as this user. Returns the ID of the chat's newest line. */
   do(name: string, body: CommandBody): MessageId {
     const result = this.chat.do(this.#seats.get(name)!, body);
     if (result.kind !== 'done' && result.kind !== 'sent')
@@ -141,10 +149,10 @@ class Builder {
         });
       for (let line = 0; line < 100; line += 1) this.say(person(at), room, `@all line ${line}`);
     }
-    for (let at = 0; at < (size === 'largest' ? MOST_TALKS : TALKS); at += 1)
+    for (let at = 0; at < (size === 'largest' ? MAX_GROUP_CONVERSATIONS : TALKS); at += 1)
       this.do(person(at), { kind: 'talk', names: [...ACTORS, ...VICTIMS] });
     for (const name of [...ACTORS, ...VICTIMS]) {
-      for (let at = 0; at < PAIRS; at += 1) this.say(name, person(at), 'hello');
+      for (let at = 0; at < DIRECT_CONVERSATIONS; at += 1) this.say(name, person(at), 'hello');
       const ended = times(size === 'largest' ? ENDED_BLOCKS : 0, (at) => ({
         whom: this.#account(person(at % 2)),
         after: 2 * at,
@@ -156,11 +164,11 @@ class Builder {
         after,
         upTo: null,
       }));
-      this.#plant([{ kind: 'setBlocks', account: this.#account(name), blocks: [...ended, ...active] }]);
+      this.#inject([{ kind: 'setBlocks', account: this.#account(name), blocks: [...ended, ...active] }]);
     }
   }
 
-  /** Pictures for the members of #big, and invitations to sign up. */
+  /** Adds profile pictures for the members of #big, and invitations to sign up. */
   people(): void {
     for (const [at, name] of [...VICTIMS, ...times(MEMBERS, person)].entries()) {
       const id = `${at}`.padStart(32, 'f');
@@ -185,13 +193,13 @@ class Builder {
       const room = `#abandoned${at}`;
       this.do(name, { kind: 'found', room, entry: 'invited', shows: 'all' });
       const conversation = this.machine.whole().rooms().at(-1)!.index;
-      const place = { kind: 'invited', by: this.#account(name) } as const;
-      this.#plant(
+      const membership = { kind: 'invited', by: this.#account(name) } as const;
+      this.#inject(
         times(2_000, (it) => ({
           kind: 'setMembership',
           room: conversation,
           account: this.#account(person(16_000 + it)),
-          membership: place,
+          membership: place: membership,
         })),
       );
     }
@@ -255,7 +263,10 @@ class Builder {
   }
 }
 
-/** Writes the data folder of n1, with a chat that is near its default limits wherever a command has to go through something. */
+/**
+ * Writes n1's data folder, with a chat that is near the default limit of every collection that a command
+ * iterates over.
+ */
 export async function foundWorstChat(config: ClusterConfig, size: Size): Promise<Landmarks> {
   const builder = new Builder();
   if (size === 'largest') builder.abandonedRooms();
