@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 
 const BUILD = fileURLToPath(new URL('../../bin/build.js', import.meta.url));
 /** The tests in these folders start no node, so they need no bundle. */
-const WITHOUT_NODES = /^(\.\/)?test\/(base|chat|client|file-store|keys|node|raft|simulation|transport)\b/;
+const WITHOUT_NODES = /^(\.\/)?test\/(base|chat|client|node|raft|secrets|simulation|transport|uploads)\b/;
 
 /**
  * Vitest's global setup. Builds the bundle, which the processes that tests start load much faster than the
