@@ -10,40 +10,40 @@ const settings: RaftSettings = { ...LAB_SETTINGS, splitsEntries: true, reusesMem
 const COMMANDS = Array.from({ length: 60 }, (_, n) => `command ${n}`);
 const COMMAND_MS = 3;
 
-/** A cluster in which each command takes the leader some milliseconds. */
-function slowLab(changed: Partial<RaftSettings> = {}): { lab: NodeLab; leader: LabNode } {
-  const lab = bornLab(3, { settings: { ...settings, ...changed } });
-  const leader = lab.leader!;
-  slowDown(lab, leader);
-  return { lab, leader };
+/** A cluster whose leader needs `COMMAND_MS` to apply each command. */
+function startSlowCluster(overrides: Partial<RaftSettings> = {}): { cluster: NodeLab; leader: LabNode } {
+  const cluster = bornLab(3, { settings: { ...settings, ...overrides } });
+  const leader = cluster.leader!;
+  slowDown(cluster, leader);
+  return { cluster, leader };
 }
 
-function slowDown(lab: NodeLab, { notes }: LabNode): void {
+function slowDown(cluster: NodeLab, { notes }: LabNode): void {
   const apply = notes.apply.bind(notes);
   notes.apply = (command) => {
-    lab.spend(COMMAND_MS);
+    cluster.spend(COMMAND_MS);
     return apply(command);
   };
 }
 
 /** Submits one batch, and stops as soon as `slow` has applied some of it. */
-function beginEntry(lab: NodeLab, slow: LabNode): void {
-  for (const command of COMMANDS) lab.submit(slow, command);
-  while (slow.notes.bodies.length === 0) if (!lab.move()) lab.passMoment();
+function beginEntry(cluster: NodeLab, slow: LabNode): void {
+  for (const command of COMMANDS) cluster.submit(slow, command);
+  while (slow.notes.bodies.length === 0) if (!cluster.move()) cluster.passMoment();
 }
 
 const appliedBy = ({ notes }: LabNode): readonly string[] =>
   notes.bodies.map((body) => Buffer.from(body).toString());
 
-describe('a snapshot', () => {
+describe('snapshots with a slow state machine', () => {
   const snapshots = { ...settings.snapshots, everyApplyMs: 100 * COMMAND_MS };
 
-  it('is taken whenever applying has taken `everyApplyMs`, however short the log is', () => {
-    const { lab, leader } = slowLab({ snapshots });
+  it('takes one after every `everyApplyMs` of applying, however short the log is', () => {
+    const { cluster, leader } = startSlowCluster({ snapshots });
     const { appliedIndex } = leader.node.snapshot();
     for (let commands = 1; commands <= 250; commands += 1) {
-      lab.submit(leader, 'x');
-      lab.pass(1);
+      cluster.submit(leader, 'x');
+      cluster.pass(1);
     }
     const taken = leader.events.flatMap((it) =>
       it.kind === 'snapshot-taken' ? it.index - appliedIndex : [],
@@ -51,53 +51,53 @@ describe('a snapshot', () => {
     expect(taken).toEqual([100, 200]);
   });
 
-  it('is taken for a slow start only after the node has served for a while', () => {
-    const lab = bornLab(3, { settings: { ...settings, snapshots } });
+  it('delays the one after a slow start until the node has served for a while', () => {
+    const cluster = bornLab(3, { settings: { ...settings, snapshots } });
     for (let commands = 1; commands <= 150; commands += 1) {
-      lab.submit(lab.leader!, 'x');
-      lab.pass(1);
+      cluster.submit(cluster.leader!, 'x');
+      cluster.pass(1);
     }
-    const [node, all] = [lab.at(0), lab.running];
+    const [node, all] = [cluster.at(0), cluster.running];
     const logEnd = node.node.snapshot().appliedIndex;
-    for (const it of all) lab.kill(it);
-    for (const it of all) lab.start(it);
-    slowDown(lab, node);
+    for (const it of all) cluster.kill(it);
+    for (const it of all) cluster.start(it);
+    slowDown(cluster, node);
     const taken = (): readonly number[] =>
       node.events.flatMap((it) => (it.kind === 'snapshot-taken' ? it.index : []));
-    expect(lab.pass(1_000, () => node.node.snapshot().appliedIndex >= logEnd + 2)).toBe(true);
-    lab.pass(snapshots.stallTicks / 2);
+    expect(cluster.pass(1_000, () => node.node.snapshot().appliedIndex >= logEnd + 2)).toBe(true);
+    cluster.pass(snapshots.stallTicks / 2);
     expect(taken()).toEqual([]);
-    expect(lab.pass(1_000, () => taken().length > 0)).toBe(true);
-    // Behind the new leader's first entry, and the node's incarnation.
+    expect(cluster.pass(1_000, () => taken().length > 0)).toBe(true);
+    // The two extra entries are the new leader's no-op and the record of this node's restart.
     expect(taken()[0]).toBeGreaterThanOrEqual(logEnd + 2);
   });
 
-  it('is loaded over several turns if the state machine has much to derive from it', () => {
-    const { lab, leader } = slowLab();
-    lab.submit(leader, 'x');
-    lab.pass(1);
+  it('spreads a slow `derive` over several event loop turns when loading one', () => {
+    const { cluster, leader } = startSlowCluster();
+    cluster.submit(leader, 'x');
+    cluster.pass(1);
     leader.node.administer({ kind: 'take-snapshot' }, () => undefined);
-    lab.pass(1);
-    const turn = vi.spyOn(lab, 'turn');
+    cluster.pass(1);
+    const turn = vi.spyOn(cluster, 'turn');
     const stepsIn: number[] = [];
     const beginRestore = Reflect.get(Notes.prototype, 'beginRestore');
     const restores = vi.spyOn(Notes.prototype, 'beginRestore').mockImplementation(function (this: Notes) {
       const derive = (): 'more' | 'done' => {
-        lab.spend(COMMAND_MS);
+        cluster.spend(COMMAND_MS);
         return stepsIn.push(turn.mock.calls.length) < 30 ? 'more' : 'done';
       };
       return { ...beginRestore.call(this), derive };
     });
-    lab.restart(leader);
+    cluster.restart(leader);
     restores.mockRestore();
-    expect(lab.pass(200, () => lab.isSettled)).toBe(true);
+    expect(cluster.pass(200, () => cluster.isSettled)).toBe(true);
     expect(stepsIn).toHaveLength(30);
     expect(new Set(stepsIn).size).toBe(10);
   });
 });
 
-describe('the copies of commands that a state machine is given', () => {
-  it('stay as they are when the log uses its memory again, and when more are made', () => {
+describe('CommandCopies', () => {
+  it('keeps copies intact when the source is overwritten and more copies are made', () => {
     const copies = new CommandCopies();
     const lengths = [0, 1, 4_096, 4_097, 70_000, ...Array<number>(40).fill(4_000)];
     const payloads = lengths.map((length, at) => {
@@ -112,60 +112,62 @@ describe('the copies of commands that a state machine is given', () => {
 });
 
 describe('an entry with many slow commands', () => {
-  it('is applied over several turns, each command once and in order', () => {
-    const { lab, leader } = slowLab();
+  it('is applied over several event loop turns, each command once and in order', () => {
+    const { cluster, leader } = startSlowCluster();
     const { lastIndex } = leader.node.snapshot();
-    beginEntry(lab, leader);
+    beginEntry(cluster, leader);
     const perTurn = [leader.notes.answered];
-    for (let before = leader.notes.answered; lab.turn(leader); before = leader.notes.answered)
+    for (let before = leader.notes.answered; cluster.turn(leader); before = leader.notes.answered)
       perTurn.push(leader.notes.answered - before);
-    lab.pass(5);
+    cluster.pass(5);
     expect(leader.node.snapshot().lastIndex).toBe(lastIndex + 1);
     expect(Math.max(...perTurn)).toBe(3);
-    for (const node of lab.nodes) expect(appliedBy(node)).toEqual(COMMANDS);
-    expect(lab.isSettled).toBe(true);
+    for (const node of cluster.nodes) expect(appliedBy(node)).toEqual(COMMANDS);
+    expect(cluster.isSettled).toBe(true);
   });
 
   it('is applied in one turn unless `splitsEntries` is set', () => {
-    const { lab, leader } = slowLab({ splitsEntries: false });
-    beginEntry(lab, leader);
+    const { cluster, leader } = startSlowCluster({ splitsEntries: false });
+    beginEntry(cluster, leader);
     expect(appliedBy(leader)).toEqual(COMMANDS);
   });
 
   it('changes neither the reported index nor the reported hash until it is complete', () => {
-    const { lab, leader } = slowLab();
+    const { cluster, leader } = startSlowCluster();
     const { appliedIndex, stateHash } = leader.node.snapshot();
-    beginEntry(lab, leader);
-    lab.turn(leader);
+    beginEntry(cluster, leader);
+    cluster.turn(leader);
     expect(leader.node.snapshot()).toMatchObject({ appliedIndex, stateHash });
   });
 
   it('delays a read until it is complete', () => {
-    const { lab, leader } = slowLab();
-    beginEntry(lab, leader);
+    const { cluster, leader } = startSlowCluster();
+    beginEntry(cluster, leader);
     const read = leader.node.read();
-    while (!leader.notes.safe.includes(read)) if (!lab.move()) lab.pass(1);
+    while (!leader.notes.safe.includes(read)) if (!cluster.move()) cluster.pass(1);
     expect(appliedBy(leader)).toEqual(COMMANDS);
   });
 
-  it('delays a snapshot until it is complete, and no longer, although more entries wait', () => {
-    const { lab, leader } = slowLab({ submitter: { ...settings.submitter, batchCommands: 20 } });
+  it('delays a snapshot until it is complete, but not until later entries are', () => {
+    const { cluster, leader } = startSlowCluster({
+      submitter: { ...settings.submitter, batchCommands: 20 },
+    });
     const { appliedIndex } = leader.node.snapshot();
-    beginEntry(lab, leader);
+    beginEntry(cluster, leader);
     leader.node.administer({ kind: 'take-snapshot' }, () => undefined);
-    lab.pass(5);
+    cluster.pass(5);
     expect(leader.snapshots.newest?.meta.index).toBe(appliedIndex + 1);
-    lab.restart(leader);
-    expect(lab.pass(200, () => lab.isSettled)).toBe(true);
+    cluster.restart(leader);
+    expect(cluster.pass(200, () => cluster.isSettled)).toBe(true);
     expect(appliedBy(leader)).toEqual(COMMANDS);
   });
 
-  it('is applied from its beginning by a node that crashed in the middle of it', () => {
-    const { lab, leader } = slowLab();
-    beginEntry(lab, leader);
-    lab.restart(leader);
-    lab.pass(200);
-    for (const node of lab.nodes) expect(appliedBy(node)).toEqual(COMMANDS);
-    expect(lab.isSettled).toBe(true);
+  it('is applied from its start again after a crash in the middle of it', () => {
+    const { cluster, leader } = startSlowCluster();
+    beginEntry(cluster, leader);
+    cluster.restart(leader);
+    cluster.pass(200);
+    for (const node of cluster.nodes) expect(appliedBy(node)).toEqual(COMMANDS);
+    expect(cluster.isSettled).toBe(true);
   });
 });

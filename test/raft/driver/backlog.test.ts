@@ -1,3 +1,8 @@
+/*
+ * A node that applies more slowly than the cluster commits has a backlog of unapplied entries. It drops them
+ * from memory, and reads them back from disk later.
+ */
+
 import { expect, it } from 'vitest';
 import { DiskError } from '../../../src/disk/disk.ts';
 import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
@@ -13,64 +18,64 @@ const settings: RaftSettings = {
 const COMMAND = '1'.padEnd(500, ' ');
 const COMMANDS = 80;
 
-/** It applies one entry in a turn, and has one turn in a tick. Returns what gives it its time back. */
-function slowDown(lab: NodeLab, slow: LabNode): () => void {
+/** Limits a node to applying one entry per tick. Returns a function that restores its speed. */
+function slowDown(cluster: NodeLab, slow: LabNode): () => void {
   const { notes } = slow;
   const apply = notes.apply.bind(notes);
   notes.apply = (command) => {
-    lab.spend(20);
+    cluster.spend(20);
     return apply(command);
   };
-  const turn = lab.turn.bind(lab);
+  const turn = cluster.turn.bind(cluster);
   const tick = slow.node.tick.bind(slow.node);
   let mayTurn = true;
   slow.node.tick = () => {
     mayTurn = true;
     tick();
   };
-  lab.turn = (one) => {
+  cluster.turn = (one) => {
     if (one === slow && !mayTurn) return false;
     if (one === slow) mayTurn = false;
     return turn(one);
   };
   return () => {
     notes.apply = apply;
-    lab.turn = turn;
+    cluster.turn = turn;
   };
 }
 
-/** The others go on much faster. Returns the most that the slow one ever had in memory. */
-function talk(lab: NodeLab, slow: LabNode, commands = COMMANDS): number {
-  let most = 0;
+/** Commits three commands per tick for `commands` ticks. Returns the slow node's peak log bytes in memory. */
+function commitLoad(cluster: NodeLab, slow: LabNode, commands = COMMANDS): number {
+  let peakBytes = 0;
   for (let n = 0; n < commands; n += 1) {
     for (let more = 0; more < 3; more += 1) {
-      lab.submit(lab.leader!, COMMAND);
-      lab.settle();
+      cluster.submit(cluster.leader!, COMMAND);
+      cluster.settle();
     }
-    lab.pass(1);
-    most = Math.max(most, slow.node.core!.bytesInMemory);
+    cluster.pass(1);
+    peakBytes = Math.max(peakBytes, slow.node.core!.bytesInMemory);
   }
-  return most;
+  return peakBytes;
 }
 
-const behind = ({ node }: LabNode): number => node.core!.commitIndex - node.snapshot().appliedIndex;
+const backlogLength = ({ node }: LabNode): number => node.core!.commitIndex - node.snapshot().appliedIndex;
 
-it('a follower that applies more slowly than the others commit keeps little of it in memory, and holds up nobody', () => {
-  const lab = bornLab(3, { settings });
-  const slow = lab.nodes.find((one) => one !== lab.leader)!;
-  const recover = slowDown(lab, slow);
-  const most = talk(lab, slow);
-  expect(behind(slow)).toBeGreaterThan(COMMANDS);
-  expect(lab.leader!.notes.answered).toBe(3 * COMMANDS);
-  expect(most).toBeLessThan(2 * settings.waitingLogBytes!);
-  recover();
-  expect(lab.pass(500, () => lab.isSettled)).toBe(true);
+it('a slow follower keeps little of its backlog in memory, and does not delay commits', () => {
+  const cluster = bornLab(3, { settings });
+  const slow = cluster.nodes.find((one) => one !== cluster.leader)!;
+  const restoreSpeed = slowDown(cluster, slow);
+  const peakBytes = commitLoad(cluster, slow);
+  expect(backlogLength(slow)).toBeGreaterThan(COMMANDS);
+  expect(cluster.leader!.notes.answered).toBe(3 * COMMANDS);
+  expect(peakBytes).toBeLessThan(2 * settings.waitingLogBytes!);
+  restoreSpeed();
+  expect(cluster.pass(500, () => cluster.isSettled)).toBe(true);
 });
 
-it('a backlog of more entries than are read ahead is applied in order, and each entry is read once', () => {
-  const lab = bornLab(3, { settings });
-  const slow = lab.nodes.find((one) => one !== lab.leader)!;
-  const recover = slowDown(lab, slow);
+it('a backlog longer than the read-ahead is applied in order, reading each entry once', () => {
+  const cluster = bornLab(3, { settings });
+  const slow = cluster.nodes.find((one) => one !== cluster.leader)!;
+  const restoreSpeed = slowDown(cluster, slow);
   const read = slow.log.readEntries.bind(slow.log);
   const indexes: number[] = [];
   slow.log.readEntries = (wanted, done) => {
@@ -78,107 +83,107 @@ it('a backlog of more entries than are read ahead is applied in order, and each 
     read(wanted, done);
   };
   for (let n = 0; n < 2_500; n += 1) {
-    lab.submit(lab.leader!, '1');
-    lab.settle();
+    cluster.submit(cluster.leader!, '1');
+    cluster.settle();
   }
-  recover();
-  expect(lab.pass(500, () => lab.isSettled)).toBe(true);
+  restoreSpeed();
+  expect(cluster.pass(500, () => cluster.isSettled)).toBe(true);
   expect(indexes.length).toBeGreaterThan(2_048);
   expect(new Set(indexes).size).toBe(indexes.length);
 });
 
-it('a node that is far behind can lead: it knows at once whose commands come next, and applies them later', () => {
-  const lab = bornLab(3, { settings });
-  const slow = lab.nodes.find((one) => one !== lab.leader)!;
-  const recover = slowDown(lab, slow);
-  talk(lab, slow);
-  const other = lab.nodes.find((one) => one !== slow && one !== lab.leader)!;
-  lab.leader!.node.transfer(slow.id);
-  expect(lab.pass(50, () => lab.leader === slow)).toBe(true);
-  const id = lab.submit(other, COMMAND);
-  expect(lab.pass(LAB_SETTINGS.electionTicks, () => other.notes.results.has(id))).toBe(true);
-  expect(behind(slow)).toBeGreaterThan(COMMANDS);
+it('a node with a long backlog can lead and accept commands before it has caught up', () => {
+  const cluster = bornLab(3, { settings });
+  const slow = cluster.nodes.find((one) => one !== cluster.leader)!;
+  const restoreSpeed = slowDown(cluster, slow);
+  commitLoad(cluster, slow);
+  const other = cluster.nodes.find((one) => one !== slow && one !== cluster.leader)!;
+  cluster.leader!.node.transfer(slow.id);
+  expect(cluster.pass(50, () => cluster.leader === slow)).toBe(true);
+  const id = cluster.submit(other, COMMAND);
+  expect(cluster.pass(LAB_SETTINGS.electionTicks, () => other.notes.results.has(id))).toBe(true);
+  expect(backlogLength(slow)).toBeGreaterThan(COMMANDS);
   expect(other.node.leader(), 'it was not answered by the next leader').toBe(slow.id);
-  recover();
-  expect(lab.pass(500, () => lab.isSettled)).toBe(true);
+  restoreSpeed();
+  expect(cluster.pass(500, () => cluster.isSettled)).toBe(true);
 });
 
-it('what the disk refuses to give back for a moment is applied later', () => {
-  const lab = bornLab(3, { settings });
-  const slow = lab.nodes.find((one) => one !== lab.leader)!;
-  const recover = slowDown(lab, slow);
+it('a backlog is applied after temporary read failures', () => {
+  const cluster = bornLab(3, { settings });
+  const slow = cluster.nodes.find((one) => one !== cluster.leader)!;
+  const restoreSpeed = slowDown(cluster, slow);
   const read = slow.log.readEntries.bind(slow.log);
   let refusals = 10;
   slow.log.readEntries = (wanted, done) =>
     refusals > 0 ? done(((refusals -= 1), null), 'for-now') : read(wanted, done);
-  talk(lab, slow);
-  recover();
-  expect(lab.pass(500, () => lab.isSettled)).toBe(true);
+  commitLoad(cluster, slow);
+  restoreSpeed();
+  expect(cluster.pass(500, () => cluster.isSettled)).toBe(true);
   expect(refusals).toBe(0);
 });
 
-it('a node whose disk never gives it back stops: it cannot know what comes after it', () => {
-  const lab = bornLab(3, { settings });
-  const slow = lab.nodes.find((one) => one !== lab.leader)!;
-  slowDown(lab, slow);
+it('a node stops with a DiskError if its backlog is unreadable', () => {
+  const cluster = bornLab(3, { settings });
+  const slow = cluster.nodes.find((one) => one !== cluster.leader)!;
+  slowDown(cluster, slow);
   slow.log.readEntries = (_, done) => done(null);
-  expect(() => talk(lab, slow)).toThrow(DiskError);
+  expect(() => commitLoad(cluster, slow)).toThrow(DiskError);
 });
 
-it('a node that does not know whose commands come next hands leadership on: they came, and left its memory, while it loaded a snapshot', () => {
-  const lab = bornLab(3, { settings });
-  const leader = lab.leader!;
-  const [slow, other] = lab.nodes.filter((one) => one !== leader) as [LabNode, LabNode];
-  lab.submit(leader, COMMAND);
-  lab.pass(5);
+it('a new leader transfers leadership if its backlog left memory during a snapshot load', () => {
+  const cluster = bornLab(3, { settings });
+  const leader = cluster.leader!;
+  const [slow, other] = cluster.nodes.filter((one) => one !== leader) as [LabNode, LabNode];
+  cluster.submit(leader, COMMAND);
+  cluster.pass(5);
   slow.node.administer({ kind: 'take-snapshot' }, () => undefined);
-  lab.pass(5);
+  cluster.pass(5);
   const read = slow.snapshots.read.bind(slow.snapshots);
   const held: (() => void)[] = [];
   slow.snapshots.read = (stored) => {
     const reader = read(stored);
     return { next: (done) => void held.push(() => reader.next(done)), close: () => reader.close() };
   };
-  lab.restart(slow);
-  talk(lab, slow);
+  cluster.restart(slow);
+  commitLoad(cluster, slow);
   expect(slow.node.core!.bytesInMemory).toBeLessThan(settings.waitingLogBytes!);
-  const recover = slowDown(lab, slow);
-  expect(lab.pass(50, () => (held.shift()?.(), slow.node.snapshot().appliedIndex > 0))).toBe(true);
+  const restoreSpeed = slowDown(cluster, slow);
+  expect(cluster.pass(50, () => (held.shift()?.(), slow.node.snapshot().appliedIndex > 0))).toBe(true);
   leader.node.transfer(slow.id);
-  expect(lab.pass(50, () => lab.leader === slow)).toBe(true);
-  const id = lab.submit(other, COMMAND);
-  expect(lab.pass(4 * LAB_SETTINGS.electionTicks, () => other.notes.results.has(id))).toBe(true);
+  expect(cluster.pass(50, () => cluster.leader === slow)).toBe(true);
+  const id = cluster.submit(other, COMMAND);
+  expect(cluster.pass(4 * LAB_SETTINGS.electionTicks, () => other.notes.results.has(id))).toBe(true);
   expect(other.node.leader()).not.toBe(slow.id);
-  expect(behind(slow)).toBeGreaterThan(COMMANDS);
-  recover();
-  expect(lab.pass(500, () => lab.isSettled)).toBe(true);
+  expect(backlogLength(slow)).toBeGreaterThan(COMMANDS);
+  restoreSpeed();
+  expect(cluster.pass(500, () => cluster.isSettled)).toBe(true);
 });
 
-it('a leader that is far behind takes a snapshot for what a follower cannot get from its disk once it has applied that, and not before', () => {
-  const lab = bornLab(3, { settings });
-  const [slow, away] = lab.nodes.filter((one) => one !== lab.leader) as [LabNode, LabNode];
-  const recover = slowDown(lab, slow);
-  talk(lab, slow);
-  lab.kill(away);
+it('a slow leader snapshots past an unreadable entry only after it has applied that entry', () => {
+  const cluster = bornLab(3, { settings });
+  const [slow, stopped] = cluster.nodes.filter((one) => one !== cluster.leader) as [LabNode, LabNode];
+  const restoreSpeed = slowDown(cluster, slow);
+  commitLoad(cluster, slow);
+  cluster.kill(stopped);
   for (let n = 0; n < 30; n += 1) {
-    lab.submit(lab.leader!, COMMAND);
-    lab.pass(1);
+    cluster.submit(cluster.leader!, COMMAND);
+    cluster.pass(1);
   }
-  lab.leader!.node.transfer(slow.id);
-  expect(lab.pass(50, () => lab.leader === slow)).toBe(true);
+  cluster.leader!.node.transfer(slow.id);
+  expect(cluster.pass(50, () => cluster.leader === slow)).toBe(true);
   const applied = (): number => slow.node.snapshot().appliedIndex;
   const read = slow.log.readEntries.bind(slow.log);
-  // What it reads for itself begins with what it applies next.
+  // Only reads for the follower fail. The leader's own reads start at the next entry to apply.
   slow.log.readEntries = (wanted, done) =>
     wanted[0]!.index > applied() + COMMANDS ? done(null) : read(wanted, done);
-  const told = (kind: string) => slow.events.filter((event) => event.kind === kind);
-  lab.start(away);
-  expect(lab.pass(200, () => told('log-damaged').length > 0)).toBe(true);
-  lab.pass(20);
+  const eventsOfKind = (kind: string) => slow.events.filter((event) => event.kind === kind);
+  cluster.start(stopped);
+  expect(cluster.pass(200, () => eventsOfKind('log-damaged').length > 0)).toBe(true);
+  cluster.pass(20);
   expect(applied()).toBeLessThan(slow.node.snapshot().unreadableLogAt!);
-  expect(told('snapshot-taken')).toEqual([]);
-  recover();
-  expect(lab.pass(500, () => lab.isSettled)).toBe(true);
-  expect(told('snapshot-taken')).toHaveLength(1);
-  expect(told('snapshot-sent')).toHaveLength(1);
+  expect(eventsOfKind('snapshot-taken')).toEqual([]);
+  restoreSpeed();
+  expect(cluster.pass(500, () => cluster.isSettled)).toBe(true);
+  expect(eventsOfKind('snapshot-taken')).toHaveLength(1);
+  expect(eventsOfKind('snapshot-sent')).toHaveLength(1);
 });

@@ -1,48 +1,53 @@
+/*
+ * `next(commands, bytes)` decides what to do with the commands that wait: send them ('go'), hold them until
+ * the batch in flight is applied ('gather'), or hold them for one more input ('next-input').
+ */
+
 import { describe, expect, it } from 'vitest';
 import { BatchPacing } from '../../../src/raft/driver/submitter.ts';
 
 const limits = { batchCommands: 1000, batchBytes: 10_000 };
 
-function begun(): BatchPacing {
+function withBatchInFlight(): BatchPacing {
   const pacing = new BatchPacing(limits);
   pacing.sent(3, 3);
   return pacing;
 }
 
-describe('the pace of batches', () => {
-  it('is not slowed while nothing is on its way', () => {
+describe('BatchPacing', () => {
+  it('sends at once while no batch is in flight', () => {
     expect(new BatchPacing(limits).next(1, 1)).toBe('go');
   });
 
-  it('lets commands gather until the batch before them has come back', () => {
-    const pacing = begun();
+  it('holds commands until the previous batch is fully applied', () => {
+    const pacing = withBatchInFlight();
     expect(pacing.next(4, 40)).toBe('gather');
     pacing.applied(2, 4);
     expect(pacing.next(4, 40)).toBe('gather');
   });
 
-  it('waits for one input if fewer are there than were answered and left behind, and for no second one', () => {
-    const pacing = begun();
+  it('waits for one more input if fewer commands wait than were just applied or held', () => {
+    const pacing = withBatchInFlight();
     pacing.applied(3, 2);
     expect(pacing.next(4, 40)).toBe('next-input');
     expect(pacing.next(4, 40)).toBe('go');
   });
 
-  it('goes on at once when as many are there again', () => {
-    const pacing = begun();
+  it('sends at once if as many commands wait as were just applied or held', () => {
+    const pacing = withBatchInFlight();
     pacing.applied(3, 2);
     expect(pacing.next(5, 50)).toBe('go');
   });
 
-  it('waits for nobody while there is nothing to send, and still lets the first who comes wait for others', () => {
-    const pacing = begun();
+  it('does not wait with an empty queue, but holds the next command for one input', () => {
+    const pacing = withBatchInFlight();
     pacing.applied(3, 0);
     expect(pacing.next(0, 0)).toBe('go');
     expect(pacing.next(1, 10)).toBe('next-input');
     expect(pacing.next(1, 10)).toBe('go');
   });
 
-  it('does not keep one that speaks alone waiting', () => {
+  it('never delays a single client that sends one command at a time', () => {
     const pacing = new BatchPacing(limits);
     for (let seq = 1; seq < 4; seq += 1) {
       pacing.sent(seq, 1);
@@ -51,15 +56,15 @@ describe('the pace of batches', () => {
     }
   });
 
-  it('lets enough commands, or bytes, go in any case', () => {
-    const pacing = begun();
+  it('always sends once enough commands or bytes are waiting', () => {
+    const pacing = withBatchInFlight();
     expect(pacing.next(128, 1280)).toBe('go');
     expect(pacing.next(1, 10_000)).toBe('go');
     expect(new BatchPacing({ ...limits, batchCommands: 2 }).next(2, 20)).toBe('go');
   });
 
-  it('begins anew when something is handed out again', () => {
-    const pacing = begun();
+  it('stops counting batches as in flight when they are to be resent', () => {
+    const pacing = withBatchInFlight();
     pacing.resendAfter(0);
     expect(pacing.next(1, 10)).toBe('go');
     pacing.sent(3, 3);

@@ -1,3 +1,8 @@
+/*
+ * How a cluster limits memory and log growth when it cannot commit, and how it reacts to full disks and
+ * unresponsive nodes. In this API, "room" means free disk space.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { decodeFrame } from '../../../src/raft/driver/frames.ts';
 import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
@@ -15,7 +20,7 @@ const settings: RaftSettings = {
   },
 };
 const COMMAND = new Uint8Array(2_000);
-/** With ticks of 50 ms, as the default election timeout of ten ticks stands for. */
+/** Assumes ticks of 50 ms. */
 const TICKS_A_MINUTE = 1_200;
 
 const uncommittedBytes = ({ node }: LabNode): number => {
@@ -25,154 +30,165 @@ const uncommittedBytes = ({ node }: LabNode): number => {
     .reduce((sum, { bytes }) => sum + bytes.length, 0);
 };
 
-/** Every node gets as many commands as it takes, in every tick. Returns how many it holds that nobody has answered. */
-function pour(lab: NodeLab, ticks: number, held: Map<LabNode, number>): void {
+/**
+ * In every tick, submits commands to each node until it refuses one. Counts the accepted commands in
+ * `accepted`.
+ */
+function flood(cluster: NodeLab, ticks: number, accepted: Map<LabNode, number>): void {
   for (let n = 0; n < ticks; n += 1) {
-    for (const one of lab.running) {
-      while (one.node.submit(COMMAND).kind === 'accepted') held.set(one, (held.get(one) ?? 0) + 1);
+    for (const one of cluster.running) {
+      while (one.node.submit(COMMAND).kind === 'accepted') accepted.set(one, (accepted.get(one) ?? 0) + 1);
     }
-    lab.pass(1);
+    cluster.pass(1);
   }
 }
-const openAt = (held: Map<LabNode, number>, one: LabNode): number =>
-  (held.get(one) ?? 0) - one.notes.answered - one.notes.voidedIds.length - one.notes.lostIds.length;
+const pendingAt = (accepted: Map<LabNode, number>, one: LabNode): number =>
+  (accepted.get(one) ?? 0) - one.notes.answered - one.notes.voidedIds.length - one.notes.lostIds.length;
 
-describe('a cluster without a quorum under full load for ten minutes', () => {
-  it('does not grow: what is taken and what is in the log stay within their bounds, and the rest is refused', () => {
-    const lab = bornLab(3, { settings });
-    const held = new Map<LabNode, number>();
-    const dead = lab.nodes.find((one) => one !== lab.leader)!;
-    lab.kill(dead);
-    const alive = lab.running;
-    // The two that are left hear each other's words, but nothing that one of them has written reaches the other.
-    lab.carries = ({ bytes }) => {
+describe('a cluster that cannot commit, under full load for ten minutes', () => {
+  it('keeps its queues and logs within their limits, and refuses further commands', () => {
+    const cluster = bornLab(3, { settings });
+    const accepted = new Map<LabNode, number>();
+    const dead = cluster.nodes.find((one) => one !== cluster.leader)!;
+    cluster.kill(dead);
+    const alive = cluster.running;
+    // The two remaining nodes can exchange everything except log entries.
+    cluster.carries = ({ bytes }) => {
       const frame = decodeFrame(bytes);
       return (
         frame.kind !== 'raft' || frame.message.kind !== 'append-entries' || frame.message.entries.length === 0
       );
     };
-    pour(lab, TICKS_A_MINUTE, held);
-    const afterOne = alive.map((one) => [openAt(held, one), one.node.core!.log.lastIndex]);
-    pour(lab, 9 * TICKS_A_MINUTE, held);
-    for (const [place, one] of alive.entries()) {
-      const [open, lastIndex] = afterOne[place]!;
+    flood(cluster, TICKS_A_MINUTE, accepted);
+    const afterOneMinute = alive.map((one) => [pendingAt(accepted, one), one.node.core!.log.lastIndex]);
+    flood(cluster, 9 * TICKS_A_MINUTE, accepted);
+    for (const [index, one] of alive.entries()) {
+      const [open, lastIndex] = afterOneMinute[index]!;
       expect(uncommittedBytes(one)).toBeLessThanOrEqual(settings.maxUncommittedBytes + 4_096);
-      expect(openAt(held, one)).toBeLessThanOrEqual(open!);
-      // Each leader that finds no quorum leaves the noop of its term, and nothing else.
+      expect(pendingAt(accepted, one)).toBeLessThanOrEqual(open!);
+      // Each leader that cannot commit adds only the no-op of its term.
       expect(one.node.core!.log.lastIndex - lastIndex!).toBeLessThan(500);
       expect(one.node.submit(COMMAND)).toEqual({ kind: 'refused', reason: 'full' });
     }
-    lab.carries = () => true;
-    expect(lab.pass(400, () => lab.leader !== undefined && lab.isSettled)).toBe(true);
+    cluster.carries = () => true;
+    expect(cluster.pass(400, () => cluster.leader !== undefined && cluster.isSettled)).toBe(true);
   }, 60_000);
 });
 
-describe('a leader whose followers’ disks stand still', () => {
-  it('takes no more than may be uncommitted, and says so to those who send', () => {
-    const lab = bornLab(3, { settings });
-    const leader = lab.leader!;
+describe('a leader whose followers acknowledge no entries', () => {
+  it('refuses commands beyond `maxUncommittedBytes`, and sends the reason', () => {
+    const cluster = bornLab(3, { settings });
+    const leader = cluster.leader!;
     const refusals: string[] = [];
-    const stuck = new Set(lab.nodes.filter((one) => one !== leader));
-    const held = new Map<LabNode, number>();
-    lab.carries = ({ from, bytes }) => {
+    const stuck = new Set(cluster.nodes.filter((one) => one !== leader));
+    const accepted = new Map<LabNode, number>();
+    cluster.carries = ({ from, bytes }) => {
       const frame = decodeFrame(bytes);
       if (frame.kind === 'refusal') refusals.push(frame.refusal.reason);
       const accepts = frame.kind === 'raft' && frame.message.kind === 'append-entries-accepted';
       return !(accepts && [...stuck].some(({ id }) => id === from));
     };
-    pour(lab, LAB_SETTINGS.silenceTicks - 10, held);
+    flood(cluster, LAB_SETTINGS.silenceTicks - 10, accepted);
     expect(leader.node.core?.role).toBe('leader');
     expect(uncommittedBytes(leader)).toBeLessThanOrEqual(settings.maxUncommittedBytes + 4_096);
     // `gap` answers the probe that follows a refusal.
     expect(new Set(refusals)).toEqual(new Set(['too-much-uncommitted', 'gap']));
-    lab.carries = () => true;
-    expect(lab.pass(400, () => lab.isSettled && lab.running.every((one) => openAt(held, one) === 0))).toBe(
-      true,
-    );
+    cluster.carries = () => true;
+    expect(
+      cluster.pass(
+        400,
+        () => cluster.isSettled && cluster.running.every((one) => pendingAt(accepted, one) === 0),
+      ),
+    ).toBe(true);
   });
 });
 
-describe('a node that is heard and does not follow', () => {
-  it('is as good as silent when its log stands still below what is committed', () => {
-    const lab = bornLab(3);
-    const leader = lab.leader!;
-    const mute = lab.nodes.find((one) => one !== leader)!;
-    lab.carries = ({ from, bytes }) => {
+describe('a follower that sends messages but makes no progress', () => {
+  it('counts as silent if its acknowledged index stays below the commit index', () => {
+    const cluster = bornLab(3);
+    const leader = cluster.leader!;
+    const mute = cluster.nodes.find((one) => one !== leader)!;
+    cluster.carries = ({ from, bytes }) => {
       const frame = decodeFrame(bytes);
       return !(from === mute.id && frame.kind === 'raft' && frame.message.kind === 'append-entries-accepted');
     };
-    lab.submit(leader, 'something to follow');
-    const ended = () => leader.events.some((event) => event.kind === 'node-silent' && event.node === mute.id);
-    expect(lab.pass(LAB_SETTINGS.silenceTicks + 20, ended)).toBe(true);
+    cluster.submit(leader, 'something to follow');
+    const isReportedSilent = () =>
+      leader.events.some((event) => event.kind === 'node-silent' && event.node === mute.id);
+    expect(cluster.pass(LAB_SETTINGS.silenceTicks + 20, isReportedSilent)).toBe(true);
   });
 
-  it('is as good as silent when all it says is that it would like to be elected', () => {
-    const lab = bornLab(3);
-    const leader = lab.leader!;
-    const mute = lab.nodes.find((one) => one !== leader)!;
-    // It hears nobody, and so asks for an election again and again.
-    lab.carries = ({ to }) => to !== mute.id;
-    const ended = () => leader.events.some((event) => event.kind === 'node-silent' && event.node === mute.id);
-    expect(lab.pass(LAB_SETTINGS.silenceTicks + 40, ended)).toBe(true);
-    expect(lab.leader).toBe(leader);
+  it('counts as silent if it sends only pre-vote requests', () => {
+    const cluster = bornLab(3);
+    const leader = cluster.leader!;
+    const mute = cluster.nodes.find((one) => one !== leader)!;
+    // It receives nothing, so it keeps trying to start an election.
+    cluster.carries = ({ to }) => to !== mute.id;
+    const isReportedSilent = () =>
+      leader.events.some((event) => event.kind === 'node-silent' && event.node === mute.id);
+    expect(cluster.pass(LAB_SETTINGS.silenceTicks + 40, isReportedSilent)).toBe(true);
+    expect(cluster.leader).toBe(leader);
   });
 });
 
-describe('a full disk', () => {
+describe('full disks', () => {
   const fill = (one: LabNode): void => one.log.fill();
 
-  it('of the leader: it takes nothing new, and hands leadership to a node that has room', () => {
-    const lab = bornLab(3);
-    const leader = lab.leader!;
-    const other = lab.nodes.find((one) => one !== leader)!;
+  it('a leader with a full disk transfers leadership to a node with free space', () => {
+    const cluster = bornLab(3);
+    const leader = cluster.leader!;
+    const other = cluster.nodes.find((one) => one !== leader)!;
     fill(leader);
-    const id = lab.submit(other, 'while it is full');
-    expect(lab.pass(200, () => lab.leader !== leader && lab.leader !== undefined)).toBe(true);
-    expect(lab.pass(200, () => other.notes.results.has(id))).toBe(true);
+    const id = cluster.submit(other, 'while it is full');
+    expect(cluster.pass(200, () => cluster.leader !== leader && cluster.leader !== undefined)).toBe(true);
+    expect(cluster.pass(200, () => other.notes.results.has(id))).toBe(true);
     expect(other.node.snapshot().shortOfRoom).toEqual([leader.id]);
-    // What waits for room is taken as soon as there is some.
+    // The old leader catches up as soon as it has space.
     leader.log.makeRoom();
-    expect(lab.pass(200, () => lab.isSettled && other.node.snapshot().shortOfRoom.length === 0)).toBe(true);
+    expect(cluster.pass(200, () => cluster.isSettled && other.node.snapshot().shortOfRoom.length === 0)).toBe(
+      true,
+    );
   });
 
-  it('of a majority: nothing new is taken anywhere, with a reason of its own, until there is room again', () => {
-    const lab = bornLab(3);
-    const [one, other, third] = lab.nodes as [LabNode, LabNode, LabNode];
+  it('all nodes refuse commands with `no-room`, but serve reads, while a majority is full', () => {
+    const cluster = bornLab(3);
+    const [one, other, third] = cluster.nodes as [LabNode, LabNode, LabNode];
     fill(one);
     fill(other);
-    const told = () => lab.nodes.every(({ node }) => node.snapshot().shortOfRoom.length === 2);
-    expect(lab.pass(100, told)).toBe(true);
-    for (const { node } of lab.nodes)
+    const allReportTwoFull = () =>
+      cluster.nodes.every(({ node }) => node.snapshot().shortOfRoom.length === 2);
+    expect(cluster.pass(100, allReportTwoFull)).toBe(true);
+    for (const { node } of cluster.nodes)
       expect(node.submit(COMMAND)).toEqual({ kind: 'refused', reason: 'no-room' });
     const read = third.node.read();
     expect(
-      lab.pass(100, () => third.notes.safe.includes(read)),
+      cluster.pass(100, () => third.notes.safe.includes(read)),
       'it can be read',
     ).toBe(true);
     one.log.makeRoom();
-    expect(lab.pass(100, () => third.node.submit(COMMAND).kind === 'accepted')).toBe(true);
-    expect(lab.pass(300, () => third.notes.answered > 0)).toBe(true);
+    expect(cluster.pass(100, () => third.node.submit(COMMAND).kind === 'accepted')).toBe(true);
+    expect(cluster.pass(300, () => third.notes.answered > 0)).toBe(true);
   });
 
-  it('of a follower: it is sent little, and keeps none of it in memory, however long that takes', () => {
-    const lab = bornLab(3, { settings: { ...settings, reusesMemory: true, slabBytes: 10_000 } });
-    const leader = lab.leader!;
-    const full = lab.nodes.find((one) => one !== leader)!;
+  it('a full follower is sent little data, and does not accumulate it in memory', () => {
+    const cluster = bornLab(3, { settings: { ...settings, reusesMemory: true, slabBytes: 10_000 } });
+    const leader = cluster.leader!;
+    const full = cluster.nodes.find((one) => one !== leader)!;
     fill(full);
     full.log.reserveBytes = 0;
     for (let n = 0; n < 50; n += 1) {
-      lab.submit(leader, COMMAND);
-      lab.pass(1);
+      cluster.submit(leader, COMMAND);
+      cluster.pass(1);
     }
-    lab.pass(30);
+    cluster.pass(30);
     const ticks = 200;
     let sentBytes = 0;
-    lab.carries = ({ to, bytes }) => {
+    cluster.carries = ({ to, bytes }) => {
       if (to === full.id) sentBytes += bytes.byteLength;
       return true;
     };
     full.events.length = 0;
-    lab.pass(ticks);
+    cluster.pass(ticks);
     expect(sentBytes).toBeLessThan(ticks * COMMAND.byteLength);
     const memory = new Set<ArrayBufferLike>();
     for (const event of full.events)
@@ -180,16 +196,19 @@ describe('a full disk', () => {
         for (const { bytes } of event.message.entries) memory.add(bytes.buffer);
     expect(memory.size).toBe(1);
     full.log.makeRoom();
-    expect(lab.pass(100, () => lab.isSettled)).toBe(true);
+    expect(cluster.pass(100, () => cluster.isSettled)).toBe(true);
   });
 
-  /** A leader that was elected with commands that nobody else has, and the disks of all others are full. */
-  const electedWith = (commands: number, reserveBytes: number): NodeLab => {
-    // Each command fills a batch: it waits for no other, and is an entry of its own.
+  /**
+   * Returns a cluster with a newly elected leader that has unreplicated commands, and followers with full
+   * disks.
+   */
+  const withFullFollowers = (commands: number, reserveBytes: number): NodeLab => {
+    // With batches of one, each command becomes a separate entry at once.
     const submitter = { ...LAB_SETTINGS.submitter, batchCommands: 1 };
-    const lab = bornLab(3, { settings: { ...LAB_SETTINGS, submitter } });
-    const leader = lab.leader!;
-    lab.carries = ({ bytes }) => {
+    const cluster = bornLab(3, { settings: { ...LAB_SETTINGS, submitter } });
+    const leader = cluster.leader!;
+    cluster.carries = ({ bytes }) => {
       const frame = decodeFrame(bytes);
       return !(
         frame.kind === 'raft' &&
@@ -198,122 +217,125 @@ describe('a full disk', () => {
       );
     };
     for (let n = 0; n < commands; n += 1) {
-      lab.submit(leader, COMMAND);
-      lab.settle();
+      cluster.submit(leader, COMMAND);
+      cluster.settle();
     }
-    const others = lab.nodes.filter((one) => one !== leader);
+    const others = cluster.nodes.filter((one) => one !== leader);
     for (const one of others) {
       fill(one);
       one.log.reserveBytes = reserveBytes;
     }
-    // The others do not elect one of themselves meanwhile.
-    lab.carries = ({ from, to, bytes }) =>
+    // Keep the followers from electing one of themselves.
+    cluster.carries = ({ from, to, bytes }) =>
       from === leader.id || to === leader.id || decodeFrame(bytes).kind === 'room';
-    lab.restart(leader);
+    cluster.restart(leader);
     expect(
-      lab.pass(200, () => lab.leader === leader && others.every(({ node }) => node.leader() === leader.id)),
+      cluster.pass(
+        200,
+        () => cluster.leader === leader && others.every(({ node }) => node.leader() === leader.id),
+      ),
     ).toBe(true);
-    lab.carries = () => true;
-    return lab;
+    cluster.carries = () => true;
+    return cluster;
   };
 
-  it('of a majority: what a new leader brings of earlier terms goes into the reserve, so that it can be read', () => {
-    const lab = electedWith(5, Number.MAX_SAFE_INTEGER);
-    const [one] = lab.nodes.filter((node) => node !== lab.leader) as [LabNode];
-    const { lastIndex } = lab.leader!.node.core!.log;
+  it('full followers store a new leader’s older entries in their reserve, so reads succeed', () => {
+    const cluster = withFullFollowers(5, Number.MAX_SAFE_INTEGER);
+    const [one] = cluster.nodes.filter((node) => node !== cluster.leader) as [LabNode];
+    const { lastIndex } = cluster.leader!.node.core!.log;
     const read = one.node.read();
-    expect(lab.pass(100, () => one.notes.safe.includes(read))).toBe(true);
+    expect(cluster.pass(100, () => one.notes.safe.includes(read))).toBe(true);
     expect(one.node.core!.commitIndex).toBeGreaterThanOrEqual(lastIndex);
-    lab.pass(30);
+    cluster.pass(30);
     expect(one.node.submit(COMMAND)).toEqual({ kind: 'refused', reason: 'no-room' });
   });
 
-  it('of a majority: no more of it is taken than the reserve holds, and what was taken is kept', () => {
-    const lab = electedWith(5, COMMAND.length - 1);
-    const one = lab.nodes.find((node) => node !== lab.leader)!;
+  it('a full follower stores only as many entries as fit in its reserve', () => {
+    const cluster = withFullFollowers(5, COMMAND.length - 1);
+    const one = cluster.nodes.find((node) => node !== cluster.leader)!;
     const before = one.log.entries.length;
-    lab.pass(50);
+    cluster.pass(50);
     expect(one.log.entries.length).toBe(before);
     one.log.reserveBytes = COMMAND.length + 500;
-    lab.pass(50);
+    cluster.pass(50);
     expect(one.log.entries.length).toBe(before + 1);
   });
 
-  it('of a majority: a leader whose own disk has room takes nothing in either, from whoever it comes', () => {
-    const lab = bornLab(3);
-    const leader = lab.leader!;
-    const others = lab.nodes.filter((one) => one !== leader);
+  it('a leader with free space appends no forwarded command while a majority is full', () => {
+    const cluster = bornLab(3);
+    const leader = cluster.leader!;
+    const others = cluster.nodes.filter((one) => one !== leader);
     for (const one of others) fill(one);
     const [unaware, other] = others as [LabNode, LabNode];
-    lab.carries = ({ from, to, bytes }) =>
+    cluster.carries = ({ from, to, bytes }) =>
       !(from === other.id && to === unaware.id && decodeFrame(bytes).kind === 'room');
-    expect(lab.pass(100, () => leader.node.snapshot().shortOfRoom.length === 2)).toBe(true);
+    expect(cluster.pass(100, () => leader.node.snapshot().shortOfRoom.length === 2)).toBe(true);
     const { lastIndex } = leader.node.core!.log;
     expect(unaware.node.submit(COMMAND).kind).toBe('accepted');
-    lab.pass(30);
+    cluster.pass(30);
     expect(leader.node.core!.log.lastIndex).toBe(lastIndex);
   });
 
-  it('is remembered when a connection to its node breaks, until that node comes anew', () => {
-    const lab = bornLab(3);
-    const [one, other] = lab.nodes as [LabNode, LabNode, LabNode];
+  it('a peer’s full disk is remembered across a reconnect, until the peer restarts', () => {
+    const cluster = bornLab(3);
+    const [one, other] = cluster.nodes as [LabNode, LabNode, LabNode];
     fill(other);
     const knows = (): boolean => one.node.snapshot().shortOfRoom.includes(other.id);
-    expect(lab.pass(100, knows)).toBe(true);
+    expect(cluster.pass(100, knows)).toBe(true);
     const greeting = other.node.greetingFor(one.id);
     one.node.disconnected(other.id, 'it was reset');
     one.node.connected(other.id, greeting);
-    lab.pass(20);
+    cluster.pass(20);
     expect(knows(), 'it has no reason to say so again').toBe(true);
     other.log.makeRoom();
-    lab.restart(other);
+    cluster.restart(other);
     expect(knows()).toBe(false);
   });
 });
 
-describe('a leader whose process may open no more files', () => {
-  it('hands leadership over, and nobody says that its disk is full', () => {
-    const lab = bornLab(3);
-    const leader = lab.leader!;
+describe('a leader that has run out of file descriptors', () => {
+  it('transfers leadership without being reported as having a full disk', () => {
+    const cluster = bornLab(3);
+    const leader = cluster.leader!;
     Object.assign(leader.log, { roomBytes: 0, lacks: 'files' });
-    expect(lab.pass(200, () => lab.leader !== leader && lab.leader !== undefined)).toBe(true);
-    for (const { node } of lab.nodes) expect(node.snapshot().shortOfRoom).toEqual([]);
+    expect(cluster.pass(200, () => cluster.leader !== leader && cluster.leader !== undefined)).toBe(true);
+    for (const { node } of cluster.nodes) expect(node.snapshot().shortOfRoom).toEqual([]);
   });
 });
 
 describe('a disk that is slow to reserve the next segment', () => {
-  it('is not taken for a full one: commands wait, and leadership stays', () => {
-    const lab = bornLab(3);
-    const leader = lab.leader!;
+  it('is not reported as full, so commands wait and the leader stays', () => {
+    const cluster = bornLab(3);
+    const leader = cluster.leader!;
     const { term } = leader.node.snapshot();
-    for (const { log } of lab.nodes) log.roomBytes = 0;
-    const id = lab.submit(leader, 'while it waits');
-    lab.pass(10 * LAB_SETTINGS.electionTicks);
-    for (const { node } of lab.nodes) expect(node.snapshot().shortOfRoom).toEqual([]);
+    for (const { log } of cluster.nodes) log.roomBytes = 0;
+    const id = cluster.submit(leader, 'while it waits');
+    cluster.pass(10 * LAB_SETTINGS.electionTicks);
+    for (const { node } of cluster.nodes) expect(node.snapshot().shortOfRoom).toEqual([]);
     expect(leader.notes.results.has(id)).toBe(false);
     expect(leader.node.submit(COMMAND).kind).toBe('accepted');
-    for (const { log } of lab.nodes) log.makeRoom();
-    expect(lab.pass(200, () => leader.notes.results.has(id))).toBe(true);
-    expect([lab.leader, leader.node.snapshot().term]).toEqual([leader, term]);
+    for (const { log } of cluster.nodes) log.makeRoom();
+    expect(cluster.pass(200, () => leader.notes.results.has(id))).toBe(true);
+    expect([cluster.leader, leader.node.snapshot().term]).toEqual([leader, term]);
   });
 });
 
-describe('a hint that the leader’s process is gone', () => {
-  it('has a follower campaign before its election timeout, if others got it too', () => {
-    const lab = bornLab(3);
-    const leader = lab.leader!;
-    lab.pass(5);
-    lab.kill(leader);
-    for (const { node } of lab.running) node.unreachable(leader.id);
-    expect(lab.pass(LAB_SETTINGS.electionTicks - 2, () => lab.leader !== undefined)).toBe(true);
+describe('a hint that a node is unreachable', () => {
+  it('starts an election before the timeout if all followers get it about the leader', () => {
+    const cluster = bornLab(3);
+    const leader = cluster.leader!;
+    cluster.pass(5);
+    cluster.kill(leader);
+    for (const { node } of cluster.running) node.unreachable(leader.id);
+    expect(cluster.pass(LAB_SETTINGS.electionTicks - 2, () => cluster.leader !== undefined)).toBe(true);
   });
 
-  it('does nothing when it speaks of another node', () => {
-    const lab = bornLab(3);
-    const [one, other] = lab.nodes.filter((node) => node !== lab.leader) as [LabNode, LabNode];
-    const { term } = lab.leader!.node.snapshot();
+  it('starts no election if it is about a follower', () => {
+    const cluster = bornLab(3);
+    const [one, other] = cluster.nodes.filter((node) => node !== cluster.leader) as [LabNode, LabNode];
+    const { term } = cluster.leader!.node.snapshot();
     one.node.unreachable(other.id);
-    lab.pass(50);
-    expect(lab.leader!.node.snapshot().term).toBe(term);
+    cluster.pass(50);
+    expect(cluster.leader!.node.snapshot().term).toBe(term);
   });
 });

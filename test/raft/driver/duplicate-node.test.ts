@@ -4,84 +4,93 @@ import type { Greeting } from '../../../src/raft/driver/peers.ts';
 import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
 
 const n3 = nodeId('n3');
-const PATIENCE = 10 * LAB_SETTINGS.silenceTicks;
+const LONG_WAIT_TICKS = 10 * LAB_SETTINGS.silenceTicks;
 
-/** A running cluster of three; another process calls itself n3, with a folder of its own, and asks to be let in. */
-function withStranger(): { lab: NodeLab; at: LabNode; comes: () => string } {
-  const lab = bornLab(3);
-  const at = lab.leader === lab.at(2) ? lab.at(0) : lab.leader!;
-  const comes = (): string => {
-    const known = at.node.greetingFor(n3);
-    const greeting: Greeting = { ...known, from: n3, to: at.id, folderId: 'another', clusterId: null };
-    const admission = at.node.admit(greeting);
-    if (admission.kind === 'admitted') at.node.accepted(n3, greeting);
+/**
+ * Starts three nodes. `connectDuplicate` connects a second process named n3, with another data folder, to
+ * `peer`, and returns 'admitted' or the reason for refusal.
+ */
+function withDuplicate(): { cluster: NodeLab; peer: LabNode; connectDuplicate: () => string } {
+  const cluster = bornLab(3);
+  const peer = cluster.leader === cluster.at(2) ? cluster.at(0) : cluster.leader!;
+  const connectDuplicate = (): string => {
+    const known = peer.node.greetingFor(n3);
+    const greeting: Greeting = { ...known, from: n3, to: peer.id, folderId: 'another', clusterId: null };
+    const admission = peer.node.admit(greeting);
+    if (admission.kind === 'admitted') peer.node.accepted(n3, greeting);
     return admission.kind === 'admitted' ? 'admitted' : admission.why;
   };
-  return { lab, at, comes };
+  return { cluster, peer, connectDuplicate };
 }
 
-describe('a second process under the name of a member', () => {
-  it('is turned away and told why, as long as the member is there', () => {
-    const { lab, at, comes } = withStranger();
+describe('a second process with the name of a member', () => {
+  it('is refused with a reason while the member is connected', () => {
+    const { cluster, peer, connectDuplicate } = withDuplicate();
     for (let times = 0; times < 5; times += 1) {
-      expect(comes()).toMatch(/another process runs as n3, with the data folder that the cluster knows/);
-      lab.pass(LAB_SETTINGS.silenceTicks);
+      expect(connectDuplicate()).toMatch(
+        /another process runs as n3, with the data folder that the cluster knows/,
+      );
+      cluster.pass(LAB_SETTINGS.silenceTicks);
     }
-    expect(at.node.snapshot().members.find(({ id }) => id === n3)?.folderId).toBe(lab.get(n3).folderId);
+    expect(peer.node.snapshot().members.find(({ id }) => id === n3)?.folderId).toBe(cluster.get(n3).folderId);
   });
 
-  it('is told of once, and shown in the status for a while', () => {
-    const { lab, at, comes } = withStranger();
-    comes();
-    comes();
-    expect(at.events.filter(({ kind }) => kind === 'twins-seen')).toMatchObject([{ node: 'n3' }]);
-    expect(at.node.snapshot().twins).toMatchObject([expect.stringMatching(/two processes run as n3/)]);
-    lab.pass(PATIENCE);
-    expect(at.node.snapshot().twins).toEqual([]);
+  it('is reported once, and shown in the status for a while', () => {
+    const { cluster, peer, connectDuplicate } = withDuplicate();
+    connectDuplicate();
+    connectDuplicate();
+    expect(peer.events.filter(({ kind }) => kind === 'twins-seen')).toMatchObject([{ node: 'n3' }]);
+    expect(peer.node.snapshot().twins).toMatchObject([expect.stringMatching(/two processes run as n3/)]);
+    cluster.pass(LONG_WAIT_TICKS);
+    expect(peer.node.snapshot().twins).toEqual([]);
   });
 
-  it('takes its place once the member has gone', () => {
-    const { lab, comes } = withStranger();
-    lab.kill(lab.get(n3));
-    expect(comes()).toBe('admitted');
+  it('is admitted once the member has stopped', () => {
+    const { cluster, connectDuplicate } = withDuplicate();
+    cluster.kill(cluster.get(n3));
+    expect(connectDuplicate()).toBe('admitted');
   });
 
-  it('is let in by a leader that has not heard the member for long, though its connection stands', () => {
-    const { lab, at, comes } = withStranger();
-    if (lab.leader !== at) return;
-    lab.carries = ({ from }) => from !== n3;
-    lab.pass(LAB_SETTINGS.silenceTicks - 1);
-    expect(comes()).not.toBe('admitted');
-    lab.pass(2);
-    expect(comes()).toBe('admitted');
+  it('is admitted by the leader if the member is connected but silent for too long', () => {
+    const { cluster, peer, connectDuplicate } = withDuplicate();
+    if (cluster.leader !== peer) return;
+    cluster.carries = ({ from }) => from !== n3;
+    cluster.pass(LAB_SETTINGS.silenceTicks - 1);
+    expect(connectDuplicate()).not.toBe('admitted');
+    cluster.pass(2);
+    expect(connectDuplicate()).toBe('admitted');
   });
 });
 
 describe('a second process on a copy of a member’s folder', () => {
-  it('takes the place of the first one, which is then turned away: they do not take turns for ever', () => {
-    const lab = bornLab(3);
-    const at = lab.leader!;
-    const twin = lab.nodes.find((node) => node !== at)!.id;
-    const first = lab.get(twin).node.greetingFor(at.id);
+  it('replaces the first process, which is then refused until the second goes silent', () => {
+    const cluster = bornLab(3);
+    const peer = cluster.leader!;
+    const twin = cluster.nodes.find((node) => node !== peer)!.id;
+    const first = cluster.get(twin).node.greetingFor(peer.id);
     const second: Greeting = { ...first, process: 'f'.repeat(32) };
-    const comes = (greeting: Greeting): string => {
-      const admission = at.node.admit(greeting);
-      if (admission.kind === 'admitted') at.node.accepted(twin, greeting);
+    const connectDuplicate = (greeting: Greeting): string => {
+      const admission = peer.node.admit(greeting);
+      if (admission.kind === 'admitted') peer.node.accepted(twin, greeting);
       return admission.kind === 'admitted' ? 'admitted' : admission.why;
     };
-    expect([comes(first), comes(second), comes(second)]).toEqual(['admitted', 'admitted', 'admitted']);
-    expect(comes(first)).toMatch(/on a copy of the same data folder/);
-    expect(comes(second)).toBe('admitted');
-    expect(at.node.snapshot().twins).toMatchObject([expect.stringMatching(/on copies of one data folder/)]);
-    lab.carries = ({ from }) => from !== twin;
-    lab.pass(LAB_SETTINGS.silenceTicks);
-    expect(comes(first), 'the other one is silent').toBe('admitted');
+    expect([connectDuplicate(first), connectDuplicate(second), connectDuplicate(second)]).toEqual([
+      'admitted',
+      'admitted',
+      'admitted',
+    ]);
+    expect(connectDuplicate(first)).toMatch(/on a copy of the same data folder/);
+    expect(connectDuplicate(second)).toBe('admitted');
+    expect(peer.node.snapshot().twins).toMatchObject([expect.stringMatching(/on copies of one data folder/)]);
+    cluster.carries = ({ from }) => from !== twin;
+    cluster.pass(LAB_SETTINGS.silenceTicks);
+    expect(connectDuplicate(first), 'the other one is silent').toBe('admitted');
   });
 
-  it('is none if the process was only started again', () => {
-    const lab = bornLab(3);
-    const restarted = lab.nodes.find((node) => node !== lab.leader)!;
-    for (let n = 0; n < 5; n += 1) lab.restart(restarted);
-    expect(lab.leader!.node.snapshot().twins).toEqual([]);
+  it('is not reported when a node merely restarts', () => {
+    const cluster = bornLab(3);
+    const restarted = cluster.nodes.find((node) => node !== cluster.leader)!;
+    for (let n = 0; n < 5; n += 1) cluster.restart(restarted);
+    expect(cluster.leader!.node.snapshot().twins).toEqual([]);
   });
 });

@@ -6,76 +6,79 @@ import { bornLab, type LabNode, type NodeLab } from './support/node-lab.ts';
 const texts = ({ notes }: LabNode): readonly string[] =>
   notes.bodies.map((one) => Buffer.from(one).toString());
 
-function acknowledge(lab: NodeLab, node: LabNode, text: string): void {
-  const id = lab.submit(node, text);
-  if (!lab.pass(200, () => node.notes.results.has(id))) throw new Error(`${text} was not acknowledged`);
+function acknowledge(cluster: NodeLab, node: LabNode, text: string): void {
+  const id = cluster.submit(node, text);
+  if (!cluster.pass(200, () => node.notes.results.has(id))) throw new Error(`${text} was not acknowledged`);
 }
 
-/** One of three was away when `paid` was acknowledged, and the disk of another has lost that since: no mark tells. */
-function forgetfulLab(): {
-  readonly lab: NodeLab;
+/**
+ * Starts three nodes. `lagging` is down when the command 'paid' is acknowledged. Then `forgetful` stops, and
+ * its disk loses that entry without any sign of damage.
+ */
+function clusterWithLostEntry(): {
+  readonly cluster: NodeLab;
   readonly leader: LabNode;
   readonly forgetful: LabNode;
   readonly lagging: LabNode;
 } {
-  const lab = bornLab(3);
-  const leader = lab.leader!;
-  const [forgetful, lagging] = lab.nodes.filter((node) => node !== leader) as [LabNode, LabNode];
-  acknowledge(lab, leader, 'before');
-  lab.pass(20);
-  lab.kill(lagging);
-  acknowledge(lab, leader, 'paid');
-  lab.pass(20);
-  lab.kill(forgetful);
+  const cluster = bornLab(3);
+  const leader = cluster.leader!;
+  const [forgetful, lagging] = cluster.nodes.filter((node) => node !== leader) as [LabNode, LabNode];
+  acknowledge(cluster, leader, 'before');
+  cluster.pass(20);
+  cluster.kill(lagging);
+  acknowledge(cluster, leader, 'paid');
+  cluster.pass(20);
+  cluster.kill(forgetful);
   forgetful.log.cut(1);
-  return { lab, leader, forgetful, lagging };
+  return { cluster, leader, forgetful, lagging };
 }
 
-const startUntilTold = (lab: NodeLab, forgetful: LabNode): void => {
+const startAndExpectDataLoss = (cluster: NodeLab, forgetful: LabNode): void => {
   expect(() => {
-    lab.start(forgetful);
-    lab.pass(60);
+    cluster.start(forgetful);
+    cluster.pass(60);
   }).toThrow(/the disk has lost entries\. Start the node again/);
-  lab.kill(forgetful);
+  cluster.kill(forgetful);
 };
 
-describe('a node that its leader proves to have forgotten entries', () => {
-  it('stops once, starts without a vote, and is taken in again with all that it had lost', () => {
-    const { lab, leader, forgetful, lagging } = forgetfulLab();
-    startUntilTold(lab, forgetful);
-    lab.start(forgetful);
-    lab.pass(60);
+describe('a node whose leader detects that it lost acknowledged entries', () => {
+  it('stops, restarts as a non-voter, and votes again once it has the entries', () => {
+    const { cluster, leader, forgetful, lagging } = clusterWithLostEntry();
+    startAndExpectDataLoss(cluster, forgetful);
+    cluster.start(forgetful);
+    cluster.pass(60);
     expect(forgetful.node.snapshot()).toMatchObject({ standing: 'recovering' });
     expect(forgetful.node.snapshot().doubt).toContain('the disk has lost entries');
-    lab.start(lagging);
+    cluster.start(lagging);
     const isVoting = (): boolean => forgetful.node.snapshot().standing === 'voting';
-    expect(lab.pass(200, () => isVoting() && lab.isSettled)).toBe(true);
+    expect(cluster.pass(200, () => isVoting() && cluster.isSettled)).toBe(true);
     expect(texts(forgetful)).toEqual(texts(leader));
     expect(texts(forgetful)).toContain('paid');
   });
 
-  it('helps to elect nobody who lacks them once that leader is gone', () => {
-    const { lab, leader, forgetful, lagging } = forgetfulLab();
-    startUntilTold(lab, forgetful);
-    lab.kill(leader);
-    lab.start(lagging);
-    lab.start(forgetful);
-    expect(lab.pass(300, () => lab.leader !== undefined)).toBe(false);
-    lab.start(leader);
-    expect(lab.pass(300, () => lab.leader !== undefined && lab.isSettled)).toBe(true);
-    acknowledge(lab, lab.leader!, 'after');
-    lab.pass(20);
-    for (const node of lab.nodes) expect(texts(node)).toEqual(['before', 'paid', 'after']);
+  it('does not help elect a node that lacks the entries after that leader dies', () => {
+    const { cluster, leader, forgetful, lagging } = clusterWithLostEntry();
+    startAndExpectDataLoss(cluster, forgetful);
+    cluster.kill(leader);
+    cluster.start(lagging);
+    cluster.start(forgetful);
+    expect(cluster.pass(300, () => cluster.leader !== undefined)).toBe(false);
+    cluster.start(leader);
+    expect(cluster.pass(300, () => cluster.leader !== undefined && cluster.isSettled)).toBe(true);
+    acknowledge(cluster, cluster.leader!, 'after');
+    cluster.pass(20);
+    for (const node of cluster.nodes) expect(texts(node)).toEqual(['before', 'paid', 'after']);
   });
 
-  it('says so if that cannot be noted, and what to do then', () => {
-    const proof = new DiskForgotError('the disk has lost entries');
-    const note = (): never => {
+  it('explains what to do if the loss cannot be recorded in the data folder', () => {
+    const lossError = new DiskForgotError('the disk has lost entries');
+    const failToRecord = (): never => {
       throw new Error('the disk is full');
     };
-    expect(() => recordDataLoss(proof, note)).toThrow(
+    expect(() => recordDataLoss(lossError, failToRecord)).toThrow(
       /in its data folder before it votes, and could not \(the disk is full\).*start the node again/,
     );
-    expect(() => recordDataLoss(proof, undefined)).toThrow(proof);
+    expect(() => recordDataLoss(lossError, undefined)).toThrow(lossError);
   });
 });

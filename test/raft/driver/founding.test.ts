@@ -1,3 +1,8 @@
+/*
+ * Bootstrap is the first start of a cluster. Each node decides from its peers' greetings (the first message
+ * on a connection) whether to create the cluster (kind 'found') or to wait.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { nodeId, type NodeId } from '../../../src/base/ordered-log.ts';
 import {
@@ -26,11 +31,11 @@ const greeting = (from: NodeId, clusterId: string | null = null, folderId = fold
   formerFolderIds: [],
   clusterId,
 });
-const none: ReadonlyMap<NodeId, string> = new Map();
-const self = (id: NodeId, of: readonly NodeId[] = nodes) => ({
+const noRefusals: ReadonlyMap<NodeId, string> = new Map();
+const self = (id: NodeId, configured: readonly NodeId[] = nodes) => ({
   id,
   folderId: folderOf(id),
-  nodes: of.map(addressesOf),
+  nodes: configured.map(addressesOf),
   joining: false,
   forgotCluster: false,
 });
@@ -41,32 +46,32 @@ const members = {
   genesis: new Uint8Array(),
 };
 
-describe('the birth of a cluster', () => {
-  it('waits for every configured node and says for which', () => {
-    const standing = foundingStatus(self(n1), greetings(greeting(n3)), none);
-    expect(standing).toEqual({ kind: 'wait', for: 'n2 (a first start needs all nodes: n2, n1, n3)' });
+describe('cluster bootstrap', () => {
+  it('waits for every configured node, and names the missing ones', () => {
+    const decision = foundingStatus(self(n1), greetings(greeting(n3)), noRefusals);
+    expect(decision).toEqual({ kind: 'wait', for: 'n2 (a first start needs all nodes: n2, n1, n3)' });
   });
 
-  it('is the first node by name that founds, once all are present and empty', () => {
-    expect(foundingStatus(self(n1), greetings(greeting(n2), greeting(n3)), none)).toEqual({
+  it('is done by the first node by name, once all nodes are present and empty', () => {
+    expect(foundingStatus(self(n1), greetings(greeting(n2), greeting(n3)), noRefusals)).toEqual({
       kind: 'found',
       members: members.members,
     });
-    expect(foundingStatus(self(n2), greetings(greeting(n1), greeting(n3)), none)).toEqual({
+    expect(foundingStatus(self(n2), greetings(greeting(n1), greeting(n3)), noRefusals)).toEqual({
       kind: 'wait',
       for: 'n1 to start the cluster',
     });
   });
 
-  it('does not happen again when two of three folders were emptied', () => {
-    const standing = foundingStatus(self(n1), greetings(greeting(n2), greeting(n3, 'c1')), none);
-    expect(standing.kind).toBe('wait');
-    expect(standing.kind === 'wait' && standing.for).toBe(
+  it('is not repeated when two of three data folders were wiped', () => {
+    const decision = foundingStatus(self(n1), greetings(greeting(n2), greeting(n3, 'c1')), noRefusals);
+    expect(decision.kind).toBe('wait');
+    expect(decision.kind === 'wait' && decision.for).toBe(
       'n3, part of a cluster, to elect a leader that admits this node',
     );
   });
 
-  it('is not waited for by a node that the others refuse: it says who refuses it, and why', () => {
+  it('reports which peer refused this node, and why', () => {
     const refusals = new Map([[n2, 'n1 came with an empty data folder']]);
     expect(foundingStatus(self(n1), new Map(), refusals)).toEqual({
       kind: 'wait',
@@ -74,23 +79,23 @@ describe('the birth of a cluster', () => {
     });
   });
 
-  it('of a single node needs nobody else', () => {
-    expect(foundingStatus(self(n1, [n1]), new Map(), none)).toEqual({
+  it('starts at once for a single node', () => {
+    expect(foundingStatus(self(n1, [n1]), new Map(), noRefusals)).toEqual({
       kind: 'found',
       members: [foundingMember(addressesOf(n1), folderOf(n1))],
     });
   });
 
-  it('is not the business of a node that is to join a living one', () => {
+  it('is not done by a node that is to join an existing cluster', () => {
     const joining = { ...self(n1), joining: true };
-    const standing = foundingStatus(joining, greetings(greeting(n2), greeting(n3)), none);
-    expect(standing).toEqual({ kind: 'wait', for: 'the cluster to admit it' });
+    const decision = foundingStatus(joining, greetings(greeting(n2), greeting(n3)), noRefusals);
+    expect(decision).toEqual({ kind: 'wait', for: 'the cluster to admit it' });
   });
 
-  it('does not happen with a node that has forgotten a cluster: it neither founds one nor lets others do so with it', () => {
+  it('is neither done nor permitted by a node whose cluster data was set aside', () => {
     const forgetful = { ...self(n1), forgotCluster: true };
-    const standing = foundingStatus(forgetful, greetings(greeting(n2), greeting(n3)), none);
-    expect(standing.kind === 'wait' && standing.for).toMatch(
+    const decision = foundingStatus(forgetful, greetings(greeting(n2), greeting(n3)), noRefusals);
+    expect(decision.kind === 'wait' && decision.for).toMatch(
       /^its cluster to admit it: the data folder of n1 held data of a cluster, which was set aside/,
     );
     const refusal = admitToFounding(forgetful, greeting(n2));
@@ -98,47 +103,47 @@ describe('the birth of a cluster', () => {
     expect(admitToFounding(forgetful, greeting(n2, 'c1')).kind, 'a living one').toBe('admitted');
   });
 
-  it('includes a node only under the folder that was there', () => {
+  it('counts a node as an initial member only with its original data folder', () => {
     expect(isFounder(self(n1), members)).toBe(true);
     expect(isFounder({ ...self(n1), folderId: 'emptied' }, members)).toBe(false);
   });
 });
 
-describe('a living cluster', () => {
-  const why = (one: Greeting): string => {
+describe('admitToCluster', () => {
+  const admissionFor = (one: Greeting): string => {
     const admission = admitToCluster('c1', members.members, one);
     return admission.kind === 'refused' ? admission.why : 'admitted';
   };
 
-  it('talks to its members, whatever their folders: what these are worth is for the core to say', () => {
-    expect(why(greeting(n2, 'c1'))).toBe('admitted');
-    expect(why(greeting(n2))).toBe('admitted');
-    expect(why(greeting(n2, null, 'new'))).toBe('admitted');
-    expect(why(greeting(n2, 'c1', 'other'))).toBe('admitted');
+  it('admits a member with any data folder', () => {
+    expect(admissionFor(greeting(n2, 'c1'))).toBe('admitted');
+    expect(admissionFor(greeting(n2))).toBe('admitted');
+    expect(admissionFor(greeting(n2, null, 'new'))).toBe('admitted');
+    expect(admissionFor(greeting(n2, 'c1', 'other'))).toBe('admitted');
   });
 
-  it('talks to whoever bears its identity: it may have joined, or been removed, without this node knowing', () => {
-    expect(why(greeting(nodeId('n9'), 'c1'))).toBe('admitted');
+  it('admits an unknown node that has this cluster’s ID', () => {
+    expect(admissionFor(greeting(nodeId('n9'), 'c1'))).toBe('admitted');
   });
 
-  it('refuses another cluster, and an empty stranger, and says which it is', () => {
-    expect(why(greeting(n2, 'c2'))).toContain('n2 belongs to another cluster');
-    expect(why(greeting(nodeId('n9')))).toContain('n9 is not a member of this cluster (n1, n2, n3)');
+  it('refuses a node of another cluster and an empty non-member, with the reason', () => {
+    expect(admissionFor(greeting(n2, 'c2'))).toContain('n2 belongs to another cluster');
+    expect(admissionFor(greeting(nodeId('n9')))).toContain('n9 is not a member of this cluster (n1, n2, n3)');
   });
 });
 
-describe('a node that is not born yet', () => {
-  const foundIn = (folderId: string): ClusterFound => {
-    const news = { commitIndex: 40, members: encodeMembers(members) };
-    return clusterIn({ ...self(n1), folderId }, encodeFrame({ kind: 'cluster', report: news }));
+describe('a node without a cluster yet', () => {
+  const discoverWithFolder = (folderId: string): ClusterFound => {
+    const report = { commitIndex: 40, members: encodeMembers(members) };
+    return clusterIn({ ...self(n1), folderId }, encodeFrame({ kind: 'cluster', report }));
   };
 
-  it('is told by a living cluster that it is a member, whatever its folder', () => {
-    expect(foundIn(folderOf(n1))).toEqual({ kind: 'member', clusterId: 'c1' });
-    expect(foundIn('emptied')).toEqual({ kind: 'member', clusterId: 'c1' });
+  it('learns from a running cluster that it is a member, with any data folder', () => {
+    expect(discoverWithFolder(folderOf(n1))).toEqual({ kind: 'member', clusterId: 'c1' });
+    expect(discoverWithFolder('emptied')).toEqual({ kind: 'member', clusterId: 'c1' });
   });
 
-  it('talks to its configured nodes and to any living cluster, and to no other empty node', () => {
+  it('admits configured nodes and members of any cluster, but no other empty node', () => {
     expect(admitToFounding(self(n1), greeting(n2)).kind).toBe('admitted');
     expect(admitToFounding(self(n1), greeting(nodeId('n9'), 'c1')).kind).toBe('admitted');
     expect(admitToFounding(self(n1), greeting(nodeId('n9'))).kind).toBe('refused');

@@ -1,93 +1,100 @@
+/*
+ * No tick passes between a submission and the check of its result, so these tests fail if a result has to
+ * wait for a heartbeat.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
 
-/** Turns and frames, and the disks of these nodes alone, until nothing more happens. No tick passes. */
-function settleWith(lab: NodeLab, disks: readonly LabNode[]): void {
-  lab.disksAnswer = false;
+/**
+ * Runs the cluster until it is idle, without a tick. Only the disks of the given nodes complete their writes.
+ */
+function settleWith(cluster: NodeLab, disks: readonly LabNode[]): void {
+  cluster.disksAnswer = false;
   for (let moved = true; moved;) {
-    moved = lab.move();
-    for (const node of disks) moved = lab.completeDisk(node) || moved;
+    moved = cluster.move();
+    for (const node of disks) moved = cluster.completeDisk(node) || moved;
   }
 }
 
-function rolesOf(lab: NodeLab): {
+function rolesOf(cluster: NodeLab): {
   readonly leader: LabNode;
   readonly slow: LabNode;
   readonly quick: LabNode;
 } {
-  const { leader } = lab;
-  const [slow, quick] = lab.nodes.filter((node) => node !== leader);
+  const { leader } = cluster;
+  const [slow, quick] = cluster.nodes.filter((node) => node !== leader);
   return { leader: leader!, slow: slow!, quick: quick! };
 }
 
-describe('who waits at a follower hears of a command without waiting for a tick', () => {
-  it('when the disk there answers after those of the majority', () => {
-    const lab = bornLab(3);
-    const { leader, slow, quick } = rolesOf(lab);
+describe('the result of a command', () => {
+  it('reaches a follower before the next tick, even if its own disk is the slowest', () => {
+    const cluster = bornLab(3);
+    const { leader, slow, quick } = rolesOf(cluster);
     for (let n = 0; n < 3; n += 1) {
-      const id = lab.submit(slow, `hello ${n}`);
-      settleWith(lab, [leader, quick]);
+      const id = cluster.submit(slow, `hello ${n}`);
+      settleWith(cluster, [leader, quick]);
       expect(leader.node.core?.commitIndex).toBe(leader.node.core?.log.lastIndex);
       expect(slow.notes.results.has(id), 'a majority has it, and that is enough').toBe(true);
-      settleWith(lab, lab.nodes);
+      settleWith(cluster, cluster.nodes);
     }
   });
 
-  it('or at a leader, whichever disks are the first to answer', () => {
-    const lab = bornLab(3);
-    const { leader, slow, quick } = rolesOf(lab);
-    for (const disks of [[leader, quick], [quick, leader], [slow, quick], lab.nodes]) {
-      const id = lab.submit(leader, 'hello');
-      for (const disk of disks) settleWith(lab, [disk]);
+  it('reaches the leader before the next tick, in any order of disk completions', () => {
+    const cluster = bornLab(3);
+    const { leader, slow, quick } = rolesOf(cluster);
+    for (const disks of [[leader, quick], [quick, leader], [slow, quick], cluster.nodes]) {
+      const id = cluster.submit(leader, 'hello');
+      for (const disk of disks) settleWith(cluster, [disk]);
       expect(leader.notes.results.has(id)).toBe(true);
-      settleWith(lab, lab.nodes);
+      settleWith(cluster, cluster.nodes);
     }
   });
 
-  it('or when the follower hangs that was the quickest so far, and the other one was to get it later', () => {
-    const lab = bornLab(3, { settings: { ...LAB_SETTINGS, putOffBytes: 10_000 } });
-    const { leader, slow: first, quick: second } = rolesOf(lab);
+  it('arrives before the next tick if the fastest follower hangs and the other was deferred', () => {
+    const cluster = bornLab(3, { settings: { ...LAB_SETTINGS, putOffBytes: 10_000 } });
+    const { leader, slow: first, quick: second } = rolesOf(cluster);
     for (const [quickest, other] of [
       [first, second],
       [second, first],
     ] as const) {
-      lab.pass(1);
-      lab.submit(leader, 'to all');
-      settleWith(lab, [leader, quickest]);
-      settleWith(lab, lab.nodes);
-      const id = lab.submit(leader, 'to one');
-      settleWith(lab, [leader, other]);
+      cluster.pass(1);
+      cluster.submit(leader, 'to all');
+      settleWith(cluster, [leader, quickest]);
+      settleWith(cluster, cluster.nodes);
+      const id = cluster.submit(leader, 'to one');
+      settleWith(cluster, [leader, other]);
       expect(leader.notes.results.has(id)).toBe(false);
-      while (lab.passMoment()) settleWith(lab, [leader, other]);
+      while (cluster.passMoment()) settleWith(cluster, [leader, other]);
       expect(leader.notes.results.has(id)).toBe(true);
-      settleWith(lab, lab.nodes);
-      lab.disksAnswer = true;
+      settleWith(cluster, cluster.nodes);
+      cluster.disksAnswer = true;
     }
   });
 
-  it('or at a node that votes alone', () => {
-    const lab = bornLab(1);
-    const id = lab.submit(lab.at(0), 'hello');
-    lab.settle();
-    expect(lab.at(0).notes.results.has(id)).toBe(true);
+  it('arrives before the next tick in a single-node cluster', () => {
+    const cluster = bornLab(1);
+    const id = cluster.submit(cluster.at(0), 'hello');
+    cluster.settle();
+    expect(cluster.at(0).notes.results.has(id)).toBe(true);
   });
 
-  it('when an answer to earlier entries comes in between', () => {
-    const lab = bornLab(3);
-    const { leader, slow, quick } = rolesOf(lab);
-    lab.submit(leader, 'not for them');
-    settleWith(lab, [leader, quick]);
-    // What the disk of the slow one owes by now is the first command alone.
-    const earlier = slow.owed;
-    slow.owed = [];
-    const id = lab.submit(slow, 'hello');
-    settleWith(lab, [leader, quick]);
-    const later = slow.owed;
-    slow.owed = earlier;
-    lab.completeDisk(slow);
-    settleWith(lab, []);
-    slow.owed = [...slow.owed, ...later];
-    settleWith(lab, lab.nodes);
+  it('reaches a follower before the next tick if an earlier write completes in between', () => {
+    const cluster = bornLab(3);
+    const { leader, slow, quick } = rolesOf(cluster);
+    cluster.submit(leader, 'not for them');
+    settleWith(cluster, [leader, quick]);
+    // So far, the slow disk has only the first command pending.
+    const earlier = slow.pendingIo;
+    slow.pendingIo = [];
+    const id = cluster.submit(slow, 'hello');
+    settleWith(cluster, [leader, quick]);
+    const later = slow.pendingIo;
+    slow.pendingIo = earlier;
+    cluster.completeDisk(slow);
+    settleWith(cluster, []);
+    slow.pendingIo = [...slow.pendingIo, ...later];
+    settleWith(cluster, cluster.nodes);
     expect(slow.notes.results.has(id)).toBe(true);
   });
 });

@@ -1,3 +1,8 @@
+/*
+ * A state machine yields its snapshot in pieces of any size. `storedPieces` splits a large piece into a
+ * header and parts, and `PieceJoiner` reassembles it.
+ */
+
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { PieceJoiner, storedPieces } from '../../../src/raft/driver/snapshot-state.ts';
@@ -18,7 +23,7 @@ const digest = (piece: Uint8Array): string => createHash('sha256').update(piece)
 
 const filled = (bytes: number, byte: number): Uint8Array => new Uint8Array(bytes).fill(byte);
 
-it('pieces of any size are stored in parts of at most 64 KiB, and come back as they were', () => {
+it('pieces of any size are stored in parts of at most 64 KiB, and are restored unchanged', () => {
   const sizes = [0, 1, MAX_PIECE_BYTES, MAX_PIECE_BYTES + 1, 2 * MAX_PIECE_BYTES, 1_000_000, 5];
   const pieces = sizes.map((size, at) => filled(size, at + 1));
   const parts = stored(...pieces);
@@ -26,17 +31,17 @@ it('pieces of any size are stored in parts of at most 64 KiB, and come back as t
   expect(joined(parts).map(digest)).toEqual(pieces.map(digest));
 });
 
-it('small ones are stored as earlier releases read them', () => {
+it('small pieces are stored unchanged, so that earlier releases can read them', () => {
   const pieces = [filled(10, 1), filled(0, 0), filled(MAX_PIECE_BYTES, 2)];
   expect(stored(...pieces)).toEqual(pieces);
 });
 
-it('one that looks like the announcement of a large one comes back as it was', () => {
-  const [announcement] = stored(filled(100_000, 1));
-  expect(joined(stored(announcement!, filled(3, 3)))).toEqual([announcement, filled(3, 3)]);
+it('a piece that looks like the header of a large piece is restored unchanged', () => {
+  const [header] = stored(filled(100_000, 1));
+  expect(joined(stored(header!, filled(3, 3)))).toEqual([header, filled(3, 3)]);
 });
 
-it('a large one that is not whole is noticed, and so is what is no piece', () => {
+it('a truncated or overlong piece, or one that is not a Uint8Array, is rejected', () => {
   const parts = stored(filled(100_000, 1));
   expect(() => joined(parts.slice(0, -1))).toThrow('in the middle of a piece');
   expect(() => joined([...parts.slice(0, -1), filled(MAX_PIECE_BYTES, 1)])).toThrow('longer than');

@@ -1,3 +1,8 @@
+/*
+ * A session holds the number of a node's last command. A new leader scans its unapplied entries to find the
+ * sessions as of the end of its log. `scan` returns null until it is done.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
@@ -13,24 +18,24 @@ import { batchOf } from './support/batch-of.ts';
 const n1 = nodeId('n1');
 const nonce = nonceOf(Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8));
 const COMMANDS = 12_000;
-const began = { node: n1, replaces: 0, nonce };
+const incarnationStart = { node: n1, replaces: 0, nonce };
 const entry = (index: number, kind: Entry['kind'], payload: Uint8Array): Entry =>
   sealEntry(term(1), logIndex(index), { kind, payload, clusterTimeMs: index });
-/** Entry 1 begins an incarnation; each one after it holds one command, numbered from 1. */
+/** Entry 1 starts incarnation 1 (a run) of n1. Each later entry holds one command, numbered from 1. */
 const entries = [
-  entry(1, 'incarnation', encodeIncarnation(began)),
-  ...Array.from({ length: COMMANDS }, (_, place) =>
-    entry(place + 2, 'commands', batchOf(n1, 1, place + 1, [Uint8Array.of(0)]).payload),
+  entry(1, 'incarnation', encodeIncarnation(incarnationStart)),
+  ...Array.from({ length: COMMANDS }, (_, offset) =>
+    entry(offset + 2, 'commands', batchOf(n1, 1, offset + 1, [Uint8Array.of(0)]).payload),
   ),
 ];
-const logOf = (): Log => new Log(entries);
+const newLog = (): Log => new Log(entries);
 const nothingApplied = () => ({ sessions: new Sessions(), appliedIndex: logIndex(0) });
 
-describe('the sessions at the end of a new leader’s log', () => {
-  it('are found in slices, however long the log is', () => {
+describe('LogEndSessions', () => {
+  it('scans a long log in several slices, without changing the applied sessions', () => {
     const applied = nothingApplied();
     const search = new LogEndSessions(applied);
-    const log = logOf();
+    const log = newLog();
     let slices = 1;
     let found = search.scan(log, applied, PROGRAM.batches);
     for (; found === null; slices += 1) found = search.scan(log, applied, PROGRAM.batches);
@@ -39,26 +44,26 @@ describe('the sessions at the end of a new leader’s log', () => {
     expect(applied.sessions.get(n1).lastSeq, 'what has been applied stays what it is').toBe(0);
   });
 
-  it('are found though the log is applied and dropped meanwhile', () => {
+  it('finishes although entries are applied and dropped during the scan', () => {
     const search = new LogEndSessions(nothingApplied());
-    const log = logOf();
+    const log = newLog();
     expect(search.scan(log, nothingApplied(), PROGRAM.batches)).toBeNull();
     const sessions = new Sessions();
-    sessions.replace(began);
+    sessions.replace(incarnationStart);
     sessions.advance(batchOf(n1, 1, 1, Array<Uint8Array>(8_000).fill(Uint8Array.of(0))));
     log.dropUpTo(logIndex(8_001));
     const found = search.scan(log, { sessions, appliedIndex: logIndex(8_001) }, PROGRAM.batches);
     expect(found?.get(n1).lastSeq).toBe(COMMANDS);
   });
 
-  it('are not known while what comes next has left memory: it must be applied first', () => {
-    const log = logOf();
+  it('is blocked by entries that have left memory, until they are applied', () => {
+    const log = newLog();
     log.release(logIndex(100), 0);
     const search = new LogEndSessions(nothingApplied());
     expect(search.scan(log, nothingApplied(), PROGRAM.batches)).toBeNull();
     expect(search.isBlocked).toBe(true);
     const sessions = new Sessions();
-    sessions.replace(began);
+    sessions.replace(incarnationStart);
     sessions.advance(batchOf(n1, 1, 1, Array<Uint8Array>(99).fill(Uint8Array.of(0))));
     const applied = { sessions, appliedIndex: logIndex(100) };
     let found = search.scan(log, applied, PROGRAM.batches);

@@ -4,75 +4,80 @@ import { LAB_SETTINGS, bornLab, type LabNode, type NodeLab } from './support/nod
 
 const TICKS = 5 * LAB_SETTINGS.electionTicks;
 
-/** Long frames fill these links for a while: only their bytes arrive. */
-function passLongFrames(lab: NodeLab, links: readonly (readonly [from: LabNode, to: LabNode])[]): void {
-  lab.carries = (frame) => !links.some(([from, to]) => from.id === frame.from && to.id === frame.to);
+/** Simulates a long frame on each link for `TICKS` ticks: bytes keep arriving, but no frame is completed. */
+function passLongFrames(cluster: NodeLab, links: readonly (readonly [from: LabNode, to: LabNode])[]): void {
+  cluster.carries = (frame) => !links.some(([from, to]) => from.id === frame.from && to.id === frame.to);
   for (let tick = 0; tick < TICKS; tick += 1) {
     for (const [from, to] of links) to.node.arriving(from.id);
-    lab.pass(1);
+    cluster.pass(1);
   }
 }
 
 function threeNodes() {
-  const lab = bornLab(3);
-  const leader = lab.leader!;
-  const roles = () =>
-    lab.nodes.map(({ events }) => events.filter(({ kind }) => kind === 'role-changed').length);
-  return { lab, leader, followers: lab.nodes.filter((node) => node !== leader), roles };
+  const cluster = bornLab(3);
+  const leader = cluster.leader!;
+  const roleChangeCounts = () =>
+    cluster.nodes.map(({ events }) => events.filter(({ kind }) => kind === 'role-changed').length);
+  return {
+    cluster,
+    leader,
+    followers: cluster.nodes.filter((node) => node !== leader),
+    roleChangeCounts,
+  };
 }
 
 describe('a frame that takes longer than an election timeout', () => {
-  it.each(['from the leader', 'to the leader'])('causes no election on its way %s', (way) => {
-    const { lab, leader, followers, roles } = threeNodes();
-    const before = roles();
+  it.each(['from the leader', 'to the leader'])('causes no election while it travels %s', (direction) => {
+    const { cluster, leader, followers, roleChangeCounts } = threeNodes();
+    const before = roleChangeCounts();
     passLongFrames(
-      lab,
-      followers.map((node) => (way === 'from the leader' ? [leader, node] : [node, leader])),
+      cluster,
+      followers.map((node) => (direction === 'from the leader' ? [leader, node] : [node, leader])),
     );
-    expect(roles()).toEqual(before);
+    expect(roleChangeCounts()).toEqual(before);
   });
 
-  it('confirms no read', () => {
-    const { lab, leader, followers } = threeNodes();
+  it('does not count as the confirmation of a read', () => {
+    const { cluster, leader, followers } = threeNodes();
     leader.node.read();
     passLongFrames(
-      lab,
+      cluster,
       followers.map((node) => [leader, node]),
     );
     expect(leader.notes.safe).toEqual([]);
   });
 
-  it('delays no election if it comes from another node than the leader', () => {
-    const { lab, leader, followers } = threeNodes();
-    lab.kill(leader);
+  it('does not delay an election if it comes from a follower', () => {
+    const { cluster, leader, followers } = threeNodes();
+    cluster.kill(leader);
     for (let tick = 0; tick < TICKS; tick += 1) {
       for (const to of followers) for (const from of followers) if (from !== to) to.node.arriving(from.id);
-      lab.pass(1);
+      cluster.pass(1);
     }
-    expect(lab.leader).toBeDefined();
+    expect(cluster.leader).toBeDefined();
   });
 
-  it('holds up no read if copies of the short frames overtake it', () => {
-    const { lab, leader, followers } = threeNodes();
-    lab.carries = ({ bytes }) => mayOvertake(bytes);
-    lab.submit(leader, new Uint8Array(100));
-    for (const { node } of lab.nodes) node.read();
-    lab.pass(2);
+  it('does not delay reads if short frames can overtake it', () => {
+    const { cluster, leader, followers } = threeNodes();
+    cluster.carries = ({ bytes }) => mayOvertake(bytes);
+    cluster.submit(leader, new Uint8Array(100));
+    for (const { node } of cluster.nodes) node.read();
+    cluster.pass(2);
     expect([leader, ...followers].map(({ notes }) => notes.safe.length)).toEqual([1, 1, 1]);
     expect(leader.node.core!.commitIndex).toBeLessThan(leader.node.core!.log.lastIndex);
   });
 
   it('is preceded by heartbeats while the leader copies its command', () => {
-    const { lab, leader, followers } = threeNodes();
-    lab.pass(LAB_SETTINGS.heartbeatTicks);
+    const { cluster, leader, followers } = threeNodes();
+    cluster.pass(LAB_SETTINGS.heartbeatTicks);
     const kinds: string[] = [];
-    lab.carries = ({ to, bytes }) => {
+    cluster.carries = ({ to, bytes }) => {
       const frame = decodeFrame(bytes);
       if (to === followers[0]!.id && frame.kind === 'raft') kinds.push(frame.message.kind);
       return false;
     };
-    lab.submit(leader, new Uint8Array(8 << 20));
-    lab.settle();
+    cluster.submit(leader, new Uint8Array(8 << 20));
+    cluster.settle();
     expect(kinds).toEqual(['heartbeat', 'heartbeat', 'append-entries']);
   });
 });

@@ -1,20 +1,20 @@
-/* After a start on a long log, all commands are only on the disk, including the uncommitted ones. */
+/* After a start on a long log, all commands are only on disk, including the uncommitted ones. */
 import { expect, it } from 'vitest';
 import { DiskError } from '../../../src/disk/disk.ts';
 import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
 
 const { electionTicks } = LAB_SETTINGS;
 
-function submitEach(lab: NodeLab, node: LabNode, commands: number): void {
+function submitEach(cluster: NodeLab, node: LabNode, commands: number): void {
   for (let n = 0; n < commands; n += 1) {
-    lab.submit(node, '1');
-    lab.settle();
+    cluster.submit(node, '1');
+    cluster.settle();
   }
 }
 
-function killAll(lab: NodeLab): void {
-  for (const node of lab.running) lab.kill(node);
-  for (const { log } of lab.nodes) log.isLong = true;
+function killAll(cluster: NodeLab): void {
+  for (const node of cluster.running) cluster.kill(node);
+  for (const { log } of cluster.nodes) log.leavesCommandsOnDisk = true;
 }
 
 /** Holds back a node's reads until the returned function is called. */
@@ -29,109 +29,109 @@ function holdReads({ log }: LabNode): () => void {
 }
 
 const serves = ({ node }: LabNode): boolean => node.snapshot().incarnation !== null;
-const allServe = (lab: NodeLab): boolean => lab.running.every(serves) && lab.isSettled;
+const allServe = (cluster: NodeLab): boolean => cluster.running.every(serves) && cluster.isSettled;
 
 /** Stops a cluster whose leader has one command that the other nodes lack. */
-function stoppedWithTail(): { lab: NodeLab; old: LabNode; others: LabNode[]; tailIndex: number } {
-  const lab = bornLab(3);
-  const old = lab.leader!;
-  submitEach(lab, old, 20);
-  lab.pass(5);
-  const others = lab.nodes.filter((node) => node !== old);
-  for (const node of others) lab.kill(node);
-  submitEach(lab, old, 1);
-  const tailIndex = old.node.core!.log.lastIndex;
-  expect(old.node.core!.commitIndex).toBe(tailIndex - 1);
-  killAll(lab);
-  return { lab, old, others, tailIndex };
+function stoppedWithTail(): { cluster: NodeLab; oldLeader: LabNode; others: LabNode[]; tailIndex: number } {
+  const cluster = bornLab(3);
+  const oldLeader = cluster.leader!;
+  submitEach(cluster, oldLeader, 20);
+  cluster.pass(5);
+  const others = cluster.nodes.filter((node) => node !== oldLeader);
+  for (const node of others) cluster.kill(node);
+  submitEach(cluster, oldLeader, 1);
+  const tailIndex = oldLeader.node.core!.log.lastIndex;
+  expect(oldLeader.node.core!.commitIndex).toBe(tailIndex - 1);
+  killAll(cluster);
+  return { cluster, oldLeader, others, tailIndex };
 }
 
-it('a sole node serves as soon as it has applied its log', () => {
-  const lab = bornLab(1);
-  const node = lab.at(0);
-  submitEach(lab, node, 20);
-  killAll(lab);
-  lab.start(node);
-  expect(lab.pass(100, () => lab.leader === node)).toBe(true);
+it('a single node serves as soon as it has applied its log', () => {
+  const cluster = bornLab(1);
+  const node = cluster.at(0);
+  submitEach(cluster, node, 20);
+  killAll(cluster);
+  cluster.start(node);
+  expect(cluster.pass(100, () => cluster.leader === node)).toBe(true);
   expect(serves(node)).toBe(true);
 });
 
-it('followers that apply their logs before the leader serve as soon as it has applied its own', () => {
-  const lab = bornLab(3);
-  submitEach(lab, lab.leader!, 20);
-  lab.pass(5);
-  killAll(lab);
-  const releases = new Map(lab.nodes.map((node) => [node, holdReads(node)]));
-  for (const node of lab.nodes) lab.start(node);
-  expect(lab.pass(100, () => lab.leader !== undefined)).toBe(true);
-  const leader = lab.leader!;
+it('followers that finish applying first serve as soon as the leader finishes', () => {
+  const cluster = bornLab(3);
+  submitEach(cluster, cluster.leader!, 20);
+  cluster.pass(5);
+  killAll(cluster);
+  const releases = new Map(cluster.nodes.map((node) => [node, holdReads(node)]));
+  for (const node of cluster.nodes) cluster.start(node);
+  expect(cluster.pass(100, () => cluster.leader !== undefined)).toBe(true);
+  const leader = cluster.leader!;
   for (const [node, release] of releases) if (node !== leader) release();
-  lab.pass(2);
+  cluster.pass(2);
   releases.get(leader)!();
-  expect(lab.pass(2, () => allServe(lab))).toBe(true);
+  expect(cluster.pass(2, () => allServe(cluster))).toBe(true);
 });
 
-/** Starts all nodes on long logs. Each applies nothing until its function is called. */
-function startedHeld(size: number, snapshots: 'with' | 'without' = 'without') {
-  const lab = bornLab(size);
+/** Starts all nodes on long logs. A node applies nothing until its function in `releases` is called. */
+function startWithReadsHeld(size: number, snapshots: 'with' | 'without' = 'without') {
+  const cluster = bornLab(size);
   if (snapshots === 'with')
-    for (const { node } of lab.nodes) node.administer({ kind: 'take-snapshot' }, () => undefined);
-  lab.pass(5);
-  submitEach(lab, lab.leader!, 20);
-  lab.pass(5);
-  killAll(lab);
-  const releases = new Map(lab.nodes.map((node) => [node, holdReads(node)]));
-  for (const node of lab.nodes) lab.start(node);
-  expect(lab.pass(100, () => lab.leader !== undefined)).toBe(true);
-  return { lab, releases };
+    for (const { node } of cluster.nodes) node.administer({ kind: 'take-snapshot' }, () => undefined);
+  cluster.pass(5);
+  submitEach(cluster, cluster.leader!, 20);
+  cluster.pass(5);
+  killAll(cluster);
+  const releases = new Map(cluster.nodes.map((node) => [node, holdReads(node)]));
+  for (const node of cluster.nodes) cluster.start(node);
+  expect(cluster.pass(100, () => cluster.leader !== undefined)).toBe(true);
+  return { cluster, releases };
 }
 
 it.each(['with', 'without'] as const)(
   'leadership stays with one node while all apply their logs, %s snapshots',
   (snapshots) => {
-    const { lab } = startedHeld(3, snapshots);
-    const { term } = lab.leader!.node.snapshot();
-    lab.pass(20 * electionTicks);
-    expect(lab.leader!.node.snapshot().term).toBe(term);
+    const { cluster } = startWithReadsHeld(3, snapshots);
+    const { term } = cluster.leader!.node.snapshot();
+    cluster.pass(20 * electionTicks);
+    expect(cluster.leader!.node.snapshot().term).toBe(term);
   },
 );
 
 it.each([3, 5, 7])('the first of %i nodes to apply its log becomes leader and serves at once', (size) => {
-  const { lab, releases } = startedHeld(size);
-  lab.pass(10 * electionTicks);
+  const { cluster, releases } = startWithReadsHeld(size);
+  cluster.pass(10 * electionTicks);
   // The last node in membership order after the leader.
-  const first = lab.nodes.at(lab.nodes.indexOf(lab.leader!) - 1)!;
+  const first = cluster.nodes.at(cluster.nodes.indexOf(cluster.leader!) - 1)!;
   releases.get(first)!();
-  expect(lab.pass(electionTicks / 2, () => serves(first))).toBe(true);
-  expect(lab.leader).toBe(first);
+  expect(cluster.pass(electionTicks / 2, () => serves(first))).toBe(true);
+  expect(cluster.leader).toBe(first);
   for (const [node, release] of releases) if (node !== first) release();
-  expect(lab.pass(2 * electionTicks, () => allServe(lab))).toBe(true);
+  expect(cluster.pass(2 * electionTicks, () => allServe(cluster))).toBe(true);
 });
 
 it('an elected node sends its uncommitted tail from the disk', () => {
-  const { lab, old, others, tailIndex } = stoppedWithTail();
-  for (const node of [old, others[0]!]) lab.start(node);
-  expect(lab.pass(100, () => allServe(lab))).toBe(true);
-  expect(others[0]!.log.entries[tailIndex - 1]).toEqual(old.log.entries[tailIndex - 1]);
-  expect(old.log.entries[tailIndex - 1]!.kind).toBe('commands');
+  const { cluster, oldLeader, others, tailIndex } = stoppedWithTail();
+  for (const node of [oldLeader, others[0]!]) cluster.start(node);
+  expect(cluster.pass(100, () => allServe(cluster))).toBe(true);
+  expect(others[0]!.log.entries[tailIndex - 1]).toEqual(oldLeader.log.entries[tailIndex - 1]);
+  expect(oldLeader.log.entries[tailIndex - 1]!.kind).toBe('commands');
 });
 
 it('a node truncates an uncommitted tail that is only on the disk', () => {
-  const { lab, old, others, tailIndex } = stoppedWithTail();
-  for (const node of others) lab.start(node);
-  expect(lab.pass(100, () => allServe(lab))).toBe(true);
-  lab.start(old);
-  expect(lab.pass(100, () => allServe(lab))).toBe(true);
-  expect(old.log.entries[tailIndex - 1]!.kind).toBe('noop');
+  const { cluster, oldLeader, others, tailIndex } = stoppedWithTail();
+  for (const node of others) cluster.start(node);
+  expect(cluster.pass(100, () => allServe(cluster))).toBe(true);
+  cluster.start(oldLeader);
+  expect(cluster.pass(100, () => allServe(cluster))).toBe(true);
+  expect(oldLeader.log.entries[tailIndex - 1]!.kind).toBe('noop');
 });
 
-it('a leader that cannot read its uncommitted tail stops, so that the others can elect another', () => {
-  const { lab, old, others } = stoppedWithTail();
-  old.log.readEntries = (_, done) => done(null);
-  for (const node of [old, others[0]!]) lab.start(node);
-  expect(lab.pass(100, () => lab.leader === old)).toBe(true);
-  lab.start(others[1]!);
-  expect(() => lab.pass(10 * electionTicks)).toThrow(DiskError);
-  lab.kill(old);
-  expect(lab.pass(100, () => allServe(lab))).toBe(true);
+it('a leader that cannot read its uncommitted tail stops, and another node is elected', () => {
+  const { cluster, oldLeader, others } = stoppedWithTail();
+  oldLeader.log.readEntries = (_, done) => done(null);
+  for (const node of [oldLeader, others[0]!]) cluster.start(node);
+  expect(cluster.pass(100, () => cluster.leader === oldLeader)).toBe(true);
+  cluster.start(others[1]!);
+  expect(() => cluster.pass(10 * electionTicks)).toThrow(DiskError);
+  cluster.kill(oldLeader);
+  expect(cluster.pass(100, () => allServe(cluster))).toBe(true);
 });

@@ -28,8 +28,8 @@ const read = (pieces: readonly Uint8Array[]): SnapshotHead | null => {
 };
 const file = { index: 7, term: 2, bytes: 100, checksum: 4_000_000_000 };
 
-describe('what is written about the members', () => {
-  it('reads back as it was, addresses and intentions included', () => {
+describe('members payload', () => {
+  it('round-trips addresses, roles, and pending promotions and replacements', () => {
     const members = {
       clusterId: 'c',
       members: [
@@ -43,8 +43,8 @@ describe('what is written about the members', () => {
   });
 });
 
-describe('the head of a snapshot', () => {
-  it('reads back as it was', () => {
+describe('snapshot head', () => {
+  it('round-trips versions and sessions', () => {
     const sessions = new Sessions();
     sessions.replace({ node: n1, replaces: 0, nonce: nonceOf(Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8)) });
     const pieces = encodeSnapshotHead({ versions: { writes: 3, behaviour: 2 }, sessions });
@@ -54,7 +54,7 @@ describe('the head of a snapshot', () => {
     expect(head?.sessions.entries()).toEqual(sessions.entries());
   });
 
-  it('has room for every node that ever was a member, in as many pieces as it takes', () => {
+  it('is split into several pieces if it has thousands of sessions', () => {
     const nonce = nonceOf(Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8));
     const sessions = new Sessions();
     for (let node = 0; node < 3_000; node += 1)
@@ -66,15 +66,15 @@ describe('the head of a snapshot', () => {
   });
 });
 
-describe('the frames of a snapshot', () => {
-  it('read back as they were', () => {
+describe('snapshot chunk and progress frames', () => {
+  it('round-trip unchanged', () => {
     const chunk = { term: term(3), file, offset: 60, bytes: Uint8Array.of(1, 2, 3) };
     expect(decodeSnapshotChunk(encodeSnapshotChunk(chunk))).toEqual(chunk);
     const progress = { term: term(3), file, received: 100 };
     expect(decodeSnapshotProgress(encodeSnapshotProgress(progress))).toEqual(progress);
   });
 
-  it('are refused when they go past the end of their file', () => {
+  it('are rejected if they point past the end of the file', () => {
     const chunk = { term: term(3), file, offset: 98, bytes: Uint8Array.of(1, 2, 3) };
     expect(() => decodeSnapshotChunk(encodeSnapshotChunk(chunk))).toThrow(CodecError);
     const progress = { term: term(3), file, received: 101 };
@@ -82,8 +82,8 @@ describe('the frames of a snapshot', () => {
   });
 });
 
-describe('all of these', () => {
-  it('refuse rubbish with a CodecError and nothing else (property)', () => {
+describe('members, snapshot and version decoders', () => {
+  it('throw only CodecError on random bytes (property)', () => {
     const readers = [
       decodeMembers,
       (bytes: Uint8Array) => new SnapshotHeadReader().add(bytes),
@@ -91,7 +91,7 @@ describe('all of these', () => {
       decodeSnapshotProgress,
       decodeVersions,
     ];
-    const wellBegun = [
+    const validEncodings = [
       encodeMembers({ clusterId: 'c', members: [], genesis: new Uint8Array() }),
       encodeVersions({ writes: 1, behaviour: 1 }),
       encodeSnapshotProgress({ term: term(1), file, received: 1 }),
@@ -99,15 +99,15 @@ describe('all of these', () => {
     fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 80 }),
-        fc.constantFrom(...wellBegun, null),
+        fc.constantFrom(...validEncodings, null),
         fc.nat(60),
-        (noise, begun, at) => {
-          const bytes = begun === null ? noise : Uint8Array.from([...begun.subarray(0, at), ...noise]);
+        (noise, valid, at) => {
+          const bytes = valid === null ? noise : Uint8Array.from([...valid.subarray(0, at), ...noise]);
           for (const read of readers) {
             try {
               read(bytes);
             } catch (error) {
-              // A term beyond 2^53 is refused where terms are made.
+              // This includes a term above 2^53.
               expect(error).toBeInstanceOf(CodecError);
             }
           }

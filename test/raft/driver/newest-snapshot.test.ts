@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { newestOf } from '../../../src/raft/driver/snapshots.ts';
 import { metaOf } from '../storage/folder-lab.ts';
 
-it('of two snapshots that came before the core heard of either, the later one is installed: only its file is there', () => {
+it('newestOf returns the later of two received snapshots, or the only one', () => {
   const [first, second] = [metaOf(5, 2), metaOf(9, 2)];
   expect(newestOf(first, second)).toBe(second);
   expect(newestOf(second, second)).toBe(second);

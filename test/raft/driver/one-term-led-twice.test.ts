@@ -4,11 +4,11 @@ import { bornLab, type LabNode, type NodeLab } from './support/node-lab.ts';
 const texts = ({ notes }: LabNode): readonly string[] =>
   notes.bodies.map((one) => Buffer.from(one).toString());
 
-interface Twice {
-  readonly lab: NodeLab;
-  /** It leads the term with a vote that its voter has forgotten. */
+interface TwoLeaders {
+  readonly cluster: NodeLab;
+  /** Leads the term with a vote that the voter's disk has lost. */
   readonly first: LabNode;
-  /** It leads the same term with the second vote of that voter, and keeps it. */
+  /** Leads the same term with the voter's second vote. Its log survives. */
   readonly second: LabNode;
   readonly voter: LabNode;
   readonly term: number;
@@ -17,100 +17,108 @@ interface Twice {
 const leads = ({ node }: LabNode, term: number): boolean =>
   node.core?.role === 'leader' && node.core.term === term;
 
-/** The disk of a voter goes back in time, its marks with it, and two of three nodes lead one term. Both take commands, and cannot hear each other. */
-function ledTwice(): Twice {
-  const lab = bornLab(3);
-  const second = lab.leader!;
-  const others = lab.nodes.filter((node) => node !== second);
-  lab.pass(10);
-  let apart = second;
-  lab.carries = ({ from, to }) => (from === apart.id) === (to === apart.id);
+/**
+ * Rolls a voter's disk back undetectably, so that it votes twice and two of three nodes lead the same term.
+ * Both leaders accept commands, and are partitioned from each other.
+ */
+function createTwoLeaders(): TwoLeaders {
+  const cluster = bornLab(3);
+  const second = cluster.leader!;
+  const others = cluster.nodes.filter((node) => node !== second);
+  cluster.pass(10);
+  let isolated = second;
+  cluster.carries = ({ from, to }) => (from === isolated.id) === (to === isolated.id);
   const earlier = new Map(
     others.map(({ id, log }) => [id, { hardState: log.hardState, entries: [...log.entries] }]),
   );
   const successor = (): LabNode | undefined => others.find(({ node }) => node.core?.role === 'leader');
-  expect(lab.pass(200, () => successor() !== undefined)).toBe(true);
+  expect(cluster.pass(200, () => successor() !== undefined)).toBe(true);
   const first = successor()!;
   const voter = others.find((node) => node !== first)!;
   const { term } = first.node.core!;
-  const id = lab.submit(first, 'paid');
-  expect(lab.pass(100, () => first.notes.results.has(id))).toBe(true);
-  lab.kill(voter);
+  const id = cluster.submit(first, 'paid');
+  expect(cluster.pass(100, () => first.notes.results.has(id))).toBe(true);
+  cluster.kill(voter);
   Object.assign(voter.log, earlier.get(voter.id));
-  apart = first;
-  lab.start(voter);
-  // The first one's clock stands still meanwhile, or its leadership would be over.
+  isolated = first;
+  cluster.start(voter);
+  // The first leader gets no ticks meanwhile, or it would step down.
   for (let n = 0; n < 60 && !leads(second, term); n += 1) {
     for (const { node } of [second, voter]) node.tick();
-    lab.settle();
+    cluster.settle();
   }
   expect([leads(first, term), leads(second, term)]).toEqual([true, true]);
-  lab.submit(second, 'other');
-  return { lab, first, second, voter, term };
+  cluster.submit(second, 'other');
+  return { cluster, first, second, voter, term };
 }
 
-/** A node that stops is started again, as a service manager does. Returns what the nodes that stopped have said. */
-function passWithStops(lab: NodeLab, ticks: number): readonly string[] {
-  const said: string[] = [];
+/**
+ * Runs for `ticks`, and restarts any node that throws, as a service manager would. Returns the error
+ * messages.
+ */
+function runWithRestarts(cluster: NodeLab, ticks: number): readonly string[] {
+  const errors: string[] = [];
   for (let n = 0; n < ticks; n += 1) {
-    for (const lone of lab.running) {
-      lone.node.tick();
+    for (const member of cluster.running) {
+      member.node.tick();
       try {
-        lone.node.turn();
+        member.node.turn();
       } catch (error) {
-        said.push(`${lone.id}: ${(error as Error).message}`);
-        lab.kill(lone);
-        lab.start(lone);
+        errors.push(`${member.id}: ${(error as Error).message}`);
+        cluster.kill(member);
+        cluster.start(member);
       }
     }
     try {
-      lab.settle();
+      cluster.settle();
     } catch {
-      // Whoever it was throws again in its next turn.
-      for (const lone of lab.running) if (lone.forgot !== null) lab.restart(lone);
+      // Restart the node that threw, which has recorded its data loss.
+      for (const member of cluster.running) if (member.forgot !== null) cluster.restart(member);
     }
-    if (n % 10 === 9) lab.connectAll();
+    if (n % 10 === 9) cluster.connectAll();
   }
-  return said;
+  return errors;
 }
 
-function expectSame({ lab, first, second }: Twice): void {
-  lab.carries = () => true;
-  passWithStops(lab, 300);
-  expect(lab.pass(400, () => lab.leader !== undefined && lab.isSettled)).toBe(true);
+function healAndExpectConvergence({ cluster, first, second }: TwoLeaders): void {
+  cluster.carries = () => true;
+  runWithRestarts(cluster, 300);
+  expect(cluster.pass(400, () => cluster.leader !== undefined && cluster.isSettled)).toBe(true);
   expect(texts(first)).toEqual(texts(second));
-  expect(lab.nodes.map(({ node }) => node.snapshot().standing)).toEqual(['voting', 'voting', 'voting']);
+  expect(cluster.nodes.map(({ node }) => node.snapshot().standing)).toEqual(['voting', 'voting', 'voting']);
 }
 
-describe('a term that was led twice, because a disk has forgotten a vote', () => {
-  it('is noticed by the leader that lost its voter: it begins again with an empty log', () => {
-    const twice = ledTwice();
-    twice.lab.pass(15);
-    expectSame(twice);
-    expect(texts(twice.first)).toEqual(['other']);
+describe('two leaders in one term, after a disk lost a vote', () => {
+  it('converge on the log of the leader that kept the voter', () => {
+    const scenario = createTwoLeaders();
+    scenario.cluster.pass(15);
+    healAndExpectConvergence(scenario);
+    expect(texts(scenario.first)).toEqual(['other']);
   });
 
-  it('is noticed while both still lead it: only the one that too few heed gives up', () => {
-    const twice = ledTwice();
-    expectSame(twice);
-    expect(texts(twice.first)).toEqual(['other']);
+  it('converge if they reconnect while both still lead', () => {
+    const scenario = createTwoLeaders();
+    healAndExpectConvergence(scenario);
+    expect(texts(scenario.first)).toEqual(['other']);
   });
 
-  it('is noticed after a restart: the log says who led', () => {
-    const twice = ledTwice();
-    twice.lab.pass(15);
-    twice.lab.restart(twice.first);
-    expectSame(twice);
-    expect(texts(twice.first)).toEqual(['other']);
+  it('converge after the leader that lost the voter restarts', () => {
+    const scenario = createTwoLeaders();
+    scenario.cluster.pass(15);
+    scenario.cluster.restart(scenario.first);
+    healAndExpectConvergence(scenario);
+    expect(texts(scenario.first)).toEqual(['other']);
   });
 
-  it('is noticed in a later term: the no-op says who led before', () => {
-    const twice = ledTwice();
-    const { lab, voter, second, term } = twice;
-    lab.pass(15);
+  it('converge if they reconnect in a later term', () => {
+    const scenario = createTwoLeaders();
+    const { cluster, voter, second, term } = scenario;
+    cluster.pass(15);
     second.node.transfer(voter.id);
-    expect(lab.pass(100, () => voter.node.core?.role === 'leader' && voter.node.core.term > term)).toBe(true);
-    expectSame(twice);
-    expect(texts(twice.first)).toEqual(['other']);
+    expect(cluster.pass(100, () => voter.node.core?.role === 'leader' && voter.node.core.term > term)).toBe(
+      true,
+    );
+    healAndExpectConvergence(scenario);
+    expect(texts(scenario.first)).toEqual(['other']);
   });
 });

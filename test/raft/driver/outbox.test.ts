@@ -22,7 +22,7 @@ const append = (prevLogIndex: number, leaderCommit: number): AppendEntries => ({
   leaderCommit: logIndex(leaderCommit),
 });
 
-class Lab {
+class Harness {
   readonly outbox = new Outbox();
   #sent: string[] = [];
   readonly network = {
@@ -35,7 +35,7 @@ class Lab {
     setPeers: () => undefined,
   };
 
-  /** What left since the last call. */
+  /** Returns the kinds of the messages sent since the last call. */
   taken(): readonly string[] {
     const sent = this.#sent;
     this.#sent = [];
@@ -49,57 +49,57 @@ class Lab {
   }
 }
 
-/** One whose peer has been told of this term before. */
-function greeted(): Lab {
-  const lab = new Lab();
-  expect(lab.turn(heartbeat(1))).toEqual(['heartbeat']);
-  return lab;
+/** Returns a harness whose peer has already received a heartbeat in this term. */
+function afterFirstHeartbeat(): Harness {
+  const harness = new Harness();
+  expect(harness.turn(heartbeat(1))).toEqual(['heartbeat']);
+  return harness;
 }
 
-describe('a heartbeat that only passes a commit index on', () => {
-  it('waits for the next tick, or for an AppendEntries that tells as much', () => {
-    const lab = greeted();
-    expect(lab.turn(heartbeat(5))).toEqual([]);
-    expect(lab.turn(append(5, 6))).toEqual(['append-entries']);
-    expect(lab.turn(heartbeat(7))).toEqual([]);
-    lab.outbox.tick();
-    expect(lab.turn()).toEqual(['heartbeat']);
+describe('Outbox with a heartbeat that only advances the commit index', () => {
+  it('delays it until the next tick, or drops it for an AppendEntries that covers it', () => {
+    const harness = afterFirstHeartbeat();
+    expect(harness.turn(heartbeat(5))).toEqual([]);
+    expect(harness.turn(append(5, 6))).toEqual(['append-entries']);
+    expect(harness.turn(heartbeat(7))).toEqual([]);
+    harness.outbox.tick();
+    expect(harness.turn()).toEqual(['heartbeat']);
   });
 
-  it('leaves at once for a node that waits to learn of it', () => {
-    const lab = greeted();
-    expect(lab.turn(heartbeat(5))).toEqual([]);
-    lab.outbox.release(lab.network, PEER);
-    expect(lab.taken()).toEqual(['heartbeat']);
+  it('sends it at once on release()', () => {
+    const harness = afterFirstHeartbeat();
+    expect(harness.turn(heartbeat(5))).toEqual([]);
+    harness.outbox.release(harness.network, PEER);
+    expect(harness.taken()).toEqual(['heartbeat']);
   });
 
-  it('is never said to a later life of the peer', () => {
-    const lab = greeted();
-    expect(lab.turn(heartbeat(5))).toEqual([]);
-    lab.outbox.forget(PEER);
-    lab.outbox.tick();
-    expect(lab.turn()).toEqual([]);
-  });
-});
-
-describe('a heartbeat that asks for more', () => {
-  it('leaves at once when it begins a read round', () => {
-    expect(greeted().turn(heartbeat(5, 1))).toEqual(['heartbeat']);
-  });
-
-  it('is not replaced in the turn of a tick: an AppendEntries is answered by the disk, and a slow one would look dead', () => {
-    const lab = greeted();
-    lab.outbox.tick();
-    expect(lab.turn(heartbeat(5), append(5, 6))).toEqual(['heartbeat', 'append-entries']);
+  it('drops it on forget(), so that a restarted peer never receives it', () => {
+    const harness = afterFirstHeartbeat();
+    expect(harness.turn(heartbeat(5))).toEqual([]);
+    harness.outbox.forget(PEER);
+    harness.outbox.tick();
+    expect(harness.turn()).toEqual([]);
   });
 });
 
-describe('an AppendEntries', () => {
+describe('Outbox with a heartbeat that needs a response', () => {
+  it('sends it at once if it starts a read round', () => {
+    expect(afterFirstHeartbeat().turn(heartbeat(5, 1))).toEqual(['heartbeat']);
+  });
+
+  it('sends it on a tick even with an AppendEntries, whose response waits for the disk', () => {
+    const harness = afterFirstHeartbeat();
+    harness.outbox.tick();
+    expect(harness.turn(heartbeat(5), append(5, 6))).toEqual(['heartbeat', 'append-entries']);
+  });
+});
+
+describe('Outbox with AppendEntries', () => {
   const OTHER = nodeId('n3');
   const entryOf = (index: number, text: string): Entry =>
     sealEntry(term(3), logIndex(index), { kind: 'commands', clusterTimeMs: 1, payload: Buffer.from(text) });
 
-  /** What the two peers are sent in one turn. */
+  /** Returns the frames that the two peers are sent in one flush. */
   function sentTo(toPeer: Message, toOther: Message): readonly [Uint8Array, Uint8Array] {
     const outbox = new Outbox();
     const sent = new Map<unknown, Uint8Array>();
@@ -112,7 +112,7 @@ describe('an AppendEntries', () => {
     return [sent.get(PEER) ?? new Uint8Array(), sent.get(OTHER) ?? new Uint8Array()];
   }
 
-  it('that says the same to two followers is encoded once', () => {
+  it('encodes identical messages to two followers once', () => {
     const entries = [entryOf(6, 'a'), entryOf(7, 'b')];
     const [one, other] = sentTo({ ...append(5, 4), entries }, { ...append(5, 4), entries: [...entries] });
     expect(one).toBe(other);
@@ -121,7 +121,7 @@ describe('an AppendEntries', () => {
     });
   });
 
-  it('is encoded for each follower that is at another place, or is told of another commit index', () => {
+  it('encodes messages separately if their entries or commit indexes differ', () => {
     const entries = [entryOf(6, 'a'), entryOf(7, 'b')];
     const fewer = sentTo({ ...append(5, 4), entries }, { ...append(5, 4), entries: entries.slice(0, 1) });
     expect(fewer.map((frame) => decodeFrame(frame))).toMatchObject([

@@ -1,3 +1,8 @@
+/*
+ * `PersistBatcher` merges the core's write requests into one disk write. A `ticket` is a write sequence
+ * number.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
@@ -6,7 +11,7 @@ import { PersistBatcher } from '../../../src/raft/driver/persist-batcher.ts';
 
 const entry = (index: number, inTerm: number): Entry =>
   sealEntry(term(inTerm), logIndex(index), { kind: 'noop', clusterTimeMs: 0, payload: new Uint8Array() });
-const ask = (n: number, entries: readonly Entry[], truncateFrom: number | null = null) => ({
+const persistRequest = (n: number, entries: readonly Entry[], truncateFrom: number | null = null) => ({
   kind: 'persist' as const,
   ticket: ticket(n),
   hardState: null,
@@ -15,24 +20,24 @@ const ask = (n: number, entries: readonly Entry[], truncateFrom: number | null =
   entries,
 });
 
-describe('what one turn asks of the disk', () => {
-  it('becomes one batch under the highest ticket', () => {
-    const gathering = new PersistBatcher();
+describe('PersistBatcher', () => {
+  it('merges requests into one batch with the highest write sequence number', () => {
+    const batcher = new PersistBatcher();
     const hardState = { term: term(3), votedFor: null, standing: 'voting' } as const;
-    gathering.add(ask(1, [entry(5, 2)]));
-    gathering.add({ ...ask(2, [entry(6, 2)]), hardState });
-    const taken = gathering.take();
+    batcher.add(persistRequest(1, [entry(5, 2)]));
+    batcher.add({ ...persistRequest(2, [entry(6, 2)]), hardState });
+    const taken = batcher.take();
     expect(taken?.ticket).toBe(2);
     expect(taken?.batch.hardState).toEqual(hardState);
     expect(taken?.batch.entries.map(({ index }) => index)).toEqual([5, 6]);
-    expect(gathering.take()).toBeNull();
+    expect(batcher.take()).toBeNull();
   });
 
-  it('drops entries that the same turn cut off again', () => {
-    const gathering = new PersistBatcher();
-    gathering.add(ask(1, [entry(5, 2), entry(6, 2)]));
-    gathering.add(ask(2, [entry(6, 3)], 6));
-    const taken = gathering.take();
+  it('drops batched entries that a later request truncates', () => {
+    const batcher = new PersistBatcher();
+    batcher.add(persistRequest(1, [entry(5, 2), entry(6, 2)]));
+    batcher.add(persistRequest(2, [entry(6, 3)], 6));
+    const taken = batcher.take();
     expect(taken?.batch.truncateFrom).toBeNull();
     expect(taken?.batch.entries.map(({ index, term }) => [index, term])).toEqual([
       [5, 2],
@@ -40,12 +45,12 @@ describe('what one turn asks of the disk', () => {
     ]);
   });
 
-  it('cuts the log itself at the lowest place that was asked for', () => {
-    const gathering = new PersistBatcher();
-    gathering.add(ask(1, [entry(8, 2)], 8));
-    gathering.add(ask(2, [entry(7, 3)], 7));
-    gathering.add(ask(3, [entry(8, 3)]));
-    const taken = gathering.take();
+  it('truncates the log on disk at the lowest requested index', () => {
+    const batcher = new PersistBatcher();
+    batcher.add(persistRequest(1, [entry(8, 2)], 8));
+    batcher.add(persistRequest(2, [entry(7, 3)], 7));
+    batcher.add(persistRequest(3, [entry(8, 3)]));
+    const taken = batcher.take();
     expect(taken?.batch.truncateFrom).toBe(7);
     expect(taken?.batch.entries.map(({ index, term }) => [index, term])).toEqual([
       [7, 3],
@@ -53,14 +58,14 @@ describe('what one turn asks of the disk', () => {
     ]);
   });
 
-  it('forgets all that came before a reset, and cuts only what was gathered after it', () => {
-    const gathering = new PersistBatcher();
-    gathering.add(ask(1, [entry(8, 3)], 7));
+  it('discards all requests before a reset, and then truncates only batched entries', () => {
+    const batcher = new PersistBatcher();
+    batcher.add(persistRequest(1, [entry(8, 3)], 7));
     const reset = { index: logIndex(20), term: term(4) };
-    gathering.add({ ...ask(2, []), reset });
-    gathering.add(ask(3, [entry(21, 4), entry(22, 4)]));
-    gathering.add(ask(4, [entry(22, 5)], 22));
-    const taken = gathering.take();
+    batcher.add({ ...persistRequest(2, []), reset });
+    batcher.add(persistRequest(3, [entry(21, 4), entry(22, 4)]));
+    batcher.add(persistRequest(4, [entry(22, 5)], 22));
+    const taken = batcher.take();
     expect(taken?.batch).toMatchObject({ reset, truncateFrom: null });
     expect(taken?.batch.entries.map(({ index, term }) => [index, term])).toEqual([
       [21, 4],

@@ -1,3 +1,8 @@
+/*
+ * A follower forwards batches of commands to the leader. If it gets no result, it sends an empty batch as a
+ * probe, and resends only what the leader reports missing.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { decodeFrame, mayOvertake } from '../../../src/raft/driver/frames.ts';
 import { replicaSettings } from '../../../src/raft/library/replica-options.ts';
@@ -14,12 +19,12 @@ function commandsIn({ bytes }: LabFrame): number | null {
 
 /** Three nodes. One follower's link to the leader carries `bytesPerTick`. Short Raft messages overtake. */
 function withSlowFollower(bytesPerTick: number) {
-  const lab = bornLab(3, { settings });
-  const leader = lab.leader!;
-  const follower = lab.nodes.find((node) => node !== leader)!;
+  const cluster = bornLab(3, { settings });
+  const leader = cluster.leader!;
+  const follower = cluster.nodes.find((node) => node !== leader)!;
   const queue: { readonly bytes: Uint8Array; left: number }[] = [];
   const link: { sent: number; loses: (frame: LabFrame) => boolean } = { sent: 0, loses: () => false };
-  lab.carries = (frame) => {
+  cluster.carries = (frame) => {
     if (frame.from !== follower.id || mayOvertake(frame.bytes)) return true;
     link.sent += commandsIn(frame) ?? 0;
     if (!link.loses(frame)) queue.push({ bytes: frame.bytes, left: frame.bytes.length });
@@ -31,13 +36,13 @@ function withSlowFollower(bytesPerTick: number) {
       const part = Math.min(budget, first.left);
       budget -= part;
       first.left -= part;
-      if (first.left === 0) lab.receive(leader, follower.id, queue.shift()!.bytes);
+      if (first.left === 0) cluster.receive(leader, follower.id, queue.shift()!.bytes);
     }
   };
   /** Submits commands on the follower, and returns whether they were applied within `ticks`. */
   const run = (count: number, bytes: number, ticks: number, eachTick = (): void => undefined): boolean => {
-    const ids = Array.from({ length: count }, () => lab.submit(follower, new Uint8Array(bytes)));
-    return lab.pass(ticks, () => {
+    const ids = Array.from({ length: count }, () => cluster.submit(follower, new Uint8Array(bytes)));
+    return cluster.pass(ticks, () => {
       eachTick();
       transmit();
       return ids.every((id) => follower.notes.results.has(id));
@@ -94,7 +99,7 @@ describe('a probe for lost commands', () => {
     expect(link.sent).toBe(2);
   });
 
-  it('is repeated if it is lost, and so is the resent batch', () => {
+  it('is retried if it is lost, as is the resent batch', () => {
     const { link, run } = withSlowFollower(Infinity);
     const lost = new Set([1, 2, 4]);
     let frames = 0;

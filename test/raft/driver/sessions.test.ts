@@ -1,3 +1,8 @@
+/*
+ * Sessions make each command apply exactly once. Every run of a node (an incarnation) numbers its commands
+ * from 1, and the session holds the last number that was applied.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
@@ -23,11 +28,11 @@ const batch = (incarnation: number, firstSeq: number, count: number) =>
     n1,
     incarnation,
     firstSeq,
-    Array.from({ length: count }, (_, place) => Uint8Array.of(firstSeq + place)),
+    Array.from({ length: count }, (_, offset) => Uint8Array.of(firstSeq + offset)),
   );
 
-describe('sessions: exactly once is arithmetic', () => {
-  it('takes a command only if its number is the next one', () => {
+describe('Sessions', () => {
+  it('classifies a batch as next, known, overlapping or after a gap', () => {
     const sessions = new Sessions();
     sessions.replace({ node: n1, replaces: 0, nonce });
     expect(sessions.classify(batch(1, 1, 3))).toEqual({ kind: 'next' });
@@ -38,7 +43,7 @@ describe('sessions: exactly once is arithmetic', () => {
     expect(sessions.classify(batch(1, 4, 1))).toEqual({ kind: 'next' });
   });
 
-  it('voids the commands of an incarnation that was replaced, also late duplicates', () => {
+  it('rejects the commands of a replaced incarnation', () => {
     const sessions = new Sessions();
     sessions.replace({ node: n1, replaces: 0, nonce });
     sessions.replace({ node: n1, replaces: 1, nonce: nonceOf(new Uint8Array(8).fill(9)) });
@@ -46,21 +51,21 @@ describe('sessions: exactly once is arithmetic', () => {
     expect(sessions.classify(batch(2, 1, 1))).toEqual({ kind: 'next' });
   });
 
-  it('begins an incarnation by compare-and-set: a late duplicate does nothing', () => {
+  it('starts an incarnation by compare-and-set, and ignores a duplicate request', () => {
     const sessions = new Sessions();
     expect(sessions.replace({ node: n1, replaces: 0, nonce })).toBe(true);
     expect(sessions.replace({ node: n1, replaces: 0, nonce })).toBe(false);
     expect(sessions.get(n1)).toEqual({ incarnation: 1, nonce, lastSeq: 0 });
   });
 
-  it('takes nothing of an incarnation that was ended and not yet replaced', () => {
+  it('rejects commands between the end of one incarnation and the start of the next', () => {
     const sessions = new Sessions();
     sessions.replace({ node: n1, replaces: 0, nonce });
     sessions.replace({ node: n1, replaces: 1, nonce: ENDED });
     expect(sessions.classify(batch(2, 1, 1)).kind).toBe('wrong-incarnation');
   });
 
-  it('applies every command once whatever is resent, overlapping, in any order (property)', () => {
+  it('applies every command once, despite resends, overlaps and reordering (property)', () => {
     fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.integer({ min: 1, max: 12 }), fc.integer({ min: 1, max: 5 })), {
@@ -72,21 +77,21 @@ describe('sessions: exactly once is arithmetic', () => {
           const applied: number[] = [];
           for (const [firstSeq, count] of sends) {
             const sent = batch(1, firstSeq, count);
-            const standing = sessions.classify(sent);
-            if (standing.kind !== 'next' && standing.kind !== 'overlaps') continue;
-            const rest = standing.kind === 'next' ? sent : trimCommandBatch(sent, standing.from);
+            const verdict = sessions.classify(sent);
+            if (verdict.kind !== 'next' && verdict.kind !== 'overlaps') continue;
+            const rest = verdict.kind === 'next' ? sent : trimCommandBatch(sent, verdict.from);
             forEachCommand(rest, (_seq, start) => applied.push(rest.payload[start]!));
             sessions.advance(sent);
           }
-          expect(applied).toEqual(applied.map((_, place) => place + 1));
+          expect(applied).toEqual(applied.map((_, offset) => offset + 1));
         },
       ),
     );
   });
 });
 
-describe('payloads', () => {
-  it('read back as they were written', () => {
+describe('command batch and incarnation payloads', () => {
+  it('round-trip unchanged', () => {
     const written = batchOf(n1, 3, 2 ** 40, [Uint8Array.of(1, 2), new Uint8Array(0), Uint8Array.of(3)]);
     const read = decodeCommandBatch(written.payload);
     expect(read).toEqual(written);
@@ -101,14 +106,14 @@ describe('payloads', () => {
     expect(decodeIncarnation(encodeIncarnation(incarnation))).toEqual(incarnation);
   });
 
-  it('refuse rubbish with a CodecError and nothing else (property)', () => {
+  it('throw only CodecError on random bytes (property)', () => {
     const readers = [
       (bytes: Uint8Array) => forEachCommand(decodeCommandBatch(bytes), () => undefined),
       decodeIncarnation,
     ];
     fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 80 }), fc.boolean(), (bytes, wellBegun) => {
-        if (wellBegun && bytes.length > 0) bytes[0] = 1;
+      fc.property(fc.uint8Array({ maxLength: 80 }), fc.boolean(), (bytes, hasValidFormat) => {
+        if (hasValidFormat && bytes.length > 0) bytes[0] = 1;
         for (const read of readers) {
           try {
             read(bytes);

@@ -1,47 +1,47 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { bornLab, LAB_SETTINGS } from './support/node-lab.ts';
 
-const waitsBetween = (indexes: readonly number[]): readonly number[] =>
-  indexes.slice(1).map((index, place) => index - indexes[place]!);
+const intervalsBetween = (indexes: readonly number[]): readonly number[] =>
+  indexes.slice(1).map((index, position) => index - indexes[position]!);
 
-describe('nodes with the same log', () => {
-  /** At which entries each node took its snapshots. */
-  function taken(jitter: number): readonly (readonly number[])[] {
+describe('snapshot jitter', () => {
+  /** Returns, for each node, the log indexes at which it took snapshots. */
+  function snapshotIndexes(jitter: number): readonly (readonly number[])[] {
     const snapshots = { ...LAB_SETTINGS.snapshots, everyLogBytes: 80_000, jitter };
-    const lab = bornLab(3, { settings: { ...LAB_SETTINGS, snapshots } });
+    const cluster = bornLab(3, { settings: { ...LAB_SETTINGS, snapshots } });
     for (let n = 0; n < 600; n += 1) {
-      lab.submit(lab.leader!, Buffer.alloc(4_000, `${n} `));
-      lab.settle();
+      cluster.submit(cluster.leader!, Buffer.alloc(4_000, `${n} `));
+      cluster.settle();
     }
-    lab.pass(10);
-    return lab.nodes.map(({ events }) =>
+    cluster.pass(10);
+    return cluster.nodes.map(({ events }) =>
       events.flatMap((event) => (event.kind === 'snapshot-taken' ? [event.index] : [])),
     );
   }
 
-  let together: readonly (readonly number[])[];
-  let apart: readonly (readonly number[])[];
+  let withoutJitter: readonly (readonly number[])[];
+  let withJitter: readonly (readonly number[])[];
 
   beforeAll(() => {
-    together = taken(0);
-    apart = taken(1 / 2);
+    withoutJitter = snapshotIndexes(0);
+    withJitter = snapshotIndexes(1 / 2);
   });
 
-  it('take their snapshots at the same time without jitter, and rarely with it', () => {
-    const [first = [], ...others] = together;
+  it('makes nodes snapshot at different indexes instead of the same ones', () => {
+    const [first = [], ...others] = withoutJitter;
     expect(first.length).toBeGreaterThan(20);
     expect(others).toEqual([first, first]);
-    const all = apart.flat();
+    const all = withJitter.flat();
     expect(new Set(all).size).toBeGreaterThan(0.7 * all.length);
   });
 
-  it('wait for as much log as is set, and at most for the jitter more', () => {
-    const [waits = []] = together.map(waitsBetween);
-    const least = Math.min(...waits);
-    for (const drawn of apart.map(waitsBetween)) {
-      expect(Math.min(...drawn)).toBeGreaterThanOrEqual(least);
-      expect(Math.max(...drawn)).toBeLessThanOrEqual(1.5 * least + 1);
-      expect(new Set(drawn).size, 'drawn anew each time').toBeGreaterThan(3);
+  it('lengthens each interval by a new random share, up to the configured jitter', () => {
+    const [intervals = []] = withoutJitter.map(intervalsBetween);
+    const shortest = Math.min(...intervals);
+    for (const jittered of withJitter.map(intervalsBetween)) {
+      expect(Math.min(...jittered)).toBeGreaterThanOrEqual(shortest);
+      expect(Math.max(...jittered)).toBeLessThanOrEqual(1.5 * shortest + 1);
+      expect(new Set(jittered).size, 'drawn anew each time').toBeGreaterThan(3);
     }
   });
 });

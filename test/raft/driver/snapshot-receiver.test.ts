@@ -9,27 +9,27 @@ import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import { MemorySnapshots } from './support/memory-snapshots.ts';
 
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
-const office = { term: term(3), leader: n1 };
+const leadership = { term: term(3), leader: n1 };
 
-/** A whole snapshot's file, made by another store. */
-function madeFile(index: number, body: string): { id: SnapshotFileId; bytes: Uint8Array } {
-  const owed: (() => void)[] = [];
-  const store = new MemorySnapshots((answer) => owed.push(answer));
+/** Returns the ID and bytes of a snapshot file in the format of `MemorySnapshots`. */
+function memoryFile(index: number, body: string): { id: SnapshotFileId; bytes: Uint8Array } {
+  const pendingIo: (() => void)[] = [];
+  const store = new MemorySnapshots((answer) => pendingIo.push(answer));
   const meta = { index: logIndex(index), term: term(2), clusterTimeMs: 0, members: Uint8Array.of(1) };
   const writer = store.write(meta);
   writer.add([Buffer.from(body)], () => undefined);
   let made: StoredSnapshot | null = null;
   writer.finish((_error, stored) => (made = stored));
-  for (const answer of owed.splice(0)) answer();
+  for (const answer of pendingIo.splice(0)) answer();
   const stored = made as unknown as StoredSnapshot;
   let bytes: Uint8Array = new Uint8Array();
   store.open(stored).read(0, stored.bytes, (_error, read) => (bytes = read!));
-  for (const answer of owed.splice(0)) answer();
+  for (const answer of pendingIo.splice(0)) answer();
   return { id: idOf(stored), bytes };
 }
 
-/** The same of a store whose files are as they lie on a disk. */
-function storedFile(index: number, size: number): { id: SnapshotFileId; bytes: Uint8Array } {
+/** Returns the ID and bytes of a snapshot file in the real on-disk format. */
+function diskFile(index: number, size: number): { id: SnapshotFileId; bytes: Uint8Array } {
   const disk = new SimDisk();
   const writer = new SnapshotFolder(disk, null, () => undefined).write({
     index: logIndex(index),
@@ -44,9 +44,9 @@ function storedFile(index: number, size: number): { id: SnapshotFileId; bytes: U
   return { id: idOf(made as unknown as StoredSnapshot), bytes: disk.readFile(disk.list()[0]!) };
 }
 
-function lab() {
-  let owed: (() => void)[] = [];
-  const store = new MemorySnapshots((answer) => owed.push(answer));
+function createReceiver() {
+  let pendingIo: (() => void)[] = [];
+  const store = new MemorySnapshots((answer) => pendingIo.push(answer));
   const answers: SnapshotProgress[] = [];
   const received: number[] = [];
   let begun = 0;
@@ -58,17 +58,17 @@ function lab() {
     onFailed: () => undefined,
   });
   const disk = (): void => {
-    while (owed.length > 0) {
-      const due = owed;
-      owed = [];
+    while (pendingIo.length > 0) {
+      const due = pendingIo;
+      pendingIo = [];
       for (const answer of due) answer();
     }
   };
   return { store, receiver, answers, received, disk, begun: () => begun };
 }
 
-const first = madeFile(10, 'the first body');
-const other = madeFile(20, 'another body altogether');
+const first = memoryFile(10, 'the first body');
+const other = memoryFile(20, 'another body altogether');
 const chunk = ({ id, bytes }: typeof first, from: number, to = bytes.length, inTerm = 3) => ({
   term: term(inTerm),
   file: id,
@@ -76,67 +76,67 @@ const chunk = ({ id, bytes }: typeof first, from: number, to = bytes.length, inT
   bytes: bytes.subarray(from, to),
 });
 
-describe('a snapshot that a leader sends', () => {
-  it('is told to the core once all of it is durable', () => {
-    const { receiver, answers, received, disk } = lab();
-    receiver.chunk(n1, chunk(first, 0, 9), office);
+describe('SnapshotReceiver', () => {
+  it('reports a snapshot only once all of it is durable', () => {
+    const { receiver, answers, received, disk } = createReceiver();
+    receiver.chunk(n1, chunk(first, 0, 9), leadership);
     expect(answers).toEqual([]);
     disk();
     expect(answers.map((answer) => answer.received)).toEqual([9]);
-    receiver.chunk(n1, chunk(first, 9), office);
+    receiver.chunk(n1, chunk(first, 9), leadership);
     expect(received).toEqual([]);
     disk();
     expect(received).toEqual([10]);
     expect(answers.at(-1)).toEqual({ term: 3, file: first.id, received: first.bytes.length });
   });
 
-  it('is answered at once and not taken when it comes from an earlier term (Figure 13, rule 1)', () => {
-    const { receiver, answers, store } = lab();
-    receiver.chunk(n1, chunk(first, 0, 9, 2), office);
+  it('rejects a chunk from an earlier term at once (Figure 13, rule 1)', () => {
+    const { receiver, answers, store } = createReceiver();
+    receiver.chunk(n1, chunk(first, 0, 9, 2), leadership);
     expect(answers).toEqual([{ term: 3, file: first.id, received: 0 }]);
     expect(store.receptions).toBe(0);
   });
 
-  it('is not taken from anybody but the leader, or in a term that the core has not entered', () => {
-    const { receiver, store } = lab();
-    receiver.chunk(n2, chunk(first, 0, 9), office);
-    receiver.chunk(n1, chunk(first, 0, 9, 4), office);
+  it('ignores a chunk from a non-leader, or from a term that the core has not reached', () => {
+    const { receiver, store } = createReceiver();
+    receiver.chunk(n2, chunk(first, 0, 9), leadership);
+    receiver.chunk(n1, chunk(first, 0, 9, 4), leadership);
     expect(store.receptions).toBe(0);
   });
 
-  it('begins with its first bytes only (Figure 13, rule 2)', () => {
-    const { receiver, answers, store } = lab();
-    receiver.chunk(n1, chunk(first, 9), office);
+  it('starts a file only at offset 0 (Figure 13, rule 2)', () => {
+    const { receiver, answers, store } = createReceiver();
+    receiver.chunk(n1, chunk(first, 9), leadership);
     expect(store.receptions).toBe(0);
     expect(answers).toEqual([{ term: 3, file: first.id, received: 0 }]);
   });
 
-  it('never mixes with another file: that one begins anew, and what was here is dropped', () => {
-    const { receiver, received, disk, store } = lab();
-    receiver.chunk(n1, chunk(first, 0, 9), office);
-    receiver.chunk(n1, chunk(other, 9), office);
+  it('drops a partial file when another one starts, and never mixes their chunks', () => {
+    const { receiver, received, disk, store } = createReceiver();
+    receiver.chunk(n1, chunk(first, 0, 9), leadership);
+    receiver.chunk(n1, chunk(other, 9), leadership);
     disk();
-    receiver.chunk(n1, chunk(other, 0), office);
+    receiver.chunk(n1, chunk(other, 0), leadership);
     disk();
-    receiver.chunk(n1, chunk(first, 9), office);
+    receiver.chunk(n1, chunk(first, 9), leadership);
     disk();
     expect(received).toEqual([20]);
     expect(store.newest?.meta.index).toBe(20);
   });
 
-  it('has no gap and nothing twice: what does not fit is answered with where it stands', () => {
-    const { receiver, answers, received, disk } = lab();
-    receiver.chunk(n1, chunk(first, 0, 9), office);
-    receiver.chunk(n1, chunk(first, 20), office);
-    receiver.chunk(n1, chunk(first, 0, 9), office);
+  it('responds to a gap or a duplicate chunk with its current offset', () => {
+    const { receiver, answers, received, disk } = createReceiver();
+    receiver.chunk(n1, chunk(first, 0, 9), leadership);
+    receiver.chunk(n1, chunk(first, 20), leadership);
+    receiver.chunk(n1, chunk(first, 0, 9), leadership);
     disk();
     expect(answers.map((answer) => answer.received)).toEqual([0, 0, 9]);
-    receiver.chunk(n1, chunk(first, 9), office);
+    receiver.chunk(n1, chunk(first, 9), leadership);
     disk();
     expect(received).toEqual([10]);
   });
 
-  it('takes what comes while the disk syncs what it has: nothing must be sent again', () => {
+  it('accepts chunks while the disk is syncing', () => {
     const disk = new SimDisk();
     const answers: number[] = [];
     const receiver = new SnapshotReceiver({
@@ -148,8 +148,12 @@ describe('a snapshot that a leader sends', () => {
     });
     const size = 64 * 1024;
     const file = { index: 10, term: 2, bytes: 100 * size, checksum: 1 };
-    const send = (place: number): void =>
-      receiver.chunk(n1, { term: term(3), file, offset: place * size, bytes: new Uint8Array(size) }, office);
+    const send = (index: number): void =>
+      receiver.chunk(
+        n1,
+        { term: term(3), file, offset: index * size, bytes: new Uint8Array(size) },
+        leadership,
+      );
     let sent = 0;
     for (; !disk.pending.some(({ kind }) => kind === 'sync'); sent += 1) {
       send(sent);
@@ -161,9 +165,9 @@ describe('a snapshot that a leader sends', () => {
     expect(answers.at(-1)).toBe((sent + 2) * size);
   });
 
-  it('goes on under another leader if it sends the very same file', () => {
-    const { receiver, received, disk, store } = lab();
-    receiver.chunk(n1, chunk(first, 0, 9), office);
+  it('resumes the same file from a new leader', () => {
+    const { receiver, received, disk, store } = createReceiver();
+    receiver.chunk(n1, chunk(first, 0, 9), leadership);
     disk();
     receiver.chunk(n2, chunk(first, 9, undefined, 4), { term: term(4), leader: n2 });
     disk();
@@ -171,38 +175,38 @@ describe('a snapshot that a leader sends', () => {
     expect(store.receptions).toBe(1);
   });
 
-  it('is told again when its chunks come again, and not written again', () => {
-    const { receiver, received, answers, disk, store } = lab();
-    receiver.chunk(n1, chunk(first, 0), office);
+  it('reports a stored snapshot again if it is resent, without rewriting it', () => {
+    const { receiver, received, answers, disk, store } = createReceiver();
+    receiver.chunk(n1, chunk(first, 0), leadership);
     disk();
-    receiver.chunk(n1, chunk(first, 0, 9), office);
+    receiver.chunk(n1, chunk(first, 0, 9), leadership);
     disk();
     expect(received).toEqual([10, 10]);
     expect(answers.at(-1)?.received).toBe(first.bytes.length);
     expect(store.receptions).toBe(1);
   });
 
-  it('is dropped when it is not what was announced, and begins anew', () => {
-    const { receiver, received, answers, disk } = lab();
-    const spoilt = {
+  it('discards a file with a wrong checksum, and starts over', () => {
+    const { receiver, received, answers, disk } = createReceiver();
+    const corrupted = {
       ...first,
-      bytes: Uint8Array.from(first.bytes, (byte, place) => (place === 12 ? byte ^ 1 : byte)),
+      bytes: Uint8Array.from(first.bytes, (byte, index) => (index === 12 ? byte ^ 1 : byte)),
     };
-    receiver.chunk(n1, chunk(spoilt, 0), office);
+    receiver.chunk(n1, chunk(corrupted, 0), leadership);
     disk();
     expect(received).toEqual([]);
     expect(answers.at(-1)?.received).toBe(0);
-    receiver.chunk(n1, chunk(first, 0), office);
+    receiver.chunk(n1, chunk(first, 0), leadership);
     disk();
     expect(received).toEqual([10]);
   });
 
-  it('is not begun again for a while when the disk had no room for it, and its leader is told nothing until then', () => {
-    const { store, receiver, answers, disk } = lab();
-    const begin = (): void => receiver.chunk(n1, chunk(first, 0, 5), office);
+  it('ignores chunks for a while after the disk was full, without responding', () => {
+    const { store, receiver, answers, disk } = createReceiver();
+    const begin = (): void => receiver.chunk(n1, chunk(first, 0, 5), leadership);
     store.hasRoom = false;
     begin();
-    receiver.chunk(n1, chunk(first, 5, 10), office);
+    receiver.chunk(n1, chunk(first, 5, 10), leadership);
     disk();
     answers.length = 0;
     for (let ticks = 0; ticks < 20; ticks += 1) {
@@ -216,7 +220,7 @@ describe('a snapshot that a leader sends', () => {
     expect(store.receptions).toBe(2);
   });
 
-  it('is not begun where it has no room, as its size says beforehand; that is told once, and it is taken when there is room', () => {
+  it('warns once and writes nothing if the file cannot fit, and accepts it once it can', () => {
     const disk = new SimDisk();
     const alarms: string[] = [];
     const failures: string[] = [];
@@ -230,10 +234,10 @@ describe('a snapshot that a leader sends', () => {
       received: (_from, _term, { meta }) => received.push(meta.index),
       onFailed: (why) => failures.push(why),
     });
-    const made = storedFile(10, 200_000);
+    const made = diskFile(10, 200_000);
     const send = (): void => {
       for (let at = 0; at < made.bytes.length; at += 64 * 1024) {
-        receiver.chunk(n1, chunk(made, at, at + 64 * 1024), office);
+        receiver.chunk(n1, chunk(made, at, at + 64 * 1024), leadership);
         disk.completeAll();
       }
     };
@@ -253,11 +257,11 @@ describe('a snapshot that a leader sends', () => {
     expect(alarms.at(-1)).toBe('snapshot-written-again');
   });
 
-  it('has the room of what grows and makes way for it, and not that of what came before and is kept', () => {
+  it('counts a partial file as free space for a newer one, but not a finished file', () => {
     const disk = new SimDisk();
     const folder = new SnapshotFolder(disk, null, () => undefined);
-    const announced = storedFile(20, 300_000).id;
-    const first = storedFile(10, 200_000);
+    const announced = diskFile(20, 300_000).id;
+    const first = diskFile(10, 200_000);
     const reception = folder.receive(first.id);
     reception.add(first.bytes, () => undefined);
     disk.completeAll();
@@ -270,9 +274,9 @@ describe('a snapshot that a leader sends', () => {
     expect(folder.hasRoomFor(announced)).toBe(false);
   });
 
-  it('stands in nobody’s way once its leader has stopped sending', () => {
-    const { receiver, disk } = lab();
-    receiver.chunk(n1, chunk(first, 0, 9), office);
+  it('stops being busy once the leader has stopped sending', () => {
+    const { receiver, disk } = createReceiver();
+    receiver.chunk(n1, chunk(first, 0, 9), leadership);
     disk();
     expect(receiver.isBusy).toBe(true);
     for (let n = 0; n < 20; n += 1) receiver.tick(20);

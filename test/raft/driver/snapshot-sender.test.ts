@@ -17,54 +17,54 @@ const settings = {
   transferTicks: 100,
 };
 const file = { index: logIndex(9), term: 2, bytes: 10 * MAX_CHUNK_BYTES + 17, checksum: 1 };
-const sender = () => new SnapshotSender(nodeId('n2'), term(3), file, settings);
-const all = (one: SnapshotSender) => {
-  const wishes = [];
-  for (let wish = one.next(); wish !== null; wish = one.next()) wishes.push(wish);
-  return wishes;
+const createSender = () => new SnapshotSender(nodeId('n2'), term(3), file, settings);
+const takeChunks = (sender: SnapshotSender) => {
+  const chunks = [];
+  for (let chunk = sender.next(); chunk !== null; chunk = sender.next()) chunks.push(chunk);
+  return chunks;
 };
 const progress = (received: number) => ({ term: term(3), file, received });
 
-describe('a snapshot on its way to a follower', () => {
-  it('is sent ahead of the answers as far as the window goes, and no further', () => {
-    const one = sender();
-    expect(all(one).map(({ offset }) => offset)).toEqual([0, MAX_CHUNK_BYTES, 2 * MAX_CHUNK_BYTES]);
-    one.progress(progress(MAX_CHUNK_BYTES));
-    expect(all(one)).toEqual([{ offset: 3 * MAX_CHUNK_BYTES, bytes: MAX_CHUNK_BYTES }]);
+describe('SnapshotSender', () => {
+  it('sends unacknowledged chunks only up to the window size', () => {
+    const sender = createSender();
+    expect(takeChunks(sender).map(({ offset }) => offset)).toEqual([0, MAX_CHUNK_BYTES, 2 * MAX_CHUNK_BYTES]);
+    sender.progress(progress(MAX_CHUNK_BYTES));
+    expect(takeChunks(sender)).toEqual([{ offset: 3 * MAX_CHUNK_BYTES, bytes: MAX_CHUNK_BYTES }]);
   });
 
-  it('goes on from where the follower stands when something was lost', () => {
-    const one = sender();
-    all(one);
-    one.progress(progress(MAX_CHUNK_BYTES));
-    one.resend();
-    expect(one.next()).toEqual({ offset: MAX_CHUNK_BYTES, bytes: MAX_CHUNK_BYTES });
+  it('resends from the last acknowledged offset', () => {
+    const sender = createSender();
+    takeChunks(sender);
+    sender.progress(progress(MAX_CHUNK_BYTES));
+    sender.resend();
+    expect(sender.next()).toEqual({ offset: MAX_CHUNK_BYTES, bytes: MAX_CHUNK_BYTES });
   });
 
-  it('is sent again by itself when no answer comes, and begins anew when the follower has', () => {
-    const one = sender();
-    all(one);
-    one.progress(progress(2 * MAX_CHUNK_BYTES));
-    all(one);
-    for (let n = 0; n < settings.resendTicks; n += 1) one.tick();
-    expect(one.next()?.offset).toBe(2 * MAX_CHUNK_BYTES);
-    one.progress(progress(0));
-    expect(one.next()?.offset).toBe(0);
+  it('resends after a timeout, and starts over if the follower reports offset 0', () => {
+    const sender = createSender();
+    takeChunks(sender);
+    sender.progress(progress(2 * MAX_CHUNK_BYTES));
+    takeChunks(sender);
+    for (let n = 0; n < settings.resendTicks; n += 1) sender.tick();
+    expect(sender.next()?.offset).toBe(2 * MAX_CHUNK_BYTES);
+    sender.progress(progress(0));
+    expect(sender.next()?.offset).toBe(0);
   });
 
-  it('takes no answer about another file', () => {
-    const one = sender();
-    all(one);
-    one.progress({ ...progress(file.bytes), file: { ...file, checksum: 2 } });
-    expect(one.isComplete).toBe(false);
-    expect(one.next()).toBeNull();
+  it('ignores progress for another file', () => {
+    const sender = createSender();
+    takeChunks(sender);
+    sender.progress({ ...progress(file.bytes), file: { ...file, checksum: 2 } });
+    expect(sender.isComplete).toBe(false);
+    expect(sender.next()).toBeNull();
   });
 
-  it('is given up when it does not move, or takes all too long', () => {
-    const still = sender();
-    for (let n = 0; n < settings.stallTicks; n += 1) still.tick();
-    expect(still.isOverdue).toBe(true);
-    const slow = sender();
+  it('is overdue if the transfer stalls or takes too long in total', () => {
+    const stalled = createSender();
+    for (let n = 0; n < settings.stallTicks; n += 1) stalled.tick();
+    expect(stalled.isOverdue).toBe(true);
+    const slow = createSender();
     for (let n = 1; n <= settings.transferTicks; n += 1) {
       slow.tick();
       slow.progress(progress(n));
@@ -72,27 +72,27 @@ describe('a snapshot on its way to a follower', () => {
     expect(slow.isOverdue).toBe(true);
   });
 
-  it('arrives whole, whatever is lost and however often the follower begins anew (property)', () => {
+  it('delivers the whole file despite losses and follower restarts (property)', () => {
     fc.assert(
       fc.property(
         fc.array(fc.constantFrom('chunk', 'lost', 'resend', 'restart'), { maxLength: 200 }),
         (events) => {
-          const one = sender();
+          const sender = createSender();
           let received = 0;
           const arrives = (): void => {
-            const wish = one.next();
-            if (wish !== null && wish.offset === received) received += wish.bytes;
-            one.progress(progress(received));
+            const chunk = sender.next();
+            if (chunk !== null && chunk.offset === received) received += chunk.bytes;
+            sender.progress(progress(received));
           };
           for (const event of events) {
             if (event === 'chunk') arrives();
-            else if (event === 'lost') one.next();
-            else if (event === 'resend') one.resend();
+            else if (event === 'lost') sender.next();
+            else if (event === 'resend') sender.resend();
             else received = 0;
           }
-          for (let n = 0; n < 100 && !one.isComplete; n += 1) {
+          for (let n = 0; n < 100 && !sender.isComplete; n += 1) {
             arrives();
-            one.resend();
+            sender.resend();
           }
           expect(received).toBe(file.bytes);
         },

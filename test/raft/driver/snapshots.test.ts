@@ -1,3 +1,5 @@
+/* `node.snapshot()` returns a node's status. Its `snapshot` field describes the newest Raft snapshot. */
+
 import { describe, expect, it } from 'vitest';
 import { decodeFrame } from '../../../src/raft/driver/frames.ts';
 import type { RaftEvent } from '../../../src/raft/driver/node-status.ts';
@@ -8,51 +10,54 @@ const settings = {
   snapshots: { ...LAB_SETTINGS.snapshots, everyLogBytes: 300_000, trailingBytes: 100_000 },
 };
 const body = (n: number): Uint8Array => Buffer.alloc(4_000, `${n} `);
-const eventsOf = <K extends RaftEvent['kind']>(lab: LabNode, kind: K) =>
-  lab.events.filter((event): event is Extract<RaftEvent, { kind: K }> => event.kind === kind);
+const eventsOf = <K extends RaftEvent['kind']>(node: LabNode, kind: K) =>
+  node.events.filter((event): event is Extract<RaftEvent, { kind: K }> => event.kind === kind);
 
-function submitMany(lab: NodeLab, node: LabNode, from: number, to: number): void {
+function submitMany(cluster: NodeLab, node: LabNode, from: number, to: number): void {
   for (let n = from; n < to; n += 1) {
-    lab.submit(node, body(n));
-    if (n % 10 === 0) lab.settle();
+    cluster.submit(node, body(n));
+    if (n % 10 === 0) cluster.settle();
   }
-  lab.settle();
+  cluster.settle();
 }
 
-/** A leader whose log begins far behind the start, and a follower that has missed all of it. */
-function laggingFollower(): { lab: NodeLab; leader: LabNode; lagging: LabNode } {
-  const lab = bornLab(3, { settings });
-  const leader = lab.leader!;
-  const lagging = lab.nodes.find((one) => one !== leader)!;
-  lab.kill(lagging);
-  submitMany(lab, leader, 0, 200);
+/** Starts a cluster with a stopped follower that lacks entries which the leader's log has already dropped. */
+function laggingFollower(): { cluster: NodeLab; leader: LabNode; lagging: LabNode } {
+  const cluster = bornLab(3, { settings });
+  const leader = cluster.leader!;
+  const lagging = cluster.nodes.find((one) => one !== leader)!;
+  cluster.kill(lagging);
+  submitMany(cluster, leader, 0, 200);
   expect(leader.node.snapshot().firstIndex).toBeGreaterThan(lagging.log.entries.length + 1);
-  return { lab, leader, lagging };
+  return { cluster, leader, lagging };
 }
 
-/** A slow node that starts again with so many entries of 1,000 bytes and no snapshot. `taken`: where its first snapshot ends. */
+/**
+ * Restarts a slow node that has `entries` entries of 1,000 bytes and no snapshot. `taken` is the index of its
+ * first snapshot.
+ */
 function restartedBehind(entries: number): { one: LabNode; lastIndex: number; taken: number } {
-  const lab = bornLab(1, { settings, lookTakesMs: 3 });
-  const one = lab.at(0);
+  const cluster = bornLab(1, { settings, clockStepMs: 3 });
+  const one = cluster.at(0);
   one.snapshots.hasRoom = false;
   for (let n = 0; n < entries; n += 1) {
-    lab.submit(one, Buffer.alloc(1_000, `${n} `));
-    lab.settle();
+    cluster.submit(one, Buffer.alloc(1_000, `${n} `));
+    cluster.settle();
   }
   const { lastIndex } = one.node.snapshot();
   one.snapshots.hasRoom = true;
   one.events.length = 0;
-  lab.restart(one);
-  expect(lab.pass(50, () => eventsOf(one, 'snapshot-taken').length > 0)).toBe(true);
+  cluster.restart(one);
+  expect(cluster.pass(50, () => eventsOf(one, 'snapshot-taken').length > 0)).toBe(true);
   return { one, lastIndex, taken: eventsOf(one, 'snapshot-taken')[0]!.index };
 }
 
 describe('taking a snapshot', () => {
-  it('drops what it covers from the log, but for a trailing part, on every node for itself', () => {
-    const lab = bornLab(3, { settings });
-    submitMany(lab, lab.leader!, 0, 200);
-    lab.pass(10);
-    for (const one of lab.nodes) {
+  it('drops the covered entries on every node, except for a trailing part', () => {
+    const cluster = bornLab(3, { settings });
+    submitMany(cluster, cluster.leader!, 0, 200);
+    cluster.pass(10);
+    for (const one of cluster.nodes) {
       const { snapshot, firstIndex, lastIndex } = one.node.snapshot();
       expect(snapshot?.index).toBeGreaterThan(0);
       expect(firstIndex).toBeGreaterThan(1);
@@ -60,223 +65,229 @@ describe('taking a snapshot', () => {
       expect(lastIndex).toBeGreaterThan(firstIndex);
       expect(one.log.base.index).toBe(firstIndex - 1);
     }
-    expect(lab.isSettled).toBe(true);
+    expect(cluster.isSettled).toBe(true);
   });
 
-  it('shows the state of the moment at which it was frozen, though commands go on meanwhile', () => {
-    const lab = bornLab(1, { settings });
-    const one = lab.at(0);
-    submitMany(lab, one, 0, 60);
-    lab.disksAnswer = false;
+  it('captures the state at its start, although commands are applied meanwhile', () => {
+    const cluster = bornLab(1, { settings });
+    const one = cluster.at(0);
+    submitMany(cluster, one, 0, 60);
+    cluster.disksAnswer = false;
     one.node.administer({ kind: 'take-snapshot' }, () => undefined);
-    lab.settle();
+    cluster.settle();
     const frozenAt = one.node.snapshot().appliedIndex;
     for (let n = 0; n < 30; n += 1) {
-      lab.submit(one, body(n));
-      while (lab.turn(one));
-      lab.completeDisk(one);
+      cluster.submit(one, body(n));
+      while (cluster.turn(one));
+      cluster.completeDisk(one);
     }
-    lab.disksAnswer = true;
-    lab.settle();
+    cluster.disksAnswer = true;
+    cluster.settle();
     expect(one.node.snapshot().snapshot?.index).toBe(frozenAt);
     const before = one.node.snapshot();
-    lab.restart(one);
-    expect(lab.pass(50, () => lab.leader === one)).toBe(true);
-    lab.settle();
+    cluster.restart(one);
+    expect(cluster.pass(50, () => cluster.leader === one)).toBe(true);
+    cluster.settle();
     expect(one.notes.bodies).toHaveLength(90);
     expect(one.node.snapshot().stateHash.split('-').slice(0, 3)).toEqual(
       before.stateHash.split('-').slice(0, 3),
     );
   });
 
-  it('is asked for, and answered once it is durable', () => {
-    const lab = bornLab(1);
-    const one = lab.at(0);
-    submitMany(lab, one, 0, 3);
+  it('responds to an admin request only once the snapshot is durable', () => {
+    const cluster = bornLab(1);
+    const one = cluster.at(0);
+    submitMany(cluster, one, 0, 3);
     const answers: unknown[] = [];
-    lab.disksAnswer = false;
+    cluster.disksAnswer = false;
     one.node.administer({ kind: 'take-snapshot' }, (answer) => answers.push(answer));
-    lab.settle();
+    cluster.settle();
     expect(answers).toEqual([]);
-    lab.disksAnswer = true;
-    lab.settle();
+    cluster.disksAnswer = true;
+    cluster.settle();
     expect(answers).toMatchObject([{ kind: 'done' }]);
     expect(eventsOf(one, 'snapshot-taken')).toHaveLength(1);
   });
 
-  it('waits until a replica that has just started has caught up', () => {
+  it('waits until a restarted node has caught up', () => {
     const { one, lastIndex, taken } = restartedBehind(400);
     expect(eventsOf(one, 'applied').length, 'it took many turns').toBeGreaterThan(100);
     expect(taken).toBeGreaterThanOrEqual(lastIndex - 64);
   });
 
-  it('waits no longer than for twice as much log', () => {
+  it('stops waiting for a restarted node after twice `everyLogBytes`', () => {
     const { lastIndex, taken } = restartedBehind(900);
     expect(taken).toBeGreaterThan(2 * (settings.snapshots.everyLogBytes / 1_100));
     expect(taken).toBeLessThan(lastIndex - 64);
   });
 
   it.each([
-    { clock: 'stands still', lookTakesMs: 0, most: (256 + 64) * 1_024, least: 3 },
-    { clock: 'says that a turn is long', lookTakesMs: 3, most: 3 * 64 * 1_024, least: 8 },
-  ])('writes a few pieces at a time: its clock $clock', ({ lookTakesMs, most, least }) => {
-    const lab = bornLab(1, { lookTakesMs });
-    const one = lab.at(0);
+    { clock: 'stands still', clockStepMs: 0, maxWriteBytes: (256 + 64) * 1_024, minWrites: 3 },
+    { clock: 'runs fast', clockStepMs: 3, maxWriteBytes: 3 * 64 * 1_024, minWrites: 8 },
+  ])('writes in small batches if the clock $clock', ({ clockStepMs, maxWriteBytes, minWrites }) => {
+    const cluster = bornLab(1, { clockStepMs });
+    const one = cluster.at(0);
     for (let n = 0; n < 250; n += 1) {
-      lab.submit(one, body(n));
-      lab.settle();
+      cluster.submit(one, body(n));
+      cluster.settle();
     }
     one.node.administer({ kind: 'take-snapshot' }, () => undefined);
-    lab.settle();
+    cluster.settle();
     expect(eventsOf(one, 'snapshot-taken')).toHaveLength(1);
     const { writes } = one.snapshots;
     expect(writes.reduce((sum, bytes) => sum + bytes, 0)).toBeGreaterThan(1_000_000);
-    expect(Math.max(...writes)).toBeLessThan(most);
-    expect(writes.length).toBeGreaterThan(least);
+    expect(Math.max(...writes)).toBeLessThan(maxWriteBytes);
+    expect(writes.length).toBeGreaterThan(minWrites);
   });
 
-  it('is tried again once there is room, without waiting until the next one would be due', () => {
-    const lab = bornLab(1, { settings });
-    const one = lab.at(0);
+  it('is retried at intervals while the disk is full, until it succeeds', () => {
+    const cluster = bornLab(1, { settings });
+    const one = cluster.at(0);
     one.snapshots.hasRoom = false;
-    submitMany(lab, one, 0, 100);
+    submitMany(cluster, one, 0, 100);
     expect(one.node.snapshot().snapshot).toBeNull();
-    lab.pass(2 * settings.snapshots.stallTicks);
+    cluster.pass(2 * settings.snapshots.stallTicks);
     const tried = eventsOf(one, 'snapshot-failed').length;
     expect(tried).toBeGreaterThan(1);
     expect(tried, 'not in every turn').toBeLessThan(5);
     one.snapshots.hasRoom = true;
-    expect(lab.pass(settings.snapshots.stallTicks + 1, () => one.node.snapshot().snapshot !== null)).toBe(
+    expect(cluster.pass(settings.snapshots.stallTicks + 1, () => one.node.snapshot().snapshot !== null)).toBe(
       true,
     );
-    lab.pass(2 * settings.snapshots.stallTicks);
+    cluster.pass(2 * settings.snapshots.stallTicks);
     expect(eventsOf(one, 'snapshot-taken')).toHaveLength(1);
   });
 });
 
-describe('a snapshot that is larger than the log between two', () => {
-  const inProportion = { ...settings.snapshots, everyLogBytes: 50_000, logPerSnapshotByte: 1 };
+describe('the snapshot interval with a large state', () => {
+  const proportional = { ...settings.snapshots, everyLogBytes: 50_000, logPerSnapshotByte: 1 };
 
-  /** Bytes of all snapshots that a node took but the last, and of the log that it took them of. */
-  function written(snapshots: typeof inProportion): { readonly ofSnapshots: number; readonly ofLog: number } {
-    const lab = bornLab(1, { settings: { ...settings, snapshots } });
-    const one = lab.at(0);
-    submitMany(lab, one, 0, 300);
+  /** Returns the total bytes of all snapshots but the last, and the bytes of all commands. */
+  function written(snapshots: typeof proportional): {
+    readonly snapshotBytes: number;
+    readonly logBytes: number;
+  } {
+    const cluster = bornLab(1, { settings: { ...settings, snapshots } });
+    const one = cluster.at(0);
+    submitMany(cluster, one, 0, 300);
     const taken = eventsOf(one, 'snapshot-taken').map(({ bytes }) => bytes);
     expect(taken.length).toBeGreaterThan(2);
-    return { ofSnapshots: taken.slice(0, -1).reduce((sum, bytes) => sum + bytes, 0), ofLog: 300 * 4_000 };
+    return {
+      snapshotBytes: taken.slice(0, -1).reduce((sum, bytes) => sum + bytes, 0),
+      logBytes: 300 * 4_000,
+    };
   }
 
-  it('waits for as much log as the last one has bytes: together they are no more to write than the log', () => {
-    const { ofSnapshots, ofLog } = written(inProportion);
-    expect(ofSnapshots).toBeLessThanOrEqual(ofLog);
-    const regardless = written({ ...inProportion, logPerSnapshotByte: 0 });
-    expect(regardless.ofSnapshots).toBeGreaterThan(2 * regardless.ofLog);
+  it('grows with the state, so that snapshots write no more bytes than the log', () => {
+    const { snapshotBytes, logBytes } = written(proportional);
+    expect(snapshotBytes).toBeLessThanOrEqual(logBytes);
+    const fixedInterval = written({ ...proportional, logPerSnapshotByte: 0 });
+    expect(fixedInterval.snapshotBytes).toBeGreaterThan(2 * fixedInterval.logBytes);
   });
 
-  it('waits for as much after one that came from the leader, and after a start', () => {
-    const lab = bornLab(3, { settings: { ...settings, snapshots: inProportion } });
-    const leader = lab.leader!;
-    const lagging = lab.nodes.find((one) => one !== leader)!;
-    lab.kill(lagging);
-    submitMany(lab, leader, 0, 200);
+  it('also grows after a snapshot from the leader, and after a restart', () => {
+    const cluster = bornLab(3, { settings: { ...settings, snapshots: proportional } });
+    const leader = cluster.leader!;
+    const lagging = cluster.nodes.find((one) => one !== leader)!;
+    cluster.kill(lagging);
+    submitMany(cluster, leader, 0, 200);
     leader.node.administer({ kind: 'take-snapshot' }, () => undefined);
-    lab.settle();
-    lab.start(lagging);
-    expect(lab.pass(300, () => lab.isSettled)).toBe(true);
+    cluster.settle();
+    cluster.start(lagging);
+    expect(cluster.pass(300, () => cluster.isSettled)).toBe(true);
     const { snapshot } = lagging.node.snapshot();
     expect(eventsOf(lagging, 'snapshot-installed')).toHaveLength(1);
-    submitMany(lab, leader, 200, 300);
-    lab.restart(lagging);
-    expect(lab.pass(300, () => lab.isSettled)).toBe(true);
-    submitMany(lab, leader, 300, 380);
+    submitMany(cluster, leader, 200, 300);
+    cluster.restart(lagging);
+    expect(cluster.pass(300, () => cluster.isSettled)).toBe(true);
+    submitMany(cluster, leader, 300, 380);
     expect(lagging.node.snapshot().snapshot).toEqual(snapshot);
-    submitMany(lab, leader, 380, 420);
+    submitMany(cluster, leader, 380, 420);
     expect(lagging.node.snapshot().snapshot?.index).toBeGreaterThan(snapshot!.index);
   });
 });
 
-describe('a stored snapshot that rots', () => {
-  it('is noticed when it is to be sent, said, and another is taken and sent in its place', () => {
-    const { lab, leader, lagging } = laggingFollower();
+describe('a corrupt stored snapshot', () => {
+  it('is detected and reported when it is sent, and replaced by a new one', () => {
+    const { cluster, leader, lagging } = laggingFollower();
     leader.snapshots.rot();
-    const rotten = leader.node.snapshot().snapshot?.index;
+    const corruptIndex = leader.node.snapshot().snapshot?.index;
     leader.snapshots.hasRoom = false;
-    lab.start(lagging);
-    lab.pass(50);
-    expect(leader.node.snapshot().damagedSnapshotAt).toBe(rotten);
-    expect(eventsOf(leader, 'snapshot-damaged')).toMatchObject([{ index: rotten }]);
+    cluster.start(lagging);
+    cluster.pass(50);
+    expect(leader.node.snapshot().damagedSnapshotAt).toBe(corruptIndex);
+    expect(eventsOf(leader, 'snapshot-damaged')).toMatchObject([{ index: corruptIndex }]);
     leader.snapshots.hasRoom = true;
-    expect(lab.pass(2 * settings.snapshots.stallTicks, () => lab.isSettled)).toBe(true);
+    expect(cluster.pass(2 * settings.snapshots.stallTicks, () => cluster.isSettled)).toBe(true);
     expect(lagging.notes.bodies).toHaveLength(200);
     expect(leader.node.snapshot().damagedSnapshotAt).toBeNull();
     expect(eventsOf(leader, 'snapshot-damaged')).toHaveLength(1);
   });
 
-  it('is replaced though nothing has happened since it was taken', () => {
-    const { lab, leader, lagging } = laggingFollower();
+  it('is replaced even if no entry was applied since it was taken', () => {
+    const { cluster, leader, lagging } = laggingFollower();
     leader.node.administer({ kind: 'take-snapshot' }, () => undefined);
-    lab.settle();
+    cluster.settle();
     leader.snapshots.rot();
-    lab.start(lagging);
-    expect(lab.pass(300, () => lab.isSettled)).toBe(true);
+    cluster.start(lagging);
+    expect(cluster.pass(300, () => cluster.isSettled)).toBe(true);
     expect(lagging.notes.bodies).toHaveLength(200);
   });
 });
 
-describe('a node that starts', () => {
-  it('begins where its snapshot stands, and goes on with the log after it', () => {
-    const lab = bornLab(3, { settings });
-    submitMany(lab, lab.leader!, 0, 200);
-    lab.pass(10);
-    for (const one of lab.nodes) lab.kill(one);
-    for (const one of lab.nodes) lab.start(one);
-    expect(lab.pass(300, () => lab.leader !== undefined && lab.isSettled)).toBe(true);
-    for (const one of lab.nodes) {
+describe('a restarted node', () => {
+  it('loads its snapshot, and then applies the rest of the log', () => {
+    const cluster = bornLab(3, { settings });
+    submitMany(cluster, cluster.leader!, 0, 200);
+    cluster.pass(10);
+    for (const one of cluster.nodes) cluster.kill(one);
+    for (const one of cluster.nodes) cluster.start(one);
+    expect(cluster.pass(300, () => cluster.leader !== undefined && cluster.isSettled)).toBe(true);
+    for (const one of cluster.nodes) {
       expect(one.notes.bodies).toHaveLength(200);
       expect(eventsOf(one, 'snapshot-installed')).toHaveLength(1);
     }
   });
 
-  it('answers heartbeats while it loads', () => {
-    const lab = bornLab(3, { settings });
-    const leader = lab.leader!;
-    const other = lab.nodes.find((one) => one !== leader)!;
-    submitMany(lab, leader, 0, 200);
-    lab.pass(10);
-    lab.kill(other);
-    lab.disksAnswer = false;
-    lab.start(other);
+  it('responds to heartbeats while it loads its snapshot', () => {
+    const cluster = bornLab(3, { settings });
+    const leader = cluster.leader!;
+    const other = cluster.nodes.find((one) => one !== leader)!;
+    submitMany(cluster, leader, 0, 200);
+    cluster.pass(10);
+    cluster.kill(other);
+    cluster.disksAnswer = false;
+    cluster.start(other);
     for (let n = 0; n < 50; n += 1) {
-      lab.pass(1);
-      for (const one of lab.nodes) if (one !== other) lab.completeDisk(one);
+      cluster.pass(1);
+      for (const one of cluster.nodes) if (one !== other) cluster.completeDisk(one);
     }
     expect(other.notes.bodies).toHaveLength(0);
     expect(leader.node.core?.role, 'it is heard all the while').toBe('leader');
     expect(other.node.leader()).toBe(leader.id);
-    lab.disksAnswer = true;
-    expect(lab.pass(50, () => lab.isSettled)).toBe(true);
+    cluster.disksAnswer = true;
+    expect(cluster.pass(50, () => cluster.isSettled)).toBe(true);
   });
 });
 
-describe('a follower that lags behind the leader’s log', () => {
+describe('a follower that needs entries which the leader has dropped', () => {
   it('is sent the snapshot, and then the log after it', () => {
-    const { lab, leader, lagging } = laggingFollower();
-    lab.start(lagging);
-    expect(lab.pass(300, () => lab.isSettled)).toBe(true);
+    const { cluster, leader, lagging } = laggingFollower();
+    cluster.start(lagging);
+    expect(cluster.pass(300, () => cluster.isSettled)).toBe(true);
     expect(lagging.notes.bodies).toHaveLength(200);
     expect(eventsOf(leader, 'snapshot-sent')).toMatchObject([{ to: lagging.id }]);
     expect(eventsOf(lagging, 'snapshot-installed')).toHaveLength(1);
-    submitMany(lab, lagging, 200, 210);
-    expect(lab.pass(100, () => lab.isSettled && lagging.notes.answered === 10)).toBe(true);
+    submitMany(cluster, lagging, 200, 210);
+    expect(cluster.pass(100, () => cluster.isSettled && lagging.notes.answered === 10)).toBe(true);
   });
 
-  it('goes on where it stood when the connection breaks, and does not begin anew', () => {
-    const { lab, leader, lagging } = laggingFollower();
-    lab.start(lagging);
+  it('resumes the snapshot transfer after a reconnect', () => {
+    const { cluster, leader, lagging } = laggingFollower();
+    cluster.start(lagging);
     let chunks = 0;
     const bytes = new Set<number>();
-    lab.carries = ({ bytes: frame }) => {
+    cluster.carries = ({ bytes: frame }) => {
       const decoded = decodeFrame(frame);
       if (decoded.kind === 'snapshot-chunk') {
         chunks += 1;
@@ -284,110 +295,116 @@ describe('a follower that lags behind the leader’s log', () => {
       }
       return true;
     };
-    for (let n = 0; n < 2_000 && !lab.isSettled; n += 1) {
-      lab.move();
-      if (n % 5 === 4) lab.reconnect(leader, lagging);
-      if (n % 20 === 19) lab.pass(1);
+    for (let n = 0; n < 2_000 && !cluster.isSettled; n += 1) {
+      cluster.move();
+      if (n % 5 === 4) cluster.reconnect(leader, lagging);
+      if (n % 20 === 19) cluster.pass(1);
     }
-    expect(lab.pass(100, () => lab.isSettled)).toBe(true);
+    expect(cluster.pass(100, () => cluster.isSettled)).toBe(true);
     expect(lagging.snapshots.receptions).toBe(1);
     expect(chunks, 'something was sent again').toBeGreaterThanOrEqual(bytes.size);
     expect(lagging.notes.bodies).toHaveLength(200);
   });
 
-  it('begins anew when the process dies in the midst of it', () => {
-    const { lab, lagging } = laggingFollower();
-    lab.start(lagging);
-    for (let n = 0; n < 12; n += 1) lab.move();
-    lab.restart(lagging);
-    expect(lab.pass(400, () => lab.isSettled)).toBe(true);
+  it('catches up after a crash during the snapshot transfer', () => {
+    const { cluster, lagging } = laggingFollower();
+    cluster.start(lagging);
+    for (let n = 0; n < 12; n += 1) cluster.move();
+    cluster.restart(lagging);
+    expect(cluster.pass(400, () => cluster.isSettled)).toBe(true);
     expect(lagging.notes.bodies).toHaveLength(200);
   });
 
-  it('takes it once its disk has room for it', () => {
-    const { lab, lagging } = laggingFollower();
+  it('receives the snapshot once its disk has space', () => {
+    const { cluster, lagging } = laggingFollower();
     lagging.snapshots.hasRoom = false;
-    lab.start(lagging);
-    lab.pass(3 * LAB_SETTINGS.snapshots.stallTicks);
+    cluster.start(lagging);
+    cluster.pass(3 * LAB_SETTINGS.snapshots.stallTicks);
     expect(lagging.snapshots.receptions).toBeGreaterThan(1);
     lagging.snapshots.hasRoom = true;
-    expect(lab.pass(3 * LAB_SETTINGS.snapshots.stallTicks, () => lab.isSettled)).toBe(true);
+    expect(cluster.pass(3 * LAB_SETTINGS.snapshots.stallTicks, () => cluster.isSettled)).toBe(true);
   });
 
-  it('holds nobody’s log back for ever when it never answers', () => {
-    const { lab, leader, lagging } = laggingFollower();
-    lab.start(lagging);
-    lab.carries = ({ to, bytes }) => to !== lagging.id || decodeFrame(bytes).kind !== 'snapshot-chunk';
-    lab.pass(LAB_SETTINGS.snapshots.stallTicks + 50);
+  it('does not block the leader’s log compaction if the transfer never completes', () => {
+    const { cluster, leader, lagging } = laggingFollower();
+    cluster.start(lagging);
+    cluster.carries = ({ to, bytes }) => to !== lagging.id || decodeFrame(bytes).kind !== 'snapshot-chunk';
+    cluster.pass(LAB_SETTINGS.snapshots.stallTicks + 50);
     expect(eventsOf(leader, 'snapshot-failed').length).toBeGreaterThan(0);
     const { firstIndex } = leader.node.snapshot();
-    submitMany(lab, leader, 200, 500);
-    lab.pass(LAB_SETTINGS.snapshots.stallTicks + 50);
-    submitMany(lab, leader, 500, 700);
+    submitMany(cluster, leader, 200, 500);
+    cluster.pass(LAB_SETTINGS.snapshots.stallTicks + 50);
+    submitMany(cluster, leader, 500, 700);
     expect(leader.node.snapshot().firstIndex).toBeGreaterThan(firstIndex);
   });
 });
 
 describe('a follower that has just been sent a snapshot', () => {
-  it('finds the log after it still there, however fast the leader goes on', () => {
-    const { lab, leader, lagging } = laggingFollower();
-    lab.start(lagging);
+  it('needs no second one, although the leader keeps writing', () => {
+    const { cluster, leader, lagging } = laggingFollower();
+    cluster.start(lagging);
     const sent = () => eventsOf(leader, 'snapshot-sent').length;
-    // It has the snapshot, and nothing of what follows gets through.
-    lab.carries = ({ to, bytes }) => {
+    // The snapshot is delivered, but no entries are.
+    cluster.carries = ({ to, bytes }) => {
       const frame = decodeFrame(bytes);
       const hasEntries =
         frame.kind === 'raft' && frame.message.kind === 'append-entries' && frame.message.entries.length > 0;
       return to !== lagging.id || !hasEntries;
     };
-    expect(lab.pass(300, () => sent() === 1)).toBe(true);
-    submitMany(lab, leader, 200, 500);
-    lab.carries = () => true;
-    expect(lab.pass(100, () => lab.isSettled)).toBe(true);
+    expect(cluster.pass(300, () => sent() === 1)).toBe(true);
+    submitMany(cluster, leader, 200, 500);
+    cluster.carries = () => true;
+    expect(cluster.pass(100, () => cluster.isSettled)).toBe(true);
     expect(sent(), 'no second one was needed').toBe(1);
     expect(lagging.notes.bodies).toHaveLength(500);
   });
 });
 
-describe('own commands when the replica jumps over them', () => {
-  it('are lost to those who wait for them, and what was not applied is sent again', () => {
-    const { lab, lagging } = laggingFollower();
-    lab.start(lagging);
-    expect(lab.pass(300, () => lab.isSettled && lagging.node.snapshot().incarnation !== null)).toBe(true);
-    lab.pass(3);
-    // It hears nothing of what becomes of its commands: what it sends arrives, what it is sent does not.
-    const [first, ...others] = lab.nodes.filter((one) => one !== lagging);
-    lab.carries = ({ to, bytes }) => {
+describe('pending commands of a follower that installs a snapshot', () => {
+  it('are reported as lost (result unknown) if the snapshot covers them, and apply only once', () => {
+    const { cluster, lagging } = laggingFollower();
+    cluster.start(lagging);
+    expect(cluster.pass(300, () => cluster.isSettled && lagging.node.snapshot().incarnation !== null)).toBe(
+      true,
+    );
+    cluster.pass(3);
+    // The follower's commands reach the leader, but it receives only heartbeats.
+    const [first, ...others] = cluster.nodes.filter((one) => one !== lagging);
+    cluster.carries = ({ to, bytes }) => {
       if (to !== lagging.id) return true;
       const frame = decodeFrame(bytes);
       return frame.kind === 'raft' && frame.message.kind === 'heartbeat';
     };
-    const ids = Array.from({ length: 20 }, (_, n) => lab.submit(lagging, `mine ${n}`));
-    lab.settle();
-    submitMany(lab, first!, 1_000, 1_200);
+    const ids = Array.from({ length: 20 }, (_, n) => cluster.submit(lagging, `mine ${n}`));
+    cluster.settle();
+    submitMany(cluster, first!, 1_000, 1_200);
     expect(lagging.notes.answered).toBe(0);
-    lab.carries = () => true;
-    expect(lab.pass(300, () => lab.isSettled)).toBe(true);
+    cluster.carries = () => true;
+    expect(cluster.pass(300, () => cluster.isSettled)).toBe(true);
     expect(lagging.notes.lostIds).toEqual(ids);
     expect(lagging.notes.incarnationsEnded).toBe(0);
-    const again = lab.submit(lagging, 'after the jump');
-    expect(lab.pass(50, () => lagging.notes.results.has(again) && lab.isSettled)).toBe(true);
+    const again = cluster.submit(lagging, 'after the jump');
+    expect(cluster.pass(50, () => lagging.notes.results.has(again) && cluster.isSettled)).toBe(true);
     const texts = others[0]!.notes.bodies.map((one) => Buffer.from(one).toString());
     expect(texts.filter((text) => text === 'mine 7')).toHaveLength(1);
     expect(texts.at(-1)).toBe('after the jump');
   });
 
-  it('are over when the snapshot shows that the incarnation was ended: what had a number is in doubt, the rest certainly not done', () => {
-    const { lab, lagging } = laggingFollower();
-    lab.start(lagging);
-    expect(lab.pass(300, () => lab.isSettled && lagging.node.snapshot().incarnation !== null)).toBe(true);
-    const other = lab.nodes.find((one) => one !== lagging)!;
-    lab.carries = ({ from, to }) => from !== lagging.id && to !== lagging.id;
-    const ids = Array.from({ length: 5 }, (_, n) => lab.submit(lagging, `mine ${n}`));
-    lab.pass(LAB_SETTINGS.silenceTicks + 40);
-    submitMany(lab, other, 1_000, 1_200);
-    lab.carries = () => true;
-    expect(lab.pass(400, () => lab.isSettled && lagging.node.snapshot().incarnation !== null)).toBe(true);
+  it('are reported as lost or voided if the snapshot shows that its incarnation ended', () => {
+    const { cluster, lagging } = laggingFollower();
+    cluster.start(lagging);
+    expect(cluster.pass(300, () => cluster.isSettled && lagging.node.snapshot().incarnation !== null)).toBe(
+      true,
+    );
+    const other = cluster.nodes.find((one) => one !== lagging)!;
+    cluster.carries = ({ from, to }) => from !== lagging.id && to !== lagging.id;
+    const ids = Array.from({ length: 5 }, (_, n) => cluster.submit(lagging, `mine ${n}`));
+    cluster.pass(LAB_SETTINGS.silenceTicks + 40);
+    submitMany(cluster, other, 1_000, 1_200);
+    cluster.carries = () => true;
+    expect(cluster.pass(400, () => cluster.isSettled && lagging.node.snapshot().incarnation !== null)).toBe(
+      true,
+    );
     expect([...lagging.notes.lostIds, ...lagging.notes.voidedIds].toSorted((a, b) => a - b)).toEqual(ids);
     expect(lagging.notes.incarnationsEnded).toBe(1);
     expect(lagging.notes.answered).toBe(0);

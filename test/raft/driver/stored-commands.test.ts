@@ -1,3 +1,8 @@
+/*
+ * Applied commands are dropped from memory beyond `keptLogBytes`. A leader reads them back from disk for a
+ * follower that lags.
+ */
+
 import { expect, it, vi } from 'vitest';
 import { isStored } from '../../../src/raft/core/entry.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
@@ -7,43 +12,43 @@ import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/nod
 const settings: RaftSettings = { ...LAB_SETTINGS, keptLogBytes: 2_000, reusesMemory: true };
 const COMMANDS = 300;
 
-/** Many commands that only two of three nodes have. */
-function talkWithout(lab: NodeLab, away: LabNode, commands = COMMANDS): void {
-  lab.kill(away);
+/** Kills `absent`, and commits commands without it. */
+function commitWithout(cluster: NodeLab, absent: LabNode, commands = COMMANDS): void {
+  cluster.kill(absent);
   for (let n = 0; n < commands; n += 1) {
-    lab.submit(lab.leader!, '1'.repeat(1 + (n % 5)).padEnd(500, ' '));
-    lab.pass(1);
+    cluster.submit(cluster.leader!, '1'.repeat(1 + (n % 5)).padEnd(500, ' '));
+    cluster.pass(1);
   }
-  lab.pass(20);
+  cluster.pass(20);
 }
 
-const inMemory = ({ node }: LabNode): number => {
+const entriesInMemory = ({ node }: LabNode): number => {
   const { log } = node.core!;
   return log.slice(log.firstIndex, log.lastIndex, Number.MAX_SAFE_INTEGER).filter((one) => !isStored(one))
     .length;
 };
 
-it('commands that were applied leave memory, and a follower that lacks them gets them from the disk of its leader', () => {
-  const lab = bornLab(3, { settings });
-  const away = lab.nodes.find((one) => one !== lab.leader)!;
-  talkWithout(lab, away);
-  for (const one of lab.running) expect(inMemory(one)).toBeLessThan(COMMANDS / 5);
-  lab.restart(away);
-  expect(lab.pass(400, () => lab.isSettled)).toBe(true);
-  expect(lab.leader!.events.filter(({ kind }) => kind === 'snapshot-sent')).toEqual([]);
-  expect(away.node.core!.commitIndex).toBe(lab.leader!.node.core!.commitIndex);
+it('applied commands leave memory, and a lagging follower gets them from the leader’s disk', () => {
+  const cluster = bornLab(3, { settings });
+  const absent = cluster.nodes.find((one) => one !== cluster.leader)!;
+  commitWithout(cluster, absent);
+  for (const one of cluster.running) expect(entriesInMemory(one)).toBeLessThan(COMMANDS / 5);
+  cluster.restart(absent);
+  expect(cluster.pass(400, () => cluster.isSettled)).toBe(true);
+  expect(cluster.leader!.events.filter(({ kind }) => kind === 'snapshot-sent')).toEqual([]);
+  expect(absent.node.core!.commitIndex).toBe(cluster.leader!.node.core!.commitIndex);
 });
 
-it('whatever is no command stays in memory, though that of the commands around it is used again', () => {
-  const lab = bornLab(3, { settings: { ...settings, slabBytes: 8_000 } });
+it('entries other than commands stay intact when the memory around them is reused', () => {
+  const cluster = bornLab(3, { settings: { ...settings, slabBytes: 8_000 } });
   for (let n = 0; n < COMMANDS; n += 1) {
-    lab.submit(lab.leader!, '1'.padEnd(500, ' '));
-    lab.pass(1);
-    // An entry for each start: they come between the commands.
-    if (n % 100 === 50) lab.restart(lab.nodes.find((one) => one !== lab.leader)!);
+    cluster.submit(cluster.leader!, '1'.padEnd(500, ' '));
+    cluster.pass(1);
+    // Each restart adds an incarnation entry between the commands.
+    if (n % 100 === 50) cluster.restart(cluster.nodes.find((one) => one !== cluster.leader)!);
   }
-  expect(lab.pass(200, () => lab.isSettled)).toBe(true);
-  for (const { node } of lab.nodes) {
+  expect(cluster.pass(200, () => cluster.isSettled)).toBe(true);
+  for (const { node } of cluster.nodes) {
     const { log } = node.core!;
     const others = log
       .slice(log.firstIndex, log.lastIndex, Number.MAX_SAFE_INTEGER)
@@ -53,145 +58,146 @@ it('whatever is no command stays in memory, though that of the commands around i
   }
 });
 
-it('commands leave memory while a disk is slow to give back others that a follower lacks', () => {
-  const lab = bornLab(3, { settings: { ...settings, slabBytes: 8_000 } });
-  const leader = lab.leader!;
-  const away = lab.nodes.find((one) => one !== leader)!;
-  // The first of them have left memory already, and all go in one message.
-  talkWithout(lab, away, 30);
+it('commands still leave memory while a slow read for a follower is pending', () => {
+  const cluster = bornLab(3, { settings: { ...settings, slabBytes: 8_000 } });
+  const leader = cluster.leader!;
+  const absent = cluster.nodes.find((one) => one !== leader)!;
+  // The first of these have already left memory, and all fit in one message.
+  commitWithout(cluster, absent, 30);
   const read = leader.log.readEntries.bind(leader.log);
   const held: (() => void)[] = [];
   leader.log.readEntries = (wanted, done) => void held.push(() => read(wanted, done));
-  lab.restart(away);
-  expect(lab.pass(20, () => held.length > 0)).toBe(true);
+  cluster.restart(absent);
+  expect(cluster.pass(20, () => held.length > 0)).toBe(true);
   for (let n = 0; n < COMMANDS / 3; n += 1) {
-    lab.submit(leader, '1'.padEnd(500, ' '));
-    lab.pass(1);
+    cluster.submit(leader, '1'.padEnd(500, ' '));
+    cluster.pass(1);
     expect(leader.node.core!.bytesInMemory).toBeLessThan(4 * settings.keptLogBytes!);
   }
-  expect(lab.pass(200, () => (held.shift()?.(), lab.isSettled))).toBe(true);
-  expect(away.events.filter(({ kind }) => kind === 'bad-frame')).toEqual([]);
+  expect(cluster.pass(200, () => (held.shift()?.(), cluster.isSettled))).toBe(true);
+  expect(absent.events.filter(({ kind }) => kind === 'bad-frame')).toEqual([]);
 });
 
-it('what cannot be read is sent when it can be, as if it had been lost on the way', () => {
-  const lab = bornLab(3, { settings });
-  const away = lab.nodes.find((one) => one !== lab.leader)!;
-  talkWithout(lab, away);
-  const { log } = lab.leader!;
+it('entries reach a follower after a few failed reads', () => {
+  const cluster = bornLab(3, { settings });
+  const absent = cluster.nodes.find((one) => one !== cluster.leader)!;
+  commitWithout(cluster, absent);
+  const { log } = cluster.leader!;
   const read = log.readEntries.bind(log);
-  let refusals = 3;
-  log.readEntries = (wanted, done) => (refusals > 0 ? done(((refusals -= 1), null)) : read(wanted, done));
-  lab.restart(away);
-  expect(lab.pass(1_000, () => lab.isSettled)).toBe(true);
-  expect(refusals).toBe(0);
+  let failedReads = 3;
+  log.readEntries = (wanted, done) =>
+    failedReads > 0 ? done(((failedReads -= 1), null)) : read(wanted, done);
+  cluster.restart(absent);
+  expect(cluster.pass(1_000, () => cluster.isSettled)).toBe(true);
+  expect(failedReads).toBe(0);
 });
 
-it('what cannot be read at all is told of, and a follower that lacks it is sent a snapshot instead', () => {
-  const lab = bornLab(3, { settings });
-  const leader = lab.leader!;
-  const away = lab.nodes.find((one) => one !== leader)!;
-  talkWithout(lab, away);
+it('an unreadable entry is reported, and the follower is sent a snapshot instead', () => {
+  const cluster = bornLab(3, { settings });
+  const leader = cluster.leader!;
+  const absent = cluster.nodes.find((one) => one !== leader)!;
+  commitWithout(cluster, absent);
   const bad = leader.node.core!.log.lastIndex - COMMANDS / 2;
   const read = leader.log.readEntries.bind(leader.log);
   leader.log.readEntries = (wanted, done) =>
     wanted.some(({ index }) => index === bad) ? done(null) : read(wanted, done);
-  lab.restart(away);
-  expect(lab.pass(1_000, () => lab.isSettled)).toBe(true);
-  const told = (kind: string) => leader.events.filter((event) => event.kind === kind);
-  expect(told('log-damaged')).toHaveLength(1);
-  expect(told('snapshot-sent')).toHaveLength(1);
+  cluster.restart(absent);
+  expect(cluster.pass(1_000, () => cluster.isSettled)).toBe(true);
+  const eventsOfKind = (kind: string) => leader.events.filter((event) => event.kind === kind);
+  expect(eventsOfKind('log-damaged')).toHaveLength(1);
+  expect(eventsOfKind('snapshot-sent')).toHaveLength(1);
   expect(leader.node.core!.log.firstIndex).toBeGreaterThan(bad);
   expect(leader.node.snapshot().unreadableLogAt).toBeGreaterThanOrEqual(bad);
-  // The log behind it serves whoever comes next.
-  talkWithout(lab, away);
-  lab.restart(away);
-  expect(lab.pass(1_000, () => lab.isSettled)).toBe(true);
-  expect(told('snapshot-sent')).toHaveLength(1);
+  // Later entries are still readable, so no second snapshot is needed.
+  commitWithout(cluster, absent);
+  cluster.restart(absent);
+  expect(cluster.pass(1_000, () => cluster.isSettled)).toBe(true);
+  expect(eventsOfKind('snapshot-sent')).toHaveLength(1);
 });
 
-it('a snapshot that reaches further than a new leader knows to be committed stands for nothing yet', () => {
-  const lab = bornLab(3, { settings });
-  const leader = lab.leader!;
-  const away = lab.nodes.find((one) => one !== leader)!;
-  talkWithout(lab, away);
-  // One that an earlier leader had sent it, and that came when it led already itself.
+it('a leader does not use a snapshot beyond its commit index in place of unreadable entries', () => {
+  const cluster = bornLab(3, { settings });
+  const leader = cluster.leader!;
+  const absent = cluster.nodes.find((one) => one !== leader)!;
+  commitWithout(cluster, absent);
+  // Simulates a snapshot from an earlier leader that arrived after this node was elected.
   const index = logIndex(leader.node.core!.commitIndex + 5);
   const late = { meta: { index, term: term(1), clusterTimeMs: 0, members: new Uint8Array() } };
   const newest = vi
     .spyOn(leader.snapshots, 'newest', 'get')
     .mockReturnValue({ ...late, bytes: 1, checksum: 1 });
   const read = leader.log.readEntries.bind(leader.log);
-  let refusals = 0;
-  leader.log.readEntries = (_, done) => done(((refusals += 1), null));
-  lab.restart(away);
-  expect(lab.pass(200, () => refusals > 8)).toBe(true);
+  let failedReads = 0;
+  leader.log.readEntries = (_, done) => done(((failedReads += 1), null));
+  cluster.restart(absent);
+  expect(cluster.pass(200, () => failedReads > 8)).toBe(true);
   newest.mockRestore();
   leader.log.readEntries = read;
-  expect(lab.pass(1_000, () => lab.isSettled)).toBe(true);
+  expect(cluster.pass(1_000, () => cluster.isSettled)).toBe(true);
 });
 
-it('what a leader was still reading when its term ended is sent to nobody', () => {
-  const lab = bornLab(3, { settings });
-  const old = lab.leader!;
-  const away = lab.nodes.find((one) => one !== old)!;
-  talkWithout(lab, away);
-  // Its disk takes its time with what the follower lacks, until another leads.
+it('entries that are read after the leader’s term has ended are not sent', () => {
+  const cluster = bornLab(3, { settings });
+  const oldLeader = cluster.leader!;
+  const absent = cluster.nodes.find((one) => one !== oldLeader)!;
+  commitWithout(cluster, absent);
+  // Hold back the reads for the follower until another node leads.
   const held: (() => void)[] = [];
-  const read = old.log.readEntries.bind(old.log);
-  old.log.readEntries = (wanted, done) => void held.push(() => read(wanted, done));
-  lab.restart(away);
-  expect(lab.pass(100, () => held.length > 0)).toBe(true);
-  const { term } = old.node.core!;
-  old.node.transfer(null);
-  expect(lab.pass(200, () => lab.leader !== undefined && lab.leader !== old)).toBe(true);
-  old.events.length = 0;
-  for (const goOn of held) goOn();
-  expect(lab.pass(1_000, () => lab.isSettled)).toBe(true);
-  const late = old.events.filter((event) => event.kind === 'sent' && event.message.term <= term);
+  const read = oldLeader.log.readEntries.bind(oldLeader.log);
+  oldLeader.log.readEntries = (wanted, done) => void held.push(() => read(wanted, done));
+  cluster.restart(absent);
+  expect(cluster.pass(100, () => held.length > 0)).toBe(true);
+  const { term } = oldLeader.node.core!;
+  oldLeader.node.transfer(null);
+  expect(cluster.pass(200, () => cluster.leader !== undefined && cluster.leader !== oldLeader)).toBe(true);
+  oldLeader.events.length = 0;
+  for (const resume of held) resume();
+  expect(cluster.pass(1_000, () => cluster.isSettled)).toBe(true);
+  const late = oldLeader.events.filter((event) => event.kind === 'sent' && event.message.term <= term);
   expect(late).toEqual([]);
 });
 
-it('what a leader was still reading for a connection is not sent over the next one', () => {
-  const lab = bornLab(3, { settings });
-  const leader = lab.leader!;
-  const away = lab.nodes.find((one) => one !== leader)!;
-  talkWithout(lab, away);
+it('entries that were read for a closed connection are not sent over the next one', () => {
+  const cluster = bornLab(3, { settings });
+  const leader = cluster.leader!;
+  const absent = cluster.nodes.find((one) => one !== leader)!;
+  commitWithout(cluster, absent);
   const held: (() => void)[] = [];
   const read = leader.log.readEntries.bind(leader.log);
   leader.log.readEntries = (wanted, done) => void held.push(() => read(wanted, done));
-  lab.restart(away);
-  expect(lab.pass(100, () => held.length > 0)).toBe(true);
+  cluster.restart(absent);
+  expect(cluster.pass(100, () => held.length > 0)).toBe(true);
   const forOldServer = held.splice(0);
-  lab.restart(away, { kind: 'emptied' });
+  cluster.restart(absent, { kind: 'emptied' });
   leader.events.length = 0;
-  for (const goOn of forOldServer) goOn();
-  lab.settle();
-  expect(leader.events.filter((event) => event.kind === 'sent' && event.to === away.id)).toEqual([]);
+  for (const resume of forOldServer) resume();
+  cluster.settle();
+  expect(leader.events.filter((event) => event.kind === 'sent' && event.to === absent.id)).toEqual([]);
 });
 
-it('a leader whose disk stands still writes what it took, though it is cut off the log, and goes on as a follower', () => {
-  const lab = bornLab(3, { settings });
-  const old = lab.leader!;
-  const talk = (one: LabNode, commands: number): void => {
+it('a deposed leader with a stalled disk catches up after its pending entries are truncated', () => {
+  const cluster = bornLab(3, { settings });
+  const oldLeader = cluster.leader!;
+  const submitLarge = (one: LabNode, commands: number): void => {
     for (let n = 0; n < commands; n += 1) one.node.submit(Buffer.from('1'.padEnd(200_000, ' ')));
   };
-  talk(old, 4);
-  expect(lab.pass(100, () => lab.isSettled)).toBe(true);
-  // Its disk stands still while it takes what no other node will have.
-  const complete = lab.completeDisk.bind(lab);
-  lab.completeDisk = (one) => one !== old && complete(one);
-  lab.carries = ({ from, to }) => from !== old.id && to !== old.id;
-  talk(old, 4);
-  lab.pass(3);
-  const others = lab.nodes.filter((one) => one !== old);
-  expect(lab.pass(200, () => others.some(({ node }) => node.core!.role === 'leader'))).toBe(true);
+  submitLarge(oldLeader, 4);
+  expect(cluster.pass(100, () => cluster.isSettled)).toBe(true);
+  // The leader is partitioned, and accepts commands while its disk is stalled.
+  const complete = cluster.completeDisk.bind(cluster);
+  cluster.completeDisk = (one) => one !== oldLeader && complete(one);
+  cluster.carries = ({ from, to }) => from !== oldLeader.id && to !== oldLeader.id;
+  submitLarge(oldLeader, 4);
+  cluster.pass(3);
+  const others = cluster.nodes.filter((one) => one !== oldLeader);
+  expect(cluster.pass(200, () => others.some(({ node }) => node.core!.role === 'leader'))).toBe(true);
   const next = others.find(({ node }) => node.core!.role === 'leader')!;
   for (let n = 0; n < 5; n += 1) {
-    talk(next, 3);
-    lab.pass(10);
+    submitLarge(next, 3);
+    cluster.pass(10);
   }
-  lab.carries = () => true;
-  lab.pass(30);
-  lab.completeDisk = complete;
-  expect(lab.pass(500, () => lab.isSettled)).toBe(true);
+  cluster.carries = () => true;
+  cluster.pass(30);
+  cluster.completeDisk = complete;
+  expect(cluster.pass(500, () => cluster.isSettled)).toBe(true);
 });

@@ -1,3 +1,8 @@
+/*
+ * `Submitter` queues a node's commands, numbers them, and batches them for the leader. `begin` starts an
+ * incarnation (a run of the node), within which commands are numbered from 1.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { nodeId, submissionId } from '../../../src/base/ordered-log.ts';
 import { forEachCommand, type CommandBatch } from '../../../src/raft/driver/command-batch.ts';
@@ -18,7 +23,7 @@ function bodies(batch: CommandBatch | null): { seq: number; body: number }[] {
   return found;
 }
 
-/** Asked with this input, and with the next one if it waits for that. */
+/** Returns the next batch. Calls the submitter a second time if it waits for one more input. */
 function nextBatch(submitter: Submitter): CommandBatch | null {
   const first = submitter.nextBatch();
   const batch = first === 'next-input' ? submitter.nextBatch() : first;
@@ -26,14 +31,14 @@ function nextBatch(submitter: Submitter): CommandBatch | null {
   return batch;
 }
 
-describe('the submitter', () => {
-  it('numbers nothing before the node has an incarnation', () => {
+describe('Submitter', () => {
+  it('sends nothing before the node has an incarnation', () => {
     const submitter = new Submitter(nodeId('n1'), limits);
     submitter.submit(command(1));
     expect(nextBatch(submitter)).toBeNull();
   });
 
-  it('keeps a copy of each command, whose bytes are the caller’s again', () => {
+  it('copies each command, so that the caller can reuse its buffer', () => {
     const submitter = new Submitter(nodeId('n1'), limits);
     submitter.begin(1);
     const bytes = Uint8Array.of(1);
@@ -42,11 +47,11 @@ describe('the submitter', () => {
     expect(bodies(nextBatch(submitter))).toEqual([{ seq: 1, body: 1 }]);
   });
 
-  it('batches commands of any length around those that were withdrawn', () => {
+  it('batches commands of any length, and skips withdrawn ones', () => {
     const roomy = { ...limits, waitingCommands: 100, waitingBytes: 1e6, windowCommands: 100 };
     const submitter = new Submitter(nodeId('n1'), { ...roomy, batchCommands: 100, batchBytes: 1e6 });
     const lengths = [3, 0, 70_000, 5, 60_000, 10_000, 7];
-    for (const [place, length] of lengths.entries()) submitter.submit(new Uint8Array(length).fill(place));
+    for (const [index, length] of lengths.entries()) submitter.submit(new Uint8Array(length).fill(index));
     submitter.withdraw(submissionId(4));
     submitter.begin(1);
     const found: number[][] = [];
@@ -66,24 +71,25 @@ describe('the submitter', () => {
     ]);
   });
 
-  it('hands out each command as it was, though the memory of those before it is used again', () => {
+  it('keeps commands intact while it reuses the memory of earlier ones', () => {
     const many = { waitingCommands: 1_000, waitingBytes: 1e9, windowCommands: 500 };
     const submitter = new Submitter(nodeId('n1'), { ...many, batchCommands: 100, batchBytes: 1e6 });
     submitter.begin(1);
-    let given = 0;
+    let submitted = 0;
     let applied = 0;
     const resent: boolean[] = [];
     while (applied < 20_000) {
-      while (submitter.submit(new Uint8Array(50 + (given % 200)).fill(given)).kind === 'accepted') given += 1;
+      while (submitter.submit(new Uint8Array(50 + (submitted % 200)).fill(submitted)).kind === 'accepted')
+        submitted += 1;
       const batch = nextBatch(submitter);
       if (batch !== null)
         forEachCommand(batch, (seq, start, end) => {
           const body = batch.payload.subarray(start, end);
-          const isWhole =
+          const isIntact =
             body.length === 50 + ((seq - 1) % 200) && body.every((byte) => byte === (seq - 1) % 256);
-          if (!isWhole) throw new Error(`command ${seq} has changed`);
+          if (!isIntact) throw new Error(`command ${seq} has changed`);
         });
-      // Now and then the last batches are handed out again.
+      // Resend now and then.
       if (applied % 7 === 3) submitter.resendAll();
       resent.push(applied % 7 === 3);
       for (let n = 0; n < 90 && submitter.hasUnapplied; n += 1) submitter.applied((applied += 1));
@@ -91,7 +97,7 @@ describe('the submitter', () => {
     expect(resent).toContain(true);
   });
 
-  it('numbers commands from 1, in order, in batches, as far as the window has room', () => {
+  it('numbers and batches commands in order, up to the window size', () => {
     const submitter = new Submitter(nodeId('n1'), limits);
     for (const n of [1, 2, 3, 4]) submitter.submit(command(n));
     submitter.begin(7);
@@ -105,7 +111,7 @@ describe('the submitter', () => {
     expect(bodies(nextBatch(submitter))).toEqual([{ seq: 4, body: 4 }]);
   });
 
-  it('lets commands gather while a batch is on its way', () => {
+  it('holds commands while a batch is in flight', () => {
     const submitter = new Submitter(nodeId('n1'), { ...limits, windowCommands: 10 });
     submitter.begin(1);
     submitter.submit(command(1));
@@ -118,7 +124,7 @@ describe('the submitter', () => {
     expect(bodies(nextBatch(submitter))).toEqual([{ seq: 2, body: 3 }]);
   });
 
-  it('lets one input come in before it goes on with fewer commands than there were', () => {
+  it('waits for one more input before it sends a smaller batch', () => {
     const submitter = new Submitter(nodeId('n1'), { ...limits, windowCommands: 10, batchCommands: 10 });
     submitter.begin(1);
     submitter.submit(command(1));
@@ -132,7 +138,7 @@ describe('the submitter', () => {
     expect(submitter.nextBatch()).toMatchObject({ firstSeq: 2, count: 2 });
   });
 
-  it('lets a full batch go though one is on its way', () => {
+  it('sends a full batch although another is in flight', () => {
     const submitter = new Submitter(nodeId('n1'), { ...limits, windowCommands: 10 });
     submitter.begin(1);
     submitter.submit(command(1));
@@ -144,7 +150,7 @@ describe('the submitter', () => {
     ]);
   });
 
-  it('lets enough commands go though a batch is on its way, however large one may be', () => {
+  it('sends 128 waiting commands although a batch is in flight and the limit is higher', () => {
     const roomy = { waitingCommands: 1e4, waitingBytes: 1e6, windowCommands: 1e4, batchCommands: 1e4 };
     const submitter = new Submitter(nodeId('n1'), { ...roomy, batchBytes: 1e6 });
     submitter.begin(1);
@@ -156,7 +162,7 @@ describe('the submitter', () => {
     expect(nextBatch(submitter)).toMatchObject({ firstSeq: 2, count: 128 });
   });
 
-  it('gives a command back that has no number yet: it is certainly not done', () => {
+  it('withdraws a command that has no number yet', () => {
     const submitter = new Submitter(nodeId('n1'), limits);
     submitter.submit(command(1));
     submitter.submit(command(2));
@@ -170,7 +176,7 @@ describe('the submitter', () => {
     ]);
   });
 
-  it('never gives back a command that has a number', () => {
+  it('reports a numbered command as in doubt instead of withdrawing it', () => {
     const submitter = new Submitter(nodeId('n1'), limits);
     submitter.submit(command(1));
     submitter.begin(1);
@@ -178,7 +184,7 @@ describe('the submitter', () => {
     expect(submitter.withdraw(submissionId(1))).toBe('in-doubt');
   });
 
-  it('sends again after a doubt, in order, from the first that was not seen applied', () => {
+  it('resendAll() resends in order from the first unapplied command', () => {
     const submitter = new Submitter(nodeId('n1'), limits);
     for (const n of [1, 2, 3]) submitter.submit(command(n));
     submitter.begin(1);
@@ -192,7 +198,7 @@ describe('the submitter', () => {
     ]);
   });
 
-  it('goes back no further than the leader asks, and never below what is applied', () => {
+  it('resendFrom() resends from the given number, but never an applied command', () => {
     const submitter = new Submitter(nodeId('n1'), limits);
     for (const n of [1, 2, 3, 4]) submitter.submit(command(n));
     submitter.begin(1);
@@ -210,13 +216,13 @@ describe('the submitter', () => {
     expect(bodies(nextBatch(submitter))).toEqual(rest);
   });
 
-  it('refuses when too much waits: certainly not done', () => {
+  it('refuses a command when the queue is full', () => {
     const submitter = new Submitter(nodeId('n1'), limits);
     for (const n of [1, 2, 3, 4]) expect(submitter.submit(command(n)).kind).toBe('accepted');
     expect(submitter.submit(command(5))).toEqual({ kind: 'refused', reason: 'full' });
   });
 
-  it('voids everything unapplied when its incarnation ends, numbered or not', () => {
+  it('voids all unapplied commands when its incarnation ends, numbered or not', () => {
     const submitter = new Submitter(nodeId('n1'), limits);
     for (const n of [1, 2, 3, 4]) submitter.submit(command(n));
     submitter.begin(1);
@@ -228,7 +234,7 @@ describe('the submitter', () => {
     expect(nextBatch(submitter)).toBeNull();
   });
 
-  it('will not hear of a command applied out of order', () => {
+  it('throws if a command is applied out of order', () => {
     const submitter = new Submitter(nodeId('n1'), limits);
     submitter.submit(command(1));
     submitter.begin(1);
@@ -236,7 +242,7 @@ describe('the submitter', () => {
     expect(() => submitter.applied(2)).toThrow(/command 2 of n1/);
   });
 
-  it('numbers no more bytes than may wait: a window of large commands does not fill the memory', () => {
+  it('limits the bytes in flight to `waitingBytes`', () => {
     const submitter = new Submitter(nodeId('n1'), { ...limits, waitingBytes: 20, windowCommands: 1000 });
     submitter.begin(1);
     const large = new Uint8Array(10);
@@ -250,7 +256,7 @@ describe('the submitter', () => {
     expect(nextBatch(submitter)).toMatchObject({ firstSeq: 3, count: 1 });
   });
 
-  it('what was given back takes no room, though no leader comes to fetch what stands behind it', () => {
+  it('frees the queue space of withdrawn commands even if no batch is sent', () => {
     const submitter = new Submitter(nodeId('n1'), limits);
     for (let n = 0; n < 100; n += 1) {
       const answer = submitter.submit(command(n));

@@ -1,119 +1,124 @@
+/*
+ * A node whose volume is not mounted starts with a new, empty data folder ('emptied'). The old folder may
+ * come back later ('remounted').
+ */
+
 import { describe, expect, it } from 'vitest';
 import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
 
-function acknowledge(lab: NodeLab, node: LabNode, text: string): void {
-  const id = lab.submit(node, text);
-  if (!lab.pass(200, () => node.notes.results.has(id))) throw new Error(`${text} was not acknowledged`);
+function acknowledge(cluster: NodeLab, node: LabNode, text: string): void {
+  const id = cluster.submit(node, text);
+  if (!cluster.pass(200, () => node.notes.results.has(id))) throw new Error(`${text} was not acknowledged`);
 }
 
-interface Struck {
-  readonly lab: NodeLab;
+interface Scenario {
+  readonly cluster: NodeLab;
   readonly leader: LabNode;
-  /** Started without its volume; nothing reaches it yet. */
-  readonly struck: LabNode;
+  /** The node that started without its volume. No frames are delivered to it yet. */
+  readonly unmounted: LabNode;
   readonly others: readonly LabNode[];
   readonly known: string;
 }
 
-function withoutVolume(size: number, settings = LAB_SETTINGS): Struck {
-  const lab = bornLab(size, { settings });
-  const leader = lab.leader!;
-  const [struck, ...others] = lab.nodes.filter((node) => node !== leader) as [LabNode, ...LabNode[]];
-  acknowledge(lab, leader, 'paid');
-  lab.pass(20);
-  const known = struck.folderId;
-  lab.kill(struck);
-  lab.carries = ({ to }) => to !== struck.id;
-  lab.start(struck, { kind: 'emptied' });
-  lab.pass(30);
-  return { lab, leader, struck, others, known };
+function withoutVolume(size: number, settings = LAB_SETTINGS): Scenario {
+  const cluster = bornLab(size, { settings });
+  const leader = cluster.leader!;
+  const [unmounted, ...others] = cluster.nodes.filter((node) => node !== leader) as [LabNode, ...LabNode[]];
+  acknowledge(cluster, leader, 'paid');
+  cluster.pass(20);
+  const known = unmounted.folderId;
+  cluster.kill(unmounted);
+  cluster.carries = ({ to }) => to !== unmounted.id;
+  cluster.start(unmounted, { kind: 'emptied' });
+  cluster.pass(30);
+  return { cluster, leader, unmounted, others, known };
 }
 
-const knownFolder = ({ leader, struck }: Struck): string | undefined =>
-  leader.node.snapshot().members.find(({ id }) => id === struck.id)?.folderId;
+const folderInMembership = ({ leader, unmounted }: Scenario): string | undefined =>
+  leader.node.snapshot().members.find(({ id }) => id === unmounted.id)?.folderId;
 
-const isWell = (lab: NodeLab) => (): boolean =>
-  lab.leader !== undefined &&
-  lab.isSettled &&
-  lab.running.every(({ node }) => node.snapshot().standing === 'voting');
+const isHealthy = (cluster: NodeLab) => (): boolean =>
+  cluster.leader !== undefined &&
+  cluster.isSettled &&
+  cluster.running.every(({ node }) => node.snapshot().standing === 'voting');
 
 describe('a node that starts without its volume', () => {
-  it('keeps the vote of its old folder where the voters are odd in number: if that is back, and another node dies, the cluster goes on', () => {
-    const one = withoutVolume(3);
-    const { lab, struck, others, known } = one;
-    expect(knownFolder(one)).toBe(known);
-    lab.carries = () => true;
-    lab.kill(others[0]!);
-    lab.restart(struck, { kind: 'put-back' });
-    expect(lab.pass(1_000, isWell(lab))).toBe(true);
-    acknowledge(lab, lab.leader!, 'after');
+  it('keeps its old folder as a voter if the number of voters is odd, so a remount restores it', () => {
+    const scenario = withoutVolume(3);
+    const { cluster, unmounted, others, known } = scenario;
+    expect(folderInMembership(scenario)).toBe(known);
+    cluster.carries = () => true;
+    cluster.kill(others[0]!);
+    cluster.restart(unmounted, { kind: 'remounted' });
+    expect(cluster.pass(1_000, isHealthy(cluster))).toBe(true);
+    acknowledge(cluster, cluster.leader!, 'after');
   });
 
-  it('gives it up at once where they are even in number: a smaller majority is enough then', () => {
-    const one = withoutVolume(4);
-    const { lab, leader, others, known } = one;
-    expect(knownFolder(one)).not.toBe(known);
-    lab.kill(others[0]!);
-    expect(lab.pass(200, () => lab.leader !== undefined)).toBe(true);
-    acknowledge(lab, leader, 'two of three voters are there');
+  it('loses its old folder’s vote at once if the number of voters is even', () => {
+    const scenario = withoutVolume(4);
+    const { cluster, leader, others, known } = scenario;
+    expect(folderInMembership(scenario)).not.toBe(known);
+    cluster.kill(others[0]!);
+    expect(cluster.pass(200, () => cluster.leader !== undefined)).toBe(true);
+    acknowledge(cluster, leader, 'two of three voters are there');
   });
 
-  it('gives it up once the new folder has copied everything', () => {
-    const one = withoutVolume(3);
-    const { lab, leader, struck, others } = one;
+  it('votes with the new folder once that has caught up', () => {
+    const scenario = withoutVolume(3);
+    const { cluster, leader, unmounted, others } = scenario;
     let taken = false;
     leader.node.administer({ kind: 'take-snapshot' }, () => (taken = true));
-    expect(lab.pass(50, () => taken)).toBe(true);
-    lab.carries = () => true;
-    expect(lab.pass(400, isWell(lab))).toBe(true);
-    expect(knownFolder(one)).toBe(struck.folderId);
-    lab.kill(others[0]!);
-    acknowledge(lab, struck, 'with the new folder');
+    expect(cluster.pass(50, () => taken)).toBe(true);
+    cluster.carries = () => true;
+    expect(cluster.pass(400, isHealthy(cluster))).toBe(true);
+    expect(folderInMembership(scenario)).toBe(unmounted.folderId);
+    cluster.kill(others[0]!);
+    acknowledge(cluster, unmounted, 'with the new folder');
   });
 
-  it('does so, too, if it copies more slowly than the leader writes', () => {
+  it('votes with the new folder even if it copies more slowly than the leader writes', () => {
     const settings = { ...LAB_SETTINGS, maxAppendBytes: 1_000, maxInflightBytes: 2_000 };
-    const { lab, leader, struck } = withoutVolume(3, settings);
-    // Each tick brings more than gets through to it.
+    const { cluster, leader, unmounted } = withoutVolume(3, settings);
+    // Each tick adds more bytes to the log than are delivered to the node.
     let bytesLeft = 0;
-    lab.carries = ({ to, bytes }) => {
-      if (to !== struck.id) return true;
+    cluster.carries = ({ to, bytes }) => {
+      if (to !== unmounted.id) return true;
       if (bytes.length > bytesLeft) return false;
       bytesLeft -= bytes.length;
       return true;
     };
     const votes = (): boolean => {
       const { members } = leader.node.snapshot();
-      return members.some(({ role, folderId }) => role === 'voter' && folderId === struck.folderId);
+      return members.some(({ role, folderId }) => role === 'voter' && folderId === unmounted.folderId);
     };
     for (let tick = 0; tick < 500 && !votes(); tick += 1) {
       bytesLeft = 1_500;
-      lab.submit(leader, 'x'.repeat(900));
-      lab.submit(leader, 'x'.repeat(900));
-      lab.pass(1);
+      cluster.submit(leader, 'x'.repeat(900));
+      cluster.submit(leader, 'x'.repeat(900));
+      cluster.pass(1);
     }
     expect(votes()).toBe(true);
   });
 
-  it('is sent what its old folder lacks once that is back, though a snapshot was on its way there before', () => {
+  it('catches up after a remount although a snapshot transfer to it was interrupted', () => {
     const snapshots = { ...LAB_SETTINGS.snapshots, everyLogBytes: 10_000 };
-    const lab = bornLab(3, { settings: { ...LAB_SETTINGS, maxInflightBytes: 5_000, snapshots } });
-    const leader = lab.leader!;
-    const struck = lab.nodes.find((node) => node !== leader)!;
-    lab.kill(struck);
+    const cluster = bornLab(3, { settings: { ...LAB_SETTINGS, maxInflightBytes: 5_000, snapshots } });
+    const leader = cluster.leader!;
+    const unmounted = cluster.nodes.find((node) => node !== leader)!;
+    cluster.kill(unmounted);
     for (let n = 0; n < 30; n += 1) {
-      lab.submit(leader, 'x'.repeat(1_000));
-      lab.pass(1);
+      cluster.submit(leader, 'x'.repeat(1_000));
+      cluster.pass(1);
     }
-    const progress = (): unknown => leader.node.core!.peers.find(({ id }) => id === struck.id)?.progress;
+    const progress = (): unknown => leader.node.core!.peers.find(({ id }) => id === unmounted.id)?.progress;
     expect(progress()).toBe('snapshot');
-    // The leader hears nothing of the process without the volume: it is stopped at once.
-    lab.carries = ({ from }) => from !== struck.id;
-    lab.start(struck, { kind: 'emptied' });
-    lab.pass(5);
-    lab.carries = () => true;
-    lab.restart(struck, { kind: 'put-back' });
-    expect(lab.pass(200, isWell(lab))).toBe(true);
-    expect(lab.leader).toBe(leader);
+    // The process without the volume is stopped before any of its frames reach the leader.
+    cluster.carries = ({ from }) => from !== unmounted.id;
+    cluster.start(unmounted, { kind: 'emptied' });
+    cluster.pass(5);
+    cluster.carries = () => true;
+    cluster.restart(unmounted, { kind: 'remounted' });
+    expect(cluster.pass(200, isHealthy(cluster))).toBe(true);
+    expect(cluster.leader).toBe(leader);
   });
 });

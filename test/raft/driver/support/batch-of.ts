@@ -2,15 +2,15 @@ import { submissionId, type NodeId } from '../../../../src/base/ordered-log.ts';
 import { BatchPieces, CommandPool } from '../../../../src/raft/driver/submitter.ts';
 import { encodeCommandBatch, type CommandBatch } from '../../../../src/raft/driver/command-batch.ts';
 
-/** A batch of these commands, numbered from `firstSeq` on. */
+/** Encodes commands as one batch, numbered from `firstSeq`. */
 export function batchOf(
   node: NodeId,
   incarnation: number,
   firstSeq: number,
   commands: readonly Uint8Array[],
 ): CommandBatch {
-  const keeper = new CommandPool();
+  const pool = new CommandPool();
   const pieces = new BatchPieces();
-  for (const command of commands) pieces.add(keeper.store(submissionId(1), command));
+  for (const command of commands) pieces.add(pool.store(submissionId(1), command));
   return encodeCommandBatch(node, incarnation, firstSeq, commands.length, pieces.finish());
 }

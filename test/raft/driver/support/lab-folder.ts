@@ -1,26 +1,26 @@
 import type { MemoryLog } from './memory-log.ts';
 import type { MemorySnapshots } from './memory-snapshots.ts';
 
-/** A data folder with all that is in it. */
+/** The contents of a node's data folder, in memory. */
 export interface LabFolder {
   log: MemoryLog;
   snapshots: MemorySnapshots;
   folderId: string;
-  /** Who votes, as the folder notes it. */
+  /** The voters, as recorded in the folder. */
   voters: readonly string[];
   clusterId: string | null;
 }
 
-/** What a folder is like when its node starts again. */
+/** The state of the data folder when a node restarts. */
 export type FolderState =
   | { readonly kind: 'as-left' }
   | { readonly kind: 'emptied' }
-  /** It is the one again in whose place an empty one was used: a volume that was not mounted. */
-  | { readonly kind: 'put-back' }
-  /** The log's last entries are gone, and the folder knows that something is. */
+  /** The folder from before the last 'emptied' start is back, like a volume that is mounted again. */
+  | { readonly kind: 'remounted' }
+  /** The last `lost` entries of the log are gone, and the node detects the damage. */
   | { readonly kind: 'suspect'; readonly lost: number };
 
-/** What there is in it, apart from whose it is. */
+/** Extracts the folder's fields from a node. */
 export const folderIn = ({ log, snapshots, folderId, voters, clusterId }: LabFolder): LabFolder => ({
   log,
   snapshots,

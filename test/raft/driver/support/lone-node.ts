@@ -7,24 +7,24 @@ import type { OpenedFolder } from '../../../../src/raft/storage/open-folder.ts';
 import { addressesOf } from './node-lab.ts';
 import { Notes } from './notes.ts';
 
-/** A state machine that remembers its last commands, so many bytes of them. */
+/** A state machine that keeps only its latest commands, up to about `maxBytes`. */
 export class Memory extends Notes {
-  readonly #mostBytes: number;
+  readonly #maxBytes: number;
 
-  constructor(mostBytes: number) {
+  constructor(maxBytes: number) {
     super();
-    this.#mostBytes = mostBytes;
+    this.#maxBytes = maxBytes;
   }
 
   override apply(command: Parameters<Notes['apply']>[0]): number {
     const result = super.apply(command);
     const [{ length: bytes } = { length: 1 }] = this.bodies;
-    if (this.bodies.length * bytes > this.#mostBytes) this.bodies.shift();
+    if (this.bodies.length * bytes > this.#maxBytes) this.bodies.shift();
     return result;
   }
 }
 
-/** A cluster of one on a folder with all that belongs there. It moves when it is told to. */
+/** A single-node cluster on a real storage layer. It runs only when the test calls `turn` or `node.tick`. */
 export class LoneNode {
   readonly node: ClusterNode<number>;
   readonly events: RaftEvent[] = [];
@@ -64,7 +64,7 @@ export class LoneNode {
     return !this.#wantsTurn;
   }
 
-  /** How many commands were applied. */
+  /** The number of applied commands. */
   get applied(): number {
     return this.#machine.answered;
   }

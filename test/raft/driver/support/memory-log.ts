@@ -8,28 +8,31 @@ import type { Lack } from '../../../../src/disk/disk.ts';
 import type { EntriesRead, EntryId } from '../../../../src/raft/storage/log-reader.ts';
 import type { LogBatch, RecoveredLog } from '../../../../src/raft/storage/stores.ts';
 
-/** A log that outlives its node's processes, and is written when the lab lets the disk answer. */
+/**
+ * An in-memory log store that survives restarts of its node. Its I/O completes when the test runs the
+ * deferred callbacks.
+ */
 export class MemoryLog {
   hardState: HardState = { term: NO_TERM, votedFor: null, standing: 'voting' };
   base: LogPosition = { index: NO_INDEX, term: NO_TERM };
   entries: Entry[] = [];
-  /** What may still be appended; a test makes it small. */
+  /** The bytes that may still be appended. Tests lower it to simulate a full disk. */
   roomBytes = Number.MAX_SAFE_INTEGER;
-  /** What is kept for commands that stand before a new leader’s no-op. */
+  /** The space reserved for commands that precede a new leader’s no-op. */
   reserveBytes = Number.MAX_SAFE_INTEGER;
   lacks: Lack = 'nothing';
-  /** Whether `recover` leaves all commands on the disk, like a start on a long log. */
-  isLong = false;
-  readonly #owe: (answer: () => void) => void;
+  /** Whether `recover` leaves all commands on disk, like a start on a long log. */
+  leavesCommandsOnDisk = false;
+  readonly #defer: (complete: () => void) => void;
 
-  constructor(owe: (answer: () => void) => void) {
-    this.#owe = owe;
+  constructor(defer: (complete: () => void) => void) {
+    this.#defer = defer;
   }
 
   append(batch: LogBatch, done: () => void): void {
     for (const { kind, bytes } of batch.entries)
       if (kind === 'commands') this.reserveBytes -= bytes.byteLength;
-    this.#owe(() => {
+    this.#defer(() => {
       this.#write(batch);
       done();
     });
@@ -43,7 +46,7 @@ export class MemoryLog {
     this.base = { index, term: last.term };
   }
 
-  /** The disk is full from now on. */
+  /** Simulates a full disk until `makeRoom` is called. */
   fill(): void {
     this.roomBytes = 0;
     this.lacks = 'space';
@@ -55,30 +58,30 @@ export class MemoryLog {
   }
 
   readEntries(wanted: readonly EntryId[], done: EntriesRead): void {
-    this.#owe(() => {
+    this.#defer(() => {
       const read = wanted.flatMap(({ index }) => this.entries[index - this.base.index - 1] ?? []);
       done(read.length === wanted.length ? read : null);
     });
   }
 
-  /** Its end is never in doubt. */
+  /** Does nothing, because this log cannot have a torn tail. */
   markEnd(): void {}
 
   recover(): RecoveredLog {
     const entries = this.entries.map((entry) =>
-      this.isLong && entry.kind === 'commands' ? withoutContent(entry) : entry,
+      this.leavesCommandsOnDisk && entry.kind === 'commands' ? withoutContent(entry) : entry,
     );
     return { hardState: this.hardState, base: this.base, entries, tornTail: null };
   }
 
-  /** Makes the log one that goes on from this snapshot, as opening a folder does. */
+  /** Aligns the log with a snapshot, as opening a data folder does. */
   align(snapshot: LogPosition | null): void {
     const { base, log } = alignLogWithSnapshot(snapshot, this.base, this.entries);
     this.base = base;
     this.entries = [...log];
   }
 
-  /** Loses the last entries. */
+  /** Drops the last `count` entries, to simulate data loss. */
   cut(count: number): void {
     this.entries = this.entries.slice(0, Math.max(0, this.entries.length - count));
   }
@@ -93,7 +96,7 @@ export class MemoryLog {
     for (const entry of entries) {
       if (entry.index !== this.base.index + this.entries.length + 1)
         throw new Error(`entry ${entry.index} does not follow on this disk`);
-      // A disk has bytes of its own.
+      // Copy the bytes, because the caller may reuse its buffer.
       this.entries.push(decodeEntry(entry.bytes.slice(), 0));
     }
   }

@@ -11,37 +11,40 @@ import type {
   StoredSnapshot,
 } from '../../../../src/raft/storage/stores.ts';
 
-interface Kept {
+interface SnapshotInMemory {
   readonly stored: StoredSnapshot;
   readonly file: Uint8Array;
 }
 
 const FULL = new DiskError('no-space', 'snapshot', 'no room for a snapshot');
-const ROTTEN = new DiskError('io', 'snapshot', 'the snapshot is damaged');
+const CORRUPT = new DiskError('io', 'snapshot', 'the snapshot is damaged');
 
-/** Snapshots in memory: a file is its meta as JSON, then its pieces, each behind its length. They outlive their node's processes. */
+/**
+ * An in-memory snapshot store that survives restarts of its node. A file consists of its metadata as JSON and
+ * then its pieces, each with a length prefix.
+ */
 export class MemorySnapshots implements SnapshotStore {
-  readonly #owe: (answer: () => void) => void;
-  #kept: Kept | null = null;
-  /** Files that have rotted since they were stored. */
-  readonly #rotten = new Set<StoredSnapshot>();
+  readonly #defer: (complete: () => void) => void;
+  #current: SnapshotInMemory | null = null;
+  /** Snapshots that `corrupt` has made unreadable. */
+  readonly #corrupted = new Set<StoredSnapshot>();
   hasRoom = true;
-  /** Of each write: its bytes. */
+  /** The size of each write in bytes. */
   readonly writes: number[] = [];
-  /** How often a file was begun by a leader's first chunk. */
+  /** The number of transfers from a leader that were started. */
   receptions = 0;
 
-  constructor(owe: (answer: () => void) => void) {
-    this.#owe = owe;
+  constructor(defer: (complete: () => void) => void) {
+    this.#defer = defer;
   }
 
   get newest(): StoredSnapshot | null {
-    return this.#kept?.stored ?? null;
+    return this.#current?.stored ?? null;
   }
 
-  /** The newest one rots: whoever reads it is told. */
+  /** Corrupts the newest snapshot, so that reading it for a transfer fails. */
   rot(): void {
-    if (this.newest !== null) this.#rotten.add(this.newest);
+    if (this.newest !== null) this.#corrupted.add(this.newest);
   }
 
   write(meta: SnapshotMeta): SnapshotWriter {
@@ -57,10 +60,10 @@ export class MemorySnapshots implements SnapshotStore {
           bytes += piece.length;
         }
         this.writes.push(bytes);
-        this.#owe(() => (abandoned ? undefined : done(this.hasRoom ? null : FULL)));
+        this.#defer(() => (abandoned ? undefined : done(this.hasRoom ? null : FULL)));
       },
       finish: (done) =>
-        this.#owe(() => (abandoned ? undefined : done(null, this.#keep(Buffer.concat(parts))))),
+        this.#defer(() => (abandoned ? undefined : done(null, this.#store(Buffer.concat(parts))))),
       abandon: () => {
         abandoned = true;
       },
@@ -78,17 +81,17 @@ export class MemorySnapshots implements SnapshotStore {
         return received;
       },
       add: (chunk, done) =>
-        this.#owe(() => {
+        this.#defer(() => {
           if (abandoned) return;
-          // It has no room for the whole.
+          // On a full disk, the first chunk fits and the second fails.
           if (!this.hasRoom && received > 0) return done(FULL);
           bytes.set(chunk, received);
           received += chunk.length;
           done(null);
         }),
       finish: (done) =>
-        this.#owe(() => {
-          if (!abandoned) done(null, crc32(bytes) === file.checksum ? this.#keep(bytes) : null);
+        this.#defer(() => {
+          if (!abandoned) done(null, crc32(bytes) === file.checksum ? this.#store(bytes) : null);
         }),
       abandon: () => {
         abandoned = true;
@@ -101,8 +104,10 @@ export class MemorySnapshots implements SnapshotStore {
     return {
       stored,
       read: (offset, bytes, done) =>
-        this.#owe(() =>
-          this.#rotten.has(stored) ? done(ROTTEN, null) : done(null, file.subarray(offset, offset + bytes)),
+        this.#defer(() =>
+          this.#corrupted.has(stored)
+            ? done(CORRUPT, null)
+            : done(null, file.subarray(offset, offset + bytes)),
         ),
       close: () => undefined,
     };
@@ -111,32 +116,32 @@ export class MemorySnapshots implements SnapshotStore {
   read(stored: StoredSnapshot): SnapshotReader {
     const { file } = this.#find(stored);
     let at = 4 + new DataView(file.buffer, file.byteOffset).getUint32(0, true);
-    let [lookedAt, before] = [new Uint8Array(), new Uint8Array()];
+    let [latest, previous] = [new Uint8Array(), new Uint8Array()];
     return {
       next: (done) =>
-        this.#owe(() => {
+        this.#defer(() => {
           if (at === file.length) {
             done(null, null);
             return;
           }
           const length = new DataView(file.buffer, file.byteOffset + at).getUint32(0, true);
-          // Its memory is used again for the next but one.
-          before.fill(0xff);
-          before = lookedAt;
-          lookedAt = Uint8Array.from(file.subarray(at + 4, at + 4 + length));
+          // Overwrite the piece from two calls ago, like the real reader, which reuses its buffers.
+          previous.fill(0xff);
+          previous = latest;
+          latest = Uint8Array.from(file.subarray(at + 4, at + 4 + length));
           at += 4 + length;
-          done(null, [lookedAt]);
+          done(null, [latest]);
         }),
       close: () => undefined,
     };
   }
 
-  #find(stored: StoredSnapshot): Kept {
-    if (this.#kept?.stored !== stored) throw new Error('that snapshot is gone');
-    return this.#kept;
+  #find(stored: StoredSnapshot): SnapshotInMemory {
+    if (this.#current?.stored !== stored) throw new Error('that snapshot is gone');
+    return this.#current;
   }
 
-  #keep(file: Uint8Array): StoredSnapshot {
+  #store(file: Uint8Array): StoredSnapshot {
     const length = new DataView(file.buffer, file.byteOffset).getUint32(0, true);
     const { members, ...meta } = JSON.parse(Buffer.from(file.subarray(4, 4 + length)).toString('utf8'));
     const stored = {
@@ -144,7 +149,7 @@ export class MemorySnapshots implements SnapshotStore {
       bytes: file.length,
       checksum: crc32(file),
     };
-    this.#kept = { stored, file };
+    this.#current = { stored, file };
     return stored;
   }
 }

@@ -43,29 +43,31 @@ export const LAB_SETTINGS: RaftSettings = {
   },
 };
 
-/** One machine of a lab: its driver, what it was told, and a disk that answers when it is let to. */
+/**
+ * One node of a `MemoryCluster`: its driver, its state machine, the events it emitted, and its data folder.
+ */
 export interface LabNode extends LabFolder {
   readonly id: NodeId;
   node: ClusterNode<number>;
   notes: Notes;
   readonly events: RaftEvent[];
   turnWanted: boolean;
-  /** With the next input, or when a millisecond has passed. */
+  /** The node needs a turn on its next input, or after a millisecond. */
   turnWantedLater: boolean;
-  /** Completions that the disk owes. */
-  owed: (() => void)[];
-  /** The folder that it was started without: it was not deleted. */
-  mislaid: LabFolder | null;
-  /** What the folder notes: others proved that its disk has forgotten something. */
+  /** Disk operations that have not completed yet. */
+  pendingIo: (() => void)[];
+  /** The folder that was set aside by the last 'emptied' start. */
+  unmountedFolder: LabFolder | null;
+  /** The data loss that peers have detected, as recorded in the folder. */
   forgot: { readonly what: string; readonly log: ForgottenLog } | null;
-  /** What it left when it stopped with an invariant error. */
+  /** The flight recording that the node saved when an invariant failed. */
   recording: string | null;
   program: Program | undefined;
-  /** Its process runs. */
+  /** Whether its process is running. */
   isUp: boolean;
-  /** Whom the driver wants the network to reach. */
+  /** The peers that the driver wants connections to. */
   dials: readonly PeerAddress[];
-  /** As its configuration has them when it starts. */
+  /** The nodes in its configuration, which is read at each start. */
   nodes: readonly MemberAddresses[];
   readonly joining: boolean;
 }
@@ -78,12 +80,12 @@ export interface LabFrame {
 
 export interface LabOptions {
   readonly settings?: RaftSettings;
-  /** Which nodes a node's configuration names, where that is not all. */
+  /** The configured nodes, for each node whose configuration does not list the whole cluster. */
   readonly lists?: Readonly<Record<string, readonly NodeId[]>>;
   readonly program?: Program;
-  /** By so much its clock goes on with each look at it; otherwise it stands still. */
-  readonly lookTakesMs?: number;
-  /** The nodes know how long a tick is, and sleep: see `sleep`. */
+  /** How far the clock advances each time a node reads it. The default is 0. */
+  readonly clockStepMs?: number;
+  /** The length of a tick. If it is set, nodes skip idle ticks (see `sleep`). */
   readonly tickMs?: number;
 }
 
@@ -96,35 +98,38 @@ export const addressesOf = (id: NodeId): MemberAddresses => ({
   http: `${id}:3`,
 });
 
-/** A few drivers in one process, over a network and disks that do as they are told. */
+/**
+ * Runs several Raft drivers in one process, with an in-memory network, disks and clock that the test
+ * controls.
+ */
 export class NodeLab {
   readonly nodes: LabNode[];
-  /** Which frames arrive. */
+  /** Decides which frames are delivered. The others are dropped. */
   carries: (frame: LabFrame) => boolean = () => true;
   disksAnswer = true;
   readonly #settings: RaftSettings;
   #frames: LabFrame[] = [];
-  /** Who has dialled whom, and was let in: frames go this way and no other. */
+  /** The admitted connections. Each carries frames in one direction, from the node that dialled. */
   readonly #links = new Set<string>();
-  readonly #lookTakesMs: number;
+  readonly #clockStepMs: number;
   readonly #tickMs: number | undefined;
   #nowMs = 0;
-  #made = 0;
+  #serial = 0;
 
   constructor(size: number, { settings = LAB_SETTINGS, lists = {}, program, ...clock }: LabOptions = {}) {
     this.#settings = settings;
-    this.#lookTakesMs = clock.lookTakesMs ?? 0;
+    this.#clockStepMs = clock.clockStepMs ?? 0;
     this.#tickMs = clock.tickMs;
-    const ids = Array.from({ length: size }, (_, place) => nodeId(`n${place + 1}`));
-    this.nodes = ids.map((id) => this.#make(id, lists[id] ?? ids, 'founding', program));
+    const ids = Array.from({ length: size }, (_, index) => nodeId(`n${index + 1}`));
+    this.nodes = ids.map((id) => this.#createNode(id, lists[id] ?? ids, 'bootstrapping', program));
   }
 
-  at(place: number): LabNode {
-    return this.nodes[place]!;
+  at(index: number): LabNode {
+    return this.nodes[index]!;
   }
 
   get(id: NodeId): LabNode {
-    return this.nodes.find((lab) => lab.id === id)!;
+    return this.nodes.find((member) => member.id === id)!;
   }
 
   get leader(): LabNode | undefined {
@@ -135,12 +140,12 @@ export class NodeLab {
     return this.nodes.filter(({ isUp }) => isUp);
   }
 
-  /** A machine with an empty folder that is to join. */
+  /** Starts a node with an empty folder that waits to be added to the cluster. */
   join(name: string): LabNode {
     const id = nodeId(name);
-    const lab = this.#make(id, [...this.nodes.map((node) => node.id), id], 'joining', undefined);
-    this.nodes.push(lab);
-    return lab;
+    const member = this.#createNode(id, [...this.nodes.map((node) => node.id), id], 'joining', undefined);
+    this.nodes.push(member);
+    return member;
   }
 
   connectAll(): void {
@@ -148,61 +153,62 @@ export class NodeLab {
     this.settle();
   }
 
-  /** Its process dies; nothing that it had not on disk is left. */
-  kill(lab: LabNode): void {
-    lab.isUp = false;
-    lab.owed = [];
-    this.#frames = this.#frames.filter(({ from, to }) => from !== lab.id && to !== lab.id);
+  /** Kills a node's process. Its pending writes and frames are lost. */
+  kill(member: LabNode): void {
+    member.isUp = false;
+    member.pendingIo = [];
+    this.#frames = this.#frames.filter(({ from, to }) => from !== member.id && to !== member.id);
     for (const other of this.nodes) {
-      this.#links.delete(linkOf(lab.id, other.id));
-      this.#links.delete(linkOf(other.id, lab.id));
+      this.#links.delete(linkOf(member.id, other.id));
+      this.#links.delete(linkOf(other.id, member.id));
     }
-    for (const other of this.running) other.node.disconnected(lab.id, 'its process died');
+    for (const other of this.running) other.node.disconnected(member.id, 'its process died');
   }
 
-  /** It starts again, on what its folder holds by now. */
-  start(lab: LabNode, folder: FolderState = { kind: 'as-left' }): void {
+  /** Starts a stopped node, with its data folder in the given state. */
+  start(member: LabNode, folder: FolderState = { kind: 'as-left' }): void {
     let doubt: Doubt | null = null;
     if (folder.kind === 'emptied') {
-      lab.mislaid = folderIn(lab);
-      Object.assign(lab, this.#emptyFolder(lab));
-    } else if (folder.kind === 'put-back') {
-      Object.assign(lab, lab.mislaid);
-      lab.mislaid = null;
-    } else if (folder.kind === 'suspect' || lab.forgot !== null) {
-      // As a real folder does: only a node that is alone stays who it is, and a log that others have proved useless is set aside.
-      if (lab.voters.some((voter) => voter !== lab.id)) lab.folderId = this.#newFolder(lab.id);
-      if (lab.forgot?.log === 'useless' && areMajorityWithout(lab.id, lab.voters)) {
-        const { voters, clusterId } = lab;
-        Object.assign(lab, this.#emptyFolder(lab), { voters, clusterId });
-      } else if (folder.kind === 'suspect') lab.log.cut(folder.lost);
+      member.unmountedFolder = folderIn(member);
+      Object.assign(member, this.#emptyFolder(member));
+    } else if (folder.kind === 'remounted') {
+      Object.assign(member, member.unmountedFolder);
+      member.unmountedFolder = null;
+    } else if (folder.kind === 'suspect' || member.forgot !== null) {
+      // Like a real folder, this one gets a new ID unless the node is the only voter. A log that peers have
+      // proved invalid ('useless') is set aside.
+      if (member.voters.some((voter) => voter !== member.id)) member.folderId = this.#newFolder(member.id);
+      if (member.forgot?.log === 'useless' && areMajorityWithout(member.id, member.voters)) {
+        const { voters, clusterId } = member;
+        Object.assign(member, this.#emptyFolder(member), { voters, clusterId });
+      } else if (folder.kind === 'suspect') member.log.cut(folder.lost);
       doubt = {
         kind: 'suspect',
-        what: lab.forgot?.what ?? 'the log ends before its mark',
+        what: member.forgot?.what ?? 'the log ends before its mark',
         file: 'log',
         offset: 0,
       };
-      lab.forgot = null;
+      member.forgot = null;
     }
-    const { newest } = lab.snapshots;
-    lab.log.align(newest === null ? null : newest.meta);
-    lab.notes = new Notes();
-    lab.owed = [];
-    lab.isUp = true;
-    lab.node = this.#process(lab, doubt);
+    const { newest } = member.snapshots;
+    member.log.align(newest === null ? null : newest.meta);
+    member.notes = new Notes();
+    member.pendingIo = [];
+    member.isUp = true;
+    member.node = this.#startProcess(member, doubt);
     for (const other of this.running) {
-      this.#connect(lab, other);
-      this.#connect(other, lab);
+      this.#connect(member, other);
+      this.#connect(other, member);
     }
     this.settle();
   }
 
-  restart(lab: LabNode, folder?: FolderState): void {
-    this.kill(lab);
-    this.start(lab, folder);
+  restart(member: LabNode, folder?: FolderState): void {
+    this.kill(member);
+    this.start(member, folder);
   }
 
-  /** The connections between two nodes break and are made again: what was on its way is lost. */
+  /** Breaks and restores the connections between two nodes. Frames in flight are lost. */
   reconnect(one: LabNode, other: LabNode): void {
     this.#frames = this.#frames.filter(
       ({ from, to }) => !(from === one.id && to === other.id) && !(from === other.id && to === one.id),
@@ -211,35 +217,35 @@ export class NodeLab {
     this.#connect(other, one);
   }
 
-  /** Hands a frame in as if `from` had sent it. */
+  /** Delivers a frame as if `from` had sent it. */
   receive(to: LabNode, from: NodeId, bytes: Uint8Array): void {
     to.node.received(from, [bytes]);
   }
 
-  /** Turns, frames and disks, until nothing more happens. */
+  /** Runs turns, frames and disk operations until the cluster is idle. No tick passes. */
   settle(): void {
     for (let moved = true; moved;) moved = this.move() || this.passMoment();
   }
 
-  /** A node is at work for so long, and sees by the clock that its turn is over. */
+  /** Advances the clock, to simulate slow work during a turn. */
   spend(ms: number): void {
     this.#nowMs += ms;
   }
 
-  /** Nothing else happens: a millisecond passes for those that wait for one. */
+  /** Advances the clock by a millisecond if any node waits for that. Returns whether one did. */
   passMoment(): boolean {
     const waiting = this.running.filter(({ turnWantedLater }) => turnWantedLater);
     if (waiting.length === 0) return false;
     this.#nowMs += 1;
-    for (const lab of waiting) lab.turnWanted = true;
+    for (const member of waiting) member.turnWanted = true;
     return true;
   }
 
-  /** One round of turns, frames and disks. Returns whether anything happened. */
+  /** Runs one round of turns, disk operations and frames. Returns whether anything happened. */
   move(): boolean {
     let moved = false;
-    for (const lab of this.running) moved = this.turn(lab) || moved;
-    if (this.disksAnswer) for (const lab of this.running) moved = this.completeDisk(lab) || moved;
+    for (const member of this.running) moved = this.turn(member) || moved;
+    if (this.disksAnswer) for (const member of this.running) moved = this.completeDisk(member) || moved;
     const frames = this.#frames;
     this.#frames = [];
     for (const frame of frames.filter(this.carries)) {
@@ -251,22 +257,25 @@ export class NodeLab {
     return moved;
   }
 
-  turn(lab: LabNode): boolean {
-    if (!lab.turnWanted) return false;
-    lab.turnWanted = false;
-    lab.turnWantedLater = false;
-    lab.node.turn();
+  turn(member: LabNode): boolean {
+    if (!member.turnWanted) return false;
+    member.turnWanted = false;
+    member.turnWantedLater = false;
+    member.node.turn();
     return true;
   }
 
-  completeDisk(lab: LabNode): boolean {
-    const { owed } = lab;
-    lab.owed = [];
-    for (const answer of owed) answer();
-    return owed.length > 0;
+  completeDisk(member: LabNode): boolean {
+    const { pendingIo } = member;
+    member.pendingIo = [];
+    for (const answer of pendingIo) answer();
+    return pendingIo.length > 0;
   }
 
-  /** Ticks for all, everything else in between, until it is so. */
+  /**
+   * Ticks all nodes up to `ticks` times, settling after each tick, until the condition holds. Returns whether
+   * it holds.
+   */
   pass(ticks: number, until: () => boolean = () => false): boolean {
     for (let n = 0; n < ticks && !until(); n += 1) {
       for (const { node } of this.running) node.tick();
@@ -277,7 +286,8 @@ export class NodeLab {
   }
 
   /**
-   * Time passes by the clock, until it is so, and each node is woken when it wants to be. Returns how often each was. `awake`: the processes of the others stand still, and are not woken.
+   * Advances the clock by up to `ms`, until the condition holds, and wakes each node when its next tick is
+   * due. Nodes that are not in `awake` are paused. Returns how often each node was woken.
    */
   sleep(ms: number, until: () => boolean = () => false, awake = this.running): ReadonlyMap<NodeId, number> {
     const woken = new Map(this.running.map(({ id }) => [id, 0]));
@@ -292,14 +302,14 @@ export class NodeLab {
     return woken;
   }
 
-  /** Submits to a node, and says by which number to ask for the result. */
-  submit(lab: LabNode, body: Uint8Array | string): SubmissionId {
-    const answer = lab.node.submit(typeof body === 'string' ? Buffer.from(body) : body);
+  /** Submits a command to a node, and returns the ID of its result. Throws if it is refused. */
+  submit(member: LabNode, body: Uint8Array | string): SubmissionId {
+    const answer = member.node.submit(typeof body === 'string' ? Buffer.from(body) : body);
     if (answer.kind === 'refused') throw new Error(`refused: ${answer.reason}`);
     return answer.id;
   }
 
-  /** Everything committed has been applied everywhere that runs, to the same state. */
+  /** Whether all running nodes have the same applied index and state hash. */
   get isSettled(): boolean {
     return this.isSettledAmong(this.running);
   }
@@ -312,14 +322,14 @@ export class NodeLab {
     );
   }
 
-  /** A node dials whoever its driver names, or its configuration: it greets, and is admitted or not, as over sockets. */
+  /** Connects `from` to `to` if each admits the other's greeting, as over real sockets. */
   #connect(from: LabNode, to: LabNode): void {
     if (from === to) return;
     const greeting = from.node.greetingFor(to.id);
     const answer = to.node.greetingFor(from.id);
-    const there = to.node.admit(greeting);
-    if (there.kind === 'refused') {
-      from.node.refused(to.id, there.why);
+    const admission = to.node.admit(greeting);
+    if (admission.kind === 'refused') {
+      from.node.refused(to.id, admission.why);
       return;
     }
     if (from.node.admit(answer).kind === 'refused') return;
@@ -328,7 +338,7 @@ export class NodeLab {
     from.node.connected(to.id, answer);
   }
 
-  /** Who was refused asks again. */
+  /** Retries the connections that were refused. */
   #dialRefused(): void {
     for (const one of this.running) {
       for (const other of this.running) {
@@ -338,61 +348,61 @@ export class NodeLab {
   }
 
   #newFolder(id: NodeId): string {
-    this.#made += 1;
-    return `folder-${this.#made}-of-${id}`;
+    this.#serial += 1;
+    return `folder-${this.#serial}-of-${id}`;
   }
 
-  #emptyFolder(lab: { owed: (() => void)[]; id: NodeId }): LabFolder {
-    const owe = (answer: () => void): void => void lab.owed.push(answer);
+  #emptyFolder(member: { pendingIo: (() => void)[]; id: NodeId }): LabFolder {
+    const defer = (answer: () => void): void => void member.pendingIo.push(answer);
     return {
-      log: new MemoryLog(owe),
-      snapshots: new MemorySnapshots(owe),
-      folderId: this.#newFolder(lab.id),
+      log: new MemoryLog(defer),
+      snapshots: new MemorySnapshots(defer),
+      folderId: this.#newFolder(member.id),
       voters: [],
       clusterId: null,
     };
   }
 
-  #make(
+  #createNode(
     id: NodeId,
     list: readonly NodeId[],
-    how: 'founding' | 'joining',
+    mode: 'bootstrapping' | 'joining',
     program: Program | undefined,
   ): LabNode {
-    const lab = {
+    const member: Omit<LabNode, 'node' | keyof LabFolder> = {
       id,
       notes: new Notes(),
       events: [],
       turnWanted: false,
       turnWantedLater: false,
-      owed: [],
-      mislaid: null,
+      pendingIo: [],
+      unmountedFolder: null,
       forgot: null,
       recording: null,
       program,
       isUp: true,
       dials: [],
       nodes: list.map(addressesOf),
-      joining: how === 'joining',
+      joining: mode === 'joining',
     };
-    const made: LabNode = Object.assign(lab, { node: undefined as never }, this.#emptyFolder(lab));
-    made.node = this.#process(made, null);
+    const made: LabNode = Object.assign(member, { node: undefined as never }, this.#emptyFolder(member));
+    made.node = this.#startProcess(made, null);
     return made;
   }
 
-  #process(lab: LabNode, doubt: Doubt | null): ClusterNode<number> {
-    this.#made += 1;
-    const random = seededRandom(this.#made);
-    const { id, folderId, nodes, joining, notes, log } = lab;
-    let isLive = (): boolean => lab.isUp;
+  #startProcess(member: LabNode, doubt: Doubt | null): ClusterNode<number> {
+    this.#serial += 1;
+    const random = seededRandom(this.#serial);
+    const { id, folderId, nodes, joining, notes, log } = member;
+    let isLive = (): boolean => member.isUp;
     const node: ClusterNode<number> = new ClusterNode<number>(
       {
         self: { id, folderId, nodes, joining, forgotCluster: false },
         recovered: log.recover(),
         doubt,
-        clusterId: lab.clusterId,
+        clusterId: member.clusterId,
         store: log,
-        snapshots: lab.snapshots,
+        snapshots: member.snapshots,
         machine: notes,
         genesis: new Uint8Array(),
         network: {
@@ -401,46 +411,46 @@ export class NodeLab {
             for (const bytes of frames) this.#frames.push({ from: id, to, bytes });
           },
           setPeers: (peers) => {
-            lab.dials = peers;
+            member.dials = peers;
           },
         },
-        observer: (event) => lab.events.push(event),
+        observer: (event) => member.events.push(event),
         settings: this.#settings,
         ...(this.#tickMs === undefined ? {} : { tickMs: this.#tickMs }),
-        ...(lab.program === undefined ? {} : { program: lab.program }),
+        ...(member.program === undefined ? {} : { program: member.program }),
         random,
         randomBytes: (count) => Uint8Array.from({ length: count }, () => random.below(256)),
         rememberCluster: (clusterId) => {
-          lab.clusterId = clusterId;
+          member.clusterId = clusterId;
         },
         rememberVoters: (voters) => {
-          lab.voters = voters;
+          member.voters = voters;
           return 'noted';
         },
         noteForgotten: (what, log) => {
-          lab.forgot = { what, log };
+          member.forgot = { what, log };
         },
         keepRecording: (json) => {
-          lab.recording = json;
+          member.recording = json;
           return null;
         },
-        schedule: () => void (lab.turnWanted = true),
-        scheduleLater: () => void (lab.turnWantedLater = true),
-        nowMs: () => (this.#nowMs += this.#lookTakesMs),
+        schedule: () => void (member.turnWanted = true),
+        scheduleLater: () => void (member.turnWantedLater = true),
+        nowMs: () => (this.#nowMs += this.#clockStepMs),
       },
       () => notes,
     );
-    isLive = () => lab.isUp && lab.node === node;
+    isLive = () => member.isUp && member.node === node;
     return node;
   }
 }
 
-/** A lab whose cluster is born, led, and has taken in all its nodes. */
+/** Starts a cluster, and runs it until it has a leader and all nodes accept commands. */
 export function bornLab(size: number, options?: LabOptions): NodeLab {
-  const lab = new NodeLab(size, options);
-  lab.connectAll();
+  const cluster = new NodeLab(size, options);
+  cluster.connectAll();
   const ready = () =>
-    lab.leader !== undefined && lab.nodes.every(({ node }) => node.snapshot().incarnation !== null);
-  if (!lab.pass(500, ready)) throw new Error('the lab’s cluster did not get going');
-  return lab;
+    cluster.leader !== undefined && cluster.nodes.every(({ node }) => node.snapshot().incarnation !== null);
+  if (!cluster.pass(500, ready)) throw new Error('the cluster did not start');
+  return cluster;
 }

@@ -12,7 +12,10 @@ import {
 
 const PIECE_BYTES = 16 * 1024;
 
-/** The state machine of a lab: what was applied, in order; and the listener, which notes what it was told. */
+/**
+ * A state machine that records the applied commands in order. It is also the log listener, and records its
+ * callbacks.
+ */
 export class Notes implements LogListener<number>, StateMachine<number> {
   bodies: Uint8Array[] = [];
   behaviour = 1;
@@ -32,7 +35,10 @@ export class Notes implements LogListener<number>, StateMachine<number> {
 
   genesis(): void {}
 
-  /** The result is the number of bodies; from behaviour 2 on, ten times as much, and the hash is mixed with it. */
+  /**
+   * Returns the number of commands applied so far, times ten from rules version (`behaviour`) 2 on. The
+   * result is mixed into the hash.
+   */
   apply(command: CommittedCommand): number {
     const body = bodyOf(command);
     const count = this.bodies.push(Uint8Array.from(body));
@@ -111,7 +117,7 @@ function lengthOf(head: unknown): Uint8Array {
   return bytes;
 }
 
-/** All of them in the same memory: a piece is good until the next one is asked for. */
+/** Yields all pieces in one buffer, so each is valid only until the next is requested. */
 function* pieces(all: Uint8Array): Generator<Uint8Array, undefined> {
   const piece = new Uint8Array(PIECE_BYTES);
   for (let at = 0; at < all.length; at += PIECE_BYTES) {
