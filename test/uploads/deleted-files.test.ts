@@ -1,3 +1,8 @@
+/*
+ * `DeletedFiles` remembers the IDs of recently deleted files, so that their upload tickets cannot be used
+ * again.
+ */
+
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -38,7 +43,7 @@ describe('DeletedFiles', () => {
     expect(readFileSync(path(), 'utf8')).toBe(`\n${idOf(4)} ${Date.now()}`);
   });
 
-  it('rejects tickets from before a deletion that a flood has displaced, also after a restart', async () => {
+  it('is incomplete since before a deletion that newer ones evicted, also after a restart', async () => {
     const deleted = open();
     const issuedAtMs = Date.now() - 1;
     await deleted.add([idOf(0)]);

@@ -18,17 +18,17 @@ interface Node {
   news: 'everything' | { added: string[]; removed: string[] };
 }
 
-/** The file stores of some nodes, with real folders, and one log for all. What they send each other goes through no socket. */
+/** The file stores of several nodes, with real folders, one fake log and no sockets. */
 export class Stores {
   readonly warnings: string[] = [];
   readonly #folder = mkdtempSync(join(tmpdir(), 'conclave-stores-'));
   readonly #nodes: readonly Node[];
-  readonly #named = new Map<string, NamedFile>();
+  readonly #referenced = new Map<string, NamedFile>();
   readonly #sentMs = new Map<string, number>();
 
   private constructor(count: number) {
-    this.#nodes = Array.from({ length: count }, (_, place) => {
-      const id = nodeId(`n${place + 1}`);
+    this.#nodes = Array.from({ length: count }, (_, index) => {
+      const id = nodeId(`n${index + 1}`);
       const folder = join(this.#folder, id);
       return { id, folder, store: this.#make(id, folder), isReached: true, asked: 0, news: 'everything' };
     });
@@ -48,12 +48,12 @@ export class Stores {
     return join(this.#node(id).folder, file);
   }
 
-  /** Whether the others reach it. */
+  /** Connects the node to the others, or cuts it off. */
   connect(id: string, isReached: boolean): void {
     this.#node(id).isReached = isReached;
   }
 
-  /** How often the others wanted something of it. */
+  /** The number of requests that other nodes have made to this one. */
   asked(id: string): number {
     return this.#node(id).asked;
   }
@@ -66,7 +66,7 @@ export class Stores {
     await node.store.begin();
   }
 
-  /** A client uploads a file. */
+  /** Uploads a file to a node, as a client would. */
   upload(
     at: string,
     id: string,
@@ -85,16 +85,19 @@ export class Stores {
     });
   }
 
-  /** The log says that a message has it. */
+  /** Records in the log that a message references the file. */
   name(file: NamedFile, sentMs = 0): void {
-    this.#named.set(file.id, file);
+    this.#referenced.set(file.id, file);
     this.#sentMs.set(file.id, sentMs);
     for (const { news } of this.#nodes) if (news !== 'everything') news.added.push(file.id);
   }
 
-  /** The log says that the file's message was deleted. @param missedBy nodes that skip this entry, as after a restart. */
+  /**
+   * Records in the log that the file's message was deleted.
+   * @param missedBy nodes that skip this entry, as after a restart.
+   */
   unname(id: string, ...missedBy: readonly string[]): void {
-    this.#named.delete(id);
+    this.#referenced.delete(id);
     for (const { id: node, news } of this.#nodes) {
       if (news === 'everything') continue;
       news.added = news.added.filter((it) => it !== id);
@@ -124,8 +127,8 @@ export class Stores {
       folder: new FileFolder(folder, 0),
       peers: this.#peersOf(self),
       named: () => ({
-        find: (id) => this.#named.get(id) ?? null,
-        all: () => this.#named.values(),
+        find: (id) => this.#referenced.get(id) ?? null,
+        all: () => this.#referenced.values(),
         sentMs: (id) => this.#sentMs.get(id) ?? 0,
         takeChanges: () => {
           const node = this.#node(self);
@@ -137,12 +140,12 @@ export class Stores {
       members: () => this.#nodes.map(({ id }) => ({ id, role: 'voter' })),
       isCurrent: () => true,
       inspect: async (path) => inspectBytes(readFileSync(path)),
-      warn: (sentence) => this.warnings.push(sentence),
+      warn: (message) => this.warnings.push(message),
     });
   }
 
   #peersOf(self: NodeId): FilePeers {
-    const reached = (id: NodeId): FileStore => {
+    const reach = (id: NodeId): FileStore => {
       const node = this.#node(id);
       const { store, isReached } = node;
       node.asked += 1;
@@ -158,11 +161,11 @@ export class Stores {
             yield next.value;
           }
         };
-        await reached(to).receiveCopy(id, pass(), () => known);
+        await reach(to).receiveCopy(id, pass(), () => known);
       },
-      holdsUnsent: async (at, id, checksum) => reached(at).holdsUnsent(id, checksum),
+      holdsUnsent: async (at, id, checksum) => reach(at).holdsUnsent(id, checksum),
       fetch: async (from, id) => {
-        return reached(from).open(id);
+        return reach(from).open(id);
       },
     };
   }

@@ -1,3 +1,8 @@
+/*
+ * An upload ticket lets a client upload one file under a given ID. It must not be reusable to replace that
+ * file or to restore it after deletion.
+ */
+
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { PassThrough, Readable } from 'node:stream';
 import { afterEach, describe, expect, it, vi } from 'vitest';
@@ -53,7 +58,7 @@ async function timingOut<Value>(work: Promise<Value>): Promise<Value> {
 }
 
 describe('FileStore after a file was deleted', () => {
-  it('refuses its ticket at every node, also after a restart', async () => {
+  it('refuses its upload ticket at every node, also after a restart', async () => {
     await open(3);
     await send();
     stores.unname(ID);
@@ -65,7 +70,7 @@ describe('FileStore after a file was deleted', () => {
     expect(nodes.filter(isAt)).toEqual([]);
   });
 
-  it('refuses its ticket if the node stopped just after the deletion', async () => {
+  it('refuses its upload ticket if the node stopped just after the deletion', async () => {
     await open(1);
     await send();
     stores.unname(ID);
@@ -95,11 +100,11 @@ describe('FileStore after a file was deleted', () => {
     await expect(upload).rejects.toMatchObject(USED);
   });
 
-  it.each(['entry', 'snapshot'])('does not send its bytes again after a deletion by %s', async (by) => {
+  it.each(['entry', 'snapshot'])('does not send its bytes again after a deletion by %s', async (source) => {
     await open(1);
     await send();
     stores.unname(ID);
-    if (by === 'snapshot') stores.skipAhead('n1');
+    if (source === 'snapshot') stores.skipAhead('n1');
     expect(await stores.at('n1').ensureReplicated(ID, 1)).toBeNull();
   });
 
@@ -112,7 +117,7 @@ describe('FileStore after a file was deleted', () => {
     expect(await timingOut(stores.at('n3').ensureReplicated(ID, 1))).toBeNull();
   });
 
-  it('fetches it if a message has it again, as a node of 0.6.0 allows', async () => {
+  it('fetches it if a message references it again, as version 0.6.0 allows', async () => {
     await open(2);
     const upload = await send();
     stores.unname(ID, 'n2');
@@ -122,7 +127,7 @@ describe('FileStore after a file was deleted', () => {
   });
 });
 
-describe('FileStore with one ticket at several nodes', () => {
+describe('FileStore with one upload ticket at several nodes', () => {
   it('stores only one of two different files that are committed at once', async () => {
     await open(1);
     const folder = new FileFolder(stores.pathAt('n1'), 0);
@@ -163,7 +168,7 @@ describe('FileStore with one ticket at several nodes', () => {
     expect(await stores.at('n1').holdsUnsent(ID, null)).toBe(true);
   });
 
-  it('neither serves nor accepts the file that lost against the one in the message', async () => {
+  it('neither serves nor accepts a file that differs from the one in the message', async () => {
     await open(3);
     stores.connect('n1', false);
     const forged = stores.upload('n1', ID, body('forgery'));
