@@ -1,19 +1,19 @@
 import { describe, expect, it } from 'vitest';
 import { isAbortSignal, whenAborted } from '../../src/base/arguments.ts';
 
-describe('an abort signal', () => {
-  it('is told from other things', () => {
+describe('isAbortSignal and whenAborted', () => {
+  it('recognizes an AbortSignal and rejects other values', () => {
     expect(isAbortSignal(new AbortController().signal)).toBe(true);
     expect([undefined, null, 'signal', {}, new AbortController()].some(isAbortSignal)).toBe(false);
   });
 
-  it('acts once when it is aborted, and not at all if nobody listens any more', () => {
+  it('calls a listener once on abort, unless it was removed', () => {
     const controller = new AbortController();
-    let acted = 0;
-    whenAborted(controller.signal, () => (acted += 1));
-    whenAborted(controller.signal, () => (acted += 100))();
-    whenAborted(undefined, () => (acted += 100));
+    let calls = 0;
+    whenAborted(controller.signal, () => (calls += 1));
+    whenAborted(controller.signal, () => (calls += 100))();
+    whenAborted(undefined, () => (calls += 100));
     controller.abort();
-    expect(acted).toBe(1);
+    expect(calls).toBe(1);
   });
 });

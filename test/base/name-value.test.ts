@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { describeValue } from '../../src/base/arguments.ts';
 
-describe('a value in a sentence that refuses it', () => {
+describe('describeValue', () => {
   it.each([
     ['"10"', '10'],
     ['10', 10],
@@ -11,7 +11,7 @@ describe('a value in a sentence that refuses it', () => {
     ['an object', { a: 1 }],
     ['a function', () => 1],
     [`"${'x'.repeat(60)}…"`, 'x'.repeat(1_000)],
-  ])('is called %s', (name, value) => {
+  ])('describes an invalid argument as %s', (name, value) => {
     expect(describeValue(value)).toBe(name);
   });
 });

@@ -1,29 +1,34 @@
+/*
+ * `ReusedSlabs` cuts byte arrays ("pieces") from large buffers ("slabs"), and reuses the slabs that were
+ * freed.
+ */
+
 import { expect, it } from 'vitest';
 import { ReusedSlabs } from '../../src/base/memory.ts';
 
-const PIECE = 400_000;
+const PIECE_BYTES = 400_000;
 
-it('memory is used again once what lies before a piece is let go', () => {
+it('freeBefore() empties the pieces of older slabs and leaves the given piece intact', () => {
   const memory = new ReusedSlabs();
-  const pieces = Array.from({ length: 20 }, (_, at) => memory.copy(new Uint8Array(PIECE).fill(at)));
+  const pieces = Array.from({ length: 20 }, (_, at) => memory.copy(new Uint8Array(PIECE_BYTES).fill(at)));
   const kept = pieces.at(-1)!;
-  const lost = pieces.filter(({ buffer }) => buffer !== kept.buffer);
+  const freed = pieces.filter(({ buffer }) => buffer !== kept.buffer);
   memory.freeBefore(kept);
-  expect(lost.every(({ byteLength }) => byteLength === 0)).toBe(true);
+  expect(freed.every(({ byteLength }) => byteLength === 0)).toBe(true);
   expect(new Set(kept)).toEqual(new Set([19]));
-  for (let at = 0; at < 20; at += 1) memory.copy(new Uint8Array(PIECE).fill(100));
+  for (let at = 0; at < 20; at += 1) memory.copy(new Uint8Array(PIECE_BYTES).fill(100));
   expect(new Set(kept)).toEqual(new Set([19]));
-  expect(lost.every(({ byteLength }) => byteLength === 0)).toBe(true);
+  expect(freed.every(({ byteLength }) => byteLength === 0)).toBe(true);
 });
 
-it('a piece that has memory of its own frees nothing', () => {
+it('freeBefore() frees nothing for a piece that is too large for a slab', () => {
   const memory = new ReusedSlabs();
   const small = memory.cut(10);
   memory.freeBefore(memory.cut(10_000_000));
   expect(small).toHaveLength(10);
 });
 
-it('a piece that is taken back at once makes room for the next one, and for no other', () => {
+it('undoLast() makes the space of the latest piece reusable, and keeps earlier pieces', () => {
   const memory = new ReusedSlabs(1_000);
   const kept = memory.copy(Uint8Array.of(1, 2, 3));
   const buffers = new Set<ArrayBufferLike>();

@@ -1,10 +1,16 @@
+/*
+ * V8 counts the bytes of ArrayBuffers to decide when to run a full garbage collection, but ignores
+ * SharedArrayBuffers. "Uncounted" memory uses mostly the latter, so that large buffers cause fewer
+ * collections.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { copyFromUncounted, copyToUncounted, allocateUncounted } from '../../src/base/memory.ts';
 
 const isCounted = ({ buffer }: Uint8Array): boolean => buffer instanceof ArrayBuffer;
 
 describe('uncounted memory', () => {
-  it('is zero at first, and as long as was asked for', () => {
+  it('is zeroed and has the requested length', () => {
     for (const bytes of [0, 1, 4096]) {
       const memory = allocateUncounted(bytes);
       expect(memory.byteLength).toBe(bytes);
@@ -12,8 +18,8 @@ describe('uncounted memory', () => {
     }
   });
 
-  it('lets the collector count a quarter of its bytes, whatever the sizes of the pieces', () => {
-    // What was made before may have left more counted than a quarter.
+  it('lets V8 count a quarter of the bytes when allocations differ in size', () => {
+    // Earlier allocations may have put the counted share above a quarter, so allocate until it is back there.
     while (!isCounted(allocateUncounted(1_024)));
     const pieces = Array.from({ length: 4_000 }, (_, i) => allocateUncounted(i % 2 === 0 ? 4_096 : 1_024));
     const bytesOf = (some: readonly Uint8Array[]): number =>
@@ -24,7 +30,7 @@ describe('uncounted memory', () => {
   });
 
   it.each([copyToUncounted, copyFromUncounted])(
-    '%o copies any length from any place to any place, and nothing beside',
+    '%o copies any length at any alignment, and leaves the other bytes unchanged',
     (copy) => {
       const source = Uint8Array.from({ length: 40_000 }, (_, at) => (at * 7) % 251);
       for (const length of [0, 1, 9, 16_384, 33_000])

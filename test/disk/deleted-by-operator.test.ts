@@ -1,3 +1,8 @@
+/*
+ * A running node restores files that disappear from its data folder: `tend()` is the periodic check. These
+ * tests cover files that an operator may delete or edit.
+ */
+
 import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -27,7 +32,7 @@ async function folderWith(name: string) {
 }
 
 it.each(['aside-0001-damaged-log-0000000003.seg', 'tuesday.backup'])(
-  '%s stays deleted while the node runs',
+  '%s is not restored and raises no warning if it is deleted while the node runs',
   async (name) => {
     const { folder, file, alarms } = await folderWith(name);
     rmSync(file);
@@ -36,7 +41,7 @@ it.each(['aside-0001-damaged-log-0000000003.seg', 'tuesday.backup'])(
   },
 );
 
-it('joined.json stays as an editor saved it, and is restored if it is deleted', async () => {
+it('joined.json keeps the contents that an editor saved, and is restored if it is deleted', async () => {
   const { folder, file, alarms } = await folderWith('joined.json');
   writeFileSync(`${file}~`, 'new');
   renameSync(`${file}~`, file);

@@ -12,7 +12,7 @@ describe('diskSpace', () => {
     expect(diskSpace('.', { ...VIRTIOFS, frsize: 512 })).toEqual({ freeBytes: 5_120, sizeBytes: 51_200 });
   });
 
-  it.runIf(process.platform === 'linux')('asks stat once for the unit if Node.js lacks frsize', () => {
+  it.runIf(process.platform === 'linux')('runs stat once to get the unit if Node.js lacks frsize', () => {
     const folder = mkdtempSync(join(tmpdir(), 'conclave-space-'));
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
     const { bsize, frsize = bsize } = statfsSync(folder) as { bsize: number; frsize?: number };
@@ -25,7 +25,7 @@ describe('diskSpace', () => {
     expect(diskSpace(join(import.meta.dirname, 'missing'), VIRTIOFS).freeBytes).toBe(10 * 2 ** 20);
   });
 
-  it('does not take a file system that reports no size for full', () => {
+  it('reports unlimited space for a file system that reports no size', () => {
     expect(diskSpace('.', { bavail: 0, blocks: 0, bsize: 4_096 }).freeBytes).toBe(Infinity);
   });
 });

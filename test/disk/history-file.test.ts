@@ -1,3 +1,8 @@
+/*
+ * The history file holds message bytes that were moved out of memory ("cold" bytes). `SmallHistory` is one
+ * with small limits on a fake disk, `raw`, whose I/O completes on `settle()`.
+ */
+
 import * as fc from 'fast-check';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,7 +21,7 @@ function windowOf(cold: ColdBytes, at: number, length: number): Uint8Array {
   return new Uint8Array(view.buffer, view.byteOffset + start, length);
 }
 
-function written(length: number): SmallHistory & { readonly cold: ColdBytes } {
+function historyWithBytes(length: number): SmallHistory & { readonly cold: ColdBytes } {
   const history = new SmallHistory();
   const cold = history.file.put(bytesOf(length));
   history.raw.settle();
@@ -31,8 +36,8 @@ function sweep({ file, raw }: SmallHistory, times: number, retained?: ColdBytes)
   }
 }
 
-describe('the history file', () => {
-  it('returns any window of what was put, before and after the write', () => {
+describe('HistoryFile', () => {
+  it('returns any range of the stored bytes, before and after they are written (property)', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 1_000 }), fc.nat(), fc.nat(), (length, a, b) => {
         const { file, raw } = new SmallHistory();
@@ -49,8 +54,8 @@ describe('the history file', () => {
     );
   });
 
-  it('does not block for a window that was prefetched', () => {
-    const { file, raw, cold } = written(1_000);
+  it('reads a prefetched range without blocking', () => {
+    const { file, raw, cold } = historyWithBytes(1_000);
     const pending = new PendingReads();
     expect(cold.prefetch(100, 400, pending)).toBe(false);
     const done = vi.fn<() => void>();
@@ -63,18 +68,18 @@ describe('the history file', () => {
   });
 
   describe.each(['error', 'flipped-bit', 'stale', 'misdirected'] as const)(
-    'after a read that is %s',
-    (how) => {
+    'with a faulty read (%s)',
+    (fault) => {
       it('reports the failure before a blocking read throws', () => {
-        const { raw, cold, failures } = written(1_000);
-        raw.misread = () => how;
+        const { raw, cold, failures } = historyWithBytes(1_000);
+        raw.misread = () => fault;
         expect(() => cold.window(0, 10)).toThrow(HistoryReadError);
         expect(failures).toMatchObject([{ code: 'HISTORY_UNREADABLE' }]);
       });
 
-      it('reports the failure, and never hands the bytes to a waiting reader', () => {
-        const { raw, cold, failures } = written(1_000);
-        raw.misread = () => how;
+      it('reports the failure, and never completes a pending prefetch', () => {
+        const { raw, cold, failures } = historyWithBytes(1_000);
+        raw.misread = () => fault;
         const pending = new PendingReads();
         cold.prefetch(0, 10, pending);
         raw.settle();
@@ -100,14 +105,14 @@ describe('the history file', () => {
     for (const [seed, cold] of all.entries()) expect(cold.readAllSync()).toEqual(bytesOf(300, seed));
   });
 
-  it('bounds the bytes that wait for a slow disk', () => {
+  it('limits the unwritten bytes while the disk is slow', () => {
     const { file } = new SmallHistory();
     for (let count = 0; count < 500; count++) file.put(bytesOf(100));
     expect(file.status.unwrittenBytes).toBeLessThan(4_000);
   });
 
-  it('overwrites bytes that are no longer retained, and reuses their space', () => {
-    const history = written(300);
+  it('zeroes bytes that are no longer retained, and reuses their space', () => {
+    const history = historyWithBytes(300);
     const { file, raw, cold } = history;
     sweep(history, 20, cold);
     expect(windowOf(cold, 0, 300)).toEqual(bytesOf(300));
@@ -121,8 +126,8 @@ describe('the history file', () => {
   });
 });
 
-describe('the history file on a real disk', () => {
-  it('has no name, and is created once its folder can be written', async () => {
+describe('HistoryFile on a real disk', () => {
+  it('is created once its folder exists, and leaves no directory entry', async () => {
     const parent = mkdtempSync(join(tmpdir(), 'history-'));
     const folder = join(parent, 'missing');
     const file = new HistoryFile(new UnnamedFile(join(folder, 'history.tmp')), () => undefined);

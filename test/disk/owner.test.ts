@@ -1,3 +1,5 @@
+/* If root runs a command on a node's data folder, the node's own user must still be able to use the files. */
+
 import {
   chmodSync,
   chownSync,
@@ -15,12 +17,12 @@ import { adoptTree, publishFile, replaceFile } from '../../src/disk/durable-file
 import { lockFolder } from '../../src/disk/folder-lock.ts';
 import { NodeDisk } from '../../src/disk/node-disk.ts';
 
-const NODE = { uid: 4711, gid: 4712 };
+const NODE_USER = { uid: 4711, gid: 4712 };
 let folder: string;
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'conclave-owner-'));
-  if (process.getuid?.() === 0) chownSync(folder, NODE.uid, NODE.gid);
+  if (process.getuid?.() === 0) chownSync(folder, NODE_USER.uid, NODE_USER.gid);
 });
 
 afterEach(() => rmSync(folder, { recursive: true }));
@@ -30,57 +32,54 @@ const ownerOf = (...path: string[]): object => {
   return { uid, gid };
 };
 
-describe.runIf(process.getuid?.() === 0)(
-  'what root writes for a node of another user (left out unless root)',
-  () => {
-    it('keeps the owner and the rights of a file that is written anew', () => {
-      const file = join(folder, 'secret.json');
-      writeFileSync(file, 'old');
-      chownSync(file, 1, 2);
-      chmodSync(file, 0o640);
-      replaceFile(file, 'new');
-      expect([ownerOf('secret.json'), statSync(file).mode & 0o777]).toEqual([{ uid: 1, gid: 2 }, 0o640]);
-      writeFileSync(`${file}.part`, 'newer');
-      publishFile(`${file}.part`, file);
-      expect([ownerOf('secret.json'), statSync(file).mode & 0o777]).toEqual([{ uid: 1, gid: 2 }, 0o640]);
-    });
+describe.runIf(process.getuid?.() === 0)('ownership of files that root writes (skipped unless root)', () => {
+  it('keeps the owner and mode of a replaced file', () => {
+    const file = join(folder, 'secret.json');
+    writeFileSync(file, 'old');
+    chownSync(file, 1, 2);
+    chmodSync(file, 0o640);
+    replaceFile(file, 'new');
+    expect([ownerOf('secret.json'), statSync(file).mode & 0o777]).toEqual([{ uid: 1, gid: 2 }, 0o640]);
+    writeFileSync(`${file}.part`, 'newer');
+    publishFile(`${file}.part`, file);
+    expect([ownerOf('secret.json'), statSync(file).mode & 0o777]).toEqual([{ uid: 1, gid: 2 }, 0o640]);
+  });
 
-    it('belongs to the owner of the folder above if it is new: files, folders, the log, snapshots and the lock', async () => {
-      replaceFile(join(folder, 'new.json'), '');
-      const path = join(folder, 'data', 'n1');
-      const lock = lockFolder(path);
-      const disk = new NodeDisk(path);
-      await new Promise((resolve) => disk.reserve('log', 4_096, resolve));
-      await new Promise((resolve) => disk.create('snapshot', resolve));
-      const made = [
-        ['new.json'],
-        ['data'],
-        ['data', 'n1'],
-        ['data', 'n1', 'log'],
-        ['data', 'n1', 'snapshot'],
-      ];
-      for (const names of made) expect(ownerOf(...names), names.join('/')).toEqual(NODE);
-      expect(ownerOf('data', 'n1', 'lock')).toEqual(NODE);
-      await disk.close();
-      lock.release();
-    });
+  it('gives new files, folders, logs, snapshots and locks to the owner of the parent folder', async () => {
+    replaceFile(join(folder, 'new.json'), '');
+    const path = join(folder, 'data', 'n1');
+    const lock = lockFolder(path);
+    const disk = new NodeDisk(path);
+    await new Promise((resolve) => disk.reserve('log', 4_096, resolve));
+    await new Promise((resolve) => disk.create('snapshot', resolve));
+    const created = [
+      ['new.json'],
+      ['data'],
+      ['data', 'n1'],
+      ['data', 'n1', 'log'],
+      ['data', 'n1', 'snapshot'],
+    ];
+    for (const names of created) expect(ownerOf(...names), names.join('/')).toEqual(NODE_USER);
+    expect(ownerOf('data', 'n1', 'lock')).toEqual(NODE_USER);
+    await disk.close();
+    lock.release();
+  });
 
-    it('is never given away through a link that lies in wait', async () => {
-      const other = join(folder, 'other');
-      writeFileSync(other, 'of root');
-      chownSync(other, 0, 0);
-      symlinkSync(other, join(folder, 'snapshot'));
-      const disk = new NodeDisk(folder);
-      await new Promise((resolve) => disk.create('snapshot', resolve));
-      await disk.close();
-      expect(ownerOf('other')).toEqual({ uid: 0, gid: 0 });
-    });
+  it('does not change the owner of a file that a symlink points to', async () => {
+    const other = join(folder, 'other');
+    writeFileSync(other, 'of root');
+    chownSync(other, 0, 0);
+    symlinkSync(other, join(folder, 'snapshot'));
+    const disk = new NodeDisk(folder);
+    await new Promise((resolve) => disk.create('snapshot', resolve));
+    await disk.close();
+    expect(ownerOf('other')).toEqual({ uid: 0, gid: 0 });
+  });
 
-    it('takes over the owner of the folder whose place it takes', () => {
-      mkdirSync(join(folder, 'new'));
-      writeFileSync(join(folder, 'new', 'log'), '');
-      adoptTree(join(folder, 'new'), folder);
-      expect([ownerOf('new'), ownerOf('new', 'log')]).toEqual([NODE, NODE]);
-    });
-  },
-);
+  it('adoptTree gives a folder and its contents to the owner of another folder', () => {
+    mkdirSync(join(folder, 'new'));
+    writeFileSync(join(folder, 'new', 'log'), '');
+    adoptTree(join(folder, 'new'), folder);
+    expect([ownerOf('new'), ownerOf('new', 'log')]).toEqual([NODE_USER, NODE_USER]);
+  });
+});

@@ -5,23 +5,23 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { replaceFile } from '../../src/disk/durable-files.ts';
 
-const told = vi.hoisted(() => ({ steps: [] as string[], full: false }));
+const mockFs = vi.hoisted(() => ({ steps: [] as string[], full: false }));
 
 vi.mock('node:fs', async (importOriginal) => {
   const real = await importOriginal<typeof fs>();
   return {
     ...real,
     fsyncSync: (file: number) => {
-      told.steps.push(real.fstatSync(file).isDirectory() ? 'sync folder' : 'sync file');
+      mockFs.steps.push(real.fstatSync(file).isDirectory() ? 'sync folder' : 'sync file');
       real.fsyncSync(file);
     },
     renameSync: (from: string, to: string) => {
-      told.steps.push('rename');
+      mockFs.steps.push('rename');
       real.renameSync(from, to);
     },
     writeSync: (file: number, bytes: Uint8Array, offset: number, length: number, position: number) => {
-      if (told.full) throw Object.assign(new Error('no space'), { code: 'ENOSPC' });
-      // Less than was asked for, as the system may.
+      if (mockFs.full) throw Object.assign(new Error('no space'), { code: 'ENOSPC' });
+      // Write at most three bytes, to simulate a short write.
       return real.writeSync(file, bytes, offset, Math.min(length, 3), position);
     },
   };
@@ -31,30 +31,30 @@ let folder: string;
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'conclave-files-'));
-  told.steps.length = 0;
-  told.full = false;
+  mockFs.steps.length = 0;
+  mockFs.full = false;
 });
 
 afterEach(() => rmSync(folder, { recursive: true }));
 
-describe('a file that is kept', () => {
-  it('is whole on the disk before it gets its name, and its name is on the disk before anybody relies on it', () => {
+describe('replaceFile', () => {
+  it('syncs the file, renames it, and then syncs the folder', () => {
     const path = join(folder, 'kept.json');
     replaceFile(path, 'what is to be kept');
-    expect(told.steps).toEqual(['sync file', 'rename', 'sync folder']);
+    expect(mockFs.steps).toEqual(['sync file', 'rename', 'sync folder']);
     expect(readFileSync(path, 'utf8')).toBe('what is to be kept');
     expect(statSync(path).mode & 0o777).toBe(0o600);
   });
 
-  it('stays as it was when there is no room for the new one, of which nothing is left', () => {
+  it('keeps the old contents and leaves no temporary file if the disk is full', () => {
     const path = join(folder, 'kept.json');
     writeFileSync(path, 'as it was');
-    told.full = true;
+    mockFs.full = true;
     expect(() => replaceFile(path, 'new')).toThrow('no space');
     expect([readdirSync(folder), readFileSync(path, 'utf8')]).toEqual([['kept.json'], 'as it was']);
   });
 
-  it('is written over what a process left behind that died at it', () => {
+  it('overwrites a temporary file that a crashed process left', () => {
     const path = join(folder, 'kept.json');
     writeFileSync(`${path}.tmp`, 'half of an earlier and longer one');
     replaceFile(path, 'whole');

@@ -1,3 +1,5 @@
+/* A folder key is a credential that is stored in one node's data folder, and is meant only for that node. */
+
 import { expect, it } from 'vitest';
 import {
   FOLDER_HOST,
@@ -7,7 +9,7 @@ import {
   credentialsTo,
 } from '../../src/secrets/cluster-keys.ts';
 
-it('a node is asked by what it keeps in its own folder, and not by what others keep', () => {
+it('the credentials for a node include its own folder key, but not those of other nodes', () => {
   const holder = holderKey(newSecret(), 'root', 'oslo');
   const [one, other] = ['n1', 'n11'].map((node) => holderKey(newSecret(), node, FOLDER_HOST));
   const credentials = credentialsFor([holder, one!, other!], 'taken');

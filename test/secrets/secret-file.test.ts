@@ -17,8 +17,8 @@ afterEach(() => rmSync(folder, { recursive: true }));
 
 const operators = [{ name: 'anna', id: '0123456789abcdef', since: '2026-01-31' }];
 
-describe('the file with the secret of a cluster', () => {
-  it('is read as it was written, and only its owner may read it', () => {
+describe('cluster secret file', () => {
+  it('round-trips with mode 600, and causes a warning if its group can read it', () => {
     const keys = { secrets: [newSecret(), newSecret()], plainPeers: 'taken', operators } as const;
     writeSecretFile(file, keys);
     expect(readSecretFile(file)).toMatchObject(keys);
@@ -33,11 +33,11 @@ describe('the file with the secret of a cluster', () => {
     ['cut off', `{"secrets": ["${secret}"`, 'is not valid JSON'],
     ['without quotes', `{"secrets": [${secret}]}`, 'is not valid JSON'],
     ['without a secret', '{"secrets": []}', 'secrets in'],
-    ['with a short one', `{"secrets": ["${secret.slice(0, 20)}"]}`, 'secrets[0] in'],
-    ['with the secret in the wrong place', `{"secrets": "${secret}"}`, 'secrets in'],
+    ['with a short secret', `{"secrets": ["${secret.slice(0, 20)}"]}`, 'secrets[0] in'],
+    ['with a string instead of a list', `{"secrets": "${secret}"}`, 'secrets in'],
     ['with an unknown key', `{"secrets": ["${secret}"], "more": 1}`, 'unknown key more'],
-    ['with an unknown word', `{"secrets": ["${secret}"], "plainPeers": "${secret}"}`, 'plainPeers in'],
-  ])('that is %s is refused with its name and what to type, and without what it holds', (_, text, what) => {
+    ['with an invalid plainPeers', `{"secrets": ["${secret}"], "plainPeers": "${secret}"}`, 'plainPeers in'],
+  ])('is rejected with its path and a fix, but without the secret (%s)', (_, text, expected) => {
     writeFileSync(file, text);
     let message = '';
     try {
@@ -45,13 +45,13 @@ describe('the file with the secret of a cluster', () => {
     } catch (error) {
       message = String(error);
     }
-    expect(message).toContain(what);
+    expect(message).toContain(expected);
     expect(message).toContain(file);
     expect(message).toContain('conclave secret new');
     expect(message).not.toContain(secret.slice(0, 20));
   });
 
-  it('that systemd passes as a credential may look readable to its group', () => {
+  it('may be group-readable if systemd passes it as a credential', () => {
     writeFileSync(file, '');
     chmodSync(file, 0o440);
     expect(permissionWarning(file)).toContain('chmod 600');
@@ -60,7 +60,7 @@ describe('the file with the secret of a cluster', () => {
     expect(permissionWarning(file)).toBeNull();
   });
 
-  it('that is missing is named, too', () => {
+  it('is named in the error if it is missing', () => {
     expect(() => readSecretFile(file)).toThrow(`${file}: the secretFile does not exist`);
   });
 });
