@@ -7,7 +7,7 @@ import { IrcMachine } from './irc-machine.ts';
 
 const LINES = 400;
 
-/** Words that some part of the door has a meaning for, or that JavaScript has one for. */
+/** Parameters with a special meaning to the IRC server or to JavaScript. */
 const WORDS =
   `constructor __proto__ toString hasOwnProperty ann ann123 nobody #tea #nowhere # * 0 -1 1e400 NaN %constructor,1
   %tcuihsnfdlaor,42 >1 !* +o -b +b + - LATEST BETWEEN AROUND TARGETS msgid=1 msgid=99999999999999999999 timestamp=x
@@ -22,25 +22,25 @@ const TAGS = [
   '@a=\\ ',
 ];
 
-/** An error in one client's command would end the node for everybody. */
-test('any command with any words behind it is answered, and the next one too', () => {
+/** An exception in one client's command would crash the node for all users. */
+test('an IRC session stays responsive after any command with random parameters', () => {
   const names = [...COMMANDS.keys()].filter((name) => name !== 'QUIT');
   for (let seed = 1; seed <= randomRuns(120); seed += 1) {
     const random = seededRandom(seed);
-    const one = (from: readonly string[]): string => from[random.below(from.length)] ?? '';
+    const pick = (from: readonly string[]): string => from[random.below(from.length)] ?? '';
     const harness = new PipeHarness();
     harness.connect().says('1|ann|secret', 'bye');
     const ann = new IrcMachine(harness);
     ann.says('CAP REQ :labeled-response batch message-tags echo-message draft/chathistory');
     ann.logsIn('ann').says('JOIN #tea', 'PRIVMSG #tea :one');
     for (let line = 0; line < LINES; line += 1) {
-      const words = Array.from({ length: random.below(5) }, () => one(WORDS));
-      const said = `${one(TAGS)}${one(names)} ${words.join(' ')}`;
-      ann.says(said, `PING ${line}`);
-      // Whoever sends much is slowed, and this is not about time.
+      const words = Array.from({ length: random.below(5) }, () => pick(WORDS));
+      const randomLine = `${pick(TAGS)}${pick(names)} ${words.join(' ')}`;
+      ann.says(randomLine, `PING ${line}`);
+      // Let the rate limit recover, because it is not under test.
       harness.pass(300);
       for (let turns = 0; turns < 12; turns += 1) ann.turn();
-      expect(ann.heard, `run ${seed}, after ${said}`).toMatch(new RegExp(` PONG \\S+ ${line}\r\n`));
+      expect(ann.heard, `run ${seed}, after ${randomLine}`).toMatch(new RegExp(` PONG \\S+ ${line}\r\n`));
     }
     expect(ann.session.state).toBe('open');
   }

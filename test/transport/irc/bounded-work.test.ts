@@ -6,15 +6,18 @@ import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { IrcMachine } from './irc-machine.ts';
 import { IS_DEEP } from '../../support/random-runs.ts';
 
-/* One client must not be able to stop a node, or to fill its memory. */
+/*
+ * One IRC client must not be able to stall a node or fill its memory. Work is measured in reads of the chat
+ * state and in characters sent, not in time.
+ */
 
 const PEOPLE = 300;
 const ROOMS = 200;
 const SPAMMED_FOR_MS = 10_000;
-/** At the beginning many commands may come at once, so it is less later. */
-const MAX_LOOKS_A_SECOND = 20_000;
-const MAX_CHARACTERS_A_SECOND = 1_000_000;
-/** Every kind of text that is long in some way, in the characters of one command. */
+/** Averages over a test, including the initial burst that the rate limit allows. */
+const MAX_READS_PER_SECOND = 20_000;
+const MAX_CHARACTERS_PER_SECOND = 1_000_000;
+/** Texts that are expensive to split into IRC lines, each about as long as one command allows. */
 const WORST_TEXTS = [
   'x'.repeat(8_000),
   'x '.repeat(4_000),
@@ -30,10 +33,10 @@ const WORST_TEXTS = [
   `/me ${'é '.repeat(2_600)}`,
 ];
 
-/** How much of the state was read, in calls and in the items that they gave. */
-const looks = { count: 0 };
+/** Counts reads of the chat state: one for each call of a view, and one for each item that it returns. */
+const stateReads = { count: 0 };
 
-/** The same views, which count what is read of them. */
+/** Wraps the views so that every call is counted in `stateReads`. */
 function counted(chat: ChatViews): ChatViews {
   const count = <Views extends object>(views: Views): Views =>
     new Proxy(views, {
@@ -45,7 +48,7 @@ function counted(chat: ChatViews): ChatViews {
           const items = Array.isArray(answer)
             ? answer
             : (answer as { lines?: readonly unknown[] } | null)?.lines;
-          looks.count += 1 + (items?.length ?? 0);
+          stateReads.count += 1 + (items?.length ?? 0);
           return answer;
         };
       },
@@ -71,21 +74,21 @@ beforeAll(() => {
   harness.connect().says('1|ann|secret', 'bye');
   const bob = harness.person('bob');
   bob.says('0|bob123', 'create|#tea|open|all');
-  for (let place = 0; place < PEOPLE; place += 1) {
-    const name = `p${place}`;
+  for (let index = 0; index < PEOPLE; index += 1) {
+    const name = `p${index}`;
     harness
       .person(name)
-      .says(`0|${name}123`, 'join|#tea', ...(place < ROOMS ? [`create|#r${place}|open|all`] : []));
+      .says(`0|${name}123`, 'join|#tea', ...(index < ROOMS ? [`create|#r${index}|open|all`] : []));
   }
-  ann = enter();
+  ann = logInAnn();
   ann.says('JOIN #tea');
   settle(ann);
-  for (let place = 0; place < 100; place += 1)
-    bob.says(`3|#tea|${(WORST_TEXTS[place % WORST_TEXTS.length] ?? '').replaceAll('\n', '\\n')}`);
+  for (let index = 0; index < 100; index += 1)
+    bob.says(`3|#tea|${(WORST_TEXTS[index % WORST_TEXTS.length] ?? '').replaceAll('\n', '\\n')}`);
   settle(ann);
 }, 120_000);
 
-function enter(): IrcMachine {
+function logInAnn(): IrcMachine {
   const client = new IrcMachine(harness, harness.n1, counted(harness.cluster.machine));
   client.says(
     'CAP REQ :labeled-response batch message-tags echo-message server-time account-tag draft/chathistory',
@@ -95,7 +98,7 @@ function enter(): IrcMachine {
   return client;
 }
 
-/** Lets time pass until the client has its answers. */
+/** Advances time until the client has received all replies. */
 function settle(client: IrcMachine): void {
   for (let turns = 0; turns < 20; turns += 1) {
     harness.pass(1_000);
@@ -105,64 +108,67 @@ function settle(client: IrcMachine): void {
 
 afterEach(() => vi.restoreAllMocks());
 
-const many = (word: (place: number) => string): string =>
-  Array.from({ length: 90 }, (_, place) => word(place)).join(',');
+const commaList = (word: (index: number) => string): string =>
+  Array.from({ length: 90 }, (_, index) => word(index)).join(',');
 
-/** The longest answers, and the longest questions. */
+/** The commands with the longest replies or the longest parameter lists. */
 const WORST_COMMANDS: Readonly<Record<string, string>> = {
   'the newest messages': 'CHATHISTORY LATEST #tea * 100',
   'labelled messages from a time on': '@label=1 CHATHISTORY AFTER #tea timestamp=2020-01-01T00:00:00Z 100',
   'all conversations':
     'CHATHISTORY TARGETS timestamp=2020-01-01T00:00:00Z timestamp=2030-01-01T00:00:00Z 100',
-  'names of a room, again and again': `NAMES ${'#tea,'.repeat(100)}`,
+  'the names in a room, 100 times': `NAMES ${'#tea,'.repeat(100)}`,
   'members of a room': '@label=2 WHO #tea',
-  'everybody by a mask': `WHO ${'*p'.repeat(240)}`,
+  'all users by a mask': `WHO ${'*p'.repeat(240)}`,
   'rooms by many masks': `LIST ${'*a,'.repeat(160)}`,
   'one person': 'WHOIS bob',
   'many people': `ISON ${'bob '.repeat(120)}`,
-  'many people to watch': `MONITOR + ${many((place) => `p${place}`)}`,
-  'rooms to join and to leave': `JOIN ${many((place) => `#r${place}`)}\r\nJOIN 0`,
-  'people to remove': `KICK #tea ${many(() => 'bob')}`,
+  'many people to watch': `MONITOR + ${commaList((index) => `p${index}`)}`,
+  'rooms to join and to leave': `JOIN ${commaList((index) => `#r${index}`)}\r\nJOIN 0`,
+  'people to remove': `KICK #tea ${commaList(() => 'bob')}`,
   'ranks to give': `MODE #tea ${'+o'.repeat(200)} bob`,
-  'who set a topic': 'TOPIC #tea',
-  'how many are here': 'LUSERS',
+  'a topic and its setter': 'TOPIC #tea',
+  'user counts': 'LUSERS',
   invitations: 'INVITE',
 };
 
-/** `npm test` tries a few of them. */
-const tried = Object.keys(WORST_COMMANDS).filter((_, place) => IS_DEEP || place % 6 === 0);
+/** `npm test` runs every sixth command, and a deep run all of them. */
+const selectedCommands = Object.keys(WORST_COMMANDS).filter((_, index) => IS_DEEP || index % 6 === 0);
 
-test.each(tried)('%s: no step takes long, and who asks all the time is slowed', (what) => {
-  const client = enter();
-  client.says('JOIN #tea');
-  settle(client);
-  const before = client.heard.length;
-  const most = { looks: 0, characters: 0 };
-  let allLooks = 0;
-  for (let ms = 0; ms < SPAMMED_FOR_MS; ms += 100) {
-    while (!client.session.isBusyWith('client')) client.says(WORST_COMMANDS[what] ?? '');
-    while (client.session.hasWork) {
-      const heard = client.heard.length;
-      looks.count = 0;
-      client.session.work(1);
-      most.looks = Math.max(most.looks, looks.count);
-      most.characters = Math.max(most.characters, client.heard.length - heard);
-      allLooks += looks.count;
+test.each(selectedCommands)(
+  'flooding with requests for %s is rate-limited and handled in short steps',
+  (label) => {
+    const client = logInAnn();
+    client.says('JOIN #tea');
+    settle(client);
+    const before = client.heard.length;
+    const peak = { reads: 0, characters: 0 };
+    let totalReads = 0;
+    for (let ms = 0; ms < SPAMMED_FOR_MS; ms += 100) {
+      while (!client.session.isBusyWith('client')) client.says(WORST_COMMANDS[label] ?? '');
+      while (client.session.hasWork) {
+        const heard = client.heard.length;
+        stateReads.count = 0;
+        client.session.work(1);
+        peak.reads = Math.max(peak.reads, stateReads.count);
+        peak.characters = Math.max(peak.characters, client.heard.length - heard);
+        totalReads += stateReads.count;
+      }
+      harness.pass(100);
+      client.arrive();
     }
-    harness.pass(100);
-    client.arrive();
-  }
-  client.leaves();
-  // As much as the longest list that there is, or a profile and a place for each name that fits a line.
-  expect(most.looks).toBeLessThanOrEqual(2 * PEOPLE);
-  // As much as the longest message that there is takes on IRC.
-  expect(most.characters).toBeLessThan(32_000);
-  expect(allLooks).toBeLessThan((SPAMMED_FOR_MS / 1_000) * MAX_LOOKS_A_SECOND);
-  expect(client.heard.length - before).toBeLessThan((SPAMMED_FOR_MS / 1_000) * MAX_CHARACTERS_A_SECOND);
-});
+    client.leaves();
+    // Enough for the longest list in the chat, or a profile and a membership for each name that fits a line.
+    expect(peak.reads).toBeLessThanOrEqual(2 * PEOPLE);
+    // Enough for the longest chat message, split into IRC lines.
+    expect(peak.characters).toBeLessThan(32_000);
+    expect(totalReads).toBeLessThan((SPAMMED_FOR_MS / 1_000) * MAX_READS_PER_SECOND);
+    expect(client.heard.length - before).toBeLessThan((SPAMMED_FOR_MS / 1_000) * MAX_CHARACTERS_PER_SECOND);
+  },
+);
 
-test('a client that reads nothing is sent little more than its buffer holds, whatever it asks and others say', () => {
-  const client = enter();
+test('output and memory stay bounded for a client that stops reading', () => {
+  const client = logInAnn();
   client.stopsReading();
   const before = client.heard.length;
   const bob = harness.person('bob2');
@@ -182,7 +188,7 @@ test('a client that reads nothing is sent little more than its buffer holds, wha
 });
 
 test.each(WORST_TEXTS.map((text) => [text.slice(0, 8), text]))(
-  'a message like %j is cut into few lines, looking only at the letters around each cut',
+  'toIrc splits a text like %j into few lines, with at most one grapheme lookup per line',
   (_, text) => {
     const containing = vi.spyOn(
       Object.getPrototypeOf(new Intl.Segmenter().segment('')) as Intl.Segments,

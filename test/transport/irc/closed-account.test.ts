@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { IrcMachine } from './irc-machine.ts';
 
-test('a banned person reads why, and is not told to set another password', () => {
+test('IRC login to a banned account fails with the reason for the ban, not a password hint', () => {
   const harness = new PipeHarness();
   harness.connect().says('1|bob|secret', 'bye');
   const ban = { kind: 'ban', name: 'bob', note: 'spam' } as const;

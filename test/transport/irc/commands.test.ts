@@ -16,16 +16,19 @@ beforeAll(async () => {
 });
 afterAll(() => chat.stop());
 
-/** The whole answer to a command, without its source and the client's nick. */
-async function answerTo(line: string): Promise<readonly string[]> {
+/** Returns all lines of the reply to a command. Numeric replies lose their source and the client's nick. */
+async function replyTo(line: string): Promise<readonly string[]> {
   const from = ann.lines.length;
   ann.say(line, 'PING end');
   await ann.until(/ PONG \S+ end$/);
   return ann.lines.slice(from, -1).map((it) => it.replace(/^:n1\.conclave (\d+) ann /, '$1 '));
 }
 
-/** What is asked, and each line of the answer. */
-const ANSWERS: readonly (readonly [string, ...(string | RegExp)[]])[] = [
+/**
+ * Each row is a command, followed by the expected lines of its reply. The rows share one chat and run in
+ * order.
+ */
+const REPLIES: readonly (readonly [string, ...(string | RegExp)[]])[] = [
   ['NOSUCH x', '421 NOSUCH :Unknown command'],
   ['JOIN', '461 JOIN :Not enough parameters'],
   ['PRIVMSG', '411 :No recipient given (PRIVMSG)'],
@@ -123,20 +126,23 @@ const ANSWERS: readonly (readonly [string, ...(string | RegExp)[]])[] = [
   ['USER a 0 * b', '462 :You may not reregister'],
 ];
 
-test.each(ANSWERS.map(([question, ...expected]) => ({ question, expected })))('$question', async (it) => {
-  const { question, expected } = it;
-  const answer = await answerTo(question);
-  expect(answer).toHaveLength(expected.length);
-  for (const [place, line] of expected.entries())
-    if (typeof line === 'string') expect(answer[place]).toBe(line);
-    else expect(answer[place]).toMatch(line);
+test.each(REPLIES.map(([command, ...expected]) => ({ command, expected })))(
+  'replies to $command',
+  async (it) => {
+    const { command, expected } = it;
+    const reply = await replyTo(command);
+    expect(reply).toHaveLength(expected.length);
+    for (const [index, line] of expected.entries())
+      if (typeof line === 'string') expect(reply[index]).toBe(line);
+      else expect(reply[index]).toMatch(line);
+  },
+);
+
+test('LIST handles a mask of 150 wildcards without hanging', async () => {
+  expect(await replyTo(`LIST ${'*a'.repeat(150)}b`)).toHaveLength(2);
 });
 
-test('a mask of many stars takes no longer than others', async () => {
-  expect(await answerTo(`LIST ${'*a'.repeat(150)}b`)).toHaveLength(2);
-});
-
-test('who has given a password is shown with the account, and a guest without one', async () => {
+test('JOIN, PRIVMSG, WHOIS and WHO show the account of a registered user, and none for a guest', async () => {
   const reader = await chat.enter('cleo', { capabilities: 'account-tag extended-join' });
   reader.say('JOIN #accounts');
   await reader.until(/^:cleo!cleo@conclave JOIN #accounts \* cleo$/);
@@ -152,7 +158,7 @@ test('who has given a password is shown with the account, and a guest without on
   await reader.until(/ 354 cleo dora dora$/);
 });
 
-test('members who ask for it are told whom others invite', async () => {
+test('members with invite-notify see invitations that others send', async () => {
   const reader = await chat.enter('eric', { capabilities: 'invite-notify' });
   reader.say('JOIN #tea');
   await reader.until(/ 366 /);
@@ -162,7 +168,7 @@ test('members who ask for it are told whom others invite', async () => {
   await guest.until(/^:ann!ann@conclave INVITE fern #tea$/);
 });
 
-test('an older client is answered in its version of the negotiation, also after a newer question', async () => {
+test('CAP LS without a version omits values after CAP LS 302, and CAP END aborts SASL', async () => {
   const client = await chat.connect();
   client.say('CAP LS 302');
   await client.until(/[ :]sasl=PLAIN\b/);
@@ -177,7 +183,7 @@ test('an older client is answered in its version of the negotiation, also after 
   await client.until(/ 001 gina /);
 });
 
-test('an address comes from the account, and is the same on all nodes, whatever a client calls its user', async () => {
+test("an account's hostmask and real name ignore the values in USER", async () => {
   const first = await chat.connect();
   first.say('NICK otto', 'REGISTER * * secret-of-otto', 'USER ~hh-1@home 0 * :Otto H.');
   await first.until(/ 422 /);
@@ -188,7 +194,7 @@ test('an address comes from the account, and is the same on all nodes, whatever 
   await second.until(/ 302 paul otto=\+otto@conclave$/);
 });
 
-test('guests are called what their clients call them', async () => {
+test("a guest's hostmask and real name come from USER", async () => {
   const first = await chat.connect();
   first.say('NICK hugo', 'USER ~hh-1@home 0 * :Hugo H.');
   await first.until(/ 422 /);
@@ -205,14 +211,14 @@ test('guests are called what their clients call them', async () => {
   await second.until(/ 314 ines hugo hh-1 conclave \* :Hugo H\.$/);
 });
 
-test('LUSERS counts who is online, and the most that there were', async () => {
-  const local = (await answerTo('LUSERS')).find((line) => line.startsWith('265 '));
-  const [, online = 0, most = 0] = (/^265 (\d+) (\d+) :/.exec(local ?? '') ?? []).map(Number);
-  expect(most).toBeGreaterThanOrEqual(online);
-  expect(most).toBeGreaterThan(1);
+test('LUSERS reports the current and peak number of users', async () => {
+  const local = (await replyTo('LUSERS')).find((line) => line.startsWith('265 '));
+  const [, online = 0, peak = 0] = (/^265 (\d+) (\d+) :/.exec(local ?? '') ?? []).map(Number);
+  expect(peak).toBeGreaterThanOrEqual(online);
+  expect(peak).toBeGreaterThan(1);
 });
 
-test('reasons for a new name and for a deletion are passed on, and a name may change in its capitals alone', async () => {
+test('RENAME and REDACT relay their reasons, and RENAME may change only the case', async () => {
   const owner = await chat.enter('jana', { capabilities: 'draft/channel-rename draft/message-redaction' });
   const plain = await chat.enter('karl');
   owner.say('JOIN #Old');
@@ -230,7 +236,7 @@ test('reasons for a new name and for a deletion are passed on, and a name may ch
   await owner.until(new RegExp(`^:jana!jana@conclave REDACT #new ${id + 1} typo$`));
 });
 
-test('a guest who registers keeps the account, and others are told of it', async () => {
+test("REGISTER makes a guest's account permanent, and notifies clients with account-notify", async () => {
   const reader = await chat.enter('lena', { capabilities: 'account-notify' });
   const guest = await chat.enter('mila');
   for (const client of [reader, guest]) {

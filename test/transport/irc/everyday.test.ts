@@ -1,3 +1,8 @@
+/*
+ * The chat's features as IRC clients see them, over real sockets. Most tests share one chat, so each uses its
+ * own room and nicks.
+ */
+
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { commandsFor } from '../../../src/node/history/purge-messages.ts';
 import { LineClient } from '../../support/line-client.ts';
@@ -12,8 +17,12 @@ afterAll(() => chat.stop());
 
 const TAGS = 'message-tags echo-message';
 
-/** Two people in a room, which the first one owns. */
-async function pair(room: string, names: readonly [string, string], capabilities = ''): Promise<IrcClient[]> {
+/** Connects two guests and joins them to a room. The first one owns it. */
+async function joinTwoGuests(
+  room: string,
+  names: readonly [string, string],
+  capabilities = '',
+): Promise<IrcClient[]> {
   const clients: IrcClient[] = [];
   for (const name of names) {
     const client = await chat.enter(name, { capabilities });
@@ -25,8 +34,8 @@ async function pair(room: string, names: readonly [string, string], capabilities
   return clients;
 }
 
-test('a notice stays a notice, and is never answered with an error', async () => {
-  const [ann, bob] = (await pair('#notices', ['ann1', 'bob1'])) as [IrcClient, IrcClient];
+test('NOTICE is relayed as a notice, and never gets an error reply', async () => {
+  const [ann, bob] = (await joinTwoGuests('#notices', ['ann1', 'bob1'])) as [IrcClient, IrcClient];
   ann.say('NOTICE #notices :from a bot', 'NOTICE nobody :hi', 'NOTICE bob1 :and in private', 'PING end');
   await bob.until(/^:ann1!ann1@conclave NOTICE #notices :from a bot$/);
   await bob.until(/^:ann1!ann1@conclave NOTICE bob1 :and in private$/);
@@ -34,8 +43,8 @@ test('a notice stays a notice, and is never answered with an error', async () =>
   expect(ann.lines.filter((line) => / [45]\d\d /.test(line) && !line.includes(' 422 '))).toEqual([]);
 });
 
-test('the owner makes operators, who put people out, close the room and lift bans', async () => {
-  const [ann, bob] = (await pair('#ranks', ['ann2', 'bob2'])) as [IrcClient, IrcClient];
+test('a room operator appointed by the owner can set invite-only, ban, unban and kick', async () => {
+  const [ann, bob] = (await joinTwoGuests('#ranks', ['ann2', 'bob2'])) as [IrcClient, IrcClient];
   bob.say('MODE #ranks +i');
   await bob.until(/ 482 bob2 #ranks /);
   ann.say('MODE #ranks +o bob2');
@@ -68,15 +77,18 @@ test('the owner makes operators, who put people out, close the room and lift ban
   await bob.until(/^:ann2!ann2@conclave PART #ranks :see you$/);
 });
 
-test('when the owner leaves, others learn who has the room now', async () => {
-  const [ann, bob] = (await pair('#heirs', ['ann3', 'bob3'])) as [IrcClient, IrcClient];
+test('members see MODE +o for the new owner when the owner leaves', async () => {
+  const [ann, bob] = (await joinTwoGuests('#heirs', ['ann3', 'bob3'])) as [IrcClient, IrcClient];
   ann.say('PART #heirs');
   await bob.until(/ PART #heirs$/);
   await bob.until(/^:\S+ MODE #heirs \+o bob3$/);
 });
 
-test('who is away says so, and others are told', async () => {
-  const [ann, bob] = (await pair('#away', ['ann4', 'bob4'], 'away-notify setname')) as [IrcClient, IrcClient];
+test('AWAY and SETNAME reach other users and show in WHO, USERHOST and WHOIS', async () => {
+  const [ann, bob] = (await joinTwoGuests('#away', ['ann4', 'bob4'], 'away-notify setname')) as [
+    IrcClient,
+    IrcClient,
+  ];
   ann.say('AWAY :at lunch');
   await ann.until(/ 306 /);
   await bob.until(/^:ann4!ann4@conclave AWAY :at lunch$/);
@@ -93,8 +105,8 @@ test('who is away says so, and others are told', async () => {
   await bob.until(/ 311 bob4 ann4 ann4 conclave \* :Anna Müller$/);
 });
 
-test('replies, reactions and deletions name their message', async () => {
-  const [ann, bob] = (await pair('#tags', ['ann5', 'bob5'], `${TAGS} draft/message-redaction`)) as [
+test('replies, reactions and deletions carry the ID of their message', async () => {
+  const [ann, bob] = (await joinTwoGuests('#tags', ['ann5', 'bob5'], `${TAGS} draft/message-redaction`)) as [
     IrcClient,
     IrcClient,
   ];
@@ -115,8 +127,8 @@ test('replies, reactions and deletions name their message', async () => {
   await bob.until(new RegExp(`:ann5\\S+ REDACT #tags ${id} typo$`));
 });
 
-test('a room that is renamed is left and joined, or renamed where the client knows that', async () => {
-  const [ann, bob] = (await pair('#before', ['ann6', 'bob6'])) as [IrcClient, IrcClient];
+test('a room rename arrives as RENAME with draft/channel-rename, else as PART and JOIN', async () => {
+  const [ann, bob] = (await joinTwoGuests('#before', ['ann6', 'bob6'])) as [IrcClient, IrcClient];
   const lee = await chat.enter('lee6', { capabilities: 'draft/channel-rename' });
   lee.say('JOIN #before');
   await lee.until(/ 366 /);
@@ -130,7 +142,7 @@ test('a room that is renamed is left and joined, or renamed where the client kno
   await lee.until(/ PRIVMSG #after :what was under way arrives$/);
 });
 
-test('a new account joins the room for newcomers, and a guest does not', async () => {
+test('a new account joins #general automatically, but a guest does not', async () => {
   const fresh = await IrcChat.start();
   const kim = await fresh.connect();
   kim.say('NICK kim7', 'REGISTER * * secret-of-kim', 'USER kim 0 * kim');
@@ -143,8 +155,8 @@ test('a new account joins the room for newcomers, and a guest does not', async (
   await fresh.stop();
 });
 
-test('a guest who quits is gone from all rooms at once', async () => {
-  const [ann, bob] = (await pair('#quits', ['ann8', 'bob8'])) as [IrcClient, IrcClient];
+test("a guest's QUIT is shown once, not once per shared room", async () => {
+  const [ann, bob] = (await joinTwoGuests('#quits', ['ann8', 'bob8'])) as [IrcClient, IrcClient];
   ann.say('JOIN #quits-too');
   await ann.until(/ 366 ann8 #quits-too /);
   bob.say('JOIN #quits-too');
@@ -157,14 +169,14 @@ test('a guest who quits is gone from all rooms at once', async () => {
   expect(ann.lines.filter((line) => /bob8\S+ (PART|QUIT)/.test(line))).toHaveLength(1);
 });
 
-test('a file is named in words', async () => {
-  const [ann, bob] = (await pair('#files', ['ann10', 'bob10'])) as [IrcClient, IrcClient];
+test('a link to a missing file is shown as its name and size', async () => {
+  const [ann, bob] = (await joinTwoGuests('#files', ['ann10', 'bob10'])) as [IrcClient, IrcClient];
   ann.say(`PRIVMSG #files :look /files/${'0123456789abcdef'.repeat(2)}/photo.jpg?bytes=81234`);
   await bob.until(/ PRIVMSG #files :look photo.jpg \(81 kB\) is gone$/);
 });
 
-test('control characters in reasons are written out', async () => {
-  const [ann, bob] = (await pair('#reasons', ['ann11', 'bob11'])) as [IrcClient, IrcClient];
+test('control characters in PART and KICK reasons are escaped', async () => {
+  const [ann, bob] = (await joinTwoGuests('#reasons', ['ann11', 'bob11'])) as [IrcClient, IrcClient];
   const eve = await chat.connect();
   eve.say('NICK eve11', 'USER eve 0 * :Eve', 'JOIN #reasons', 'PART #reasons :\u{1b}[2Jbye');
   expect(await bob.until(/^:eve11\S+ PART /)).toContain('\\u{1b}[2Jbye');
@@ -172,8 +184,11 @@ test('control characters in reasons are written out', async () => {
   expect(await bob.until(/ KICK /)).toContain('\\u{1b}]0;out\\u{7}');
 });
 
-test('control characters and backslashes arrive as they were written', async () => {
-  const [ann, bob] = (await pair('#texts', ['ann9', 'bob9'], 'draft/chathistory')) as [IrcClient, IrcClient];
+test('backslashes in messages are unchanged, and control characters are escaped', async () => {
+  const [ann, bob] = (await joinTwoGuests('#texts', ['ann9', 'bob9'], 'draft/chathistory')) as [
+    IrcClient,
+    IrcClient,
+  ];
   ann.say('PRIVMSG #texts :C:\\new\\table');
   await bob.until(/ PRIVMSG #texts C:\\new\\table$/);
   bob.say('CHATHISTORY LATEST #texts * 5');
@@ -185,8 +200,8 @@ test('control characters and backslashes arrive as they were written', async () 
   plain.destroy();
 });
 
-test('who reads on IRC sees which message is answered, unless the client shows that itself', async () => {
-  const [ann, bob] = (await pair('#answers', ['ann12', 'bob12'])) as [IrcClient, IrcClient];
+test("a reply quotes its parent message, unless the recipient's client has used reply tags", async () => {
+  const [ann, bob] = (await joinTwoGuests('#answers', ['ann12', 'bob12'])) as [IrcClient, IrcClient];
   const eve = await chat.enter('eve12', { capabilities: TAGS });
   eve.say('JOIN #answers', 'PRIVMSG #answers :lunch at noon, or is that too early for all of you today?');
   const [, id] = /msgid=(\d+)/.exec(await eve.until(/ PRIVMSG #answers /)) ?? [];
@@ -206,15 +221,15 @@ test('who reads on IRC sees which message is answered, unless the client shows t
   await web.until(/ PRIVMSG #answers :see you$/);
 });
 
-test('a kick without a reason says so', async () => {
-  const [ann, bob] = (await pair('#kicks', ['ann13', 'bob13'])) as [IrcClient, IrcClient];
+test('KICK without a reason is shown with "no reason given"', async () => {
+  const [ann, bob] = (await joinTwoGuests('#kicks', ['ann13', 'bob13'])) as [IrcClient, IrcClient];
   ann.say('KICK #kicks bob13');
   await bob.until(/^:ann13!ann13@conclave KICK #kicks bob13 :no reason given$/);
   await ann.until(/^:ann13!ann13@conclave KICK #kicks bob13 :no reason given$/);
 });
 
 test('a kicked user can rejoin in the first turn after the kick', async () => {
-  const [ann, bob] = (await pair('#rejoin', ['ann31', 'bob31'])) as [IrcClient, IrcClient];
+  const [ann, bob] = (await joinTwoGuests('#rejoin', ['ann31', 'bob31'])) as [IrcClient, IrcClient];
   const { machine } = chat;
   const { account } = machine.credentialById('ann31123')!;
   const outsidersBetweenTurns = new Set<string>();
@@ -233,24 +248,24 @@ test('a kicked user can rejoin in the first turn after the kick', async () => {
   expect([...outsidersBetweenTurns]).toEqual(['[]']);
 });
 
-test('the node answers programs that ask for a person, and nobody else sees that', async () => {
-  const [ann, bob] = (await pair('#programs', ['ann14', 'bob14'])) as [IrcClient, IrcClient];
-  const ask = (what: string): void => ann.say(`PRIVMSG bob14 :\u{1}${what}\u{1}`);
-  ask('VERSION');
+test('the server replies to CTCP requests for a user, refuses DCC, and relays neither', async () => {
+  const [ann, bob] = (await joinTwoGuests('#programs', ['ann14', 'bob14'])) as [IrcClient, IrcClient];
+  const sendCtcp = (request: string): void => ann.say(`PRIVMSG bob14 :\u{1}${request}\u{1}`);
+  sendCtcp('VERSION');
   expect(await ann.until(/^:bob14!bob14@conclave NOTICE ann14 /)).toContain(
     '\u{1}VERSION Conclave 1 (the server',
   );
-  ask('PING 1766 55');
+  sendCtcp('PING 1766 55');
   expect(await ann.until(/ NOTICE ann14 /)).toContain(':\u{1}PING 1766 55\u{1}');
-  ask('DCC SEND secret.txt 1 2 3');
+  sendCtcp('DCC SEND secret.txt 1 2 3');
   await ann.until(/ 404 ann14 bob14 :DCC is not supported/);
-  ask('constructor');
+  sendCtcp('constructor');
   ann.say('PRIVMSG #programs :\u{1}VERSION\u{1}', 'PRIVMSG bob14 :done');
   await bob.until(/ PRIVMSG bob14 done$/);
   expect(bob.lines.filter((line) => line.includes('\u{1}'))).toEqual([]);
 });
 
-test('who is still away is told so at the next login, and a text is cut between its characters', async () => {
+test('the away status survives a new login, and its text is truncated between graphemes', async () => {
   const kim = await chat.connect();
   kim.say('NICK kim15', 'REGISTER * * secret-of-kim', 'USER kim 0 * kim');
   await kim.until(/ 422 /);
@@ -265,8 +280,8 @@ test('who is still away is told so at the next login, and a text is cut between 
   expect(again.lines.find((line) => / 306 /.test(line))).toContain('still marked as being away');
 });
 
-test('what was missed comes in a batch of history, so that bots do not carry out old commands', async () => {
-  const [ann] = (await pair('#missed', ['ann16', 'bob16'])) as [IrcClient, IrcClient];
+test('missed messages arrive in a chathistory batch, so that bots can ignore old commands', async () => {
+  const [ann] = (await joinTwoGuests('#missed', ['ann16', 'bob16'])) as [IrcClient, IrcClient];
   const bot = await chat.connect();
   bot.say('NICK bot16', 'REGISTER * * secret-of-bot', 'USER bot 0 * bot');
   await bot.until(/ 422 /);
@@ -295,7 +310,7 @@ test('what was missed comes in a batch of history, so that bots do not carry out
   expect(again.lines.some((line) => line.includes(' PRIVMSG bot16 !stop'))).toBe(true);
 });
 
-test('what an operator of the server removed is told by the server', async () => {
+test("a purge of a user's messages is announced in a server NOTICE", async () => {
   const next = await IrcChat.start(NEXT);
   const [ann, eve] = [await next.enter('ann9'), await next.enter('eve9')];
   ann.say('JOIN #clean');
@@ -311,7 +326,7 @@ test('what an operator of the server removed is told by the server', async () =>
   await next.stop();
 });
 
-test('the server kicks a member who lost access in a newer export', async () => {
+test('the server kicks a member whose access a newer import revokes', async () => {
   const next = await IrcChat.start(NEXT);
   const [ann, eve] = [await next.enter('ann9'), await next.enter('eve9')];
   const [owner, member] = ['ann9', 'eve9'].map((name) => next.machine.credentialById(`${name}123`)!.account);
@@ -336,7 +351,7 @@ test('the server kicks a member who lost access in a newer export', async () => 
   await next.stop();
 });
 
-test('in version 5 a room can be moderated, and its topic be left to operators', async () => {
+test('modes +m, +t and +v restrict writing and topic changes in rules version 5', async () => {
   const next = await IrcChat.start(5);
   const [ann, bob] = [await next.enter('ann'), await next.enter('bob')];
   expect(ann.lines.join('\n')).toMatch(/ CHANMODES=b,,,imnst .* PREFIX=\(ov\)@\+ /s);
@@ -369,8 +384,8 @@ test('in version 5 a room can be moderated, and its topic be left to operators',
   await next.stop();
 });
 
-test('code and reactions read well without a client that knows them', async () => {
-  const [ann, bob] = (await pair('#code', ['ann17', 'bob17'])) as [IrcClient, IrcClient];
+test('code fences are dropped for plain clients, and a reaction becomes a NOTICE to the author', async () => {
+  const [ann, bob] = (await joinTwoGuests('#code', ['ann17', 'bob17'])) as [IrcClient, IrcClient];
   const eve = await chat.enter('eve17', { capabilities: `${TAGS} batch draft/multiline` });
   eve.say('JOIN #code');
   await eve.until(/ 366 /);
@@ -391,8 +406,11 @@ test('code and reactions read well without a client that knows them', async () =
   expect(bob.lines.filter((line) => line.includes(' NOTICE '))).toEqual([]);
 });
 
-test('who was kicked may come back, and a client keeps the time up to which it has read', async () => {
-  const [ann, bob] = (await pair('#back', ['ann18', 'bob18'], 'draft/read-marker')) as [IrcClient, IrcClient];
+test('a kicked user can rejoin, and MARKREAD never moves backwards', async () => {
+  const [ann, bob] = (await joinTwoGuests('#back', ['ann18', 'bob18'], 'draft/read-marker')) as [
+    IrcClient,
+    IrcClient,
+  ];
   ann.say('KICK #back bob18 :off');
   await bob.until(/ KICK #back bob18 off$/);
   await ann.until(/ KICK #back bob18 off$/);
@@ -408,7 +426,7 @@ test('who was kicked may come back, and a client keeps the time up to which it h
   await bob.until(/ MARKREAD #back timestamp=2020-03-15T10:00:00\.000Z$/);
 });
 
-test('a talk has its people in it, and cannot be joined by its name', async () => {
+test('ChanServ TALK opens a group conversation, which cannot be joined by name', async () => {
   const next = await IrcChat.start(5);
   const [ann, bob, zoe] = [await next.enter('ann'), await next.enter('bob'), await next.enter('zoe')];
   ann.say('CS TALK bob', 'CS TALK bob zoe');
@@ -429,7 +447,7 @@ test('a talk has its people in it, and cannot be joined by its name', async () =
   await next.stop();
 });
 
-test('an archived room is moderated, and says why nobody writes there', async () => {
+test('an archived room shows as +m and rejects messages with the reason', async () => {
   const next = await IrcChat.start(5);
   const [ann, bob] = [await next.enter('ann', { password: '' }), await next.enter('bob')];
   for (const client of [ann, bob]) {
@@ -437,7 +455,7 @@ test('an archived room is moderated, and says why nobody writes there', async ()
     await client.until(/ 366 /);
   }
   const pipe = await LineClient.connect({ host: '127.0.0.1', port: next.pipePort });
-  // The same account, in a program that can archive rooms.
+  // Log in to the same account over the pipe protocol, which can archive rooms.
   pipe.write('hello|a-program-of-ann-for-tests|1|device\n#1|0|ann123\n#2|room|#old|writes|nobody\n');
   await bob.until(/^:ann!ann@conclave MODE #old \+m$/);
   await bob.until(/^:ann!ann@conclave NOTICE #old :archived the room: nobody writes there any more$/);
@@ -448,7 +466,7 @@ test('an archived room is moderated, and says why nobody writes there', async ()
   await next.stop();
 });
 
-test('an operator deletes what others wrote, and a program logs in with a password of its own', async () => {
+test("a room operator can REDACT others' messages, and an app password only logs in", async () => {
   const next = await IrcChat.start(5);
   const capabilities = 'message-tags draft/message-redaction';
   const [ann, bob] = [await next.enter('ann', { capabilities }), await next.enter('bob', { capabilities })];
@@ -469,7 +487,7 @@ test('an operator deletes what others wrote, and a program logs in with a passwo
   await next.stop();
 });
 
-test('who was here is known of accounts, too', async () => {
+test('WHOWAS reports registered accounts, online or offline', async () => {
   const [ann, bob] = [await chat.enter('ann40'), await chat.enter('bob40')];
   ann.say('NS REGISTER password-of-ann', 'SETNAME :Ann Other');
   await ann.until(/:ann40 is your account now/);

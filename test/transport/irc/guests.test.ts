@@ -1,3 +1,5 @@
+/* A guest is an IRC user without a password. It gets a temporary account, which is deleted when it leaves. */
+
 import { expect, test } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
 import { ChatLinks, type ChatListener } from '../../../src/transport/irc/chat-link.ts';
@@ -8,7 +10,8 @@ import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { IrcChat } from './irc-harness.ts';
 import { IrcMachine, newId } from './irc-machine.ts';
 
-const SIGNS_UPLOADS = { kind: 'sign-uploads', key: 'a-secret-of-the-cluster-for-tests' } as const;
+/** Sets the cluster's signing key, which also signs the client IDs of guests. */
+const SET_SIGNING_KEY = { kind: 'sign-uploads', key: 'a-secret-of-the-cluster-for-tests' } as const;
 
 function settle(harness: PipeHarness, client: IrcMachine, turns = 20): void {
   for (let turn = 0; turn < turns; turn += 1) {
@@ -17,7 +20,7 @@ function settle(harness: PipeHarness, client: IrcMachine, turns = 20): void {
   }
 }
 
-function guestIn(harness: PipeHarness, nick: string): IrcMachine {
+function connectGuest(harness: PipeHarness, nick: string): IrcMachine {
   const client = new IrcMachine(harness);
   client.guests = 'welcome';
   client.says(`NICK ${nick}`, `USER ${nick} 0 * :${nick}`, 'JOIN #tea', 'JOIN #milk');
@@ -27,26 +30,26 @@ function guestIn(harness: PipeHarness, nick: string): IrcMachine {
 }
 
 test.each(['NICK gina', 'PRIVMSG NickServ :IDENTIFY ann secret'])(
-  'a guest who goes while it becomes somebody else leaves no account behind (%s)',
+  "a guest's account is deleted if it disconnects during %s",
   (line) => {
     for (let turns = 0; turns < 12; turns += 1) {
       const harness = new PipeHarness();
       harness.connect().says('1|ann|secret', 'create|#tea', 'bye');
-      const client = guestIn(harness, 'flora');
+      const client = connectGuest(harness, 'flora');
       client.says(line);
       settle(harness, client, turns);
       client.session.clientEnded();
       settle(harness, client);
       client.leaves();
       settle(harness, client);
-      const isThere = (name: string): boolean =>
+      const exists = (name: string): boolean =>
         harness.cluster.machine.credentialById(`${name}123`) !== undefined;
-      expect(['ann', 'flora'].filter(isThere), `after ${turns} turns`).toEqual(['ann']);
+      expect(['ann', 'flora'].filter(exists), `after ${turns} turns`).toEqual(['ann']);
     }
   },
 );
 
-test('a guest logs in although the password was changed since the last login', () => {
+test('a guest can IDENTIFY with a password that changed since the last IRC login', () => {
   const harness = new PipeHarness();
   harness.connect().says('1|ann|secret', 'create|#tea', 'bye');
   const before = new IrcMachine(harness).logsIn('ann');
@@ -56,14 +59,14 @@ test('a guest logs in although the password was changed since the last login', (
   settle(harness, before);
   expect(before.heard).toMatch(/ERROR .*you were logged out/);
   before.leaves();
-  const client = guestIn(harness, 'flora');
+  const client = connectGuest(harness, 'flora');
   client.says('PRIVMSG NickServ :IDENTIFY ann another');
   settle(harness, client);
   expect(client.heard).toMatch(/ NOTICE flora :You are logged in as ann\r\n/);
   expect(client.heard).not.toContain('ERROR');
 });
 
-test('a client whose last connection to the chat has ended learns that, whichever ended first', () => {
+test('ChatLinks reports the end of its last connection, whichever of two ends first', () => {
   for (const first of ['new', 'old'] as const) {
     const listeners: ChatListener[] = [];
     const links = new ChatLinks(
@@ -78,7 +81,7 @@ test('a client whose last connection to the chat has ended learns that, whicheve
     expect(links.hasEnded).toBe(true);
     expect(links.failEndedLink()).toBe('one');
     expect(links.hasEnded).toBe(false);
-    // It goes on with the one that is gone.
+    // Drop the surviving connection, so that only the ended one remains.
     if (first === 'old') links.dropFirst();
     else {
       links.endGuest('flora');
@@ -90,9 +93,9 @@ test('a client whose last connection to the chat has ended learns that, whicheve
   }
 });
 
-test('what came with version 5 of the rules is not offered before', () => {
+test('modes and ChanServ commands of rules version 5 are not offered in version 4', () => {
   const harness = new PipeHarness({}, {}, RULES.slice(0, 4));
-  const client = guestIn(harness, 'flora');
+  const client = connectGuest(harness, 'flora');
   client.says('CS HELP', 'VERSION', 'MODE #tea +m');
   settle(harness, client);
   expect(client.heard).toMatch(/ CHANMODES=b,,,ins .* PREFIX=\(o\)@ /s);
@@ -102,34 +105,34 @@ test('what came with version 5 of the rules is not offered before', () => {
   expect(client.heard).toContain('This mode needs a cluster upgrade');
 });
 
-test('the account of a guest is found whose node has died, also while it was made, and no other', () => {
+test('AbandonedGuests finds only the guest whose node crashed, even during registration', () => {
   for (let turns = 0; turns < 12; turns += 1) {
     const harness = new PipeHarness();
-    harness.n1.service.nodeCommands.submit(SIGNS_UPLOADS, () => undefined);
+    harness.n1.service.nodeCommands.submit(SET_SIGNING_KEY, () => undefined);
     harness.person('mason').vanishes();
     harness.connect().says('1|ann|secret', 'bye');
     const { machine } = harness.cluster;
-    const left = new AbandonedGuests(machine);
+    const abandoned = new AbandonedGuests(machine);
     const client = new IrcMachine(harness);
     client.guests = 'welcome';
     client.says('NICK flora', 'USER flora 0 * :flora');
     settle(harness, client, turns);
-    expect(left.scan(0)).toEqual([]);
+    expect(abandoned.scan(0)).toEqual([]);
     client.losesNode();
     harness.pass(100);
     const wasMade = machine.credentialById('flora123') !== undefined;
-    expect(left.scan(1_000)).toEqual([]);
-    expect(left.scan(60_000), `after ${turns} turns`).toEqual(wasMade ? ['flora'] : []);
+    expect(abandoned.scan(1_000)).toEqual([]);
+    expect(abandoned.scan(60_000), `after ${turns} turns`).toEqual(wasMade ? ['flora'] : []);
   }
 });
 
-test('what guests have left behind is deleted, with the mail that waits for them', async () => {
+test('an abandoned guest account is deleted although its mailbox is not empty', async () => {
   const chat = await IrcChat.start();
-  chat.node.submit(SIGNS_UPLOADS, () => undefined);
+  chat.node.submit(SET_SIGNING_KEY, () => undefined);
   const ann = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
   ann.send('1|ann');
   await until('there is a key', () => chat.machine.files()?.uploadKey !== null);
-  // As the door makes guests, on a connection that ends without it.
+  // Create a guest as the IRC server does, but close the connection without deleting the account.
   const id = guestId({ chat: chat.machine, newId }, 'flora');
   const flora = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
   flora.write(`hello|${id}|1|device\n#1|1|flora\n#2|create|#tea\nbye\n`);
@@ -144,12 +147,12 @@ test('what guests have left behind is deleted, with the mail that waits for them
   await chat.stop();
 });
 
-test('who has made an account as a guest misses nothing of what is said until the next login', () => {
+test('a guest who registers receives missed messages at the next login', () => {
   const harness = new PipeHarness();
-  harness.n1.service.nodeCommands.submit(SIGNS_UPLOADS, () => undefined);
+  harness.n1.service.nodeCommands.submit(SET_SIGNING_KEY, () => undefined);
   const ann = harness.person('ann');
   ann.says('create|#tea');
-  const client = guestIn(harness, 'flora');
+  const client = connectGuest(harness, 'flora');
   client.says('PRIVMSG NickServ :REGISTER secret');
   settle(harness, client);
   ann.says('3|#tea|seen');

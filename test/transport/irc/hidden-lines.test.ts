@@ -22,13 +22,13 @@ beforeAll(() => {
 
 afterEach(() => void vi.restoreAllMocks());
 
-describe('an IRC session behind many lines of a blocked author', () => {
+describe('IRC session in a room with 2,000 messages from a blocked user', () => {
   it.each([
     ['CHATHISTORY LATEST #tea * 10', 'PRIVMSG #tea :?visible'],
     ['CHATHISTORY TARGETS timestamp=1970-01-01T00:00:00Z timestamp=2100-01-01T00:00:00Z 9', 'TARGETS #tea'],
     ['MARKREAD #tea', 'MARKREAD #tea'],
     ['TOPIC #tea', '#tea :?green'],
-  ])('answers %s in short steps', (command, expected) => {
+  ])('handles %s in short steps', (command, expected) => {
     const ann = new IrcMachine(harness);
     ann.says('CAP REQ :batch server-time draft/chathistory draft/read-marker');
     ann.logsIn('ann');

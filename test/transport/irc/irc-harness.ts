@@ -10,32 +10,32 @@ import { within } from '../../support/until.ts';
 import { CLOCK, serveChat, type ServedChat } from '../../support/served-chat.ts';
 import { noOtherNodes, newId } from './irc-machine.ts';
 
-/** The served chat with an IRC port beside the one for `nc`. */
+/** A chat on real sockets, with an IRC port and a pipe protocol port. */
 export class IrcChat {
   readonly port: number;
   readonly door: IrcServer;
   readonly #chat: ServedChat;
   readonly #clients: IrcClient[] = [];
-  readonly #ahead: { ms: number };
+  readonly #clockOffset: { ms: number };
 
-  private constructor(chat: ServedChat, door: IrcServer, port: number, ahead: { ms: number }) {
-    this.#ahead = ahead;
+  private constructor(chat: ServedChat, door: IrcServer, port: number, clockOffset: { ms: number }) {
+    this.#clockOffset = clockOffset;
     this.#chat = chat;
     this.door = door;
     this.port = port;
   }
 
-  /** @param version of the chat's rules; the newest that is released unless given. */
+  /** @param version of the chat's rules. The default is the newest released version. */
   static async start(version?: number, cold?: ColdStore): Promise<IrcChat> {
     const chat = await serveChat(version, undefined, cold);
-    /** So far the door's clock is ahead of others. */
-    const ahead = { ms: 0 };
-    const door = new IrcServer({
+    /** How far `advance` has moved the IRC server's clock. */
+    const clockOffset = { ms: 0 };
+    const ircServer = new IrcServer({
       context: {
         chat: chat.machine,
         isCurrent: () => true,
         newId,
-        clock: { ...CLOCK, nowMs: () => CLOCK.nowMs() + ahead.ms },
+        clock: { ...CLOCK, nowMs: () => CLOCK.nowMs() + clockOffset.ms },
         server: 'n1.conclave',
         version: '1',
         startedAtMs: Date.now(),
@@ -55,20 +55,20 @@ export class IrcChat {
       openAccounts: 'loopback',
       isLeader: () => true,
     });
-    const { port } = await door.listen({ host: '127.0.0.1', port: 0 }, ['127.0.0.1'], 'loopback');
-    return new IrcChat(chat, door, port, ahead);
+    const { port } = await ircServer.listen({ host: '127.0.0.1', port: 0 }, ['127.0.0.1'], 'loopback');
+    return new IrcChat(chat, ircServer, port, clockOffset);
   }
 
-  /** The door believes that so much time has passed. */
+  /** Advances the IRC server's clock only. */
   pass(ms: number): void {
-    this.#ahead.ms += ms;
+    this.#clockOffset.ms += ms;
   }
 
   get machine(): ServedChat['machine'] {
     return this.#chat.machine;
   }
 
-  /** What a node does by itself, or for an operator. */
+  /** Submits the node's own commands and operator commands. */
   get node(): ServedChat['service']['nodeCommands'] {
     return this.#chat.service.nodeCommands;
   }
@@ -77,14 +77,14 @@ export class IrcChat {
     return this.#chat.port;
   }
 
-  /** A client that has connected and said nothing. */
+  /** Connects a client that has sent nothing yet. */
   async connect(): Promise<IrcClient> {
     const client = await IrcClient.connect(this.port);
     this.#clients.push(client);
     return client;
   }
 
-  /** A client that is in: as a guest, or with a password. */
+  /** Connects and registers a client, as a guest unless a password is given. */
   async enter(nick: string, { password = '', capabilities = '' } = {}): Promise<IrcClient> {
     const client = await this.connect();
     if (capabilities !== '') client.say(`CAP REQ :${capabilities}`);
@@ -100,22 +100,22 @@ export class IrcChat {
   }
 }
 
-/** A line whose last parameter has a colon before it, and is a single word. */
+/** Matches a line whose last parameter is a single word with a colon before it. */
 const SINGLE_WORD = /^((?:@\S+ )?(?::\S+ )?(?:(?! :).)+) :([^ :]\S*)$/;
 
-/** One client, line by line. Answers `PING`. */
+/** A line-based IRC client on a real socket. It replies to `PING`. */
 export class IrcClient {
   readonly #socket: Socket;
-  /** Without the colon before a last parameter that is a single word: it has no meaning. */
+  /** All lines received, except `PING`. The optional colon before a one-word last parameter is removed. */
   readonly lines: string[] = [];
   #read = 0;
   #rest = '';
   #onLine: () => void = () => undefined;
   answersPings = true;
   isClosed = false;
-  /** How often it was asked whether it is there. */
+  /** How many `PING`s it has received. */
   pings = 0;
-  /** Up to this message it has confirmed what it was sent. */
+  /** The ID of the last message that it has confirmed with a `PONG`. */
   confirmedUpTo = 0;
 
   constructor(socket: Socket) {
@@ -152,10 +152,10 @@ export class IrcClient {
     this.#socket.write(lines.map((line) => `${line}\r\n`).join(''));
   }
 
-  /** The first line that matches behind those that were read before. */
+  /** Waits for the next matching line, and skips all lines before it. */
   until(pattern: RegExp): Promise<string> {
     return within(`a line matches ${pattern}`, this.#next(pattern)).catch((cause: unknown) => {
-      // What the client did see tells more than the time that has passed.
+      // The last lines received explain a failure better than the timeout does.
       throw new Error(`${String(cause)}\n${this.lines.slice(-20).join('\n')}`);
     });
   }
@@ -178,7 +178,7 @@ export class IrcClient {
     this.#socket.destroy();
   }
 
-  /** Says nothing more, and still reads. */
+  /** Closes the sending side, and continues to read. */
   hangsUp(): void {
     this.#socket.end();
   }
@@ -187,7 +187,7 @@ export class IrcClient {
     this.#socket.pause();
   }
 
-  /** Of what it has said, the part that neither the network nor the node has taken. */
+  /** Bytes written that neither the kernel nor the node has accepted yet. */
   get untakenBytes(): number {
     return this.#socket.writableLength;
   }

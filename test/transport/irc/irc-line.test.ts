@@ -8,7 +8,7 @@ import {
   toIrc,
 } from '../../../src/transport/irc/irc-line.ts';
 
-test('a line is taken apart into tags, command and parameters', () => {
+test('parseIrcLine splits a line into tags, command and parameters', () => {
   const line = parseIrcLine('@label=7;+x=a\\sb\\:c :me privmsg  #lobby :hello  all');
   expect(line?.command).toBe('PRIVMSG');
   expect(line?.params).toEqual(['#lobby', 'hello  all']);
@@ -20,33 +20,33 @@ test('a line is taken apart into tags, command and parameters', () => {
   expect(parseIrcLine('PRIVMSG #a :')?.params).toEqual(['#a', '']);
 });
 
-test('a text has a colon before it even if it is one word, as simple programs look for it', () => {
-  const written = (command: string, ...params: readonly string[]): string =>
+test('formatIrcLine puts a colon before a one-word text, because simple clients expect it', () => {
+  const format = (command: string, ...params: readonly string[]): string =>
     formatIrcLine({ source: 'ann!ann@x', command, params }, 'n1').trim();
-  expect(written('PRIVMSG', '#a', '!help')).toBe(':ann!ann@x PRIVMSG #a :!help');
-  expect(written('PING', 'x')).toBe('PING :x');
-  expect(written('CAP', '*', 'ACK', 'sasl')).toBe(':ann!ann@x CAP * ACK :sasl');
-  expect(written('353', 'bob', '=', '#a', '@ann')).toBe(':ann!ann@x 353 bob = #a :@ann');
-  expect(written('PART', '#a')).toBe(':ann!ann@x PART #a');
-  expect(written('324', 'bob', '#a', '+n')).toBe(':ann!ann@x 324 bob #a +n');
+  expect(format('PRIVMSG', '#a', '!help')).toBe(':ann!ann@x PRIVMSG #a :!help');
+  expect(format('PING', 'x')).toBe('PING :x');
+  expect(format('CAP', '*', 'ACK', 'sasl')).toBe(':ann!ann@x CAP * ACK :sasl');
+  expect(format('353', 'bob', '=', '#a', '@ann')).toBe(':ann!ann@x 353 bob = #a :@ann');
+  expect(format('PART', '#a')).toBe(':ann!ann@x PART #a');
+  expect(format('324', 'bob', '#a', '+n')).toBe(':ann!ann@x 324 bob #a +n');
 });
 
-test('nothing that acts on a terminal gets into a line, wherever it stands', () => {
-  const written = (command: string, ...params: readonly string[]): string =>
+test('formatIrcLine escapes terminal control characters in every parameter', () => {
+  const format = (command: string, ...params: readonly string[]): string =>
     formatIrcLine({ source: 'ann!ann@x', command, params }, 'n1').slice(0, -2);
   const evil = 'a\u{1b}[2J\u{7}b\u{9b}c\u{202e}d';
   const shown = 'a\\u{1b}[2J\\u{7}b\\u{9b}c\\u{202e}d';
-  expect(written('KICK', '#a', 'bob', evil)).toBe(`:ann!ann@x KICK #a bob :${shown}`);
-  expect(written('311', 'bob', 'ann', 'ann', 'conclave', '*', evil)).toContain(` * :${shown}`);
-  expect(written('401', 'bob', evil, 'No such nick')).toBe(`:ann!ann@x 401 bob ${shown} :No such nick`);
-  expect(written('PRIVMSG', '#a', `\u{1}ACTION ${evil}\u{1}`)).toBe(
+  expect(format('KICK', '#a', 'bob', evil)).toBe(`:ann!ann@x KICK #a bob :${shown}`);
+  expect(format('311', 'bob', 'ann', 'ann', 'conclave', '*', evil)).toContain(` * :${shown}`);
+  expect(format('401', 'bob', evil, 'No such nick')).toBe(`:ann!ann@x 401 bob ${shown} :No such nick`);
+  expect(format('PRIVMSG', '#a', `\u{1}ACTION ${evil}\u{1}`)).toBe(
     `:ann!ann@x PRIVMSG #a :\u{1}ACTION ${shown}\u{1}`,
   );
-  expect(written('401', 'bob', ':x', 'No such nick')).toBe(':ann!ann@x 401 bob x :No such nick');
-  expect(written('401', 'bob', '', 'No such nick')).toBe(':ann!ann@x 401 bob * :No such nick');
+  expect(format('401', 'bob', ':x', 'No such nick')).toBe(':ann!ann@x 401 bob x :No such nick');
+  expect(format('401', 'bob', '', 'No such nick')).toBe(':ann!ann@x 401 bob * :No such nick');
 });
 
-test('no line is longer than IRC allows, and none is cut within a character', () => {
+test('formatIrcLine truncates to 512 bytes without splitting a character', () => {
   for (const letter of ['x', 'é', '語', '👩‍👩‍👧‍👦']) {
     const line = formatIrcLine({ command: 'TOPIC', params: ['#a', letter.repeat(600)] }, 'n1');
     expect(Buffer.byteLength(line)).toBeLessThanOrEqual(512);
@@ -55,34 +55,37 @@ test('no line is longer than IRC allows, and none is cut within a character', ()
   }
 });
 
-test('what a client can say in one line reaches others whole, and nothing longer does', () => {
+test('formatIrcLine relays the longest text that a client can send, and truncates a longer one', () => {
   const source = 'ann!ann@x';
   for (const letter of ['a', '😃']) {
-    // With neither a colon nor spaces, as a program may send it.
-    const said = letter.repeat((512 - 'PRIVMSG bob \r\n'.length) / Buffer.byteLength(letter));
-    expect(Buffer.byteLength(said)).toBeLessThanOrEqual(textCapacity('PRIVMSG', 'bob', source).line);
-    const line = formatIrcLine({ source, command: 'PRIVMSG', params: ['bob', said] }, 'n1');
-    expect(line).toBe(`:${source} PRIVMSG bob :${said}\r\n`);
-    const longer = formatIrcLine({ source, command: 'PRIVMSG', params: ['bob', `${said}${letter}`] }, 'n1');
+    // The longest possible text has neither a leading colon nor spaces.
+    const longestText = letter.repeat((512 - 'PRIVMSG bob \r\n'.length) / Buffer.byteLength(letter));
+    expect(Buffer.byteLength(longestText)).toBeLessThanOrEqual(textCapacity('PRIVMSG', 'bob', source).line);
+    const line = formatIrcLine({ source, command: 'PRIVMSG', params: ['bob', longestText] }, 'n1');
+    expect(line).toBe(`:${source} PRIVMSG bob :${longestText}\r\n`);
+    const longer = formatIrcLine(
+      { source, command: 'PRIVMSG', params: ['bob', `${longestText}${letter}`] },
+      'n1',
+    );
     expect(longer).toBe(line);
   }
   const piece = 'a'.repeat(textCapacity('PRIVMSG', 'bob', source).piece);
   expect(formatIrcLine({ source, command: 'PRIVMSG', params: ['bob', piece] }, 'n1')).toHaveLength(512);
 });
 
-test('no text can end its line or begin another', () => {
+test('formatIrcLine replaces line breaks in a text, so that it cannot inject a command', () => {
   const text = formatIrcLine({ source: 'ann!ann@x', command: 'PRIVMSG', params: ['#a', 'hi\r\nQUIT'] }, 'n1');
   expect(text).toBe(':ann!ann@x PRIVMSG #a :hi QUIT\r\n');
 });
 
-test('colours and requests between programs do not get into the chat, actions do', () => {
+test('fromIrc drops colors and CTCP requests, and ACTION converts to and from /me', () => {
   expect(fromIrc('\u{3}04,12red\u{3} \u{2}bold\u{f}')).toBe('red bold');
   expect(fromIrc('\u{1}ACTION waves\u{1}')).toBe('/me waves');
   expect(fromIrc('\u{1}VERSION\u{1}')).toBe(null);
   expect(toIrc('/me waves', 100)).toEqual(['\u{1}ACTION waves\u{1}']);
 });
 
-test('a long text becomes several lines, between words and never within a character', () => {
+test('toIrc splits a long text between words, never within a character', () => {
   const text = `${'word '.repeat(30)}👩‍👩‍👧‍👦`.repeat(3);
   const pieces = toIrc(text, 80);
   expect(pieces.join('')).toBe(text);
@@ -91,7 +94,7 @@ test('a long text becomes several lines, between words and never within a charac
   expect(toIrc('one\ntwo\n\nthree \\n', 80)).toEqual(['one', 'two', 'three \\n']);
 });
 
-test('a line that is too long or no UTF-8 is named and skipped, however it arrives', () => {
+test('LineReader reports and skips overlong and non-UTF-8 lines, even across chunks', () => {
   const reader = new LineReader();
   const read = (text: string | Buffer): string[] => {
     reader.push(Buffer.from(text));

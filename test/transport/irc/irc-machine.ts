@@ -11,39 +11,39 @@ import { IrcSession } from '../../../src/transport/irc/session.ts';
 import type { PipeHarness } from '../pipe/pipe-harness.ts';
 
 let ids = 0;
-/** For clients that need one of their own. */
+/** Returns a unique client ID. */
 export const newId = (): string => {
   ids += 1;
   return `a-client-of-some-irc-test-${ids}`;
 };
 
-/** Of a node without others. */
+/** The peers of a single-node cluster. */
 export const noOtherNodes = (): OtherNodes =>
   new OtherNodes({ others: () => [], send: () => Promise.resolve(), nowMs: () => 0 });
 
-/** So much fits between the session and a client that does not read. */
-const BUFFERED = 10_000;
+/** How many characters can be buffered for a client that does not read. */
+const MAX_BUFFERED = 10_000;
 
 /** An IRC client without sockets or timers, on a simulated node. */
 export class IrcMachine {
   readonly session: IrcSession;
   readonly #harness: PipeHarness;
-  /** The client's connections to the chat. */
+  /** The session's pipe protocol connections to the chat. */
   readonly #pipes = new Map<ReturnType<PipeHarness['n1']['knock']>, ChatListener>();
-  /** Whether the node knows all that is stored. */
+  /** Whether the node has caught up with the log. */
   isCurrent = true;
   /** Whether accounts without a password may be created. */
   guests: 'welcome' | 'refused' = 'refused';
-  /** The last receipt that it has sent. */
+  /** The last receipt (`PONG` line) that the client has sent. */
   confirmed = '';
-  #heard = '';
+  #received = '';
 
-  /** What waits for a client that reads nothing any more; null: it reads everything at once. */
+  /** Characters buffered since `stopReading`, or null while the client reads. */
   #unread: number | null = null;
 
   constructor(harness: PipeHarness, node = harness.n1, chat: ChatViews = harness.cluster.machine) {
     this.#harness = harness;
-    const isFull = (): boolean => this.#unread !== null && this.#unread > BUFFERED;
+    const isFull = (): boolean => this.#unread !== null && this.#unread > MAX_BUFFERED;
     const guests = (): 'welcome' | 'refused' => this.guests;
     this.session = new IrcSession(
       {
@@ -68,7 +68,7 @@ export class IrcMachine {
       },
       {
         toClient: (text) => {
-          this.#heard += text;
+          this.#received += text;
           if (this.#unread !== null) this.#unread += text.length;
         },
         openChat: (listener) => {
@@ -87,7 +87,7 @@ export class IrcMachine {
     );
   }
 
-  /** Sends the answer to a question whether lines have arrived. */
+  /** Sends a `PONG`, which confirms that the lines before its `PING` have arrived. */
   confirms(line: string): void {
     this.confirmed = line;
     this.says(line);
@@ -98,7 +98,7 @@ export class IrcMachine {
     for (const pipe of this.#pipes.keys()) pipe.vanishes();
   }
 
-  /** Its node dies, which cannot do anything more for it. */
+  /** Drops the chat connections without any cleanup by the session, as a crash of the node would. */
   losesNode(): void {
     for (const pipe of this.#pipes.keys()) pipe.vanishes();
   }
@@ -107,16 +107,16 @@ export class IrcMachine {
     this.#unread = 0;
   }
 
-  /** Everything since it connected. */
+  /** All text received since the client connected. */
   get heard(): string {
-    return this.#heard;
+    return this.#received;
   }
 
   says(...lines: readonly string[]): void {
     this.session.received(Buffer.from(lines.map((line) => `${line}\r\n`).join('')));
   }
 
-  /** SASL, with the password `secret`. */
+  /** Logs in with SASL and the password `secret`. */
   logsIn(nick: string): this {
     const secret = Buffer.from(`\0${nick}\0secret`).toString('base64');
     this.says('CAP REQ sasl', `NICK ${nick}`, `USER ${nick} 0 * ${nick}`, 'AUTHENTICATE PLAIN');
@@ -124,13 +124,13 @@ export class IrcMachine {
     return this;
   }
 
-  /** What is under way to the chat and back arrives. */
+  /** Delivers pending traffic between the session and the chat, then lets the session do all its work. */
   turn(): void {
     this.arrive();
     this.session.work(Number.POSITIVE_INFINITY);
   }
 
-  /** The same, but the session does nothing yet. */
+  /** Delivers pending traffic between the session and the chat, but leaves the session's work queued. */
   arrive(): void {
     this.#harness.settle();
     for (const [pipe, listener] of this.#pipes) listener.received(pipe.readRaw());

@@ -1,3 +1,7 @@
+/*
+ * Nodes broadcast IRC events that are not in the log, such as the reason for a PART or a guest's real name.
+ */
+
 import { expect, test, vi } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { IrcContext } from '../../../src/transport/irc/irc-context.ts';
@@ -9,14 +13,14 @@ import { GuestList } from '../../../src/transport/irc/guest-list.ts';
 
 const N2 = nodeId('n2');
 const N3 = nodeId('n3');
-const WHY: IrcEvent = { kind: 'why', deed: 'leaves ann #tea', why: 'enough' };
+const PART_REASON: IrcEvent = { kind: 'why', deed: 'leaves ann #tea', why: 'enough' };
 
-/** Nodes that take nothing until the test lets them. */
-class Others {
+/** Two fake peers. A send stays pending until the test calls its `done`. */
+class FakePeers {
   readonly sent: { readonly to: string; readonly body: string; readonly done: (error?: Error) => void }[] =
     [];
   nowMs = 0;
-  readonly round = new OtherNodes({
+  readonly otherNodes = new OtherNodes({
     others: () => [N2, N3],
     send: (to, body) =>
       new Promise((resolve, reject) => {
@@ -26,66 +30,66 @@ class Others {
   });
 }
 
-/** What was asked of promises has happened. */
+/** Waits until pending promise callbacks have run. */
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test('a client waits until all other nodes know', async () => {
-  const { round, sent } = new Others();
-  const then = vi.fn<() => void>();
-  round.broadcast(WHY, then);
+test('broadcast calls back only after all other nodes have acknowledged', async () => {
+  const { otherNodes, sent } = new FakePeers();
+  const onDone = vi.fn<() => void>();
+  otherNodes.broadcast(PART_REASON, onDone);
   expect(sent.map(({ to }) => to)).toEqual([N2, N3]);
   sent[0]?.done();
   await settled();
-  expect(then).not.toHaveBeenCalled();
+  expect(onDone).not.toHaveBeenCalled();
   sent[1]?.done();
   await settled();
-  expect(then).toHaveBeenCalledOnce();
+  expect(onDone).toHaveBeenCalledOnce();
 });
 
-test('one message at a time is under way to a node, and takes along all that came up meanwhile', async () => {
-  const { round, sent } = new Others();
-  for (let times = 0; times < 2_000; times += 1) round.broadcast(WHY);
+test('broadcast keeps one request in flight per node, and batches later events', async () => {
+  const { otherNodes, sent } = new FakePeers();
+  for (let times = 0; times < 2_000; times += 1) otherNodes.broadcast(PART_REASON);
   expect(sent).toHaveLength(2);
-  for (let place = 0; place < sent.length; place += 1) {
-    sent[place]?.done();
+  for (let index = 0; index < sent.length; index += 1) {
+    sent[index]?.done();
     await settled();
   }
-  // The rest was too much, and left out.
-  const told = sent.flatMap(({ to, body }) => (to === N2 ? (JSON.parse(body) as IrcEvent[]) : []));
-  expect(told).toHaveLength(501);
+  // The other events overflowed the queue and were dropped.
+  const events = sent.flatMap(({ to, body }) => (to === N2 ? (JSON.parse(body) as IrcEvent[]) : []));
+  expect(events).toHaveLength(501);
   expect(sent).toHaveLength(2 * 6);
 });
 
-test('a node that does not answer holds nobody up, and is not asked again for a while', async () => {
+test('broadcast stops waiting for a silent node, and skips a failed node for a while', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-  const others = new Others();
-  const { round, sent } = others;
-  const then = vi.fn<() => void>();
-  round.broadcast(WHY, then);
+  const others = new FakePeers();
+  const { otherNodes, sent } = others;
+  const onDone = vi.fn<() => void>();
+  otherNodes.broadcast(PART_REASON, onDone);
   sent[0]?.done();
   vi.advanceTimersByTime(300);
-  expect(then).toHaveBeenCalledOnce();
+  expect(onDone).toHaveBeenCalledOnce();
   vi.useRealTimers();
   sent[1]?.done(new Error('gone'));
   await settled();
-  round.broadcast(WHY);
+  otherNodes.broadcast(PART_REASON);
   expect(sent.map(({ to }) => to)).toEqual([N2, N3, N2]);
   others.nowMs += 10_000;
-  round.broadcast(WHY);
+  otherNodes.broadcast(PART_REASON);
   expect(sent.map(({ to }) => to)).toEqual([N2, N3, N2, N3]);
-  expect(then).toHaveBeenCalledOnce();
+  expect(onDone).toHaveBeenCalledOnce();
 });
 
-test('a node that stops waits for nobody', () => {
-  const { round, sent } = new Others();
-  const then = vi.fn<() => void>();
-  round.close();
-  round.broadcast(WHY, then);
-  expect(then).toHaveBeenCalledOnce();
+test('broadcast calls back at once and sends nothing after close', () => {
+  const { otherNodes, sent } = new FakePeers();
+  const onDone = vi.fn<() => void>();
+  otherNodes.close();
+  otherNodes.broadcast(PART_REASON, onDone);
+  expect(onDone).toHaveBeenCalledOnce();
   expect(sent).toEqual([]);
 });
 
-test('what another node tells is taken, and what nobody understands is passed over', () => {
+test('applyIrcEvents applies valid events, and ignores malformed or unknown ones', () => {
   const guestList = new GuestList();
   const context = {
     guestList,
@@ -100,7 +104,7 @@ test('what another node tells is taken, and what nobody understands is passed ov
     JSON.stringify([
       { kind: 'later', of: 'a newer release' },
       { kind: 'why', deed: 'leaves bob #tea', why: 'x'.repeat(2_000) },
-      WHY,
+      PART_REASON,
       { kind: 'guest', name: 'Dora', user: 'd', realName: 'Dora' },
       { kind: 'gone', name: 'Dora', user: 'd', realName: 'Dora', why: 'Quit: bye' },
     ]),
@@ -111,6 +115,6 @@ test('what another node tells is taken, and what nobody understands is passed ov
   expect(guestList.pastGuests('dora')).toEqual([
     { kind: 'gone', name: 'Dora', user: 'd', realName: 'Dora', why: 'Quit: bye', atMs: 1_000 },
   ]);
-  applyIrcEvents(context, JSON.stringify([{ ...WHY, why: '' }]));
+  applyIrcEvents(context, JSON.stringify([{ ...PART_REASON, why: '' }]));
   expect(guestList.reasonFor('leaves ann #tea', 1_000)).toBe('');
 });

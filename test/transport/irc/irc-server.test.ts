@@ -15,9 +15,9 @@ beforeAll(async () => {
 });
 afterAll(() => chat.stop());
 
-const ALL = 'server-time message-tags echo-message batch labeled-response account-tag';
+const CAPABILITIES = 'server-time message-tags echo-message batch labeled-response account-tag';
 
-test('people on IRC talk in rooms and in private', async () => {
+test('IRC users exchange room messages and direct messages', async () => {
   const ann = await chat.enter('ann1');
   const bob = await chat.enter('bob1');
   ann.say('JOIN #talk');
@@ -29,7 +29,7 @@ test('people on IRC talk in rooms and in private', async () => {
   expect(bob.lines.some((line) => line.includes(' PRIVMSG '))).toBe(false);
 });
 
-test('what was said while no client was connected comes at the next login, once', async () => {
+test('missed and unconfirmed messages arrive at the next login, and confirmed ones do not', async () => {
   const owner = await chat.enter('ann2');
   owner.say('JOIN #away');
   await owner.until(/ 366 /);
@@ -40,7 +40,7 @@ test('what was said while no client was connected comes at the next login, once'
   await first.until(/ 366 /);
   owner.say('PRIVMSG #away :one');
   await first.until(/ PRIVMSG #away one$/);
-  // Its client has confirmed this line, and not the next one.
+  // The client confirms this message, but not the next one.
   const { last } = chat.machine.conversations()!;
   await until('one is confirmed', async () => first.confirmedUpTo >= last || undefined);
   first.answersPings = false;
@@ -55,7 +55,7 @@ test('what was said while no client was connected comes at the next login, once'
   expect(texts.map((line) => line.split(' ').at(-1))).toEqual(['two', 'three']);
 });
 
-test('a wrong password is refused with what to do, and takes no device from its owner', async () => {
+test("a wrong password is rejected with a hint, and the account's owner stays connected", async () => {
   const owner = await chat.connect();
   owner.say('NICK kim3', 'REGISTER * * right-password', 'USER kim 0 * kim');
   await owner.until(/ 422 /);
@@ -63,14 +63,14 @@ test('a wrong password is refused with what to do, and takes no device from its 
   thief.say('PASS wrong', 'NICK kim3', 'USER kim 0 * kim');
   expect(await thief.until(/ 464 /)).toContain('Set the password of kim3 as the server password');
   await thief.closed();
-  const stranger = await chat.connect();
-  stranger.say('NICK kim3', 'USER kim 0 * kim');
-  expect(await stranger.until(/ 433 /)).toContain('set its password');
+  const otherClient = await chat.connect();
+  otherClient.say('NICK kim3', 'USER kim 0 * kim');
+  expect(await otherClient.until(/ 433 /)).toContain('set its password');
   owner.say('PING still-here');
   await owner.until(/PONG/);
 });
 
-test('SASL logs in, also with a name for the device', async () => {
+test('SASL login accepts a device name after the account name', async () => {
   const owner = await chat.connect();
   owner.say('NICK sam4', 'REGISTER * * pass-of-sam', 'USER sam 0 * sam');
   await owner.until(/ 422 /);
@@ -89,7 +89,7 @@ test('SASL logs in, also with a name for the device', async () => {
   expect(await phone.until(/ 001 /)).toContain(' 001 sam4 ');
 });
 
-test('who was logged out everywhere gets in again with the new password', async () => {
+test('a user logged out by a password change can log in with the new password', async () => {
   const owner = await chat.connect();
   owner.say('NICK uma8', 'REGISTER * * first-password', 'USER uma 0 * uma');
   await owner.until(/ 422 /);
@@ -101,24 +101,24 @@ test('who was logged out everywhere gets in again with the new password', async 
   await chat.enter('uma8', { password: 'second-password' });
 });
 
-test('a line break in a password begins no command of its own', async () => {
-  const stranger = await chat.connect();
+test('a line break in a SASL password cannot inject a pipe protocol command', async () => {
+  const otherClient = await chat.connect();
   const message = Buffer.from('\0ann1\0x\n#9|1|smuggled').toString('base64');
-  stranger.say(
+  otherClient.say(
     'CAP REQ sasl',
     'NICK nobody',
     'USER x 0 * x',
     'AUTHENTICATE PLAIN',
     `AUTHENTICATE ${message}`,
   );
-  await stranger.until(/ 904 /);
-  stranger.say('CAP END');
-  await stranger.until(/ 001 /);
+  await otherClient.until(/ 904 /);
+  otherClient.say('CAP END');
+  await otherClient.until(/ 001 /);
   expect(chat.machine.credentialById('smuggled123')).toBe(undefined);
 });
 
-test('a labelled command has one answer, whatever it consists of', async () => {
-  const lee = await chat.enter('lee5', { capabilities: ALL });
+test('a labeled command gets exactly one labeled reply: a line, an ACK or a batch', async () => {
+  const lee = await chat.enter('lee5', { capabilities: CAPABILITIES });
   lee.say('@label=a PING x', '@label=b PONG y', '@label=c JOIN #label', '@label=d PRIVMSG #label :hi');
   await lee.until(/^@label=a :\S+ PONG \S+ x$/);
   await lee.until(/^@label=b :\S+ ACK$/);
@@ -128,8 +128,8 @@ test('a labelled command has one answer, whatever it consists of', async () => {
   await lee.until(/^@label=d;time=\S+;msgid=\d+ :lee5!lee5@conclave PRIVMSG #label hi$/);
 });
 
-test('history is found by message and by time', async () => {
-  const pat = await chat.enter('pat6', { capabilities: `${ALL} draft/chathistory` });
+test('CHATHISTORY selects messages by ID and by timestamp', async () => {
+  const pat = await chat.enter('pat6', { capabilities: `${CAPABILITIES} draft/chathistory` });
   pat.say('JOIN #past');
   const times: string[] = [];
   const ids: string[] = [];
@@ -140,23 +140,23 @@ test('history is found by message and by time', async () => {
     times.push(time);
     ids.push(id);
   }
-  const ask = async (question: string): Promise<readonly string[]> => {
-    pat.say(`CHATHISTORY ${question}`);
+  const fetchHistory = async (query: string): Promise<readonly string[]> => {
+    pat.say(`CHATHISTORY ${query}`);
     const from = pat.lines.length;
     await pat.until(/BATCH -/);
     return pat.lines.slice(from).flatMap((line) => / PRIVMSG #past (\w+)$/.exec(line)?.[1] ?? []);
   };
-  expect(await ask('LATEST #past * 2')).toEqual(['three', 'four']);
-  expect(await ask(`BEFORE #past msgid=${ids[2]} 10`)).toEqual(['one', 'two']);
-  expect(await ask(`AFTER #past msgid=${ids[2]} 10`)).toEqual(['four']);
-  expect(await ask(`AROUND #past msgid=${ids[1]} 3`)).toEqual(['one', 'two', 'three']);
-  expect(await ask(`BETWEEN #past msgid=${ids[0]} msgid=${ids[3]} 10`)).toEqual(['two', 'three']);
-  expect(await ask(`LATEST #past timestamp=${times[3]} 10`)).toEqual([]);
+  expect(await fetchHistory('LATEST #past * 2')).toEqual(['three', 'four']);
+  expect(await fetchHistory(`BEFORE #past msgid=${ids[2]} 10`)).toEqual(['one', 'two']);
+  expect(await fetchHistory(`AFTER #past msgid=${ids[2]} 10`)).toEqual(['four']);
+  expect(await fetchHistory(`AROUND #past msgid=${ids[1]} 3`)).toEqual(['one', 'two', 'three']);
+  expect(await fetchHistory(`BETWEEN #past msgid=${ids[0]} msgid=${ids[3]} 10`)).toEqual(['two', 'three']);
+  expect(await fetchHistory(`LATEST #past timestamp=${times[3]} 10`)).toEqual([]);
   pat.say('CHATHISTORY LATEST #nowhere * 5');
   await pat.until(/FAIL CHATHISTORY INVALID_TARGET LATEST #nowhere/);
 });
 
-test('a guest leaves nothing behind', async () => {
+test("a guest's account is deleted on QUIT", async () => {
   const guest = await chat.enter('guest7');
   guest.say('QUIT :bye');
   await guest.until(/^ERROR :Closing link: quit: bye$/);
@@ -164,35 +164,32 @@ test('a guest leaves nothing behind', async () => {
   await expect.poll(() => chat.machine.credentialById('guest7123')).toBe(undefined);
 });
 
-test('nothing can be asked for the node itself from the pipe port', async () => {
+test('the internal attach command is rejected on the pipe protocol port', async () => {
   const client = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
   expect(await client.ask('#1|attach|ann1123||')).toContain('#1|invalid|');
   client.destroy();
 });
 
-test.runIf(IS_DEEP)(
-  'who asks and never reads is not listened to any more, and closed after two minutes',
-  async () => {
-    const greedy = await chat.enter('greedy11');
-    const patient = await chat.enter('patient11');
-    greedy.stopsReading();
-    let mostHeld = 0;
-    await until('its connection is closed', async () => {
-      if (greedy.untakenBytes < 100_000) greedy.say(...Array<string>(2_000).fill('VERSION'));
-      // Enough for its next commands. The buffers of the network take some megabytes of answers.
-      chat.pass(5_000);
-      mostHeld = Math.max(mostHeld, chat.door.heldBytes);
-      patient.say('PING here');
-      await patient.until(/ PONG /);
-      return greedy.isClosed;
-    });
-    expect(mostHeld).toBeGreaterThan(64 * 1_024);
-    expect(mostHeld).toBeLessThan(400_000);
-    expect(patient.isClosed).toBe(false);
-  },
-);
+test.runIf(IS_DEEP)('a client that sends but never reads is paused and eventually disconnected', async () => {
+  const greedy = await chat.enter('greedy11');
+  const patient = await chat.enter('patient11');
+  greedy.stopsReading();
+  let peakHeldBytes = 0;
+  await until('its connection is closed', async () => {
+    if (greedy.untakenBytes < 100_000) greedy.say(...Array<string>(2_000).fill('VERSION'));
+    // Let the rate limit recover. Socket buffers absorb several megabytes of replies first.
+    chat.pass(5_000);
+    peakHeldBytes = Math.max(peakHeldBytes, chat.door.heldBytes);
+    patient.say('PING here');
+    await patient.until(/ PONG /);
+    return greedy.isClosed;
+  });
+  expect(peakHeldBytes).toBeGreaterThan(64 * 1_024);
+  expect(peakHeldBytes).toBeLessThan(400_000);
+  expect(patient.isClosed).toBe(false);
+});
 
-test('what a client says before it hangs up is still done', async () => {
+test('commands sent just before a client half-closes are still executed', async () => {
   const ann = await chat.enter('ann12');
   ann.say('JOIN #last');
   await ann.until(/ 366 /);
@@ -203,7 +200,7 @@ test('what a client says before it hangs up is still done', async () => {
   await bob.closed();
 });
 
-test('a client that leaves is asked once more what it has read, so that its next connection does not repeat that', async () => {
+test('QUIT triggers a last receipt, so that the next connection repeats no messages', async () => {
   const ann = await chat.enter('ann13');
   ann.say('JOIN #busy');
   await ann.until(/ 366 /);
@@ -219,7 +216,7 @@ test('a client that leaves is asked once more what it has read, so that its next
   expect(zoe.confirmedUpTo).toBe(chat.machine.conversations()?.last);
 });
 
-test('over TLS a client gets everything that it reads 1,024 bytes of at a time, as Limnoria does', async () => {
+test('TLS records hold at most 1,024 bytes, which is all that Limnoria reads at a time', async () => {
   const folder = join(import.meta.dirname, '../../support/certificates');
   const server = createServer(
     { key: readFileSync(join(folder, 'first.key.pem')), cert: readFileSync(join(folder, 'first.pem')) },
@@ -235,7 +232,7 @@ test('over TLS a client gets everything that it reads 1,024 bytes of at a time, 
   client.setEncoding('latin1').on('data', (piece: string) => pieces.push(piece));
   client.write('NICK lim14\r\nUSER lim 0 * :lim\r\n');
   await until('it is welcome', () => pieces.join('').includes(' 422 '));
-  // What is decrypted together and not read at once does not show on the network any more.
+  // The rest of a larger record would be decrypted but unread, and would not make the socket readable again.
   expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThanOrEqual(1_024);
   client.destroy();
   server.close();

@@ -3,7 +3,7 @@ import { RecordTable } from '../../../src/chat/state/containers/copy-on-write.ts
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { IrcMachine } from './irc-machine.ts';
 
-const TALKS = 1_200;
+const GROUP_CONVERSATIONS = 1_200;
 const PEOPLE = 50;
 
 let harness: PipeHarness;
@@ -22,7 +22,12 @@ beforeAll(() => {
   harness.connect().says('1|ann|secret', 'bye');
   const people = Array.from({ length: PEOPLE }, (_, at) => harness.person(`p${at}`));
   for (const [at, person] of people.entries())
-    person.says(...Array.from({ length: TALKS / PEOPLE }, (_, it) => `talk|ann,p${(at + it + 1) % PEOPLE}`));
+    person.says(
+      ...Array.from(
+        { length: GROUP_CONVERSATIONS / PEOPLE },
+        (_, it) => `talk|ann,p${(at + it + 1) % PEOPLE}`,
+      ),
+    );
   ann = new IrcMachine(harness, harness.n1);
   ann.logsIn('ann');
   settle();
@@ -34,9 +39,9 @@ test.each([
   ['WHOIS p0', ' 318 '],
   ['INVITE', ' 337 '],
   ['LIST', ' 323 '],
-])('%s examines the rooms of a user in several steps', (command, end) => {
+])('%s is split into several steps for a user in 1,200 group conversations', (command, end) => {
   settle();
-  expect(ann.session.rooms.all).toHaveLength(TALKS);
+  expect(ann.session.rooms.all).toHaveLength(GROUP_CONVERSATIONS);
   const lookups = vi.spyOn(RecordTable.prototype, 'get');
   const before = ann.heard.length;
   const counts: number[] = [];
@@ -49,5 +54,5 @@ test.each([
   settle();
   expect(ann.heard.slice(before)).toContain(end);
   expect(Math.max(...counts)).toBeGreaterThan(100);
-  expect(Math.max(...counts)).toBeLessThan(TALKS);
+  expect(Math.max(...counts)).toBeLessThan(GROUP_CONVERSATIONS);
 });

@@ -6,13 +6,13 @@ const CAPABILITIES = 'batch message-tags echo-message labeled-response draft/mul
 let chat: IrcChat;
 let ann: IrcClient;
 let bob: IrcClient;
-let old: IrcClient;
+let oldClient: IrcClient;
 beforeAll(async () => {
   chat = await IrcChat.start();
   ann = await chat.enter('ann', { capabilities: CAPABILITIES });
   bob = await chat.enter('bob', { capabilities: CAPABILITIES });
-  old = await chat.enter('old', { capabilities: 'message-tags' });
-  for (const client of [ann, bob, old]) {
+  oldClient = await chat.enter('old', { capabilities: 'message-tags' });
+  for (const client of [ann, bob, oldClient]) {
     client.say('JOIN #code');
     await client.until(/ 366 /);
   }
@@ -23,15 +23,19 @@ afterAll(() => chat.stop());
 const withoutIds = (lines: readonly string[]): readonly string[] =>
   lines.map((line) => line.replace(/msgid=\d+/, 'msgid=ID').replace(/\bb\d+\b/, 'REF'));
 
-/** What the client is sent until the node has answered its `PING`. */
-async function news(client: IrcClient, from: number): Promise<readonly string[]> {
+/** Returns the lines received from index `from` on, after a `PING` has flushed them. */
+async function linesSince(client: IrcClient, from: number): Promise<readonly string[]> {
   client.say('PING end');
   await client.until(/ PONG \S+ end$/);
   return withoutIds(client.lines.slice(from, -1));
 }
 
-test('a text with line breaks is one message, whose lines arrive together', async () => {
-  const [atAnn, atBob, atOld] = [ann, bob, old].map(({ lines }) => lines.length) as [number, number, number];
+test('a multiline batch is one message, relayed as a batch, or as lines to older clients', async () => {
+  const [atAnn, atBob, atOld] = [ann, bob, oldClient].map(({ lines }) => lines.length) as [
+    number,
+    number,
+    number,
+  ];
   ann.say(
     '@label=one BATCH +x draft/multiline #code',
     '@batch=x PRIVMSG #code :if (a)',
@@ -40,7 +44,7 @@ test('a text with line breaks is one message, whose lines arrive together', asyn
     '@batch=x;draft/multiline-concat PRIVMSG #code :goes on',
     'BATCH -x',
   );
-  await old.until(/ goes on$/);
+  await oldClient.until(/ goes on$/);
   const inner = [
     '@batch=REF :ann!ann@conclave PRIVMSG #code :if (a)',
     '@batch=REF :ann!ann@conclave PRIVMSG #code :',
@@ -48,15 +52,15 @@ test('a text with line breaks is one message, whose lines arrive together', asyn
     ':n1.conclave BATCH -REF',
   ];
   const begin = ':ann!ann@conclave BATCH +REF draft/multiline #code';
-  expect(await news(ann, atAnn)).toEqual([`@label=one;msgid=ID ${begin}`, ...inner]);
-  expect(await news(bob, atBob)).toEqual([`@msgid=ID ${begin}`, ...inner]);
-  expect(await news(old, atOld)).toEqual([
+  expect(await linesSince(ann, atAnn)).toEqual([`@label=one;msgid=ID ${begin}`, ...inner]);
+  expect(await linesSince(bob, atBob)).toEqual([`@msgid=ID ${begin}`, ...inner]);
+  expect(await linesSince(oldClient, atOld)).toEqual([
     '@msgid=ID :ann!ann@conclave PRIVMSG #code :if (a)',
     ':ann!ann@conclave PRIVMSG #code :  back\\slash goes on',
   ]);
   const before = bob.lines.length;
   bob.say('CHATHISTORY LATEST #code * 1');
-  expect(await news(bob, before)).toEqual([
+  expect(await linesSince(bob, before)).toEqual([
     ':n1.conclave BATCH +REF chathistory #code',
     expect.stringMatching(/^@batch=REF;msgid=ID :ann\S+ BATCH \+b\d+ draft\/multiline #code$/),
     ...inner.slice(0, 3),
@@ -79,14 +83,14 @@ test.each([
     ],
     'MULTILINE_MAX_BYTES 4000',
   ],
-])('%j is refused once, and nothing is said', async (lines, why) => {
+])('the invalid batch %j gets FAIL BATCH and sends no message', async (lines, failCode) => {
   const client = await chat.enter(`c${chat.door.connections}`, { capabilities: CAPABILITIES });
   client.say('JOIN #code');
   await client.until(/ 366 /);
   const [from, atBob] = [client.lines.length, bob.lines.length];
   client.say(...lines, 'BATCH -y');
-  const answer = (await news(client, from)).filter((line) => !line.includes(' JOIN '));
-  expect(answer[0]).toContain(`:n1.conclave FAIL BATCH ${why} :`);
+  const answer = (await linesSince(client, from)).filter((line) => !line.includes(' JOIN '));
+  expect(answer[0]).toContain(`:n1.conclave FAIL BATCH ${failCode} :`);
   expect(answer.every((line) => line.includes(' FAIL BATCH '))).toBe(true);
-  expect((await news(bob, atBob)).filter((line) => line.includes(' PRIVMSG '))).toEqual([]);
+  expect((await linesSince(bob, atBob)).filter((line) => line.includes(' PRIVMSG '))).toEqual([]);
 });

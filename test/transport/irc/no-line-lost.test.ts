@@ -12,25 +12,28 @@ import { PipeHarness, type Person } from '../pipe/pipe-harness.ts';
 import { noOtherNodes, newId } from './irc-machine.ts';
 
 const STEPS = 120;
-/** A client that is further behind is shown what it missed from history. */
+/** A client that is further behind gets its missed messages from the history. */
 const MAX_BEHIND = 15;
 const BUFFERED = 500;
 
 type Dice = (sides: number) => number;
 
-/** An IRC client that counts what it reads. Bytes travel when the test lets them, and are lost with their connection. */
+/**
+ * An IRC client that checks the order of the numbered messages it reads. Bytes move only in `step`, and are
+ * lost when the connection breaks.
+ */
 class Reader {
   readonly #harness: PipeHarness;
   readonly #roll: Dice;
-  readonly #book = new GuestList();
+  readonly #guestList = new GuestList();
   #session: IrcSession | null = null;
   #pipe: Person | null = null;
   #toChat: string[] = [];
   #fromChat: ChatListener | null = null;
-  #down = '';
-  #up = '';
-  #first = true;
-  /** The highest number read, and the highest whose receipt has reached the node. */
+  #toClient = '';
+  #toNode = '';
+  #isFirstOfConnection = true;
+  /** The highest message number read. `#confirmed` is the highest whose receipt has reached the node. */
   #read = 0;
   #receipts: { readonly pong: string; readonly read: number }[] = [];
   #confirmed = 0;
@@ -44,8 +47,8 @@ class Reader {
     return this.#session !== null && this.#session.state !== 'ended';
   }
 
-  /** Has it ever been welcome? What was said before then is for its user to fetch. */
-  get isKnown(): boolean {
+  /** Whether registration is complete. Messages from before the first login are not replayed. */
+  get isRegistered(): boolean {
     return this.#session?.state === 'open';
   }
 
@@ -58,11 +61,11 @@ class Reader {
     const node = nodes[this.#roll(nodes.length)]!;
     const pipe = node.knock({ framing: 'lines', by: 'irc' });
     this.#pipe = pipe;
-    this.#down = '';
+    this.#toClient = '';
     this.#toChat = [];
     this.#receipts = [];
-    this.#first = true;
-    const isFull = (): boolean => this.#down.length > BUFFERED;
+    this.#isFirstOfConnection = true;
+    const isFull = (): boolean => this.#toClient.length > BUFFERED;
     this.#session = new IrcSession(
       {
         chat: cluster.machine,
@@ -74,7 +77,7 @@ class Reader {
         startedAtMs: 0,
         page: null,
         site: null,
-        guestList: this.#book,
+        guestList: this.#guestList,
         topics: new TopicSetters(),
         readMarks: new ReadMarks(),
         localClients: new LocalClients(),
@@ -85,7 +88,7 @@ class Reader {
         },
       },
       {
-        toClient: (text) => (this.#down += text),
+        toClient: (text) => (this.#toClient += text),
         openChat: (listener) => {
           this.#fromChat = listener;
           return { write: (text) => this.#toChat.push(text), end: () => undefined };
@@ -97,11 +100,14 @@ class Reader {
         },
       },
     );
-    this.#up = 'PASS secret\r\nNICK zoe\r\nUSER zoe 0 * zoe\r\n';
+    this.#toNode = 'PASS secret\r\nNICK zoe\r\nUSER zoe 0 * zoe\r\n';
   }
 
-  /** The connection is cut, or the node has lost its client and does not know yet: then the next one takes another place. */
-  breaks(): void {
+  /**
+   * Breaks the connection. One time in three the node does not notice, so the old connection stays open
+   * there.
+   */
+  breakConnection(): void {
     if (this.#roll(3) > 0) {
       this.#session?.clientEnded();
       this.#pipe?.vanishes();
@@ -109,52 +115,54 @@ class Reader {
     this.#session = null;
   }
 
-  /** Something travels: a part of what is under way to the client, or all of what it says. */
+  /**
+   * At random, delivers all of the client's output to the node, or a part of the node's output to the client.
+   */
   step(): void {
     const session = this.#session;
     if (session === null) return;
     if (this.#roll(2) === 0) {
-      const said = this.#up;
-      this.#up = '';
-      session.received(Buffer.from(said));
+      const sent = this.#toNode;
+      this.#toNode = '';
+      session.received(Buffer.from(sent));
       for (const { pong, read } of this.#receipts.splice(0))
-        if (said.includes(pong)) this.#confirmed = Math.max(this.#confirmed, read);
-    } else this.#take(this.#roll(this.#down.length + 1));
+        if (sent.includes(pong)) this.#confirmed = Math.max(this.#confirmed, read);
+    } else this.#readBytes(this.#roll(this.#toClient.length + 1));
     session.tick();
     this.#exchange(session);
   }
 
-  /** The client takes so many bytes, and reads the lines that are whole. */
-  #take(bytes: number): void {
-    const end = this.#down.lastIndexOf('\n', bytes) + 1;
-    const lines = this.#down.slice(0, end).split('\r\n').slice(0, -1);
-    this.#down = this.#down.slice(end);
+  /** Reads the complete lines within the next `bytes` bytes. */
+  #readBytes(bytes: number): void {
+    const end = this.#toClient.lastIndexOf('\n', bytes) + 1;
+    const lines = this.#toClient.slice(0, end).split('\r\n').slice(0, -1);
+    this.#toClient = this.#toClient.slice(end);
     for (const line of lines) {
       const [, number] = / PRIVMSG #all :(\d+)$/.exec(line) ?? [];
-      if (number !== undefined) this.#reads(Number(number));
+      if (number !== undefined) this.#checkOrder(Number(number));
       const [, text] = /^PING (\S+)$/.exec(line) ?? [];
       if (text === undefined) continue;
-      this.#up += `PONG ${text}\r\n`;
+      this.#toNode += `PONG ${text}\r\n`;
       this.#receipts.push({ pong: `PONG ${text}\r\n`, read: this.#read });
     }
   }
 
-  #reads(number: number): void {
-    if (this.#first) {
+  #checkOrder(number: number): void {
+    if (this.#isFirstOfConnection) {
       expect(number, 'nothing comes again that was confirmed').toBeGreaterThan(this.#confirmed);
       expect(number, 'nothing is left out between two connections').toBeLessThanOrEqual(this.#read + 1);
     } else expect(number, 'each line follows the one before').toBe(this.#read + 1);
-    this.#first = false;
+    this.#isFirstOfConnection = false;
     this.#read = number;
   }
 
-  /** The session and its connection to the pipe service talk until both have said everything. */
+  /** Passes data between the session and the pipe service until both are idle. */
   #exchange(session: IrcSession): void {
     for (;;) {
       for (const text of this.#toChat.splice(0)) this.#pipe?.sends(text);
       this.#harness.settle();
-      const heard = this.#pipe?.readRaw() ?? '';
-      if (heard !== '') this.#fromChat?.received(heard);
+      const received = this.#pipe?.readRaw() ?? '';
+      if (received !== '') this.#fromChat?.received(received);
       if (session.work(1 + this.#roll(20)) === 0 && this.#toChat.length === 0) return;
     }
   }
@@ -170,24 +178,24 @@ function run(seed: number): void {
   ann.says('0|ann123', 'join|#all');
   const reader = new Reader(harness, roll);
   reader.connect();
-  while (!reader.isKnown) reader.step();
-  let said = 0;
-  for (let step = 0; step < STEPS || reader.read < said; step += 1) {
-    if (step > 50 * STEPS) throw new Error(`the client has read ${reader.read} of ${said} lines`);
+  while (!reader.isRegistered) reader.step();
+  let sent = 0;
+  for (let step = 0; step < STEPS || reader.read < sent; step += 1) {
+    if (step > 50 * STEPS) throw new Error(`the client has read ${reader.read} of ${sent} lines`);
     if (!reader.isConnected) reader.connect();
     if (step < STEPS && roll(3) === 0)
       for (let more = roll(step % 40 === 0 ? 3 * MAX_BEHIND : 4); more > 0; more -= 1) {
-        said += 1;
-        ann.says(`3|#all|${said}`);
+        sent += 1;
+        ann.says(`3|#all|${sent}`);
       }
-    if (step < STEPS && roll(12) === 0) reader.breaks();
+    if (step < STEPS && roll(12) === 0) reader.breakConnection();
     harness.nowMs += 100;
     reader.step();
   }
-  expect(reader.read).toBe(said);
+  expect(reader.read).toBe(sent);
 }
 
-test('a client whose connections break at any moment reads every line in order, and none again that it confirmed', () => {
+test('a client with random disconnects reads every message in order, and no confirmed one twice', () => {
   for (let seed = 1; seed <= randomRuns(144); seed += 1)
     try {
       run(seed);

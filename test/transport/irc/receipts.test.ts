@@ -1,3 +1,8 @@
+/*
+ * The server sends `PING` after messages, and the client's `PONG` is a receipt for them. Unconfirmed messages
+ * are sent again after a reconnect.
+ */
+
 import { expect, test } from 'vitest';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { IrcMachine } from './irc-machine.ts';
@@ -5,58 +10,58 @@ import { IrcMachine } from './irc-machine.ts';
 const STEP_MS = 100;
 const LINE_EVERY_MS = 500;
 
-/** A room in which somebody says two lines a second. `send`: what the client does with a line, at this time. */
+/** Sets up a room with two messages a second. `send` is called with each `PONG` that the client owes. */
 function busyRoom(send: (nowMs: number, line: string, client: IrcMachine) => void): {
   readonly client: IrcMachine;
   readonly pass: (ms: number) => void;
-  /** How many lines were shown and not confirmed when it was most. */
-  readonly most: { unconfirmed: number };
+  /** The highest number of messages that were unconfirmed at one time. */
+  readonly peak: { unconfirmed: number };
 } {
   const harness = new PipeHarness();
   harness.connect().says('1|ann|secret', 'bye');
   const bob = harness.person('bob');
   bob.says('0|bob123', 'create|#tea|open|all');
   const client = new IrcMachine(harness).logsIn('ann');
-  const most = { unconfirmed: 0 };
+  const peak = { unconfirmed: 0 };
   let read = 0;
   let confirmed = 0;
-  let said = 0;
+  let sentCount = 0;
   const pass = (ms: number): void => {
     for (let left = ms; left > 0; left -= STEP_MS) {
       harness.pass(STEP_MS);
       if (harness.nowMs % LINE_EVERY_MS === 0) {
-        said += 1;
-        bob.says(`3|#tea|line ${said}`);
+        sentCount += 1;
+        bob.says(`3|#tea|line ${sentCount}`);
       }
       client.turn();
-      const heard = client.heard.slice(read);
+      const fresh = client.heard.slice(read);
       read = client.heard.length;
-      for (const [, mark = ''] of heard.matchAll(/^PING :(\S+)\r$/gm))
+      for (const [, mark = ''] of fresh.matchAll(/^PING :(\S+)\r$/gm))
         send(harness.nowMs, `PONG ${mark}`, client);
       const [, upTo] = /upto-(\d+)/.exec(client.confirmed) ?? [];
       confirmed = Math.max(confirmed, Number(upTo ?? 0));
       const { last = 0 } = harness.cluster.machine.conversations() ?? {};
-      if (confirmed > 0) most.unconfirmed = Math.max(most.unconfirmed, last - confirmed);
+      if (confirmed > 0) peak.unconfirmed = Math.max(peak.unconfirmed, last - confirmed);
     }
   };
   pass(1_000);
   client.says('JOIN #tea');
   pass(1_000);
-  return { client, pass, most };
+  return { client, pass, peak };
 }
 
-test('a client that answers at once is asked all the time, so hardly anything comes twice when its node dies', () => {
-  const { pass, most } = busyRoom((_, line, client) => client.confirms(line));
-  most.unconfirmed = 0;
+test('a client that answers PING at once has at most two unconfirmed messages', () => {
+  const { pass, peak } = busyRoom((_, line, client) => client.confirms(line));
+  peak.unconfirmed = 0;
   pass(60_000);
-  expect(most.unconfirmed).toBeLessThanOrEqual(2);
+  expect(peak.unconfirmed).toBeLessThanOrEqual(2);
 });
 
-test('a client that limits how much it sends, like irssi, can still speak in a busy room', () => {
-  // irssi sends five lines at once, and then one in 2.2 seconds.
+test('receipts do not crowd out the messages of a client that throttles itself, like irssi', () => {
+  // irssi sends a burst of five lines, and then one every 2.2 seconds.
   const sentAtMs: number[] = [];
   const queue: { readonly dueMs: number; readonly line: string }[] = [];
-  const limited = (nowMs: number, line: string): number => {
+  const enqueueThrottled = (nowMs: number, line: string): number => {
     const free = (sentAtMs.at(-5) ?? Number.NEGATIVE_INFINITY) + 5 * 2_200;
     const dueMs = Math.max(nowMs, free, queue.at(-1)?.dueMs ?? 0);
     sentAtMs.push(dueMs);
@@ -66,7 +71,7 @@ test('a client that limits how much it sends, like irssi, can still speak in a b
   let nowMs = 0;
   const room = busyRoom((at, line, client) => {
     nowMs = at;
-    limited(at, line);
+    enqueueThrottled(at, line);
     while (queue[0] !== undefined && queue[0].dueMs <= at) client.confirms(queue.shift()?.line ?? '');
   });
   const pass = (ms: number): void => {
@@ -78,18 +83,18 @@ test('a client that limits how much it sends, like irssi, can still speak in a b
     }
   };
   pass(60_000);
-  room.most.unconfirmed = 0;
+  room.peak.unconfirmed = 0;
   const waits: number[] = [];
   for (let sentence = 0; sentence < 10; sentence += 1) {
     pass(11_300);
-    waits.push(limited(nowMs, 'PRIVMSG #tea :hear me'));
+    waits.push(enqueueThrottled(nowMs, 'PRIVMSG #tea :hear me'));
   }
   expect(Math.max(...waits)).toBeLessThanOrEqual(2_200);
-  expect(room.most.unconfirmed).toBeLessThanOrEqual(12);
+  expect(room.peak.unconfirmed).toBeLessThanOrEqual(12);
 });
 
 /** An account with a message in its mailbox, and an IRC client that has just logged in to it. */
-function withMail(capability: string, texts: readonly string[]) {
+function withMailbox(capability: string, texts: readonly string[]) {
   const harness = new PipeHarness({ commandBurst: 100_000 }, { mailboxMessages: 100_000 });
   harness.connect().says('1|ann|secret', 'bye');
   const bob = harness.person('bob');
@@ -117,7 +122,7 @@ function withMail(capability: string, texts: readonly string[]) {
 }
 
 test('a direct message to a client with chathistory counts as received only when the client confirms it', () => {
-  const { client, bob, pass, unreceived, answerPing } = withMail('draft/chathistory', ['old']);
+  const { client, bob, pass, unreceived, answerPing } = withMailbox('draft/chathistory', ['old']);
   expect([client.heard.includes('old'), unreceived()]).toEqual([false, 1]);
   client.says('CHATHISTORY LATEST bob * 10');
   pass(1_000);
@@ -132,7 +137,7 @@ test('a direct message to a client with chathistory counts as received only when
 });
 
 test('a client with chathistory is sent the mailbox if it does not fetch it', () => {
-  const { client, pass, unreceived, answerPing } = withMail('draft/chathistory', ['old']);
+  const { client, pass, unreceived, answerPing } = withMailbox('draft/chathistory', ['old']);
   pass(11_000);
   expect(client.heard).toMatch(/PRIVMSG ann :?old/);
   answerPing();
@@ -141,6 +146,6 @@ test('a client with chathistory is sent the mailbox if it does not fetch it', ()
 
 test('the limit on missed lines does not apply to the mailbox', () => {
   const texts = Array.from({ length: 5_100 }, (_, at) => `m${at}`);
-  const { client } = withMail('batch', texts);
+  const { client } = withMailbox('batch', texts);
   expect(Array.from(client.heard.matchAll(/PRIVMSG ann :?(m\d+)/g), ([, text]) => text)).toEqual(texts);
 });

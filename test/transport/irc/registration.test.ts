@@ -10,7 +10,7 @@ function chatWithAnn(): PipeHarness {
   return harness;
 }
 
-/** Lets everything happen that will within two seconds. */
+/** Simulates two seconds. */
 function settle(harness: PipeHarness, client: IrcMachine): void {
   for (let turns = 0; turns < 20; turns += 1) {
     harness.pass(100);
@@ -18,14 +18,16 @@ function settle(harness: PipeHarness, client: IrcMachine): void {
   }
 }
 
-/** All orders of these lines. */
-const orders = (lines: readonly string[]): readonly (readonly string[])[] =>
+/** Returns all permutations of the lines. */
+const permutations = (lines: readonly string[]): readonly (readonly string[])[] =>
   lines.length < 2
     ? [lines]
-    : lines.flatMap((line, place) => orders(lines.toSpliced(place, 1)).map((others) => [line, ...others]));
+    : lines.flatMap((line, index) =>
+        permutations(lines.toSpliced(index, 1)).map((others) => [line, ...others]),
+      );
 
 const IN_ANY_ORDER = ['NICK ann', 'USER ann 0 * :Ann', 'a login'];
-const WAYS = {
+const LOGIN_METHODS = {
   'SASL, as irssi sends it': [
     'CAP LS 302',
     'CAP REQ :sasl',
@@ -37,24 +39,27 @@ const WAYS = {
   'a server password with the name': ['PASS ann@phone:secret'],
 } as const;
 
-test.each(Object.keys(WAYS) as (keyof typeof WAYS)[])('%s lets people in, whatever comes first', (way) => {
-  for (const order of orders(IN_ANY_ORDER)) {
-    // A password counts for what comes behind it.
-    if (way !== 'SASL, as irssi sends it' && order[2] === 'a login') continue;
-    const harness = chatWithAnn();
-    const client = new IrcMachine(harness);
-    for (const line of order) {
-      client.says(...(line === 'a login' ? WAYS[way] : [line]));
-      // Some clients wait for each answer.
-      settle(harness, client);
+test.each(Object.keys(LOGIN_METHODS) as (keyof typeof LOGIN_METHODS)[])(
+  'login with %s works before or after NICK and USER',
+  (method) => {
+    for (const order of permutations(IN_ANY_ORDER)) {
+      // PASS has no effect once NICK and USER have completed the registration.
+      if (method !== 'SASL, as irssi sends it' && order[2] === 'a login') continue;
+      const harness = chatWithAnn();
+      const client = new IrcMachine(harness);
+      for (const line of order) {
+        client.says(...(line === 'a login' ? LOGIN_METHODS[method] : [line]));
+        // Some clients wait for each reply.
+        settle(harness, client);
+      }
+      expect(client.heard, order.join(', ')).toMatch(/ 001 ann :Welcome to Conclave, ann\r\n/);
+      expect(client.heard.match(/ 001 /g)).toHaveLength(1);
+      expect(client.heard).not.toMatch(/ (432|46\d|90[4-7]) |ERROR/);
     }
-    expect(client.heard, order.join(', ')).toMatch(/ 001 ann :Welcome to Conclave, ann\r\n/);
-    expect(client.heard.match(/ 001 /g)).toHaveLength(1);
-    expect(client.heard).not.toMatch(/ (432|46\d|90[4-7]) |ERROR/);
-  }
-});
+  },
+);
 
-test('who logs in may ask for any nick, and is told the own one', () => {
+test('SASL login accepts any nick, and welcomes the client under its account name', () => {
   for (const nick of ['ann|away', 'ann_', '[ann]', 'ännchen']) {
     const harness = chatWithAnn();
     const client = new IrcMachine(harness);
@@ -72,7 +77,7 @@ test('who logs in may ask for any nick, and is told the own one', () => {
   }
 });
 
-test('a node that is starting lets people wait, and does not take their passwords for wrong', () => {
+test('a starting node delays logins until it has caught up, instead of rejecting them', () => {
   for (const login of [
     ['PASS secret'],
     ['CAP REQ :sasl', 'AUTHENTICATE PLAIN', `AUTHENTICATE ${SASL}`, 'CAP END'],
@@ -83,7 +88,7 @@ test('a node that is starting lets people wait, and does not take their password
     client.says(...login, 'NICK ann', 'USER ann 0 * :ann');
     settle(harness, client);
     expect(client.heard).not.toMatch(/ERROR| (433|464|90\d) /);
-    // What the others know arrives.
+    // The node catches up, and learns of the account.
     harness.connect().says('1|ann|secret', 'bye');
     client.isCurrent = true;
     settle(harness, client);
@@ -91,7 +96,7 @@ test('a node that is starting lets people wait, and does not take their password
   }
 });
 
-test('a node that does not become ready sends people to another one, without a word about their password', () => {
+test('a node that never catches up closes the connection without blaming the password', () => {
   const harness = chatWithAnn();
   const client = new IrcMachine(harness);
   client.isCurrent = false;
@@ -105,14 +110,14 @@ test('a node that does not become ready sends people to another one, without a w
 });
 
 test.each(['NickServ', 'CHANSERV', 'memoserv', 'SaslServ', 'Q', 'x', 'Global', 'ALIS'])(
-  'nobody gets what clients send to %s without being asked, whoever has that name',
+  'messages to the service name %s never reach an account of that name',
   (name) => {
     const harness = chatWithAnn();
-    const stranger = harness.n1.connect({ reach: 'network' });
-    expect(stranger.says(`1|${name}|secret`).join()).toContain(`the name ${name} is reserved`);
-    // Operators may give any name, and earlier releases did.
-    const order = { kind: 'add', name, passwordHash: 'hash of secret', forMs: 1_000_000 } as const;
-    harness.n1.service.nodeCommands.operate('operator', order, () => undefined);
+    const remoteUser = harness.n1.connect({ reach: 'network' });
+    expect(remoteUser.says(`1|${name}|secret`).join()).toContain(`the name ${name} is reserved`);
+    // An operator can create a reserved name, and earlier releases allowed it for all.
+    const addAccount = { kind: 'add', name, passwordHash: 'hash of secret', forMs: 1_000_000 } as const;
+    harness.n1.service.nodeCommands.operate('operator', addAccount, () => undefined);
     harness.settle();
     const owner = harness.connect();
     expect(owner.says(`0|${name}123|secret|a-chosen-one`).join()).toContain('is now logged in');
@@ -125,8 +130,8 @@ test.each(['NickServ', 'CHANSERV', 'memoserv', 'SaslServ', 'Q', 'x', 'Global', '
       `PRIVMSG ${name}123 :secret`,
     );
     settle(harness, client);
-    const isThere = ['NickServ', 'CHANSERV'].includes(name);
-    const answer = isThere ? ` NOTICE ann :` : ` 401 ann ${name} :No such service`;
+    const isBuiltIn = ['NickServ', 'CHANSERV'].includes(name);
+    const answer = isBuiltIn ? ` NOTICE ann :` : ` 401 ann ${name} :No such service`;
     expect(client.heard).toMatch(new RegExp(answer));
     expect(owner.read()).toEqual([]);
   },

@@ -1,3 +1,8 @@
+/*
+ * NickServ and ChanServ. A guest has a temporary account. A visitor has connected without a password where
+ * guests are refused, and can only log in or register.
+ */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { IrcChat, type IrcClient } from './irc-harness.ts';
@@ -9,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => chat.stop());
 
-/** An account with the password `secret-of-NAME`. */
+/** Registers an account with the password `secret-of-NAME`. */
 async function register(name: string): Promise<IrcClient> {
   const client = await chat.connect();
   client.say(`NICK ${name}`, `REGISTER * * secret-of-${name}`, `USER ${name} 0 * ${name}`);
@@ -17,7 +22,7 @@ async function register(name: string): Promise<IrcClient> {
   return client;
 }
 
-/** Lets everything happen that will within two seconds. */
+/** Simulates two seconds. */
 function settle(harness: PipeHarness, ...clients: readonly IrcMachine[]): void {
   for (let turns = 0; turns < 20; turns += 1) {
     harness.pass(100);
@@ -31,7 +36,7 @@ function chatWithAnn(): PipeHarness {
   return harness;
 }
 
-test('who connects without a password is asked for it by NickServ, and is in after that', () => {
+test('NickServ prompts a visitor for the password, and accepts every form of IDENTIFY', () => {
   for (const login of [
     'PRIVMSG NickServ :IDENTIFY secret',
     'PRIVMSG nickserv@services.example :identify ann secret',
@@ -52,14 +57,14 @@ test('who connects without a password is asked for it by NickServ, and is in aft
     client.says(login);
     settle(harness, client);
     expect(client.heard, login).toMatch(/ NOTICE ann :You are logged in as ann\r\n/);
-    // Its rooms, and then what it had wanted before.
+    // The account's rooms are joined, and the commands sent before the login are run.
     expect(client.heard).toMatch(/ JOIN #tea\r\n.* 221 ann \+i|MODE ann \+i\r\n.* JOIN #milk\r\n/s);
     expect(client.heard).toMatch(/ JOIN #milk\r\n/);
     expect(client.heard.match(/ 001 /g)).toHaveLength(1);
   }
 });
 
-test('a visitor under another nick is told the own one, and a wrong password lets nobody in', () => {
+test('IDENTIFY rejects a wrong password, and a login changes the nick to the account name', () => {
   const harness = chatWithAnn();
   const client = new IrcMachine(harness);
   client.says('NICK ann_', 'USER ann 0 * :ann');
@@ -76,7 +81,7 @@ test('a visitor under another nick is told the own one, and a wrong password let
   expect(client.heard).toMatch(/ NOTICE ann :You are logged in as ann\r\n/);
 });
 
-test('a visitor can make an account, and who says nothing has to go', () => {
+test('a visitor can REGISTER, and one who never logs in times out', () => {
   const harness = chatWithAnn();
   const [bob, eve] = [new IrcMachine(harness), new IrcMachine(harness)];
   for (const [client, nick] of [
@@ -98,7 +103,7 @@ test('a visitor can make an account, and who says nothing has to go', () => {
   expect(bob.session.state).toBe('open');
 });
 
-test('a visitor cannot fill the memory of a node with commands that wait', () => {
+test('only 30 commands are queued for a visitor, and the rest get 451', () => {
   const harness = chatWithAnn();
   const client = new IrcMachine(harness);
   client.says('CAP REQ message-tags', 'NICK ann', 'USER ann 0 * :ann', 'CAP END');
@@ -112,7 +117,7 @@ test('a visitor cannot fill the memory of a node with commands that wait', () =>
   expect(client.session.heldBytes).toBeLessThan(20_000);
 });
 
-test('a guest who has an account becomes that, in the same rooms, and the guest is gone', async () => {
+test("IDENTIFY moves a guest to its account, keeping the guest's rooms", async () => {
   const owner = await register('ann1');
   owner.say('JOIN #already');
   await owner.until(/ 366 ann1 #already /);
@@ -140,7 +145,7 @@ test('a guest who has an account becomes that, in the same rooms, and the guest 
   await bob.until(/^:ann1!ann1@conclave PRIVMSG #both :I am$/);
 });
 
-test('a guest may take another nick, and not that of an account', async () => {
+test('a guest can change to a free, valid nick, but not to a taken one', async () => {
   await register('cleo2');
   const [bob, guest] = [await chat.enter('bob2'), await chat.enter('dora2')];
   for (const client of [bob, guest]) {
@@ -160,7 +165,7 @@ test('a guest may take another nick, and not that of an account', async () => {
   await next.until(/ 311 dora2 emma2 /);
 });
 
-test('the nick of an account stays, and one that says "away" says so to others', async () => {
+test('an account cannot change its nick, but NICK name|away marks it as away', async () => {
   const ann = await register('ann3');
   const bob = await chat.enter('bob3');
   ann.say('NICK ann3_', 'NICK ann3|away');
@@ -171,7 +176,7 @@ test('the nick of an account stays, and one that says "away" says so to others',
   await bob.until(/ 301 bob3 ann3 away$/);
 });
 
-test('what a service is told reaches nobody else, also in a message to several', async () => {
+test('a message to a service reaches no user, even with several targets', async () => {
   const ann = await register('ann4');
   const bob = await chat.enter('bob4');
   for (const client of [ann, bob]) {
@@ -197,7 +202,7 @@ test('what a service is told reaches nobody else, also in a message to several',
   await again.until(/ 001 ann4 /);
 });
 
-test('ChanServ does what the commands of IRC do', async () => {
+test('ChanServ manages the operators, topic, kicks and owner of a room', async () => {
   const ann = await register('ann5');
   const bob = await chat.enter('bob5');
   for (const client of [ann, bob]) {
@@ -229,7 +234,7 @@ test('ChanServ does what the commands of IRC do', async () => {
   await ann.until(/ 482 ann5 #served /);
 });
 
-test('programs that look for the services find them', async () => {
+test('the services show in ISON and WHOIS, and NickServ answers STATUS, ACC and INFO', async () => {
   const ann = await register('ann6');
   ann.say('ISON NickServ nobody', 'WHOIS chanserv', 'NS STATUS ann6 nobody', 'NS ACC ann6', 'NS INFO');
   await ann.until(/ 303 ann6 NickServ$/);

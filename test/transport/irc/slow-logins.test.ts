@@ -6,9 +6,9 @@ import { IrcMachine } from './irc-machine.ts';
 const PEOPLE = 50;
 const ROUND_MS = 1_900;
 
-test('people who come back at once are all let in, however long their passwords take on a busy machine', () => {
+test('50 simultaneous logins all succeed when password checks are slow', () => {
   const harness = new PipeHarness();
-  const nicks = Array.from({ length: PEOPLE }, (_, place) => `p${place}`);
+  const nicks = Array.from({ length: PEOPLE }, (_, index) => `p${index}`);
   for (const nick of nicks) harness.connect().says(`1|${nick}|secret`, 'bye');
   harness.n1.passwords = 'by-hand';
   const clients = nicks.map((nick) => new IrcMachine(harness).logsIn(nick));
@@ -20,23 +20,23 @@ test('people who come back at once are all let in, however long their passwords 
     for (const client of clients) client.turn();
   }
   for (const client of clients) client.turn();
-  const told = clients.map(({ heard }) => heard);
-  expect(told.filter((text) => !/ 903 .* 001 /s.test(text) || /ERROR| 904 /.test(text))).toEqual([]);
+  const outputs = clients.map(({ heard }) => heard);
+  expect(outputs.filter((text) => !/ 903 .* 001 /s.test(text) || /ERROR| 904 /.test(text))).toEqual([]);
   expect(checked, 'each password is checked once').toBe(PEOPLE);
 });
 
-test('two clients of one person that come at the same moment do not throw each other out, be it on one node or on two', () => {
+test('simultaneous logins to one account do not disconnect each other, on one node or two', () => {
   const configured = ['n1', 'n2'].map((id) => ({ id, client: '' }));
   const harness = new PipeHarness({}, {}, undefined, undefined, configured);
   harness.connect().says('1|ann|secret', 'bye');
   const { n1, n2 } = harness;
   const clients = [n1, n1, n2, n2].map((node) => new IrcMachine(harness, node).logsIn('ann'));
   for (let turns = 0; turns < 10; turns += 1) for (const client of clients) client.turn();
-  const told = clients.map(({ heard }) => heard);
-  expect(told.filter((text) => !/ 001 /.test(text) || /ERROR/.test(text))).toEqual([]);
+  const outputs = clients.map(({ heard }) => heard);
+  expect(outputs.filter((text) => !/ 001 /.test(text) || /ERROR/.test(text))).toEqual([]);
 });
 
-test('who comes to a node that has lost the others is told so after a while, and can go elsewhere', () => {
+test('SASL fails with "no leader" after a wait when the node has lost its majority', () => {
   const harness = new PipeHarness();
   harness.connect().says('1|ann|secret', 'bye');
   harness.n1.log.loseQuorum();

@@ -17,7 +17,7 @@ afterEach(async () => {
   await chat.stop();
 });
 
-it('IRC shows a comment as a message in its room, while the library gets its flag', async () => {
+it('a comment is a plain room message on IRC, and has isComment in the client library', async () => {
   await ann.createRoom('#hall');
   const ben = await chat.enter('ben');
   ben.say('JOIN #hall');
@@ -27,7 +27,7 @@ it('IRC shows a comment as a message in its room, while the library gets its fla
   expect((await ann.history('#hall')).at(-1)).toMatchObject({ kind: 'text', isComment: true });
 });
 
-it('IRC knows a room with a display name by its name, and shows a change of it', async () => {
+it('a room with a display name keeps its channel name, and a change is announced in a NOTICE', async () => {
   await ann.createRoom('#Büro');
   const ben = await chat.enter('ben');
   ben.say('JOIN #buro');
@@ -36,13 +36,10 @@ it('IRC knows a room with a display name by its name, and shows a change of it',
   expect(await ben.until(/Büro Süd/)).toContain('NOTICE #buro');
 });
 
-it.each(['büro', 'Office'])(
-  'JOIN with the display name %s leads to the channel of its room',
-  async (displayName) => {
-    await ann.createRoom('#buro');
-    await ann.changeRoom('#buro', { displayName });
-    const ben = await chat.enter('ben');
-    ben.say(`JOIN #${displayName}`);
-    expect(await ben.until(/ (366|4\d\d) /)).toContain(' 366 ben #buro ');
-  },
-);
+it.each(['büro', 'Office'])("JOIN with the display name %s joins the room's channel", async (displayName) => {
+  await ann.createRoom('#buro');
+  await ann.changeRoom('#buro', { displayName });
+  const ben = await chat.enter('ben');
+  ben.say(`JOIN #${displayName}`);
+  expect(await ben.until(/ (366|4\d\d) /)).toContain(' 366 ben #buro ');
+});

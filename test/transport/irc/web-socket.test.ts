@@ -13,12 +13,12 @@ let server: Server;
 beforeAll(async () => {
   chat = await IrcChat.start();
   server = createServer();
-  const door = ircSocketHandler({
+  const handler = ircSocketHandler({
     irc: chat.door,
     reach: () => 'loopback',
     addresses: new ClientAddresses(),
   });
-  openWebSockets(server, () => null, new Map([['/irc', door]]));
+  openWebSockets(server, () => null, new Map([['/irc', handler]]));
   await once(server.listen(0, '127.0.0.1'), 'listening');
 });
 afterAll(async () => {
@@ -26,27 +26,30 @@ afterAll(async () => {
   await chat.stop();
 });
 
-test.each(['text.ircv3.net', 'binary.ircv3.net'])('a message is a line, with %s', async (protocol) => {
-  const { port } = server.address() as AddressInfo;
-  const socket = new WebSocket(`ws://127.0.0.1:${port}/irc`, [protocol]);
-  const lines: string[] = [];
-  const isBinary = new Set<boolean>();
-  const nick = protocol.slice(0, 4);
-  const welcomed = new Promise<void>((resolve) => {
-    socket.on('message', (data: Buffer, binary: boolean) => {
-      isBinary.add(binary);
-      lines.push(data.toString());
-      if (lines.at(-1)?.includes(' PONG ') === true) resolve();
+test.each(['text.ircv3.net', 'binary.ircv3.net'])(
+  'IRC over WebSocket carries one line per message with the subprotocol %s',
+  async (protocol) => {
+    const { port } = server.address() as AddressInfo;
+    const socket = new WebSocket(`ws://127.0.0.1:${port}/irc`, [protocol]);
+    const lines: string[] = [];
+    const isBinary = new Set<boolean>();
+    const nick = protocol.slice(0, 4);
+    const welcomed = new Promise<void>((resolve) => {
+      socket.on('message', (data: Buffer, binary: boolean) => {
+        isBinary.add(binary);
+        lines.push(data.toString());
+        if (lines.at(-1)?.includes(' PONG ') === true) resolve();
+      });
     });
-  });
-  await once(socket, 'open');
-  expect(socket.protocol).toBe(protocol);
-  for (const line of [`NICK ${nick}`, `USER ${nick} 0 * :Zoé`, 'PING é']) socket.send(line);
-  await within('the client is in', welcomed);
-  expect(lines[0]).toBe(`:n1.conclave 001 ${nick} :Welcome to Conclave, ${nick}`);
-  expect(lines.at(-1)).toBe(':n1.conclave PONG n1.conclave é');
-  expect(lines.some((line) => /[\r\n]/.test(line))).toBe(false);
-  expect([...isBinary]).toEqual([protocol.startsWith('binary')]);
-  socket.close();
-  await once(socket, 'close');
-});
+    await once(socket, 'open');
+    expect(socket.protocol).toBe(protocol);
+    for (const line of [`NICK ${nick}`, `USER ${nick} 0 * :Zoé`, 'PING é']) socket.send(line);
+    await within('the client is in', welcomed);
+    expect(lines[0]).toBe(`:n1.conclave 001 ${nick} :Welcome to Conclave, ${nick}`);
+    expect(lines.at(-1)).toBe(':n1.conclave PONG n1.conclave é');
+    expect(lines.some((line) => /[\r\n]/.test(line))).toBe(false);
+    expect([...isBinary]).toEqual([protocol.startsWith('binary')]);
+    socket.close();
+    await once(socket, 'close');
+  },
+);
