@@ -1,64 +1,71 @@
+/* A user's Activity lists their mentions and the replies in their threads. */
+
 import { describe, expect, it } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
 import { SmallHistory } from '../../support/history-in-file.ts';
 import { PipeHarness, type Person } from './pipe-harness.ts';
 
-function device(chat: PipeHarness, name: string): Person {
+function connectDevice(chat: PipeHarness, name: string): Person {
   const person = chat.connect();
   person.says(`hello|${name.padEnd(32, '0')}|1|device`, `#1|1|${name}`);
   return person;
 }
 
-const lastOf = (chat: PipeHarness): number => chat.cluster.machine.conversations()!.last;
-/** The notices of Activity, as `thread text`. */
-const entriesIn = (lines: readonly string[]): readonly string[] =>
+const lastMessageId = (chat: PipeHarness): number => chat.cluster.machine.conversations()!.last;
+/** Extracts the `!activity` pushes, each as `threadId text`. */
+const activityPushes = (lines: readonly string[]): readonly string[] =>
   lines
     .filter((line) => line.startsWith('!activity|'))
     .map((line) => line.replace(/^!activity\|(\d+)\|.*\|/, '$1 '));
 
-describe('a device that watches its Activity', () => {
-  function scene() {
+describe('activity|watch', () => {
+  function setUp() {
     const chat = new PipeHarness({ commandBurst: 10_000 });
-    const [ann, ben, cleo] = [chat.person('ann'), device(chat, 'ben'), chat.person('cleo')];
+    const [ann, ben, cleo] = [chat.person('ann'), connectDevice(chat, 'ben'), chat.person('cleo')];
     ann.says('create|#tea', 'create|#other');
     cleo.says('join|#tea');
     ben.says('#2|join|#tea');
     ann.says('3|#tea|who?');
-    const first = lastOf(chat);
+    const first = lastMessageId(chat);
     ben.says(`#3|reply|${first}|me`);
     return { chat, ann, ben, cleo, first };
   }
 
-  it('is sent mentions and the replies in its threads, each before its line', () => {
-    const { chat, ann, ben, cleo, first } = scene();
+  it('pushes mentions and thread replies, each before the message itself', () => {
+    const { chat, ann, ben, cleo, first } = setUp();
     cleo.says(`reply|${first}|before`);
-    expect(entriesIn(ben.read())).toEqual([]);
+    expect(activityPushes(ben.read())).toEqual([]);
     expect(ben.says('#4|activity|watch')[0]).toMatch(new RegExp(`^#4\\|\\+\\|${first}\\|.*\\|before$`));
-    cleo.says(`reply|${lastOf(chat)}|nested`);
+    cleo.says(`reply|${lastMessageId(chat)}|nested`);
     expect(ben.read().map((line) => line[0])).toEqual(['!', '@']);
-    ann.says('3|#tea|another', `reply|${lastOf(chat) + 1}|not his thread`, '3|#tea|`@ben`', '3|#tea|hi @ben');
+    ann.says(
+      '3|#tea|another',
+      `reply|${lastMessageId(chat) + 1}|not his thread`,
+      '3|#tea|`@ben`',
+      '3|#tea|hi @ben',
+    );
     ann.says('3|#other|@ben', '3|ben|@ben', `reply|${first}|thanks`);
-    expect(entriesIn(ben.read())).toEqual(['0 hi @ben', `${first} thanks`]);
-    expect(entriesIn(ben.says(`#5|reply|${first}|@all`))).toEqual([]);
+    expect(activityPushes(ben.read())).toEqual(['0 hi @ben', `${first} thanks`]);
+    expect(activityPushes(ben.says(`#5|reply|${first}|@all`))).toEqual([]);
     ben.says('#6|block|cleo');
     cleo.says(`reply|${first}|@ben`);
-    expect(entriesIn(ben.read())).toEqual([]);
+    expect(activityPushes(ben.read())).toEqual([]);
   });
 
-  it('is told to ask again, once, if the index is far behind', () => {
-    const { ann, ben, first } = scene();
+  it('pushes a single empty notice, which asks for a refetch, when the index is far behind', () => {
+    const { ann, ben, first } = setUp();
     ben.says('#4|activity|watch');
     ann.says(...Array.from({ length: 600 }, () => '3|#other|chatter'));
     ann.says(`reply|${first}|one`, `reply|${first}|two`);
-    expect(entriesIn(ben.read())).toEqual(['!activity|']);
+    expect(activityPushes(ben.read())).toEqual(['!activity|']);
     expect(ben.says('#5|activity|watch')).toHaveLength(3);
     ann.says(`reply|${first}|three`);
-    expect(entriesIn(ben.read())).toEqual([`${first} three`]);
+    expect(activityPushes(ben.read())).toEqual([`${first} three`]);
   });
 });
 
-describe.each(['activity', 'threads'])('%s of messages in the history file', (question) => {
-  function scene() {
+describe.each(['activity', 'threads'])('%s query on messages in the history file', (query) => {
+  function setUp() {
     const history = new SmallHistory({ slabBytes: 2_000, cachedPages: 512 });
     const chat = new PipeHarness({ commandBurst: 10_000 }, {}, RULES, undefined, [], {}, history.file);
     const [ann, ben] = [chat.person('ann'), chat.person('ben')];
@@ -66,27 +73,27 @@ describe.each(['activity', 'threads'])('%s of messages in the history file', (qu
     ben.says('join|#tea');
     ann.says('3|#tea|who?', 'bye');
     ben.says(
-      `reply|${lastOf(chat)}|the needle`,
+      `reply|${lastMessageId(chat)}|the needle`,
       ...Array.from({ length: 3_000 }, (_, at) => `3|#tea|line ${at}`),
     );
     history.idle(chat.cluster.machine);
-    // A new login, which is not sent the room's lines.
+    // Use a new connection, which gets no pushes from the room.
     const again = chat.connect();
     again.says('0|ann123');
     return { history, chat, ann: again };
   }
 
-  it('never blocks on the disk, and says from where to go on instead of timing out', () => {
-    const { history, chat, ann } = scene();
+  it('never blocks on the disk, and returns a cursor instead of timing out', () => {
+    const { history, chat, ann } = setUp();
     const { blockingReads } = history.file.status;
-    expect(ann.says(`#q|${question}`)).toEqual([]);
+    expect(ann.says(`#q|${query}`)).toEqual([]);
     for (let second = 0; second < 6; second++) {
       chat.pass(1_000);
       history.raw.settle();
     }
-    const below = /^#q\|ok\|more\|(\d+)$/.exec(ann.read().join('\n'))?.[1];
-    expect(Number(below)).toBe(lastOf(chat) + 1);
-    ann.says(`#r|${question}|${below}`);
+    const cursor = /^#q\|ok\|more\|(\d+)$/.exec(ann.read().join('\n'))?.[1];
+    expect(Number(cursor)).toBe(lastMessageId(chat) + 1);
+    ann.says(`#r|${query}|${cursor}`);
     for (let turn = 0; turn < 100; turn++) {
       history.raw.settle();
       chat.settle();

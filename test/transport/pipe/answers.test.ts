@@ -1,32 +1,37 @@
+/*
+ * A query is a request that only reads the state. Long replies are built over several turns of the event
+ * loop.
+ */
+
 import { describe, expect, it, vi } from 'vitest';
 import { QUESTIONS } from '../../../src/chat/commands/index.ts';
 import { PipeHarness, type Person } from './pipe-harness.ts';
 
-describe('answers', () => {
+describe('queries', () => {
   it.each(QUESTIONS.map(({ kind, spoken }) => [kind, spoken.line] as const))(
-    '%s is answered, to programs with one last line and to people without a tag',
+    '%s gets exactly one final line when tagged, and an untagged reply otherwise',
     (_, line) => {
       const chat = new PipeHarness();
       for (const name of ['with', 'name']) chat.person(name);
       const ann = chat.person('ann');
       ann.says('create|#room', '3|with|words', '3|name|words');
-      const told = ann.says(`#q|${line}`);
-      expect(told.filter((it) => /^#q\|[a-z-]+\|/.test(it))).toEqual([told.at(-1)]);
-      const read = ann.says(line);
-      expect(read.length).toBeGreaterThan(0);
-      expect(read.filter((it) => it.startsWith('#q'))).toEqual([]);
+      const tagged = ann.says(`#q|${line}`);
+      expect(tagged.filter((it) => /^#q\|[a-z-]+\|/.test(it))).toEqual([tagged.at(-1)]);
+      const untagged = ann.says(line);
+      expect(untagged.length).toBeGreaterThan(0);
+      expect(untagged.filter((it) => it.startsWith('#q'))).toEqual([]);
     },
   );
 
-  it('of hundreds who ask at once are made over many turns, and nobody else waits for them', () => {
+  it('spreads 300 simultaneous queries over many turns without delaying a message', () => {
     const chat = new PipeHarness();
     const crowd: Person[] = Array.from({ length: 300 }, (_, at) => chat.person(`p${at}`));
     const [ann, bob] = [chat.person('ann'), chat.person('bob')];
-    for (const one of crowd) one.sends('#1|chats\n');
+    for (const client of crowd) client.sends('#1|chats\n');
     chat.n1.log.run();
     chat.n1.turn();
     const answered = (): number =>
-      crowd.filter((one) => one.writes.at(-1)?.includes('#1|ok|') === true).length;
+      crowd.filter((client) => client.writes.at(-1)?.includes('#1|ok|') === true).length;
     expect(answered()).toBeLessThan(40);
     ann.sends('3|bob|hello\n');
     chat.n1.log.run();
@@ -37,7 +42,7 @@ describe('answers', () => {
     expect(answered()).toBe(crowd.length);
   });
 
-  it('go by what the state was when they were asked for, whatever the same connection sends behind them', () => {
+  it('replies from the state before later commands of the same connection', () => {
     const chat = new PipeHarness();
     for (let at = 0; at < 60; at += 1) chat.person(`p${at}`);
     const ann = chat.person('ann');
@@ -49,7 +54,7 @@ describe('answers', () => {
     expect(lines.findIndex((it) => it.startsWith('#1|ok|'))).toBe(60);
   });
 
-  it('of history pass over any number of hidden lines, some in each turn', () => {
+  it('history skips thousands of hidden messages in several steps', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
     const [ann, bob] = [chat.person('ann'), chat.person('bob')];
     ann.says('create|#hall', '3|#hall|the first');
@@ -63,29 +68,29 @@ describe('answers', () => {
     page.mockRestore();
   });
 
-  it('of reactions look at some lines in each turn, and at a thousand in all', () => {
+  it('reactions reads in small batches, and covers at most 1,000 messages', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
     const ann = chat.person('ann');
     ann.says('create|#hall');
     const first = chat.cluster.machine.conversations()!.last + 1;
     ann.says(...Array.from({ length: 1_200 }, () => '3|#hall|hi'));
     ann.says(...Array.from({ length: 1_200 }, (_, at) => `react|${first + at}|👍`));
-    const looks = vi.spyOn(chat.cluster.machine.conversations()!, 'reactions');
+    const reactionReads = vi.spyOn(chat.cluster.machine.conversations()!, 'reactions');
     const lines = ann.says(`#1|reactions|#hall|${first}|${first + 5_000}`);
     expect(lines).toHaveLength(1_001);
     expect(lines.at(-1)).toBe(`#1|ok|more|${first + 1_000}`);
-    expect(looks).toHaveBeenCalledTimes(100);
+    expect(reactionReads).toHaveBeenCalledTimes(100);
     const newest = ann.says('#3|reactions|#hall');
     expect(newest.map((line) => line.split('|')[2])).toEqual([
       ...Array.from({ length: 100 }, (_, at) => `${first + 1_100 + at}`),
       'end',
     ]);
-    expect(looks).toHaveBeenCalledTimes(110);
-    looks.mockRestore();
+    expect(reactionReads).toHaveBeenCalledTimes(110);
+    reactionReads.mockRestore();
     expect(ann.says(`#2|reactions|#hall|${first + 1_000}|${first + 5_000}`)).toHaveLength(201);
   });
 
-  it('go on being looked for in turns, also while the socket of who asks is full', () => {
+  it("search stays bounded per turn while the client's socket is full", () => {
     const chat = new PipeHarness({ commandBurst: 100_000, outputBytesPerConnection: 1_000 });
     const [ann, bob] = [chat.person('ann'), chat.person('bob')];
     ann.says('create|#hall');
@@ -96,29 +101,29 @@ describe('answers', () => {
     const search = vi.spyOn(chat.cluster.machine.conversations()!, 'search');
     bob.sends('#1|search|nowhere\n');
     ann.sends(`3|bob|${'x'.repeat(2_000)}\n`);
-    let most = 0;
+    let maxCallsPerTurn = 0;
     for (let turn = 0; turn < 10; turn += 1) {
       const before = search.mock.calls.length;
       chat.n1.log.run();
       chat.n1.turn();
-      most = Math.max(most, search.mock.calls.length - before);
+      maxCallsPerTurn = Math.max(maxCallsPerTurn, search.mock.calls.length - before);
     }
     search.mockRestore();
-    expect(most).toBeGreaterThan(0);
-    expect(most).toBeLessThanOrEqual(32);
+    expect(maxCallsPerTurn).toBeGreaterThan(0);
+    expect(maxCallsPerTurn).toBeLessThanOrEqual(32);
     bob.readsAgain();
     expect(bob.read()).toContain('#1|ok|end');
   });
 
-  it('that find no time are refused as busy, for another node would not be quicker', () => {
+  it('rejects queries that time out in the queue as busy, not unavailable', () => {
     const chat = new PipeHarness();
     const crowd = Array.from({ length: 100 }, (_, at) => chat.person(`p${at}`));
-    for (const one of crowd) one.sends('#1|chats\n');
+    for (const client of crowd) client.sends('#1|chats\n');
     chat.n1.log.run();
     chat.nowMs += 5_100;
     chat.n1.service.tick();
     chat.settle();
-    const codes = crowd.map((one) => one.read().at(-1)?.split('|')[1]);
+    const codes = crowd.map((client) => client.read().at(-1)?.split('|')[1]);
     expect(new Set(codes)).toEqual(new Set(['ok', 'busy']));
   });
 });

@@ -24,8 +24,8 @@ const field = fc.oneof(
 );
 const line = fc.array(field, { minLength: 1, maxLength: 4 }).map((fields) => fields.join('|'));
 
-describe('whatever is sent', () => {
-  it('every tagged line has exactly one last line, in order, and nothing that acts on a terminal is written', () => {
+describe('pipe protocol with random input', () => {
+  it('sends one final line per tagged request, in order, without control characters', () => {
     fc.assert(
       fc.property(fc.array(line, { maxLength: 30 }), fc.integer({ min: 1, max: 64 }), (lines, size) => {
         const chat = new PipeHarness({ unframedAfterMs: 0 });
@@ -41,7 +41,7 @@ describe('whatever is sent', () => {
     );
   });
 
-  it('bytes of any kind leave a node usable', () => {
+  it('keeps serving after arbitrary bytes', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 10 }), (chunks) => {
         const chat = new PipeHarness({ maxLineBytes: 100 });

@@ -1,3 +1,5 @@
+/* An app password lets one client program log in to an account, but not manage it. */
+
 import { expect, test } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
 import { IrcMachine } from '../irc/irc-machine.ts';
@@ -8,8 +10,8 @@ const LOGGED_IN = 'user : ann is now logged in';
 const WRONG =
   'user with ID : ann123 is not recognized in the system, please try a different name or create a new one';
 
-/** Ann has made a password for irssi. From here on usual passwords are not answered. */
-function chatOfAnn(): PipeHarness {
+/** Creates ann with an app password for irssi. Checks of ordinary passwords then stay pending. */
+function chatWithAppPassword(): PipeHarness {
   const chat = new PipeHarness({ freeGuesses: Infinity }, {}, RULES);
   const ann = chat.connect();
   ann.says('1|ann|secret');
@@ -20,8 +22,8 @@ function chatOfAnn(): PipeHarness {
   return chat;
 }
 
-test('a program with an app password is logged in at once, while a hundred others wait for theirs', () => {
-  const chat = chatOfAnn();
+test('an app password logs in at once while 100 password checks are queued', () => {
+  const chat = chatWithAppPassword();
   for (let i = 0; i < 100; i += 1) chat.n1.connect().sends('0|ann123|wrong\n');
   expect(chat.connect().says(`0|ann123|${CODE}`)).toEqual([LOGGED_IN]);
   for (const node of chat.nodes) {
@@ -40,18 +42,18 @@ test('a program with an app password is logged in at once, while a hundred other
   }
 });
 
-test('what looks like one and is none is checked as any other password', () => {
-  const chat = chatOfAnn();
-  const stranger = chat.connect();
-  expect(stranger.says(`0|ann123|${CODE}x`)).toEqual([]);
+test('a wrong app password is checked like an ordinary password', () => {
+  const chat = chatWithAppPassword();
+  const client = chat.connect();
+  expect(client.says(`0|ann123|${CODE}x`)).toEqual([]);
   expect(chat.n1.output.passwords).toHaveLength(1);
   chat.n1.answerPasswords();
   chat.settle();
-  expect(stranger.read()).toEqual([WRONG]);
+  expect(client.read()).toEqual([WRONG]);
 });
 
-test('its program is told what it may not do, and is logged out when it ends', () => {
-  const chat = chatOfAnn();
+test('an app password login cannot manage the account, and ends when the password is revoked', () => {
+  const chat = chatWithAppPassword();
   const [irssi, ann] = [chat.connect(), chat.connect()];
   irssi.says(`0|ann123|${CODE}`);
   const denied = '[an app password only logs in: do this where you are logged in yourself, and not as irssi]';
@@ -76,8 +78,8 @@ test('its program is told what it may not do, and is logged out when it ends', (
   expect(chat.connect().says(`0|ann123|${CODE}`)).toEqual([WRONG]);
 });
 
-test('its owner reads why a program with IRC is logged out', () => {
-  const chat = chatOfAnn();
+test('an IRC client is disconnected with the reason when its app password is revoked', () => {
+  const chat = chatWithAppPassword();
   const client = new IrcMachine(chat, chat.n1);
   client.says(`PASS ${CODE}`, 'NICK ann', 'USER ann 0 * ann');
   for (let turns = 0; turns < 10; turns += 1) client.turn();
@@ -93,13 +95,13 @@ test.each([
   ['app|irssi', 'app takes the name of a program, and a code'],
   ['app|irssi|0123456789 abcdef', 'app takes the name of a program, and a code'],
   [`app|${'x'.repeat(65)}|0123456789abcdef`, 'name is longer than 64 characters'],
-])('%s is refused with what would be right', (line, why) => {
-  const chat = chatOfAnn();
+])('%s is rejected with an explanation', (line, reason) => {
+  const chat = chatWithAppPassword();
   const [answer] = chat.person('bob').says(line);
-  expect(answer).toContain(why);
+  expect(answer).toContain(reason);
 });
 
-test('nobody can make one before the cluster goes by the rules that know them', () => {
+test('the app password commands are unknown before rules version 5', () => {
   const chat = new PipeHarness({}, {}, RULES.slice(0, 4));
   const ann = chat.person('ann');
   for (const line of [`app|irssi|${CODE}`, 'apps', 'unapp|irssi'])

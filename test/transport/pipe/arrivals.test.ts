@@ -1,3 +1,5 @@
+/* `Arrivals` checks in the kernel's TCP table whether the client has acknowledged the bytes written to it. */
+
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -30,15 +32,15 @@ function outcomeOfWrite(tcp: Socket): Promise<'arrived' | 'closed'> {
   });
 }
 
-describe.each(['listed', 'not listed'])('bytes for a socket that is %s in the kernel table', (how) => {
+describe.each(['listed', 'not listed'])('Arrivals for a socket that is %s in the kernel table', (how) => {
   const hide = (tcp: Socket): Socket =>
     how === 'listed' ? tcp : Object.defineProperty(tcp, 'remotePort', { value: 1 });
 
-  it('arrive at a client that is there', async () => {
+  it('reports the bytes as arrived when the client is connected', async () => {
     expect(await outcomeOfWrite(hide((await connection()).tcp))).toBe('arrived');
   });
 
-  it('do not arrive at a client that has closed, although the write succeeds', async () => {
+  it('reports no arrival when the client has closed, although the write succeeds', async () => {
     const { tcp, client } = await connection();
     client.destroy();
     await once(tcp.resume(), 'end');

@@ -1,21 +1,26 @@
+/*
+ * The commands of the original protocol: 0 log in, 1 create account, 2 list accounts, 3 send, 4 read mailbox,
+ * 5 delete account.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
-describe('the original commands', () => {
-  it('greets', () => {
+describe('basic pipe protocol commands', () => {
+  it('greets a new connection', () => {
     const person = new PipeHarness().n1.knock();
     expect(person.readRaw()).toBe(
       'To get started on this chat room, please create or login your account first and type command as instructed in the documentation\n',
     );
   });
 
-  it('1|name makes an account', () => {
+  it('1|name creates an account', () => {
     const person = new PipeHarness().connect();
     expect(person.says('1|name')).toEqual(['Success New Account Creation! Your new Account ID: name123']);
   });
 
-  it('1|name|password makes an account that needs its password', () => {
+  it('1|name|password creates an account that requires the password', () => {
     const chat = new PipeHarness();
     expect(chat.connect().says('1|ann|pass|word ')).toEqual([
       'Success New Account Creation! Your new Account ID: ann123',
@@ -27,7 +32,7 @@ describe('the original commands', () => {
     expect(chat.connect().says('0|ann123|pass|word ')).toEqual(['user : ann is now logged in']);
   });
 
-  it('1|name of a taken name', () => {
+  it('1|name rejects a name that is taken', () => {
     const chat = new PipeHarness();
     chat.person('name');
     expect(chat.connect().says('1|name')).toEqual([
@@ -50,7 +55,7 @@ describe('the original commands', () => {
     expect(chat.connect().says('0|name123')).toEqual(['user : Name is now logged in']);
   });
 
-  it('0|id of nobody', () => {
+  it('0|id rejects an unknown account ID', () => {
     expect(new PipeHarness().connect().says('0|id')).toEqual([
       'user with ID : id is not recognized in the system, please try a different name or create a new one',
     ]);
@@ -67,11 +72,11 @@ describe('the original commands', () => {
     ]);
   });
 
-  it('2 without accounts: nothing after the colon and blank', () => {
+  it('2 returns an empty list when there are no accounts', () => {
     expect(new PipeHarness().connect().says('2')).toEqual(['Showing all accounts: ']);
   });
 
-  it('2|pattern gives the names that match, joined by commas', () => {
+  it('2|pattern lists the matching names, separated by commas', () => {
     const chat = new PipeHarness();
     for (const name of ['mason', 'wayne', 'jason']) chat.person(name);
     expect(chat.connect().says('2|m.son', '2|.ason')).toEqual([
@@ -80,13 +85,13 @@ describe('the original commands', () => {
     ]);
   });
 
-  it('2|pattern that matches nobody', () => {
+  it('2|pattern reports that no name matches', () => {
     expect(new PipeHarness().connect().says('2|pattern')).toEqual([
       "Account matched to: pattern doesn't exist",
     ]);
   });
 
-  it('3 to somebody online', () => {
+  it('3|to|text delivers to an online user on another node', () => {
     const chat = new PipeHarness();
     const mason = chat.person('mason');
     const wayne = chat.person('wayne', chat.n2);
@@ -94,7 +99,7 @@ describe('the original commands', () => {
     expect(wayne.read()).toEqual(['mason: hello']);
   });
 
-  it('3 to an account ID, and a text with bars', () => {
+  it('3|to|text accepts an account ID as recipient, and | in the text', () => {
     const chat = new PipeHarness();
     const mason = chat.person('mason');
     const wayne = chat.person('wayne');
@@ -102,7 +107,7 @@ describe('the original commands', () => {
     expect(wayne.read()).toEqual(['mason: a|b||c|']);
   });
 
-  it('3 to somebody offline', () => {
+  it('3|to|text stores a message for an offline user in the mailbox', () => {
     const chat = new PipeHarness();
     chat.person('wayne').says('bye');
     expect(chat.person('mason').says('3|wayne|hi')).toEqual([
@@ -110,17 +115,17 @@ describe('the original commands', () => {
     ]);
   });
 
-  it('3 to nobody', () => {
+  it('3|to|text rejects an unknown recipient', () => {
     expect(new PipeHarness().person('mason').says('3|wayne|hi')).toEqual(["Receiver: wayne doesn't exist"]);
   });
 
-  it('3 without being logged in', () => {
+  it('3|to|text requires a login', () => {
     const chat = new PipeHarness();
     chat.person('wayne');
     expect(chat.connect().says('3|wayne|hi')).toEqual(['Please create or login your account first']);
   });
 
-  it('4 reads what was kept while offline', () => {
+  it('4|id returns and empties the mailbox', () => {
     const chat = new PipeHarness();
     chat.person('mason').says('bye');
     chat.person('wayne').says('3|mason|hi', '3|mason|there');
@@ -134,17 +139,17 @@ describe('the original commands', () => {
     expect(mason.says('4|mason123')).toEqual(['No new messages']);
   });
 
-  it('4 where nothing was kept', () => {
+  it('4|id reports an empty mailbox', () => {
     const chat = new PipeHarness();
     chat.person('mason');
     expect(chat.connect().says('4|mason123')).toEqual(['No new messages']);
   });
 
-  it('4 of nobody', () => {
+  it('4|id rejects an unknown account ID', () => {
     expect(new PipeHarness().connect().says('4|nobody123')).toEqual(['User not Found']);
   });
 
-  it('5 deletes the account', () => {
+  it('5|id deletes the account', () => {
     const chat = new PipeHarness();
     expect(chat.person('mason').says('5|mason123', '2')).toEqual([
       'Your account has been deleted',
@@ -152,7 +157,7 @@ describe('the original commands', () => {
     ]);
   });
 
-  it('5 of an account whose mailbox is not empty', () => {
+  it('5|id refuses while the mailbox is not empty', () => {
     const chat = new PipeHarness();
     chat.person('mason').says('bye');
     const wayne = chat.person('wayne');
@@ -160,11 +165,11 @@ describe('the original commands', () => {
     expect(wayne.says('5|mason123')).toEqual(['Please check your mailbox before deleting your account!']);
   });
 
-  it('5 of nobody', () => {
+  it('5|id rejects an unknown account ID', () => {
     expect(new PipeHarness().connect().says('5|nobody123')).toEqual(['User Not Found!']);
   });
 
-  it('4 and 5 on an account with a password, not logged in as it', () => {
+  it('4|id and 5|id require a login if the account has a password', () => {
     const chat = new PipeHarness();
     chat.connect().says('1|mason|secret');
     expect(chat.connect().says('4|mason123', '5|mason123')).toEqual([
@@ -173,7 +178,7 @@ describe('the original commands', () => {
     ]);
   });
 
-  it('bye says Goodbye and closes; the account and its mailbox stay', () => {
+  it('bye closes the connection, and keeps the account and its mailbox', () => {
     const chat = new PipeHarness();
     const mason = chat.person('mason');
     expect(mason.says('bye')).toEqual(['Goodbye']);
@@ -185,18 +190,18 @@ describe('the original commands', () => {
     ]);
   });
 
-  it('help lists the commands, a line each, and none of them looks like a message', () => {
-    const [first = [], both = []] = [1, 2].map((version) =>
+  it('help lists one command per line, and no line looks like a message', () => {
+    const [helpV1 = [], helpV2 = []] = [1, 2].map((version) =>
       new PipeHarness({}, {}, RULES.slice(0, version)).connect().says('help'),
     );
     const words = (lines: readonly string[]) => lines.map((line) => line.split(/[| ]/)[0]);
-    expect(words(first)).toEqual(['1', '0', '2', '3', '4', '5', 'bye']);
-    const ofRooms = ['create', 'members', 'topic', 'history', 'search', 'edit', 'block', 'who'];
-    expect(words(both)).toEqual([...words(first).slice(0, -1), ...ofRooms, 'bye']);
-    for (const line of both) expect(line).not.toMatch(/^[\w.-]+: /);
+    expect(words(helpV1)).toEqual(['1', '0', '2', '3', '4', '5', 'bye']);
+    const roomCommands = ['create', 'members', 'topic', 'history', 'search', 'edit', 'block', 'who'];
+    expect(words(helpV2)).toEqual([...words(helpV1).slice(0, -1), ...roomCommands, 'bye']);
+    for (const line of helpV2) expect(line).not.toMatch(/^[\w.-]+: /);
   });
 
-  it('an IRC client is told in its own language where it is, and closed', () => {
+  it('closes the connection of an IRC client with an IRC ERROR line', () => {
     const client = new PipeHarness().connect();
     expect(client.says('CAP LS 302', 'NICK ann', 'USER ann 0 * :Ann')).toEqual([
       'ERROR :This is a Conclave chat, not an IRC server. Connect with nc and type help.',
@@ -208,7 +213,7 @@ describe('the original commands', () => {
     ]);
   });
 
-  it('bye of somebody who never logged in', () => {
+  it('bye closes a connection that never logged in', () => {
     const person = new PipeHarness().connect();
     expect(person.says('bye', '2')).toEqual(['Goodbye']);
     expect(person.isClosed).toBe(true);
@@ -233,9 +238,9 @@ describe('the original commands', () => {
     ['bye|now', 'bye stands alone'],
     ['|x', 'the command is missing before the first |'],
     ['#|2', 'a tag is # and 1 to 64 of A-Z a-z 0-9 _ - and a |, as in #7|2'],
-  ])('anything else: %s', (line, why) => {
+  ])('rejects the invalid line "%s" with the reason', (line, reason) => {
     expect(new PipeHarness().connect().says(line)).toEqual([
-      `Please give a valid input as instructed in the documentation: ${why}`,
+      `Please give a valid input as instructed in the documentation: ${reason}`,
     ]);
   });
 

@@ -1,19 +1,26 @@
+/*
+ * A plain connection, such as `nc`, gets readable text. A device has sent `hello|…|device`, and gets `@id|…`
+ * lines that it acknowledges with `6|id`. `3|to|text` sends a message.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { PipeHarness, type Person } from './pipe-harness.ts';
 
-/** Its nodes have said what their clocks show. */
-function harness(): PipeHarness {
+/** Creates a chat whose nodes have already reported their clocks. */
+function newChat(): PipeHarness {
   const chat = new PipeHarness();
   chat.pass(10);
   return chat;
 }
 
-const secret = (name: string) => name.padEnd(22, 'x');
+const clientId = (name: string) => name.padEnd(22, 'x');
 
-/** A device, logged in as a new account or one that is there. */
-function device(chat: PipeHarness, id: string, name: string, node = chat.n1): Person {
+/**
+ * Connects a device (a client that gets all of its account's conversations), creating the account if needed.
+ */
+function connectDevice(chat: PipeHarness, id: string, name: string, node = chat.n1): Person {
   const person = node.connect();
-  person.says(`hello|${secret(id)}|1|device`);
+  person.says(`hello|${clientId(id)}|1|device`);
   if (!person.says(`#1|1|${name}`)[0]!.includes('|ok|')) person.says(`#2|0|${name}123`);
   return person;
 }
@@ -21,9 +28,9 @@ function device(chat: PipeHarness, id: string, name: string, node = chat.n1): Pe
 const pushed = (lines: readonly string[]) =>
   lines.filter((line) => line.startsWith('@')).map((line) => line.replace(/\|20\d\d-[^|]+Z\|/, '|AT|'));
 
-describe('rooms by hand', () => {
-  it('are created, joined and talked in, and everybody who has typed of them reads along', () => {
-    const chat = harness();
+describe('rooms on a plain connection', () => {
+  it('creates and joins a room, and pushes its lines to members', () => {
+    const chat = newChat();
     const [ann, bob] = [chat.person('ann'), chat.person('bob', chat.n2)];
     expect(ann.says('create|#hall')).toEqual(['[you created #hall]']);
     expect(bob.says('rooms')).toEqual(['[#hall open, 1 in it]', '[1 room]']);
@@ -33,10 +40,10 @@ describe('rooms by hand', () => {
     expect(ann.read()).toEqual(['bob in #hall: hello']);
   });
 
-  it('are not seen by who never typed of them, and his messages are as ever', () => {
-    const chat = harness();
+  it('pushes only direct messages to a connection that has used no room command', () => {
+    const chat = newChat();
     const ann = chat.person('ann');
-    const phone = device(chat, 'phone', 'bob');
+    const phone = connectDevice(chat, 'phone', 'bob');
     const old = chat.n2.connect();
     old.says('0|bob123');
     ann.says('create|#hall');
@@ -45,8 +52,8 @@ describe('rooms by hand', () => {
     expect(old.read()).toEqual(['ann: psst']);
   });
 
-  it('have a history, in pages', () => {
-    const chat = harness();
+  it("pages through a room's history, and searches it", () => {
+    const chat = newChat();
     const ann = chat.person('ann');
     ann.says('create|#hall');
     for (const word of ['one', 'two', 'three']) ann.says(`3|#hall|${word}`);
@@ -63,8 +70,8 @@ describe('rooms by hand', () => {
     expect(ann.says('search|TWO')).toEqual(['[3 2026-01-31 12:00 #hall ann: two]', '[1 found]']);
   });
 
-  it('are searched however letters were typed or composed', () => {
-    const chat = harness();
+  it('ignores case, accents and Unicode composition in a search', () => {
+    const chat = newChat();
     const ann = chat.person('ann');
     ann.says('create|#hall', '3|#hall|Das Café in der Langen Straße');
     for (const words of ['cafe\u{301}', 'STRASSE langen', 'ｃａｆｅ', 'strass'])
@@ -73,9 +80,9 @@ describe('rooms by hand', () => {
   });
 });
 
-describe('finding again', () => {
-  it('takes a person, a time or a file among the words, and no word at all', () => {
-    const chat = harness();
+describe('search and threads', () => {
+  it('filters a search by from:, after:, before: and has:, with or without words', () => {
+    const chat = newChat();
     const [ann, bob] = [chat.person('ann'), chat.person('bob')];
     ann.says('create|#hall', '3|#hall|tea');
     bob.says('join|#hall', '3|#hall|tea');
@@ -86,10 +93,10 @@ describe('finding again', () => {
     expect(ann.says('search|has:file|#nowhere')).toEqual(['[there is no room #nowhere]']);
   });
 
-  it('shows a message and its answers, in pages for programs', () => {
-    const chat = harness();
+  it('lists a message with its replies, in pages for a tagged request', () => {
+    const chat = newChat();
     const ann = chat.person('ann');
-    const phone = device(chat, 'phone', 'ann');
+    const phone = connectDevice(chat, 'phone', 'ann');
     ann.says('create|#hall', '3|#hall|tea?', '3|#hall|cake?', 'reply|2|yes');
     expect(ann.says('thread|2')).toEqual([
       '[2 2026-01-31 12:00 ann: tea?]',
@@ -111,22 +118,22 @@ describe('finding again', () => {
 });
 
 describe('devices', () => {
-  it('are shown all that waits for them, however much it is', () => {
-    const chat = harness();
+  it('pushes all 90 waiting messages at login', () => {
+    const chat = newChat();
     const ann = chat.person('ann');
     chat.person('bob').says('bye');
     const texts = Array.from({ length: 90 }, (_, n) => `m${n}`);
     for (const text of texts) ann.says(`3|bob|${text}`);
     const phone = chat.n1.connect();
-    phone.says(`hello|${secret('phone')}|1|device`);
+    phone.says(`hello|${clientId('phone')}|1|device`);
     const lines = [...phone.says('#1|0|bob123'), ...phone.read()];
     expect(pushed(lines).map((line) => line.split('|').at(-1))).toEqual(texts);
   });
 
-  it('get everything of their account in one order, what it says on another device, too', () => {
-    const chat = harness();
-    const phone = device(chat, 'phone', 'ann');
-    const laptop = device(chat, 'laptop', 'ann', chat.n2);
+  it("pushes the lines from an account's other devices, without repeats", () => {
+    const chat = newChat();
+    const phone = connectDevice(chat, 'phone', 'ann');
+    const laptop = connectDevice(chat, 'laptop', 'ann', chat.n2);
     const bob = chat.person('bob');
     bob.says('3|ann|hi');
     laptop.says('#3|3|bob|hello');
@@ -137,9 +144,9 @@ describe('devices', () => {
     expect(pushed(laptop.read())).toEqual(all.slice(2));
   });
 
-  it('that were away go on behind what they have acknowledged', () => {
-    const chat = harness();
-    const phone = device(chat, 'phone', 'ann');
+  it('resumes after the last acknowledged line on reconnect', () => {
+    const chat = newChat();
+    const phone = connectDevice(chat, 'phone', 'ann');
     const bob = chat.person('bob');
     bob.says('3|ann|one', '3|ann|two', '3|ann|three');
     expect(pushed(phone.read())).toHaveLength(3);
@@ -147,38 +154,38 @@ describe('devices', () => {
     phone.vanishes();
     bob.says('3|ann|four');
     const again = chat.n2.connect();
-    expect(pushed(again.says(`hello|${secret('phone')}|4|device`))).toEqual([
+    expect(pushed(again.says(`hello|${clientId('phone')}|4|device`))).toEqual([
       '@3|bob|bob|AT|text|0|three',
       '@4|bob|bob|AT|text|0|four',
     ]);
   });
 
-  it('that were away for too long are told of the gap, and are sent what nobody has received all the same', () => {
+  it('reports a gap to a device that is far behind, but still pushes its mailbox', () => {
     const chat = new PipeHarness({ mostLinesBehind: 3 });
     chat.pass(10);
-    const phone = device(chat, 'phone', 'ann');
+    const phone = connectDevice(chat, 'phone', 'ann');
     phone.says('#3|create|#hall', '#4|6|1');
     const bob = chat.person('bob', chat.n2);
     bob.says('join|#hall');
     phone.vanishes();
     bob.says('3|#hall|one', '3|ann|psst', '3|#hall|two', '3|#hall|three');
     const again = chat.n2.connect();
-    const lines = again.says(`hello|${secret('phone')}|5|device`);
+    const lines = again.says(`hello|${clientId('phone')}|5|device`);
     expect(lines).toContain('!gap|1|6');
     expect(pushed(lines)).toEqual(['@4|bob|bob|AT|text|0|psst']);
     bob.says('3|#hall|four');
     expect(pushed(again.read())).toEqual(['@7|#hall|bob|AT|text|0|four']);
   });
 
-  it('get as many lines as they have credit for, and with all no gap', () => {
+  it('pushes only as many lines as the credit allows, and skips none with credit|n|all', () => {
     const chat = new PipeHarness({ mostLinesBehind: 1 });
     chat.pass(10);
-    const phone = device(chat, 'phone', 'ann');
+    const phone = connectDevice(chat, 'phone', 'ann');
     phone.says('#3|create|#hall', '#4|6|1');
     phone.vanishes();
     chat.person('bob').says('join|#hall', '3|#hall|one', '3|#hall|two');
     const again = chat.n2.connect();
-    expect(pushed(again.says('credit|2|all', `hello|${secret('phone')}|5|device`))).toEqual([
+    expect(pushed(again.says('credit|2|all', `hello|${clientId('phone')}|5|device`))).toEqual([
       '@2|#hall|bob|AT|joined|0|',
       '@3|#hall|bob|AT|text|0|one',
     ]);
@@ -186,12 +193,12 @@ describe('devices', () => {
     expect(again.says('credit|-1')[0]).toContain('credit takes a number of lines');
   });
 
-  it('take texts of several lines, with tabs', () => {
-    const chat = harness();
-    const phone = device(chat, 'phone', 'ann');
+  it('accepts escaped line breaks and tabs in a message', () => {
+    const chat = newChat();
+    const phone = connectDevice(chat, 'phone', 'ann');
     const bob = chat.person('bob');
     phone.says('#3|3|bob|a\\n\\tb \\\\n');
     expect(bob.read()).toEqual(['ann: a', 'ann: \\u{9}b \\n']);
-    expect(pushed(device(chat, 'laptop', 'bob').says('#3|history|ann'))).toEqual([]);
+    expect(pushed(connectDevice(chat, 'laptop', 'bob').says('#3|history|ann'))).toEqual([]);
   });
 });

@@ -1,41 +1,46 @@
+/*
+ * Work for many connections or many commands is split over turns of the event loop, so that other clients are
+ * not delayed.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { PipeHarness, type Person } from './pipe-harness.ts';
 
 const ID = 'a-client-id-of-22-to-64_chars';
 
-/** Devices of so many people, all in #hall, which are told who comes and goes. */
-const crowdOf = (chat: PipeHarness, count: number): readonly Person[] =>
+/** Connects `count` users, who join #hall and subscribe to presence notices. */
+const connectMembers = (chat: PipeHarness, count: number): readonly Person[] =>
   Array.from({ length: count }, (_, at) => {
     const person = chat.n1.connect();
     person.says(`hello|${ID}${at}|1|device`, `#1|1|p${at}`, '#2|join|#hall', '#3|who|on');
     return person;
   });
 
-/** What the node does before anybody else has a turn. */
+/** Runs a single turn of the event loop on n1. */
 const turn = (chat: PipeHarness): void => {
   chat.n1.log.run();
   chat.n1.service.flush();
 };
 
-const told = (crowd: readonly Person[], what: string): number =>
-  crowd.filter((person) => person.writes.some((text) => text.includes(what))).length;
+const countReceivers = (crowd: readonly Person[], substring: string): number =>
+  crowd.filter((person) => person.writes.some((text) => text.includes(substring))).length;
 
-describe('a flood of `help` from a connection that is not logged in', () => {
-  it('is answered in portions of bounded size, and completely', () => {
+describe('500 help commands from an anonymous connection', () => {
+  it('writes at most 64 replies in one turn, and all of them eventually', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
-    const stranger = chat.connect();
-    const answer = `${stranger.says('help').join('\n')}\n`;
-    stranger.sends('help\n'.repeat(500));
+    const anonymous = chat.connect();
+    const helpText = `${anonymous.says('help').join('\n')}\n`;
+    anonymous.sends('help\n'.repeat(500));
     turn(chat);
-    const first = stranger.readRaw();
-    expect(first.length / answer.length).toBeLessThanOrEqual(64);
+    const first = anonymous.readRaw();
+    expect(first.length / helpText.length).toBeLessThanOrEqual(64);
     chat.settle();
-    expect(first + stranger.readRaw() === answer.repeat(500)).toBe(true);
+    expect(first + anonymous.readRaw() === helpText.repeat(500)).toBe(true);
   });
 });
 
-describe('a connection that sends many commands at once', () => {
-  const aheadOfOthers = (line: (at: number) => string): number => {
+describe('pipelined commands', () => {
+  const countSubmittedAtOnce = (line: (at: number) => string): number => {
     const chat = new PipeHarness();
     const ann = chat.person('ann');
     ann.says('create|#hall');
@@ -47,48 +52,48 @@ describe('a connection that sends many commands at once', () => {
     return open;
   };
 
-  it('has 32 of them in the log at a time, if their cost grows with the state', () => {
-    expect(aheadOfOthers((at) => `topic|#hall|${at}`)).toBe(32);
+  it('submits at most 32 at a time if their cost grows with the state', () => {
+    expect(countSubmittedAtOnce((at) => `topic|#hall|${at}`)).toBe(32);
   });
 
-  it('has all of them there, if they are messages', () => {
-    expect(aheadOfOthers((at) => `3|#hall|${at}`)).toBe(500);
+  it('submits all at once if they are messages', () => {
+    expect(countSubmittedAtOnce((at) => `3|#hall|${at}`)).toBe(500);
   });
 });
 
-describe('of many people at one node', () => {
-  it('some hear a line in this turn and others in the next, and nobody else waits for all of them', () => {
+describe('pushes to a large room', () => {
+  it('pushes a message to at most 256 members per turn, without delaying other messages', () => {
     const chat = new PipeHarness();
     const ann = chat.person('ann');
     ann.says('create|#hall');
-    const crowd = crowdOf(chat, 600);
+    const crowd = connectMembers(chat, 600);
     const [bob, zoe] = [chat.person('bob'), chat.person('zoe')];
     ann.sends('3|#hall|good morning\n');
     turn(chat);
-    expect(told(crowd, 'good morning')).toBeLessThanOrEqual(256);
+    expect(countReceivers(crowd, 'good morning')).toBeLessThanOrEqual(256);
     bob.sends('3|zoe|hi\n');
     turn(chat);
-    expect(told(crowd, 'good morning')).toBeLessThanOrEqual(512);
+    expect(countReceivers(crowd, 'good morning')).toBeLessThanOrEqual(512);
     turn(chat);
     turn(chat);
     expect(zoe.read()).toContain('bob: hi');
     chat.settle();
-    expect(told(crowd, 'good morning')).toBe(600);
+    expect(countReceivers(crowd, 'good morning')).toBe(600);
   });
 
-  it('all are told of many reactions at once, a few at a time, and of the last state of each', () => {
+  it('pushes the reactions to 300 messages to every member, a limited number per turn', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
     const ann = chat.person('ann');
     ann.says('create|#hall');
-    const crowd = crowdOf(chat, 200);
+    const crowd = connectMembers(chat, 200);
     const first = chat.cluster.machine.conversations()!.last + 1;
     for (let at = 0; at < 300; at += 1) ann.says('3|#hall|what do you think?');
     for (const person of crowd) person.read();
     ann.sends(Array.from({ length: 300 }, (_, at) => `react|${first + at}|👍\n`).join(''));
     turn(chat);
-    const most = Math.max(...crowd.map((person) => person.readRaw().split('!reactions|').length - 1));
-    expect(most).toBeGreaterThan(0);
-    expect(most).toBeLessThanOrEqual(128);
+    const maxPerMember = Math.max(...crowd.map((person) => person.readRaw().split('!reactions|').length - 1));
+    expect(maxPerMember).toBeGreaterThan(0);
+    expect(maxPerMember).toBeLessThanOrEqual(128);
     chat.settle();
     for (const person of crowd) {
       const all = person.writes.join('');
@@ -97,10 +102,10 @@ describe('of many people at one node', () => {
     }
   });
 
-  it('each is told who comes and goes, however many do at once', () => {
+  it('pushes every offline notice when 25 members disconnect at once', () => {
     const chat = new PipeHarness();
     chat.person('ann').says('create|#hall');
-    const crowd = crowdOf(chat, 50);
+    const crowd = connectMembers(chat, 50);
     for (const person of crowd.slice(0, 25)) chat.n1.service.closed(person.socket);
     chat.settle();
     chat.pass(100);
@@ -110,11 +115,11 @@ describe('of many people at one node', () => {
     }
   });
 
-  it('who reads nothing is sent no more notices than may wait for a connection, and is told the rest later', () => {
+  it('stops notices at the output limit of a client that does not read, and resumes later', () => {
     const chat = new PipeHarness({ commandBurst: 1_000_000, outputBytesPerConnection: 10_000 });
     const ann = chat.person('ann');
     ann.says('create|#hall');
-    const [slow] = crowdOf(chat, 1);
+    const [slow] = connectMembers(chat, 1);
     const first = chat.cluster.machine.conversations()!.last + 1;
     ann.says(...Array.from({ length: 100 }, () => '3|#hall|hi'));
     slow!.read();

@@ -1,12 +1,17 @@
+/*
+ * Parsing of Linux's /proc/net/tcp and tcp6. A connection is identified as
+ * `localPort remoteAddress remotePort`.
+ */
+
 import { expect, it } from 'vitest';
 import { unacknowledged, unanswered } from '../../../src/transport/pipe/tcp-table.ts';
 
 const HEAD =
   '  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n';
 
-it('whose other end has not answered for long is read from the table of Linux', () => {
+it('unanswered lists the connections whose peer has long been silent', () => {
   const table = `${HEAD}${[
-    // Listens; is well; has sent something again three times, then seven times; has asked for room nine times; is closed by both.
+    // Rows: listening; healthy; 3 retransmissions; 7 retransmissions; 9 window probes; closing.
     '   0: 0100007F:1A0A 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 1 1 0',
     '   1: 0100007F:1A0A 0100007F:E086 01 00000000:00000000 02:000000B5 00000000     0        0 2 3 0',
     '   2: 0100007F:1A0A 0200000A:E087 01 00000010:00000000 01:000000B5 00000003     0        0 3 3 0',
@@ -17,7 +22,7 @@ it('whose other end has not answered for long is read from the table of Linux', 
   expect(unanswered(table)).toEqual(['6666 10.0.0.3 57480', '6666 10.0.0.4 57481']);
 });
 
-it('and from the one for IPv6, where addresses of IPv4 stand too', () => {
+it('unanswered parses IPv6 and IPv4-mapped addresses', () => {
   const line = (address: string): string =>
     `   3: 00000000000000000000000001000000:1A0A ${address}:E088 01 00000010:00000000 01:000000B5 0000000A  1000        0 4 3 0\n`;
   expect(
@@ -25,9 +30,9 @@ it('and from the one for IPv6, where addresses of IPv4 stand too', () => {
   ).toEqual(['6666 2001:db8::1 57480', '6666 ::ffff:10.0.0.3 57480']);
 });
 
-it('so is what the other ends have not acknowledged, and whether they have ended their output', () => {
+it('unacknowledged returns the unacknowledged bytes and half-close state for given ports', () => {
   const table = `${HEAD}${[
-    // Listens; is well; has bytes on the way; has ended its output; is closed by both; has a port that nobody asks for.
+    // Rows: listening; healthy; bytes in flight; half-closed by the peer; closing; a port not in the set.
     '   0: 0100007F:1A0A 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 1 1 0',
     '   1: 0100007F:1A0A 0100007F:E086 01 00000000:00000000 02:000000B5 00000000     0        0 2 3 0',
     '   2: 0100007F:1A0A 0200000A:E087 01 00000010:00000000 01:000000B5 00000003     0        0 3 3 0',

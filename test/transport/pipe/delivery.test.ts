@@ -1,8 +1,14 @@
+/*
+ * A direct message is in flight from its push until it has arrived, and returns to the mailbox if the
+ * connection ends first.
+ * Numeric commands: 0 log in, 1 create account, 3 send, 4 read mailbox, 5 delete account.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { PipeHarness } from './pipe-harness.ts';
 
-describe('delivery', () => {
-  it('online means logged in on whichever node', () => {
+describe('direct message delivery', () => {
+  it('pushes a message to a user who is logged in on another node', () => {
     const chat = new PipeHarness();
     const wayne = chat.person('wayne', chat.n2);
     expect(chat.person('mason', chat.n1).says('3|wayne|hello')).toEqual([
@@ -11,7 +17,7 @@ describe('delivery', () => {
     expect(wayne.read()).toEqual(['mason: hello']);
   });
 
-  it('what the socket has taken is delivered: it does not come again', () => {
+  it('does not redeliver a message that has arrived', () => {
     const chat = new PipeHarness();
     const wayne = chat.person('wayne');
     chat.person('mason').says('3|wayne|hello');
@@ -21,7 +27,7 @@ describe('delivery', () => {
     expect(chat.connect().says('4|wayne123')).toEqual(['No new messages']);
   });
 
-  it('what the socket has not taken goes back to the mailbox when the connection ends, in its old order and in front', () => {
+  it('returns unwritten messages to the front of the mailbox, in order, on disconnect', () => {
     const chat = new PipeHarness();
     const wayne = chat.person('wayne');
     wayne.stopsReading();
@@ -38,7 +44,7 @@ describe('delivery', () => {
     ]);
   });
 
-  it('what the socket has taken goes back to the mailbox, too, if it did not arrive', () => {
+  it('returns a message to the mailbox if it was written but never arrived', () => {
     const chat = new PipeHarness();
     const wayne = chat.person('wayne');
     chat.unreachable.add(wayne.socket);
@@ -51,7 +57,7 @@ describe('delivery', () => {
     ]);
   });
 
-  it('whoever breaks the connection as soon as something has arrived may not have read it', () => {
+  it('keeps a message in the mailbox if the connection breaks right after it arrives', () => {
     const chat = new PipeHarness();
     const wayne = chat.person('wayne');
     chat.person('mason').says('3|wayne|hello');
@@ -59,7 +65,7 @@ describe('delivery', () => {
     expect(chat.connect().says('4|wayne123')).toHaveLength(2);
   });
 
-  it('whoever has ended the input is only sent answers, and finds messages in the mailbox', () => {
+  it('sends only replies after a half-close, and keeps new messages in the mailbox', () => {
     const chat = new PipeHarness();
     const wayne = chat.person('wayne', chat.n2);
     const mason = chat.person('mason');
@@ -73,7 +79,7 @@ describe('delivery', () => {
     ]);
   });
 
-  it('a script that reads its mailbox and ends the input has read it', () => {
+  it('empties the mailbox for a script that reads it and half-closes', () => {
     const chat = new PipeHarness();
     chat.person('wayne').says('bye');
     chat.person('mason').says('3|wayne|hi');
@@ -86,7 +92,7 @@ describe('delivery', () => {
     }
   });
 
-  it('a mailbox is read once even if the end of input arrives just after the reply', () => {
+  it('empties the mailbox even if the half-close comes just after the reply', () => {
     const chat = new PipeHarness();
     chat.person('wayne').says('bye');
     chat.person('mason').says('3|wayne|hi');
@@ -100,7 +106,7 @@ describe('delivery', () => {
     expect(chat.connect().says('4|wayne123')).toEqual(['No new messages']);
   });
 
-  it('a login at another node does not overtake bye', () => {
+  it('delays a login on another node until the old connection confirms its messages', () => {
     const chat = new PipeHarness();
     const wayne = chat.person('wayne', chat.n2);
     chat.person('mason').says('3|wayne|hello');
@@ -111,7 +117,7 @@ describe('delivery', () => {
     expect(again.read()).toEqual(['user : wayne is now logged in', 'No new messages']);
   });
 
-  it('a login waits half a second at most for an unreachable connection, and then gets its messages', () => {
+  it('delays a login at most 500 ms for an unreachable connection, then returns its messages', () => {
     const chat = new PipeHarness({ commandTimeoutMs: 300 });
     chat.unreachable.add(chat.person('wayne', chat.n2).socket);
     chat.person('mason').says('3|wayne|hello');
@@ -125,7 +131,7 @@ describe('delivery', () => {
     ]);
   });
 
-  it('bye does not confirm a message that has not arrived', () => {
+  it('does not confirm a message on bye if it has not arrived', () => {
     const chat = new PipeHarness();
     const wayne = chat.person('wayne');
     chat.unreachable.add(wayne.socket);
@@ -136,7 +142,7 @@ describe('delivery', () => {
     expect(chat.connect().says('4|wayne123').at(-1)).toBe('mason sends: hello');
   });
 
-  it('a node that shuts down still writes and confirms all messages', () => {
+  it('writes and confirms pending messages when the node shuts down', () => {
     const chat = new PipeHarness();
     const wayne = chat.person('wayne', chat.n2);
     chat.person('mason').sends('3|wayne|hello\n');
@@ -148,7 +154,7 @@ describe('delivery', () => {
     expect(chat.connect().says('4|wayne123')).toEqual(['No new messages']);
   });
 
-  it('what 4 returns is in flight until the socket has taken it', () => {
+  it('keeps the result of a mailbox read in flight until it has arrived', () => {
     const chat = new PipeHarness();
     chat.person('wayne').says('bye');
     chat.person('mason').says('3|wayne|hi');
@@ -163,22 +169,22 @@ describe('delivery', () => {
     expect(chat.connect().says('4|wayne123')).toEqual(['No new messages']);
   });
 
-  it('a node that starts again shows nobody what was in flight to the connections of its dead process', () => {
+  it("does not push a crashed process's in-flight messages to connections after the restart", () => {
     const chat = new PipeHarness();
     const wayne = chat.person('wayne', chat.n2);
     wayne.stopsReading();
     const mason = chat.person('mason');
     mason.says('3|wayne|secret');
     const again = chat.restart(chat.n2);
-    const stranger = again.connect();
+    const newcomer = again.connect();
     mason.says('3|wayne|another');
     chat.connect().says('0|wayne123');
-    expect(stranger.read()).toEqual([]);
+    expect(newcomer.read()).toEqual([]);
     again.log.begin();
     chat.settle();
-    stranger.says('1|zoe');
+    newcomer.says('1|zoe');
     mason.says('3|zoe|hi');
-    expect(stranger.read()).toEqual(['mason: hi']);
+    expect(newcomer.read()).toEqual(['mason: hi']);
     expect(chat.connect().says('4|wayne123')).toEqual([
       'undelivered message for user ID wayne123: ',
       'mason sends: secret',
@@ -186,7 +192,7 @@ describe('delivery', () => {
     ]);
   });
 
-  it('what a node had in flight returns to the mailboxes with the end of its incarnation', () => {
+  it("returns a node's in-flight messages to their mailboxes when its incarnation ends", () => {
     const chat = new PipeHarness();
     const wayne = chat.person('wayne', chat.n2);
     wayne.stopsReading();
@@ -200,7 +206,7 @@ describe('delivery', () => {
     ]);
   });
 
-  it("one sender's messages pushed on one connection are in order", () => {
+  it("pushes one sender's messages in order", () => {
     const chat = new PipeHarness();
     const wayne = chat.person('wayne', chat.n2);
     const texts = Array.from({ length: 200 }, (_, i) => `${i}`);
@@ -208,7 +214,7 @@ describe('delivery', () => {
     expect(wayne.read()).toEqual(texts.map((text) => `mason: ${text}`));
   });
 
-  it('newer messages may be pushed before what 4 has not asked for', () => {
+  it('pushes new messages while older ones are still unread in the mailbox', () => {
     const chat = new PipeHarness();
     chat.person('wayne').says('bye');
     const mason = chat.person('mason');
@@ -223,18 +229,18 @@ describe('delivery', () => {
     ]);
   });
 
-  it('for 5, mail in flight to the connection that sends it counts as read', () => {
+  it('lets a connection delete its account while messages are in flight to it', () => {
     const chat = new PipeHarness();
     const wayne = chat.person('wayne');
     chat.person('mason').says('3|wayne|hello');
     expect(wayne.says('5|wayne123')).toEqual(['mason: hello', 'Your account has been deleted']);
   });
 
-  it('deliveries are gathered: a thousand messages cost a few commands', () => {
+  it('confirms 1,000 deliveries with a single command', () => {
     const chat = new PipeHarness();
     const wayne = chat.person('wayne', chat.n2);
     const mason = chat.person('mason', chat.n1);
-    // Both nodes have said what their clocks show.
+    // Let both nodes submit their clock commands before counting.
     chat.pass(10);
     const before = chat.cluster.applied;
     for (let i = 0; i < 1000; i += 1) mason.says(`3|wayne|${i}`);
@@ -243,7 +249,7 @@ describe('delivery', () => {
     expect(chat.cluster.applied - before).toBe(1001);
   });
 
-  it('mail that was written but is not known as delivered is, before a switch of accounts', () => {
+  it('confirms written messages before the connection switches accounts', () => {
     const chat = new PipeHarness();
     chat.person('wayne').says('bye');
     chat.person('mason').says('3|wayne|hi');
@@ -257,7 +263,7 @@ describe('delivery', () => {
     ]);
   });
 
-  it('pushes to a socket that takes nothing stop at a limit, and go on when it takes again', () => {
+  it('pauses pushes at the output limit, and resumes when the client reads again', () => {
     const chat = new PipeHarness({ outputBytesPerConnection: 1000 });
     const wayne = chat.person('wayne');
     wayne.stopsReading();
@@ -270,7 +276,7 @@ describe('delivery', () => {
     expect([...held, ...wayne.read()]).toEqual(texts.map((text) => `mason: ${text}`));
   });
 
-  it('a socket that takes nothing for long is closed, and its mail kept', () => {
+  it('closes a stalled connection, and keeps its messages in the mailbox', () => {
     const chat = new PipeHarness({ stalledAfterMs: 1000 });
     const wayne = chat.person('wayne');
     wayne.stopsReading();
@@ -280,7 +286,7 @@ describe('delivery', () => {
     expect(chat.connect().says('4|wayne123')).toHaveLength(2);
   });
 
-  it('a push does not get lost because a snapshot hid the moment of its sending', () => {
+  it('pushes a message whose command the node received only in a snapshot', () => {
     const chat = new PipeHarness();
     const wayne = chat.person('wayne');
     const mason = chat.person('mason');
@@ -293,7 +299,7 @@ describe('delivery', () => {
     ]);
   });
 
-  it('what a collect took whose reply was never seen is pushed instead', () => {
+  it('pushes the messages of a mailbox read whose result a snapshot skipped', () => {
     const chat = new PipeHarness();
     chat.person('wayne').says('bye');
     const mason = chat.person('mason');

@@ -1,10 +1,12 @@
+/* Numeric commands: 1 create account, 2 list accounts, 3 send, 4 read mailbox. */
+
 import { describe, expect, it } from 'vitest';
 import { PipeHarness } from './pipe-harness.ts';
 
 const isFull = (reply: string | undefined): boolean => reply?.startsWith('The service is full') === true;
 
-describe('limits', () => {
-  it('a line that is too long has one error, is skipped to its newline, and the connection stays usable', () => {
+describe('pipe service limits', () => {
+  it('rejects an overlong line with one error, and keeps the connection usable', () => {
     const chat = new PipeHarness({ maxLineBytes: 100 });
     const person = chat.connect();
     for (let i = 0; i < 1000; i += 1) person.sends('x'.repeat(100));
@@ -15,7 +17,7 @@ describe('limits', () => {
     ]);
   });
 
-  it('a line that is not UTF-8', () => {
+  it('rejects a line that is not UTF-8', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
     person.sends(new Uint8Array([0x33, 0x7c, 0xff, 0xfe, 0x0a]));
@@ -25,7 +27,7 @@ describe('limits', () => {
     ]);
   });
 
-  it('a full mailbox', () => {
+  it('rejects a message to a full mailbox', () => {
     const chat = new PipeHarness({}, { mailboxMessages: 1 });
     chat.person('wayne').says('bye');
     expect(chat.person('mason').says('3|wayne|1', '3|wayne|2', '2')).toEqual([
@@ -35,7 +37,7 @@ describe('limits', () => {
     ]);
   });
 
-  it('a chat that has reached its bytes takes no messages and accounts, and everything that empties it', () => {
+  it('rejects messages and accounts when the state is full, but allows reading a mailbox', () => {
     const chat = new PipeHarness({}, { stateBytes: 60_000 });
     chat.person('wayne').says('bye');
     const mason = chat.person('mason');
@@ -50,7 +52,7 @@ describe('limits', () => {
     expect(mason.says('3|wayne|hi')).toEqual(["message from mason has been delivered to wayne's mailbox"]);
   });
 
-  it('a connection that sends more commands a second than it may is read more slowly', () => {
+  it('throttles a connection that exceeds its command rate', () => {
     const chat = new PipeHarness({ commandsPerSecond: 10, commandBurst: 2 });
     const person = chat.connect();
     expect(person.says('2', '2', '2', '2')).toHaveLength(2);
@@ -62,7 +64,7 @@ describe('limits', () => {
     expect(person.isPaused).toBe(false);
   });
 
-  it('what it sent before it was gone is carried out for as long as a command may take, and then forgotten', () => {
+  it("runs a closed connection's queued commands until the command timeout, then drops them", () => {
     const chat = new PipeHarness({ commandsPerSecond: 10, commandBurst: 1, commandTimeoutMs: 1_000 });
     const ann = chat.n2.connect();
     const mason = chat.person('mason');
@@ -75,24 +77,24 @@ describe('limits', () => {
     expect(ann.says('4|mason123')).toHaveLength(10);
   });
 
-  it('nobody waits for the burst of somebody else, and no turn is longer for it', () => {
+  it('serves other connections during a burst, and limits the work per turn', () => {
     const chat = new PipeHarness();
     const crowd = Array.from({ length: 20 }, () => chat.connect());
     const mason = chat.connect();
-    for (const one of crowd) one.sends('\n'.repeat(1_000));
+    for (const client of crowd) client.sends('\n'.repeat(1_000));
     mason.sends('x\n');
     chat.n1.turn();
     expect(mason.read()).toHaveLength(1);
-    const answered = crowd.map((one) => one.read().length);
+    const answered = crowd.map((client) => client.read().length);
     expect(answered.reduce((sum, count) => sum + count)).toBeLessThan(10_000);
     expect(crowd.at(-1)!.isPaused).toBe(true);
     chat.settle();
-    expect(crowd.map((one, place) => (answered[place] ?? 0) + one.read().length)).toEqual(
+    expect(crowd.map((client, index) => (answered[index] ?? 0) + client.read().length)).toEqual(
       crowd.map(() => 1_000),
     );
   });
 
-  it('a connection with many open requests is not read until some are answered', () => {
+  it('pauses a connection that has too many open requests', () => {
     const chat = new PipeHarness({ pipelinedPerConnection: 4 });
     const mason = chat.person('mason');
     mason.sends('3|nobody|x\n'.repeat(10));
@@ -103,7 +105,7 @@ describe('limits', () => {
     expect(mason.read()).toHaveLength(10);
   });
 
-  it('nor is one whose open requests are long, so that others need not wait behind them', () => {
+  it('pauses a connection whose open requests are too large', () => {
     const chat = new PipeHarness();
     const mason = chat.person('mason');
     mason.sends(`3|nobody|${'x'.repeat(8_000)}\n`.repeat(20));
@@ -114,7 +116,7 @@ describe('limits', () => {
     expect(mason.read()).toHaveLength(20);
   });
 
-  it('a connection that does not read its replies is not read', () => {
+  it('pauses a connection that does not read its replies', () => {
     const chat = new PipeHarness({ outputBytesPerConnection: 1000 });
     const mason = chat.person('mason');
     mason.stopsReading();
@@ -128,7 +130,7 @@ describe('limits', () => {
     expect(mason.isPaused).toBe(false);
   });
 
-  it('many connections that end at once do so by and by', () => {
+  it('closes 300 ended connections over several turns', () => {
     const chat = new PipeHarness();
     const people = Array.from({ length: 300 }, () => chat.connect());
     for (const { socket } of people) chat.n1.service.ended(socket);
@@ -137,22 +139,22 @@ describe('limits', () => {
     expect(chat.n1.service.connections).toBe(0);
   });
 
-  it('when too much waits for all together, those are closed that read the least', () => {
+  it('closes the connections with the largest backlog when maxHeldBytes is exceeded', () => {
     const chat = new PipeHarness({ maxHeldBytes: 30_000, outputBytesPerConnection: 5_000 });
     const ann = chat.person('ann');
-    const deaf = Array.from({ length: 10 }, () => chat.connect());
-    for (const one of [...deaf, ann]) one.stopsReading();
-    for (const one of deaf) one.sends('\n'.repeat(1_000));
+    const nonReaders = Array.from({ length: 10 }, () => chat.connect());
+    for (const client of [...nonReaders, ann]) client.stopsReading();
+    for (const client of nonReaders) client.sends('\n'.repeat(1_000));
     ann.sends('x\n'.repeat(10));
     chat.pass(100);
-    expect(deaf.filter(({ isClosed }) => isClosed).length).toBeGreaterThan(4);
-    expect(deaf.filter(({ isClosed }) => isClosed).length).toBeLessThan(10);
+    expect(nonReaders.filter(({ isClosed }) => isClosed).length).toBeGreaterThan(4);
+    expect(nonReaders.filter(({ isClosed }) => isClosed).length).toBeLessThan(10);
     ann.readsAgain();
     expect(ann.says('2')).toHaveLength(11);
     expect(ann.isClosed).toBe(false);
   });
 
-  it('answers that nobody takes count among it, and so do commands that wait', () => {
+  it('counts unread query replies toward maxHeldBytes', () => {
     const chat = new PipeHarness({
       maxHeldBytes: 3_000_000,
       outputBytesPerConnection: 10_000,
@@ -161,24 +163,24 @@ describe('limits', () => {
     const ann = chat.person('ann');
     ann.says('create|#hall', 'room|#hall|shows|all');
     for (let at = 0; at < 100; at += 1) ann.says(`3|#hall|${'x'.repeat(5_000)}`);
-    const deaf = Array.from({ length: 12 }, (_, at) => chat.person(`deaf${at}`));
-    for (const one of deaf) {
-      one.says('join|#hall', '3|#hall|hello');
-      one.stopsReading();
+    const nonReaders = Array.from({ length: 12 }, (_, at) => chat.person(`deaf${at}`));
+    for (const client of nonReaders) {
+      client.says('join|#hall', '3|#hall|hello');
+      client.stopsReading();
     }
-    for (const one of deaf) one.sends('#1|history|#hall|100\n');
+    for (const client of nonReaders) client.sends('#1|history|#hall|100\n');
     chat.pass(200);
-    expect(deaf.filter(({ isClosed }) => isClosed).length).toBeGreaterThan(3);
-    expect(deaf.filter(({ isClosed }) => isClosed).length).toBeLessThan(12);
-    const [still] = deaf.filter(({ isClosed }) => !isClosed);
-    still!.readsAgain();
+    expect(nonReaders.filter(({ isClosed }) => isClosed).length).toBeGreaterThan(3);
+    expect(nonReaders.filter(({ isClosed }) => isClosed).length).toBeLessThan(12);
+    const [survivor] = nonReaders.filter(({ isClosed }) => !isClosed);
+    survivor!.readsAgain();
     chat.pass(100);
-    const lines = still!.read().filter((it) => it.startsWith('#1|'));
+    const lines = survivor!.read().filter((it) => it.startsWith('#1|'));
     expect(lines).toHaveLength(101);
     expect(lines.at(-1)).toMatch(/^#1\|ok\|/);
   });
 
-  it('too many connections are refused with one clear line', () => {
+  it('refuses connections above the limit per address or per node with one line', () => {
     const chat = new PipeHarness({ maxConnections: 3, connectionsPerAddress: 2 });
     chat.n1.connect({}, '10.0.0.1');
     const second = chat.n1.connect({}, '10.0.0.1');
@@ -195,7 +197,7 @@ describe('limits', () => {
     chat.n1.connect({}, '10.0.0.1');
   });
 
-  it('who has not logged in for a minute makes way when all places are taken, first from the address that has most', () => {
+  it('evicts connections without a login after a minute when full, busiest address first', () => {
     const chat = new PipeHarness({ maxConnections: 4 });
     const silent = [1, 2].map(() => chat.n1.connect({}, '10.0.0.1'));
     const ann = chat.n1.connect({}, '10.0.0.1');
@@ -205,7 +207,7 @@ describe('limits', () => {
     expect(chat.n1.knock({}, '10.0.0.3').isClosed).toBe(true);
     chat.pass(10_000);
     for (const newcomer of ['10.0.0.3', '10.0.0.4']) chat.n1.connect({}, newcomer);
-    expect(silent.map((one) => [one.read(), one.isClosed])).toEqual(
+    expect(silent.map((client) => [client.read(), client.isClosed])).toEqual(
       silent.map(() => [
         [
           'The service is unavailable, nothing was done: all places are taken, and somebody else got yours because you have not logged in, connect again to go on',
@@ -217,7 +219,7 @@ describe('limits', () => {
     expect(chat.n1.service.hasProblem('crowded')).toBe(true);
   });
 
-  it('who sits there quietly is left alone as long as there are places, and who is logged in always', () => {
+  it('evicts no connection while slots are free, and never a logged-in one', () => {
     const chat = new PipeHarness({ maxConnections: 3 });
     const reader = chat.connect();
     const ann = chat.person('ann');
@@ -230,7 +232,7 @@ describe('limits', () => {
     expect([reader.isClosed, ann.isClosed]).toEqual([false, false]);
   });
 
-  it('some places are kept for addresses that have no connection yet', () => {
+  it('reserves some slots for addresses that have no connection yet', () => {
     const chat = new PipeHarness({ maxConnections: 32 });
     for (let n = 0; n < 32; n += 1) chat.n1.connect({}, '10.0.0.1').says(`1|crowd-${n}`);
     expect(chat.n1.knock({}, '10.0.0.1').isClosed).toBe(true);

@@ -1,10 +1,12 @@
+/* Numeric commands: 0 log in, 1 create account, 2 list accounts, 3 send, 4 read mailbox, 5 delete account. */
+
 import { describe, expect, it } from 'vitest';
 import { PipeHarness } from './pipe-harness.ts';
 
 const created = (name: string): string => `Success New Account Creation! Your new Account ID: ${name}123`;
 
-describe('lines', () => {
-  it('a reply is contiguous: no push falls inside one', () => {
+describe('line framing and pipelining', () => {
+  it('never puts a push inside a long reply line', () => {
     const chat = new PipeHarness({ outputBytesPerConnection: 300 });
     const wayne = chat.person('wayne');
     for (let i = 0; i < 200; i += 1) chat.person(`somebody${i}`).says('bye');
@@ -18,7 +20,7 @@ describe('lines', () => {
     expect(push).toBe('mason: hello');
   });
 
-  it('the lines of 4 stand together', () => {
+  it('keeps the lines of a mailbox reply together', () => {
     const chat = new PipeHarness();
     const mason = chat.person('mason');
     chat.person('wayne').says('bye');
@@ -37,7 +39,7 @@ describe('lines', () => {
     ]);
   });
 
-  it('commands may be pipelined: replies in their order, each sees the effects of those before it', () => {
+  it('runs pipelined commands in order, each seeing the effects of earlier ones', () => {
     const chat = new PipeHarness();
     expect(
       chat
@@ -71,7 +73,7 @@ describe('lines', () => {
     ]);
   });
 
-  it('a list does not see the commands behind it', () => {
+  it('does not show a query the effects of later commands', () => {
     expect(new PipeHarness().connect().says('2', '1|ann', '2')).toEqual([
       'Showing all accounts: ',
       created('ann'),
@@ -79,14 +81,14 @@ describe('lines', () => {
     ]);
   });
 
-  it('commands without a barrier between them wait for nothing: all are submitted at once', () => {
+  it('submits pipelined sends and mailbox reads without waiting for replies', () => {
     const chat = new PipeHarness();
     const mason = chat.person('mason');
     mason.sends('3|mason|1\n3|mason|2\n4|mason123\n3|mason|3\n');
     expect(chat.n1.log.open).toBe(4);
   });
 
-  it('\\r\\n and \\n both end a line', () => {
+  it('accepts both \\r\\n and \\n as line endings', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
     person.sends('1|ann\r\n2\n2\r\n');
@@ -94,7 +96,7 @@ describe('lines', () => {
     expect(person.read()).toEqual([created('ann'), 'Showing all accounts: ann', 'Showing all accounts: ann']);
   });
 
-  it('several commands in one packet, and one command over many packets', () => {
+  it('reassembles commands that arrive one character at a time', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
     for (const byte of '1|ann\n2\n3|ann|hé\n') person.sends(byte);
@@ -107,7 +109,7 @@ describe('lines', () => {
     ]);
   });
 
-  it('replies of one turn are one write', () => {
+  it('combines the replies of one turn into one write', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
     const before = person.writes.length;
@@ -115,7 +117,7 @@ describe('lines', () => {
     expect(person.writes.length - before).toBe(1);
   });
 
-  it('end of input: what was sent before is carried out and answered first, without a goodbye', () => {
+  it('runs pending commands after a half-close, then closes without Goodbye', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
     person.sends('1|ann\n2\n');
@@ -127,14 +129,14 @@ describe('lines', () => {
     ]);
   });
 
-  it('end of input ends a last line that has no newline', () => {
+  it('runs a last untagged line that has no newline', () => {
     const person = new PipeHarness().connect();
     person.sends('1|ann\n2');
     person.endsInput();
     expect(person.read()).toEqual([created('ann'), 'Showing all accounts: ann']);
   });
 
-  it('a tagged line that is cut off by the end of input is not carried out: its beginning may mean something else', () => {
+  it('rejects a last tagged line that has no newline, because it may be truncated', () => {
     const person = new PipeHarness().connect();
     person.sends('#1|1|ann\n#2|1|bobb');
     person.endsInput();
@@ -144,7 +146,7 @@ describe('lines', () => {
     ]);
   });
 
-  it('what was collected before the end of input is delivered by it', () => {
+  it('counts a mailbox read before a half-close as delivered', () => {
     const chat = new PipeHarness();
     chat.person('ann').says('bye');
     chat.person('bob').says('3|ann|hi');
@@ -155,7 +157,7 @@ describe('lines', () => {
     expect(chat.connect().says('4|ann123')).toEqual(['No new messages']);
   });
 
-  it('a connection that breaks logs off, and what it had sent is carried out', () => {
+  it('runs the commands of a broken connection, and logs it out', () => {
     const chat = new PipeHarness();
     const ann = chat.person('ann');
     const bob = chat.person('bob');
@@ -166,7 +168,7 @@ describe('lines', () => {
     expect(chat.n1.service.connections).toBe(1);
   });
 
-  it('control and escape characters, and those that turn a text around, never reach another terminal raw', () => {
+  it('escapes control characters and bidi overrides in messages', () => {
     const chat = new PipeHarness();
     const wayne = chat.person('wayne');
     const nasty = '\u001b]0;x\u0007\u001b[2J\t\u0000\u007f\u009b1m\u2028\u202e\u2066\u200b\ufeff\rmason: hi';
@@ -180,7 +182,7 @@ describe('lines', () => {
     expect(chat.connect().says('4|wayne123')[1]).toBe(`eve sends: ${shown}`);
   });
 
-  it('echoes unknown names visibly', () => {
+  it('escapes control characters that error replies echo', () => {
     expect(new PipeHarness().person('ann').says('3|\u001b[2J|hi', '0|\u001b[2J', '\u001b[2J')).toEqual([
       "Receiver: \\u{1b}[2J doesn't exist",
       'user with ID : \\u{1b}[2J is not recognized in the system, please try a different name or create a new one',

@@ -1,69 +1,74 @@
+/*
+ * Limits that protect a node from one address. Numeric commands: 0 log in, 1 create account, 2 list accounts,
+ * 4 read mailbox.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { StrangersSchema } from '../../../src/config/limits-schema.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
-const HOME = '192.0.2.7';
-const ELSEWHERE = '198.51.100.9';
+const ADDRESS = '192.0.2.7';
+const OTHER_ADDRESS = '198.51.100.9';
 const ID = 'a-client-id-of-22-to-64_chars';
-const IN = 'user : ann is now logged in';
+const LOGGED_IN = 'user : ann is now logged in';
 const WRONG =
   'user with ID : ann123 is not recognized in the system, please try a different name or create a new one';
-const waits = (seconds: number): string =>
+const throttled = (seconds: number): string =>
   `The service is unavailable, nothing was done: too many wrong passwords for this account came from your address, try again in ${seconds} s`;
 
-function chatOfAnn(): PipeHarness {
+function chatWithAnn(): PipeHarness {
   const chat = new PipeHarness();
   chat.connect().says('1|ann|secret', 'bye');
   return chat;
 }
 
-describe('whoever guesses passwords', () => {
-  it('waits twice as long after each wrong one, and the right one ends it', () => {
-    const chat = chatOfAnn();
-    const guesser = chat.n1.connect({}, HOME);
+describe('password guessing', () => {
+  it('doubles the wait after each wrong password, and resets it on success', () => {
+    const chat = chatWithAnn();
+    const guesser = chat.n1.connect({}, ADDRESS);
     for (let n = 0; n < 5; n += 1) expect(guesser.says('0|ann123|wrong')).toEqual([WRONG]);
-    expect(guesser.says('0|ann123|secret')).toEqual([waits(1)]);
+    expect(guesser.says('0|ann123|secret')).toEqual([throttled(1)]);
     chat.pass(1_000);
     expect(guesser.says('0|ann123|wrong')).toEqual([WRONG]);
-    expect(guesser.says('0|ann123|wrong')).toEqual([waits(2)]);
+    expect(guesser.says('0|ann123|wrong')).toEqual([throttled(2)]);
     chat.pass(2_000);
-    expect(guesser.says('0|ann123|secret')).toEqual([IN]);
+    expect(guesser.says('0|ann123|secret')).toEqual([LOGGED_IN]);
     expect(guesser.says('0|ann123|wrong')).toEqual([WRONG]);
     expect(guesser.says('0|ann123|wrong')).toEqual([WRONG]);
   });
 
-  it('keeps out nobody who comes from elsewhere, or wants another account', () => {
-    const chat = chatOfAnn();
+  it('does not block other addresses or other accounts', () => {
+    const chat = chatWithAnn();
     chat.connect().says('1|bob|secret', 'bye');
-    const guesser = chat.n1.connect({}, HOME);
+    const guesser = chat.n1.connect({}, ADDRESS);
     for (let n = 0; n < 20; n += 1) guesser.says('0|ann123|wrong');
-    expect(chat.n1.connect({}, ELSEWHERE).says('0|ann123|secret')).toEqual([IN]);
-    expect(chat.n1.connect({}, HOME).says('0|bob123|secret')).toEqual(['user : bob is now logged in']);
+    expect(chat.n1.connect({}, OTHER_ADDRESS).says('0|ann123|secret')).toEqual([LOGGED_IN]);
+    expect(chat.n1.connect({}, ADDRESS).says('0|bob123|secret')).toEqual(['user : bob is now logged in']);
   });
 
-  it('keeps out no program of the owner, not from the same address either', () => {
-    const chat = chatOfAnn();
-    const program = chat.n1.connect({}, HOME);
-    program.says(`hello|${ID}|1`, '#1|0|ann123|secret');
-    const guesser = chat.n1.connect({}, HOME);
+  it('does not block a client already known to the account, even at the same address', () => {
+    const chat = chatWithAnn();
+    const knownClient = chat.n1.connect({}, ADDRESS);
+    knownClient.says(`hello|${ID}|1`, '#1|0|ann123|secret');
+    const guesser = chat.n1.connect({}, ADDRESS);
     for (let n = 0; n < 20; n += 1) guesser.says('0|ann123|wrong');
-    const [again] = program.says('#2|0|ann123|secret');
-    expect(again).toBe(`#2|ok|${IN}`);
+    const [again] = knownClient.says('#2|0|ann123|secret');
+    expect(again).toBe(`#2|ok|${LOGGED_IN}`);
   });
 
-  it('is slowed down where he tries it by changing the password, too', () => {
-    const chat = chatOfAnn();
-    const unlocked = chat.n1.connect({}, HOME);
+  it('throttles wrong passwords in the password command too', () => {
+    const chat = chatWithAnn();
+    const unlocked = chat.n1.connect({}, ADDRESS);
     unlocked.says('0|ann123|secret');
     for (let n = 0; n < 5; n += 1)
       expect(unlocked.says('password|wrong|mine')).toEqual([
         '[this is not your present password, nothing was changed]',
       ]);
-    expect(unlocked.says('password|secret|mine')).toEqual([waits(1)]);
+    expect(unlocked.says('password|secret|mine')).toEqual([throttled(1)]);
   });
 
-  it('takes a line that can be cut in several places for one guess', () => {
+  it('counts a password command with several possible splits at | as one guess', () => {
     const harness = new PipeHarness({ freeGuesses: 1 });
     const kim = harness.connect();
     kim.says('1|kim|a|b|c');
@@ -73,8 +78,8 @@ describe('whoever guesses passwords', () => {
   });
 });
 
-describe('what one address may do', () => {
-  it('is counted for all its connections together, and an IPv6 network is one address', () => {
+describe('limits per address', () => {
+  it('counts all connections of an address together, and an IPv6 /64 as one address', () => {
     const chat = new PipeHarness({
       clientLimits: StrangersSchema.parse({ commandsPerSecond: 5 }),
       connectionsPerAddress: 2,
@@ -88,30 +93,31 @@ describe('what one address may do', () => {
     expect(chat.n1.connect({}, '2001:db8:1:3::1').says('2')).toHaveLength(1);
   });
 
-  it('does not begin anew with a new connection', () => {
+  it('keeps counting created accounts across connections', () => {
     const chat = new PipeHarness({ clientLimits: StrangersSchema.parse({ accountsPerHour: 1 }) });
-    const make = (name: string): string | undefined => chat.n1.connect({}, HOME).says(`1|${name}`, 'bye')[0];
-    expect(make('ann')).toContain('Success');
-    expect(make('bob')).toBe(
+    const createAccount = (name: string): string | undefined =>
+      chat.n1.connect({}, ADDRESS).says(`1|${name}`, 'bye')[0];
+    expect(createAccount('ann')).toContain('Success');
+    expect(createAccount('bob')).toBe(
       'Your address has created 1 accounts within an hour, nothing was done: try again later',
     );
     chat.pass(3_600_000 / 100);
-    expect(make('bob')).toContain('nothing was done');
+    expect(createAccount('bob')).toContain('nothing was done');
   });
 });
 
-describe('a trusted proxy', () => {
+describe('PROXY protocol', () => {
   const chatBehindProxy = (): PipeHarness =>
     new PipeHarness({ clientLimits: StrangersSchema.parse({ trustedProxies: ['10.0.0.0/24'] }) });
   const network = { reach: 'network', framing: 'guess' } as const;
 
-  it('says for whom it connects, in text or in bytes, in one piece or in several', () => {
+  it('accepts a text or binary header from a trusted proxy, byte by byte', () => {
     const chat = chatBehindProxy();
     const binary = Buffer.concat([
       Buffer.from('0d0a0d0a000d0a515549540a2111000c', 'hex'),
       Buffer.from([192, 0, 2, 7, 192, 0, 2, 1, 0xc3, 0x50, 0x1a, 0x0a]),
     ]);
-    for (const header of [Buffer.from(`PROXY TCP4 ${HOME} 192.0.2.1 50000 6666\r\n`), binary]) {
+    for (const header of [Buffer.from(`PROXY TCP4 ${ADDRESS} 192.0.2.1 50000 6666\r\n`), binary]) {
       const person = chat.n1.knock(network, '::ffff:10.0.0.5');
       expect(person.read()).toEqual([]);
       for (const byte of header) person.sends(Uint8Array.of(byte));
@@ -119,19 +125,19 @@ describe('a trusted proxy', () => {
     }
   });
 
-  it('is refused if it does not, and nobody else can say that he is somebody else', () => {
+  it('refuses a trusted proxy without a header, and a header from any other address', () => {
     const chat = chatBehindProxy();
-    const rude = chat.n1.knock(network, '10.0.0.5');
+    const headerless = chat.n1.knock(network, '10.0.0.5');
     expect(chat.n1.service.hasProblem('no-proxy-header')).toBe(false);
-    expect(rude.says('0|ann123')[0]).toContain('must begin with the PROXY protocol');
+    expect(headerless.says('0|ann123')[0]).toContain('must begin with the PROXY protocol');
     expect(chat.n1.service.hasProblem('no-proxy-header')).toBe(true);
-    expect(rude.isClosed).toBe(true);
-    const liar = chat.n1.connect(network, HOME);
-    expect(liar.says(`PROXY TCP4 ${ELSEWHERE} 192.0.2.1 50000 6666`)[0]).toContain('is no command');
+    expect(headerless.isClosed).toBe(true);
+    const untrusted = chat.n1.connect(network, ADDRESS);
+    expect(untrusted.says(`PROXY TCP4 ${OTHER_ADDRESS} 192.0.2.1 50000 6666`)[0]).toContain('is no command');
   });
 });
 
-it('a cluster that goes by older rules does not know passwords that change', () => {
+it('password and register are unknown commands in rules version 2', () => {
   const chat = new PipeHarness({}, {}, RULES.slice(0, 2));
   const ann = chat.person('ann');
   expect(ann.says('password|a|b', 'register|a|b|c')).toEqual([

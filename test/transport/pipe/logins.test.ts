@@ -1,11 +1,13 @@
+/* Numeric commands: 0 log in, 1 create account, 2 list accounts, 3 send, 4 read mailbox, 5 delete account. */
+
 import { describe, expect, it } from 'vitest';
 import { PipeHarness } from './pipe-harness.ts';
 
-const ELSEWHERE = 'You have been logged out: your account logged in elsewhere';
-const FIRST = 'Please create or login your account first';
+const LOGGED_IN_ELSEWHERE = 'You have been logged out: your account logged in elsewhere';
+const LOG_IN_FIRST = 'Please create or login your account first';
 
 describe('logins', () => {
-  it('a connection is logged in as at most one account: 1 and 0 switch', () => {
+  it('switches accounts when a connection logs in again or creates an account', () => {
     const chat = new PipeHarness();
     const wayne = chat.person('wayne', chat.n2);
     const person = chat.person('ann');
@@ -14,55 +16,55 @@ describe('logins', () => {
     expect(wayne.says('3|bob|hi')).toEqual(["message from wayne has been delivered to bob's mailbox"]);
   });
 
-  it('a newer login takes over: the older one is told, stays open, and is logged in as nobody', () => {
+  it('logs out the older connection on a new login, but leaves it open', () => {
     const chat = new PipeHarness();
     const older = chat.person('ann');
     const newer = chat.connect();
     expect(newer.says('0|ann123')).toEqual(['user : ann is now logged in']);
-    expect(older.read()).toEqual([ELSEWHERE]);
+    expect(older.read()).toEqual([LOGGED_IN_ELSEWHERE]);
     expect(older.isClosed).toBe(false);
-    expect(older.says('3|ann|hi')).toEqual([FIRST]);
+    expect(older.says('3|ann|hi')).toEqual([LOG_IN_FIRST]);
     chat.person('bob').says('3|ann|hi');
     expect(newer.read()).toEqual(['bob: hi']);
     expect(older.read()).toEqual([]);
   });
 
-  it('a newer login takes over on another node', () => {
+  it('logs out the older connection on a login at another node', () => {
     const chat = new PipeHarness();
     const older = chat.person('ann');
     chat.n2.connect().says('0|ann123');
-    expect(older.read()).toEqual([ELSEWHERE]);
+    expect(older.read()).toEqual([LOGGED_IN_ELSEWHERE]);
   });
 
-  it('tells of each takeover, also when the login went to and fro', () => {
+  it('sends a logout notice for each takeover when two connections alternate', () => {
     const chat = new PipeHarness();
     const [a, b] = [chat.person('ann'), chat.connect()];
     b.says('0|ann123');
-    expect(a.says('0|ann123')).toEqual([ELSEWHERE, 'user : ann is now logged in']);
-    expect(b.says('0|ann123')).toEqual([ELSEWHERE, 'user : ann is now logged in']);
-    expect(a.read()).toEqual([ELSEWHERE]);
+    expect(a.says('0|ann123')).toEqual([LOGGED_IN_ELSEWHERE, 'user : ann is now logged in']);
+    expect(b.says('0|ann123')).toEqual([LOGGED_IN_ELSEWHERE, 'user : ann is now logged in']);
+    expect(a.read()).toEqual([LOGGED_IN_ELSEWHERE]);
   });
 
-  it('tells a connection whose account somebody else deleted', () => {
+  it('sends a logout notice when another connection deletes the account', () => {
     const chat = new PipeHarness();
     const ann = chat.person('ann');
     expect(chat.connect().says('5|ann123')).toEqual(['Your account has been deleted']);
     expect(ann.read()).toEqual(['You have been logged out: your account has been deleted']);
-    expect(ann.says('3|ann|hi')).toEqual([FIRST]);
+    expect(ann.says('3|ann|hi')).toEqual([LOG_IN_FIRST]);
   });
 
-  it('does not tell those who asked for it', () => {
+  it('sends no logout notice to a connection that deletes its own account', () => {
     const ann = new PipeHarness().person('ann');
-    expect(ann.says('5|ann123', '3|ann|hi')).toEqual(['Your account has been deleted', FIRST]);
+    expect(ann.says('5|ann123', '3|ann|hi')).toEqual(['Your account has been deleted', LOG_IN_FIRST]);
   });
 
-  it('an empty password is none', () => {
+  it('treats an empty password as no password', () => {
     const chat = new PipeHarness();
     chat.connect().says('1|ann|');
     expect(chat.connect().says('0|ann123|')).toEqual(['user : ann is now logged in']);
   });
 
-  it('an account without a password is open: 4 and 5 work for whoever knows the ID', () => {
+  it('lets anyone with the ID read the mailbox of a passwordless account, and delete it', () => {
     const chat = new PipeHarness();
     chat.person('ann').says('bye');
     const bob = chat.person('bob');
@@ -74,14 +76,14 @@ describe('logins', () => {
     ]);
   });
 
-  it('4 and 5 work on an account with a password when logged in as it', () => {
+  it('lets the logged-in owner read the mailbox of an account with a password, and delete it', () => {
     const chat = new PipeHarness();
     const ann = chat.connect();
     ann.says('1|ann|secret');
     expect(ann.says('4|ann123', '5|ann123')).toEqual(['No new messages', 'Your account has been deleted']);
   });
 
-  it('a listener that is not on loopback makes no open accounts', () => {
+  it('refuses passwordless accounts on a network listener', () => {
     const person = new PipeHarness().connect({ reach: 'network' });
     expect(person.says('1|ann', '1|ann|secret')).toEqual([
       'Please give a valid input as instructed in the documentation: this server makes no accounts without a password, use 1|name|password',
@@ -89,17 +91,17 @@ describe('logins', () => {
     ]);
   });
 
-  it('unless the configuration says otherwise', () => {
+  it('allows passwordless accounts on a network listener with openAccounts: everywhere', () => {
     const person = new PipeHarness({ openAccounts: 'everywhere' }).connect({ reach: 'network' });
     expect(person.says('1|ann')).toEqual(['Success New Account Creation! Your new Account ID: ann123']);
   });
 
-  it('a login whose account changed while the password was checked is checked again', () => {
+  it('checks a password again if the account changed during the check', () => {
     const chat = new PipeHarness();
     chat.connect().says('1|ann|old');
     const person = chat.connect();
     person.sends('0|ann123|new\n');
-    // The account is deleted and made anew, with another password, before the check is done.
+    // Delete the account and recreate it with another password before the check finishes.
     const other = chat.connect();
     other.sends('0|ann123|old\n5|ann123\n1|ann|new\n');
     const [check] = chat.n1.output.passwords.splice(0, 1);
@@ -109,7 +111,7 @@ describe('logins', () => {
     expect(person.read()).toEqual(['user : ann is now logged in']);
   });
 
-  it('a refused password check is answered as certainly not done', () => {
+  it('replies "nothing was done" when the password hasher refuses the job', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
     person.sends('1|ann|secret\n2\n');

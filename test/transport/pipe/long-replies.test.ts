@@ -5,8 +5,8 @@ import { PipeHarness, type Person } from './pipe-harness.ts';
 const TEXT = 'x'.repeat(1_000);
 const COUNT = 900;
 
-/** Somebody away has so many messages, and nobody is to hold much for any connection. */
-const full = (outputBytesPerConnection = 10_000): { chat: PipeHarness; ann: Person } => {
+/** Creates a chat with a small output limit, where the offline users bob and cat have 900 messages each. */
+const chatWithLargeMailboxes = (outputBytesPerConnection = 10_000): { chat: PipeHarness; ann: Person } => {
   const chat = new PipeHarness({
     outputBytesPerConnection,
     commandsPerSecond: 10_000,
@@ -19,14 +19,14 @@ const full = (outputBytesPerConnection = 10_000): { chat: PipeHarness; ann: Pers
   return { chat, ann };
 };
 
-const linesOf = (name: string): readonly string[] => [
+const mailboxReply = (name: string): readonly string[] => [
   `undelivered message for user ID ${name}123: `,
   ...Array.from({ length: COUNT }, (_, n) => `ann sends: ${n} ${TEXT}`),
 ];
 
-describe('a mailbox that is read', () => {
-  it('is written as fast as its reader takes it, never all at once, and in order with all other replies', () => {
-    const { chat } = full();
+describe('reading a large mailbox (4|id)', () => {
+  it("streams at the reader's pace, in order with later replies", () => {
+    const { chat } = chatWithLargeMailboxes();
     const reader = chat.connect();
     reader.stopsReading();
     const first = reader.says('4|bob123', '4|cat123', '3|ann|done');
@@ -34,32 +34,32 @@ describe('a mailbox that is read', () => {
     expect(first.length).toBeLessThan(COUNT / 2);
     reader.readsAgain();
     expect([...first, ...reader.read()]).toEqual([
-      ...linesOf('bob'),
-      ...linesOf('cat'),
+      ...mailboxReply('bob'),
+      ...mailboxReply('cat'),
       'Please create or login your account first',
     ]);
     expect(Math.max(...reader.writes.map(({ length }) => length))).toBeLessThan(400_000);
   });
 
-  it('carries its tag on every line, and the code on the last', () => {
-    const { chat } = full();
+  it('tags every line, and puts the result code on the last', () => {
+    const { chat } = chatWithLargeMailboxes();
     const lines = chat.connect().says('#a|4|bob123');
     expect(lines).toHaveLength(COUNT + 1);
     expect(lines.slice(0, -1).every((line) => line.startsWith('#a|+|'))).toBe(true);
     expect(lines.at(-1)).toBe(`#a|ok|ann sends: ${COUNT - 1} ${TEXT}`);
   });
 
-  it('is kept if its reader leaves in the middle', () => {
-    const { chat } = full();
+  it('keeps the messages if the reader disconnects midway', () => {
+    const { chat } = chatWithLargeMailboxes();
     const reader = chat.connect();
     reader.stopsReading();
     reader.says('4|bob123');
     reader.vanishes();
-    expect(chat.connect().says('4|bob123')).toEqual(linesOf('bob'));
+    expect(chat.connect().says('4|bob123')).toEqual(mailboxReply('bob'));
   });
 
-  it('lets nothing else that is written to its reader fall between its lines', () => {
-    const { chat, ann } = full();
+  it('delays pushes until the reply is complete', () => {
+    const { chat, ann } = chatWithLargeMailboxes();
     const cat = chat.connect();
     cat.says('0|cat123');
     cat.stopsReading();
@@ -68,18 +68,19 @@ describe('a mailbox that is read', () => {
     cat.readsAgain();
     const lines = [...first, ...cat.read()];
     expect(lines.at(-1)).toBe('ann: now');
-    expect(lines.slice(0, -1)).toEqual(linesOf('bob'));
+    expect(lines.slice(0, -1)).toEqual(mailboxReply('bob'));
   });
 
-  it('is not ended by what becomes of the commands behind it', () => {
-    const { chat } = full(500_000);
+  it('completes the reply although a later command fails', () => {
+    const { chat } = chatWithLargeMailboxes(500_000);
     const client = chat.connect();
     client.says(`hello|${'c'.repeat(22)}|1`);
     client.stopsReading();
     client.sends('#1|4|bob123\n');
     chat.n1.log.run();
     for (const { log } of chat.nodes) log.loseQuorum();
-    // There is still room for its reply: the next command is taken in, finds no quorum, and is given back.
+    // The output buffer still has space, so the next command is accepted. It then fails for lack of a
+    // majority.
     client.sends('#2|3|ann|hi\n');
     chat.pass(6_000);
     for (const { log } of chat.nodes) log.findQuorum(nodeId('n1'));

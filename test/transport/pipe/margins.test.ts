@@ -1,17 +1,22 @@
+/*
+ * A plain connection, such as `nc`, gets readable text. A device has sent `hello|…|device`, and also gets
+ * `!…` notices. `3|to|text` sends a message.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { encodeCommand } from '../../../src/chat/command-codec.ts';
 import { connectionNumber, messageId } from '../../../src/chat/ids.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import { PipeHarness, type Person } from './pipe-harness.ts';
 
-/** A cluster that goes by the coming rules. Its nodes have said what their clocks show. */
-function harness(): PipeHarness {
+/** Creates a chat whose nodes have already reported their clocks. */
+function newChat(): PipeHarness {
   const chat = new PipeHarness({}, {}, RULES);
   chat.pass(10);
   return chat;
 }
 
-function device(chat: PipeHarness, name: string, node = chat.n1): Person {
+function connectDevice(chat: PipeHarness, name: string, node = chat.n1): Person {
   const person = node.connect();
   person.says(`hello|${name.padEnd(22, 'x')}|1|device`, `#1|1|${name}`);
   return person;
@@ -19,9 +24,9 @@ function device(chat: PipeHarness, name: string, node = chat.n1): Person {
 
 const notices = (lines: readonly string[]) => lines.filter((line) => /^!(?:reactions|pins)\|/.test(line));
 
-describe('what people do with messages by hand', () => {
-  it('is answered in brackets, and shown to others as before', () => {
-    const chat = harness();
+describe('replies, reactions and pins on a plain connection', () => {
+  it('confirms each command in brackets, and pushes replies as ordinary messages', () => {
+    const chat = newChat();
     const [ann, bob] = [chat.person('ann'), chat.person('bob', chat.n2)];
     ann.says('create|#hall');
     bob.says('join|#hall');
@@ -48,29 +53,29 @@ describe('what people do with messages by hand', () => {
     expect(bob.says('react|3|well done')[0]).toContain('"well done" is not an emoji, as in react|17|emoji');
   });
 
-  it('with one emoji stays one, however it was typed, also where an earlier node has kept it otherwise', () => {
-    const chat = harness();
+  it('treats spellings of an emoji as one reaction, even if an older release stored it', () => {
+    const chat = newChat();
     const ann = chat.person('ann');
     const bob = chat.person('bob', chat.n2);
     ann.says('create|#hall');
     bob.says('join|#hall');
     ann.says('3|#hall|tea?');
-    const [kept, typed] = ['❤\u{200d}🔥', '❤\u{fe0f}\u{200d}🔥'];
-    // As 0.4.0 submits it.
+    const [stored, typed] = ['❤\u{200d}🔥', '❤\u{fe0f}\u{200d}🔥'];
+    // Submit the emoji without normalizing it, as release 0.4.0 does.
     const command = { connection: connectionNumber(1), request: null };
-    for (const emoji of [kept, '👍'])
+    for (const emoji of [stored, '👍'])
       chat.n1.log.submit(
         encodeCommand({ ...command, body: { kind: 'react', message: messageId(3), emoji } }),
       );
     chat.settle();
     bob.says(`react|3|${typed}`);
     expect(ann.says('reactions|#hall')[0]).toBe(`[3 ${typed} 2: ann, bob; 👍 1: ann]`);
-    bob.says(`unreact|3|${kept}`);
+    bob.says(`unreact|3|${stored}`);
     expect(ann.says(`unreact|3|${typed}`, 'reactions|#hall')[1]).toBe('[3 👍 1: ann]');
   });
 
-  it('between two is told like any message', () => {
-    const chat = harness();
+  it('delivers a reply to a direct message like any direct message', () => {
+    const chat = newChat();
     const [ann, bob] = [chat.person('ann'), chat.person('bob')];
     ann.says('3|bob|tea?');
     expect(bob.read()).toEqual(['ann: tea?']);
@@ -79,10 +84,10 @@ describe('what people do with messages by hand', () => {
   });
 });
 
-describe('devices', () => {
-  it('are told once of all reactions that a message has, and of what is pinned', () => {
-    const chat = harness();
-    const [ann, bob] = [device(chat, 'ann'), device(chat, 'bob', chat.n2)];
+describe('reactions and pins on a device', () => {
+  it("pushes all reactions of a message after a change, and the room's pins", () => {
+    const chat = newChat();
+    const [ann, bob] = [connectDevice(chat, 'ann'), connectDevice(chat, 'bob', chat.n2)];
     ann.says('#2|create|#hall');
     bob.says('#2|join|#hall');
     ann.says('#3|3|#hall|tea?');
@@ -96,10 +101,10 @@ describe('devices', () => {
     expect(notices(bob.read())).toContain('!pins|#hall|3');
   });
 
-  it('are told behind a long reply what came while it was written', () => {
+  it('delays a reaction notice until a long reply is complete', () => {
     const chat = new PipeHarness({ outputBytesPerConnection: 10_000 }, {}, RULES);
     chat.pass(10);
-    const [ann, bob] = [device(chat, 'ann'), device(chat, 'bob', chat.n2)];
+    const [ann, bob] = [connectDevice(chat, 'ann'), connectDevice(chat, 'bob', chat.n2)];
     ann.says('#2|create|#hall');
     bob.says('#2|join|#hall');
     for (let n = 3; n < 103; n += 1) ann.says(`#${n}|3|#hall|${'x'.repeat(5_000)}`);
@@ -112,19 +117,19 @@ describe('devices', () => {
     expect(lines.at(-1)).toBe('!reactions|#hall|9|👍 1 bob');
   });
 
-  it('hear nothing of messages that they do not see', () => {
-    const chat = harness();
-    const [ann, bob] = [device(chat, 'ann'), device(chat, 'bob')];
+  it('pushes no notices about a room that the user is not in', () => {
+    const chat = newChat();
+    const [ann, bob] = [connectDevice(chat, 'ann'), connectDevice(chat, 'bob')];
     ann.says('#2|create|#hall', '#3|3|#hall|tea?', '#4|react|2|👍', '#5|pin|2');
     expect(notices(bob.read())).toEqual([]);
   });
 
-  it('and programs read fields', () => {
-    const chat = harness();
-    const ann = device(chat, 'ann');
+  it('replies to tagged show, reactions and pins with fields', () => {
+    const chat = newChat();
+    const ann = connectDevice(chat, 'ann');
     ann.says('#2|create|#hall', '#3|3|#hall|tea?', '#4|reply|2|or\\ncake?', '#5|react|2|👍', '#6|pin|3');
-    const answers = ann.says('#7|show|3', '#8|reactions|#hall|1|99', '#9|pins|#hall');
-    expect(answers.map((line) => line.replace(/\|20\d\d-[^|]+Z\|/, '|AT|'))).toEqual([
+    const replies = ann.says('#7|show|3', '#8|reactions|#hall|1|99', '#9|pins|#hall');
+    expect(replies.map((line) => line.replace(/\|20\d\d-[^|]+Z\|/, '|AT|'))).toEqual([
       '#7|+|3|#hall|ann|AT|text|2|or\\ncake?',
       '#7|ok|end',
       '#8|+|2|👍 1 ann',

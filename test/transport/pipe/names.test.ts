@@ -1,3 +1,8 @@
+/*
+ * An account's ID is its name followed by `123`. Numeric commands: 0 log in, 1 create account, 2 list
+ * accounts, 3 send, 5 delete account.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
 import { PipeHarness } from './pipe-harness.ts';
@@ -6,8 +11,8 @@ const INVALID = 'Please give a valid input as instructed in the documentation: '
 const created = (name: string): string => `Success New Account Creation! Your new Account ID: ${name}123`;
 const taken = (name: string): string => `Username ${name} already exists. Please try a different username.`;
 
-describe('names', () => {
-  it('are 1 to 32 of A-Z a-z 0-9 _ - .', () => {
+describe('account names', () => {
+  it('accepts 1 to 32 letters, digits, underscores, hyphens and dots', () => {
     const person = new PipeHarness().connect();
     const longest = 'x'.repeat(32);
     expect(person.says('1|a', `1|${longest}`, '1|A-z_0.9')).toEqual([
@@ -18,7 +23,7 @@ describe('names', () => {
   });
 
   it.each(['x'.repeat(33), 'two words', 'mäson', 'mаson', 'a\tb', '#tag', '@at', '!bang', 'a:b'])(
-    'refuses %j with the valid-input error',
+    'rejects %j as invalid input',
     (name) => {
       const [reply] = new PipeHarness().connect().says(`1|${name}`);
       expect(reply).toMatch(
@@ -28,7 +33,7 @@ describe('names', () => {
     },
   );
 
-  it('are unique and found without regard to case, and shown as they were made', () => {
+  it('matches names case-insensitively, and shows them as created', () => {
     const chat = new PipeHarness();
     const mason = chat.person('MaSon');
     expect(chat.connect().says('1|mAsOn')).toEqual([taken('mAsOn')]);
@@ -39,7 +44,7 @@ describe('names', () => {
     expect(mason.read()).toEqual(['wayne: hi', 'wayne: ho']);
   });
 
-  it('share one namespace with IDs: a name is refused if it is an ID, or if its ID is a name', () => {
+  it("rejects a name that is another account's ID, or whose ID is another account's name", () => {
     const chat = new PipeHarness();
     chat.person('ann');
     expect(chat.connect().says('1|Ann123')).toEqual([taken('Ann123')]);
@@ -47,9 +52,14 @@ describe('names', () => {
     expect(chat.connect().says('1|bob')).toEqual([taken('bob')]);
   });
 
-  it.each(['Receiver', 'receiver', 'RECEIVER'])('reserves %s, whose push would read like a reply', (name) => {
-    expect(new PipeHarness().connect().says(`1|${name}`)).toEqual([`${INVALID}the name ${name} is reserved`]);
-  });
+  it.each(['Receiver', 'receiver', 'RECEIVER'])(
+    'reserves %s, whose messages would look like an error reply',
+    (name) => {
+      expect(new PipeHarness().connect().says(`1|${name}`)).toEqual([
+        `${INVALID}the name ${name} is reserved`,
+      ]);
+    },
+  );
 
   it.each(['__proto__', 'constructor', 'toString', 'hasOwnProperty', 'valueOf'])(
     'treats %s as an ordinary name',
@@ -74,7 +84,7 @@ describe('names', () => {
 });
 
 describe('display names', () => {
-  const named = (name: string, reach: 'loopback' | 'network' = 'loopback'): string => {
+  const setDisplayName = (name: string, reach: 'loopback' | 'network' = 'loopback'): string => {
     const chat = new PipeHarness({}, {}, RULES);
     chat.pass(10);
     chat.person('wanda');
@@ -94,8 +104,8 @@ describe('display names', () => {
     'vvanda',
     'wanda\u{2800}',
     'Wanda.',
-  ])('cannot look like the name of another account: %s', (name) => {
-    expect(named(name)).toContain('is the name of another account');
+  ])("rejects %s, which looks like another account's name", (name) => {
+    expect(setDisplayName(name)).toContain('is the name of another account');
   });
 
   it.each([
@@ -107,37 +117,37 @@ describe('display names', () => {
     '系统管理员',
     'ｓｕｐｐｏｒｔ',
     'аll',
-  ])('cannot sound official where strangers can connect: %s', (name) => {
-    expect(named(name, 'network')).toContain('is reserved');
+  ])('rejects the official-sounding name %s on a network listener', (name) => {
+    expect(setDisplayName(name, 'network')).toContain('is reserved');
   });
 
   it.each(['Eve', 'Ève', 'Wanda Smith', 'Wánda', 'Ванда', '王芳', 'Владимир', 'أحمد', 'Νίκος', '管理 太郎'])(
-    'may be %s',
+    'accepts %s',
     (name) => {
-      expect(named(name, 'network')).toBe(`[you are shown as ${name} now]`);
+      expect(setDisplayName(name, 'network')).toBe(`[you are shown as ${name} now]`);
     },
   );
 });
 
-describe('a node that has just started', () => {
-  it('looks through the names of a large cluster a few at a time, while others go on', () => {
+describe('look-alike name check after a restart', () => {
+  it('scans 9,000 names over several turns without delaying messages', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 }, { accounts: 20_000 });
     const maker = chat.connect();
     maker.says(...Array.from({ length: 9_000 }, (_, at) => `1|somebody${at}`), '1|mal');
     const node = chat.restart(chat.n1);
     node.log.begin();
     const [bob, zoe] = [chat.person('bob', node), chat.person('zoe', node)];
-    const stranger = node.connect({ reach: 'network' });
-    stranger.sends('1|maI|a good password\n');
+    const newcomer = node.connect({ reach: 'network' });
+    newcomer.sends('1|maI|a good password\n');
     bob.sends('3|zoe|hi\n');
     for (let turn = 0; turn < 2; turn += 1) {
       node.log.run();
       node.turn();
     }
     expect(zoe.read()).toEqual(['bob: hi']);
-    expect(stranger.read()).toEqual([]);
+    expect(newcomer.read()).toEqual([]);
     chat.settle();
-    expect(stranger.read()).toEqual([
+    expect(newcomer.read()).toEqual([
       'Username maI looks like that of somebody else. Please try a different username.',
     ]);
   });

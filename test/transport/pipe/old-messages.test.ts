@@ -1,3 +1,5 @@
+/* Old messages are moved from memory to the history file. Reading them must not block the event loop. */
+
 import { describe, expect, it } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
 import { exportPage } from '../../../src/transport/http/admin/person-export.ts';
@@ -30,12 +32,12 @@ function coldChat(cachedPages = 512) {
   return { history, chat, finish };
 }
 
-describe('a question about messages in the history file', () => {
+describe('queries on messages in the history file', () => {
   it.each([
     ['history', (first: number) => `history|#tea|after|${first - 1}|50`],
     ['search', () => 'search|needle'],
     ['thread', (first: number) => `thread|${first}`],
-  ])('%s waits for the disk, while others go on chatting', (_, question) => {
+  ])('%s waits for the disk without delaying other users', (_, query) => {
     const history = new SmallHistory({ slabBytes: 2_000, cachedPages: 512 });
     const chat = new PipeHarness({ commandBurst: 10_000 }, {}, RULES, undefined, [], {}, history.file);
     const [ann, bob, cleo] = [chat.person('ann'), chat.person('bob'), chat.person('cleo')];
@@ -46,25 +48,25 @@ describe('a question about messages in the history file', () => {
     history.idle(chat.cluster.machine);
     const { blockingReads } = history.file.status;
 
-    expect(ann.says(`#q|${question(first)}`)).toEqual([]);
+    expect(ann.says(`#q|${query(first)}`)).toEqual([]);
     bob.says('3|cleo|hello');
     expect(cleo.read()).toEqual(['bob: hello']);
     for (let turn = 0; turn < 50; turn++) {
       history.raw.settle();
       chat.settle();
     }
-    const answer = ann.read();
-    expect(answer[0]).toContain(long);
-    expect(answer.at(-1)).toMatch(/^#q\|ok\|/);
+    const reply = ann.read();
+    expect(reply[0]).toContain(long);
+    expect(reply.at(-1)).toMatch(/^#q\|ok\|/);
     expect(history.file.status.blockingReads).toBe(blockingReads);
   });
 
-  it.each(['chats', 'activity'])('%s never blocks on the disk', (question) => {
+  it.each(['chats', 'activity'])('%s never blocks on the disk', (query) => {
     const { history, chat, finish } = coldChat();
     const bob = chat.connect();
     bob.says('0|bob123');
     const { blockingReads } = history.file.status;
-    const early = bob.says(`#q|${question}`);
+    const early = bob.says(`#q|${query}`);
     finish();
     expect([early, bob.read().at(-1)]).toEqual([[], expect.stringMatching(/^#q\|ok\|/)]);
     expect(history.file.status.blockingReads).toBe(blockingReads);
@@ -73,7 +75,7 @@ describe('a question about messages in the history file', () => {
   it.each([
     ['search', () => 'search|nothing'],
     ['thread', (first: number) => `thread|${first}`],
-  ])('%s says from where to go on, instead of timing out on a slow disk', (_, question) => {
+  ])('%s returns a cursor instead of timing out on a slow disk', (_, query) => {
     const history = new SmallHistory({ slabBytes: 2_000, cachedPages: 512 });
     const chat = new PipeHarness({ commandBurst: 10_000 }, {}, RULES, undefined, [], {}, history.file);
     const ann = chat.person('ann');
@@ -81,7 +83,7 @@ describe('a question about messages in the history file', () => {
     const first = chat.cluster.machine.conversations()!.last;
     ann.says(...Array.from({ length: 3_000 }, (_, at) => `3|#tea|line ${at}`));
     history.raw.settle();
-    ann.says(`#q|${question(first)}`);
+    ann.says(`#q|${query(first)}`);
     for (let second = 0; second < 6; second++) {
       chat.pass(1_000);
       history.raw.settle();
@@ -90,11 +92,11 @@ describe('a question about messages in the history file', () => {
   });
 });
 
-describe('missed lines in the history file', () => {
+describe('missed messages in the history file', () => {
   const textsIn = (lines: readonly string[]): readonly string[] =>
     lines.flatMap((line) => /\|text\|0\|(.*)$/.exec(line)?.[1] ?? []);
 
-  it('are pushed to a device in order, without blocking on the disk', () => {
+  it('pushes them to a device in order, without blocking on the disk', () => {
     const { history, chat, finish } = coldChat();
     const { blockingReads } = history.file.status;
     const phone = chat.connect();
@@ -104,7 +106,7 @@ describe('missed lines in the history file', () => {
     expect(history.file.status.blockingReads).toBe(blockingReads);
   });
 
-  it('arrive even if the cache is too small for one batch', () => {
+  it('pushes them all even if the cache is smaller than one batch', () => {
     const { chat, finish } = coldChat(2);
     const phone = chat.connect();
     const early = phone.says(`hello|${PHONE}|2|device`);
@@ -112,7 +114,7 @@ describe('missed lines in the history file', () => {
     expect(textsIn([...early, ...phone.read()])).toEqual(LINES);
   });
 
-  it('are exported without blocking on the disk', () => {
+  it('exports them without blocking on the disk', () => {
     const { history, chat } = coldChat();
     const { blockingReads } = history.file.status;
     const { machine } = chat.cluster;

@@ -1,3 +1,8 @@
+/*
+ * A node that cannot serve refuses `hello`, so that the client tries another node. `log.begin()` marks a
+ * restarted node as caught up.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { PipeHarness } from './pipe-harness.ts';
@@ -6,41 +11,41 @@ const HELLO = 'hello|a-client-id-of-22-to-64_chars|1';
 const OK = expect.stringMatching(/^!hello\|ok\|/);
 const REFUSED = expect.stringMatching(/^!hello\|unavailable\|.*catching up/);
 
-describe('a node that has just started while another one leads', () => {
-  it('serves clients itself if it has caught up in a moment', () => {
+describe('restarted node that is catching up', () => {
+  it('accepts a waiting hello if it catches up quickly', () => {
     const chat = new PipeHarness();
-    const again = chat.restart(chat.n2);
+    const restarted = chat.restart(chat.n2);
     chat.n2.log.elect(nodeId('n1'));
-    const client = again.connect();
+    const client = restarted.connect();
     client.sends(`${HELLO}\n`);
     chat.pass(100);
     expect(client.read()).toEqual([]);
-    again.log.begin();
+    restarted.log.begin();
     chat.settle();
     expect(client.read()).toEqual([OK]);
   });
 
-  it('sends them on when it takes longer: those that wait, and those that come, until it has', () => {
+  it('refuses waiting and new hellos when catching up takes long, until it is done', () => {
     const chat = new PipeHarness();
-    const again = chat.restart(chat.n2);
+    const restarted = chat.restart(chat.n2);
     chat.n2.log.elect(nodeId('n1'));
-    const first = again.connect();
+    const first = restarted.connect();
     first.sends(`${HELLO}\n`);
     chat.pass(500);
     expect(first.read()).toEqual([REFUSED]);
-    const second = again.connect();
+    const second = restarted.connect();
     second.sends(`${HELLO}\n`);
     chat.pass(60);
     expect(second.read()).toEqual([REFUSED]);
-    again.log.begin();
-    expect(again.connect().says(HELLO)).toEqual([OK]);
+    restarted.log.begin();
+    expect(restarted.connect().says(HELLO)).toEqual([OK]);
   });
 
-  it('lets them wait as long as nobody leads: no other node could serve them', () => {
+  it('lets hello wait until the timeout when there is no leader to redirect to', () => {
     const chat = new PipeHarness();
-    const again = chat.restart(chat.n2);
-    again.log.loseQuorum();
-    const client = again.connect();
+    const restarted = chat.restart(chat.n2);
+    restarted.log.loseQuorum();
+    const client = restarted.connect();
     client.sends(`${HELLO}\n`);
     chat.pass(4_000);
     expect(client.read()).toEqual([]);
@@ -48,22 +53,22 @@ describe('a node that has just started while another one leads', () => {
     expect(client.read()).toEqual([expect.stringContaining('no leader could be reached within 5 s')]);
   });
 
-  it('lets people wait who type by hand, and know no other node', () => {
+  it('lets a connection without hello wait, because it cannot fail over', () => {
     const chat = new PipeHarness();
-    const again = chat.restart(chat.n2);
+    const restarted = chat.restart(chat.n2);
     chat.n2.log.elect(nodeId('n1'));
-    const person = again.connect();
+    const person = restarted.connect();
     person.sends('1|ann\n');
     chat.pass(1_000);
     expect(person.read()).toEqual([]);
-    again.log.begin();
+    restarted.log.begin();
     chat.settle();
     expect(person.read()).toEqual([expect.stringContaining('ann123')]);
   });
 });
 
-describe('a node that is removed from the cluster', () => {
-  it('sends its clients on at once, and those that come later', () => {
+describe('node removed from the cluster', () => {
+  it('redirects connected and new clients to the remaining nodes', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
     client.says(HELLO);

@@ -1,10 +1,15 @@
+/*
+ * The protocol's original client sends commands without a newline. Until a connection has sent one, it is
+ * "unframed", and a short pause ends each command.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { PipeHarness } from './pipe-harness.ts';
 
 const created = (name: string): string => `Success New Account Creation! Your new Account ID: ${name}123`;
 
-describe('the original client', () => {
-  it('sends a command as one bare write with no newline, and waits', () => {
+describe('unframed commands', () => {
+  it('runs a command without a newline after a pause', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
     client.sends('1|mason');
@@ -17,7 +22,7 @@ describe('the original client', () => {
     expect(client.read()).toEqual(['Showing all accounts: mason']);
   });
 
-  it('bytes that arrive within the pause belong together', () => {
+  it('joins bytes that arrive before the pause is over', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
     client.sends('1|ma');
@@ -29,7 +34,7 @@ describe('the original client', () => {
     expect(client.read()).toEqual([created('mason')]);
   });
 
-  it('is not told from a framed one by a silence of the node, which has the rest of the line to read yet', () => {
+  it('does not mistake a stall of the node for a pause of the client', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
     client.sends('1|ma');
@@ -41,23 +46,23 @@ describe('the original client', () => {
     expect(client.read()).toEqual([created('mason')]);
   });
 
-  it('is answered though it read nothing for a while and its command had to wait', () => {
-    for (const waits of [10, 30, 45, 60, 100]) {
+  it('runs a command that had to wait while the client was not reading', () => {
+    for (const waitMs of [10, 30, 45, 60, 100]) {
       const chat = new PipeHarness({ outputBytesPerConnection: 60 });
       const client = chat.connect();
       client.sends('1|mason');
       chat.pass(60);
       client.stopsReading();
       for (client.sends('2'); !client.isPaused; client.sends('2')) chat.pass(60);
-      chat.pass(waits);
+      chat.pass(waitMs);
       client.readsAgain();
       client.read();
       chat.pass(1_000);
-      expect(client.read(), `after ${waits} ms`).toEqual(['Showing all accounts: mason']);
+      expect(client.read(), `after ${waitMs} ms`).toEqual(['Showing all accounts: mason']);
     }
   });
 
-  it('is not taken for silent while the node does not read it', () => {
+  it('does not count time as a pause while the node is not reading the socket', () => {
     const chat = new PipeHarness({ outputBytesPerConnection: 40 });
     const client = chat.connect();
     client.sends('1|mason');
@@ -76,7 +81,7 @@ describe('the original client', () => {
     expect(client.read().at(-1)).toBe(created('maria'));
   });
 
-  it('is unframed until a newline is seen; from then on it is framed for good', () => {
+  it('requires newlines once the connection has sent one', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
     client.sends('1|mason');
@@ -89,7 +94,7 @@ describe('the original client', () => {
     expect(client.read()).toEqual(['Showing all accounts: mason']);
   });
 
-  it('a framed client whose later line stalls is not misread', () => {
+  it('waits for the rest of a stalled line from a client that uses newlines', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
     client.says('2');
@@ -100,14 +105,14 @@ describe('the original client', () => {
     expect(client.read()).toEqual([created('mason')]);
   });
 
-  it('its first bytes are one command when input ends', () => {
+  it('runs the pending bytes as one command on a half-close', () => {
     const client = new PipeHarness().connect();
     client.sends('1|mason');
     client.endsInput();
     expect(client.read()).toEqual([created('mason')]);
   });
 
-  it('unframedAfterMs 0 ends the guessing, and so does a listener that frames', () => {
+  it('requires newlines with unframedAfterMs 0, or on a listener with line framing', () => {
     const chat = new PipeHarness({ unframedAfterMs: 0 });
     const plain = chat.connect();
     const other = new PipeHarness();
@@ -119,7 +124,7 @@ describe('the original client', () => {
     expect([...plain.read(), ...framed.read()]).toEqual([]);
   });
 
-  it('reads only ASCII: other characters are replaced', () => {
+  it('replaces non-ASCII characters in output to an unframed client', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
     client.sends('1|mason');
@@ -128,7 +133,7 @@ describe('the original client', () => {
     expect(client.read()).toEqual([created('mason'), 'wayne: Gr??e ?']);
   });
 
-  it('says bye by a half-close, and is offline then', () => {
+  it('logs out and closes on a half-close', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
     client.sends('1|mason');

@@ -6,15 +6,15 @@ import { PipeHarness } from './pipe-harness.ts';
 
 const CODE = 'nobody-guesses-this';
 
-function harness(): PipeHarness {
+function newChat(): PipeHarness {
   const chat = new PipeHarness({}, {}, RULES, undefined, undefined, { mayPushTo });
   chat.pass(10);
   return chat;
 }
 
 describe('webhooks', () => {
-  it('are made, listed and ended by lines', () => {
-    const ann = harness().person('ann');
+  it('creates, lists and deletes a webhook', () => {
+    const ann = newChat().person('ann');
     ann.says('create|#den');
     expect(ann.says(`hook|#den|disk|${CODE}`)).toEqual([
       '[disk-bot posts to #den whatever is sent to /hooks/ and your code]',
@@ -30,20 +30,20 @@ describe('webhooks', () => {
     ['hook|#den|disk|short', 'a webhook takes a code of your own'],
     [`hook|#den|my disk|${CODE}`, 'the name of a webhook is 1 to 28'],
     ['hook|#den', 'the name is missing'],
-  ])('say what is wrong with %s', (line, why) => {
-    expect(harness().person('ann').says(line).join()).toContain(why);
+  ])('rejects %s with an explanation', (line, reason) => {
+    expect(newChat().person('ann').says(line).join()).toContain(reason);
   });
 
-  it('are not taken for those who run the server, where strangers can connect', () => {
-    const stranger = harness().connect({ reach: 'network' });
-    stranger.says('1|ann|a long password', 'create|#den');
-    expect(stranger.says(`hook|#den|admin|${CODE}`).join()).toContain('admin is reserved');
+  it('rejects a reserved name on a network listener', () => {
+    const remoteUser = newChat().connect({ reach: 'network' });
+    remoteUser.says('1|ann|a long password', 'create|#den');
+    expect(remoteUser.says(`hook|#den|admin|${CODE}`).join()).toContain('admin is reserved');
   });
 });
 
-describe('push notices', () => {
-  it('are refused, and their key with them, until an operator turns them on', () => {
-    const ann = harness().person('ann');
+describe('push notifications', () => {
+  it('refuses push and push-key until an operator enables notifications', () => {
+    const ann = newChat().person('ann');
     const refusal = ['[this server sends no push notices]'];
     expect(ann.says('push-key')).toEqual(refusal);
     const [key, auth] = [publicKeyOf(newPushKey()), 'a'.repeat(22)];
@@ -51,23 +51,23 @@ describe('push notices', () => {
     expect(ann.says('push|http://push.example/1|x|y').join()).toContain('push takes what the browser gives');
   });
 
-  it('are refused for a push service that nodes would not call', () => {
-    const chat = harness();
+  it('refuses a subscription at a push service that is not allowed', () => {
+    const chat = newChat();
     const ann = chat.person('ann');
-    const order = (it: Order): void => {
+    const runOperatorCommand = (it: Order): void => {
       chat.n1.service.nodeCommands.operate('root', it, () => undefined);
       chat.settle();
     };
     const subscribe = (host: string): string =>
       ann.says(`push|https://${host}/1|${publicKeyOf(newPushKey())}|${'a'.repeat(22)}`).join();
-    order({ kind: 'push', push: 'on', contact: '' });
+    runOperatorCommand({ kind: 'push', push: 'on', contact: '' });
     expect(subscribe('jmt17.google.com')).toContain('this browser is told');
     expect(subscribe('push.example')).toContain('people push-services');
-    order({ kind: 'push-services', services: 'push.example:443' });
+    runOperatorCommand({ kind: 'push-services', services: 'push.example:443' });
     expect(subscribe('push.example')).toContain('this browser is told');
   });
 
-  it('are signed with a key whose public half browsers take', () => {
+  it('generates a signing key whose public key has the format that browsers require', () => {
     const key = newPushKey();
     expect(Buffer.from(key, 'base64url')).toHaveLength(32);
     expect(publicKeyOf(key)).toMatch(/^B[A-P][\w-]{85}$/);

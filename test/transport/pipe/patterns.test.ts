@@ -3,8 +3,8 @@ import { PipeHarness } from './pipe-harness.ts';
 
 const INVALID = 'Please give a valid input as instructed in the documentation: ';
 
-describe('patterns', () => {
-  it('are matched against the whole name', () => {
+describe('account search with 2|pattern', () => {
+  it('matches the regular expression against the whole name', () => {
     const chat = new PipeHarness();
     for (const name of ['John', 'Johnny', 'Jahn']) chat.person(name);
     expect(chat.connect().says('2|J.hn', '2|J.*', '2|ohn', '2|.*ny|Jahn', '2|[A-Z]...')).toEqual([
@@ -23,11 +23,11 @@ describe('patterns', () => {
     ['a{1000}{1000}', '"a{1000}{1000}" is not a valid pattern'],
     ['(a{0,30}){30}', 'the pattern "(a{0,30}){30}" is too large, use fewer or smaller repetitions'],
     ['x'.repeat(129), 'the pattern is longer than 128 characters'],
-  ])('refuses %s', (pattern, why) => {
-    expect(new PipeHarness().connect().says(`2|${pattern}`)).toEqual([`${INVALID}${why}`]);
+  ])('refuses %s', (pattern, reason) => {
+    expect(new PipeHarness().connect().says(`2|${pattern}`)).toEqual([`${INVALID}${reason}`]);
   });
 
-  it('none can stall a node: a slice of work is bounded, and others go on between slices', () => {
+  it('splits an expensive search into many short slices', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
     const maker = chat.connect();
     for (let i = 0; i < 3000; i += 1) maker.says(`1|${'a'.repeat(20)}${i}`);
@@ -44,18 +44,18 @@ describe('patterns', () => {
     expect(searcher.read()).toEqual(["Account matched to: (?:a?){200}a{200}b doesn't exist"]);
   });
 
-  it('is echoed so that it cannot act on a terminal', () => {
+  it('escapes control characters when it echoes the pattern', () => {
     expect(new PipeHarness().connect().says('2|\u001b[2J]\u202e?')).toEqual([
       "Account matched to: \\u{1b}[2J]\\u{202e}? doesn't exist",
     ]);
   });
 
-  it('who searches for the first time does not wait for those who do it all the time', () => {
+  it("serves a client's first search before the backlog of frequent searchers", () => {
     const chat = new PipeHarness({ maxActivePatterns: 1 });
     const crowd = Array.from({ length: 10 }, () => chat.connect());
     const mason = chat.connect();
-    for (const one of crowd) one.says('2|x');
-    for (const one of crowd) one.sends('2|x\n'.repeat(10));
+    for (const client of crowd) client.says('2|x');
+    for (const client of crowd) client.sends('2|x\n'.repeat(10));
     mason.sends('2|y\n');
     for (let turn = 0; turn < 4; turn += 1) {
       chat.n1.turn();
@@ -63,6 +63,6 @@ describe('patterns', () => {
     }
     chat.n1.turn();
     expect(mason.read()).toEqual(["Account matched to: y doesn't exist"]);
-    expect(crowd.flatMap((one) => one.read()).length).toBeLessThan(5);
+    expect(crowd.flatMap((client) => client.read()).length).toBeLessThan(5);
   });
 });

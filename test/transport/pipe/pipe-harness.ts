@@ -50,11 +50,11 @@ interface PasswordJob {
   readonly against: string | null;
 }
 
-/** Sockets without a network. Takes bytes at once, unless a test makes it stop. */
+/** In-memory sockets. They accept all bytes at the end of a turn, unless a test stops them. */
 class FakeOutput implements PipeOutput {
   readonly sockets = new Map<SocketId, FakeSocket>();
   readonly passwords: PasswordJob[] = [];
-  /** Passwords that were right not long ago, each with its hash. */
+  /** The cache of recently correct passwords. Each entry is `password hash`. */
   readonly known = new Set<string>();
 
   socket(id: SocketId): FakeSocket {
@@ -106,12 +106,12 @@ class FakeOutput implements PipeOutput {
   wake(): void {}
 }
 
-/** One node: its service, its log, its sockets. */
+/** One simulated node, with its pipe service, log and sockets. */
 export class HarnessNode {
   readonly log: LocalLog;
   readonly output = new FakeOutput();
   readonly service: PipeService;
-  /** `by-hand`: a password takes until the test calls `answerPasswords`. */
+  /** With `by-hand`, password jobs stay pending until the test calls `answerPasswords`. */
   passwords: 'at-once' | 'by-hand' = 'at-once';
   readonly #harness: PipeHarness;
 
@@ -145,7 +145,7 @@ export class HarnessNode {
     return person;
   }
 
-  /** Connects without expecting a greeting. */
+  /** Connects without checking the greeting. */
   knock(listener: Partial<PipeListener> = {}, remoteAddress = '127.0.0.1'): Person {
     const id = this.#harness.nextSocket();
     this.output.sockets.set(id, {
@@ -164,7 +164,7 @@ export class HarnessNode {
     return person;
   }
 
-  /** Hashes and compares the passwords that were handed out by now, in a way that no real node would. */
+  /** Completes the pending password jobs with a fake hash. Returns whether there were any. */
   answerPasswords(): boolean {
     const jobs = this.output.passwords.splice(0);
     for (const { job, password, against } of jobs) {
@@ -177,7 +177,10 @@ export class HarnessNode {
     return jobs.length > 0;
   }
 
-  /** The end of a turn: writes go out, and sockets take them. */
+  /**
+   * Ends a turn of the event loop: flushes the service, and lets sockets accept its output. Returns whether
+   * anything happened.
+   */
   turn(): boolean {
     this.service.flush();
     let happened = this.service.work() === 'more';
@@ -201,7 +204,7 @@ export class HarnessNode {
   }
 }
 
-/** One connection, as who is behind it sees it. */
+/** The client's end of one simulated connection. */
 export class Person {
   readonly socket: SocketId;
   readonly #harness: PipeHarness;
@@ -213,20 +216,20 @@ export class Person {
     this.socket = socket;
   }
 
-  /** Sends lines, lets everything happen that will, and gives the lines that came back. */
+  /** Sends lines, runs the cluster until it is idle, and returns the lines received. */
   says(...lines: readonly string[]): readonly string[] {
     this.sends(lines.map((line) => `${line}\n`).join(''));
     this.#harness.settle();
     return this.read();
   }
 
-  /** Sends bytes and lets nothing happen yet. */
+  /** Sends bytes without running the cluster. */
   sends(bytes: string | Uint8Array): void {
     const chunk = typeof bytes === 'string' ? new TextEncoder().encode(bytes) : bytes;
     this.#node.service.received(this.socket, chunk);
   }
 
-  /** What has come since it was last read, in lines. */
+  /** Returns the lines received since the last read. */
   read(): readonly string[] {
     const text = this.readRaw();
     if (text === '') return [];
@@ -241,18 +244,19 @@ export class Person {
     return text;
   }
 
+  /** Half-closes the connection. The client can still read. */
   endsInput(): void {
     this.#node.service.ended(this.socket);
     this.#harness.settle();
   }
 
-  /** The connection breaks. */
+  /** Breaks the connection. */
   vanishes(): void {
     this.#node.service.closed(this.socket);
     this.#harness.settle();
   }
 
-  /** Its socket takes no more bytes. */
+  /** Makes the socket stop accepting output. */
   stopsReading(): void {
     this.#harness.stuck.add(this.socket);
   }
@@ -262,7 +266,7 @@ export class Person {
     this.#harness.settle();
   }
 
-  /** The pieces in which bytes were written to the socket, so far. */
+  /** Every write to the socket so far. */
   get writes(): readonly string[] {
     return this.#fake.writes;
   }
@@ -280,17 +284,18 @@ export class Person {
   }
 }
 
-/** Nodes that share a log in memory, with simulated sockets, passwords and time. */
+/** Two nodes that share an in-memory log, with simulated sockets, password hashing and time. */
 export class PipeHarness {
   readonly cluster: LocalCluster;
   readonly nodes: HarnessNode[];
+  /** Sockets whose clients have stopped reading. */
   readonly stuck = new Set<SocketId>();
-  /** Their systems take bytes that do not arrive. */
+  /** Sockets whose bytes the kernel accepts, but never delivers. */
   readonly unreachable = new Set<SocketId>();
-  /** Is told what strangers do. */
+  /** Receives reports of abuse, such as failed logins. */
   readonly report: (report: Report) => void;
   readonly configured: readonly ReachableNode[];
-  /** What nodes know of the world. */
+  /** Stand-ins for external services. */
   readonly outside: Pick<PipeContext, 'sso' | 'accountMail' | 'mayPushTo' | 'files'>;
   nowMs = 0;
   #sockets = 0;
@@ -301,10 +306,10 @@ export class PipeHarness {
     rules: readonly Rules[] = RULES,
     report: (report: Report) => void = () => undefined,
     configured: readonly ReachableNode[] = [],
-    outside: Pick<PipeContext, 'sso' | 'accountMail' | 'mayPushTo' | 'files'> = {},
+    externalServices: Pick<PipeContext, 'sso' | 'accountMail' | 'mayPushTo' | 'files'> = {},
     cold?: ColdStore,
   ) {
-    this.outside = outside;
+    this.outside = externalServices;
     this.report = report;
     this.configured = configured;
     const machine = new ChatMachine({ rules, ...(cold && { cold }) });
@@ -324,19 +329,19 @@ export class PipeHarness {
     return this.nodes[1]!;
   }
 
-  /** The node is killed and started again: its new process has no incarnation until the test begins one. */
+  /** Kills and restarts a node. It cannot submit commands until the test calls `log.begin()`. */
   restart(node: HarnessNode): HarnessNode {
     node.log.detach();
-    const again = new HarnessNode(this, node.log.node, DEFAULT_PIPE_OPTIONS, 'later');
-    this.nodes.splice(this.nodes.indexOf(node), 1, again);
-    return again;
+    const restarted = new HarnessNode(this, node.log.node, DEFAULT_PIPE_OPTIONS, 'later');
+    this.nodes.splice(this.nodes.indexOf(node), 1, restarted);
+    return restarted;
   }
 
   connect(listener: Partial<PipeListener> = {}): Person {
     return this.n1.connect(listener);
   }
 
-  /** Connects and creates an open account of that name. */
+  /** Connects and creates an account without a password. Its ID is the name followed by `123`. */
   person(name: string, node = this.n1): Person {
     const person = node.connect();
     person.says(`1|${name}`);
@@ -348,7 +353,7 @@ export class PipeHarness {
     return socketId(this.#sockets);
   }
 
-  /** Lets everything happen that will happen without time passing. */
+  /** Runs all nodes until they are idle, without advancing time. */
   settle(): void {
     let happened = true;
     while (happened) {
@@ -361,7 +366,7 @@ export class PipeHarness {
     }
   }
 
-  /** Lets time pass in small steps, and whatever happens meanwhile. */
+  /** Advances time in steps of 10 ms, and runs all nodes after each. */
   pass(ms: number): void {
     for (let left = ms; left > 0; left -= 10) {
       this.nowMs += Math.min(10, left);

@@ -7,7 +7,7 @@ import { PipeServer } from '../../../src/transport/pipe/pipe-server.ts';
 import { serveChat, type ServedChat } from '../../support/served-chat.ts';
 import { until } from '../../support/until.ts';
 
-/** Everything that the server says until it closes. */
+/** Collects everything that the server sends until it closes the connection. */
 const transcriptOf = (socket: Socket): Promise<string> =>
   new Promise((resolve, reject) => {
     let text = '';
@@ -17,7 +17,7 @@ const transcriptOf = (socket: Socket): Promise<string> =>
     socket.on('error', reject);
   });
 
-describe('the pipe over TCP', () => {
+describe('PipeServer over TCP', () => {
   const running: ServedChat[] = [];
   const start = async (): Promise<ServedChat> => {
     const node = await serveChat(1, 8);
@@ -28,7 +28,7 @@ describe('the pipe over TCP', () => {
     await Promise.all(running.splice(0).map((node) => node.stop()));
   });
 
-  it("printf '1|ann\\n2\\n' | nc -N prints the greeting and two replies", async () => {
+  it('replies to piped input that ends with a half-close, as from nc -N', async () => {
     const { port } = await start();
     const socket = connect({ port, allowHalfOpen: true });
     const transcript = transcriptOf(socket);
@@ -38,7 +38,7 @@ describe('the pipe over TCP', () => {
     );
   });
 
-  it('one command over many packets, many commands in one packet, and CRLF', async () => {
+  it('handles a command split over packets, several commands in a packet, and CRLF', async () => {
     const { port } = await start();
     const socket = connect({ port, noDelay: true });
     const transcript = transcriptOf(socket);
@@ -56,7 +56,7 @@ describe('the pipe over TCP', () => {
     ]);
   });
 
-  it('the original client: bare writes and a half-close', async () => {
+  it('handles commands without a newline, ended by a pause or a half-close', async () => {
     const { port } = await start();
     const socket = connect({ port, allowHalfOpen: true });
     const transcript = transcriptOf(socket);
@@ -74,7 +74,7 @@ describe('the pipe over TCP', () => {
     ]);
   });
 
-  it('a password is hashed and checked', async () => {
+  it('hashes and checks a password', async () => {
     const { port } = await start();
     const socket = connect({ port });
     const transcript = transcriptOf(socket);
@@ -88,7 +88,7 @@ describe('the pipe over TCP', () => {
     ]);
   });
 
-  it('thousands of pipelined commands are answered in order', async () => {
+  it('replies to 5,000 pipelined commands in order', async () => {
     const { port } = await start();
     const socket = connect({ port, allowHalfOpen: true });
     const transcript = transcriptOf(socket);
@@ -100,39 +100,37 @@ describe('the pipe over TCP', () => {
     );
   });
 
-  it('a text beyond ASCII arrives as UTF-8, and what the socket took of it is delivered', async () => {
+  it('sends non-ASCII text as UTF-8, and counts it as delivered', async () => {
     const node = await start();
     const ann = connect(node.port, '127.0.0.1');
     const transcript = transcriptOf(ann);
-    // All of ann's mail is told as delivered before her goodbye: so nothing is left for the second one.
+    // The delivery is confirmed before Goodbye, so the second connection finds an empty mailbox.
     ann.write('1|ann\n3|ann|grüße ✓ \u{1f600}\nbye\n');
-    const told = await transcript;
-    expect(told).toContain('ann: grüße ✓ \u{1f600}\n');
-    expect(told).toContain('Sender ann sends a new message grüße ✓ \u{1f600} to ann\n');
+    const received = await transcript;
+    expect(received).toContain('ann: grüße ✓ \u{1f600}\n');
+    expect(received).toContain('Sender ann sends a new message grüße ✓ \u{1f600} to ann\n');
     const again = connect(node.port, '127.0.0.1');
-    const left = transcriptOf(again);
+    const secondTranscript = transcriptOf(again);
     again.end('0|ann123\n4|ann123\n');
-    expect((await left).split('\n').slice(2)).toEqual(['No new messages', '']);
+    expect((await secondTranscript).split('\n').slice(2)).toEqual(['No new messages', '']);
   });
 
-  it.runIf(process.platform === 'linux')(
-    'a connection without a word is asked for a sign of life',
-    async () => {
-      const { port } = await start();
-      const socket = connect(port, '127.0.0.1');
-      await once(socket, 'data');
-      // The server's end of it: local address, remote address, state, queues, and the timer that runs; 02 is that of keep-alives.
-      const hex = (number = 0): string => number.toString(16).toUpperCase().padStart(4, '0');
-      const line = new RegExp(`:${hex(port)} \\w+:${hex(socket.localPort)} 01 \\w+:\\w+ (\\w+):`);
-      await until(
-        'the system watches the connection',
-        () => line.exec(readFileSync('/proc/net/tcp', 'utf8'))?.[1] === '02',
-      );
-      socket.destroy();
-    },
-  );
+  it.runIf(process.platform === 'linux')('enables TCP keep-alive on an idle connection', async () => {
+    const { port } = await start();
+    const socket = connect(port, '127.0.0.1');
+    await once(socket, 'data');
+    // Match the server's socket in /proc/net/tcp: local address, remote address, state, queues, timer.
+    // Timer 02 is keep-alive.
+    const hex = (number = 0): string => number.toString(16).toUpperCase().padStart(4, '0');
+    const line = new RegExp(`:${hex(port)} \\w+:${hex(socket.localPort)} 01 \\w+:\\w+ (\\w+):`);
+    await until(
+      'the system watches the connection',
+      () => line.exec(readFileSync('/proc/net/tcp', 'utf8'))?.[1] === '02',
+    );
+    socket.destroy();
+  });
 
-  it('stops cleanly with people connected', async () => {
+  it('stops cleanly with clients connected', async () => {
     const node = await serveChat(1, 8);
     const socket = connect({ port: node.port });
     const transcript = transcriptOf(socket);
@@ -146,22 +144,22 @@ describe('the pipe over TCP', () => {
     expect(await transcript).toContain('ann123');
   });
 
-  it('tells some that they are too many, and closes those who come while it does', async () => {
+  it('sends a refusal to 64 excess connections, and closes further ones silently', async () => {
     const node = await start();
-    // They do not go when they are told to.
-    const stay = { port: node.port, host: '127.0.0.1', allowHalfOpen: true };
-    const sockets = Array.from({ length: 8 + 64 + 5 }, () => connect(stay).resume());
-    const told: string[] = [];
-    for (const socket of sockets) socket.on('data', (bytes) => told.push(String(bytes)));
+    // These clients keep their side open after the refusal.
+    const halfOpenOptions = { port: node.port, host: '127.0.0.1', allowHalfOpen: true };
+    const sockets = Array.from({ length: 8 + 64 + 5 }, () => connect(halfOpenOptions).resume());
+    const received: string[] = [];
+    for (const socket of sockets) socket.on('data', (bytes) => received.push(String(bytes)));
     const silent = sockets.slice(-5).map((socket) => once(socket, 'end'));
     await Promise.all(silent);
-    await until('all others are told', () => told.length >= 8 + 64);
-    expect(told).toHaveLength(8 + 64);
-    expect(told.filter((text) => text.startsWith(GREETING))).toHaveLength(8);
+    await until('all other sockets have received a line', () => received.length >= 8 + 64);
+    expect(received).toHaveLength(8 + 64);
+    expect(received.filter((text) => text.startsWith(GREETING))).toHaveLength(8);
     for (const socket of sockets) socket.destroy();
   });
 
-  it('a port that is in use is an error that names the address', async () => {
+  it('fails to listen on a used port with an error that names the address', async () => {
     const node = await start();
     const other = new PipeServer({ closeWithinMs: 0, maxConnections: 1 });
     await expect(other.listen('127.0.0.1', node.port)).rejects.toThrow(

@@ -2,7 +2,7 @@ import { Writable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import { PipeSocket } from '../../../src/transport/pipe/pipe-server.ts';
 
-/** A socket that takes a write only when it is told to. */
+/** A socket that completes a write only when the test calls `take`. */
 class SlowSocket extends Writable {
   text = '';
   #done: (() => void) | null = null;
@@ -12,7 +12,7 @@ class SlowSocket extends Writable {
     this.#done = done;
   }
 
-  /** Takes what it was given last, if there is anything. */
+  /** Completes the pending write. Returns whether there was one. */
   async take(): Promise<boolean> {
     const done = this.#done;
     this.#done = null;
@@ -22,8 +22,8 @@ class SlowSocket extends Writable {
   }
 }
 
-describe("a client's socket", () => {
-  it('is seen to get on in small steps, however much waits for it', async () => {
+describe('PipeSocket', () => {
+  it('writes a large backlog in 64 KiB chunks, and reports progress after each', async () => {
     const slow = new SlowSocket();
     const taken: number[] = [];
     const socket = new PipeSocket(slow, (bytes) => taken.push(bytes));
@@ -34,7 +34,7 @@ describe("a client's socket", () => {
     expect(taken.reduce((sum, bytes) => sum + bytes)).toBe(300_000);
   });
 
-  it('gets everything in its order, whole, and is ended behind it', async () => {
+  it('writes all bytes in order before it ends the socket', async () => {
     const slow = new SlowSocket();
     let taken = 0;
     const socket = new PipeSocket(slow, (bytes) => (taken += bytes));

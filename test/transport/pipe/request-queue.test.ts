@@ -18,8 +18,8 @@ const connection = new Connection(
 const request = (): PendingRequest =>
   new PendingRequest(connection, { tag: null, command: 'bye', request: { kind: 'bye' } }, 0);
 
-describe('the queue of a connection', () => {
-  it('starts and answers in the order of the lines, however many there are (property)', () => {
+describe('RequestQueue', () => {
+  it('starts and removes requests in arrival order, for any number of them (property)', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(200), { maxLength: 60 }), (steps) => {
         const queue = new RequestQueue();

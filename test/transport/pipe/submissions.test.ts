@@ -5,8 +5,8 @@ import { readId, submissionId, type OrderedLog, type SubmissionId } from '../../
 import { PipeCounts } from '../../../src/transport/pipe/pipe-service.ts';
 import { Submissions } from '../../../src/transport/pipe/submissions.ts';
 
-/** A log that gives out growing IDs, with gaps if it is told to, and lets everything be withdrawn. */
-class GivingLog implements OrderedLog {
+/** A log that accepts and withdraws everything. IDs increase, and a test can add gaps through `last`. */
+class FakeLog implements OrderedLog {
   last = 0;
 
   submit() {
@@ -27,23 +27,26 @@ class GivingLog implements OrderedLog {
   }
 }
 
-describe('open submissions', () => {
-  it('are found by their ID until they are settled, in whatever order, once (property)', () => {
+describe('Submissions', () => {
+  it('settles each open submission exactly once, in any order (property)', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(300), { maxLength: 120 }), (steps) => {
-        const log = new GivingLog();
+        const log = new FakeLog();
         const submissions = new Submissions(log, new PipeCounts());
         const open = new Map<SubmissionId, number>();
         for (const step of steps) {
           const connection = connectionNumber(step + 1);
           for (let n = 0; n < step % 90; n += 1) {
-            const about = { kind: 'logout', number: connection, era: n } as const;
-            const answer = submissions.submit({ connection, request: null, body: { kind: 'logout' } }, about);
+            const purpose = { kind: 'logout', number: connection, era: n } as const;
+            const answer = submissions.submit(
+              { connection, request: null, body: { kind: 'logout' } },
+              purpose,
+            );
             if (answer.kind === 'accepted') open.set(answer.id, n);
           }
           log.last += step % 7;
-          for (const [place, [id, era]] of [...open].entries()) {
-            if (place % 4 === step % 4 && place > 0) continue;
+          for (const [index, [id, era]] of [...open].entries()) {
+            if (index % 4 === step % 4 && index > 0) continue;
             open.delete(id);
             expect(submissions.settle(id)).toMatchObject({ era });
             expect(submissions.settle(id)).toBeUndefined();
@@ -55,11 +58,11 @@ describe('open submissions', () => {
     );
   });
 
-  it('that were withdrawn are not found any more, nor are IDs that were never given', () => {
-    const submissions = new Submissions(new GivingLog(), new PipeCounts());
+  it('settles neither a withdrawn submission nor an unknown ID', () => {
+    const submissions = new Submissions(new FakeLog(), new PipeCounts());
     const connection = connectionNumber(1);
-    const about = { kind: 'logout', number: connection, era: 0 } as const;
-    submissions.submit({ connection, request: null, body: { kind: 'logout' } }, about);
+    const purpose = { kind: 'logout', number: connection, era: 0 } as const;
+    submissions.submit({ connection, request: null, body: { kind: 'logout' } }, purpose);
     expect(submissions.withdraw(submissionId(1))).toBe('withdrawn');
     expect([0, 1, 2].map((id) => submissions.settle(submissionId(id)))).toEqual([
       undefined,

@@ -1,8 +1,14 @@
+/*
+ * A request may start with `#tag|`. Its reply lines then start with `#tag|+|`, and the last one with
+ * `#tag|code|`.
+ * Numeric commands: 0 log in, 1 create account, 2 list accounts, 3 send, 4 read mailbox, 5 delete account.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { PipeHarness } from './pipe-harness.ts';
 
-describe('tags', () => {
-  it('any command may carry one: the last line carries the code', () => {
+describe('request tags', () => {
+  it('adds the tag and a result code to the reply of any command', () => {
     const chat = new PipeHarness();
     expect(
       chat
@@ -19,7 +25,7 @@ describe('tags', () => {
     ]);
   });
 
-  it('is 1 to 64 of A-Z a-z 0-9 _ -', () => {
+  it('accepts tags of 1 to 64 letters, digits, underscores and hyphens', () => {
     const person = new PipeHarness().connect();
     const longest = 'x'.repeat(64);
     expect(person.says(`#${longest}|2`)).toEqual([`#${longest}|ok|Showing all accounts: `]);
@@ -30,7 +36,7 @@ describe('tags', () => {
     }
   });
 
-  it('3 tells the ID, the time and what became of the message before its last line', () => {
+  it('reports the ID, time and delivery state of a sent message before the final line', () => {
     const chat = new PipeHarness();
     const mason = chat.person('mason');
     chat.person('off').says('bye');
@@ -44,7 +50,7 @@ describe('tags', () => {
     ]);
   });
 
-  it('every line of a longer reply carries the tag', () => {
+  it('tags every line of a multi-line reply', () => {
     const chat = new PipeHarness();
     chat.person('off').says('bye');
     chat.person('mason').says('3|off|1', '3|off|2');
@@ -55,7 +61,7 @@ describe('tags', () => {
     ]);
   });
 
-  it('the error of a line that could not be read carries its tag', () => {
+  it('tags the error for an overlong or non-UTF-8 line', () => {
     const chat = new PipeHarness({ maxLineBytes: 100 });
     const person = chat.connect();
     person.sends(`#7|3|x|${'y'.repeat(200)}\n`);
@@ -68,7 +74,7 @@ describe('tags', () => {
     ]);
   });
 
-  it('a pattern that nobody matches, and one that is not valid', () => {
+  it('replies ok, not-found or invalid to an account search', () => {
     const person = new PipeHarness().person('ann');
     expect(person.says('#1|2|a.n', '#2|2|b', '#3|2|(')).toEqual([
       '#1|ok|Account matched: ann',
@@ -92,7 +98,7 @@ describe('tags', () => {
     ],
     ['not-found', ['#x|4|p123'], 'User not Found'],
     ['not-found', ['#x|5|p123'], 'User Not Found!'],
-  ])('%s', (code, lines, text) => {
+  ])('uses the result code %s for a matching failure', (code, lines, text) => {
     expect(
       new PipeHarness()
         .connect()
@@ -101,7 +107,7 @@ describe('tags', () => {
     ).toBe(`#x|${code}|${text}`);
   });
 
-  it('a plain connection with tags stays plain: its pushes are those of part 1', () => {
+  it('keeps pushes in the plain format on a tagged connection without hello', () => {
     const chat = new PipeHarness();
     const ann = chat.connect();
     ann.says('#1|1|ann');

@@ -1,3 +1,8 @@
+/*
+ * A turn is one uninterrupted piece of work on the event loop. These tests count reads of the state to check
+ * that turns stay short.
+ */
+
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { textInPlace } from '../../../src/chat/bytes/byte-writer.ts';
@@ -20,7 +25,7 @@ const newChat = (): PipeHarness => new PipeHarness({ commandBurst: 100_000, most
 const accountOf = (chat: PipeHarness, name: string) =>
   chat.cluster.machine.credentialById(`${name}123`)!.account;
 
-function deviceOf(chat: PipeHarness, name: string): Person {
+function connectDevice(chat: PipeHarness, name: string): Person {
   const device = chat.n1.connect();
   device.sends(`hello|a-client-id-of-${name}-0123456789|1|device\n#1|0|${name}123\n`);
   return device;
@@ -36,8 +41,8 @@ function withMailbox(messages: number): PipeHarness {
 
 afterEach(() => vi.restoreAllMocks());
 
-describe('the time budgets of a turn', () => {
-  it('are renewed once per turn while there is a backlog, however often the log flushes', async () => {
+describe('work budget per turn', () => {
+  it('is renewed only once per turn during a backlog, however often the log flushes', async () => {
     const flush = vi.fn<PipeService['flush']>();
     const service = {
       flush,
@@ -60,7 +65,7 @@ describe('the time budgets of a turn', () => {
     expect(turns).toEqual(['new', 'same', 'same', 'new', 'new']);
   });
 
-  it('allow no more pushes in a second flush of the same turn', () => {
+  it('allows no further pushes in a second flush of the same turn', () => {
     const chat = newChat();
     const { service } = chat.n1;
     for (let at = 0; at < 600; at += 1) chat.n1.connect();
@@ -74,18 +79,18 @@ describe('the time budgets of a turn', () => {
   });
 });
 
-describe('a full mailbox', () => {
+describe('large mailbox', () => {
   it('is sent to a device that is far behind in small batches, completely and in order', () => {
     const chat = withMailbox(60);
     const waiting = vi.spyOn(ConversationViews.prototype, 'waiting');
-    const device = deviceOf(chat, 'bob');
+    const device = connectDevice(chat, 'bob');
     chat.settle();
     const ids = device.read().flatMap((line) => (line.endsWith(LONG) ? Number.parseInt(line.slice(1)) : []));
     expect(ids).toEqual(times(60, (at) => ids[0]! + at));
     expect(Math.max(...waiting.mock.results.map(({ value }) => value.length))).toBe(3);
   });
 
-  it('shows that a device is far behind without a read of its messages', () => {
+  it('lets isBehind decide without reading any message', () => {
     const chat = withMailbox(60);
     const heads = vi.spyOn(MessageStore.prototype, 'lineHead');
     const views = chat.cluster.machine.conversations()!;
@@ -94,7 +99,7 @@ describe('a full mailbox', () => {
     expect(heads).not.toHaveBeenCalled();
   });
 
-  it('is not read when the unread messages that its owner has sent are cleared', () => {
+  it('is not read when an operator clears the unread messages that its owner sent', () => {
     const chat = nextChat();
     const [ann, bob] = [chat.person('ann'), chat.person('bob')];
     chat.do(ann, { kind: 'logout' });
@@ -103,8 +108,10 @@ describe('a full mailbox', () => {
     chat.do(ann, login('ann123'));
     for (let at = 0; at < 30; at += 1) chat.do(ann, send('bob', 'hello'));
     const heads = vi.spyOn(MessageStore.prototype, 'lineHead');
-    const order = { kind: 'clear', name: 'bob', mail: 'sent' } as const;
-    expect(chat.do({ node: ann.node, number: 0 }, { kind: 'operate', by: 'root', order })).toMatchObject({
+    const clear = { kind: 'clear', name: 'bob', mail: 'sent' } as const;
+    expect(
+      chat.do({ node: ann.node, number: 0 }, { kind: 'operate', by: 'root', order: clear }),
+    ).toMatchObject({
       count: 1,
     });
     expect(heads.mock.calls.length).toBeLessThan(5);
@@ -119,26 +126,26 @@ describe('a full mailbox', () => {
   });
 });
 
-describe('an account with many conversations', () => {
+describe('account with many conversations', () => {
   const MANY = 200;
 
   /** Ann is in `MANY` group conversations and as many direct ones. */
-  function crowded(): { readonly chat: PipeHarness; readonly ann: Person } {
+  function withManyConversations(): { readonly chat: PipeHarness; readonly ann: Person } {
     const chat = newChat();
     const [ann] = [chat.person('ann'), chat.person('bob')];
     for (let at = 0; at < MANY; at += 1) chat.person(`user${at}x`).says('talk|ann,bob', '3|ann|hello');
     return { chat, ann };
   }
 
-  it('creates a room without a lookup of each of them', () => {
-    const { ann } = crowded();
+  it('creates a room without looking up each conversation', () => {
+    const { ann } = withManyConversations();
     const lookups = vi.spyOn(RecordTable.prototype, 'get');
     expect(ann.says('create|#hall').join()).toContain('#hall');
     expect(lookups.mock.calls.length).toBeLessThan(MANY);
   });
 
-  it('gets new lines without a search in the conversations that have none', () => {
-    const { chat, ann } = crowded();
+  it('gets new lines without searching the conversations that have none', () => {
+    const { chat, ann } = withManyConversations();
     const views = chat.cluster.machine.conversations()!;
     const from = views.last;
     chat.person('zoe').says('create|#hall', ...times(5 * MANY, () => '3|#hall|elsewhere'), '3|ann|at last');
@@ -149,7 +156,7 @@ describe('an account with many conversations', () => {
   });
 });
 
-it('a notice about pins decodes no text', () => {
+it('pinnedIn does not decode the text of pinned messages', () => {
   const chat = newChat();
   const ann = chat.person('ann');
   ann.says('create|#hall', `3|#hall|${LONG}`);
@@ -162,7 +169,7 @@ it('a notice about pins decodes no text', () => {
   expect(decoded).not.toHaveBeenCalled();
 });
 
-it('the head of a long message in the history file is read without its other pages', () => {
+it('lineHead reads only one page of a long message in the history file', () => {
   const history = new SmallHistory({ slabBytes: 10_000, warmBytes: 0, pageBytes: 256, cachedPages: 512 });
   const store = new MessageStore(history.file);
   const head = {

@@ -1,3 +1,5 @@
+/* Numeric commands: 0 log in, 1 create account, 2 list accounts, 3 send, 4 read mailbox, 5 delete account. */
+
 import { describe, expect, it } from 'vitest';
 import { StrangersSchema } from '../../../src/config/limits-schema.ts';
 import { PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
@@ -5,46 +7,45 @@ import type { Order } from '../../../src/chat/operator/index.ts';
 import { invitationKeyOf } from '../../../src/transport/pipe/client-identity.ts';
 import { PipeHarness, type Person } from './pipe-harness.ts';
 
-const FROM_ELSEWHERE = { reach: 'network' } as const;
+const NETWORK = { reach: 'network' } as const;
 const LOGIN_FIRST = 'Please create or login your account first';
 
-function order(chat: PipeHarness, what: Order): void {
-  chat.n1.service.nodeCommands.operate('operator', what, () => undefined);
+function runOperatorCommand(chat: PipeHarness, command: Order): void {
+  chat.n1.service.nodeCommands.operate('operator', command, () => undefined);
   chat.settle();
 }
 
-/** What somebody is answered, with another name for the room. */
-const answers = (person: Person, room: string, commands: readonly string[]): readonly string[] =>
+/**
+ * Sends the commands with `ROOM` replaced by the room, and reverses that in the replies, so that two rooms
+ * can be compared.
+ */
+const repliesFor = (person: Person, room: string, commands: readonly string[]): readonly string[] =>
   person.says(...commands.map((it) => it.replaceAll('ROOM', room))).map((it) => it.replaceAll(room, 'ROOM'));
 
-describe('who has no account', () => {
-  it('is not told who has one where accounts need a password, and is told at the own machine', () => {
+describe('account list without a login', () => {
+  it('is denied on a network listener, but allowed on loopback', () => {
     const chat = new PipeHarness();
     chat.person('ann');
-    const stranger = chat.connect(FROM_ELSEWHERE);
-    expect(stranger.says('2', '2|a.*', '#x|2')).toEqual([
-      LOGIN_FIRST,
-      LOGIN_FIRST,
-      `#x|denied|${LOGIN_FIRST}`,
-    ]);
-    expect(stranger.says('1|bob|secret', '2')[1]).toBe('Showing all accounts: ann,bob');
+    const remote = chat.connect(NETWORK);
+    expect(remote.says('2', '2|a.*', '#x|2')).toEqual([LOGIN_FIRST, LOGIN_FIRST, `#x|denied|${LOGIN_FIRST}`]);
+    expect(remote.says('1|bob|secret', '2')[1]).toBe('Showing all accounts: ann,bob');
     expect(chat.connect().says('2')).toEqual(['Showing all accounts: ann,bob']);
   });
 
-  it('is told where the configuration opens accounts to everybody', () => {
+  it('is allowed on a network listener with openAccounts: everywhere', () => {
     const chat = new PipeHarness({ openAccounts: 'everywhere' });
     chat.person('ann');
-    expect(chat.connect(FROM_ELSEWHERE).says('2')).toEqual(['Showing all accounts: ann']);
+    expect(chat.connect(NETWORK).says('2')).toEqual(['Showing all accounts: ann']);
   });
 });
 
-describe('who is logged out', () => {
-  it('hears no more of who comes and goes, until it logs in again', () => {
+describe('logged-out connection', () => {
+  it('gets no presence notices until it logs in again', () => {
     const chat = new PipeHarness();
     const ann = chat.person('ann');
     chat.person('bob').says('bye');
     ann.says('who|on');
-    order(chat, { kind: 'log-out', name: 'ann' });
+    runOperatorCommand(chat, { kind: 'log-out', name: 'ann' });
     ann.read();
     const bob = chat.connect();
     bob.says('0|bob123');
@@ -56,39 +57,39 @@ describe('who is logged out', () => {
   });
 });
 
-describe('an account without a password that an operator has closed', () => {
-  it('is not read, deleted or made anew by anybody', () => {
+describe('banned account without a password', () => {
+  it('cannot be read, deleted, logged in to or recreated', () => {
     const chat = new PipeHarness();
     const yan = chat.person('yan');
     chat.person('zoe').says('3|yan|hi');
-    order(chat, { kind: 'ban', name: 'yan', note: 'spam' });
+    runOperatorCommand(chat, { kind: 'ban', name: 'yan', note: 'spam' });
     yan.says('bye');
     chat.person('ben').says('3|yan|psst');
-    const anybody = chat.connect();
+    const anonymous = chat.connect();
     const closed = '[an operator has closed this account: spam]';
-    expect(anybody.says('4|yan123', '5|yan123', '0|yan123')).toEqual([closed, closed, closed]);
-    expect(anybody.says('1|yan')[0]).toContain('already exists');
-    order(chat, { kind: 'unban', name: 'yan' });
-    expect(anybody.says('4|yan123')).toEqual([
+    expect(anonymous.says('4|yan123', '5|yan123', '0|yan123')).toEqual([closed, closed, closed]);
+    expect(anonymous.says('1|yan')[0]).toContain('already exists');
+    runOperatorCommand(chat, { kind: 'unban', name: 'yan' });
+    expect(anonymous.says('4|yan123')).toEqual([
       'undelivered message for user ID yan123: ',
       'zoe sends: hi',
       'ben sends: psst',
     ]);
   });
 
-  it('leaves a numbered command answered as it was the first time', () => {
+  it('still repeats the first reply for a request retried after the ban', () => {
     const chat = new PipeHarness();
     chat.person('yan').says('bye');
-    const program = chat.connect();
-    program.says('hello|a-client-id-of-22-to-64_chars|1');
-    const first = program.says('#1|4|yan123');
-    order(chat, { kind: 'ban', name: 'yan', note: '' });
-    expect(program.says('#1|4|yan123')).toEqual(first);
-    expect(program.says('#2|4|yan123')).toEqual(['#2|denied|[an operator has closed this account]']);
+    const client = chat.connect();
+    client.says('hello|a-client-id-of-22-to-64_chars|1');
+    const first = client.says('#1|4|yan123');
+    runOperatorCommand(chat, { kind: 'ban', name: 'yan', note: '' });
+    expect(client.says('#1|4|yan123')).toEqual(first);
+    expect(client.says('#2|4|yan123')).toEqual(['#2|denied|[an operator has closed this account]']);
   });
 });
 
-describe('a private room', () => {
+describe('private room', () => {
   const COMMANDS = [
     'join|ROOM',
     'leave|ROOM',
@@ -103,15 +104,15 @@ describe('a private room', () => {
     'read|ROOM|1',
   ];
 
-  it('is answered like one that does not exist, to who has no place in it', () => {
+  it('looks like a nonexistent room to a user without a membership', () => {
     const chat = new PipeHarness();
     const [ann, bob] = [chat.person('ann'), chat.person('bob')];
     ann.says('create|#Den|invited');
-    const none = answers(bob, '#nil', COMMANDS);
+    const none = repliesFor(bob, '#nil', COMMANDS);
     expect(new Set(none)).toEqual(new Set(['[there is no room ROOM]']));
-    expect(answers(bob, '#den', COMMANDS)).toEqual(none);
+    expect(repliesFor(bob, '#den', COMMANDS)).toEqual(none);
     const tagged = COMMANDS.map((it) => `#x|${it}`);
-    expect(answers(bob, '#den', tagged)).toEqual(answers(bob, '#nil', tagged));
+    expect(repliesFor(bob, '#den', tagged)).toEqual(repliesFor(bob, '#nil', tagged));
   });
 
   it.each([
@@ -124,26 +125,26 @@ describe('a private room', () => {
     bob.says('hello|a-client-id-of-22-to-64_chars|1|device', '#1|1|bob');
     ann.says('create|#den|invited', 'invite|#den|bob');
     let number = 1;
-    const say = (line: string): string => bob.says(`#${(number += 1)}|${line}`).join('\n');
-    say('join|#den');
-    const [, id = ''] = /id=(\d+)/.exec(say('3|#den|mine')) ?? [];
-    byUser.forEach(say);
+    const sendAsBob = (line: string): string => bob.says(`#${(number += 1)}|${line}`).join('\n');
+    sendAsBob('join|#den');
+    const [, id = ''] = /id=(\d+)/.exec(sendAsBob('3|#den|mine')) ?? [];
+    byUser.forEach(sendAsBob);
     ann.says(byOwner, 'room|#den|name|#layoffs');
-    // Every command and question, about the room by its old name and about the user's old message.
+    // Send every command and query, with the room's old name and the ID of the user's old message.
     const lines = PROTOCOL_REQUESTS.map(({ spoken }) => spoken.line)
       .filter((line) => !/^(?:[015]|hello|register|password)\b/.test(line))
       .flatMap((line) => [line.replace(/#room|\b(?:with|to)\b/, '#den'), line.replace('|name', '|#den')])
       .map((line) => line.replace('17', id).replace('#room', '#den'));
-    const heard = [...lines, 'people|bob', 'search|mine'].map(say).join('\n');
-    expect(heard).toContain(`[you have no message ${id}]`);
-    expect(heard).not.toContain('layoffs');
-    // The remembered result, after a logout.
-    say(`edit|${id}|x`);
-    order(chat, { kind: 'log-out', name: 'bob' });
+    const replies = [...lines, 'people|bob', 'search|mine'].map(sendAsBob).join('\n');
+    expect(replies).toContain(`[you have no message ${id}]`);
+    expect(replies).not.toContain('layoffs');
+    // A retry after a logout gets the stored result, which must not reveal the name either.
+    sendAsBob(`edit|${id}|x`);
+    runOperatorCommand(chat, { kind: 'log-out', name: 'bob' });
     expect(bob.says(`#${number}|edit|${id}|x`).join()).toContain(`[you have no message ${id}]`);
   });
 
-  it('is known to who was invited, and an open one to everybody', () => {
+  it('is visible to an invited user, as an open room is to all', () => {
     const chat = new PipeHarness();
     const [ann, bob] = [chat.person('ann'), chat.person('bob')];
     ann.says('create|#den|invited', 'invite|#den|bob', 'create|#hall');
@@ -155,8 +156,8 @@ describe('a private room', () => {
   });
 });
 
-describe('a message that somebody may not read', () => {
-  it('is answered like one that does not exist, and so are its changes', () => {
+describe('message that a user may not read', () => {
+  it('looks like a nonexistent message, and so do its edits', () => {
     const chat = new PipeHarness();
     const [ann, bob] = [chat.person('ann'), chat.person('bob')];
     ann.says('create|#hall', '3|#hall|early');
@@ -171,13 +172,13 @@ describe('a message that somebody may not read', () => {
   });
 });
 
-describe('new accounts where strangers can connect', () => {
+describe('account creation on a network listener', () => {
   const INVALID = 'Please give a valid input as instructed in the documentation: ';
 
   it.each(['x', 'hello', 'mona', 'Mona123', 'aaaaaaa', '123456', 'qwerty', 'password'])(
-    'are not made with the password %s',
+    'rejects the weak password %s',
     (password) => {
-      const person = new PipeHarness().connect(FROM_ELSEWHERE);
+      const person = new PipeHarness().connect(NETWORK);
       expect(person.says(`1|mona|${password}`)[0]).toContain(INVALID);
       expect(person.says('1|mona|secret', `password|secret|${password}`)[1]).toContain(INVALID);
       expect(person.says('password|secret|better one')).toEqual([
@@ -186,9 +187,9 @@ describe('new accounts where strangers can connect', () => {
     },
   );
 
-  it.each(['maI', 'ma1', 'Mal-', 'MA1'])('are not called %s beside mal', (name) => {
+  it.each(['maI', 'ma1', 'Mal-', 'MA1'])('rejects the name %s while the look-alike mal exists', (name) => {
     const chat = new PipeHarness();
-    const person = chat.connect(FROM_ELSEWHERE);
+    const person = chat.connect(NETWORK);
     person.says('1|mal|secret');
     expect(person.says(`1|${name}|secret`, `#x|1|${name}|secret`)).toEqual([
       `Username ${name} looks like that of somebody else. Please try a different username.`,
@@ -202,31 +203,31 @@ describe('new accounts where strangers can connect', () => {
   });
 
   it.each(['admin', 'Operator', 'Conclave', 'c0nclave-ADMIN2', 'adrnin', 'all', 'system'])(
-    'are not called %s',
+    'rejects the reserved name %s',
     (name) => {
-      const person = new PipeHarness().connect(FROM_ELSEWHERE);
+      const person = new PipeHarness().connect(NETWORK);
       expect(person.says(`1|${name}|secret`)).toEqual([`${INVALID}the name ${name} is reserved`]);
     },
   );
 
-  it('have ordinary names, and on the own machine any', () => {
+  it('accepts ordinary names, while loopback accepts reserved ones too', () => {
     const chat = new PipeHarness();
-    const stranger = chat.connect(FROM_ELSEWHERE);
+    const remote = chat.connect(NETWORK);
     for (const name of ['Ali', 'allan', 'Bernd', 'rooty', 'v.v', 'user10', 'user11'])
-      expect(stranger.says(`1|${name}|secret`)[0], name).toContain('Success');
+      expect(remote.says(`1|${name}|secret`)[0], name).toContain('Success');
     for (const name of ['admin', 'A1i', 'support'])
       expect(chat.connect().says(`1|${name}|x`)[0]).toContain('Success');
-    expect(stranger.says('0|admin123|x')).toEqual(['user : admin is now logged in']);
+    expect(remote.says('0|admin123|x')).toEqual(['user : admin is now logged in']);
   });
 });
 
-describe('who has a wrong invitation', () => {
-  it('keeps no colleague at the same address from using a good one', () => {
+describe('registration by invitation', () => {
+  it("does not count invalid invitations against the address's account limit", () => {
     const chat = new PipeHarness({ clientLimits: StrangersSchema.parse({ accountsPerHour: 1 }) });
-    const connect = () => chat.n1.connect(FROM_ELSEWHERE, '192.0.2.7');
-    order(chat, { kind: 'registration', registration: 'invited' });
+    const connect = () => chat.n1.connect(NETWORK, '192.0.2.7');
+    runOperatorCommand(chat, { kind: 'registration', registration: 'invited' });
     const key = invitationKeyOf('good');
-    order(chat, { kind: 'invite', key, uses: 2, forMs: 60_000, note: '' });
+    runOperatorCommand(chat, { kind: 'invite', key, uses: 2, forMs: 60_000, note: '' });
     const wrong = connect();
     for (let n = 0; n < 5; n += 1)
       expect(wrong.says('register|bad|eve|secret', '1|eve|secret')).toEqual([
@@ -237,20 +238,20 @@ describe('who has a wrong invitation', () => {
     expect(connect().says('register|good|bob|secret')[0]).toContain('Your address has created 1 accounts');
   });
 
-  it('is answered as the first time when a program sends its command again', () => {
+  it('repeats the first reply for a retry, although the invitation is used up', () => {
     const chat = new PipeHarness();
     const key = invitationKeyOf('good');
-    order(chat, { kind: 'invite', key, uses: 1, forMs: 60_000, note: '' });
-    const program = chat.connect(FROM_ELSEWHERE);
-    program.says('hello|a-client-id-of-22-to-64_chars|1');
-    const [first] = program.says('#1|register|good|ann|secret');
+    runOperatorCommand(chat, { kind: 'invite', key, uses: 1, forMs: 60_000, note: '' });
+    const client = chat.connect(NETWORK);
+    client.says('hello|a-client-id-of-22-to-64_chars|1');
+    const [first] = client.says('#1|register|good|ann|secret');
     expect(first).toContain('#1|ok|Success');
-    expect(program.says('#1|register|good|ann|secret')).toEqual([first]);
+    expect(client.says('#1|register|good|ann|secret')).toEqual([first]);
   });
 });
 
-describe('a failed login', () => {
-  it('is reported with the account if there is one, and never with what was typed instead', () => {
+describe('login-failed report', () => {
+  it('names the account if it exists, and never the text that was typed', () => {
     const reports: unknown[] = [];
     const chat = new PipeHarness({}, {}, undefined, (report) => reports.push(report));
     chat.connect().says('1|ann|annpass-1', 'bye');
@@ -264,7 +265,7 @@ describe('a failed login', () => {
     ]);
   });
 
-  it('is none if this node did not know the account yet, and the cluster did', () => {
+  it('is not made for an account that the node had not yet learned of', () => {
     const reports: unknown[] = [];
     const chat = new PipeHarness({}, {}, undefined, (report) => reports.push(report));
     const [ann, maker] = [chat.connect(), chat.n2.connect()];

@@ -8,8 +8,8 @@ const hash = (hasher: PasswordHasher, password: string): Promise<PasswordAnswer>
 const check = (hasher: PasswordHasher, password: string, stored: string): Promise<PasswordAnswer> =>
   new Promise((resolve) => hasher.check(password, stored, resolve));
 
-describe('passwords', () => {
-  it('are stored as scrypt with their parameters, under a salt of their own', async () => {
+describe('PasswordHasher', () => {
+  it('hashes with scrypt and a random salt, and stores the parameters in the hash', async () => {
     const hasher = new PasswordHasher();
     const [a, b] = await Promise.all([hash(hasher, 'secret'), hash(hasher, 'secret')]);
     expect(a).toMatchObject({
@@ -19,7 +19,7 @@ describe('passwords', () => {
     expect(a).not.toEqual(b);
   });
 
-  it('are told from others, and are the same whether a device writes an accented letter as one character or as two', async () => {
+  it('matches composed and decomposed accents, but not another password', async () => {
     const hasher = new PasswordHasher();
     const answer = await hash(hasher, 'se\u0301cret');
     if (answer.kind !== 'hashed') throw new Error('not hashed');
@@ -29,7 +29,7 @@ describe('passwords', () => {
   });
 
   it.each(['s\u00e9cret', 'se\u0301cret'])(
-    'hashed as %j was typed, as 0.1.0 did, are right from both devices too',
+    'matches both spellings against a hash of %j that release 0.1.0 did not normalize',
     async (typed) => {
       const stored = `$scrypt$ln=4,r=1,p=1$c2FsdHNhbHQ$${scryptSync(typed, 'saltsalt', 32, { N: 16, r: 1, p: 1 }).toString('base64').replaceAll('=', '')}`;
       const hasher = new PasswordHasher();
@@ -39,12 +39,12 @@ describe('passwords', () => {
     },
   );
 
-  it('are checked by the parameters of their own hash', async () => {
+  it('checks with the parameters of the stored hash', async () => {
     const weaker = '$scrypt$ln=4,r=1,p=1$c2FsdHNhbHRzYWx0c2FsdA$AAAA';
     expect(await check(new PasswordHasher(), 'x', weaker)).toEqual({ kind: 'checked', matches: false });
   });
 
-  it('that were right are known for half a day, and those that were wrong never', async () => {
+  it('caches a correct password for 12 hours, and never a wrong one', async () => {
     let nowMs = 0;
     const hasher = new PasswordHasher(() => nowMs);
     const answer = await hash(hasher, 'secret');

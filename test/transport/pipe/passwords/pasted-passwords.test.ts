@@ -10,14 +10,14 @@ const newChat = (): PipeHarness => new PipeHarness({ freeGuesses: Infinity }, {}
 
 function chatWithOneTimePassword(): PipeHarness {
   const chat = newChat();
-  const order = { kind: 'add', name: 'ann', passwordHash: 'hash of k7mq-2vxt-9rhd', forMs: 1e6 } as const;
-  chat.n1.service.nodeCommands.operate('operator', order, () => undefined);
+  const command = { kind: 'add', name: 'ann', passwordHash: 'hash of k7mq-2vxt-9rhd', forMs: 1e6 } as const;
+  chat.n1.service.nodeCommands.operate('operator', command, () => undefined);
   chat.settle();
   return chat;
 }
 
-describe('a pasted secret with white space around it', () => {
-  it('is accepted as a one-time password, and the chosen password keeps its spaces', () => {
+describe('pasted secrets with surrounding whitespace', () => {
+  it('trims a one-time password, but not the password that the user chooses', () => {
     const chat = chatWithOneTimePassword();
     expect(chat.connect().says('0|ann123|k7mq-2vxt-9rhd ').join()).toContain('lets you choose your own');
     expect(chat.connect().says('0|ann123| k7mq-2vxt-9rhd\u00a0| my own ')).toEqual([LOGGED_IN]);
@@ -26,7 +26,7 @@ describe('a pasted secret with white space around it', () => {
       expect(chat.connect().says(`0|ann123|${other}`).join()).toContain('not recognized');
   });
 
-  it('is checked once', () => {
+  it('checks only the trimmed form of a one-time password', () => {
     const chat = chatWithOneTimePassword();
     chat.n1.passwords = 'by-hand';
     chat.n1.connect().says('0|ann123|wrong ');
@@ -36,19 +36,19 @@ describe('a pasted secret with white space around it', () => {
     expect(chat.n1.output.passwords).toEqual([]);
   });
 
-  it('is accepted as an app password', () => {
+  it('trims an app password', () => {
     const chat = newChat();
     chat.connect().says('1|ann|secret', `app|irssi|${CODE}`);
     expect(chat.connect().says(`0|ann123|${CODE} `)).toEqual([LOGGED_IN]);
   });
 
-  it('is accepted as an invitation code', () => {
+  it('trims an invitation code', () => {
     const chat = newChat();
-    for (const order of [
+    for (const command of [
       { kind: 'registration', registration: 'invited' },
       { kind: 'invite', key: invitationKeyOf(CODE), uses: 1, forMs: 1e6, note: '' },
     ] as const)
-      chat.n1.service.nodeCommands.operate('operator', order, () => undefined);
+      chat.n1.service.nodeCommands.operate('operator', command, () => undefined);
     chat.settle();
     expect(chat.connect().says('register|wrong|ann|secret').join()).not.toContain('ann123');
     expect(chat.connect().says(`register|${CODE} |ann|secret`).join()).toContain('ann123');

@@ -1,3 +1,8 @@
+/*
+ * Message features of rules version 6. A comment is a reply that appears only in its thread. Activity is a
+ * user's list of mentions and thread replies.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { runView } from '../../../../src/base/run-view.ts';
 import { messageId } from '../../../../src/chat/ids.ts';
@@ -17,11 +22,11 @@ function withPost() {
 const kindsIn = (lines: readonly string[]) =>
   lines.flatMap((it) => (/^@?\d+\|/.test(it) ? [it.split('|')[4]] : []));
 
-const noticeFor = (team: Team, name: string, id = team.last) =>
+const notificationText = (team: Team, name: string, id = team.last) =>
   team.machine.outside()?.noticeFor(team.account(name), messageId(id))?.text;
 
-describe('a comment', () => {
-  it('is an ordinary reply for nc and for devices that did not ask for flags', () => {
+describe('comments', () => {
+  it('shows a comment as an ordinary reply to plain connections and devices without flags|on', () => {
     const { team, post } = withPost();
     const { device } = team.device('cleo');
     expect(team.ben.says(`comment|${post}|yes`)).toEqual(['[answered in #hall]']);
@@ -30,7 +35,7 @@ describe('a comment', () => {
     expect(kindsIn(team.ask(device, 'history|#hall|1', '2'))).toEqual(['text']);
   });
 
-  it('has its flag in pushed and listed lines after flags|on, also when edited or deleted', () => {
+  it('adds the thread flag after flags|on, also to edited and deleted comments', () => {
     const { team, post } = withPost();
     const { device } = team.device('cleo', 'flags|on');
     team.ben.says(`comment|${post}|yes`, `reply|${post}|to all`);
@@ -48,7 +53,7 @@ describe('a comment', () => {
     expect(restored?.line(team.account('ann'), messageId(post + 1))?.flags).toBe(FLAG.thread);
   });
 
-  it('makes no room unread, and is in the Activity of those it concerns', () => {
+  it('leaves the room read, and adds an Activity entry only for thread participants', () => {
     const { team, post } = withPost();
     team.ben.says(`comment|${post}|yes`);
     expect(team.summary(team.ann)).toMatch(/unread=0;.*mentions=0/);
@@ -59,14 +64,14 @@ describe('a comment', () => {
     expect(team.summary(team.cleo)).toContain('unread=1');
   });
 
-  it('notifies only the users it concerns, even those who want all messages', () => {
+  it('notifies only thread participants, even if others chose to be notified of all messages', () => {
     const { team, post } = withPost();
     team.cleo.says('notify|#hall|all');
     team.ben.says(`comment|${post}|yes`);
-    expect([noticeFor(team, 'ann'), noticeFor(team, 'cleo')]).toEqual(['yes', undefined]);
+    expect([notificationText(team, 'ann'), notificationText(team, 'cleo')]).toEqual(['yes', undefined]);
   });
 
-  it('is an ordinary reply in a direct conversation', () => {
+  it('treats a comment in a direct conversation as an ordinary reply', () => {
     const team = new Team();
     team.ann.says('3|ben|hi');
     const { device } = team.device('ann', 'flags|on');
@@ -76,7 +81,7 @@ describe('a comment', () => {
     expect(kindsIn(device.read())).toEqual(['text']);
   });
 
-  it('is refused where a reply is', () => {
+  it('rejects a comment where a reply would be rejected', () => {
     const { team, post } = withPost();
     team.ann.says('room|#hall|writes|operators');
     expect(team.outcome(team.ben, `comment|${post}|yes`)).toMatch(/^denied/);
@@ -88,7 +93,7 @@ describe('several files in one message', () => {
   const uploads = (team: Team, count: number) =>
     Array.from({ length: count }, () => team.upload('ben')).join();
 
-  it('are consecutive lines with one file each, which count and notify once', () => {
+  it('stores one line per file, but counts and notifies once', () => {
     const { team, post } = withPost();
     const { device } = team.device('cleo', 'flags|on');
     team.cleo.says('notify|#hall|all');
@@ -103,7 +108,7 @@ describe('several files in one message', () => {
     ]);
     expect(team.ann.read()).toHaveLength(3);
     expect(team.summary(team.cleo)).toContain('unread=1');
-    expect([1, 2, 3].map((at) => noticeFor(team, 'cleo', post + at) !== undefined)).toEqual([
+    expect([1, 2, 3].map((at) => notificationText(team, 'cleo', post + at) !== undefined)).toEqual([
       true,
       false,
       false,
@@ -111,7 +116,7 @@ describe('several files in one message', () => {
     expect(team.restored().files()?.count).toBe(3);
   });
 
-  it('can be a reply or a comment, which is one entry in Activity', () => {
+  it('sends files as a reply or comment, with one Activity entry for all of them', () => {
     const { team, post } = withPost();
     const { device } = team.device('cleo', 'flags|on');
     team.ask(team.ben, `files|comment=${post}|${uploads(team, 2)}|`);
@@ -125,7 +130,7 @@ describe('several files in one message', () => {
     expect(kindsIn(team.ask(team.ann, 'activity'))).toHaveLength(2);
   });
 
-  it('are all sent, or none', () => {
+  it('sends no file if any of them is rejected', () => {
     const team = new Team(undefined, { mailboxMessages: 3 });
     team.chat.person('dan').says('bye');
     const sent = team.upload('ben');
@@ -146,7 +151,7 @@ describe('several files in one message', () => {
     expect(team.chat.connect().says('4|dan123')).toHaveLength(4);
   });
 
-  it('do not reveal a private room', () => {
+  it('does not reveal that a private room exists', () => {
     const team = new Team();
     team.ann.says('create|#den|invited');
     expect(team.outcome(team.ben, `files|#DEN|${uploads(team, 1)}|`)).toBe(
@@ -155,8 +160,8 @@ describe('several files in one message', () => {
   });
 });
 
-describe('marks in Activity', () => {
-  it('reach all devices of the account, and no others', () => {
+describe('Activity read marks and muted threads', () => {
+  it('pushes the marks to all devices of the account, and to no others', () => {
     const { team, post } = withPost();
     team.ben.says('3|#hall|a', '3|#hall|b', '3|#hall|c');
     const [own, other] = [team.device('ann').device, team.device('ben').device];
@@ -169,7 +174,7 @@ describe('marks in Activity', () => {
     );
   });
 
-  it('only rise, and never beyond the last message', () => {
+  it('never lowers the read mark, or moves it past the last message', () => {
     const { team, post } = withPost();
     const read = `[Activity is read up to message ${post}]`;
     expect(team.ann.says('activity-read|999', 'activity-read|1')).toEqual([read, read]);
@@ -177,7 +182,7 @@ describe('marks in Activity', () => {
     expect(team.machine.conversations()?.activityMarks(team.account('ann')).opened).toEqual([]);
   });
 
-  it('keep the latest 200 opened entries and muted threads', () => {
+  it('keeps the latest 200 opened entries and muted threads', () => {
     const { team, post } = withPost();
     const ids = Array.from({ length: 201 }, (_, at) => post + 1 + at);
     team.ben.says(...ids.map((id) => `3|#hall|${id}`));
@@ -186,13 +191,13 @@ describe('marks in Activity', () => {
     expect(marks).toMatchObject({ opened: ids.slice(1), muted: ids.slice(1) });
   });
 
-  it('mute all replies of a thread, except mentions, until it is unmuted', () => {
+  it('hides the replies of a muted thread, except mentions, until it is unmuted', () => {
     const { team, post } = withPost();
     team.ann.says(`mute|${post}|yes`, 'notify|#hall|all');
     team.ben.says(`comment|${post}|one`, `reply|${post + 1}|two`, `comment|${post + 2}|@ann three`);
     const texts = () => team.ask(team.ann, 'activity').map((it) => it.split('|').at(-1));
     expect(texts()).toEqual(['@ann three', 'end']);
-    expect([1, 2, 3].map((at) => noticeFor(team, 'ann', post + at))).toEqual([
+    expect([1, 2, 3].map((at) => notificationText(team, 'ann', post + at))).toEqual([
       undefined,
       undefined,
       '@ann three',
@@ -201,7 +206,7 @@ describe('marks in Activity', () => {
     expect(texts()).toEqual(['@ann three', 'two', 'one', 'end']);
   });
 
-  it("keep a muted thread out of the room's mentions", () => {
+  it("leaves a muted thread out of the room's mention count", () => {
     const { team, post } = withPost();
     team.ben.says(`reply|${post}|one`);
     expect(team.ask(team.ann, 'chats')[0]).toContain('mentions=1');
@@ -209,36 +214,39 @@ describe('marks in Activity', () => {
     expect(team.ask(team.ann, 'chats')[0]).toContain('mentions=0');
   });
 
-  it('are not needed to push a mention in a comment, which other members do not get', () => {
+  it('notifies a user who is mentioned in a comment, but no other member', () => {
     const { team, post } = withPost();
     team.ann.says(`comment|${post}|@cleo you too?`);
-    expect([noticeFor(team, 'cleo'), noticeFor(team, 'ben')]).toEqual(['@cleo you too?', undefined]);
+    expect([notificationText(team, 'cleo'), notificationText(team, 'ben')]).toEqual([
+      '@cleo you too?',
+      undefined,
+    ]);
   });
 
-  it("decide whether a comment is pushed, whatever the room's read mark is", async () => {
+  it("notifies of a comment until it is read in Activity, regardless of the room's read mark", async () => {
     const { team, post } = withPost();
     team.ben.says(`comment|${post}|me`);
     team.ann.says(`comment|${post}|thanks`);
     const [ben, id] = [team.account('ben'), messageId(post + 2)];
-    const concern = await runView(team.machine.conversations()!.activityMatch(ben, id));
-    const pushed = () => team.machine.outside()?.noticeFor(ben, id, concern)?.text;
+    const match = await runView(team.machine.conversations()!.activityMatch(ben, id));
+    const pushed = () => team.machine.outside()?.noticeFor(ben, id, match)?.text;
     team.ben.says(`read|#hall|${id}`);
     expect(pushed()).toBe('thanks');
     team.ben.says(`activity-read|${id}|only`);
     expect(pushed()).toBeUndefined();
   });
 
-  it('cannot mute a message that the account does not see', () => {
+  it('refuses to mute a message that the user cannot see', () => {
     const { team, post } = withPost();
     expect(team.outcome(team.chat.person('eve'), `mute|${post}|yes`)).toMatch(/^not-found/);
   });
 
-  it('are not sent under version 5, and neither is the version', () => {
+  it('sends neither !activity-marks nor !rules under version 5', () => {
     expect(new Team(5).device('ann').atLogin.join()).not.toMatch(/!rules|!activity-marks/);
   });
 });
 
-it('@here is a mention, and is pushed only to users who have another reason to be notified', async () => {
+it('@here counts as a mention, but notifies only users with another reason to be notified', async () => {
   const { team, post } = withPost();
   const isPushed = async (name: string): Promise<boolean> => {
     const [account, id] = [team.account(name), messageId(team.last)];

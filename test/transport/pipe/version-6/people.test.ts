@@ -10,11 +10,11 @@ import { n1, nextChat } from '../../../chat/harness.ts';
 import type { Person } from '../pipe-harness.ts';
 import { Team } from './team.ts';
 
-const profileOfAnn = (team: Team, asker: Person = team.ben) =>
-  readPerson(team.ask(asker, 'people|@ann')[0] ?? '');
+const profileOfAnn = (team: Team, viewer: Person = team.ben) =>
+  readPerson(team.ask(viewer, 'people|@ann')[0] ?? '');
 
-describe('a status with an end', () => {
-  it('is shown with its end until then', () => {
+describe('status with an expiry time', () => {
+  it('shows the status and its expiry time until it expires', () => {
     const team = new Team();
     team.ann.says('profile|status|at lunch', 'profile|until|2026-01-31T13:00Z');
     expect(profileOfAnn(team)).toMatchObject({ status: 'at lunch', statusUntil: '2026-01-31T13:00:00.000Z' });
@@ -23,7 +23,7 @@ describe('a status with an end', () => {
     expect(profileOfAnn(team).statusUntil).toBeUndefined();
   });
 
-  it('does not end the next status', () => {
+  it('does not apply the expiry time to the next status', () => {
     const team = new Team();
     team.ann.says('profile|status|at lunch', 'profile|until|2026-01-31T11:00Z', 'profile|status|working');
     expect(profileOfAnn(team).status).toBe('working');
@@ -45,11 +45,11 @@ describe('quiet hours', () => {
     ['00:00-23:30 UTC', '2026-01-31T00:10:00Z', '2026-01-31T23:30Z'],
     ['00:00-23:30 UTC', '2026-01-31T23:20:00Z', '2026-01-31T23:30Z'],
     ['00:00-23:00 Mars/Olympus', '2026-01-31T12:00:00Z', null],
-  ])('%s at %s end at %s', (hours, time, end) => {
+  ])('endOfQuietHours(%s) at %s is %s', (hours, time, end) => {
     expect(endOfQuietHours(hours, Date.parse(time))).toBe(end === null ? 0 : Date.parse(end));
   });
 
-  it('hold back notifications, and are shown only to their owner', () => {
+  it('delays notifications, and shows the hours only to their owner', () => {
     const team = new Team();
     expect(team.ann.says(`profile|hours|${NIGHT}`)).toEqual([`[your quiet hours are ${NIGHT}]`]);
     const untilMs = team
@@ -66,7 +66,7 @@ describe('quiet hours', () => {
   });
 
   it.each(['22:00-07:00', '24:00-07:00 UTC', '07:00-07:00 UTC', '22:00-07:00 Mars/Olympus'])(
-    'cannot be %s',
+    'rejects %s',
     (hours) => {
       const team = new Team();
       expect(team.outcome(team.ann, `profile|hours|${hours}`)).toMatch(/^invalid.*quiet hours are/);
@@ -74,7 +74,7 @@ describe('quiet hours', () => {
   );
 
   it.each([`hours|${NIGHT}`, 'hours|never', 'until|2026-12-21', 'until|never'])(
-    'profile|%s is unknown under version 5',
+    'rejects profile|%s under version 5',
     (rest) => {
       const team = new Team(5);
       expect(team.outcome(team.ann, `profile|${rest}`)).toContain(
@@ -84,8 +84,8 @@ describe('quiet hours', () => {
   );
 });
 
-describe("a user's picture", () => {
-  it('is in profiles and lists of members, and nodes keep its file', () => {
+describe('profile picture', () => {
+  it('appears in profiles and member lists, and its file survives a snapshot', () => {
     const team = new Team();
     const { device } = team.device('ben');
     team.ask(device, 'who|on', '2');
@@ -99,7 +99,7 @@ describe("a user's picture", () => {
     expect(files?.find(id)?.name).toBe('picture');
   });
 
-  it('is deleted when it is replaced or removed, and with its account', () => {
+  it('is deleted when it is replaced or removed, or its account is deleted', () => {
     const team = new Team();
     const files = team.machine.files()!;
     const [first, second, third] = [team.upload('ann'), team.upload('ann'), team.upload('ben')];
@@ -114,7 +114,7 @@ describe("a user's picture", () => {
     expect(files.count).toBe(0);
   });
 
-  it('stays when files are deleted to free space, but their limit bounds the number of pictures', () => {
+  it('is never evicted to free space, but counts against the storage limit', () => {
     const team = new Team();
     team.chat.n1.service.nodeCommands.limitFiles(
       { file: 2 ** 18, inAll: 2 ** 18, ofSender: 2 ** 18 },
@@ -134,12 +134,12 @@ describe("a user's picture", () => {
     { bytes: 2 ** 18 + 1 },
     { width: 1_025 },
     { width: null, height: null },
-  ])('cannot be an upload with %j', (upload) => {
+  ])('rejects an upload with %j', (upload) => {
     const team = new Team();
     expect(team.outcome(team.ann, `picture|${team.upload('ann', upload)}`)).toMatch(/^invalid.*a picture/);
   });
 
-  it('can be set again by a client that repeats the command', () => {
+  it('can be set again to the same upload', () => {
     const team = new Team();
     const line = `picture|${team.upload('ann')}`;
     for (const _ of ['first', 'repeated'])
@@ -160,7 +160,7 @@ describe("a user's picture", () => {
     expect(team.restored().people()?.auditLog).toMatchObject([{ what: 'remove-picture', subject: 'ann' }]);
   });
 
-  it('is never taken over by an imported message', () => {
+  it('does not share its file with an imported message', () => {
     const team = new Team();
     const id = team.upload('ann');
     team.ask(team.ann, `picture|${id}`);
@@ -186,7 +186,7 @@ describe("a user's picture", () => {
     ]);
   });
 
-  it("is in an operator's export of the user, with all else that the user has set", async () => {
+  it("is included in the user's data export, with their other settings", async () => {
     const team = new Team();
     const picture = team.upload('ann');
     team.ask(team.ann, `picture|${picture}`);
@@ -202,7 +202,7 @@ describe("a user's picture", () => {
     });
   });
 
-  it('shares its file with no message and no other picture', () => {
+  it('cannot share its file with a message or another picture', () => {
     const team = new Team();
     const [picture, sent] = [team.upload('ann'), team.upload('ann')];
     team.ask(team.ann, `picture|${picture}`);
@@ -212,21 +212,21 @@ describe("a user's picture", () => {
   });
 });
 
-describe("a user's invitation to sign up", () => {
-  function invited() {
+describe('sign-up invitation from a user', () => {
+  function withInvitation() {
     const chat = nextChat();
     chat.person('ann');
     const inviter = chat.machine.credentialById('ann123')!.account;
-    const operate = (order: Order) =>
-      chat.do({ node: n1, number: 0 }, { kind: 'operate', by: 'root', order });
+    const operate = (command: Order) =>
+      chat.do({ node: n1, number: 0 }, { kind: 'operate', by: 'root', order: command });
     operate({ kind: 'invite', key: 'k', uses: 1, forMs: 1_000, note: '', inviter });
     const register = () =>
       chat.do(chat.seat(), { kind: 'register', invitation: 'k', name: 'ben', passwordHash: null });
     return { chat, inviter, operate, register };
   }
 
-  it('is remembered by the new account', () => {
-    const { chat, inviter, register } = invited();
+  it('records the inviter in the new account', () => {
+    const { chat, inviter, register } = withInvitation();
     register();
     expect(chat.machine.people()?.byName('ben')?.invitedBy).toBe(inviter);
   });
@@ -234,9 +234,9 @@ describe("a user's invitation to sign up", () => {
   it.each<Order>([
     { kind: 'ban', name: 'ann', note: '' },
     { kind: 'delete', name: 'ann' },
-  ])('is void after the order $kind for that user', (order) => {
-    const { operate, register } = invited();
-    operate(order);
+  ])('is invalid after the operator command $kind on the inviter', (command) => {
+    const { operate, register } = withInvitation();
+    operate(command);
     expect(register()).toMatchObject({ why: 'no-invitation' });
   });
 });

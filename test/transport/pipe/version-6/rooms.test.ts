@@ -7,7 +7,7 @@ import {
 import { readChat, readOutsider, readRoom } from '../../../../src/client/rooms.ts';
 import { Team } from './team.ts';
 
-function limited(version: number, limits: Partial<ConversationLimits>): Team {
+function teamWithLimits(version: number, limits: Partial<ConversationLimits>): Team {
   const team = new Team(version);
   team.chat.n1.service.nodeCommands.limitConversations(
     { ...DEFAULT_CONVERSATION_LIMITS, ...limits },
@@ -17,8 +17,8 @@ function limited(version: number, limits: Partial<ConversationLimits>): Team {
   return team;
 }
 
-describe('the display name of a room', () => {
-  it('can be created with a chosen name, which must be valid and gets a suffix if it is taken', () => {
+describe('room display names', () => {
+  it('accepts an explicit room name, which must be valid and gets a suffix if taken', () => {
     const team = new Team();
     expect(team.ask(team.ann, 'create|#Büro|all|name=#buero')[0]).toBe('room=#buero');
     expect(team.ask(team.ann, 'create|#事務所|name=#buero')[0]).toMatch(/^room=#buero-\d+$/);
@@ -31,7 +31,7 @@ describe('the display name of a room', () => {
     ['#日本語', '#room'],
     ['#a;b=c', '#a-b-c'],
     [`#${'x'.repeat(40)}`, `#${'x'.repeat(32)}`],
-  ])('%s gets the name %s, and both find it', (typed, name) => {
+  ])('creating %s derives the name %s, and either name finds the room', (typed, name) => {
     const team = new Team();
     const displayName = typed.slice(1);
     expect(team.ask(team.ann, `create|${typed}`)).toEqual([
@@ -46,12 +46,12 @@ describe('the display name of a room', () => {
     expect(team.restored().conversations()?.room(team.account('ben'), typed)?.name).toBe(name);
   });
 
-  it('gets a name with a number if the derived one is taken', () => {
+  it('adds a number to a derived name that is taken', () => {
     const team = new Team();
     expect(team.ask(team.ann, 'create|#Häll')[0]).toBe('room=#hall-2');
   });
 
-  it('belongs to one room, until it is cleared or the room is renamed', () => {
+  it('reserves a display name until it is cleared or the room is renamed', () => {
     const team = new Team();
     team.ben.says('create|#den');
     expect(team.outcome(team.ann, 'room|#hall|display|Lobby')).toBe('ok|[#hall is shown as Lobby now]');
@@ -71,7 +71,7 @@ describe('the display name of a room', () => {
     expect(team.outcome(team.ben, 'create|#büro')).toMatch(/^ok/);
   });
 
-  it('is set by room operators only, and members are told', () => {
+  it('lets only room operators set it, and notifies members', () => {
     const team = new Team();
     const { device } = team.device('ben');
     expect(team.outcome(team.ben, 'room|#hall|display|Halle')).toMatch(/^denied/);
@@ -88,12 +88,12 @@ describe('the display name of a room', () => {
     'room|#hall|display|ann-ben~2',
     'room|#hall|display|a|b',
     'room|#hall|display|\u{1b}[2J',
-  ])('cannot be %j', (line) => {
+  ])('rejects %j', (line) => {
     const team = new Team();
     expect(team.outcome(team.ann, line)).toMatch(/^invalid/);
   });
 
-  it('is refused as before under version 5', () => {
+  it('gives the old errors under version 5', () => {
     const team = new Team(5);
     for (const line of ['create|#büro', 'create|#büro|wide'])
       expect(team.outcome(team.ann, line)).toContain('1 to 32 of A-Z a-z 0-9 _ - . and "büro" is not');
@@ -103,11 +103,11 @@ describe('the display name of a room', () => {
   });
 });
 
-describe('an invitation to a room', () => {
+describe('room invitations', () => {
   it.each([
     [6, 'ann'],
     [5, undefined],
-  ])('under version %i says that it is by %s', (version, invitedBy) => {
+  ])('under version %i, invitedBy is %s', (version, invitedBy) => {
     const team = new Team(version);
     team.ann.says('create|#den|invited', 'invite|#den|ben');
     expect(readRoom(team.ask(team.ben, 'rooms')[0] ?? '').invitedBy).toBe(invitedBy);
@@ -116,27 +116,27 @@ describe('an invitation to a room', () => {
     const den = [...team.restored().freeze().conversations.table.values()].find(
       (it) => it.kind === 'room' && it.name === '#den',
     );
-    const place = den?.kind === 'room' ? den.places.get(team.account('ben')) : undefined;
-    expect(place).toMatchObject({ kind: 'member', invitedBy: invitedBy && team.account(invitedBy) });
+    const membership = den?.kind === 'room' ? den.places.get(team.account('ben')) : undefined;
+    expect(membership).toMatchObject({ kind: 'member', invitedBy: invitedBy && team.account(invitedBy) });
   });
 });
 
-describe('places for group conversations', () => {
-  /** ben has started ten with cleo, the limit. */
-  function crowded(version: number): Team {
-    const team = limited(version, { roomsOfAccount: 1 });
+describe('limit on group conversations', () => {
+  /** ben has started ten group conversations with cleo, which is the limit. */
+  function atLimit(version: number): Team {
+    const team = teamWithLimits(version, { roomsOfAccount: 1 });
     for (let at = 0; at <= 10; at += 1) team.chat.person(`p${at}`);
     for (let at = 0; at < 10; at += 1) team.ben.says(`talk|cleo,p${at}`);
     return team;
   }
 
-  it('are used up by others under version 5', () => {
-    const team = crowded(5);
+  it('counts conversations that others started under version 5', () => {
+    const team = atLimit(5);
     expect(team.outcome(team.ann, 'talk|cleo,p10')).toMatch(/^full/);
   });
 
-  it('count only for the user who started them', () => {
-    const team = crowded(6);
+  it('counts only conversations that the user started under version 6', () => {
+    const team = atLimit(6);
     expect(team.outcome(team.ann, 'talk|cleo,p10')).toMatch(/^ok/);
     expect(team.outcome(team.cleo, 'talk|p9,p10')).toMatch(/^ok/);
     expect(team.outcome(team.ben, 'talk|cleo,p10')).toMatch(/^full\|\[you have begun 10 talks/);
@@ -144,17 +144,17 @@ describe('places for group conversations', () => {
 });
 
 it('a snapshot can be loaded while a deleted account is still in a room that it had muted', () => {
-  const team = limited(6, { roomsOfAccount: 5 });
+  const team = teamWithLimits(6, { roomsOfAccount: 5 });
   team.ben.says('create|#den', 'notify|#den|none', '5|ben123');
   expect(team.machine.people()?.byName('ben')).toBeNull();
   expect(team.machine.conversations()?.room(team.account('ann'), '#den')?.members).toBe(1);
   expect(team.restored().stateHash()).toBe(team.machine.stateHash());
 });
 
-describe('ended blocks', () => {
-  /** ann blocks ben so many times, and he posts during and after each block. */
-  function blocking(version: number, times: number): Team {
-    const team = limited(version, { blocked: 1 });
+describe('history of lifted blocks', () => {
+  /** ann blocks and unblocks ben `times` times. He posts during and after each block. */
+  function afterBlocks(version: number, times: number): Team {
+    const team = teamWithLimits(version, { blocked: 1 });
     for (let at = 0; at < times; at += 1) {
       team.ann.says('block|ben');
       team.ben.says('3|#hall|hidden');
@@ -166,24 +166,24 @@ describe('ended blocks', () => {
   const count = (team: Team, text: string) =>
     team.ask(team.ann, 'history|#hall|100').filter((it) => it.endsWith(text)).length;
 
-  it('are forgotten beyond the limit under version 5', () => {
-    expect(count(blocking(5, 7), 'hidden')).toBe(6);
+  it('forgets blocks beyond the limit under version 5, which reveals their messages', () => {
+    expect(count(afterBlocks(5, 7), 'hidden')).toBe(6);
   });
 
-  it('keep hiding their messages', () => {
-    const team = blocking(6, 7);
+  it('keeps hiding the messages sent during every block', () => {
+    const team = afterBlocks(6, 7);
     expect([count(team, 'hidden'), count(team, 'shown')]).toEqual([0, 7]);
   });
 
-  it('grow beyond the limit for active ones only while there is space', () => {
-    const team = blocking(6, 3);
+  it('refuses a block beyond the limit on active blocks when the state is full', () => {
+    const team = afterBlocks(6, 3);
     const limits = { ...team.machine.limits, stateBytes: 1 };
     team.machine.genesis(encodeGenesis(limits));
     expect(team.outcome(team.ann, 'block|ben')).toMatch(/^full/);
   });
 
-  it('count against ten times the limit, at which unblocking still works', () => {
-    const team = blocking(6, 9);
+  it('allows ten times the limit in total, and still allows unblocking then', () => {
+    const team = afterBlocks(6, 9);
     expect(team.outcome(team.ann, 'block|ben')).toMatch(/^ok/);
     team.ben.says('3|#hall|hidden');
     expect(team.outcome(team.ann, 'unblock|ben')).toMatch(/^ok/);

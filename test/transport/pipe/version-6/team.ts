@@ -6,15 +6,15 @@ import { NEWEST } from '../../../../src/chat/newest-version.ts';
 import { RULES } from '../../../../src/chat/versions.ts';
 import { PipeHarness, type Person } from '../pipe-harness.ts';
 
-/** ann, ben and cleo in #hall, on plain connections, under a version of the rules. */
+/** A test chat under a given version of the rules, with ann, ben and cleo in #hall on plain connections. */
 export class Team {
   readonly chat: PipeHarness;
   readonly ann: Person;
   readonly ben: Person;
   readonly cleo: Person;
   readonly #uploads = new Map<string, Upload>();
-  /** Answers of the file service that are due. */
-  readonly #due: (() => void)[] = [];
+  /** Pending callbacks of the fake file service. */
+  readonly #pendingCallbacks: (() => void)[] = [];
   #devices = 0;
 
   constructor(version = NEWEST, limits: Partial<ChatLimits> = {}) {
@@ -24,7 +24,7 @@ export class Team {
       ticketFor: (_account, _bytes, done) => done({ ticket: 'ticket' }),
       ensureReplicated: (id, account, done) => {
         const upload = this.#uploads.get(id);
-        this.#due.push(() => done(upload?.account === account ? upload : null));
+        this.#pendingCallbacks.push(() => done(upload?.account === account ? upload : null));
       },
     };
     this.chat = new PipeHarness({}, limits, RULES.slice(0, version), undefined, [], { files });
@@ -50,22 +50,29 @@ export class Team {
     return this.machine.credentialById(`${name}123`)!.account;
   }
 
-  /** A device of the account that has read what it got at its login. `first`: lines before its hello. */
+  /** Logs in a new device, and returns it with the lines received at login. `beforeHello` is sent first. */
   device(
     name: string,
-    ...first: readonly string[]
+    ...beforeHello: readonly string[]
   ): { readonly device: Person; readonly atLogin: readonly string[] } {
     const device = this.chat.n2.connect();
     this.#devices += 1;
-    device.says(...first, `hello|${`${this.#devices}`.padStart(22, 'd')}|1|device`);
+    device.says(...beforeHello, `hello|${`${this.#devices}`.padStart(22, 'd')}|1|device`);
     return { device, atLogin: device.says(`#1|0|${name}123`) };
   }
 
-  /** The lines of the reply to a tagged command, without the tag. The last one begins with its code. */
+  /**
+   * Sends a tagged request, and returns its reply lines without the tag. The last one starts with the result
+   * code.
+   */
   ask(person: Person, line: string, tag = 't'): readonly string[] {
     const lines = [...person.says(`#${tag}|${line}`)];
-    for (let due = this.#due.shift(); due !== undefined; due = this.#due.shift()) {
-      due();
+    for (
+      let callback = this.#pendingCallbacks.shift();
+      callback !== undefined;
+      callback = this.#pendingCallbacks.shift()
+    ) {
+      callback();
       lines.push(...person.says());
     }
     return lines
@@ -73,33 +80,33 @@ export class Team {
       .map((it) => it.slice(tag.length + 2).replace(/^\+\|/, ''));
   }
 
-  /** The last line of that reply. */
+  /** Sends a tagged request, and returns the last line of its reply. */
   outcome(person: Person, line: string, tag = 't'): string {
     return this.ask(person, line, tag).at(-1) ?? '';
   }
 
-  /** The line of `chats` about a conversation. */
+  /** Returns a conversation's line in the reply to `chats`. */
   summary(person: Person, conversation = '#hall'): string {
     return this.ask(person, 'chats').find((it) => it.startsWith(`${conversation}|`)) ?? '';
   }
 
   /** Returns the ID of a new upload. */
-  upload(by: string, more: Partial<Upload> = {}): string {
+  upload(owner: string, overrides: Partial<Upload> = {}): string {
     const id = `${this.#uploads.size + 1}`.padStart(32, '0');
-    const look = { type: 'image/png', width: 64, height: 64 };
+    const image = { type: 'image/png', width: 64, height: 64 };
     this.#uploads.set(id, {
       id,
       name: `${this.#uploads.size + 1}.png`,
       bytes: 100,
       checksum: '',
-      account: this.account(by),
-      ...look,
-      ...more,
+      account: this.account(owner),
+      ...image,
+      ...overrides,
     });
     return id;
   }
 
-  /** The machine of a node that has loaded a snapshot of the present state. */
+  /** Returns a state machine restored from a snapshot of the current state. */
   restored() {
     return copyOf(this.machine, RULES);
   }
