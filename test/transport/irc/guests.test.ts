@@ -10,7 +10,7 @@ import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { IrcChat } from './irc-harness.ts';
 import { IrcMachine, newId } from './irc-machine.ts';
 
-/** Sets the cluster's signing key, which also signs the client IDs of guests. */
+/** Sets the cluster secret from which the client IDs of guests are derived. */
 const SET_SIGNING_KEY = { kind: 'sign-uploads', key: 'a-secret-of-the-cluster-for-tests' } as const;
 
 function settle(harness: PipeHarness, client: IrcMachine, turns = 20): void {
