@@ -1,3 +1,8 @@
+/*
+ * Checks on account names and passwords: look-alike and official-sounding names, name patterns, and weak
+ * passwords.
+ */
+
 import { RE2JS } from 're2js';
 import { folded } from '../text/search-terms.ts';
 import { echo } from '../text/visible-text.ts';
@@ -100,7 +105,10 @@ export function looksOfficial(name: string): boolean {
 /** Whether IRC clients treat this exact name as a service, and may send it a password. */
 export const isService = (name: string): boolean => SERVICES.has(name.toLowerCase()) || endsInServ(name);
 
-/** Whether the name ends like `NickServ`. No real person has such a name, so it is refused even where the limits for clients are off. */
+/**
+ * Whether the name ends like `NickServ`. No real person has such a name, so it is refused even where the
+ * abuse limits are off.
+ */
 export const endsInServ = (name: string): boolean => name.toLowerCase().endsWith('serv');
 
 /** A compiled pattern of this size takes well under a millisecond per name, and no hand-typed pattern is larger. */

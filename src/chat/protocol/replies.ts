@@ -1,3 +1,11 @@
+/*
+ * Formats everything that a node sends in the pipe protocol (the line protocol of docs/protocol.md): replies
+ * to
+ * requests, pushed messages, and notices, which begin with `!`. A "client" is a program that has sent
+ * `hello`, and a
+ * "device" is a client that receives the lines of all its account's conversations.
+ */
+
 import type { AccountIndex, MessageId, NodeId } from '../ids.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import type { ActivityMarks } from '../state/personal.ts';
@@ -15,14 +23,17 @@ import type { LoggedOutBecause } from '../state/records.ts';
 import { ACCOUNT_CREATED, LOGGED_IN, SENDS, inBrackets } from '../text/read-replies.ts';
 import { REASON_PREFIX, REFUSALS, refusalText, type ReplyCode } from '../text/refusals.ts';
 
-/** The machine-readable outcome of sending a message. */
+/**
+ * The machine-readable outcome of sending a message. It was `pushed` to its recipient, `kept` in a mailbox,
+ * or `said` in a conversation.
+ */
 interface SentDetails {
   readonly id: MessageId;
   readonly wallTimeMs: number;
   readonly state: 'pushed' | 'kept' | 'said';
 }
 
-/** The machine-readable name that the rules chose for a new room or a group conversation. */
+/** The machine-readable name that the cluster chose for a new room or group conversation. */
 interface RoomDetails {
   readonly room: string;
 }
@@ -61,58 +72,62 @@ export const notIrc = (address: string | null): string =>
 export type ShortResult = Exclude<ChatResult, { readonly kind: 'collected' }>;
 
 /** Results whose text depends on more than their own fields. */
-type Special = 'sent' | 'done' | 'refused';
+type CustomTextKind = 'sent' | 'done' | 'refused';
 
 /**
  * The reply texts of part 1 of the protocol, which never change. They are kept together because several commands share most of them. A text may have
  * placeholders for the fields of its result.
  */
-const REPLIES: Readonly<Record<Exclude<ShortResult['kind'], Special>, readonly [ReplyCode, string]>> = {
-  created: ['ok', ACCOUNT_CREATED],
-  'name-taken': ['taken', 'Username {name} already exists. Please try a different username.'],
-  'logged-in': ['ok', LOGGED_IN],
-  'not-recognized': [
-    'not-found',
-    'user with ID : {id} is not recognized in the system, please try a different name or create a new one',
-  ],
-  'no-recipient': ['not-found', "Receiver: {to} doesn't exist"],
-  'mailbox-full': ['full', refusalText('mailbox-full', { subject: '{recipient}', limit: '{limit}' })],
-  'not-logged-in': ['denied', 'Please create or login your account first'],
-  'nothing-kept': ['ok', 'No new messages'],
-  'no-account': ['not-found', 'User not Found'],
-  'login-first': ['denied', 'Please login as this account first'],
-  deleted: ['ok', 'Your account has been deleted'],
-  'mailbox-not-empty': ['not-empty', 'Please check your mailbox before deleting your account!'],
-  hello: ['ok', 'Hello'],
-  acknowledged: ['ok', 'Acknowledged'],
-  'not-a-client': ['denied', 'Please say hello first: only the connection of a client acknowledges messages'],
-  expired: [
-    'expired',
-    'This client is not known any more, nothing was done: go on with a new client ID, from number 1',
-  ],
-  'below-floor': [
-    'below-floor',
-    "This number is below the client's lowest open number {floor}, it is not executed now",
-  ],
-  conflict: ['conflict', 'This number was used for another command, nothing was done'],
-  replaced: ['replaced', 'This client has moved to another connection, nothing was done'],
-  'too-many-outstanding': [
-    'busy',
-    'The service is unavailable, nothing was done: {limit} numbers are outstanding already, raise the lowest with another hello',
-  ],
-  full: ['full', refusalText('service-full', { subject: '{what}', limit: '{limit}' })],
-  'check-again': [
-    'unavailable',
-    'The service is unavailable, nothing was done: the account changed while its password was checked, try again',
-  ],
-  unreadable: [
-    'unavailable',
-    'The service is unavailable, nothing was done: the command could not be read by this version of the cluster',
-  ],
-  'logged-out': ['ok', 'Goodbye'],
-  noted: ['ok', 'Noted'],
-  ordered: ['ok', 'Done'],
-};
+const REPLIES: Readonly<Record<Exclude<ShortResult['kind'], CustomTextKind>, readonly [ReplyCode, string]>> =
+  {
+    created: ['ok', ACCOUNT_CREATED],
+    'name-taken': ['taken', 'Username {name} already exists. Please try a different username.'],
+    'logged-in': ['ok', LOGGED_IN],
+    'not-recognized': [
+      'not-found',
+      'user with ID : {id} is not recognized in the system, please try a different name or create a new one',
+    ],
+    'no-recipient': ['not-found', "Receiver: {to} doesn't exist"],
+    'mailbox-full': ['full', refusalText('mailbox-full', { subject: '{recipient}', limit: '{limit}' })],
+    'not-logged-in': ['denied', 'Please create or login your account first'],
+    'nothing-kept': ['ok', 'No new messages'],
+    'no-account': ['not-found', 'User not Found'],
+    'login-first': ['denied', 'Please login as this account first'],
+    deleted: ['ok', 'Your account has been deleted'],
+    'mailbox-not-empty': ['not-empty', 'Please check your mailbox before deleting your account!'],
+    hello: ['ok', 'Hello'],
+    acknowledged: ['ok', 'Acknowledged'],
+    'not-a-client': [
+      'denied',
+      'Please say hello first: only the connection of a client acknowledges messages',
+    ],
+    expired: [
+      'expired',
+      'This client is not known any more, nothing was done: go on with a new client ID, from number 1',
+    ],
+    'below-floor': [
+      'below-floor',
+      "This number is below the client's lowest open number {floor}, it is not executed now",
+    ],
+    conflict: ['conflict', 'This number was used for another command, nothing was done'],
+    replaced: ['replaced', 'This client has moved to another connection, nothing was done'],
+    'too-many-outstanding': [
+      'busy',
+      'The service is unavailable, nothing was done: {limit} numbers are outstanding already, raise the lowest with another hello',
+    ],
+    full: ['full', refusalText('service-full', { subject: '{what}', limit: '{limit}' })],
+    'check-again': [
+      'unavailable',
+      'The service is unavailable, nothing was done: the account changed while its password was checked, try again',
+    ],
+    unreadable: [
+      'unavailable',
+      'The service is unavailable, nothing was done: the command could not be read by this version of the cluster',
+    ],
+    'logged-out': ['ok', 'Goodbye'],
+    noted: ['ok', 'Noted'],
+    ordered: ['ok', 'Done'],
+  };
 
 export const GOODBYE = oneLine(...REPLIES['logged-out']);
 export const NOT_LOGGED_IN = oneLine(...REPLIES['not-logged-in']);
@@ -146,7 +161,7 @@ export const noMatchReply = (pattern: string): Reply =>
   oneLine('not-found', `Account matched to: ${visibleText(pattern)} doesn't exist`);
 
 /** The text of the sent message, as the reply quotes it. */
-function textIn(request: Request): string {
+function quotedText(request: Request): string {
   if (request.kind === 'file' || request.kind === 'answer')
     return `${request.caption} with a file`.trimStart();
   if (request.kind === 'files')
@@ -163,7 +178,7 @@ const sentReply = (request: Request, result: Extract<ChatResult, { kind: 'sent' 
     before: NO_LINES,
     text:
       state === 'pushed'
-        ? `Sender ${sender} sends a new message ${safeLine(textIn(request))} to ${recipient}`
+        ? `Sender ${sender} sends a new message ${safeLine(quotedText(request))} to ${recipient}`
         : `message from ${sender} has been delivered to ${recipient}'s mailbox`,
     facts: result,
   };
@@ -172,7 +187,7 @@ const sentReply = (request: Request, result: Extract<ChatResult, { kind: 'sent' 
 /** Lazily yields the lines of the reply to `4`, the command that reads the mailbox. */
 export function* collectedLines(id: string, messages: Iterable<Message>): Iterable<string> {
   yield `undelivered message for user ID ${visibleText(id)}: `;
-  for (const { from, text } of messages) yield* linesOf(from + SENDS, text);
+  for (const { from, text } of messages) yield* prefixedLines(from + SENDS, text);
 }
 
 /** The reply text for each outcome of a successful command. */
@@ -191,13 +206,14 @@ export function conversationReply(result: Done | Refused): Reply {
     const chosenTemplate = subject === '' && withoutSubject !== undefined ? withoutSubject : template;
     return oneLine(code, inBrackets(fillTemplate(chosenTemplate, { subject, limit })));
   }
-  const { deed, subject, name, id, wallTimeMs } = result;
+  const { deed: outcome, subject, name, id, wallTimeMs } = result;
   const sent = id === 0 || wallTimeMs === 0 ? null : ({ id, wallTimeMs, state: 'said' } as const);
+  // The stored outcomes `talking` and `founded-as` report the name of a group conversation or of a new room.
   return {
     code: 'ok',
     before: NO_LINES,
-    text: inBrackets(fillTemplate(OUTCOME_TEXTS.get(deed) ?? 'done', { subject, name, id })),
-    facts: deed === 'talking' || deed === 'founded-as' ? { room: subject } : sent,
+    text: inBrackets(fillTemplate(OUTCOME_TEXTS.get(outcome) ?? 'done', { subject, name, id })),
+    facts: outcome === 'talking' || outcome === 'founded-as' ? { room: subject } : sent,
   };
 }
 
@@ -219,15 +235,17 @@ export const inDoubtReply = (why: string): Reply => oneLine('unknown', REASON_PR
 
 const nothingDoneAs = (code: ReplyCode, why: string): Reply => oneLine(code, REASON_PREFIX.unavailable + why);
 
-const PLAIN = /^[^\n]*$/;
+const SINGLE_LINE = /^[^\n]*$/;
 
 /** Formats a pushed message for a person: `mason: hello`. Every line of a multi-line message gets the prefix. */
 export const pushLine = ({ from, text }: Message): string =>
-  PLAIN.test(text) ? `${from}: ${safeLine(text)}\n` : `${linesOf(`${from}: `, text).join('\n')}\n`;
+  SINGLE_LINE.test(text)
+    ? `${from}: ${safeLine(text)}\n`
+    : `${prefixedLines(`${from}: `, text).join('\n')}\n`;
 
 /** Prefixes each line of a text, so that none can be mistaken for a reply or another sender's message. */
-const linesOf = (before: string, text: string): readonly string[] =>
-  text.split('\n').map((line) => before + safeLine(line));
+const prefixedLines = (prefix: string, text: string): readonly string[] =>
+  text.split('\n').map((line) => prefix + safeLine(line));
 
 /** Formats a pushed message for a client: `@17|mason|2026-01-31T12:00:00.000Z|hello`. */
 export const clientPushLine = (message: Message): string =>

@@ -1,3 +1,5 @@
+/* Parses a line of the pipe protocol (docs/protocol.md) into a request, and builds the reply to `help`. */
+
 import {
   COMMANDS,
   QUESTIONS,
@@ -11,7 +13,7 @@ import { refusalText } from '../text/refusals.ts';
 import { echo } from '../text/visible-text.ts';
 import type { Reply } from './replies.ts';
 
-/** A question, which is a read-only request, about conversations. */
+/** A query (a read-only request) about conversations. */
 export type ConversationQuestion = Exclude<TypedQuestion, { readonly kind: 'list' }>;
 
 /** The request in one line of the pipe protocol (docs/protocol.md). */
@@ -19,7 +21,7 @@ export type Request =
   | TypedCommand
   | Extract<TypedQuestion, { readonly kind: 'list' }>
   /** A read-only request about conversations. It is answered from the node's own copy of the state. */
-  | { readonly kind: 'question'; readonly question: ConversationQuestion }
+  | { readonly kind: 'query'; readonly query: ConversationQuestion }
   | { readonly kind: 'bye' }
   /** The greeting of an IRC client. */
   | { readonly kind: 'irc' }
@@ -78,8 +80,8 @@ const PARSERS: ReadonlyMap<string, Parser> = new Map([
     return [
       commandWordOf(spoken.line),
       (rest) => {
-        const typed = read(rest);
-        return isFault(typed) ? typed : ({ kind, ...typed } as Request);
+        const args = read(rest);
+        return isFault(args) ? args : ({ kind, ...args } as Request);
       },
     ];
   }),
@@ -88,18 +90,18 @@ const PARSERS: ReadonlyMap<string, Parser> = new Map([
     return [
       commandWordOf(spoken.line),
       (rest) => {
-        const asked = read(rest);
-        if (isFault(asked)) return asked;
-        const question = { kind, ...asked };
-        return (kind === 'list' ? question : { kind: 'question', question }) as Request;
+        const args = read(rest);
+        if (isFault(args)) return args;
+        const query = { kind, ...args };
+        return (kind === 'list' ? query : { kind: 'query', query }) as Request;
       },
     ];
   }),
 ]);
 
 /** Parses a line into its optional tag and its request. Never throws, but returns an `invalid` request instead. */
-export const parseLine = (read: string, limits: ParseLimits): ParsedLine => {
-  const line = read.startsWith(BYTE_ORDER_MARK) ? read.slice(1) : read;
+export const parseLine = (rawLine: string, limits: ParseLimits): ParsedLine => {
+  const line = rawLine.startsWith(BYTE_ORDER_MARK) ? rawLine.slice(1) : rawLine;
   if (!line.startsWith('#')) return { tag: null, command: line, request: parseCommand(line, limits) };
   const tag = tagOf(line);
   if (tag === null) {

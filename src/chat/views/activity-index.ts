@@ -1,3 +1,9 @@
+/*
+ * The index behind Activity, a user's feed of mentions and thread replies. A "line" is one item of a
+ * conversation's history, and a "text" is a line that is a message. Generators yield so that the event loop
+ * can run.
+ */
+
 import type { Pause } from '../../base/cold-store.ts';
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -24,8 +30,8 @@ const NAMES_PER_UNIT = 8;
 /** A scan of the index pauses after this many rows, or candidates. */
 const ROWS_PER_BATCH = 8_192;
 const CANDIDATES_PER_BATCH = 50;
-/** Stands for every account in `#posters`. */
-const ANYBODY = -1;
+/** In `#posters`, the key of the entry that holds a room's last row, regardless of its sender. */
+const ANY_SENDER = -1;
 
 /** One step of a scan of the index. */
 export interface Candidates {
@@ -59,11 +65,13 @@ export class ActivityIndexer {
     }: { readonly upTo?: number; readonly isLate?: (() => boolean) | undefined } = {},
   ): Generator<Pause, ActivityIndex | null> {
     const isBehind = (index: ActivityIndex): boolean => index.upTo < Math.min(upTo, state.messages.length);
-    for (let index = this.#withinLimits(state); ; index = this.#withinLimits(state)) {
+    for (;;) {
+      const index = this.#withinLimits(state);
       if (!isBehind(index)) return index;
       const from = index.upTo;
       const ids = idsAfter(state, from);
       yield* loadWithParents(state, ids);
+      // Another caller may have indexed these lines while they were loading.
       if (index.upTo === from) index.read(state, ids);
       if (!isBehind(index)) return index;
       if (isLate?.() === true) return null;
@@ -87,7 +95,8 @@ export class ActivityIndexer {
 function lastBefore({ messages }: ChatState, lines: number): number {
   if (messages.live <= lines) return 0;
   const countAfter = (id: number): number => messages.countBetween(id + 1, messages.length + 1);
-  let [low, high] = [0, messages.length - lines];
+  let low = 0;
+  let high = messages.length - lines;
   if (countAfter(high) === lines) return high;
   while (high - low > 1) {
     const middle = Math.floor((low + high) / 2);
@@ -97,11 +106,14 @@ function lastBefore({ messages }: ChatState, lines: number): number {
   return low;
 }
 
+/** The next IDs to index, as many as one turn of the event loop handles. */
 function idsAfter({ messages }: ChatState, after: number): readonly MessageId[] {
   const ids: MessageId[] = [];
-  for (let id = after; id < messages.length && ids.length < LINES_PER_TURN; ids.push(messageId(id)))
+  for (let id = after; id < messages.length && ids.length < LINES_PER_TURN;) {
     // After a restore, IDs continue hundreds of millions higher.
     id = Math.min(messages.skipGap(messageId(id + 1)), messages.length);
+    ids.push(messageId(id));
+  }
   return ids;
 }
 
@@ -150,7 +162,10 @@ export class ActivityIndex {
   /** The writers of each thread, with the row after which replies concern them. */
   readonly #writers = new PairIndex(this.memory);
   readonly #writersSince = new Column(this.memory);
-  /** Each room's writers, with the row of their last text that is no reply. `ANYBODY` has the last row. */
+  /**
+   * Each room's writers, with the row of their last text that is not a reply. `ANY_SENDER` has the room's
+   * last row.
+   */
   readonly #posters = new PairIndex(this.memory);
   readonly #lastPosts = new Column(this.memory);
 
@@ -178,7 +193,9 @@ export class ActivityIndex {
       this.#rowBelow(below),
       0,
       null,
-      (row) => (this.#isNamed(account, row) || this.#isAnswered(account, row)) && this.#isFor(row, mayRead),
+      (row) =>
+        (this.#mayMention(account, row) || this.#isReplyInOwnThread(account, row)) &&
+        this.#isReadable(row, mayRead),
     );
   }
 
@@ -198,8 +215,9 @@ export class ActivityIndex {
     mayRead: MayRead,
   ): Generator<Candidates> {
     const isWanted = (row: number): boolean =>
-      (this.#isNamed(account, row) || this.#parentAuthors.get(row) === account) && this.#isFor(row, mayRead);
-    const last = this.#lastPosts.get(this.#posters.find(room, ANYBODY));
+      (this.#mayMention(account, row) || this.#parentAuthors.get(row) === account) &&
+      this.#isReadable(row, mayRead);
+    const last = this.#lastPosts.get(this.#posters.find(room, ANY_SENDER));
     return this.#scan(account, last, this.#rowBelow(after + 1), this.#previousInRoom, isWanted);
   }
 
@@ -211,8 +229,8 @@ export class ActivityIndex {
   /** Returns `answer` for a reply in one of the account's threads, and `naming` for a likely mention. */
   relevanceTo(account: AccountIndex, id: MessageId): 'answer' | 'naming' | 'no' {
     const row = this.#rowOf(id);
-    if (this.#isAnswered(account, row)) return 'answer';
-    return this.#isNamed(account, row) ? 'naming' : 'no';
+    if (this.#isReplyInOwnThread(account, row)) return 'answer';
+    return this.#mayMention(account, row) ? 'naming' : 'no';
   }
 
   /** The first message of a reply's thread; 0 for any other line. */
@@ -247,28 +265,29 @@ export class ActivityIndex {
     }
   }
 
-  #isFor(row: number, mayRead: MayRead): boolean {
+  #isReadable(row: number, mayRead: MayRead): boolean {
     const conversation = this.#rooms.get(row) as ConversationIndex;
     const sender = this.#senders.get(row) as AccountIndex;
     return mayRead(messageId(this.#ids.get(row)), { conversation, sender });
   }
 
   /** Whether a row may mention the account. */
-  #isNamed(account: AccountIndex, row: number): boolean {
+  #mayMention(account: AccountIndex, row: number): boolean {
     return (
       hasAll(this.#namesLow.get(row), bitsOf(account)) && hasAll(this.#namesHigh.get(row), bitsOf(~account))
     );
   }
 
   /** Whether a row is a reply in a thread that the account had written in. */
-  #isAnswered(account: AccountIndex, row: number): boolean {
+  #isReplyInOwnThread(account: AccountIndex, row: number): boolean {
     const writer = this.#writers.find(this.#threadOfRow.get(row), account);
     return writer !== 0 && this.#writersSince.get(writer) < row;
   }
 
   /** The last row whose ID is below this one, by binary search; 0 if there is none. */
   #rowBelow(id: number): number {
-    let [low, high] = [0, this.#rows];
+    let low = 0;
+    let high = this.#rows;
     while (low < high) {
       const middle = (low + high + 1) >>> 1;
       if (this.#ids.get(middle) < id) low = middle;
@@ -290,7 +309,7 @@ export class ActivityIndex {
     // A deleted reply stays in its thread, because others may have replied to it.
     if (!isText(kind) && kind !== 'deleted') return 1;
     const row = (this.#rows += 1);
-    const room = this.#posters.add(conversation, ANYBODY);
+    const room = this.#posters.add(conversation, ANY_SENDER);
     this.#ids.set(row, id);
     this.#rooms.set(row, conversation);
     this.#senders.set(row, sender);
@@ -322,13 +341,15 @@ export class ActivityIndex {
   #indexNames(state: ChatState, row: number): number {
     if (row === 0) return 1;
     const text = state.messages.line(messageId(this.#ids.get(row)))?.text ?? '';
-    let [low, high, names] = [0, 0, 0];
+    let low = 0;
+    let high = 0;
+    let names = 0;
     for (const name of namesIn(text)) {
-      const named = name === 'all' ? name : state.accountByNameKey.get(nameKey(name));
+      const mentioned = name === 'all' ? name : state.accountByNameKey.get(nameKey(name));
       names += 1;
-      if (named === undefined) continue;
-      low |= named === 'all' ? -1 : bitsOf(named);
-      high |= named === 'all' ? -1 : bitsOf(~named);
+      if (mentioned === undefined) continue;
+      low |= mentioned === 'all' ? -1 : bitsOf(mentioned);
+      high |= mentioned === 'all' ? -1 : bitsOf(~mentioned);
     }
     this.#namesLow.set(row, low);
     this.#namesHigh.set(row, high);

@@ -1,3 +1,8 @@
+/*
+ * Lists an account's Activity (its feed of mentions and thread replies), and counts its unread mentions. The
+ * index proposes candidates, and this file checks them. Generators yield so that the event loop can run.
+ */
+
 import type { Pause } from '../../base/cold-store.ts';
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
@@ -58,7 +63,10 @@ export function* activityOf(
   if (index === null) return { lines: [], below: Math.min(below, state.messages.length + 1) };
   const reader = new ActivityReader(state, edits, index, account);
   const lines: ActivityEntry[] = [];
-  let [scanned, yieldAt, cursor] = [0, LINES_PER_TURN, 0];
+  let scanned = 0;
+  let yieldAt = LINES_PER_TURN;
+  // 0 until the scan decides to stop early. Then it is the ID at which the scan stops.
+  let cursor = 0;
   const batches =
     of === 'entries'
       ? index.entriesFor(account, below, mayRead(state, edits, account))
@@ -207,8 +215,9 @@ export function* withoutHereMentions(
 }
 
 /**
- * Adds the comments that mention the account to a room's unread texts and mentions, for email reminders. A comment counts until either Activity or the
- * room is read past it, because IRC and the terminal show it in the room, and never mark Activity as read.
+ * Adds the comments (thread-only replies) that mention the account to a room's unread texts and mentions, for
+ * email reminders. A comment counts until either Activity or the room is read past it, because IRC and the
+ * terminal show it in the room, and never mark Activity as read.
  */
 export function* withCommentMentions(
   state: ChatState,
@@ -219,15 +228,15 @@ export function* withCommentMentions(
 ): Generator<Pause, ChatSummary> {
   const { notifications, unread, last } = chat;
   const { readUpTo, opened } = activityMarksOf(state, account);
-  const read = readUpTo !== 0 && readUpTo > chat.readUpTo ? readUpTo : chat.readUpTo;
-  if (state.rules < VERSION_WITH_COMMENTS || notifications === null || last <= read) return chat;
+  const lastRead = readUpTo !== 0 && readUpTo > chat.readUpTo ? readUpTo : chat.readUpTo;
+  if (state.rules < VERSION_WITH_COMMENTS || notifications === null || last <= lastRead) return chat;
   const isNew = ({ id, flags }: Line): boolean => flags === FLAG.thread && !opened.includes(id);
   const comments = yield* unreadMentions(
     state,
     caches,
     account,
     room,
-    { ...chat, readUpTo: read },
+    { ...chat, readUpTo: lastRead },
     isNew,
     true,
   );
@@ -249,10 +258,12 @@ function* unreadMentions(
   let turns = 0;
   const index = yield* activity.current(state, { isLate: () => (turns += 1) > MAX_INDEX_TURNS });
   if (index === null) return 0;
-  const wrote = index.lastPostIn(room, account);
-  const read = chat.unreadFrom > 0 ? chat.unreadFrom - 1 : Math.max(chat.readUpTo, wrote);
-  let [mentions, checked, scanned] = [0, 0, 0];
-  for (const batch of index.mentionsIn(room, account, read, mayRead(state, edits, account))) {
+  const lastOwnPost = index.lastPostIn(room, account);
+  const lastRead = chat.unreadFrom > 0 ? chat.unreadFrom - 1 : Math.max(chat.readUpTo, lastOwnPost);
+  let mentions = 0;
+  let checked = 0;
+  let scanned = 0;
+  for (const batch of index.mentionsIn(room, account, lastRead, mayRead(state, edits, account))) {
     const ids = batch.ids.filter((id) => id <= chat.last);
     yield* loadWithParents(state, ids);
     for (const id of ids) {

@@ -64,7 +64,10 @@ export interface ClientView {
   readonly isConnected: boolean;
   /** Its position in the least-recently-used order of clients. */
   readonly lastUse: number;
-  /** For a device, the ID up to which it has received all of its account's lines. Null for other clients. */
+  /**
+   * For a device (a client that receives all its account's conversations), the ID up to which it has received
+   * all lines. Null for other clients.
+   */
   readonly receivedUpTo: MessageId | null;
 }
 
@@ -72,6 +75,7 @@ export interface ClientView {
 export interface InFlight {
   /** The sequence number among all deliveries to this connection, from 1. */
   readonly ordinal: number;
+  /** Whether the node pushes the message, or sends it in the reply to the command that reads the mailbox. */
   readonly by: 'push' | 'collect';
   readonly message: Message;
 }
@@ -114,7 +118,7 @@ export class ConnectionView {
     this.loggedOutBecause = (client ?? connection).loggedOutBecause;
     this.receivedUpTo = client?.receivedUpTo ?? null;
     this.app = (client ?? connection).app;
-    this.client = clientOf(connection.standing);
+    this.client = clientStatusOf(connection.standing);
   }
 
   /** The account that it is logged in as. */
@@ -143,7 +147,7 @@ export class ConnectionView {
   }
 }
 
-function clientOf(status: ConnectionStatus): ConnectionView['client'] {
+function clientStatusOf(status: ConnectionStatus): ConnectionView['client'] {
   switch (status.kind) {
     case 'none':
     case 'expired':

@@ -1,3 +1,5 @@
+/* The types that `ConversationViews` returns: lines, pages and summaries, each as one account sees it. */
+
 import type { MessageId } from '../ids.ts';
 import type {
   Level,
@@ -61,7 +63,10 @@ export interface ChatSummary {
   readonly isStarred: boolean;
   /** Who may write there. */
   readonly writes: RoomWriters;
-  /** The other participants of a group conversation. Null for other conversations. */
+  /**
+   * The other participants of a group conversation, which the protocol calls `talk`. Null for other
+   * conversations.
+   */
   readonly talk: readonly string[] | null;
 }
 
@@ -94,7 +99,10 @@ export interface RoomSummary {
   readonly topics: TopicSetters;
   /** Whether the caller may post even if posting is restricted to room operators. */
   readonly speaks: boolean;
-  /** The other participants of a group conversation. Null for an ordinary room. */
+  /**
+   * The other participants of a group conversation. Null for an ordinary room. `talk` is its key in a user's
+   * export.
+   */
   readonly talk: ChatSummary['talk'];
 }
 

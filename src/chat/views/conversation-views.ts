@@ -79,7 +79,11 @@ import {
   type HookSummary,
 } from './conversation-types.ts';
 
-/** Read-only access to the current conversations. Everything here is derived from the state. */
+/**
+ * Read-only access to the current conversations, for the code that serves connections. A "line" is one item
+ * of a conversation's history. Methods that are generators yield so that the event loop can run, and the
+ * state may change at each `yield`.
+ */
 export class ConversationViews {
   readonly #state: ChatState;
   readonly #caches = new ViewCaches();
@@ -347,7 +351,10 @@ export class ConversationViews {
     return searchStep(this.#state, this.#caches, account, query, scanBudget);
   }
 
-  /** Whether the room exists and is visible to the account. Invitation-only rooms are hidden from accounts that have no entry in the room's `places`. */
+  /**
+   * Whether the room exists and is visible to the account. An invitation-only room is hidden from accounts
+   * that have no membership record in it, such as an invitation or a ban.
+   */
   canSeeRoom(account: AccountIndex, room: string): boolean {
     return isRoomVisible(this.#state, account, room);
   }

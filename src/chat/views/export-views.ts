@@ -44,7 +44,10 @@ export interface LineForExport extends StoredLine {
   readonly isPinned: boolean;
 }
 
-/** What an import needs to read from a cluster before it begins: capabilities, limits, and existing accounts and rooms. */
+/**
+ * What an import reads from a cluster before it begins: capabilities, limits, and existing accounts and
+ * rooms. It is the response to `GET /import`, so its field names cannot change.
+ */
 export interface ImportFacts {
   /** Whether the cluster supports imports, which need version 5 of the rules. */
   readonly takes: boolean;
@@ -204,17 +207,17 @@ export class ExportViews {
   threadsIn(conversation: ConversationIndex): ReadonlyMap<MessageId, readonly MessageId[]> {
     const { conversations, messages } = this.#state;
     const threads = new Map<MessageId, MessageId[]>();
-    const firstOf = new Map<MessageId, MessageId>();
+    const threadStartOf = new Map<MessageId, MessageId>();
     for (const id of conversations.lines.of(conversation)) {
       const head = messages.lineHead(id);
       if (head === undefined || !isText(head.kind) || head.about === 0) continue;
-      const answered = messages.lineHead(head.about);
-      if (answered === undefined || !isText(answered.kind)) continue;
-      const first = firstOf.get(head.about) ?? head.about;
-      firstOf.set(id, first);
-      const known = threads.get(first);
-      if (known === undefined) threads.set(first, [id]);
-      else known.push(id);
+      const parent = messages.lineHead(head.about);
+      if (parent === undefined || !isText(parent.kind)) continue;
+      const first = threadStartOf.get(head.about) ?? head.about;
+      threadStartOf.set(id, first);
+      const replies = threads.get(first);
+      if (replies === undefined) threads.set(first, [id]);
+      else replies.push(id);
     }
     return threads;
   }
@@ -322,16 +325,19 @@ export class ExportViews {
   }
 
   #accessTo({ entry, writes, owner, places }: Readonly<Room>): RoomAccess {
-    const [members, invited]: [number[], number[]] = [[], []];
+    const members: number[] = [];
+    const invited: number[] = [];
     for (const [account, { kind }] of places)
       if (kind === 'invited') invited.push(account);
       else if (kind === 'member' && !this.#state.hooks.has(account)) members.push(account);
     const access = { entry, writes, owner, members, invited };
     if (!this.takesUpdates) return access;
-    const [invitedBy, operators, speakers]: [[number, number][], number[], number[]] = [[], [], []];
+    const invitedBy: [number, number][] = [];
+    const operators: number[] = [];
+    const speakers: number[] = [];
     for (const [account, relation] of places) {
-      const by = inviterOf(relation);
-      if (by !== undefined) invitedBy.push([account, by]);
+      const inviter = inviterOf(relation);
+      if (inviter !== undefined) invitedBy.push([account, inviter]);
       if (relation.kind === 'member' && relation.rank === 'operator') operators.push(account);
       else if (relation.kind === 'member' && relation.speaks) speakers.push(account);
     }

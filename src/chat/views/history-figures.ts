@@ -40,7 +40,7 @@ export function historyStats(state: ChatState): HistoryStats {
   /** The first message that is younger than this many days. */
   const firstMessageWithin = (days: number): number =>
     conversations.hours.find(({ hour }) => hour > nowHour - days * HOURS_A_DAY)?.first ?? messages.length + 1;
-  const added = Array.from({ length: GROWTH_DAYS }, (_, day) =>
+  const addedByDay = Array.from({ length: GROWTH_DAYS }, (_, day) =>
     messages.countBetween(firstMessageWithin(day + 1), firstMessageWithin(day)),
   );
   const isOldEnough = (conversations.hours[0]?.hour ?? nowHour) <= nowHour - GROWTH_DAYS * HOURS_A_DAY;
@@ -62,8 +62,8 @@ export function historyStats(state: ChatState): HistoryStats {
     historyDays,
     historyLines,
     fullConversations,
-    addedPerDay: isOldEnough ? (added.toSorted((a, b) => a - b)[GROWTH_DAYS >> 1] ?? 0) : null,
-    deletedPerDay: Math.max(expiring + displaced, space.linesLeft === 0 ? (added[0] ?? 0) : 0),
+    addedPerDay: isOldEnough ? (addedByDay.toSorted((a, b) => a - b)[GROWTH_DAYS >> 1] ?? 0) : null,
+    deletedPerDay: Math.max(expiring + displaced, space.linesLeft === 0 ? (addedByDay[0] ?? 0) : 0),
   };
 }
 
@@ -76,8 +76,10 @@ function spaceLeft(state: ChatState): Pick<HistoryStats, 'linesLeft' | 'limitedB
   const { messages: lines, bytes } = state.conversations.history;
   const isMeasurable = lines >= ENOUGH_LINES;
   const isExempt = state.rules >= VERSION_WITH_HISTORY_ON_DISK;
-  const lineBytes = isMeasurable ? (bytes - exemptBytes) / lines : isExempt ? 0 : USUAL_LINE_BYTES;
-  const indexBytes = isMeasurable ? messages.chunkBytes / messages.live : isExempt ? USUAL_INDEX_BYTES : 0;
+  // What one more line counts against the memory limit. Once history is on disk, its text is exempt.
+  const assumed = isExempt ? { line: 0, index: USUAL_INDEX_BYTES } : { line: USUAL_LINE_BYTES, index: 0 };
+  const lineBytes = isMeasurable ? (bytes - exemptBytes) / lines : assumed.line;
+  const indexBytes = isMeasurable ? messages.chunkBytes / messages.live : assumed.index;
   const byMemory = Math.min(
     (limits.stateBytes * HISTORY_SHARE - (bytes - exemptBytes)) / lineBytes,
     (limits.stateBytes * NEARLY_FULL - state.limitedBytes) / (lineBytes + indexBytes),

@@ -1,3 +1,9 @@
+/*
+ * Reads the history of conversations for one account: pages, summaries, new lines and threads. A "line" is
+ * one item of history, and `cold` is the part of history that is on disk. Generators yield so that the event
+ * loop can run.
+ */
+
 import { firstLineSince } from '../state/changes/imported.ts';
 import { isStarred, levelOf, marksIn, type Marks, type Pair } from '../state/conversation.ts';
 import { nameFor } from '../state/conversation-tables.ts';
@@ -157,9 +163,9 @@ function receivedUpTo(
   const incoming = first.account === second.account ? undefined : state.accounts.get(account)?.mailbox;
   const lines = state.conversations.lines.of(index);
   // Received messages stay received, so the next call continues from there.
-  const before = state.conversations.receipts.get(index)?.get(account) ?? 0;
-  let upTo: MessageId | 0 = before;
-  for (let next = lines.after(before, 64); next.length > 0; next = lines.after(upTo, 64)) {
+  const cached = state.conversations.receipts.get(index)?.get(account) ?? 0;
+  let upTo: MessageId | 0 = cached;
+  for (let next = lines.after(cached, 64); next.length > 0; next = lines.after(upTo, 64)) {
     for (const id of next) {
       const isUndelivered = state.messages.isWaiting(id) && incoming?.has(id) !== true;
       if (isUndelivered && state.messages.lineHead(id)?.sender === account)
@@ -198,12 +204,12 @@ export function* idsAfter(
     for (const id of unreceivedBy(state, account)) if (id > after && id < firstLine) yield id;
   }
   const start = Math.max(after, firstLine - 1);
-  const ours = conversations.of(account);
-  if (messages.length - start <= FULL_SCAN_THRESHOLD * ours.length) {
+  const ownConversations = conversations.of(account);
+  if (messages.length - start <= FULL_SCAN_THRESHOLD * ownConversations.length) {
     for (let id = start + 1; id <= messages.length; id++) yield messageId(id);
     return;
   }
-  const wanted = of === 'all' ? ours : ours.filter((it) => !conversations.isPair(it));
+  const wanted = of === 'all' ? ownConversations : ownConversations.filter((it) => !conversations.isPair(it));
   yield* mergeConversationIds(state, wanted, start, 'after');
 }
 
@@ -389,15 +395,16 @@ class ThreadMembership {
     if (this.#path.length === 0) this.#path.push(id);
     for (let steps = 0; steps < LINES_PER_TURN; steps += 1) {
       const top = this.#path.at(-1) ?? id;
-      const about = parentOf(this.#state.messages.lineHead(top));
-      const known = about < this.#first ? false : this.#known.get(about as MessageId);
-      if (known !== undefined) {
+      const parent = parentOf(this.#state.messages.lineHead(top));
+      const isInThread = parent < this.#first ? false : this.#known.get(parent as MessageId);
+      if (isInThread !== undefined) {
         // Nearly all lines are not replies, and those are not cached.
-        if (known || this.#path.length > 1) for (const one of this.#path) this.#known.set(one, known);
+        if (isInThread || this.#path.length > 1)
+          for (const one of this.#path) this.#known.set(one, isInThread);
         this.#path = [];
         return true;
       }
-      this.#path.push(about as MessageId);
+      this.#path.push(parent as MessageId);
     }
     return false;
   }

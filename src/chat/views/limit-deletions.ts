@@ -17,8 +17,9 @@ export function* deletionsByLimit(state: ChatState, name: string, limit: number)
   const lines = conversations.history.messages;
   if (name === 'historyDays') {
     const oldestHour = Math.floor(state.atMs / HOUR_MS) - limit * 24;
-    const kept = conversations.hours.find(({ hour }) => hour >= oldestHour)?.first ?? messages.length + 1;
-    yield messages.countBetween(Math.max(conversations.forgottenTo + 1, conversations.firstLine), kept);
+    const firstKept =
+      conversations.hours.find(({ hour }) => hour >= oldestHour)?.first ?? messages.length + 1;
+    yield messages.countBetween(Math.max(conversations.forgottenTo + 1, conversations.firstLine), firstKept);
   } else if (name === 'historyLines') {
     for (let at = 1; at <= conversations.ever; at++) {
       const index = conversationIndex(at);
@@ -46,12 +47,12 @@ export function* deletionsByLimit(state: ChatState, name: string, limit: number)
 function shareThatFits(state: ChatState, limitBytes: number): number {
   const { bytes, lineBytes } = state.conversations.history;
   const exempt = state.rules >= VERSION_WITH_HISTORY_ON_DISK ? lineBytes : 0;
-  const shareOf = (total: number, space: number): number =>
+  const fittingShare = (total: number, space: number): number =>
     Math.min(space / (total - exempt), (space + MAX_EXEMPT_FACTOR * limitBytes) / total);
   const withIndex = bytes + state.messages.chunkBytes;
   const share = Math.min(
-    shareOf(bytes, limitBytes * HISTORY_SHARE),
-    shareOf(withIndex, limitBytes * NEARLY_FULL - (state.bytes - withIndex)),
+    fittingShare(bytes, limitBytes * HISTORY_SHARE),
+    fittingShare(withIndex, limitBytes * NEARLY_FULL - (state.bytes - withIndex)),
   );
   return Math.max(0, Math.min(1, share));
 }

@@ -12,19 +12,19 @@ import type { PrivateProfile, PersonCard } from './people-views.ts';
 import { safeLine, encodeDeviceText } from '../text/visible-text.ts';
 
 /* Formats the results of views as lines of the pipe protocol. Programs get `|`-separated fields, and people get readable text, mostly in brackets. */
-const iso = (timeMs: number): string => new Date(timeMs).toISOString();
+const isoTime = (timeMs: number): string => new Date(timeMs).toISOString();
 /** Formats a text as one line for a person. */
 const singleLineText = (text: string): string =>
   safeLine(text.replaceAll('\n', ' / ').replaceAll('\t', '  '));
 
 const isMessage = ({ kind }: Line): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
 
-const flagsOf = ({ flags = 0 }: Line): string =>
+const flagSuffix = ({ flags = 0 }: Line): string =>
   `${(flags & FLAG.thread) === 0 ? '' : '+thread'}${(flags & FLAG.continued) === 0 ? '' : '+continued'}`;
 
 /** A line with all its fields, as programs read it: `18|#room|ann|2026-01-31T12:00:01.000Z|text|0|hi`. */
 export const fieldsOf = (it: Line, withFlags = false): string =>
-  `${it.id}|${it.conversation}|${it.from}|${iso(it.wallTimeMs)}|${it.kind}${withFlags ? flagsOf(it) : ''}|${it.about}|${encodeDeviceText(it.text)}`;
+  `${it.id}|${it.conversation}|${it.from}|${isoTime(it.wallTimeMs)}|${it.kind}${withFlags ? flagSuffix(it) : ''}|${it.about}|${encodeDeviceText(it.text)}`;
 
 /** A line with all its fields, as it is pushed to a device. */
 export const devicePushLine = (it: Line, withFlags = false): string => `@${fieldsOf(it, withFlags)}\n`;
@@ -38,7 +38,7 @@ export const roomPushLine = (it: Line): string =>
 
 /** Formats a line of history for a person. With `withConversation`, it names the conversation. */
 export const historyLine = (it: Line, withConversation: boolean): string => {
-  const head = `${it.id} ${iso(it.wallTimeMs).slice(0, 16).replace('T', ' ')}`;
+  const head = `${it.id} ${isoTime(it.wallTimeMs).slice(0, 16).replace('T', ' ')}`;
   const text = isMessage(it) ? `${it.from}: ${singleLineText(it.text)}` : eventText(it);
   return `[${head}${withConversation ? ` ${it.conversation}` : ''} ${text}]`;
 };
@@ -97,10 +97,10 @@ export const reactionLine = ({ id, reactions }: MessageReactions): string =>
 /** Formats an entry of the list of conversations, for a program or a person. */
 export const chatLine = (it: ChatSummary, reader: 'program' | 'person'): string =>
   reader === 'program'
-    ? `${it.name}|last=${it.last};at=${iso(it.lastMs)};unread=${it.unread};read=${it.readUpTo};received=${it.receivedUpTo}${notificationsOf(it)}${marksOf(it)}${writersOf(it)}${participantsField(it)}${displayOf(it)}`
-    : `[${withDisplayName(it.name, it.displayName)}, ${unreadWords(it)}, ${iso(it.lastMs).slice(0, 16).replace('T', ' ')}]`;
+    ? `${it.name}|last=${it.last};at=${isoTime(it.lastMs)};unread=${it.unread};read=${it.readUpTo};received=${it.receivedUpTo}${notificationFields(it)}${markFields(it)}${writersField(it)}${participantsField(it)}${displayField(it)}`
+    : `[${withDisplayName(it.name, it.displayName)}, ${unreadWords(it)}, ${isoTime(it.lastMs).slice(0, 16).replace('T', ' ')}]`;
 
-const notificationsOf = ({ notifications }: ChatSummary): string =>
+const notificationFields = ({ notifications }: ChatSummary): string =>
   notifications === null ? '' : `;mentions=${notifications.mentions};notify=${notifications.notify}`;
 
 const participantsField = ({ talk }: Pick<ChatSummary, 'talk'>): string =>
@@ -111,14 +111,14 @@ export const fieldIf = (name: string, value: string | undefined): string =>
   value === undefined ? '' : `;${name}=${value}`;
 
 /** The `display` field. The name is percent-encoded, because it may contain `;` and `=`. */
-const displayOf = ({ displayName }: Pick<ChatSummary, 'displayName'>): string =>
+const displayField = ({ displayName }: Pick<ChatSummary, 'displayName'>): string =>
   fieldIf('display', displayName && encodeURIComponent(displayName));
 
-const marksOf = ({ unreadFrom, isStarred }: ChatSummary): string =>
+const markFields = ({ unreadFrom, isStarred }: ChatSummary): string =>
   `${unreadFrom === 0 ? '' : `;marked=${unreadFrom}`}${isStarred ? ';star=yes' : ''}`;
 
 /** The `writes` field, which is omitted if it has the default. */
-const writersOf = ({ writes }: Pick<RoomSummary, 'writes'>): string =>
+const writersField = ({ writes }: Pick<RoomSummary, 'writes'>): string =>
   writes === 'all' ? '' : `;writes=${writes}`;
 
 function unreadWords({ unread, notifications, isStarred, writes }: ChatSummary): string {
@@ -141,13 +141,13 @@ const WRITERS = { all: '', operators: ', only operators write', nobody: ', archi
 export const roomLine = (it: RoomSummary, reader: 'program' | 'person'): string => {
   const { name, entry, members, shows, role, rank, topic, writes, topics, speaks } = it;
   const rankField = rank === null ? '' : `;rank=${rank}`;
-  const permissionFields = `${writersOf(it)}${topics === 'all' ? '' : `;topics=${topics}`}${speaks ? ';speaks=yes' : ''}${participantsField(it)}`;
+  const permissionFields = `${writersField(it)}${topics === 'all' ? '' : `;topics=${topics}`}${speaks ? ';speaks=yes' : ''}${participantsField(it)}`;
   if (reader === 'program')
-    return `${name}|entry=${entry};members=${members};role=${role};shows=${shows}${rankField}${permissionFields}${displayOf(it)}${fieldIf('by', it.invitedBy)}|${encodeDeviceText(topic)}`;
-  const own = rank === null ? OWN_ROLE[role] : OWN_RANK[rank];
+    return `${name}|entry=${entry};members=${members};role=${role};shows=${shows}${rankField}${permissionFields}${displayField(it)}${fieldIf('by', it.invitedBy)}|${encodeDeviceText(topic)}`;
+  const ownRoleText = rank === null ? OWN_ROLE[role] : OWN_RANK[rank];
   const writers = writes === 'operators' && speaks ? `${WRITERS.operators}, and you` : WRITERS[writes];
-  const entered = entry === 'open' ? 'open' : 'by invitation';
-  const words = `${it.talk === null ? entered : 'a talk'}, ${members} in it${own}${it.invitedBy === undefined ? '' : ` by ${it.invitedBy}`}${writers}`;
+  const entryText = entry === 'open' ? 'open' : 'by invitation';
+  const words = `${it.talk === null ? entryText : 'a talk'}, ${members} in it${ownRoleText}${it.invitedBy === undefined ? '' : ` by ${it.invitedBy}`}${writers}`;
   return `[${withDisplayName(name, it.displayName)} ${words}${topic === '' ? '' : `: ${singleLineText(topic)}`}]`;
 };
 
@@ -171,7 +171,7 @@ export const personLine = (
   own: PrivateProfile | null = null,
 ): string => {
   const { name, displayName, status, away, isBot, isOnline } = it;
-  const yes = (is: boolean): string => (is ? 'yes' : 'no');
+  const yesOrNo = (is: boolean): string => (is ? 'yes' : 'no');
   const {
     quietUntilMs = 0,
     quietHours = '',
@@ -182,14 +182,14 @@ export const personLine = (
   } = own ?? {};
   if (reader === 'program') {
     const fields = [
-      `online=${yes(isOnline)}`,
-      `bot=${yes(isBot)}`,
-      ...(it.statusUntilMs === undefined ? [] : [`until=${iso(it.statusUntilMs)}`]),
+      `online=${yesOrNo(isOnline)}`,
+      `bot=${yesOrNo(isBot)}`,
+      ...(it.statusUntilMs === undefined ? [] : [`until=${isoTime(it.statusUntilMs)}`]),
       ...(it.picture === undefined ? [] : [`picture=${it.picture}`]),
       ...(quietHours === '' ? [] : [`hours=${quietHours}`]),
-      ...(quietUntilMs === 0 ? [] : [`quiet=${iso(quietUntilMs)}`]),
+      ...(quietUntilMs === 0 ? [] : [`quiet=${isoTime(quietUntilMs)}`]),
       ...(mail === '' ? [] : [`mail=${mail}`]),
-      ...(lapsesMs === 0 ? [] : [`company=${iso(companyMs)}`, `lapses=${iso(lapsesMs)}`]),
+      ...(lapsesMs === 0 ? [] : [`company=${isoTime(companyMs)}`, `lapses=${isoTime(lapsesMs)}`]),
       ...(password === 'own' ? [] : ['password=none']),
     ];
     return `${name}|${fields.join(';')}|${[displayName, status, away].map(singleLineText).join('|')}`;
@@ -198,11 +198,11 @@ export const personLine = (
     isBot ? 'bot' : '',
     isOnline ? 'online' : '',
     away === '' ? '' : `away: ${away}`,
-    it.statusUntilMs === undefined ? status : `${status} until ${iso(it.statusUntilMs)}`,
+    it.statusUntilMs === undefined ? status : `${status} until ${isoTime(it.statusUntilMs)}`,
     quietHours === '' ? '' : `quiet hours ${quietHours}`,
-    quietUntilMs === 0 ? '' : `notified of nothing until ${iso(quietUntilMs)}`,
+    quietUntilMs === 0 ? '' : `notified of nothing until ${isoTime(quietUntilMs)}`,
     mail === '' ? '' : `mail goes to ${mail}`,
-    lapsesMs === 0 ? '' : `logged in until ${iso(lapsesMs)}`,
+    lapsesMs === 0 ? '' : `logged in until ${isoTime(lapsesMs)}`,
   ];
   const words = [
     withDisplayName(name, displayName),
@@ -213,17 +213,17 @@ export const personLine = (
 
 /** Formats a webhook in a list. */
 export const hookLine = ({ name, bot, by, createdMs, usedMs }: HookSummary, reader: 'program' | 'person') => {
-  const used = usedMs === 0 ? 'never' : iso(usedMs);
+  const used = usedMs === 0 ? 'never' : isoTime(usedMs);
   return reader === 'program'
-    ? `${name}|bot=${bot};by=${by};created=${iso(createdMs)};used=${used}`
+    ? `${name}|bot=${bot};by=${by};created=${isoTime(createdMs)};used=${used}`
     : `[${name}, made by ${by}, ${usedMs === 0 ? 'never used' : `last used ${used.slice(0, 16).replace('T', ' ')}`}]`;
 };
 
 /** Formats an app password in a list. */
 export const appLine = ({ name, createdMs }: AppPassword, reader: 'program' | 'person') =>
   reader === 'program'
-    ? `${singleLineText(name)}|created=${iso(createdMs)}`
-    : `[${singleLineText(name)}, since ${iso(createdMs).slice(0, 16).replace('T', ' ')}]`;
+    ? `${singleLineText(name)}|created=${isoTime(createdMs)}`
+    : `[${singleLineText(name)}, since ${isoTime(createdMs).slice(0, 16).replace('T', ' ')}]`;
 
 const withDisplayName = (name: string, displayName = ''): string =>
   displayName === '' ? name : `${name} (${singleLineText(displayName)})`;

@@ -15,7 +15,7 @@ export interface LinesQuery {
   readonly characters?: number;
 }
 
-/** The next lines to push to a connection. */
+/** The next lines (messages and events) to push to a connection. */
 export interface NextLines {
   readonly lines: readonly Line[];
   /** Everything up to this ID was scanned. */
@@ -42,7 +42,9 @@ export class AccountLines {
   /** Returns the visible lines above an ID, in order, within the query's limits. */
   after(after: number, { max, of, scanBudget, characters = Infinity }: LinesQuery): NextLines {
     const lines: Line[] = [];
-    let [upTo, scanned, length] = [after, 0, 0];
+    let upTo = after;
+    let scanned = 0;
+    let length = 0;
     for (const id of idsAfter(this.#state, this.#account, after, of)) {
       if (lines.length === max || scanned === scanBudget || length >= characters) return { lines, upTo };
       const line = this.read(id);
@@ -58,14 +60,15 @@ export class AccountLines {
   *load(after: number, query: LinesQuery): Generator<Pause, NextLines> {
     const { messages } = this.#state;
     const lines: Line[] = [];
-    let [upTo, { max, scanBudget, characters = Infinity }] = [after, query];
-    for (; ; yield) {
+    let upTo = after;
+    let { max, scanBudget, characters = Infinity } = query;
+    for (;;) {
       const step = { of: query.of, max, characters, scanBudget: Math.min(scanBudget, LOAD_BATCH) };
-      // After a step of hidden lines, more of them are likely.
-      const likely = upTo === after ? Math.min(max, LOAD_BATCH) : LOAD_BATCH;
+      // How many lines to prefetch from the disk. After a step of hidden lines, more of them are likely.
+      const prefetchCount = upTo === after ? Math.min(max, LOAD_BATCH) : LOAD_BATCH;
       const next = yield* messages.cold.read(
         () => this.after(upTo, step),
-        () => this.#idsAfter(upTo, query.of, likely),
+        () => this.#idsAfter(upTo, query.of, prefetchCount),
       );
       lines.push(...next.lines);
       ({ upTo } = next);
@@ -73,6 +76,7 @@ export class AccountLines {
       scanBudget -= LOAD_BATCH;
       for (const { text } of next.lines) characters -= text.length;
       if (upTo >= messages.length || Math.min(max, scanBudget, characters) <= 0) return { lines, upTo };
+      yield;
     }
   }
 
@@ -87,9 +91,9 @@ export class AccountLines {
     const others = ids.filter((id) => !inMailbox.has(id));
     let shown = inMailbox.size;
     for (let at = 0; at < others.length && shown <= max; at += LOAD_BATCH) {
-      const some = others.slice(at, at + LOAD_BATCH);
-      yield* messages.cold.load(some);
-      shown += some.filter((id) => this.#isShown(id)).length;
+      const batch = others.slice(at, at + LOAD_BATCH);
+      yield* messages.cold.load(batch);
+      shown += batch.filter((id) => this.#isShown(id)).length;
     }
     return shown > max;
   }
@@ -110,7 +114,8 @@ export class AccountLines {
   #isShown(id: MessageId): boolean {
     const { conversations, messages } = this.#state;
     if (id < conversations.firstLine) return messages.has(id);
-    const [viewer, head] = [this.#viewerOf(id), messages.lineHead(id)];
+    const viewer = this.#viewerOf(id);
+    const head = messages.lineHead(id);
     return viewer !== null && head !== undefined && sees(viewer, id, head);
   }
 

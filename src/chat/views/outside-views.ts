@@ -1,3 +1,8 @@
+/*
+ * Read-only access to the chat state for features beyond chat connections: webhooks, Web Push and file
+ * storage.
+ */
+
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import {
@@ -92,12 +97,12 @@ export class OutsideViews {
 
   /** Accounts whose browsers may need a push notification about a message. */
   reachable(id: MessageId): readonly AccountIndex[] {
-    return reachable(this.#state, this.#subscribers, id);
+    return pushCandidates(this.#state, this.#subscribers, id);
   }
 
   /** The push notification about a message for an account, or null. */
   noticeFor(account: AccountIndex, id: MessageId, activityMatch = NO_ACTIVITY_MATCH): PushNotice | null {
-    return noticeOf(this.#state, account, id, activityMatch);
+    return buildNotification(this.#state, account, id, activityMatch);
   }
 
   /** When the account's notification pause or quiet hours end, in wall-clock time. 0 if it has neither. */
@@ -128,7 +133,7 @@ export interface PushNotice {
 const RESPONSE_WINDOW = 64;
 
 /** A cheap preselection of the accounts whose browsers may need a push notification about a message. */
-function reachable(state: ChatState, subscribers: Subscribers, id: MessageId): readonly AccountIndex[] {
+function pushCandidates(state: ChatState, subscribers: Subscribers, id: MessageId): readonly AccountIndex[] {
   const { messages, conversations, subscriptionsOf } = state;
   const head = subscriptionsOf.size === 0 ? undefined : messages.lineHead(id);
   const conversation = head === undefined ? undefined : conversations.table.get(head.conversation);
@@ -140,7 +145,7 @@ function reachable(state: ChatState, subscribers: Subscribers, id: MessageId): r
 }
 
 /** Builds the push notification for an account. Returns null if it has read the message, cannot see it, or does not want to be notified. */
-function noticeOf(
+function buildNotification(
   state: ChatState,
   account: AccountIndex,
   id: MessageId,
@@ -154,7 +159,8 @@ function noticeOf(
   const line = viewer === null ? null : visibleLine(viewer, id);
   if (line === null || !['text', 'edited', 'notice'].includes(line.kind)) return null;
   const level = levelForLine(state, conversation, account, line);
-  // `@here` alone makes a line an entry of Activity, but is no reason for a push notification.
+  // `@here` alone puts a line in Activity (the feed of mentions and replies), but is no reason for a push
+  // notification.
   const isEntry = activityMatch.isEntry && (activityMatch.isAnswer === true || !line.text.includes(HERE));
   const isWanted =
     level === 'all' || (level === 'mentions' && (isEntry || isMention(state, account, line, true)));

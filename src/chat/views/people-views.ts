@@ -1,3 +1,8 @@
+/*
+ * Read-only access to accounts: summaries for operators, users' profiles, and searches. Generators yield so
+ * that the event loop can run. The "rules" are the versioned code that decides commands.
+ */
+
 import { VERSION_WITH_SHARED_SETTINGS } from '../newest-version.ts';
 import type { Pause } from '../../base/cold-store.ts';
 import { logOut } from '../rules/logins.ts';
@@ -57,6 +62,7 @@ export interface PersonSummary extends Person {
   readonly isOnline: boolean;
   /** The number of logins. An account has any number of devices, and at most one other session. */
   readonly logins: number;
+  /** `to-choose` means that the account has a one-time password, and must choose its own. */
   readonly password: 'none' | 'own' | 'to-choose';
   /** The number of undelivered messages to the account. */
   readonly kept: number;
@@ -319,9 +325,9 @@ export function* findPeople(
     if (at % ACCOUNTS_PER_TURN === 0) yield;
     const account = accounts.get(accountIndex(at));
     if (account === undefined) continue;
-    const card = cardOf(state, account);
-    if (![card.name, card.displayName].some((name) => folded(name).includes(words))) continue;
-    found.push(card);
+    const profile = publicProfileOf(state, account);
+    if (![profile.name, profile.displayName].some((name) => folded(name).includes(words))) continue;
+    found.push(profile);
     if (found.length === MAX_FOUND) return { people: found, next: at < nameList.length ? at : 0 };
   }
   return { people: found, next: end < nameList.length ? end : 0 };
@@ -329,10 +335,10 @@ export function* findPeople(
 
 export function cardByName(state: ChatState, name: string): PersonCard | null {
   const account = findAccount(state, name);
-  return account === undefined ? null : cardOf(state, account);
+  return account === undefined ? null : publicProfileOf(state, account);
 }
 
-function cardOf(state: ChatState, { index, name }: Readonly<Account>): PersonCard {
+function publicProfileOf(state: ChatState, { index, name }: Readonly<Account>): PersonCard {
   const { displayName, status, statusUntilMs, away, isBot } = state.people.personOf(index);
   const hasEnd = statusUntilMs !== 0 && status !== '';
   const isExpired = hasEnd && statusUntilMs <= wallTimeNow(state);
@@ -377,14 +383,15 @@ export function* writtenBy(
   state: ChatState,
   { name, room, sinceMs }: WrittenQuery,
 ): Generator<Pause, readonly AuthoredLines[]> {
-  const by = findAccount(state, name)?.index;
+  const author = findAccount(state, name)?.index;
   const { conversations, messages } = state;
-  const only = room === '' ? null : conversations.findRoom(room);
-  if (by === undefined || only === undefined) return [];
+  // Null stands for all conversations, and undefined for a room that does not exist.
+  const roomIndex = room === '' ? null : conversations.findRoom(room);
+  if (author === undefined || roomIndex === undefined) return [];
   const written: AuthoredLines[] = [];
   let scannedLines = 0;
-  const last = only ?? conversationIndex(conversations.ever);
-  for (let index = only ?? conversationIndex(1); index <= last; index = conversationIndex(index + 1)) {
+  const last = roomIndex ?? conversationIndex(conversations.ever);
+  for (let index = roomIndex ?? conversationIndex(1); index <= last; index = conversationIndex(index + 1)) {
     const waiting: MessageId[] = [];
     const received: MessageId[] = [];
     let texts = 0;
@@ -392,7 +399,7 @@ export function* writtenBy(
       yield* messages.cold.load(batch);
       for (const id of batch) {
         const head = messages.lineHead(id);
-        if (head === undefined || !isAuthoredBy(head, by)) continue;
+        if (head === undefined || !isAuthoredBy(head, author)) continue;
         if (sinceMs > 0 && (messages.line(id)?.wallTimeMs ?? 0) < sinceMs) continue;
         (messages.isWaiting(id) ? waiting : received).push(id);
         if (isText(head.kind)) texts += 1;

@@ -7,11 +7,12 @@ import type { ConversationViews } from './conversation-views.ts';
 import type { Line } from './conversation-types.ts';
 import { fieldsOf, historyLine } from './lines.ts';
 
-/** The context of a question (a read-only request): the calling account, and the views that answer it. */
+/** The context of a query (a read-only request): the calling account, and the views that answer it. */
 export interface QuestionContext {
   /** The current state. It may change at each `yield`. */
   readonly views: ConversationViews;
   readonly account: AccountIndex;
+  /** Programs get `|`-separated fields, and people get readable text. */
   readonly reader: 'program' | 'person';
   /** Whether each line's kind is followed by its flags, as in `text+thread`. */
   readonly wantsFlags?: boolean;
@@ -33,41 +34,41 @@ export type Answer =
 /** An answer that may take over a millisecond is a generator. It yields about that often, so that other work can run. */
 export type Answering = Answer | Generator<Pause, Answer>;
 
-type QuestionHandler<Args> = (asker: QuestionContext, asked: Args) => Answering;
+type QueryHandler<Args> = (context: QuestionContext, args: Args) => Answering;
 
-/** The options of `question`. */
-interface QuestionOptions<Asked> {
-  /** The syntax of the request, with the placeholders of `declare/line.ts`. */
+/** The declaration of a query. */
+interface QueryOptions<Args> {
+  /** The syntax of the request, with the placeholders of `schema/line.ts`. */
   readonly line: string;
   /** A custom parser, for a line that those placeholders cannot describe. */
-  readonly read?: LineReader<Asked>;
-  /** The first version of the rules that supports the question. */
+  readonly read?: LineReader<Args>;
+  /** The first version of the chat rules that supports the query. */
   readonly since: number;
   readonly help: Help;
   readonly terminal: Terminal;
   /** `by-node` if the answer needs more than the chat's state. `transport/pipe/answers.ts` then produces it. */
-  readonly answer: QuestionHandler<Asked> | 'by-node';
+  readonly answer: QueryHandler<Args> | 'by-node';
 }
 
 /** A request that only reads. A node answers it from its own copy of the state, and it never enters the log. */
-export interface Question<Asked = unknown> {
+export interface Question<Args = unknown> {
   readonly kind: string;
   readonly since: number;
-  readonly answer: QuestionHandler<Asked> | 'by-node';
+  readonly answer: QueryHandler<Args> | 'by-node';
   /** The request's syntax and help in the pipe protocol. */
   readonly spoken: {
     readonly line: string;
-    readonly read: LineReader<Asked>;
+    readonly read: LineReader<Args>;
     readonly help: Help;
     readonly terminal: Terminal;
     readonly about: 'conversations';
   };
 }
 
-/** Declares a question. Its parser is derived from `line`, unless `read` is given. */
+/** Declares a query. Its parser is derived from `line`, unless `read` is given. */
 export function question<const Kind extends string, Args extends object = object>(
   kind: Kind,
-  { line, read = lineReader(line) as LineReader<Args>, since, help, terminal, answer }: QuestionOptions<Args>,
+  { line, read = lineReader(line) as LineReader<Args>, since, help, terminal, answer }: QueryOptions<Args>,
 ): Question<{ readonly kind: Kind } & Args> {
   return {
     kind,
@@ -88,24 +89,24 @@ export const counted = (count: number, one: string, several = `${one}s`): string
   `${count} ${count === 1 ? one : several}`;
 
 /** Builds an answer with one line per item and their count, or passes on the refusal. */
-export const listAnswer = <It>(
-  found: readonly It[] | Refusal,
+export const listAnswer = <Item>(
+  found: readonly Item[] | Refusal,
   subject: string,
-  lineOf: (it: It) => string,
-  ...what: readonly [one: string, several?: string]
+  formatItem: (it: Item) => string,
+  ...noun: readonly [one: string, several?: string]
 ): Answer =>
   typeof found === 'string'
     ? { refused: found, subject }
-    : { lines: formatLazily(found, lineOf), words: counted(found.length, ...what) };
+    : { lines: formatLazily(found, formatItem), words: counted(found.length, ...noun) };
 
 /** Builds an answer that lists names, in one line for people and one per line for programs. */
 export const namesAnswer = (
   names: readonly string[],
-  what: string,
+  label: string,
   reader: QuestionContext['reader'],
 ): Answer =>
   reader === 'person'
-    ? { lines: [], words: `${what}: ${names.length === 0 ? 'nobody' : names.join(', ')}` }
+    ? { lines: [], words: `${label}: ${names.length === 0 ? 'nobody' : names.join(', ')}` }
     : { lines: names, words: counted(names.length, 'name') };
 
 /** Formats lines of conversations, with all fields for programs. With `withConversation`, lines for people name their conversation. */
@@ -121,6 +122,9 @@ export const linesFor = (
   );
 
 /** Formats each line only when it is about to be written. */
-export function* formatLazily<It>(found: Iterable<It>, lineOf: (it: It) => string): Iterable<string> {
-  for (const it of found) yield lineOf(it);
+export function* formatLazily<Item>(
+  found: Iterable<Item>,
+  formatItem: (it: Item) => string,
+): Iterable<string> {
+  for (const it of found) yield formatItem(it);
 }

@@ -1,3 +1,7 @@
+/*
+ * Reads rooms as one account may see them: lists of rooms, members, webhooks, reactions and pinned messages.
+ */
+
 import {
   blocksAgainst,
   blocksOf,
@@ -119,23 +123,26 @@ function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountInde
 }
 
 /**
- * Computes `talk` on demand, because it is most of the cost of a long list, whose lines are written in batches. A getter in an object literal would
- * make each summary several times slower to create.
+ * Computes `talk` (the participants of a group conversation) on demand, because it is most of the cost of a
+ * long list, whose lines are written in batches. A getter in an object literal would make each summary
+ * several times slower to create.
  */
 class WithParticipants {
-  readonly #given: Parameters<typeof participantsIn>;
+  readonly #args: Parameters<typeof participantsIn>;
 
-  constructor(...given: Parameters<typeof participantsIn>) {
-    this.#given = given;
+  constructor(...args: Parameters<typeof participantsIn>) {
+    this.#args = args;
   }
 
   get talk(): readonly string[] | null {
-    return participantsIn(...this.#given);
+    return participantsIn(...this.#args);
   }
 }
 
-const inviterOf = ({ accounts }: ChatState, relation: RoomRelation | undefined): string | undefined =>
-  relation?.kind === 'invited' && relation.by !== undefined ? accounts.get(relation.by)?.name : undefined;
+const inviterOf = ({ accounts }: ChatState, membership: RoomRelation | undefined): string | undefined =>
+  membership?.kind === 'invited' && membership.by !== undefined
+    ? accounts.get(membership.by)?.name
+    : undefined;
 
 /** The other participants of a group conversation who still have an account. Null for an ordinary room. */
 export const participantsIn = (
@@ -149,7 +156,8 @@ export const participantsIn = (
 
 /** Whether two accounts share a room. It scans the rooms of the account that has fewer, and no member lists. */
 export function shareRoom(state: ChatState, account: AccountIndex, other: AccountIndex): boolean {
-  const [ours, theirs] = [state.conversations.of(account), state.conversations.of(other)];
+  const ours = state.conversations.of(account);
+  const theirs = state.conversations.of(other);
   for (const index of ours.length < theirs.length ? ours : theirs) {
     const room = state.conversations.table.get(index);
     if (room?.kind === 'room' && memberOf(room, account) !== null && memberOf(room, other) !== null)
@@ -200,15 +208,15 @@ export function memberByName(
 }
 
 function memberSummary(state: ChatState, room: Readonly<Room>, index: AccountIndex): MemberSummary | null {
-  const relation = room.places.get(index);
-  const member = relation?.kind === 'member' ? state.accounts.get(index) : undefined;
-  if (relation?.kind !== 'member' || member === undefined) return null;
+  const membership = room.places.get(index);
+  const member = membership?.kind === 'member' ? state.accounts.get(index) : undefined;
+  if (membership?.kind !== 'member' || member === undefined) return null;
   const isOwner = room.owner === index;
   return {
     name: member.name,
     role: isOwner ? 'owner' : 'member',
-    isOperator: !isOwner && relation.rank === 'operator',
-    speaks: relation.speaks,
+    isOperator: !isOwner && membership.rank === 'operator',
+    speaks: membership.speaks,
     isOnline: state.presence.online.has(index),
     displayName: state.people.personOf(index).displayName,
     picture: state.pictures.get(index)?.file.id,
@@ -233,7 +241,7 @@ export function hooksIn(
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-const OUTSIDE = { invited: 'invited', barred: 'removed', banned: 'banned' } as const;
+const OUTSIDER_STATUS = { invited: 'invited', barred: 'removed', banned: 'banned' } as const;
 
 /** Users who are invited to a room, or were removed or banned. Only operators see the last two, because only they can lift bans. */
 export function outsidersOf(
@@ -246,11 +254,11 @@ export function outsidersOf(
   if (room.kind !== 'room') return 'no-room';
   const isOperator = isOperatorOf(room, account);
   return [...room.places]
-    .flatMap(([index, relation]): OutsiderSummary[] => {
-      const { kind } = relation;
+    .flatMap(([index, membership]): OutsiderSummary[] => {
+      const { kind } = membership;
       const other = state.accounts.get(index);
       if (other === undefined || kind === 'member' || (kind !== 'invited' && !isOperator)) return [];
-      return [{ name: other.name, is: OUTSIDE[kind], invitedBy: inviterOf(state, relation) }];
+      return [{ name: other.name, is: OUTSIDER_STATUS[kind], invitedBy: inviterOf(state, membership) }];
     })
     .sort((a, b) => (a.name.toLowerCase() < b.name.toLowerCase() ? -1 : 1));
 }
@@ -261,9 +269,9 @@ function roleIn(room: Readonly<Room>, account: AccountIndex): RoomSummary['role'
 }
 
 function rankIn(room: Readonly<Room>, account: AccountIndex): RoomSummary['rank'] {
-  const relation = room.places.get(account);
-  if (relation?.kind === 'banned') return 'banned';
-  return relation?.kind === 'member' && relation.rank === 'operator' && room.owner !== account
+  const membership = room.places.get(account);
+  if (membership?.kind === 'banned') return 'banned';
+  return membership?.kind === 'member' && membership.rank === 'operator' && room.owner !== account
     ? 'operator'
     : null;
 }
@@ -327,9 +335,9 @@ function reactionsFor(viewer: Viewer, id: MessageId, maxNames: number): MessageR
   const summary = ({ emoji, by }: Reaction): ReactionSummary[] => {
     const shown = blocks.length === 0 ? by : by.filter(isShown);
     // The account's own name comes first, so that its own reaction is never cut off.
-    const named = new Set([...(shown.includes(account) ? [account] : []), ...shown.slice(0, maxNames)]);
-    named.delete(WITHOUT_ACCOUNT);
-    const names = [...named].slice(0, maxNames).map((it) => state.accounts.get(it)?.name ?? '');
+    const listed = new Set([...(shown.includes(account) ? [account] : []), ...shown.slice(0, maxNames)]);
+    listed.delete(WITHOUT_ACCOUNT);
+    const names = [...listed].slice(0, maxNames).map((it) => state.accounts.get(it)?.name ?? '');
     return shown.length === 0 ? [] : [{ emoji, count: shown.length, names }];
   };
   const reactions = withoutDeletedAccounts(state, state.messageMetadata.get(id)?.reactions ?? []);
@@ -351,8 +359,8 @@ function withoutDeletedAccounts(
   stored: readonly Reaction[],
 ): readonly Reaction[] {
   const deleted = nameList.length - accounts.size;
-  const known = reactionCache.get(stored);
-  if (known?.deleted === deleted) return known.reactions;
+  const cached = reactionCache.get(stored);
+  if (cached?.deleted === deleted) return cached.reactions;
   const reactions = mergeEncodings(stored).map(({ emoji, by }) => ({
     emoji,
     by: by.filter((it) => it === WITHOUT_ACCOUNT || accounts.get(it) !== undefined),
@@ -363,14 +371,14 @@ function withoutDeletedAccounts(
 
 /** Merges different encodings of one emoji, which versions up to 0.4.0 stored separately. */
 function mergeEncodings(reactions: readonly Reaction[]): readonly Reaction[] {
-  const known = new Map<string, readonly AccountIndex[]>();
+  const accountsByEmoji = new Map<string, readonly AccountIndex[]>();
   for (const { emoji: written, by } of reactions) {
     const emoji = emojiOf(written) ?? written;
-    const all = [...(known.get(emoji) ?? []), ...by];
+    const all = [...(accountsByEmoji.get(emoji) ?? []), ...by];
     const nameless = all.filter((it) => it === WITHOUT_ACCOUNT);
-    known.set(emoji, [...new Set(all.filter((it) => it !== WITHOUT_ACCOUNT)), ...nameless]);
+    accountsByEmoji.set(emoji, [...new Set(all.filter((it) => it !== WITHOUT_ACCOUNT)), ...nameless]);
   }
-  return Array.from(known, ([emoji, by]) => ({ emoji, by }));
+  return Array.from(accountsByEmoji, ([emoji, by]) => ({ emoji, by }));
 }
 
 /** Returns the encoding with which an emoji is stored on a message, so that the rules find it. The account's own reaction is preferred. */

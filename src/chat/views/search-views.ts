@@ -1,3 +1,5 @@
+/* Searches messages by scanning history in small steps, newest first. */
+
 import type { Pause } from '../../base/cold-store.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import { firstLineSince } from '../state/changes/imported.ts';
@@ -57,8 +59,8 @@ export function* queryFor(
   const query = { conversation: name, words, hasFile, ...(names.size > 0 && { from: names }) };
   if (sinceMs === 0 && untilMs === Infinity) return query;
   const spans = new Map<ConversationIndex, Span>();
-  const where = conversation === null ? state.conversations.of(account).slice() : [conversation.index];
-  for (const [at, index] of where.entries()) {
+  const indexes = conversation === null ? state.conversations.of(account).slice() : [conversation.index];
+  for (const [at, index] of indexes.entries()) {
     const first = sinceMs === 0 ? 0 : firstLineSince(state, index, sinceMs);
     const below = untilMs === Infinity ? Infinity : firstLineSince(state, index, untilMs);
     spans.set(index, { first, below });
@@ -118,8 +120,8 @@ export function searchStep(
   if (typeof all === 'string') return all;
   const viewers = new Map<ConversationIndex, Viewer | null>();
   const viewerAt = (index: ConversationIndex): Viewer | null => {
-    const known = viewers.get(index);
-    if (known !== undefined) return known;
+    const cached = viewers.get(index);
+    if (cached !== undefined) return cached;
     const viewer = viewerIn(state, edits, account, index);
     viewers.set(index, viewer);
     return viewer;
@@ -140,8 +142,8 @@ export function searchStep(
         line !== null && (!hasFile || fileIn(line.text) !== null) && (!from || isFrom(from, line, text));
       if (isWanted) found.push(line);
       // Each text is scanned at least once, and once more for each `from:` name.
-      const tried = Math.max(1, missing === -1 ? words.length : missing + 1) + (from?.size ?? 0);
-      scanned += Math.floor((text.length * tried) / CHARACTERS_PER_UNIT);
+      const passes = Math.max(1, missing === -1 ? words.length : missing + 1) + (from?.size ?? 0);
+      scanned += Math.floor((text.length * passes) / CHARACTERS_PER_UNIT);
     }
     scanned += 1;
     if (scanned >= scanBudget) return { found, below: id };

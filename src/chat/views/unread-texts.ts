@@ -1,3 +1,8 @@
+/*
+ * Counts an account's unread texts and mentions in a conversation. A "line" is any item of history, and a
+ * "text" is a line that is a message. A count may pause, so that it does not block the event loop.
+ */
+
 import type { Pause } from '../../base/cold-store.ts';
 import type { Block, Marks } from '../state/conversation.ts';
 import type { LineHead } from '../state/messages/message-codec.ts';
@@ -95,14 +100,14 @@ export class UnreadTexts {
    * there. Also returns the last visible line. Lines that arrive while it yields are left to the next call.
    */
   *count(viewer: Viewer, marks: Marks): Generator<Pause, Unread> {
-    const ofAccount = this.#of(viewer.account);
+    const ofAccount = this.#countsOf(viewer.account);
     const entry = ofAccount.get(viewer.conversation.index) ?? { count: undefined, running: undefined };
     if (!ofAccount.has(viewer.conversation.index)) this.#size += 1;
     ofAccount.set(viewer.conversation.index, entry);
-    const before = entry.count !== undefined && isReusable(entry.count, viewer) ? entry.count : undefined;
+    const previous = entry.count !== undefined && isReusable(entry.count, viewer) ? entry.count : undefined;
     const inputs = inputsOf(viewer, marks);
-    if (before !== undefined && isSame(before.inputs, inputs)) return before.unread;
-    const scan = countUnread(viewer, inputs, before);
+    if (previous !== undefined && isSame(previous.inputs, inputs)) return previous.unread;
+    const scan = countUnread(viewer, inputs, previous);
     return yield* finish(viewer.state, entry, { scan, step: scan.next() });
   }
 
@@ -113,7 +118,7 @@ export class UnreadTexts {
   }
 
   /** Returns the account's cached counts and marks them as recently used. Evicts the least recently used accounts while the cache is full. */
-  #of(account: AccountIndex): Map<ConversationIndex, CacheEntry> {
+  #countsOf(account: AccountIndex): Map<ConversationIndex, CacheEntry> {
     const known = this.#cache.get(account) ?? new Map<ConversationIndex, CacheEntry>();
     this.#cache.delete(account);
     this.#cache.set(account, known);
@@ -129,7 +134,8 @@ export class UnreadTexts {
 
 /** Runs a count to its end, and caches the result. Several queries may take turns at one count. */
 function* finish({ messages }: ChatState, entry: CacheEntry, count: RunningCount): Generator<Pause, Unread> {
-  for (let lines = 0, { step } = count; ; { step } = count) {
+  for (let lines = 0; ;) {
+    const { step } = count;
     if (step.done === true) {
       entry.count = step.value;
       return step.value.unread;
@@ -151,16 +157,18 @@ function* finish({ messages }: ChatState, entry: CacheEntry, count: RunningCount
 function* countUnread(
   viewer: Viewer,
   inputs: CountInputs,
-  before: CachedCount | undefined,
+  previous: CachedCount | undefined,
 ): Scan<CachedCount> {
   const { state, account, blocks } = viewer;
   // A scan for another unread mark cannot be reused.
-  const known = before?.inputs.unreadFrom === inputs.unreadFrom ? before : undefined;
-  const { unread: texts, ...counted } = yield* scanUnread(viewer, inputs, known);
-  const last = yield* lastVisible(viewer, inputs.lastLine, before);
+  const reusable = previous?.inputs.unreadFrom === inputs.unreadFrom ? previous : undefined;
+  const { unread: texts, ...counted } = yield* scanUnread(viewer, inputs, reusable);
+  const last = yield* lastVisible(viewer, inputs.lastLine, previous);
+  // Load the texts and the messages that they reply to, which `isMention` reads.
   yield texts;
   yield texts.flatMap((id) => state.messages.lineHead(id)?.about || []);
-  let [mentions, characters] = [0, 0];
+  let mentions = 0;
+  let characters = 0;
   for (const id of inputs.hasMentions ? texts : []) {
     const line = state.messages.line(id);
     if (line !== undefined && isMention(state, account, line)) mentions += 1;
@@ -203,11 +211,14 @@ const isSame = (one: CountInputs, other: CountInputs): boolean =>
 const isReusable = ({ blocks, ownLastText }: CachedCount, viewer: Viewer): boolean =>
   blocks === viewer.blocks && (ownLastText === 0 || viewer.state.messages.has(ownLastText));
 
-/** Scans from the newest line down to the first one that is read, or until `MAX_UNREAD_COUNT` is reached. Reuses the previous scan, `before`. */
+/**
+ * Scans from the newest line down to the first one that is read, or until `MAX_UNREAD_COUNT` is reached.
+ * Reuses the `previous` scan.
+ */
 function* scanUnread(
   viewer: Viewer,
   { readUpTo: mark, unreadFrom, lastLine }: CountInputs,
-  before: CachedCount | undefined,
+  previous: CachedCount | undefined,
 ): Scan<Pick<CachedCount, 'texts' | 'below' | 'ownLastText'> & { readonly unread: readonly MessageId[] }> {
   const { state, account } = viewer;
   const readUpTo = unreadFrom === 0 ? mark : unreadFrom - 1;
@@ -215,7 +226,7 @@ function* scanUnread(
   const texts: MessageId[] = [];
   const unread: MessageId[] = [];
   let ownLastText: MessageId | 0 = 0;
-  const take = (id: MessageId, head: LineHead): void => {
+  const addText = (id: MessageId, head: LineHead): void => {
     texts.push(id);
     if (seesText(viewer, id, head)) unread.push(id);
   };
@@ -234,25 +245,25 @@ function* scanUnread(
         }
         // Thread-only replies do not count, and neither do the lines that carry a message's additional files.
         if (head.flags !== 0) continue;
-        if (head.kind !== 'deleted' && wasVisibleTo(viewer, id, head.sender)) take(id, head);
+        if (head.kind !== 'deleted' && wasVisibleTo(viewer, id, head.sender)) addText(id, head);
         if (unread.length === MAX_UNREAD_COUNT) return 'more';
       }
     }
     return downTo > readUpTo ? 'more' : 'nothing';
   }
   // Scan the new lines first, then recheck the cached texts, and scan older lines only if the count is still incomplete.
-  let below = yield* scan(lastLine + 1, before?.inputs.lastLine ?? 0);
-  if (before !== undefined && below === 'more' && unread.length < MAX_UNREAD_COUNT) {
-    yield before.texts;
-    for (const id of before.texts) {
+  let below = yield* scan(lastLine + 1, previous?.inputs.lastLine ?? 0);
+  if (previous !== undefined && below === 'more' && unread.length < MAX_UNREAD_COUNT) {
+    yield previous.texts;
+    for (const id of previous.texts) {
       const head = id > readUpTo ? state.messages.lineHead(id) : undefined;
-      if (head !== undefined) take(id, head);
+      if (head !== undefined) addText(id, head);
       if (unread.length === MAX_UNREAD_COUNT) break;
     }
-    const lowest = before.texts.at(-1) ?? 0;
+    const lowest = previous.texts.at(-1) ?? 0;
     if (unread.length < MAX_UNREAD_COUNT) {
-      ownLastText = before.ownLastText;
-      below = before.below === 'more' ? yield* scan(lowest, 0) : 'nothing';
+      ownLastText = previous.ownLastText;
+      below = previous.below === 'more' ? yield* scan(lowest, 0) : 'nothing';
     }
   }
   return { texts, below, ownLastText, unread };
@@ -262,11 +273,11 @@ function* scanUnread(
 function* lastVisible(
   viewer: Viewer,
   lastLine: number,
-  before: CachedCount | undefined,
+  previous: CachedCount | undefined,
 ): Scan<MessageId | 0> {
-  const ranges = [linesBelow(viewer, lastLine + 1, before?.inputs.lastLine ?? 0)];
+  const ranges = [linesBelow(viewer, lastLine + 1, previous?.inputs.lastLine ?? 0)];
   // Messages may have been removed since.
-  if (before !== undefined) ranges.push(linesBelow(viewer, before.unread.last + 1, 0));
+  if (previous !== undefined) ranges.push(linesBelow(viewer, previous.unread.last + 1, 0));
   for (const range of ranges)
     for (const ids of range) {
       yield ids;
@@ -284,7 +295,8 @@ function* linesBelow(
   from: number,
   downTo: number,
 ): Generator<readonly MessageId[]> {
-  for (let [at, max] = [from, 1]; ; max = Math.min(8 * max, MAX_BATCH)) {
+  let at = from;
+  for (let max = 1; ; max = Math.min(8 * max, MAX_BATCH)) {
     const lines = state.conversations.lines.of(conversation.index);
     const ids = lines.before(at, max).filter((id) => id > downTo);
     yield ids;

@@ -121,14 +121,17 @@ const AUTHORED_KINDS: ReadonlySet<LineHead['kind']> = new Set([
 ]);
 
 /** Whether a purge of this account's messages removes the line. */
-export const isAuthoredBy = (head: LineHead, by: AccountIndex): boolean =>
-  head.sender === by && AUTHORED_KINDS.has(head.kind);
+export const isAuthoredBy = (head: LineHead, author: AccountIndex): boolean =>
+  head.sender === author && AUTHORED_KINDS.has(head.kind);
 
 /** Whether the viewer can see the current text of this message. */
 export const seesText = (viewer: Viewer, id: MessageId, { kind, sender }: LineHead): boolean =>
   isText(kind) && visibilityOf(viewer, id, sender) === 'whole';
 
-/** The account's `MayRead`. No match may be loaded or counted without it, or a cursor reveals hidden text. */
+/**
+ * Returns the check of whether the account may read a message. No search match may be loaded or counted
+ * without it, or a cursor reveals hidden text.
+ */
 export const mayRead =
   (state: ChatState, edits: LastEdits, account: AccountIndex): MayRead =>
   (id, { conversation, sender }) => {
@@ -178,8 +181,9 @@ export function visibleLine(viewer: Viewer, id: MessageId): Line | null {
     case 'edit': {
       if (about === 0) return null;
       if (isHidden(blocks, sender, id)) return lineAs('deletion', '');
-      const now = visibilityOf(viewer, about, sender) === 'whole' ? state.messages.line(about)?.text : '';
-      return lineAs('edit', now ?? '');
+      const currentText =
+        visibilityOf(viewer, about, sender) === 'whole' ? state.messages.line(about)?.text : '';
+      return lineAs('edit', currentText ?? '');
     }
     default:
       return lineAs(line.kind, line.text);
