@@ -49,10 +49,10 @@ function serve(reply: FastifyReply, stream: EventStream, onClose: () => void): v
   raw.writeHead(200, reply.getHeaders() as Record<string, string>);
   raw.write(`retry: ${RETRY_MS}\n\n`);
   const reader = new StreamReader(raw);
-  const end = stream.subscribe((json, priority) => reader.take(json, priority));
+  const unsubscribe = stream.subscribe((json, priority) => reader.take(json, priority));
   raw.on('error', () => {});
   raw.once('close', () => {
-    end();
+    unsubscribe();
     onClose();
   });
 }
@@ -85,12 +85,12 @@ export class EventSockets {
       destroy: () => socket.terminate(),
     };
     const reader = new StreamReader(output, (json) => json);
-    const end = this.#stream.subscribe((json, priority) => reader.take(json, priority));
+    const unsubscribe = this.#stream.subscribe((json, priority) => reader.take(json, priority));
     this.#sockets.add(socket);
     socket.on('error', () => {});
     socket.once('close', () => {
       this.#sockets.delete(socket);
-      end();
+      unsubscribe();
       releaseSlot();
     });
   };
@@ -119,13 +119,14 @@ export function takeSlot(stream: EventStream, address: string, end: () => void):
   readers.set(stream, slots);
   const owner = rateLimitKey(address);
   if (slots.isFull) {
-    const other = slots.nextToEvict();
-    const own = slots.countOf(owner);
+    const evictable = slots.nextToEvict();
+    const ownCount = slots.countOf(owner);
     // Evict only if the other address holds at least two more slots than this one, or if a reserved slot is due to the node's own machine.
-    const hasReservedSlot = isOwnMachine(owner) && own < RESERVED_LOCAL_SLOTS && other?.owner !== owner;
-    if (other === undefined || (other.count <= own + 1 && !hasReservedSlot)) return null;
-    slots.release(other.owner, other.holder);
-    other.holder();
+    const hasReservedSlot =
+      isOwnMachine(owner) && ownCount < RESERVED_LOCAL_SLOTS && evictable?.owner !== owner;
+    if (evictable === undefined || (evictable.count <= ownCount + 1 && !hasReservedSlot)) return null;
+    slots.release(evictable.owner, evictable.holder);
+    evictable.holder();
   }
   slots.take(owner, end);
   return () => slots.release(owner, end);

@@ -116,7 +116,7 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
         'referrer-policy': 'no-referrer',
         etag,
       });
-      const status = statusByTag(request.headers, etag);
+      const status = statusByEtag(request.headers, etag);
       if (status === 412)
         return refuse(reply, 412, 'changed', 'This is not the file of which you have a part: begin again.');
       if (status === 304) return reply.code(304).send();
@@ -163,7 +163,7 @@ function coalesced(run: () => Promise<unknown>): () => Promise<unknown> {
 }
 
 /** Evaluates `If-Match` and `If-None-Match` against the ETag (RFC 9110, section 13.2.2). */
-function statusByTag(headers: IncomingHttpHeaders, etag: string): 200 | 304 | 412 {
+function statusByEtag(headers: IncomingHttpHeaders, etag: string): 200 | 304 | 412 {
   const matchesEtag = (header = '*'): boolean =>
     header.split(',').some((tag) => ['*', etag].includes(tag.trim()));
   if (!matchesEtag(headers['if-match'])) return 412;
@@ -193,7 +193,7 @@ async function sendBytes(
   return reply.code(statusCode).headers(headers).send(stream);
 }
 
-/** Handles `POST /files`. Checks the ticket and the size, and streams the body into the file store. */
+/** Handles `POST /files`. Checks the upload ticket and the size, and streams the body into the file store. */
 async function receive(
   request: FastifyRequest,
   reply: FastifyReply,
@@ -202,7 +202,7 @@ async function receive(
   const { ticket = '', name = '' } = request.query as Readonly<Record<string, unknown>>;
   const views = source.views();
   const key = views?.uploadKey ?? null;
-  const permit = key === null ? null : readTicket(key, String(ticket), Date.now());
+  const permit = key === null ? null : verifyUploadTicket(key, String(ticket), Date.now());
   if (views === null || permit === null)
     return refuse(
       reply,
@@ -212,9 +212,9 @@ async function receive(
     );
   if (source.mayUpload?.(permit.account) === false)
     return refuse(reply, 403, 'not-allowed', 'This account was closed, so it cannot upload anything.');
-  const { file: mostBytes } = views.limits;
+  const { file: maxBytes } = views.limits;
   const expectedBytes = Number(request.headers['content-length'] ?? 0);
-  if (expectedBytes > mostBytes + MAX_FORM_BYTES) return tooLarge(reply, mostBytes);
+  if (expectedBytes > maxBytes + MAX_FORM_BYTES) return tooLarge(reply, maxBytes);
   const { socket } = request.raw;
   socket.setTimeout(IDLE_TIMEOUT_MS);
   const { server } = request.server;
@@ -231,16 +231,16 @@ async function receive(
       name: sanitizeFileName(String(name) || file.name),
       body: file.body,
       expectedBytes,
-      mostBytes,
+      mostBytes: maxBytes,
     });
     const { id, type, bytes, checksum, width, height } = upload;
     return { id, name: upload.name, type, bytes, checksum, width, height, path: pathOf(upload) };
   } catch (error) {
     if (!request.raw.destroyed) {
       ownsBody(request.raw);
-      void source.store.discardBody(request.raw, mostBytes);
+      void source.store.discardBody(request.raw, maxBytes);
     }
-    if (error instanceof UploadError && error.code === 'too-large') return tooLarge(reply, mostBytes);
+    if (error instanceof UploadError && error.code === 'too-large') return tooLarge(reply, maxBytes);
     if (!(error instanceof UploadError || error instanceof FileFolderError)) throw error;
     return refuse(reply, STATUS[error.code], error.code, `Nothing was uploaded: ${error.message}.`);
   } finally {
@@ -252,8 +252,8 @@ async function receive(
 export const TRANSFER_STARTED = 'conclave.busy';
 export const TRANSFER_ENDED = 'conclave.free';
 
-const tooLarge = (reply: FastifyReply, mostBytes: number): FastifyReply =>
-  refuse(reply, 413, 'too-large', `A file may have ${Math.floor(mostBytes / 2 ** 20)} MB at most.`);
+const tooLarge = (reply: FastifyReply, maxBytes: number): FastifyReply =>
+  refuse(reply, 413, 'too-large', `A file may have ${Math.floor(maxBytes / 2 ** 20)} MB at most.`);
 
 function refuse(reply: FastifyReply, status: number, code: string, message: string): FastifyReply {
   return reply.code(status).send({ code, message });
@@ -279,7 +279,7 @@ interface FormFile {
 }
 
 /** Only one file is read from a form. Other fields are ignored. */
-const LIMITS = { files: 1, fields: 0, parts: 20, headerPairs: 20, headerSize: 8_192 };
+const FORM_LIMITS = { files: 1, fields: 0, parts: 20, headerPairs: 20, headerSize: 8_192 };
 
 const isForm = ({ headers }: Pick<IncomingMessage, 'headers'>): boolean =>
   /^multipart\/form-data/i.test(headers['content-type'] ?? '');
@@ -289,7 +289,7 @@ export function fileInForm(request: IncomingMessage): Promise<FormFile | null> {
   return new Promise((resolve) => {
     let parser: BusboyInstance;
     try {
-      parser = new Busboy({ headers: request.headers as BusboyHeaders, limits: LIMITS });
+      parser = new Busboy({ headers: request.headers as BusboyHeaders, limits: FORM_LIMITS });
     } catch {
       // The content type has no boundary.
       return resolve(null);
@@ -340,17 +340,20 @@ interface UploadTicket {
   readonly untilMs: number;
 }
 
-const TICKET = /^([0-9a-f]{32})\.([1-9][0-9]{0,15})\.([1-9][0-9]{0,15})\.([A-Za-z0-9_-]{43})$/;
+const UPLOAD_TICKET_PATTERN = /^([0-9a-f]{32})\.([1-9][0-9]{0,15})\.([1-9][0-9]{0,15})\.([A-Za-z0-9_-]{43})$/;
 
-/** Encodes and signs a ticket. @param key shared by all nodes, so any of them accepts the ticket. */
+/**
+ * Encodes and signs an upload ticket.
+ * @param key shared by all nodes, so any of them accepts the ticket.
+ */
 export function writeTicket(key: string, { id, account, untilMs }: UploadTicket): string {
   const payload = `${id}.${account}.${untilMs}`;
   return `${payload}.${signatureOf(key, payload)}`;
 }
 
-/** Verifies and decodes a ticket. Returns null if it is invalid, from another cluster, or expired. */
-function readTicket(key: string, ticket: string, nowMs: number): UploadTicket | null {
-  const [, id, account, until, signature = ''] = TICKET.exec(ticket) ?? [];
+/** Verifies and decodes an upload ticket. Returns null if it is invalid, from another cluster, or expired. */
+function verifyUploadTicket(key: string, ticket: string, nowMs: number): UploadTicket | null {
+  const [, id, account, until, signature = ''] = UPLOAD_TICKET_PATTERN.exec(ticket) ?? [];
   if (!isFileId(id)) return null;
   const expected = signatureOf(key, `${id}.${account}.${until}`);
   if (!timingSafeEqual(Buffer.from(signature), Buffer.from(expected))) return null;

@@ -1,3 +1,8 @@
+/*
+ * Determines where an HTTP request comes from: which hosts and origins a node accepts, and which address a
+ * client behind a proxy has.
+ */
+
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import proxyAddr from '@fastify/proxy-addr';

@@ -1,3 +1,8 @@
+/*
+ * Protects the HTTP server from overload, with limits on request bodies, handler time, connection slots and
+ * rates.
+ */
+
 import { RecentMap } from '../../base/memory.ts';
 import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
@@ -9,20 +14,23 @@ const GRACE_MS = 2_000;
 const GRACE_BYTES = 64 * 1_024;
 
 /** Requests whose route reads and limits the body itself. */
-const ownedBodies = new WeakSet<IncomingMessage>();
-export const ownsBody = (request: IncomingMessage): void => void ownedBodies.add(request);
+const handledBodies = new WeakSet<IncomingMessage>();
+export const ownsBody = (request: IncomingMessage): void => void handledBodies.add(request);
 
-/** Limits the time and bytes spent on reading request bodies. @param withinMs the timeout for a body, except for uploads to `/files`. */
-export function boundBodies(app: FastifyInstance, withinMs: number): void {
+/**
+ * Limits the time and bytes spent on reading request bodies.
+ * @param timeoutMs the timeout for a body, except for uploads to `/files`.
+ */
+export function boundBodies(app: FastifyInstance, timeoutMs: number): void {
   app.addHook('onRequest', async ({ raw, routeOptions }) => {
     if (!hasBody(raw) || routeOptions.url === '/files') return;
-    const timer = setTimeout(() => raw.destroy(), withinMs);
+    const timer = setTimeout(() => raw.destroy(), timeoutMs);
     const stopWaiting = (): void => clearTimeout(timer);
     raw.once('end', stopWaiting).once('close', stopWaiting);
   });
   // Otherwise Node reads the whole body of a refused request.
   app.addHook('onSend', ({ raw }, reply, payload, done) => {
-    const isRead = !hasBody(raw) || raw.complete || raw.readableEnded || ownedBodies.has(raw);
+    const isRead = !hasBody(raw) || raw.complete || raw.readableEnded || handledBodies.has(raw);
     if (!isRead) reply.header('connection', 'close');
     if (isRead || (typeof payload !== 'string' && !Buffer.isBuffer(payload))) return done(null, payload);
     reply.header('content-length', Buffer.byteLength(payload));
@@ -80,8 +88,8 @@ export class FairSlots<Holder> {
   readonly #byOwner = new Map<string, Set<Holder>>();
   #size = 0;
 
-  constructor(most: number) {
-    this.#capacity = most;
+  constructor(capacity: number) {
+    this.#capacity = capacity;
   }
 
   get isFull(): boolean {
@@ -94,26 +102,30 @@ export class FairSlots<Holder> {
   }
 
   take(owner: string, holder: Holder): void {
-    const own = this.#byOwner.get(owner) ?? new Set();
-    this.#byOwner.set(owner, own.add(holder));
+    const holders = this.#byOwner.get(owner) ?? new Set();
+    this.#byOwner.set(owner, holders.add(holder));
     this.#size += 1;
   }
 
   /** Frees a slot. Call it once for each `take`. */
   release(owner: string, holder: Holder): void {
-    const own = this.#byOwner.get(owner);
-    if (own?.delete(holder) !== true) return;
+    const holders = this.#byOwner.get(owner);
+    if (holders?.delete(holder) !== true) return;
     this.#size -= 1;
-    if (own.size === 0) this.#byOwner.delete(owner);
+    if (holders.size === 0) this.#byOwner.delete(owner);
   }
 
   /** Returns the slot to evict, which is the oldest one of the owner with the most slots; undefined if none is taken. */
   nextToEvict(): { readonly holder: Holder; readonly owner: string; readonly count: number } | undefined {
     let owner = '';
-    let most: ReadonlySet<Holder> = new Set();
-    for (const [one, own] of this.#byOwner) if (own.size > most.size) [owner, most] = [one, own];
-    const [holder] = most;
-    return holder === undefined ? undefined : { holder, owner, count: most.size };
+    let largest: ReadonlySet<Holder> = new Set();
+    for (const [candidate, holders] of this.#byOwner)
+      if (holders.size > largest.size) {
+        owner = candidate;
+        largest = holders;
+      }
+    const [holder] = largest;
+    return holder === undefined ? undefined : { holder, owner, count: largest.size };
   }
 }
 
@@ -125,8 +137,8 @@ export class KeyedRateLimiter {
   /** The most recently used key is last. */
   readonly #buckets = new RecentMap<string, TokenBucket>(MAX_KEYS);
 
-  constructor(atOnce: number, aSecond: number) {
-    this.#limit = { atOnce, perSecond: aSecond };
+  constructor(atOnce: number, perSecond: number) {
+    this.#limit = { atOnce, perSecond };
   }
 
   isLimited(key: string, nowMs: number): boolean {

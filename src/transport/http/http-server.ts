@@ -113,7 +113,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   if (irc !== undefined) socketHandlers.set('/irc', ircSocketHandler({ irc, reach, addresses }));
   const eventSockets = events && new EventSockets(events, addresses);
   if (eventSockets !== undefined) socketHandlers.set('/events', eventSockets.open);
-  const gate = gateOf(options);
+  const gate = createGate(options);
   openWebSockets(app.server, (request) => gate.webSocketRefusal(request), socketHandlers);
   const accept = (socket: Socket): void => void app.server.emit('connection', socket);
   const listeners: Server[] = [];
@@ -186,7 +186,7 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
     maxRequestsPerSocket: MAX_REQUESTS,
     http: { maxHeaderSize: MAX_HEADER_BYTES, headersTimeout: REQUEST_TIMEOUT_MS, requireHostHeader: false },
   });
-  const gate = gateOf(options);
+  const gate = createGate(options);
   const { findOperator, operatorsBy = findOperator === undefined ? 'folder' : 'secret' } = options;
   const guard = new AdminGuard({
     find: findOperator,
@@ -278,7 +278,7 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
   return app;
 }
 
-function gateOf({
+function createGate({
   address,
   nodes = () => [],
   origins,
@@ -287,8 +287,8 @@ function gateOf({
 }
 
 /** Limits the number of connections. An address with many connections evicts only its own. */
-function boundConnections(server: Server, most: number): void {
-  const slots = new FairSlots<Socket>(most);
+function boundConnections(server: Server, maxConnections: number): void {
+  const slots = new FairSlots<Socket>(maxConnections);
   const owners = new WeakMap<Socket, string>();
   const leave = (socket: Socket): void => slots.release(owners.get(socket) ?? '', socket);
   const enter = (socket: Socket): void => {

@@ -1,3 +1,5 @@
+/* The routes that a browser opens outside the chat page: single sign-on, and the links in emails. */
+
 import { createHash } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { SignInRedirect, SingleSignOn } from '../sso/single-sign-on.ts';
@@ -8,7 +10,7 @@ import { admits } from './admin/admin-guard.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import { KeyedRateLimiter } from './http-limits.ts';
 import type { OutsideCommand, TaskDone } from '../pipe/submissions.ts';
-import { withCallbackTimeout } from './admin/admin-answers.ts';
+import { withCallbackTimeout } from './timeouts.ts';
 
 const COOKIE = 'conclave-login';
 /** The format of `for=HASH`, which is the hash of a code that the chat page generates for one sign-in. */
@@ -45,7 +47,7 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
     attemptLimiter.consume(limitKey, nowMs);
     try {
       const url = await step();
-      // A whole company may share one address, so only failed attempts count.
+      // A whole office may share one address, so only failed attempts count.
       attemptLimiter.refund(limitKey);
       return await reply.header('referrer-policy', 'no-referrer').redirect(url, 302);
     } catch (error) {
@@ -65,7 +67,7 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
       if (!HASH.test(hash)) return sendNotice(reply, 400, 'Start the sign-in from the chat page.');
       const prompt = ask === 'who' ? 'select_account' : null;
       return attempt(request, reply, async () =>
-        toProvider(reply, await logins.begin(hash, prompt, cookieIn(request))),
+        redirectToProvider(reply, await logins.begin(hash, prompt, cookieIn(request))),
       );
     },
   );
@@ -74,16 +76,16 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
       const [, query = ''] = /\?(.*)$/s.exec(request.url) ?? [];
       const cookie = cookieIn(request);
       const restarted = await logins.retry(query, cookie);
-      if (restarted !== null) return toProvider(reply, restarted);
-      const ticket = await logins.finish(query, cookie);
+      if (restarted !== null) return redirectToProvider(reply, restarted);
+      const loginTicket = await logins.finish(query, cookie);
       setCookie(reply, logins.cookieWithout(query, cookie));
-      return `/#entry=${ticket}`;
+      return `/#entry=${loginTicket}`;
     }),
   );
 }
 
 /** Sets the sign-in cookie, and returns the provider's URL. */
-function toProvider(reply: FastifyReply, redirect: SignInRedirect): string {
+function redirectToProvider(reply: FastifyReply, redirect: SignInRedirect): string {
   setCookie(reply, redirect);
   return redirect.url;
 }
@@ -107,19 +109,22 @@ interface LinkAction {
 
 /** What the routes for links in emails need from the node. */
 export interface MailSource {
-  /** Returns the action of a link, or null if its ticket (the token in the link) is invalid or expired. `end` means unsubscribe. */
-  readonly resolveLink: (what: 'confirm' | 'end', ticket: string, words: MailWords) => LinkAction | null;
+  /**
+   * Returns the action of a link, or null if its ticket (the signed token in the link) is invalid or expired.
+   * `end` means unsubscribe.
+   */
+  readonly resolveLink: (purpose: 'confirm' | 'end', ticket: string, words: MailWords) => LinkAction | null;
   /** Submits a command to the cluster. */
   readonly submitLinkCommand: (body: OutsideCommand, done: TaskDone) => void;
 }
 
-const MAIL_WITHIN_MS = 5_000;
+const CONFIRM_TIMEOUT_MS = 5_000;
 /** The rate limit per link, because each confirmation is written to the log on all nodes. */
 const CONFIRM_BURST = 10;
 const CONFIRMS_PER_SECOND = 1 / 60;
 
-/** A route with a ticket in its query. */
-interface Ticketed {
+/** A route with an email link's ticket in its query. */
+interface TicketInQuery {
   readonly Querystring: { readonly ticket?: string };
 }
 
@@ -133,27 +138,27 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
     // The body is ignored, because a mail program's one-click request carries no information.
     routes.removeAllContentTypeParsers();
     routes.addContentTypeParser('*', { parseAs: 'string' }, (_request, _body, done) => done(null, ''));
-    for (const what of ['confirm', 'end'] as const) {
-      routes.get<Ticketed>(`/mail/${what}`, admits('anyone'), (request, reply) => {
+    for (const purpose of ['confirm', 'end'] as const) {
+      routes.get<TicketInQuery>(`/mail/${purpose}`, admits('anyone'), (request, reply) => {
         const pages = pagesFor(request);
-        const action = source.resolveLink(what, request.query.ticket ?? '', pages.words);
+        const action = source.resolveLink(purpose, request.query.ticket ?? '', pages.words);
         return action === null
           ? pages.sendUnknownLink(reply)
           : pages.send(reply, 200, action.question, action);
       });
-      routes.post<Ticketed>(`/mail/${what}`, admits('anyone'), async (request, reply) => {
+      routes.post<TicketInQuery>(`/mail/${purpose}`, admits('anyone'), async (request, reply) => {
         const { ticket = '' } = request.query;
         const pages = pagesFor(request);
-        const action = source.resolveLink(what, ticket, pages.words);
+        const action = source.resolveLink(purpose, ticket, pages.words);
         if (action === null) return pages.sendUnknownLink(reply);
         const nowMs = performance.now();
         if (confirmLimiter.isLimited(ticket, nowMs))
           return pages.send(reply.header('retry-after', '60'), 429, pages.words.tooOften);
         confirmLimiter.consume(ticket, nowMs);
         const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
-          MAIL_WITHIN_MS,
+          CONFIRM_TIMEOUT_MS,
           ['in-doubt'],
-          (answered) => source.submitLinkCommand(action.body, (...answer) => answered(answer)),
+          (callback) => source.submitLinkCommand(action.body, (...answer) => callback(answer)),
         );
         if (result?.kind === 'refused') return pages.sendUnknownLink(reply);
         return outcome === 'done'
@@ -188,7 +193,7 @@ const STYLE =
   'button{width:100%;min-height:2.5rem;border:0;border-radius:.5rem;background:var(--accent);color:var(--on);font:600 1rem system-ui,sans-serif;cursor:pointer}';
 const STYLE_HASH = createHash('sha256').update(STYLE).digest('base64');
 
-const escaped = (text: string): string =>
+const escapeHtml = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');
 
 interface NoticeOptions {
@@ -212,7 +217,7 @@ const sendNotice = (
     })
     .send(
       `<!doctype html><html lang="${language}"><head><meta name="viewport" content="width=device-width"><title>Conclave</title>` +
-        `<style>${STYLE}</style></head><body><main><h1>Conclave</h1><p>${escaped(sentence)}</p>` +
-        (button === undefined ? '' : `<form method="post"><button>${escaped(button)}</button></form>`) +
-        `<p><a href="/">${escaped(MAIL_WORDS[language].toChat)}</a></p></main></body></html>`,
+        `<style>${STYLE}</style></head><body><main><h1>Conclave</h1><p>${escapeHtml(sentence)}</p>` +
+        (button === undefined ? '' : `<form method="post"><button>${escapeHtml(button)}</button></form>`) +
+        `<p><a href="/">${escapeHtml(MAIL_WORDS[language].toChat)}</a></p></main></body></html>`,
     );

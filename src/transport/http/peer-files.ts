@@ -1,3 +1,8 @@
+/*
+ * HTTP between nodes, on the peer port. It copies files, and carries a few messages that stay out of the Raft
+ * log.
+ */
+
 import {
   createServer,
   request as httpRequest,
@@ -34,9 +39,9 @@ const CHECKSUM_HEADER = 'conclave-checksum';
 /** The path at which a node reports its heap limit. */
 const HEAP_PATH = '/heap';
 const HEAP_HEADER = 'conclave-heap';
-const HEAP_WITHIN_MS = 3_000;
+const HEAP_TIMEOUT_MS = 3_000;
 /** Long enough for a password hash on an overloaded machine, which would otherwise be computed twice. */
-const CONFIDENTIAL_WITHIN_MS = 20_000;
+const CONFIDENTIAL_TIMEOUT_MS = 20_000;
 /** The idle timeout between nodes. It is long, because a file is relayed while a client uploads it, and that client may pause. */
 const PEER_IDLE_TIMEOUT_MS = 60_000;
 
@@ -161,7 +166,7 @@ interface HttpPeersOptions {
   readonly clusterId: () => string | null;
 }
 
-const CONNECT_WITHIN_MS = 3_000;
+const CONNECT_TIMEOUT_MS = 3_000;
 
 /** Copies files to and from the other nodes. Each transfer has its own connection, so it never delays log replication. */
 export class HttpPeers implements FilePeers {
@@ -184,10 +189,10 @@ export class HttpPeers implements FilePeers {
     const request = await this.#beginRequest(to, 'PUT', id);
     try {
       request.setHeader('trailer', UPLOAD_HEADER);
-      const answered = responseOf(request);
+      const responsePromise = responseOf(request);
       // A refusal may arrive before the end. Then nothing more is sent.
-      const refused = answered.then((answer) => {
-        throw new Error(`answered ${answer.statusCode}`);
+      const refused = responsePromise.then((response) => {
+        throw new Error(`answered ${response.statusCode}`);
       });
       refused.catch(() => undefined);
       let next = await source.next();
@@ -197,7 +202,7 @@ export class HttpPeers implements FilePeers {
       }
       request.addTrailers({ [UPLOAD_HEADER]: encodeURIComponent(JSON.stringify(next.value)) });
       request.end();
-      const { statusCode } = (await answered).resume();
+      const { statusCode } = (await responsePromise).resume();
       if (statusCode !== 204) throw new Error(`answered ${statusCode}`);
     } catch (error) {
       request.destroy();
@@ -222,18 +227,18 @@ export class HttpPeers implements FilePeers {
   ): Promise<{ readonly upload: Upload; readonly body: Readable } | null> {
     const request = await this.#beginRequest(from, 'GET', id);
     request.end();
-    const answer = await responseOf(request);
-    const upload = uploadIn(answer.headers[UPLOAD_HEADER]);
-    if (answer.statusCode === 200 && upload !== null) return { upload, body: answer };
-    answer.destroy();
-    if (answer.statusCode === 404) return null;
-    throw new Error(`answered ${answer.statusCode}`);
+    const response = await responseOf(request);
+    const upload = uploadIn(response.headers[UPLOAD_HEADER]);
+    if (response.statusCode === 200 && upload !== null) return { upload, body: response };
+    response.destroy();
+    if (response.statusCode === 404) return null;
+    throw new Error(`answered ${response.statusCode}`);
   }
 
   /** Returns a node's heap limit in bytes. Rejects if the node does not report it within a few seconds. */
   async heapOf(node: NodeId): Promise<number> {
     const request = await this.#beginRequest(node, 'GET', HEAP_PATH.slice(1));
-    request.setTimeout(HEAP_WITHIN_MS).end();
+    request.setTimeout(HEAP_TIMEOUT_MS).end();
     const bytes = Number((await responseOf(request)).resume().headers[HEAP_HEADER]);
     if (!Number.isSafeInteger(bytes)) throw new Error(`${node} does not say how much memory it has`);
     return bytes;
@@ -252,11 +257,11 @@ export class HttpPeers implements FilePeers {
     const credentials = this.#options.credentials().filter(({ kind }) => kind !== 'plain');
     if (credentials.length === 0) throw new Error('the cluster has no secret');
     const request = await this.#beginRequest(to, 'PUT', path.slice(1), credentials);
-    const deadline = setTimeout(() => request.destroy(new Error('timed out')), CONFIDENTIAL_WITHIN_MS);
+    const deadline = setTimeout(() => request.destroy(new Error('timed out')), CONFIDENTIAL_TIMEOUT_MS);
     try {
-      const answer = await responseOf(request.end(text));
-      const body = await bodyOf(answer);
-      if (answer.statusCode !== 200 || body === null) throw new Error(`answered ${answer.statusCode}`);
+      const response = await responseOf(request.end(text));
+      const body = await bodyOf(response);
+      if (response.statusCode !== 200 || body === null) throw new Error(`answered ${response.statusCode}`);
       return body;
     } finally {
       clearTimeout(deadline);
@@ -277,7 +282,7 @@ export class HttpPeers implements FilePeers {
       headers: { [CLUSTER_HEADER]: this.#options.clusterId() ?? '', connection: 'close' },
       createConnection: () => socket,
     });
-    // Errors are handled where the answer is awaited.
+    // Errors are handled where the response is awaited.
     request.on('error', () => undefined);
     return request.setTimeout(PEER_IDLE_TIMEOUT_MS, () => request.destroy(new Error('fell silent')));
   }
@@ -292,10 +297,10 @@ export class HttpPeers implements FilePeers {
       this.#sockets.add(tcp);
       tcp.once('close', () => this.#sockets.delete(tcp));
       try {
-        await opened(tcp, 'connect');
+        await untilOpen(tcp, 'connect');
         return credential.kind === 'plain'
           ? tcp
-          : await opened(connectPsk(tcp, credential.key), 'secureConnect');
+          : await untilOpen(connectPsk(tcp, credential.key), 'secureConnect');
       } catch (error) {
         tcp.destroy();
         lastError = error;
@@ -305,15 +310,15 @@ export class HttpPeers implements FilePeers {
   }
 }
 
-async function opened<Opening extends Socket>(socket: Opening, event: string): Promise<Opening> {
-  await once(socket, event, { signal: AbortSignal.timeout(CONNECT_WITHIN_MS) });
+async function untilOpen<Opening extends Socket>(socket: Opening, event: string): Promise<Opening> {
+  await once(socket, event, { signal: AbortSignal.timeout(CONNECT_TIMEOUT_MS) });
   // `http` handles errors from here on. This listener keeps an error from being thrown before it takes over.
   socket.on('error', () => undefined);
   return socket;
 }
 
 async function responseOf(request: ClientRequest): Promise<IncomingMessage> {
-  const answered = once(request, 'response') as Promise<[IncomingMessage]>;
-  answered.catch(() => undefined);
-  return (await answered)[0];
+  const responsePromise = once(request, 'response') as Promise<[IncomingMessage]>;
+  responsePromise.catch(() => undefined);
+  return (await responsePromise)[0];
 }

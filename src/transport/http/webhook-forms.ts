@@ -94,7 +94,9 @@ function plainText(body: string): Body {
 export const isUser = (channel: unknown): boolean =>
   typeof channel === 'string' && channel.trimStart().startsWith('@');
 
-const [SPACE, PERCENT, PLUS] = [0x20, 0x25, 0x2b];
+const SPACE = 0x20;
+const PERCENT = 0x25;
+const PLUS = 0x2b;
 const HEX_DIGITS = Array.from({ length: 256 }, (_, byte) => Number.parseInt(String.fromCharCode(byte), 16));
 /** NaN if the byte is not a hex digit. */
 export const hexDigit = (byte = 0): number => HEX_DIGITS[byte] ?? NaN;
@@ -108,7 +110,8 @@ function percentDecoded(encoded: string, type: string): string {
     const unescaped = byte === PERCENT ? 16 * hexDigit(bytes[at + 1]) + hexDigit(bytes[at + 2]) : NaN;
     const isEscape = unescaped >= 0;
     if (isEscape) at += 2;
-    bytes[length++] = isEscape ? unescaped : byte === PLUS ? SPACE : byte;
+    const literal = byte === PLUS ? SPACE : byte;
+    bytes[length++] = isEscape ? unescaped : literal;
   }
   return decode(bytes.subarray(0, length), type);
 }

@@ -9,7 +9,10 @@ import { hexDigit, isUser, type Body, type Form } from './webhook-forms.ts';
 const MAX_BYTES = 8_000;
 const ELLIPSIS = '…';
 
-const [SPACE, QUOTE, BACKSLASH, LETTER_U] = [0x20, 0x22, 0x5c, 0x75];
+const SPACE = 0x20;
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+const LETTER_U = 0x75;
 /** The characters that JSON allows after a backslash, besides `u`. */
 const ESCAPES = new Set(Buffer.from('"\\/bfnrt'));
 const HEX = '0123456789abcdef';
@@ -90,7 +93,7 @@ function repairJsonEscapes(json: string): string {
   for (let at = 0; at < bytes.length; at += 1) {
     const byte = bytes[at] ?? 0;
     if (isInString && byte < SPACE) {
-      length = out.writeUInt32BE(0x5c753030, length); // \u00
+      length = out.writeUInt32BE(0x5c753030, length); // The four bytes of `\u00`.
       out[length++] = HEX.charCodeAt(byte >> 4);
       out[length++] = HEX.charCodeAt(byte & 0xf);
       continue;

@@ -10,7 +10,7 @@ import { rateLimitKey } from '../pipe/rate-limits.ts';
 import type { NodeCommands, TaskDone } from '../pipe/submissions.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import { admits } from './admin/admin-guard.ts';
-import { CATCH_UP_TIMEOUT_MS, withCallbackTimeout } from './admin/admin-answers.ts';
+import { CATCH_UP_TIMEOUT_MS, withCallbackTimeout } from './timeouts.ts';
 import { KeyedRateLimiter } from './http-limits.ts';
 import { decodeBody, MAX_FIELDS, type BodyFault } from './webhook-forms.ts';
 import { postedText } from './webhook-text.ts';
@@ -18,7 +18,7 @@ import { postedText } from './webhook-text.ts';
 /** The body limit is high, because one body may carry the alerts of many machines. */
 const MAX_BODY_BYTES = 256 * 1_024;
 /** Shorter than Alertmanager's timeout. Gitea gives up after 5 s and never retries, but its message is still posted. */
-const ANSWER_WITHIN_MS = 6_000;
+const POST_TIMEOUT_MS = 6_000;
 /** Larger bodies are parsed one per iteration of the event loop. */
 const SMALL_BODY_BYTES = 2_000;
 const HOOK_PATH = '/hooks/:code';
@@ -99,10 +99,10 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
       const { text } = posted;
       const key = hookKeyOf(request.params.code);
       const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
-        ANSWER_WITHIN_MS,
+        POST_TIMEOUT_MS,
         ['in-doubt'],
-        (answered) =>
-          source.nodeCommands.submit({ kind: 'post', key, text }, (...answer) => answered(answer)),
+        (callback) =>
+          source.nodeCommands.submit({ kind: 'post', key, text }, (...answer) => callback(answer)),
       );
       if (outcome === 'refused')
         return retryLater(reply, 'Nothing was posted: the node could not reach the others.');
@@ -116,6 +116,7 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
 }
 
 function sendRefusal(reply: FastifyReply, result: ChatResult): FastifyReply {
+  // The text of a refusal does not depend on the request, so `help` stands in for one.
   const { text } = result.kind === 'collected' ? { text: '' } : replyTo({ kind: 'help' }, result);
   // Ask for a retry, so that the message is not lost if an operator turns webhooks back on.
   if (result.kind === 'refused' && result.why === 'banned' && result.subject === RESTORED)

@@ -2,7 +2,7 @@ import type { Server, Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { IncomingMessage } from 'node:http';
 import { acceptPsk, type FindOperator } from '../../../secrets/cluster-keys.ts';
-import { send } from './admin-answers.ts';
+import { send } from './admin-replies.ts';
 
 /** How a node authenticates operators. */
 export interface OperatorRules {
@@ -66,7 +66,10 @@ export class AdminGuard {
     return this.#authorize(request, 'own-machine').kind === 'operator';
   }
 
-  /** Returns the operator's name for logs and the audit journal. It is the name of the key, if the request has one. */
+  /**
+   * Returns the operator's name for logs and the audit log. It is the name of the key, if the request has
+   * one.
+   */
   nameOf(request: FastifyRequest): string {
     const caller = this.#authorize(request, 'own-machine');
     return caller.kind === 'operator' ? caller.name : 'nobody';
@@ -119,7 +122,7 @@ declare module 'fastify' {
     admits?: Admits;
   }
   interface FastifyRequest {
-    /** The name of the operator key that authorized the request, for logs and the audit journal. */
+    /** The name of the operator key that authorized the request, for logs and the audit log. */
     operator: string;
   }
 }

@@ -1,7 +1,7 @@
 /*
  * To add a route, follow `GET /limits`:
  * 1. Declare who may use it with `admits`, or the node won't start. Add its row to docs/http.md, which a test compares with the routes.
- * 2. Add what it needs from the node to `AdminSource` (`admin-answers.ts`), implemented in `node/start-node.ts`. Tests use `adminSourceWith`.
+ * 2. Add what it needs from the node to `AdminSource` (`admin-source.ts`), implemented in `node/start-node.ts`. Tests use `adminSourceWith`.
  * 3. Validate a body with zod. Respond to a change with `send(reply, { code, message })`, and to a read with an object.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
@@ -9,23 +9,10 @@ import { z } from 'zod';
 import { Readable } from 'node:stream';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { AdminAnswer, AdminWish } from '../../../raft/driver/membership-policy.ts';
-import {
-  ADMIN_TIMEOUT_MS,
-  NO_MAJORITY,
-  NewMemberBody,
-  NodeName,
-  EmptyBody,
-  TransferBody,
-  OUTCOME_UNKNOWN,
-  withCallbackTimeout,
-  explainBody,
-  badRequest,
-  refusalOf,
-  send,
-  withKeepAlive,
-  type AdminReply,
-  type AdminSource,
-} from './admin-answers.ts';
+import type { AdminSource } from './admin-answers.ts';
+import { NewMemberBody, NodeName, EmptyBody, TransferBody, explainBody, badRequest } from './admin-bodies.ts';
+import { NO_MAJORITY, OUTCOME_UNKNOWN, refusalOf, send, type AdminReply } from './admin-replies.ts';
+import { ADMIN_TIMEOUT_MS, withCallbackTimeout, withKeepAlive } from '../timeouts.ts';
 import { admits } from './admin-guard.ts';
 import { limitsAuditEntry, type AuditNote } from './audit-notes.ts';
 import { addImportRoutes } from './import-routes.ts';
@@ -105,13 +92,13 @@ class AdminRequests {
     request: FastifyRequest,
     reply: FastifyReply,
     schema: z.ZodType<Body>,
-    requestOf: (body: Body) => AdminWish,
+    buildRequest: (body: Body) => AdminWish,
   ): Promise<void> {
     const body = schema.safeParse(request.body ?? {});
     if (!body.success) return send(reply, badRequest(body.error));
     this.#source.note(request.operator, `${request.method} ${request.url}`);
-    const answer = await withCallbackTimeout<AdminAnswer | null>(ADMIN_TIMEOUT_MS, null, (answered) =>
-      this.#source.administer(requestOf(body.data), answered),
+    const answer = await withCallbackTimeout<AdminAnswer | null>(ADMIN_TIMEOUT_MS, null, (callback) =>
+      this.#source.administer(buildRequest(body.data), callback),
     );
     return send(reply, answer === null ? OUTCOME_UNKNOWN : this.#replyTo(answer));
   }
@@ -121,10 +108,10 @@ class AdminRequests {
     request: FastifyRequest<{ Params: { id: string } }>,
     reply: FastifyReply,
     schema: z.ZodType<Body>,
-    requestOf: (id: z.output<typeof NodeName>, body: Body) => AdminWish,
+    buildRequest: (id: z.output<typeof NodeName>, body: Body) => AdminWish,
   ): Promise<void> {
     const id = NodeName.safeParse(request.params.id);
-    if (id.success) return this.handle(request, reply, schema, (body) => requestOf(id.data, body));
+    if (id.success) return this.handle(request, reply, schema, (body) => buildRequest(id.data, body));
     const message = `The node in the path ${explainBody(id.error)}.`;
     return Promise.resolve(send(reply, { code: 'bad-request', message }));
   }
@@ -161,9 +148,9 @@ class AdminRequests {
   }
 }
 
-const optionalCount = (least: number, most: number) => {
-  const error = `must be a whole number from ${least} to ${most}`;
-  return z.number({ error }).int(error).min(least, error).max(most, error).optional();
+const optionalCount = (min: number, max: number) => {
+  const error = `must be a whole number from ${min} to ${max}`;
+  return z.number({ error }).int(error).min(min, error).max(max, error).optional();
 };
 
 /** The limits that operators can change, and their ranges. */
@@ -289,13 +276,13 @@ async function validateChanges(source: AdminSource, changes: readonly Change[]):
   if (changes.some(([name]) => isFileLimit(name)) && source.fileLimits() === null) return OLD_RULES;
   const chatChange = changes.find(([name]) => isChatLimit(name));
   if (chatChange === undefined) return null;
-  const inForce = source.chatLimits();
-  if (inForce === null)
+  const current = source.chatLimits();
+  if (current === null)
     return refused(
       `${chatChange[0]} cannot be changed until the cluster uses version ${limitChat.since} of the chat rules. Once all nodes run this release, run npx --no conclave upgrade`,
     );
   const memoryMB = changes.find(([name]) => name === 'memoryMB')?.[1] ?? 0;
-  if (memoryMB * MEGABYTE <= inForce.stateBytes) return null;
+  if (memoryMB * MEGABYTE <= current.stateBytes) return null;
   const refusal = await source.checkMemory(memoryMB * MEGABYTE);
   return refusal === null ? null : refused(refusal);
 }
@@ -328,7 +315,7 @@ async function applyChanges(source: AdminSource, changes: readonly Change[]): Pr
     const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
       untilMs - performance.now(),
       ['in-doubt'],
-      (answered) => step((...answer) => answered(answer)),
+      (callback) => step((...answer) => callback(answer)),
     );
     if (outcome === 'in-doubt') return OUTCOME_UNKNOWN;
     if (outcome === 'refused') return NO_MAJORITY;
@@ -338,8 +325,8 @@ async function applyChanges(source: AdminSource, changes: readonly Change[]): Pr
   return { code: 'done', message: `Set ${words}.` };
 }
 
-const chatChanges = (given: Readonly<Record<string, number>>): ChatLimitChanges =>
-  Object.fromEntries(CHAT_LIMITS.map((name) => [name, given[name] ?? null])) as unknown as ChatLimitChanges;
+const chatChanges = (values: Readonly<Record<string, number>>): ChatLimitChanges =>
+  Object.fromEntries(CHAT_LIMITS.map((name) => [name, values[name] ?? null])) as unknown as ChatLimitChanges;
 
 const CHUNK_BYTES = 256 * 1_024;
 /** How long the client may stop reading a backup, for example because of a slow disk. */
@@ -365,8 +352,8 @@ function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
 }
 
 /**
- * Records an action in the audit journal. Ignores failures, because a backup is needed most when the cluster cannot write. The node logs the action
- * in any case.
+ * Records an action in the audit log. Ignores failures, because a backup is needed most when the cluster
+ * cannot write. The node logs the action in any case.
  */
 async function writeAuditEntry({ people, ...source }: AdminSource, { by, order }: AuditNote): Promise<void> {
   if (people.views() === null) return;
@@ -378,7 +365,7 @@ async function* chunksOf(file: SnapshotFile): AsyncGenerator<Uint8Array> {
   const { bytes } = file.stored;
   try {
     for (let offset = 0; offset < bytes; offset += CHUNK_BYTES) {
-      yield await read(file, offset, Math.min(CHUNK_BYTES, bytes - offset));
+      yield await readChunk(file, offset, Math.min(CHUNK_BYTES, bytes - offset));
       await sleep(PAUSE_MS);
     }
   } finally {
@@ -386,7 +373,7 @@ async function* chunksOf(file: SnapshotFile): AsyncGenerator<Uint8Array> {
   }
 }
 
-function read(file: SnapshotFile, offset: number, bytes: number): Promise<Uint8Array> {
+function readChunk(file: SnapshotFile, offset: number, bytes: number): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     file.read(offset, bytes, (error, chunk) => {
       if (chunk === null) reject(error ?? new Error('nothing was read'));

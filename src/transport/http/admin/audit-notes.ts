@@ -1,7 +1,7 @@
 /*
- * Audit journal entries for backups and limit changes. The chat rules define no such entries, and released rules cannot change. So each entry is
- * stored as an invitation with no uses left, and the operator's name gets a suffix that no real name can contain. Earlier releases show the entry as
- * an invitation.
+ * Audit log entries for backups and limit changes. The chat rules define no such entries, and released rules
+ * cannot change. So each entry is stored as an invitation with no uses left, and the operator's name gets a
+ * suffix that no real name can contain. Earlier releases show the entry as an invitation.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -14,7 +14,7 @@ const PREFIX = 'no invitation: ';
 
 type Action = 'backup' | 'limits';
 
-/** The operator command that writes a journal entry, and the suffixed operator name to submit it under. */
+/** The operator command that writes an audit entry, and the suffixed operator name to submit it under. */
 export interface AuditNote {
   readonly by: string;
   readonly order: Order;
@@ -38,7 +38,7 @@ export const backupAuditEntry = (operator: string): AuditNote =>
 export const limitsAuditEntry = (operator: string, changes: string): AuditNote =>
   noteOf(operator, 'limits', changes);
 
-/** Converts a journal entry for display, decoding the entries written by this file. */
+/** Converts an audit entry for display, decoding the entries written by this file. */
 export function shownAuditEntry(
   entry: AuditEntry,
 ): Omit<AuditEntry, 'what'> & { readonly what: AuditEntry['what'] | Action } {

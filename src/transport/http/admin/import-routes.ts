@@ -11,19 +11,16 @@ import type { ChatResult } from '../../../chat/state/result.ts';
 import { displayNameFault, nameFault, profileFault } from '../../../chat/text/visible-text.ts';
 import type { ExportViews } from '../../../chat/views/export-views.ts';
 import type { TaskDone } from '../../pipe/submissions.ts';
-import {
-  ADMIN_TIMEOUT_MS,
-  CATCH_UP_TIMEOUT_MS,
-  NO_MAJORITY,
-  OUTCOME_UNKNOWN,
-  withCallbackTimeout,
-  badRequest,
-  send,
-  type AdminSource,
-} from './admin-answers.ts';
+import type { AdminSource } from './admin-answers.ts';
+import { badRequest } from './admin-bodies.ts';
+import { NO_MAJORITY, OUTCOME_UNKNOWN, send } from './admin-replies.ts';
+import { ADMIN_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS, withCallbackTimeout } from '../timeouts.ts';
 import { streamJsonList } from './json-stream.ts';
 import { admits } from './admin-guard.ts';
 
+/**
+ * The stored kinds `bring`, `bring-people` and `unbring` import a batch, import users, and undo an import.
+ */
 type ImportCommand = Extract<
   CommandBody,
   { readonly kind: 'bring' | 'bring-people' | 'unbring' | 'revoke-imported' }
@@ -37,7 +34,10 @@ export interface ImportSource {
   isCurrentWithin(ms: number): Promise<boolean>;
   /** Submits a part of an import. Calls back once. */
   importBatch(command: ImportCommand, done: TaskDone): void;
-  /** Returns a signed permission to upload the file with this ID. If the cluster has no signing key yet, it requests one and returns null. */
+  /**
+   * Returns an upload ticket, a signed permission to upload the file with this ID. If the cluster has no
+   * signing key yet, it requests one and returns null.
+   */
   ticket(id: string, account: number): string | null;
   /** The URL of the chat page; null if browsers cannot reach it. */
   page(): string | null;
@@ -66,7 +66,11 @@ const fileId = z.string().regex(/^[0-9a-f]{32}$/);
 const AUTHOR = /^[A-Za-z0-9_.-]{1,31}~?$/;
 const roomName = z.string().refine((name) => name.startsWith('#') && nameFault(name.slice(1)) === null);
 
-/** The body of `POST /import`, which is one batch of a conversation's history. Its fields are those of the import command in the log. */
+/**
+ * The body of `POST /import`, which is one batch of a conversation's history. Its fields are those of the
+ * import command in the log. A `pair` is the direct messages of two users, and a `talk` is a group
+ * conversation.
+ */
 const BatchBody = z.strictObject({
   origin: shortString.min(1),
   beginning: z.discriminatedUnion('kind', [
@@ -159,7 +163,7 @@ const LinesQuery = z.strictObject({
   after: z.coerce.number().pipe(wholeNumber).default(0),
 });
 
-const TicketBody = z.strictObject({ id: fileId, account: wholeNumber.min(1) });
+const UploadTicketBody = z.strictObject({ id: fileId, account: wholeNumber.min(1) });
 
 const NO_KEY = {
   code: 'no-leader',
@@ -202,7 +206,11 @@ export function addImportRoutes(
   const options = { ...admits('operators'), bodyLimit: MAX_BODY_BYTES };
 
   /** Returns the parsed body, or sends an error response and returns null. */
-  const read = <Body>(request: FastifyRequest, reply: FastifyReply, schema: z.ZodType<Body>): Body | null => {
+  const parseBody = <Body>(
+    request: FastifyRequest,
+    reply: FastifyReply,
+    schema: z.ZodType<Body>,
+  ): Body | null => {
     const body = schema.safeParse(request.body);
     if (!source.whole().supportsImports) send(reply, IMPORTS_UNSUPPORTED);
     else if (!body.success) send(reply, badRequest(body.error));
@@ -214,7 +222,7 @@ export function addImportRoutes(
     const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
       ADMIN_TIMEOUT_MS,
       ['in-doubt'],
-      (answered) => source.importBatch(command, (...answer) => answered(answer)),
+      (callback) => source.importBatch(command, (...answer) => callback(answer)),
     );
     if (outcome === 'done' && result !== undefined) return result;
     // Both cases are safe to retry, because import commands are idempotent.
@@ -223,10 +231,11 @@ export function addImportRoutes(
   };
 
   app.post('/import', options, async (request, reply) => {
-    // Parsing, validating and applying a batch each take up to 10 ms. The first immediate still runs in the turn that has parsed it.
+    // Parsing, validating and applying a batch each take up to 10 ms, so they run in separate turns of the
+    // event loop. It takes two immediates, because the first still runs in the turn that parsed the body.
     await setImmediate();
     await setImmediate();
-    const body = read(request, reply, BatchBody);
+    const body = parseBody(request, reply, BatchBody);
     if (body === null) return reply;
     const command = { kind: 'bring', ...body } as const;
     if (!source.whole().takesUpdates && importBatch.newer.some(({ isIn }) => isIn(command)))
@@ -237,7 +246,7 @@ export function addImportRoutes(
     return reply.code(answer.code === 'done' ? 200 : 409).send(answer);
   });
   app.post('/import/people', options, async (request, reply) => {
-    const body = read(request, reply, PeopleBody);
+    const body = parseBody(request, reply, PeopleBody);
     if (body === null) return reply;
     const by = request.operator;
     note(by, `${request.method} ${request.url}`);
@@ -247,7 +256,7 @@ export function addImportRoutes(
     return reply.send({ code: 'done', message: `Imported ${count}.`, count });
   });
   app.post('/import/undo', options, async (request, reply) => {
-    const body = read(request, reply, UndoBody);
+    const body = parseBody(request, reply, UndoBody);
     if (body === null) return reply;
     const by = request.operator;
     note(by, `${request.method} ${request.url}`);
@@ -257,7 +266,7 @@ export function addImportRoutes(
     return reply.send({ code: 'done', message: `Removed ${count}.`, count });
   });
   app.post('/import/revoke', options, async (request, reply) => {
-    const body = read(request, reply, RevokeBody);
+    const body = parseBody(request, reply, RevokeBody);
     if (body === null) return reply;
     if (!source.whole().takesUpdates) return send(reply, NO_UPDATES);
     const by = request.operator;
@@ -270,7 +279,7 @@ export function addImportRoutes(
     );
   });
   app.post('/import/ticket', options, async (request, reply) => {
-    const body = read(request, reply, TicketBody);
+    const body = parseBody(request, reply, UploadTicketBody);
     if (body === null) return reply;
     const ticket = source.ticket(body.id, body.account);
     return ticket === null

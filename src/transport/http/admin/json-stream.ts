@@ -8,14 +8,15 @@ const MAX_CHUNK_CHARACTERS = 65_536;
 /** Streams a list as a further field of a JSON object. Skips undefined items. */
 export async function* streamJsonList(
   name: string,
-  all: Iterable<object | undefined>,
+  items: Iterable<object | undefined>,
 ): AsyncGenerator<string> {
   let chunk = `,"${name}":[`;
-  let [visited, comma] = [0, ''];
-  for (const one of all) {
+  let visited = 0;
+  let comma = '';
+  for (const item of items) {
     visited += 1;
-    if (one !== undefined) {
-      chunk += comma + JSON.stringify(one);
+    if (item !== undefined) {
+      chunk += comma + JSON.stringify(item);
       comma = ',';
     }
     if (visited % ITEMS_PER_CHUNK !== 0 && chunk.length < MAX_CHUNK_CHARACTERS) continue;

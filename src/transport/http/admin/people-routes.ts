@@ -4,20 +4,10 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { randomBytes, randomInt } from 'node:crypto';
 import type { PeopleViews, PersonSummary, WebhookSummary } from '../../../chat/views/people-views.ts';
-import {
-  ADMIN_TIMEOUT_MS,
-  NO_MAJORITY,
-  EmptyBody,
-  OUTCOME_UNKNOWN,
-  withCallbackTimeout,
-  badRequest,
-  refusalOf,
-  send,
-  withKeepAlive,
-  type AdminReply,
-  type AdminSource,
-  type PeopleSource,
-} from './admin-answers.ts';
+import type { AdminSource, PeopleSource } from './admin-answers.ts';
+import { EmptyBody, badRequest } from './admin-bodies.ts';
+import { NO_MAJORITY, OUTCOME_UNKNOWN, refusalOf, send, type AdminReply } from './admin-replies.ts';
+import { ADMIN_TIMEOUT_MS, withCallbackTimeout, withKeepAlive } from '../timeouts.ts';
 import type { TaskDone } from '../../pipe/submissions.ts';
 import { admits } from './admin-guard.ts';
 import { NEWEST } from '../../../chat/newest-version.ts';
@@ -39,7 +29,7 @@ export { backupAuditEntry } from './audit-notes.ts';
 const MAX_SCANNED = 20_000;
 
 /** A path that names an account. */
-interface Named {
+interface NameInPath {
   readonly Params: { readonly name: string };
 }
 
@@ -50,7 +40,7 @@ export function addPeopleRoutes(
   admin: Pick<AdminSource, 'note'>,
 ): void {
   const requests = new PeopleRequests(source, admin);
-  addOrderRoutes(app, requests, source);
+  addOperatorCommandRoutes(app, requests, source);
 
   app.get('/registration', admits('operators'), (_request, reply) =>
     requests.handleRead(reply, ({ registration }) => ({ registration })),
@@ -87,7 +77,7 @@ export function addPeopleRoutes(
       return { people: people.map(toApiUser), next: at < views.lastAccountIndex ? at : null };
     }),
   );
-  app.get<Named>('/people/:name', admits('operators'), (request, reply) =>
+  app.get<NameInPath>('/people/:name', admits('operators'), (request, reply) =>
     requests.handleRead(reply, (views) => {
       const person = views.byName(request.params.name);
       if (person !== null) return toApiUser(person);
@@ -96,13 +86,14 @@ export function addPeopleRoutes(
     }),
   );
 
-  // An export is paged. Its first page is an operator command, which the audit journal records. The following pages are plain reads.
+  // An export is paged. Its first page is an operator command, which the audit log records. The following
+  // pages are plain reads.
   const pages = new ExportPages();
-  app.post<Named>('/people/:name/export', admits('operators'), async (request, reply) => {
+  app.post<NameInPath>('/people/:name/export', admits('operators'), async (request, reply) => {
     const { name } = request.params;
     const { operator } = request;
     const servePage = async (subject: string, after: number): Promise<PeopleDone & ExportPage> => {
-      const page = await pageOf(subject, after);
+      const page = await buildExportPage(subject, after);
       pages.recordPage(operator, name, page.next);
       return page;
     };
@@ -122,7 +113,7 @@ export function addPeopleRoutes(
     );
   });
 
-  async function pageOf(name: string, after: number): Promise<PeopleDone & ExportPage> {
+  async function buildExportPage(name: string, after: number): Promise<PeopleDone & ExportPage> {
     const person = source.views()?.byName(name) ?? null;
     const conversations = source.conversations();
     const page =
@@ -133,16 +124,23 @@ export function addPeopleRoutes(
   }
 }
 
-/** Adds a route for each order (a command that operators can submit), generated from its declaration in `ORDERS`. */
-function addOrderRoutes(app: FastifyInstance, requests: PeopleRequests, source: PeopleSource): void {
-  for (const order of Object.values(ORDERS) as readonly OrderKind[])
+/** Adds a route for each operator command, generated from its declaration in `OPERATOR_COMMANDS`. */
+function addOperatorCommandRoutes(
+  app: FastifyInstance,
+  requests: PeopleRequests,
+  source: PeopleSource,
+): void {
+  for (const declaration of Object.values(ORDERS) as readonly OrderKind[])
     // An export is paged, and has its own route.
-    if (order.kind !== 'export' && order.words !== '' && order.since <= NEWEST)
-      addOrderRoute(app, requests, order, source);
+    if (declaration.kind !== 'export' && declaration.words !== '' && declaration.since <= NEWEST)
+      addOperatorCommandRoute(app, requests, declaration, source);
 }
 
-/** Adds the route of one order. It generates a secret if the order needs one, submits the order, and responds with the order's message. */
-function addOrderRoute(
+/**
+ * Adds the route of one operator command. The route generates a secret if the command needs one, submits the
+ * command, and responds with its message.
+ */
+function addOperatorCommandRoute(
   app: FastifyInstance,
   requests: PeopleRequests,
   { kind, method, path, parameters = {}, secret: secretKind, returnsCount, toFields, formatReply }: OrderKind,
@@ -155,7 +153,7 @@ function addOrderRoute(
     url: path,
     handler: (request, reply) => {
       const secret = secretKind === 'hook' ? hookCode() : oneTimeSecret();
-      // An order's arguments are the fields of the body and the parameters of the path.
+      // The command's arguments are the fields of the body and the parameters of the path.
       const argumentsOf = (body: unknown): never => ({ ...Object(body), ...Object(request.params) }) as never;
       return requests.handleOrder<unknown>(
         request,
@@ -165,14 +163,15 @@ function addOrderRoute(
           ({ kind, ...toFields(argumentsOf(body), await hashSecret(secret, secretKind)) }) as Order,
         ({ subject, count }, body) => {
           const webhooks = requests.webhooksOf(subject);
-          const [page, pages] = [source.page?.() ?? null, source.pages?.() ?? []];
+          const page = source.page?.() ?? null;
+          const pages = source.pages?.() ?? [];
           const outcomeDetails = { subject, count, secret, page, pages, webhooks };
           const operatorKey =
             kind === 'ban' || kind === 'delete' ? source.operatorKeyOf?.(subject) : undefined;
           const message =
             formatReply(outcomeDetails as never, argumentsOf(body)) +
             (operatorKey === undefined ? '' : revokeKeyAdvice(operatorKey));
-          // An email is sent only if the order has recipients in `to`.
+          // An email is sent only if the command has recipients in `to`.
           const emailText =
             page === null ? message : invitationTo(`${page}/#invitation=${secret}`, argumentsOf(body));
           const emailReport = requests.emailInvitation(argumentsOf(body), emailText);
@@ -203,7 +202,7 @@ async function hashSecret(secret: string, kind: OrderKind['secret']): Promise<st
   }
 }
 
-/** Builds the schema of a request body from an order's declared parameters. */
+/** Builds the schema of a request body from an operator command's declared parameters. */
 const bodySchema = (parameters: Readonly<Record<string, Parameter<unknown>>>): z.ZodType =>
   z.strictObject(
     Object.fromEntries(Object.entries(parameters).map(([name, it]) => [name, parameterSchema(it)])),
@@ -267,7 +266,8 @@ const done = (message: string, more: Omit<PeopleDone, 'code' | 'message'> = {}):
   ...more,
 });
 
-type Ordered = Extract<ChatResult, { readonly kind: 'ordered' }>;
+/** The result of a successful operator command. `ordered` is its stored kind. */
+type CommandResult = Extract<ChatResult, { readonly kind: 'ordered' }>;
 
 const OLD_RULES: AdminReply = {
   code: 'refused',
@@ -275,7 +275,7 @@ const OLD_RULES: AdminReply = {
     'The cluster cannot do this yet. If it has just started, try again in a moment. After an update, run npx --no conclave upgrade once all nodes run this version.',
 };
 
-/** Validates operators' requests about users, and submits their orders. */
+/** Validates operators' requests about users, and submits them as operator commands. */
 export class PeopleRequests {
   readonly #source: PeopleSource;
   readonly #admin: Pick<AdminSource, 'note'>;
@@ -291,13 +291,16 @@ export class PeopleRequests {
     return views === null ? reply : read(views);
   }
 
-  /** Validates the body, submits the order that `orderOf` builds, and responds with the result of `respondWith` or with a refusal. */
+  /**
+   * Validates the body, submits the operator command that `buildCommand` returns, and responds with the
+   * result of `respondWith` or with a refusal.
+   */
   async handleOrder<Body>(
     request: FastifyRequest,
     reply: FastifyReply,
     schema: z.ZodType<Body>,
-    orderOf: (body: Body) => Order | Promise<Order>,
-    respondWith: (ordered: Ordered, body: Body) => PeopleDone | Promise<PeopleDone | Readable>,
+    buildCommand: (body: Body) => Order | Promise<Order>,
+    respondWith: (result: CommandResult, body: Body) => PeopleDone | Promise<PeopleDone | Readable>,
   ): Promise<FastifyReply> {
     const views = this.#views(reply);
     if (views === null) return reply;
@@ -308,16 +311,16 @@ export class PeopleRequests {
     }
     const { operator } = request;
     this.#admin.note(operator, `${request.method} ${request.url}`);
-    const order = await orderOf(body.data);
-    const { validate: validateOrder, since }: OrderKind = ORDERS[order.kind];
+    const command = await buildCommand(body.data);
+    const { validate: validateCommand, since }: OrderKind = ORDERS[command.kind];
     if (since > views.rules) {
       send(reply, OLD_RULES);
       return reply;
     }
-    const problem = validateOrder?.(order as never, views) ?? null;
-    const result: Ordered | AdminReply =
+    const problem = validateCommand?.(command as never, views) ?? null;
+    const result: CommandResult | AdminReply =
       problem === null
-        ? await withKeepAlive(reply, () => this.order(operator, order))
+        ? await withKeepAlive(reply, () => this.order(operator, command))
         : { code: 'refused', message: `Nothing was done: ${problem}.` };
     if ('code' in result) send(reply, result);
     else void reply.code(200).send(await respondWith(result, body.data));
@@ -341,13 +344,13 @@ export class PeopleRequests {
       : `\nIt is on its way to ${addresses.join(', ')}. If it does not arrive, send it yourself.`;
   }
 
-  /** Submits an order, and returns its result or an error reply. */
-  async order(by: string, order: Order): Promise<Ordered | AdminReply> {
-    const { timeoutMs: withinMs = ADMIN_TIMEOUT_MS }: OrderKind = ORDERS[order.kind];
+  /** Submits an operator command, and returns its result or an error reply. */
+  async order(operator: string, command: Order): Promise<CommandResult | AdminReply> {
+    const { timeoutMs = ADMIN_TIMEOUT_MS }: OrderKind = ORDERS[command.kind];
     const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
-      withinMs,
+      timeoutMs,
       ['in-doubt'],
-      (answered) => this.#source.operate(by, order, (...answer) => answered(answer)),
+      (callback) => this.#source.operate(operator, command, (...answer) => callback(answer)),
     );
     if (outcome === 'refused') return NO_MAJORITY;
     if (outcome === 'in-doubt' || result === undefined) return OUTCOME_UNKNOWN;

@@ -5,11 +5,17 @@ import { RecentMap } from '../../../base/memory.ts';
 import type { ConversationViews } from '../../../chat/views/conversation-views.ts';
 import type { PersonSummary, WebhookSummary } from '../../../chat/views/people-views.ts';
 import { streamJsonList } from './json-stream.ts';
+import { idOfName } from '../../../chat/state/people.ts';
 
-/** The number of exports tracked. If more run at once, one may be recorded in the audit journal more than once. */
+/**
+ * The number of exports tracked. If more run at once, one may be recorded in the audit log more than once.
+ */
 const MAX_TRACKED = 100;
 
-/** Tracks how far each operator has read an export. Only the next page of the same export can be read without a new journal entry. */
+/**
+ * Tracks how far each operator has read an export. Only the next page of the same export can be read without
+ * a new audit entry.
+ */
 export class ExportPages {
   readonly #next = new RecentMap<string, number>(MAX_TRACKED);
 
@@ -50,7 +56,7 @@ export function* exportPage(
   after: number,
 ): Generator<Pause, ExportPage> {
   const { account } = person;
-  const about =
+  const accountData =
     after > 0
       ? []
       : [...(yield* accountRecords(person, conversations)), ...browserAndWebhookRecords(person, webhooks)];
@@ -68,7 +74,7 @@ export function* exportPage(
   }));
   const last = lines.length < LINES_PER_PAGE ? undefined : lines.at(-1);
   yield;
-  return { records: [...about, ...messages], next: last?.id ?? null };
+  return { records: [...accountData, ...messages], next: last?.id ?? null };
 }
 
 /** Streams a page as JSON, because the first page may list thousands of conversations. */
@@ -127,24 +133,24 @@ function ownSettings({
   activityMarks,
 }: PersonSummary): object {
   const { readUpTo = 0, opened = [], muted = [] } = activityMarks ?? {};
-  const times = { statusUntil: timeOf(statusUntilMs), quietUntil: timeOf(quietUntilMs) };
+  const times = { statusUntil: isoTimeOrNull(statusUntilMs), quietUntil: isoTimeOrNull(quietUntilMs) };
   return { displayName, status, away, quietHours, ...times, activity: { readUpTo, opened, muted } };
 }
 
-const timeOf = (ms: number): string | null => (ms === 0 ? null : new Date(ms).toISOString());
+const isoTimeOrNull = (ms: number): string | null => (ms === 0 ? null : new Date(ms).toISOString());
 
 /** Converts a user to the format of the admin API. */
 export const toApiUser = (person: PersonSummary) => ({
   name: person.name,
-  id: `${person.name}123`,
-  created: timeOf(person.createdMs),
-  lastLogin: timeOf(person.loginMs),
+  id: idOfName(person.name),
+  created: isoTimeOrNull(person.createdMs),
+  lastLogin: isoTimeOrNull(person.loginMs),
   online: person.isOnline,
   logins: person.logins,
   password: person.password,
   banned: person.ban,
   mail: person.mail === '' ? null : person.mail,
-  companyLogin: timeOf(person.companyMs),
+  companyLogin: isoTimeOrNull(person.companyMs),
   kept: person.kept,
   unreadByOthers: person.unreadByOthers,
   unreadBytes: person.unreadBytes,

@@ -1,5 +1,7 @@
 import type { FastifyInstance } from 'fastify';
-import { NodeName, badRequest, send, type AdminReply, type AdminSource } from './admin-answers.ts';
+import type { AdminSource } from './admin-answers.ts';
+import { NodeName, badRequest } from './admin-bodies.ts';
+import { send, type AdminReply } from './admin-replies.ts';
 import { admits } from './admin-guard.ts';
 import type { StatusSource } from '../../../status/node-status.ts';
 

@@ -1,0 +1,59 @@
+import type { FastifyReply } from 'fastify';
+import { replyTo } from '../../../chat/protocol/replies.ts';
+import type { ChatResult } from '../../../chat/state/result.ts';
+import { withoutBrackets } from '../../../chat/text/read-replies.ts';
+import { ADMIN_TIMEOUT_MS } from '../timeouts.ts';
+
+/** The response to an admin request that changes something. `message` is for people. Programs use the status and `code`. */
+export type AdminReply =
+  /** 200 */
+  | { readonly code: 'done'; readonly message: string }
+  /** 409: nothing was changed, and the message gives the reason. */
+  | { readonly code: 'refused'; readonly message: string }
+  /** 307: a redirect to the leader. */
+  | { readonly code: 'not-leader'; readonly message: string; readonly leader: string; readonly http: string }
+  /** 503: there is no leader, and nothing was changed. */
+  | { readonly code: 'no-leader'; readonly message: string }
+  /** 504: timed out, but the change may still take effect. */
+  | { readonly code: 'unknown'; readonly message: string }
+  /** 403: the caller is not an operator, or is a web page. */
+  | { readonly code: 'not-allowed'; readonly message: string }
+  /** 400 */
+  | { readonly code: 'bad-request'; readonly message: string };
+
+const STATUS: Readonly<Record<AdminReply['code'], number>> = {
+  done: 200,
+  refused: 409,
+  'not-leader': 307,
+  'no-leader': 503,
+  unknown: 504,
+  'not-allowed': 403,
+  'bad-request': 400,
+};
+
+/** The reply to a request that timed out, and may still take effect. */
+export const OUTCOME_UNKNOWN: AdminReply = {
+  code: 'unknown',
+  message: `Timed out: no majority confirmed this within ${ADMIN_TIMEOUT_MS / 1_000} s. It may still take effect, so check before you retry.`,
+};
+
+export const NO_MAJORITY: AdminReply = {
+  code: 'refused',
+  message:
+    'Nothing was done: the node could not reach a majority that has free disk space. To see why: npx --no conclave status',
+};
+
+/** Converts a chat refusal to an admin reply. Removes the brackets that set replies apart from messages in the pipe protocol. */
+export function refusalOf(result: ChatResult): AdminReply {
+  // The text of a refusal does not depend on the request, so `help` stands in for one. A `collected` result
+  // is the contents of a mailbox, and has no text.
+  const { text } = result.kind === 'collected' ? { text: result.kind } : replyTo({ kind: 'help' }, result);
+  const plain = withoutBrackets(text);
+  return { code: 'refused', message: `Nothing was done: ${plain}.` };
+}
+
+/** Sends the reply with its HTTP status. */
+export function send(reply: FastifyReply, answer: AdminReply): void {
+  if (answer.code === 'not-leader') reply.header('location', `http://${answer.http}${reply.request.url}`);
+  void reply.code(STATUS[answer.code]).send(answer);
+}
