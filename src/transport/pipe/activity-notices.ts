@@ -6,9 +6,10 @@ import { isText } from '../../chat/views/who-sees.ts';
 import type { Connection } from './connection.ts';
 
 /**
- * Returns the `!activity` notice to send before a line that belongs in the user's Activity list, or an empty string for other lines. A push cannot
- * wait for the index behind that list. If the index is behind, an empty notice ends the subscription, and the device's next question lets the index
- * catch up.
+ * Returns the `!activity` notice to send before a line that belongs in the user's Activity (the list of
+ * mentions and thread replies), or an empty string for other lines. A push cannot wait for the index behind
+ * that list. If the index is behind, an empty notice ends the subscription, and the device's next query lets
+ * the index catch up.
  */
 export function activityNotice(
   connection: Connection,

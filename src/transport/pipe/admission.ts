@@ -1,3 +1,8 @@
+/*
+ * Admission control for client connections: connection limits, eviction of idle connections, and the PROXY
+ * protocol.
+ */
+
 import { isIP } from 'node:net';
 import { connectionNumber } from '../../chat/ids.ts';
 import { formatReply, nothingDone } from '../../chat/protocol/replies.ts';
@@ -17,7 +22,10 @@ export class ConnectionLimits {
   readonly #quotas: AddressQuotas;
   readonly #rules: ConnectionRules;
   #state: 'open' | 'closed' = 'open';
-  /** The last connection number. It is never reset, not even by a new incarnation, so a late event of an old connection cannot affect a new one. */
+  /**
+   * The last connection number. It is never reset while the process runs, so a late event of an old
+   * connection cannot affect a new one.
+   */
   #lastNumber = 0;
 
   constructor(service: PipeService) {
@@ -297,7 +305,7 @@ class ProxyHandshakes {
 
 /** The maximum length of a version 1 header, such as `PROXY TCP4 192.0.2.7 192.0.2.1 50000 6666`. */
 const MAX_TEXT_BYTES = 107;
-const TEXT = /^PROXY (?:UNKNOWN\b.*|TCP[46] (\S+) \S+ \d+ \d+)$/;
+const TEXT_HEADER = /^PROXY (?:UNKNOWN\b.*|TCP[46] (\S+) \S+ \d+ \d+)$/;
 const BINARY_SIGNATURE = Buffer.from('0d0a0d0a000d0a515549540a', 'hex');
 const BINARY_HEAD_BYTES = 16;
 
@@ -313,29 +321,31 @@ function readProxyHeader(bytes: Buffer): ProxyHeader {
   const looksBinary = BINARY_SIGNATURE.subarray(0, bytes.length).equals(
     bytes.subarray(0, BINARY_SIGNATURE.length),
   );
-  return looksBinary && bytes.length > 0 ? readBinary(bytes) : readText(bytes);
+  return looksBinary && bytes.length > 0 ? readBinaryHeader(bytes) : readTextHeader(bytes);
 }
 
-function readText(bytes: Buffer): ProxyHeader {
+function readTextHeader(bytes: Buffer): ProxyHeader {
   const end = bytes.indexOf('\r\n');
   if (end === -1)
     return bytes.length < MAX_TEXT_BYTES && 'PROXY '.startsWith(bytes.toString('latin1', 0, 6))
       ? { kind: 'unfinished' }
       : { kind: 'none' };
-  const match = end < MAX_TEXT_BYTES ? TEXT.exec(bytes.toString('latin1', 0, end)) : null;
+  const match = end < MAX_TEXT_BYTES ? TEXT_HEADER.exec(bytes.toString('latin1', 0, end)) : null;
   const address = match?.[1] ?? null;
   if (match === null || (address !== null && isIP(address) === 0)) return { kind: 'none' };
   return { kind: 'header', address, length: end + 2 };
 }
 
-function readBinary(bytes: Buffer): ProxyHeader {
+function readBinaryHeader(bytes: Buffer): ProxyHeader {
   if (bytes.length < BINARY_HEAD_BYTES) return { kind: 'unfinished' };
-  const [version, command] = [bytes.readUInt8(12) >> 4, bytes.readUInt8(12) & 0x0f];
+  const version = bytes.readUInt8(12) >> 4;
+  const command = bytes.readUInt8(12) & 0x0f;
   const family = bytes.readUInt8(13) >> 4;
   const length = BINARY_HEAD_BYTES + bytes.readUInt16BE(14);
   if (version !== 2) return { kind: 'none' };
   if (bytes.length < length) return { kind: 'unfinished' };
   const body = bytes.subarray(BINARY_HEAD_BYTES, length);
+  // Command 1 is a proxied connection. Family 1 is IPv4, and 2 is IPv6. The client's address comes first.
   if (command === 1 && family === 1 && body.length >= 12)
     return { kind: 'header', address: [...body.subarray(0, 4)].join('.'), length };
   if (command === 1 && family === 2 && body.length >= 36) {

@@ -42,11 +42,11 @@ const LIST_STEPS = 2_500;
 const STEPS_PER_INSTRUCTION = 5;
 const COMPILING_STEPS = 10_000;
 
-/** How each question is answered, by its kind. */
+/** How each query (read-only request) is answered, by its kind. */
 const ANSWERS = new Map(
   QUESTIONS.map(({ kind, answer }) => [
     kind,
-    answer as ((asker: QuestionContext, asked: ConversationQuestion) => Answering) | 'by-node',
+    answer as ((context: QuestionContext, args: ConversationQuestion) => Answering) | 'by-node',
   ]),
 );
 
@@ -68,8 +68,9 @@ interface PatternSearch {
 }
 
 /**
- * Answers questions from this node's replica after a linearizable read (ReadIndex). Also streams all long replies, in slices and as fast as each
- * socket accepts them. So neither a costly question nor many simultaneous ones block the node.
+ * Answers queries from this node's replica after a linearizable read (ReadIndex). Also streams all long
+ * replies, in slices and as fast as each socket accepts them. So neither a costly query nor many simultaneous
+ * ones block the node.
  */
 export class Answers {
   readonly #service: PipeService;
@@ -115,13 +116,11 @@ export class Answers {
   expire(pending: PendingRequest): 'answered' | 'not-handled' {
     const { progress, request } = pending;
     const { commandTimeoutMs } = this.#context.options;
-    const isPreparingQuestion =
-      progress.kind === 'preparing' && request.kind === 'question' && request.question.kind !== 'upload';
-    if (progress.kind !== 'listing' && !isPreparingQuestion) return 'not-handled';
+    const isPreparingQuery =
+      progress.kind === 'preparing' && request.kind === 'query' && request.query.kind !== 'upload';
+    if (progress.kind !== 'listing' && !isPreparingQuery) return 'not-handled';
     pending.answer(
-      busyReply(
-        isPreparingQuestion ? answerTookTooLong(commandTimeoutMs) : listTookTooLong(commandTimeoutMs),
-      ),
+      busyReply(isPreparingQuery ? answerTookTooLong(commandTimeoutMs) : listTookTooLong(commandTimeoutMs)),
     );
     return 'answered';
   }
@@ -187,8 +186,9 @@ export class Answers {
     }
     // A step without output needs no buffer space.
     if (value === '' || !this.#isFull(connection)) return 'more';
-    // Only a question's remaining answer is buffered. Lists and mailboxes read the rest from the state when they resume.
-    const shouldBuffer = pending.request.kind === 'question' && connection.answerCharacters === 0;
+    // Only a query's remaining answer is buffered. Lists and mailboxes read the rest from the state when they
+    // resume.
+    const shouldBuffer = pending.request.kind === 'query' && connection.answerCharacters === 0;
     if (shouldBuffer) this.#enqueue({ ...job, buffering: bufferRest(connection, pieces) });
     else this.#paused.set(connection, job);
     return 'held-back';
@@ -218,35 +218,38 @@ export class Answers {
     return outbox.bufferedBytes >= this.#context.options.outputBytesPerConnection;
   }
 
-  // ---- questions ----
+  // ---- queries ----
 
-  answerQuestion(connection: Connection, pending: PendingRequest, question: ConversationQuestion): void {
+  answerQuestion(connection: Connection, pending: PendingRequest, query: ConversationQuestion): void {
     this.#service.reads.start(connection, pending, () => {
       const { node, views } = this.#context;
       const account = views.connection(node, connection.number)?.account?.index;
       if (account === undefined || views.conversations() === null) return pending.answer(NOT_LOGGED_IN);
-      if (question.kind === 'upload') return this.#answerUpload(connection, pending, account, question.bytes);
+      if (query.kind === 'upload') return this.#answerUpload(connection, pending, account, query.bytes);
       // Later commands of the connection wait, so that they cannot change the answer.
       pending.progress = { kind: 'preparing' };
       this.#runOrEnqueue({
         connection,
         pending,
-        pieces: this.#answer(connection, pending, account, question),
+        pieces: this.#answer(connection, pending, account, query),
       });
     });
   }
 
-  /** Computes the answer to a question, and yields its text in pieces. An empty piece only marks a point at which it may pause. */
+  /**
+   * Computes the answer to a query, and yields its text in pieces. An empty piece only marks a point at which
+   * it may pause.
+   */
   *#answer(
     connection: Connection,
     { tag }: PendingRequest,
     account: AccountIndex,
-    question: ConversationQuestion,
+    query: ConversationQuestion,
   ): Generator<string, string | Reply> {
     const { views, files, clock, options } = this.#context;
     const lateAtMs = clock.nowMs() + options.commandTimeoutMs / 2;
     const reader = tag === null ? 'person' : 'program';
-    const asker: QuestionContext = {
+    const context: QuestionContext = {
       get views() {
         const now = views.conversations();
         if (now === null) throw new TypeError('the rules have no conversations any more');
@@ -260,9 +263,9 @@ export class Answers {
       watchPeople: (wanted) => (connection.watchesPeople = wanted === 'on'),
       watchActivity: () => (connection.watchesActivity = true),
     };
-    // The only question that the node answers itself here is the one for the Web Push key.
-    const declared = ANSWERS.get(question.kind);
-    const answering = typeof declared === 'function' ? declared(asker, question) : this.#pushKey();
+    // The only query that the node answers itself here is the one for the Web Push key.
+    const handler = ANSWERS.get(query.kind);
+    const answering = typeof handler === 'function' ? handler(context, query) : this.#pushKey();
     // `answering` is either the finished answer, or a generator that pauses until it returns the answer.
     let step = Symbol.iterator in answering ? answering.next() : { done: true as const, value: answering };
     for (; step.done !== true; step = (answering as Generator<Pause, Answer>).next()) {
@@ -281,7 +284,10 @@ export class Answers {
       : { lines: [publicKeyOf(push.key)], words: 'end' };
   }
 
-  /** Answers an `upload` question with a URL that allows the upload of one file. The ticket is the signed token in that URL. */
+  /**
+   * Answers an `upload` query with a URL that allows the upload of one file. It contains a signed upload
+   * ticket.
+   */
   #answerUpload(connection: Connection, pending: PendingRequest, account: AccountIndex, bytes: number): void {
     const { views, files } = this.#context;
     const limit = views.files()?.limits.file ?? 0;
@@ -354,7 +360,7 @@ export class Answers {
     this.#service.reads.start(connection, pending, () => {
       pending.progress = { kind: 'listing' };
       const names = this.#context.views.freezeNames();
-      this.#enqueue({ connection, pending, pieces: namesIn(names, pending, pattern) });
+      this.#enqueue({ connection, pending, pieces: nameListPieces(names, pending, pattern) });
     });
   }
 }
@@ -390,7 +396,7 @@ interface Pattern {
 }
 
 /** Yields the single line of a name list in pieces, from a frozen copy of the names. */
-function* namesIn(
+function* nameListPieces(
   names: FrozenNames,
   { connection, tag }: PendingRequest,
   pattern: Pattern | null,

@@ -9,7 +9,7 @@ const SHORTEST_READ_MS = 0.5;
 const BREAKS_WITHIN_MS = 100;
 
 /** A socket whose acknowledged bytes are to be checked. */
-interface Followed {
+interface WatchedSocket {
   readonly tcp: Socket;
   /** `takenBytes`: how many bytes the kernel has accepted in total. */
   readonly pipeSocket: { readonly takenBytes: number };
@@ -22,53 +22,55 @@ type OnArrived = (id: SocketId, bytes: number, input: 'open' | 'ended') => void;
  * nothing, because the kernel also accepts bytes for a client that is gone or unreachable. One read of the table serves all sockets.
  */
 export class Arrivals {
-  readonly #find: (id: SocketId) => Followed | undefined;
+  readonly #find: (id: SocketId) => WatchedSocket | undefined;
   readonly #onArrived: OnArrived;
-  readonly #followed = new Set<SocketId>();
+  readonly #watched = new Set<SocketId>();
   /** Sockets that were missing from the table at their last read. */
   readonly #unlisted = new WeakSet<Socket>();
   /** The scheduled read of the table; null if there is none. */
-  #next: { readonly atMs: number; readonly timer: NodeJS.Timeout | undefined } | null = null;
+  #nextRead: { readonly atMs: number; readonly timer: NodeJS.Timeout | undefined } | null = null;
   /** When the last read ended, and how long it took. */
-  #last = { endedMs: 0, tookMs: 0 };
+  #lastRead = { endedMs: 0, tookMs: 0 };
 
-  constructor(find: (id: SocketId) => Followed | undefined, onArrived: OnArrived) {
+  constructor(find: (id: SocketId) => WatchedSocket | undefined, onArrived: OnArrived) {
     this.#find = find;
     this.#onArrived = onArrived;
   }
 
   /** Calls `onArrived` once for this socket, unless it closes first. */
   checkArrival(id: SocketId, when: 'soon' | 'at-once'): void {
-    this.#followed.add(id);
-    const atMs = this.#last.endedMs + PAUSE_AFTER_READ[when] * this.#last.tookMs;
-    if (this.#next !== null && this.#next.atMs <= atMs) return;
-    clearTimeout(this.#next?.timer);
+    this.#watched.add(id);
+    const atMs = this.#lastRead.endedMs + PAUSE_AFTER_READ[when] * this.#lastRead.tookMs;
+    if (this.#nextRead !== null && this.#nextRead.atMs <= atMs) return;
+    clearTimeout(this.#nextRead?.timer);
     const inMs = atMs - performance.now();
     // Read before the next write. A closed client answers a write with a reset, which removes the table entry.
     const isNow = when === 'at-once' && inMs <= 0;
     if (isNow) queueMicrotask(() => this.#read());
-    this.#next = { atMs, timer: isNow ? undefined : setTimeout(() => this.#read(), Math.max(0, inMs)) };
+    this.#nextRead = { atMs, timer: isNow ? undefined : setTimeout(() => this.#read(), Math.max(0, inMs)) };
   }
 
   stop(): void {
-    clearTimeout(this.#next?.timer);
-    this.#next = null;
+    clearTimeout(this.#nextRead?.timer);
+    this.#nextRead = null;
   }
 
   #read(): void {
-    const [beganMs, usage] = [performance.now(), process.cpuUsage()];
-    const followed = [...this.#followed].flatMap((id) => {
+    const beganMs = performance.now();
+    const usage = process.cpuUsage();
+    const watched = [...this.#watched].flatMap((id) => {
       const found = this.#find(id);
       return found === undefined ? [] : [{ id, tcp: found.tcp, takenBytes: found.pipeSocket.takenBytes }];
     });
-    this.#followed.clear();
-    const table = unacknowledgedBy(followed.map(({ tcp }) => tcp));
-    const [endedMs, { user, system }] = [performance.now(), process.cpuUsage(usage)];
+    this.#watched.clear();
+    const table = unacknowledgedBy(watched.map(({ tcp }) => tcp));
+    const endedMs = performance.now();
+    const { user, system } = process.cpuUsage(usage);
     // Wall time includes other processes, and CPU time includes other threads, so take the smaller.
     const tookMs = Math.min(endedMs - beganMs, (user + system) / 1_000);
-    this.#last = { endedMs, tookMs: Math.max(SHORTEST_READ_MS, tookMs) };
-    this.#next = null;
-    for (const { id, tcp, takenBytes } of followed) {
+    this.#lastRead = { endedMs, tookMs: Math.max(SHORTEST_READ_MS, tookMs) };
+    this.#nextRead = null;
+    for (const { id, tcp, takenBytes } of watched) {
       const entry = table?.get(keyOf(tcp));
       if (entry !== undefined) {
         this.#unlisted.delete(tcp);
@@ -87,12 +89,12 @@ export class Arrivals {
 }
 
 /**
- * Calls `then` if the socket is still open. It probes with an empty write, because after the end of input only a write reveals a reset. A failed
- * write closes the socket.
+ * Calls back if the socket is still open. It probes with an empty write, because after the end of input only
+ * a write reveals a reset. A failed write closes the socket.
  */
-function ifOpen(tcp: Socket, then: () => void): void {
+function ifOpen(tcp: Socket, callback: () => void): void {
   if (!tcp.writable) return;
   tcp.write('', (error) => {
-    if (!error) then();
+    if (!error) callback();
   });
 }

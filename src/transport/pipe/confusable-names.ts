@@ -1,7 +1,7 @@
 import { skeleton } from '../../chat/protocol/names-and-passwords.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 
-/** How many names are indexed in one turn. That takes one or two milliseconds. */
+/** How many names are indexed in one turn of the event loop. That takes one or two milliseconds. */
 const NAMES_PER_TURN = 2_000;
 
 /** Finds accounts whose names look like a new name. Indexes all names once, over several turns, and after that only new ones. */
@@ -20,17 +20,14 @@ export class ConfusableNames {
     const names = this.#views.freezeNames();
     // The state was replaced by an older one.
     if (names.length < this.#indexedCount) this.#indexedCount = 0;
-    for (
-      const end = this.#indexedCount + NAMES_PER_TURN;
-      this.#indexedCount < names.length;
-      this.#indexedCount += 1
-    ) {
+    const end = this.#indexedCount + NAMES_PER_TURN;
+    for (; this.#indexedCount < names.length; this.#indexedCount += 1) {
       if (this.#indexedCount === end) return 'more';
       const existing = names.at(this.#indexedCount);
       if (existing === undefined) continue;
       const nameSkeleton = skeleton(existing);
-      const before = this.#indexBySkeleton.get(nameSkeleton);
-      if (before === undefined || names.at(before) === undefined)
+      const knownIndex = this.#indexBySkeleton.get(nameSkeleton);
+      if (knownIndex === undefined || names.at(knownIndex) === undefined)
         this.#indexBySkeleton.set(nameSkeleton, this.#indexedCount);
     }
     return 'ready';

@@ -1,3 +1,9 @@
+/*
+ * The state of a connection of the pipe protocol (the chat's line protocol), and of its pending requests. A
+ * "device" is a client that receives the lines of all its account's conversations. A "turn" is one of the
+ * event loop.
+ */
+
 import { Deque } from '../../base/deque.ts';
 import type { ConnectionNumber, MessageId } from '../../chat/ids.ts';
 import { LineFramer, type FramerOptions } from '../../chat/protocol/line-framer.ts';

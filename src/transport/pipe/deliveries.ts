@@ -36,7 +36,7 @@ export class Deliveries {
   /** Schedules a report if messages have arrived at the client since the last one. */
   scheduleReport(connection: Connection): void {
     const upTo = connection.outbox.arrivedOrdinal;
-    if (!isUnreported(connection, upTo)) return;
+    if (!hasUnreportedDelivery(connection, upTo)) return;
     const { clock, options } = this.#service.context;
     const nowMs = clock.nowMs();
     const dueAtMs = this.#pendingReports.get(connection)?.dueAtMs ?? nowMs + options.deliveredAfterMs;
@@ -91,7 +91,7 @@ export class Deliveries {
   }
 
   #submit(connection: Connection, upTo: number): void {
-    if (!isUnreported(connection, upTo)) {
+    if (!hasUnreportedDelivery(connection, upTo)) {
       this.#pendingReports.delete(connection);
       return;
     }
@@ -118,5 +118,5 @@ export class Deliveries {
 }
 
 /** Whether there is a delivery to report. On a broken connection, it is unknown whether the latest messages were read. */
-const isUnreported = ({ deliveredOrdinal, outbox, role }: Connection, upTo: number): boolean =>
+const hasUnreportedDelivery = ({ deliveredOrdinal, outbox, role }: Connection, upTo: number): boolean =>
   upTo > deliveredOrdinal && !outbox.isAbandoned && role.kind !== 'client';

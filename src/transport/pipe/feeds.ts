@@ -44,8 +44,9 @@ const feedFrom = (account: number, upTo: number, mayHaveGap: boolean): Feed => (
 });
 
 /**
- * Sends devices all lines of their account in ID order, and sends plain connections the lines of their rooms. A feed's position tracks what was
- * written, not what was applied, so no line is skipped when a replica loads a snapshot.
+ * Sends devices (clients that receive all their account's conversations) every line in ID order. Sends plain
+ * connections, which are no clients, the lines of their rooms. A feed's position tracks what was written, not
+ * what was applied, so no line is skipped when a replica loads a snapshot.
  */
 export class Feeds {
   readonly #service: PipeService;
@@ -94,9 +95,9 @@ export class Feeds {
     }
     if (feed.mayHaveGap) {
       const { upTo } = feed;
-      const { mostLinesBehind } = this.#service.context.options;
+      const { mostLinesBehind: maxLinesBehind } = this.#service.context.options;
       const isBehind = this.#read(connection, feed, views, () =>
-        views.isBehind(account.index, upTo, mostLinesBehind),
+        views.isBehind(account.index, upTo, maxLinesBehind),
       );
       if (isBehind === null) return 'loading';
       feed.mayHaveGap = false;
@@ -111,7 +112,7 @@ export class Feeds {
       if (this.#isFull(connection)) return 'held';
       const lines = this.#read(connection, feed, views, () =>
         views.read(() =>
-          views.waiting(account.index, gap.from, gap.end, batchFor(connection), BATCH_CHARACTERS),
+          views.waiting(account.index, gap.from, gap.end, batchSizeFor(connection), BATCH_CHARACTERS),
         ),
       );
       if (lines === null) return 'loading';
@@ -131,11 +132,11 @@ export class Feeds {
     views: ConversationViews,
   ): Outcome {
     if (account === null) return 'done';
-    const before = connection.feed;
+    const previous = connection.feed;
     const feed: Feed =
-      before?.account === account.index
-        ? before
-        : feedFrom(account.index, before === null ? from : views.last, false);
+      previous?.account === account.index
+        ? previous
+        : feedFrom(account.index, previous === null ? from : views.last, false);
     connection.feed = feed;
     // Users have already seen their own actions in the reply.
     return this.#sendBatch(connection, feed, views, 'rooms', (line) =>
@@ -156,11 +157,11 @@ export class Feeds {
     const account = feed.account as AccountIndex;
     if (feed.upTo >= views.last) return 'done';
     if (this.#isFull(connection)) return 'held';
-    const query = { max: batchFor(connection), of, scanBudget: 4 * BATCH, characters: BATCH_CHARACTERS };
+    const query = { max: batchSizeFor(connection), of, scanBudget: 4 * BATCH, characters: BATCH_CHARACTERS };
     const next = this.#read(connection, feed, views, () => views.loadLines(account, feed.upTo, query));
     if (next === null) return 'loading';
     // The device may have set a credit limit during the disk read.
-    if (next.lines.length > batchFor(connection)) return 'more';
+    if (next.lines.length > batchSizeFor(connection)) return 'more';
     this.#writeAll(connection, next.lines, format);
     feed.upTo = next.upTo;
     return feed.upTo < views.last ? 'more' : 'done';
@@ -200,4 +201,4 @@ export class Feeds {
   }
 }
 
-const batchFor = ({ lineCredit }: Connection): number => Math.min(BATCH, lineCredit ?? BATCH);
+const batchSizeFor = ({ lineCredit }: Connection): number => Math.min(BATCH, lineCredit ?? BATCH);

@@ -1,3 +1,8 @@
+/*
+ * File handling in the pipe protocol: the service that stores uploads, and the requests that attach them to
+ * messages.
+ */
+
 import type { TypedCommand } from '../../chat/commands/index.ts';
 import { MAX_PIXELS } from '../../chat/commands/picture.ts';
 import { refusalText } from '../../chat/text/refusals.ts';
@@ -64,14 +69,16 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
     service.runner.storedResult(connection, pending) ?? conversationReply(refused(why, subject));
   const uploads: ReplicatedUpload[] = [];
   for (const id of 'ids' in request ? request.ids : [request.id]) {
-    const sent = views.files()?.find(id) ?? null;
+    const alreadySent = views.files()?.find(id) ?? null;
     // The rules do not know the uploader, and would accept the file if its message were deleted first.
-    if (sent !== null && request.kind !== 'picture') return refuse('file-sent', sent.name);
-    if (sent === null && files === undefined) return NO_FILES;
-    const known =
-      sent === null ? yield* awaitReplication(service, pending, id, account.index) : { ...sent, ...NO_SIZE };
-    if (known === null) return refuse('no-upload', id);
-    uploads.push(known);
+    if (alreadySent !== null && request.kind !== 'picture') return refuse('file-sent', alreadySent.name);
+    if (alreadySent === null && files === undefined) return NO_FILES;
+    const uploaded =
+      alreadySent === null
+        ? yield* awaitReplication(service, pending, id, account.index)
+        : { ...alreadySent, ...NO_SIZE };
+    if (uploaded === null) return refuse('no-upload', id);
+    uploads.push(uploaded);
   }
   if (request.kind === 'picture') {
     const [upload] = uploads;
@@ -83,13 +90,13 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
       file:
         upload === undefined
           ? null
-          : { ...storedOf(upload), ...(upload.width === null && { type: UNKNOWN_FILE_INFO.type }) },
+          : { ...toStoredFile(upload), ...(upload.width === null && { type: UNKNOWN_FILE_INFO.type }) },
     });
   }
   const caption = connection.isDevice ? decodeDeviceText(request.caption) : request.caption;
   const parts = uploads.map((it, at) => ({
     text: textWithFile(at === 0 ? caption : '', { ...it, isGone: false }),
-    file: storedOf(it),
+    file: toStoredFile(it),
   }));
   const [first] = parts;
   if (request.kind === 'files') return yield* service.runner.submitAndWait(pending, { ...request, parts });
@@ -98,7 +105,7 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
     : yield* service.runner.submitAndWait(pending, { ...request, ...first });
 }
 
-const storedOf = ({ id, name, type, bytes, checksum }: ReplicatedUpload): StoredFile => ({
+const toStoredFile = ({ id, name, type, bytes, checksum }: ReplicatedUpload): StoredFile => ({
   id,
   name,
   type,

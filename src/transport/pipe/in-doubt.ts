@@ -1,8 +1,8 @@
 import type { Connection, PendingRequest } from './connection.ts';
 
 /**
- * Numbered commands that may still be executed, although no client waits for them. If a client repeats such a number and it cannot be executed now, the
- * answer must not be that nothing was done.
+ * Tracks numbered commands that have timed out, but may still be executed. If a client repeats such a number
+ * and it cannot be executed now, the reply must not claim that nothing was done.
  */
 export class InDoubt {
   readonly #open = new Map<string, PendingRequest>();

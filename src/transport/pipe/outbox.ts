@@ -14,15 +14,15 @@ interface Mark {
 }
 
 /**
- * The output buffer of one socket. Batches a turn's text into one write, counts the bytes that the socket has not accepted yet, and tracks which
- * in-flight messages have reached the client.
+ * The output buffer of one socket. Batches the text of one turn of the event loop into one write, counts the
+ * bytes that the socket has not accepted yet, and tracks which in-flight messages have reached the client.
  */
 export class Outbox {
-  #gathered = '';
+  #unflushedText = '';
   #writtenBytes = 0;
-  #takenBytes = 0;
+  #acceptedBytes = 0;
   #lastProgressAtMs = 0;
-  #gatheredOrdinal = 0;
+  #addedOrdinal = 0;
   #markedOrdinal = 0;
   #arrivedOrdinal = 0;
   #marks: Mark[] = [];
@@ -30,7 +30,7 @@ export class Outbox {
 
   /** Bytes that the socket has not accepted yet. Text that is not flushed yet is counted in characters. */
   get bufferedBytes(): number {
-    return this.#writtenBytes - this.#takenBytes + this.#gathered.length;
+    return this.#writtenBytes - this.#acceptedBytes + this.#unflushedText.length;
   }
 
   /** All in-flight messages up to this ordinal have reached the client. */
@@ -40,7 +40,7 @@ export class Outbox {
 
   /** Whether the output includes messages that are not known to have arrived. */
   get hasUnconfirmedMessages(): boolean {
-    return this.#gatheredOrdinal > this.#arrivedOrdinal;
+    return this.#addedOrdinal > this.#arrivedOrdinal;
   }
 
   /** Whether the socket is closed, so that further output is dropped. */
@@ -49,34 +49,34 @@ export class Outbox {
   }
 
   add(text: string): void {
-    if (!this.#abandoned) this.#gathered += text;
+    if (!this.#abandoned) this.#unflushedText += text;
   }
 
   /** Records that the text added so far includes all in-flight messages up to this ordinal. */
   markWrittenUpTo(ordinal: number): void {
-    this.#gatheredOrdinal = Math.max(this.#gatheredOrdinal, ordinal);
+    this.#addedOrdinal = Math.max(this.#addedOrdinal, ordinal);
   }
 
   /** Removes and returns the collected text. The caller must write it now, and then call `written`. */
   takeText(characters: 'all' | 'ascii-only'): string {
-    const text = this.#gathered;
-    this.#gathered = '';
+    const text = this.#unflushedText;
+    this.#unflushedText = '';
     return characters === 'all' ? text : asciiOnly(text);
   }
 
   /** Records that the text from `takeText` was written, and its size in bytes. */
   written(bytes: number, nowMs: number): void {
     if (this.#abandoned) return;
-    if (bytes > 0 && this.#writtenBytes === this.#takenBytes) this.#lastProgressAtMs = nowMs;
+    if (bytes > 0 && this.#writtenBytes === this.#acceptedBytes) this.#lastProgressAtMs = nowMs;
     this.#writtenBytes += bytes;
-    if (this.#gatheredOrdinal <= this.#markedOrdinal) return;
-    this.#markedOrdinal = this.#gatheredOrdinal;
-    this.#marks.push({ atByte: this.#writtenBytes, ordinal: this.#gatheredOrdinal, atMs: nowMs });
+    if (this.#addedOrdinal <= this.#markedOrdinal) return;
+    this.#markedOrdinal = this.#addedOrdinal;
+    this.#marks.push({ atByte: this.#writtenBytes, ordinal: this.#addedOrdinal, atMs: nowMs });
   }
 
   /** Records that the socket has accepted `bytes` more bytes. */
   taken(bytes: number, nowMs: number): void {
-    this.#takenBytes += bytes;
+    this.#acceptedBytes += bytes;
     this.#lastProgressAtMs = nowMs;
   }
 
@@ -95,19 +95,19 @@ export class Outbox {
   ignoreDeliveriesSince(ms: number): void {
     this.#marks = this.#marks.filter(({ atMs }) => atMs <= ms);
     this.#markedOrdinal = this.#marks.at(-1)?.ordinal ?? this.#arrivedOrdinal;
-    this.#gatheredOrdinal = this.#markedOrdinal;
+    this.#addedOrdinal = this.#markedOrdinal;
   }
 
   abandon(): void {
     this.#abandoned = true;
-    this.#gathered = '';
+    this.#unflushedText = '';
     this.ignoreDeliveriesSince(Number.NEGATIVE_INFINITY);
-    this.#takenBytes = this.#writtenBytes;
+    this.#acceptedBytes = this.#writtenBytes;
   }
 
   /** Returns how long the socket has accepted none of the pending bytes; 0 if none are pending. */
   stalledMs(nowMs: number): number {
-    return this.#writtenBytes > this.#takenBytes ? nowMs - this.#lastProgressAtMs : 0;
+    return this.#writtenBytes > this.#acceptedBytes ? nowMs - this.#lastProgressAtMs : 0;
   }
 }
 
@@ -116,7 +116,7 @@ export class Writes {
   readonly #service: PipeService;
   /** Connections with `waitsForFlush` set, and some that were flushed since. */
   #changed: Connection[] = [];
-  #awake: 'yes' | 'no' = 'no';
+  #isFlushScheduled = false;
 
   constructor(service: PipeService) {
     this.#service = service;
@@ -135,13 +135,13 @@ export class Writes {
 
   /** Schedules a flush, unless one is scheduled already. */
   wake(): void {
-    if (this.#awake === 'yes') return;
-    this.#awake = 'yes';
+    if (this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
     this.#service.context.output.wake();
   }
 
   flush(): void {
-    this.#awake = 'no';
+    this.#isFlushScheduled = false;
     if (this.#changed.length === 0) return;
     const changed = this.#changed;
     this.#changed = [];

@@ -1,3 +1,8 @@
+/*
+ * The dependencies and options of `PipeService`, which serves the chat's line protocol without doing any I/O
+ * itself.
+ */
+
 import type { AccountIndex, MessageId } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
@@ -17,7 +22,10 @@ export interface PipeClock {
 
 /** The node's single sign-on service. */
 interface SsoService {
-  /** Returns the identity in a ticket. Null if the ticket is invalid, has expired, or belongs to a page with another code. */
+  /**
+   * Returns the identity in a login ticket. `company` is the user's ID at the identity provider. Null if the
+   * ticket is invalid, has expired, or belongs to a page with another code.
+   */
   verifyTicket(
     ticket: string,
     code: string,
@@ -161,7 +169,10 @@ export interface PipeOptions {
   readonly commandBurst: number;
   /** Whether loopback is exempt from `connectionsPerAddress`. */
   readonly ownMachine: 'any-number' | 'as-others';
-  /** The per-address limits from the configuration. `config/limits-schema.ts` describes them. */
+  /**
+   * The per-address abuse limits, whose key in the configuration is `strangers`. `config/limits-schema.ts`
+   * describes them.
+   */
   readonly clientLimits: ClusterConfig['strangers'];
   /**
    * How many wrong passwords for one account from one address cause no delay. Each further one doubles the delay. This is the node's share of

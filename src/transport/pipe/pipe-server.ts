@@ -37,7 +37,7 @@ interface PipeServerOptions {
 }
 
 /** An incoming connection. */
-interface Accepted {
+interface AcceptedConnection {
   /** The protocol's byte stream. */
   readonly stream: Duplex;
   /** The underlying TCP socket, which is the stream itself or the socket below a WebSocket. */
@@ -48,7 +48,7 @@ interface Accepted {
 }
 
 /** The socket of a client. */
-interface Served {
+interface ClientSocket {
   readonly pipeSocket: PipeSocket<Duplex>;
   readonly tcp: Socket;
 }
@@ -60,11 +60,11 @@ interface Served {
 export class PipeServer implements PipeOutput {
   readonly #options: PipeServerOptions;
   readonly #hasher: PasswordHasher;
-  readonly #sockets = new Map<SocketId, Served>();
+  readonly #sockets = new Map<SocketId, ClientSocket>();
   readonly #servers: Server[] = [];
   #service: PipeService | null = null;
   #lastSocket = 0;
-  #turn: NodeJS.Immediate | null = null;
+  #scheduledFlush: NodeJS.Immediate | null = null;
   /** Whether the last flush ran out of time. */
   #hasBacklog = false;
   /** Runs only while there are connections, or logouts that the log has not accepted yet. */
@@ -110,7 +110,7 @@ export class PipeServer implements PipeOutput {
   }
 
   /** Serves a connection from any listener. All listeners share the same limits. */
-  accept(connection: Accepted): void {
+  accept(connection: AcceptedConnection): void {
     connection.tcp.setKeepAlive(true, KEEP_ALIVE_AFTER_MS);
     if (this.#state === 'open' && this.#sockets.size < this.#maxSockets) return this.#opened(connection);
     if (this.#state === 'open') this.#service?.countRefusal();
@@ -120,10 +120,10 @@ export class PipeServer implements PipeOutput {
   /** Flushes the output of this turn. Called after the log has applied entries, so that replies do not wait for the event loop. */
   flush(): void {
     // This may be the second flush in one turn. A backlog gets new time budgets only from the flush that `wake` has scheduled.
-    const turn = this.#hasBacklog && this.#turn !== null ? 'same' : 'new';
-    if (turn === 'new' && this.#turn !== null) {
-      clearImmediate(this.#turn);
-      this.#turn = null;
+    const turn = this.#hasBacklog && this.#scheduledFlush !== null ? 'same' : 'new';
+    if (turn === 'new' && this.#scheduledFlush !== null) {
+      clearImmediate(this.#scheduledFlush);
+      this.#scheduledFlush = null;
     }
     this.#service?.flush(turn);
     const isMore = this.#service?.work(turn) === 'more';
@@ -151,9 +151,9 @@ export class PipeServer implements PipeOutput {
     this.#stopTimer();
     this.#arrivals.stop();
     for (const { pipeSocket } of this.#sockets.values()) pipeSocket.end();
-    const cut = setTimeout(() => this.#destroyAll(), LINGER_MS);
-    await Promise.all([...closed, this.#empty()]);
-    clearTimeout(cut);
+    const destroyTimer = setTimeout(() => this.#destroyAll(), LINGER_MS);
+    await Promise.all([...closed, this.#untilEmpty()]);
+    clearTimeout(destroyTimer);
   }
 
   // ---- calls from the service ----
@@ -207,15 +207,15 @@ export class PipeServer implements PipeOutput {
 
   wake(): void {
     this.#tickFast();
-    this.#turn ??= setImmediate(() => {
-      this.#turn = null;
+    this.#scheduledFlush ??= setImmediate(() => {
+      this.#scheduledFlush = null;
       this.flush();
     });
   }
 
   // ---- socket events ----
 
-  #opened({ stream: socket, tcp, listener, remoteAddress }: Accepted): void {
+  #opened({ stream: socket, tcp, listener, remoteAddress }: AcceptedConnection): void {
     this.#tickFast();
     this.#lastSocket += 1;
     const id = socketId(this.#lastSocket);
@@ -278,7 +278,7 @@ export class PipeServer implements PipeOutput {
   }
 
   /** Resolves when no socket is left. */
-  async #empty(): Promise<void> {
+  async #untilEmpty(): Promise<void> {
     if (this.#sockets.size === 0) return;
     await new Promise<void>((resolve) => {
       this.#onEmpty = resolve;

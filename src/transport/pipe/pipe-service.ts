@@ -18,8 +18,11 @@ import { Deadlines, SignOff } from './sign-off.ts';
 import { Logouts, NodeCommands, Submissions } from './submissions.ts';
 
 /**
- * The pipe protocol service of one node, as a state machine without I/O. Its inputs are socket bytes, log events, password results and time. Its
- * outputs are bytes and submissions to the log. After an input the service calls `wake`, and the server calls `flush` when the turn ends.
+ * The service of one node for the pipe protocol (the chat's line protocol), as a state machine without I/O.
+ * Its inputs are socket bytes, log events, password results and time. Its outputs are bytes and submissions
+ * to the log. After an input the service calls `wake`, and the server calls `flush` when the turn of the
+ * event loop ends. An incarnation is one run of this node as the log records it, and its connections end with
+ * it.
  */
 export class PipeService implements LogListener<ChatResult> {
   readonly #bySocket = new Map<SocketId, Connection>();
@@ -130,8 +133,8 @@ export class PipeService implements LogListener<ChatResult> {
     const connection = this.#bySocket.get(socket);
     if (connection?.phase.kind === 'open') this.flow.received(connection, bytes);
     if (connection !== undefined) return;
-    const behindHeader = this.#connectionLimits.received(socket, bytes);
-    if (behindHeader !== null && behindHeader.length > 0) this.received(socket, behindHeader);
+    const afterProxyHeader = this.#connectionLimits.received(socket, bytes);
+    if (afterProxyHeader !== null && afterProxyHeader.length > 0) this.received(socket, afterProxyHeader);
   }
 
   /** Handles a half-close. The client sends nothing more, but may still be reading. */
@@ -226,8 +229,8 @@ export class PipeService implements LogListener<ChatResult> {
   /** Does a slice of long work, such as lists and mailboxes. Returns whether more remains; other work should get its turn first. */
   work(turn: Turn = 'new'): 'more' | 'idle' {
     const { answers, flow, notices, pushes, runner } = this;
-    const areOpen = [answers.work(turn), runner.work()].includes('more');
-    const isMore = areOpen || flow.areLinesWaiting || notices.areWaiting || pushes.areWaiting;
+    const hasOpenWork = [answers.work(turn), runner.work()].includes('more');
+    const isMore = hasOpenWork || flow.areLinesWaiting || notices.areWaiting || pushes.areWaiting;
     return isMore ? 'more' : 'idle';
   }
 
@@ -262,7 +265,7 @@ export class PipeService implements LogListener<ChatResult> {
   // ---- the log ----
 
   applied(id: SubmissionId, _index: number, result: ChatResult): void {
-    if (!UNCOUNTED.has(result.kind)) this.counts.result(result.kind);
+    if (!RESULTS_WITHOUT_METRICS.has(result.kind)) this.counts.result(result.kind);
     const submission = this.submissions.settle(id);
     if (submission === undefined) return;
     const addedId = messageIdOf(result);
@@ -425,12 +428,16 @@ export class PipeCounts {
 }
 
 /** Results of the service's own commands and retries, which the metrics leave out. */
-const UNCOUNTED: ReadonlySet<ChatResult['kind']> = new Set(['noted', 'check-again', 'logged-out']);
+const RESULTS_WITHOUT_METRICS: ReadonlySet<ChatResult['kind']> = new Set([
+  'noted',
+  'check-again',
+  'logged-out',
+]);
 
-const MESSAGE_ACTIONS: ReadonlySet<string> = new Set(['said', 'replied', 'noticed']);
+const MESSAGE_OUTCOMES: ReadonlySet<string> = new Set(['said', 'replied', 'noticed']);
 
 /** Returns the ID of the user message that a command added, or null. */
 function messageIdOf(result: ChatResult): MessageId | null {
   if (result.kind === 'sent') return result.id;
-  return result.kind === 'done' && result.id !== 0 && MESSAGE_ACTIONS.has(result.deed) ? result.id : null;
+  return result.kind === 'done' && result.id !== 0 && MESSAGE_OUTCOMES.has(result.deed) ? result.id : null;
 }

@@ -11,13 +11,13 @@ export function* subscribe(
   pending: PendingRequest,
   request: Push,
 ): Steps {
-  const isUnknown = (): boolean => {
+  const isServiceForbidden = (): boolean => {
     const push = context.views.outside();
     return push?.isPushEnabled === true && context.mayPushTo?.(request.address, push.services) === false;
   };
   // An operator may just have added the service on another node.
-  if (isUnknown()) yield* reads.untilReadable(pending);
-  if (isUnknown() && runner.storedResult(pending.connection, pending) === undefined)
+  if (isServiceForbidden()) yield* reads.untilReadable(pending);
+  if (isServiceForbidden() && runner.storedResult(pending.connection, pending) === undefined)
     return invalidReply(
       "this browser's push service is not allowed. An operator can add it with conclave people push-services",
     );

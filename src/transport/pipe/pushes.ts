@@ -1,3 +1,9 @@
+/*
+ * Everything that a node sends a connection without a request. A "turn" is one of the event loop, and a
+ * "device" is a client that receives all its account's conversations. An incarnation is one run of this node
+ * as the log records it.
+ */
+
 import type { AccountIndex, ConversationIndex, MessageId } from '../../chat/ids.ts';
 import {
   CHANGED_NOTICE,
@@ -163,10 +169,10 @@ export class Pushes {
       view.client === 'current'
         ? (message) => clientPushLine(withFileUrl(message, files, 'program'))
         : (message) => pushLine(withFileUrl(message, files, 'person'));
-    const before = connection.pushedOrdinal;
+    const previousOrdinal = connection.pushedOrdinal;
     let outcome: 'more' | 'wait' | 'done' = 'more';
     while (outcome === 'more') outcome = this.#pushBatch(connection, view, format);
-    if (connection.pushedOrdinal > before && view.client !== 'current')
+    if (connection.pushedOrdinal > previousOrdinal && view.client !== 'current')
       this.#service.writes.markWrittenUpTo(connection, connection.pushedOrdinal);
   }
 
@@ -217,7 +223,7 @@ function skipIfCarried(
 }
 
 /** The most change sets queued for one connection. Beyond that, the client must reload what it shows. */
-const MAX_MISSED = 100;
+const MAX_QUEUED_CHANGE_SETS = 100;
 /** Notices written between two checks of the time budget. One about a message with a thousand reactions takes 0.1 ms. */
 const NOTICES_PER_STEP = 16;
 
@@ -302,7 +308,7 @@ export class ChangeNotices {
   #add(connection: Connection, changes: ChangeSet): void {
     const pending = this.#pending.get(connection);
     if (pending === undefined) this.#pending.set(connection, { changeSets: [changes], notices: null });
-    else if (pending.changeSets.length < MAX_MISSED) pending.changeSets.push(changes);
+    else if (pending.changeSets.length < MAX_QUEUED_CHANGE_SETS) pending.changeSets.push(changes);
     else pending.changeSets.splice(0, pending.changeSets.length, { ...changes, everything: true });
   }
 
@@ -327,8 +333,8 @@ export class ChangeNotices {
     for (const [account, parts] of isProgram ? changes.profiles : []) {
       const name = views.nameOf(account);
       // The IRC service needs to know which part has changed.
-      const what = connection.listener.by === 'irc' ? `|${[...parts].join(',')}` : '';
-      if (name !== null) yield profileNotice(`${name}${what}`);
+      const changedParts = connection.listener.by === 'irc' ? `|${[...parts].join(',')}` : '';
+      if (name !== null) yield profileNotice(`${name}${changedParts}`);
     }
     const format = isProgram ? presenceNotice : presenceLine;
     const textByFormat = this.#presence.get(changes) ?? new Map<typeof presenceLine, string>();

@@ -1,3 +1,8 @@
+/*
+ * Abuse protection for client connections: token buckets, per-address quotas, login throttling, and reports
+ * for operators.
+ */
+
 import { isIPv6 } from 'node:net';
 import { RecentMap } from '../../base/memory.ts';
 import type { Connection } from './connection.ts';
@@ -32,19 +37,19 @@ export interface RateLimit {
 
 /** Tracks one client's use of a rate limit. */
 export class TokenBucket {
-  readonly #pace: RateLimit;
+  readonly #limit: RateLimit;
   /** Tokens used. The number decays at the sustained rate. */
   #taken = 0;
   #refilledAtMs: number;
 
-  constructor(pace: RateLimit, nowMs: number) {
-    this.#pace = pace;
+  constructor(limit: RateLimit, nowMs: number) {
+    this.#limit = limit;
     this.#refilledAtMs = nowMs;
   }
 
   /** Refills the bucket, and returns true if no token is available. */
   isEmpty(nowMs: number): boolean {
-    const { perSecond, atOnce } = this.#pace;
+    const { perSecond, atOnce } = this.#limit;
     this.#taken = Math.max(0, this.#taken - ((nowMs - this.#refilledAtMs) / 1_000) * perSecond);
     this.#refilledAtMs = nowMs;
     return atOnce - this.#taken < 1;
@@ -144,9 +149,9 @@ export class LoginThrottle {
   /** Records a wrong password. Returns the number of consecutive failures. */
   recordFailure(addressKey: string, account: number, nowMs: number): number {
     const key = keyOf(addressKey, account);
-    const before = this.#known.get(key);
-    const isOver = before === undefined || nowMs - before.lastMs >= FORGOTTEN_AFTER_MS;
-    const failures = (isOver ? 0 : before.failures) + 1;
+    const previous = this.#known.get(key);
+    const isExpired = previous === undefined || nowMs - previous.lastMs >= FORGOTTEN_AFTER_MS;
+    const failures = (isExpired ? 0 : previous.failures) + 1;
     this.#known.set(key, { failures, lastMs: nowMs });
     return failures;
   }

@@ -1,3 +1,5 @@
+/* Directs clients to other nodes: when they should leave this one, and which addresses they can use. */
+
 import { nodesNotice } from '../../chat/protocol/replies.ts';
 import type { NodeId, OrderedLog } from '../../base/ordered-log.ts';
 import type { PipeClock, PipeListener } from './pipe-context.ts';
@@ -14,7 +16,7 @@ export class Redirect {
   readonly #self: NodeId;
   readonly #log: OrderedLog;
   readonly #clock: PipeClock;
-  #hasIncarnation = false;
+  #isCaughtUp = false;
   #isMember = true;
   /** Since when this node has been catching up while another node leads; null if it is not. */
   #behindSinceMs: number | null = null;
@@ -25,22 +27,26 @@ export class Redirect {
     this.#clock = clock;
   }
 
+  /**
+   * Records that this node's incarnation (its run, as the log records it) has begun or ended. It begins once
+   * the node has caught up.
+   */
   incarnation(change: 'began' | 'ended'): void {
-    this.#hasIncarnation = change === 'began';
+    this.#isCaughtUp = change === 'began';
   }
 
   /** Sets the present members. Returns whether this node was just removed. */
   setMembers(ids: readonly string[]): 'left' | 'as-before' {
-    const before = this.#isMember;
+    const wasMember = this.#isMember;
     this.#isMember = ids.includes(this.#self);
-    return before && !this.#isMember ? 'left' : 'as-before';
+    return wasMember && !this.#isMember ? 'left' : 'as-before';
   }
 
   /** Why a client should go to another node; null if it may stay. */
   get reason(): string | null {
     if (!this.#isMember) return NO_MEMBER;
     const leader = this.#log.leader();
-    if (this.#hasIncarnation || leader === null || leader === this.#self) {
+    if (this.#isCaughtUp || leader === null || leader === this.#self) {
       this.#behindSinceMs = null;
       return null;
     }
@@ -88,8 +94,8 @@ export class KnownNodes {
   change(nodes: readonly ReachableNode[]): 'news' | 'nothing-new' {
     this.#tlsNotice = tlsNotice(nodes);
     const notice = nodesNotice(nodes.filter(({ client }) => client !== ''));
-    const before = this.#notice ?? this.#configured;
-    if (notice === before) return 'nothing-new';
+    const previousNotice = this.#notice ?? this.#configured;
+    if (notice === previousNotice) return 'nothing-new';
     this.#notice = notice;
     return 'news';
   }

@@ -1,7 +1,12 @@
+/*
+ * Moves a connection's requests from its socket to their replies, and shares each turn of the event loop
+ * fairly among connections.
+ */
+
 import { formatAsNotice, formatReply } from '../../chat/protocol/replies.ts';
 import type { FramedLine } from '../../chat/protocol/line-framer.ts';
 import { parseLine, unreadableLine, type ParsedLine } from '../../chat/protocol/requests.ts';
-import { parseInternalLine } from './client-identity.ts';
+import { parseInternalLine } from './device-logins.ts';
 import { PendingRequest, type Connection } from './connection.ts';
 import type { PipeClock } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
@@ -101,7 +106,7 @@ export class RequestFlow {
       const { bufferedBytes } = connection.outbox;
       this.#service.pushes.checkNow(connection);
       this.#scheduler.spend(
-        END_WEIGHT + (connection.outbox.bufferedBytes - bufferedBytes) / LAST_BYTES_PER_LINE,
+        CLOSE_WEIGHT + (connection.outbox.bufferedBytes - bufferedBytes) / CLOSING_BYTES_PER_LINE,
       );
       this.#service.signOff.begin(connection, '');
     }
@@ -281,9 +286,9 @@ const LINES_AT_A_TIME = 64;
 const CHARACTERS_PER_LINE = 512;
 
 /** The cost of closing a connection, in lines. */
-const END_WEIGHT = 16;
+const CLOSE_WEIGHT = 16;
 /** This many bytes written to a closing connection count as one line. */
-const LAST_BYTES_PER_LINE = 128;
+const CLOSING_BYTES_PER_LINE = 128;
 
 /** The weight of `help`, which is answered at once with a line for each command. */
 const HELP_WEIGHT = 64;
@@ -298,7 +303,7 @@ const lineWeight = (characters: number): number => 1 + Math.floor(characters / C
 class LineScheduler {
   /** Connections with more lines to process. The next one is first. */
   readonly #waiting = new Set<Connection>();
-  #left = LINES_PER_TURN;
+  #linesLeft = LINES_PER_TURN;
 
   get areWaiting(): boolean {
     return this.#waiting.size > 0;
@@ -306,17 +311,17 @@ class LineScheduler {
 
   /** Resets the budget for a new turn of the event loop. */
   begin(): void {
-    this.#left = LINES_PER_TURN;
+    this.#linesLeft = LINES_PER_TURN;
   }
 
   /** How many lines of the connection may be processed now. */
   shareOf(connection: Connection): number {
-    if (this.#waiting.size === 0) return this.#left;
-    return this.#waiting.has(connection) ? 0 : Math.min(this.#left, LINES_AT_A_TIME);
+    if (this.#waiting.size === 0) return this.#linesLeft;
+    return this.#waiting.has(connection) ? 0 : Math.min(this.#linesLeft, LINES_AT_A_TIME);
   }
 
   spend(lines: number): void {
-    this.#left -= lines;
+    this.#linesLeft -= lines;
   }
 
   /** Queues a connection that has more lines. */
@@ -326,7 +331,7 @@ class LineScheduler {
 
   /** Dequeues the next connection; undefined if none waits or the turn's budget is used up. */
   next(): Connection | undefined {
-    if (this.#left <= 0) return undefined;
+    if (this.#linesLeft <= 0) return undefined;
     const [connection] = this.#waiting;
     if (connection !== undefined) this.#waiting.delete(connection);
     return connection;

@@ -38,7 +38,9 @@ export function guard(
     case 'register':
       if (endsInServ(request.name))
         return invalidReply(refusalText('name-reserved', { subject: request.name }));
-      return isOpenToNetwork(connection, options) ? nameGuard(confusableNames, request.name) : null;
+      return isOpenToNetwork(connection, options)
+        ? refuseMisleadingName(confusableNames, request.name)
+        : null;
     case 'hook':
       return isOpenToNetwork(connection, options) && looksOfficial(request.name)
         ? invalidReply(refusalText('name-reserved', { subject: request.name }))
@@ -47,8 +49,8 @@ export function guard(
       if (request.part !== 'name') return null;
       if (isOpenToNetwork(connection, options) && looksOfficial(request.words))
         return invalidReply(refusalText('name-reserved', { subject: request.words }));
-      const own = views.connection(node, connection.number)?.account?.name ?? '';
-      const isOwn = skeleton(own) === skeleton(request.words);
+      const ownName = views.connection(node, connection.number)?.account?.name ?? '';
+      const isOwn = skeleton(ownName) === skeleton(request.words);
       // The rules only refuse an exact match with another account's name.
       return isOwn || confusableNames.find(request.words) === undefined
         ? null
@@ -60,12 +62,12 @@ export function guard(
 }
 
 /** Refuses names that can be mistaken for another person's. Existing accounts keep such names, and operators may assign any name. */
-function nameGuard(confusableNames: ConfusableNames, name: string): Reply | null {
+function refuseMisleadingName(confusableNames: ConfusableNames, name: string): Reply | null {
   if (looksOfficial(name) || isService(name))
     return invalidReply(refusalText('name-reserved', { subject: name }));
-  const other = confusableNames.find(name);
+  const lookAlike = confusableNames.find(name);
   // An exact match is left to the rules, which refuse it as taken.
-  return other !== undefined && other.toLowerCase() !== name.toLowerCase()
+  return lookAlike !== undefined && lookAlike.toLowerCase() !== name.toLowerCase()
     ? oneLine('taken', refusalText('name-confusable', { subject: name }))
     : null;
 }

@@ -1,3 +1,8 @@
+/*
+ * Validates requests before they run. Mostly it checks them against the cluster's version of the rules (the
+ * code that decides commands), which may be older than this node's during an upgrade.
+ */
+
 import { helloDevice } from '../../chat/commands/hello-device.ts';
 import { HELLO_USAGE } from '../../chat/commands/hello.ts';
 import { COMMANDS, QUESTIONS, type TypedCommand } from '../../chat/commands/index.ts';
@@ -11,23 +16,26 @@ import type { Connection, PendingRequest } from './connection.ts';
 import type { PipeOptions } from './pipe-context.ts';
 
 /** For each kind of request, the version of the rules that introduced it. */
-const SINCE: ReadonlyMap<string, number> = new Map(
+const SINCE_VERSION_BY_KIND: ReadonlyMap<string, number> = new Map(
   [...COMMANDS, ...QUESTIONS].map(({ kind, since }) => [kind, since]),
 );
 
 /** What later versions of the rules added to older commands. */
-const NEWER: ReadonlyMap<string, readonly CommandExtension<unknown>[]> = new Map(
+const EXTENSIONS_BY_KIND: ReadonlyMap<string, readonly CommandExtension<unknown>[]> = new Map(
   COMMANDS.flatMap(({ kind, newer }) =>
     newer.length === 0 ? [] : [[kind, newer as readonly CommandExtension<unknown>[]]],
   ),
 );
 
 /** Returns the request without the parts that this version of the rules lacks, or the text of its refusal. */
-function downgradeOrRefuse<Typed extends Request>(version: number, typed: Typed): Typed | string {
-  const unsupported = NEWER.get(typed.kind)?.find(({ since, isIn }) => since > version && isIn(typed));
-  // `until` is what applies before the version `since`: the text of a refusal, or a function that rewrites the request.
+function downgradeOrRefuse<Parsed extends Request>(version: number, request: Parsed): Parsed | string {
+  const unsupported = EXTENSIONS_BY_KIND.get(request.kind)?.find(
+    ({ since, isIn }) => since > version && isIn(request),
+  );
+  // The fallback applies under older rules. It is the text of a refusal, or a function that rewrites the
+  // request.
   const fallback = unsupported?.until;
-  return typeof fallback === 'function' ? (fallback(typed) as Typed | string) : (fallback ?? typed);
+  return typeof fallback === 'function' ? (fallback(request) as Parsed | string) : (fallback ?? request);
 }
 
 /** For each kind of command, the field that holds free text; null if it has none. */
@@ -48,7 +56,7 @@ export const validate = (
   const { request, tag } = pending;
   if (request.kind === 'invalid') {
     if (needsNewerRules(version, pending.command))
-      return invalidReply(noCommand(typedWord(pending.command)).why);
+      return invalidReply(noCommand(commandWord(pending.command)).why);
     // If the explanation describes syntax that the cluster's rules lack, use the text for older rules.
     const { why, newer } = request;
     return invalidReply(newer !== undefined && newer.since > version ? newer.until : why);
@@ -82,9 +90,9 @@ export const validate = (
 };
 
 /** Returns the request without the parts that the cluster's version of the rules lacks. */
-export const downgraded = <Typed extends TypedCommand>(version: number, typed: Typed): Typed => {
-  const requestOrRefusal = downgradeOrRefuse(version, typed);
-  return typeof requestOrRefusal === 'string' ? typed : requestOrRefusal;
+export const downgraded = <Parsed extends TypedCommand>(version: number, request: Parsed): Parsed => {
+  const requestOrRefusal = downgradeOrRefuse(version, request);
+  return typeof requestOrRefusal === 'string' ? request : requestOrRefusal;
 };
 
 /** The cluster's version of the rules, as far as this node knows. */
@@ -96,34 +104,34 @@ export function rulesVersionOf(views: ChatViews): number {
 /** Whether this version of the rules has the command. */
 export const isSupported = (version: number, request: Request): boolean => {
   switch (request.kind) {
-    case 'question':
-      return (SINCE.get(request.question.kind) ?? 1) <= version;
+    case 'query':
+      return (SINCE_VERSION_BY_KIND.get(request.query.kind) ?? 1) <= version;
     case 'attach':
       return helloDevice.since <= version;
     case 'hello':
       return request.as === 'program' || helloDevice.since <= version;
     default:
-      return (SINCE.get(request.kind) ?? 1) <= version;
+      return (SINCE_VERSION_BY_KIND.get(request.kind) ?? 1) <= version;
   }
 };
 
-const typedWord = (command: string): string => command.split('|', 1)[0]?.trim() ?? '';
+const commandWord = (command: string): string => command.split('|', 1)[0]?.trim() ?? '';
 
-const SINCE_BY_WORD: ReadonlyMap<string, number> = new Map(
+const SINCE_VERSION_BY_WORD: ReadonlyMap<string, number> = new Map(
   [...COMMANDS, ...QUESTIONS].map(({ since, spoken }) => [commandWordOf(spoken.line), since]),
 );
 
 /** Whether the command needs a later version of the rules. A usage error would then be misleading. */
 const needsNewerRules = (version: number, command: string): boolean =>
-  (SINCE_BY_WORD.get(typedWord(command).toLowerCase()) ?? 1) > version;
+  (SINCE_VERSION_BY_WORD.get(commandWord(command).toLowerCase()) ?? 1) > version;
 
 /** The reply to a command that the cluster's version of the rules lacks. */
 const unknownCommand = ({ command, request }: PendingRequest): Reply =>
   invalidReply(request.kind === 'hello' ? HELLO_USAGE : noCommand(command.split('|', 1)[0] ?? '').why);
 
 /** A device's request, with its text unescaped. */
-export const withPlainText = <Typed extends TypedCommand>(typed: Typed): Typed => {
-  const field = TEXT_FIELDS.get(typed.kind) ?? null;
-  if (field === null) return typed;
-  return { ...typed, [field]: decodeDeviceText(String(typed[field as keyof Typed])) };
+export const withPlainText = <Parsed extends TypedCommand>(request: Parsed): Parsed => {
+  const field = TEXT_FIELDS.get(request.kind) ?? null;
+  if (field === null) return request;
+  return { ...request, [field]: decodeDeviceText(String(request[field as keyof Parsed])) };
 };

@@ -16,7 +16,6 @@ import { commandNumber, type Request } from '../../chat/protocol/requests.ts';
 import type { ChatResult, Message } from '../../chat/state/result.ts';
 import { decodeDeviceText } from '../../chat/text/visible-text.ts';
 import {
-  Attachments,
   appKeyOf,
   clientKeyOf,
   fingerprintOf,
@@ -24,6 +23,7 @@ import {
   invitationKeyOf,
   loginCodeKeyOf,
 } from './client-identity.ts';
+import { DeviceLogins } from './device-logins.ts';
 import { subscribe } from './push-subscription.ts';
 import { wait, type Connection, type PendingRequest, type Role, type Steps } from './connection.ts';
 import { withFileUrl, sendFile } from './files.ts';
@@ -67,7 +67,7 @@ const SAY_HELLO_AGAIN = nothingDone('say hello again first, it was not answered 
 /** Executes requests: starts them in order, submits their commands, and settles them with the results. */
 export class RequestRunner {
   readonly #service: PipeService;
-  readonly #attachments: Attachments;
+  readonly #deviceLogins: DeviceLogins;
   readonly #confusableNames: ConfusableNames;
   readonly #inDoubt = new InDoubt();
   /** Requests with new names that wait until the index of confusable names is complete. */
@@ -76,7 +76,7 @@ export class RequestRunner {
   constructor(service: PipeService) {
     this.#service = service;
     this.#confusableNames = new ConfusableNames(service.context.views);
-    this.#attachments = new Attachments(service);
+    this.#deviceLogins = new DeviceLogins(service);
   }
 
   /** Starts all requests of the connection that may be started by now. */
@@ -138,11 +138,12 @@ export class RequestRunner {
         this.#runHandler(pending, this.#service.passwords.login(pending, request.id, request.password));
         return;
       case 'attach':
-        this.#runHandler(pending, this.#attachments.attach(pending, request));
+        this.#runHandler(pending, this.#deviceLogins.logIn(pending, request));
         return;
       case 'change-password':
         this.#runHandler(pending, this.#service.passwords.change(pending, request.typed));
         return;
+      // Creates a login code, which `enter` redeems.
       case 'make-pass':
         this.submit(connection, pending, { kind: 'make-pass', key: loginCodeKeyOf(request.code) });
         return;
@@ -157,6 +158,7 @@ export class RequestRunner {
         this.submit(connection, pending, { kind, room, name, key: hookKeyOf(code) });
         return;
       }
+      // Logs in by single sign-on.
       case 'vouch':
         this.#runHandler(pending, ssoLogin(this.#service, pending, request));
         return;
@@ -191,9 +193,9 @@ export class RequestRunner {
         if (request.kind !== 'file' || request.to.startsWith('#')) this.#startRoomFeed(connection);
         this.#runHandler(pending, sendFile(this.#service, pending, request));
         return;
-      case 'question':
+      case 'query':
         this.#startRoomFeed(connection);
-        this.#service.answers.answerQuestion(connection, pending, request.question);
+        this.#service.answers.answerQuestion(connection, pending, request.query);
         return;
       case 'hello': {
         const client = clientKeyOf(request.clientId);
@@ -306,8 +308,8 @@ export class RequestRunner {
     );
     if (answer.kind === 'refused') {
       // If most disks are full, every node is read-only, so trying another one would not help.
-      const refused = answer.reason === 'no-room' ? busyReply : nothingDone;
-      this.#settle(connection, pending, refused(refusedBecause(answer)));
+      const refusalReply = answer.reason === 'no-room' ? busyReply : nothingDone;
+      this.#settle(connection, pending, refusalReply(refusedBecause(answer)));
       return;
     }
     pending.progress = { kind: 'submitted', id: answer.id };
@@ -346,7 +348,7 @@ export class RequestRunner {
     if (result.kind === 'collected') {
       const { id, messages } = result;
       pending.carries = messages.ids;
-      const reply = textOf(pending.tag, collectedLines(id, this.#readable(messages, connection)));
+      const reply = textOf(pending.tag, collectedLines(id, this.#withFileUrls(messages, connection)));
       pending.progress = { kind: 'answered-at-length', reply };
     } else {
       const redacted = hidePrivateRooms(this.#service.context, connection, pending.request, result);
@@ -354,7 +356,7 @@ export class RequestRunner {
     }
   }
 
-  *#readable(messages: Iterable<Message>, { role }: Connection): Iterable<Message> {
+  *#withFileUrls(messages: Iterable<Message>, { role }: Connection): Iterable<Message> {
     const reader = role.kind === 'plain' ? 'person' : 'program';
     for (const message of messages) yield withFileUrl(message, this.#service.context.files, reader);
   }
@@ -387,17 +389,17 @@ export class RequestRunner {
   }
 
   /**
-   * Gives up on the request. Replies `nothing was done` if that is certain, and otherwise that the outcome is unknown. `because` is the reason, if it
+   * Gives up on the request. Replies `nothing was done` if that is certain, and otherwise that the outcome is unknown. `reason` is set if it
    * is not the deadline.
    */
-  expire(connection: Connection, pending: PendingRequest, because: string | null = null): void {
+  expire(connection: Connection, pending: PendingRequest, reason: string | null = null): void {
     const { context } = this.#service;
     if (pending.progress.kind === 'hashing') {
       const isRunning = this.#service.passwords.isRunning(pending.progress.job);
       this.refuseAsBusy(connection, pending, isRunning ? PASSWORD_SLOW : PASSWORDS_BUSY);
       return;
     }
-    const why = because ?? noAnswerIn(context.options.commandTimeoutMs, context.log);
+    const why = reason ?? noAnswerIn(context.options.commandTimeoutMs, context.log);
     if (this.#withdraw(connection, pending) === 'in-doubt') {
       this.#inDoubt.begin(connection, pending);
       this.#settle(connection, pending, inDoubtReply(why));
@@ -429,7 +431,10 @@ export class RequestRunner {
     }
   }
 
-  /** Refuses a request after the other nodes have ended this node's incarnation. Unless it is in doubt, its command was certainly not executed. */
+  /**
+   * Refuses a request after the other nodes have ended this node's incarnation (its run, as the log records
+   * it). Unless it is in doubt, its command was certainly not executed.
+   */
   cutOff(connection: Connection, pending: PendingRequest): void {
     if (pending.progress.kind === 'streaming' || pending.progress.kind === 'listing') return;
     if (this.#withdraw(connection, pending) === 'withdrawn')
@@ -453,7 +458,7 @@ export class RequestRunner {
 
   #settle(connection: Connection, pending: PendingRequest, reply: Reply): void {
     if (pending.isSettled) return;
-    // A retry must not be told that nothing was done while its first attempt may still take effect.
+    // A retry must not get the reply that nothing was done while its first attempt may still take effect.
     const isEarlierAttemptInDoubt =
       (reply.code === 'unavailable' || reply.code === 'busy') && this.#inDoubt.has(connection, pending);
     pending.answer(isEarlierAttemptInDoubt ? inDoubtReply(SENT_BEFORE) : reply);
@@ -464,15 +469,15 @@ export class RequestRunner {
 
 /** Returns the connection's role after a hello. After a failed hello nothing is executed, because the following commands may be undetected retries. */
 const roleAfterHello = (
-  before: Role,
+  previous: Role,
   { clientId, as }: Extract<Request, { readonly kind: 'hello' }>,
   reply: Reply,
 ): Role => {
   // Copy the ID, because a slice of the text would keep the whole input chunk in memory.
   if (reply.code === 'ok') return { kind: 'client', clientId: Buffer.from(clientId).toString(), as };
-  if (reply.code === 'conflict' && before.kind !== 'plain') return before;
+  if (reply.code === 'conflict' && previous.kind !== 'plain') return previous;
   if (reply.code === 'expired') return { kind: 'refused-client', reply };
-  if (before.kind === 'client' && before.clientId === clientId) return before;
+  if (previous.kind === 'client' && previous.clientId === clientId) return previous;
   return { kind: 'refused-client', reply: SAY_HELLO_AGAIN };
 };
 

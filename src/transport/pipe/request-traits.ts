@@ -13,25 +13,25 @@ import type { Connection, PendingRequest } from './connection.ts';
 type Traits = Pick<ProtocolCommand['spoken'], 'alone' | 'binds' | 'isNumbered' | 'about'>;
 
 const ALONE: Traits = { alone: 'always', binds: 'nothing', isNumbered: false, about: 'account' };
-const AT_ONCE: Traits = { ...ALONE, alone: 'never' };
+const PIPELINED: Traits = { ...ALONE, alone: 'never' };
 
 /** The traits of requests that are not commands in the log. */
-const OTHERS: Readonly<Record<Exclude<Request['kind'], TypedCommand['kind']>, Traits>> = {
+const NON_COMMAND_TRAITS: Readonly<Record<Exclude<Request['kind'], TypedCommand['kind']>, Traits>> = {
   list: ALONE,
-  question: { ...ALONE, about: 'conversations' },
+  query: { ...ALONE, about: 'conversations' },
   attach: { ...ALONE, binds: 'login' },
   bye: ALONE,
   irc: ALONE,
-  help: AT_ONCE,
-  queue: AT_ONCE,
-  credit: AT_ONCE,
-  flags: AT_ONCE,
-  invalid: AT_ONCE,
+  help: PIPELINED,
+  queue: PIPELINED,
+  credit: PIPELINED,
+  flags: PIPELINED,
+  invalid: PIPELINED,
 };
 
 const TRAITS = {
   ...Object.fromEntries(COMMANDS.map(({ kind, spoken }) => [kind, spoken])),
-  ...OTHERS,
+  ...NON_COMMAND_TRAITS,
 } as Readonly<Record<Request['kind'], Traits>>;
 
 /** Whether the request waits until all earlier ones of its connection are answered. Reads do, and commands that change the login. */
@@ -47,7 +47,7 @@ export const isCostly = ({ kind }: Request): boolean =>
   kind !== 'acknowledge' &&
   kind !== 'hello' &&
   TRAITS[kind].alone === 'never' &&
-  !(kind in OTHERS);
+  !(kind in NON_COMMAND_TRAITS);
 
 /** Whether the request ends the connection's login, which returns undelivered messages to the mailbox. */
 export const endsLogin = ({ kind }: Request): boolean => TRAITS[kind].binds === 'login';
@@ -65,7 +65,7 @@ export const isAboutConversations = ({ kind }: Request): boolean => TRAITS[kind]
 export const allowsPipelining = (pending: PendingRequest): boolean => {
   if (pending.isSettled) return true;
   const { progress, request } = pending;
-  if (request.kind === 'question' || request.kind === 'list')
+  if (request.kind === 'query' || request.kind === 'list')
     return progress.kind === 'listing' || progress.kind === 'streaming';
   const { alone } = TRAITS[request.kind];
   if (alone === 'if-logged-in') return progress.kind === 'submitted';

@@ -1,3 +1,8 @@
+/*
+ * Ends connections and requests: the graceful close (`SignOff`), and timeouts and memory limits
+ * (`Deadlines`).
+ */
+
 import type { Connection } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
 
@@ -148,7 +153,7 @@ export class Deadlines {
 }
 
 /** Memory is reduced to this share of the limit, so that the next few bytes do not trigger another search. */
-const LEFT_OF_LIMIT = 3 / 4;
+const TARGET_SHARE_OF_LIMIT = 3 / 4;
 /** Connections without a login are closed sooner by this factor, because they have less to lose and are more likely to be attackers. */
 const ANONYMOUS_WEIGHT = 4;
 
@@ -167,11 +172,11 @@ function slowestReaders(
     .map((connection) => ({ connection, slowness: slownessOf(connection, nowMs) }))
     .toSorted((one, other) => other.slowness - one.slowness);
   const chosen: Connection[] = [];
-  let left = heldBytes;
+  let remainingBytes = heldBytes;
   for (const { connection } of bySlowness) {
-    if (left <= limitBytes * LEFT_OF_LIMIT) break;
+    if (remainingBytes <= limitBytes * TARGET_SHARE_OF_LIMIT) break;
     chosen.push(connection);
-    left -= connection.heldBytes;
+    remainingBytes -= connection.heldBytes;
   }
   return chosen;
 }

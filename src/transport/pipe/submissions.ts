@@ -1,3 +1,8 @@
+/*
+ * Submits commands to the replicated log, and tracks them until their outcome is known. An incarnation is one
+ * run of this node, as the log records it.
+ */
+
 import { commandView } from '../../chat/command-codec.ts';
 import type { ChatCommand, CommandBody } from '../../chat/commands/index.ts';
 import { connectionNumber, type ConnectionNumber } from '../../chat/ids.ts';
@@ -124,7 +129,11 @@ type NodeCommand =
     >
   | OutsideCommand;
 
-/** Commands that a node submits on behalf of webhooks, push services, single sign-on, email, imports and operators. */
+/**
+ * Commands that a node submits on behalf of webhooks, push services, single sign-on, email, imports and
+ * operators. Some stored kinds need translating: `bring` and `unbring` run and undo an import, `unsay` purges
+ * a user's messages, and `rest` expires single sign-on logins.
+ */
 export type OutsideCommand = Extract<
   CommandBody,
   {
@@ -148,7 +157,7 @@ export type OutsideCommand = Extract<
 /** Changes to the chat's limits. `null` leaves a limit unchanged. */
 export type ChatLimitChanges = Omit<Extract<OutsideCommand, { readonly kind: 'limit-chat' }>, 'kind'>;
 
-const EVERY_MS = 1_000;
+const PERIODIC_WORK_EVERY_MS = 1_000;
 /** The wall clock is reported again if it has jumped by more than this. */
 const CLOCK_JUMP_MS = 1_000;
 /** The longest interval between `trim` commands, because history expires even when there are no new messages. */
@@ -171,17 +180,21 @@ export class NodeCommands {
     this.#service = service;
   }
 
-  /** Submits an `OutsideCommand`. Calls `done` exactly once, as do the methods below. */
+  /** Submits an `ExternalCommand`. Calls `done` exactly once, as do the methods below. */
   submit(body: OutsideCommand, done: TaskDone): void {
     this.reportClock();
     this.#submitIfSupported(this.#service.context.views.outside(), body, done);
   }
 
-  /** Submits an operator's order about user accounts. */
-  operate(by: string, order: Order, done: TaskDone): void {
-    // The order needs a timestamp, and this node may not have reported its clock yet.
+  /** Submits an operator command, which the log stores in the field `order`. */
+  operate(operator: string, command: Order, done: TaskDone): void {
+    // The command needs a timestamp, and this node may not have reported its clock yet.
     this.reportClock();
-    this.#submitIfSupported(this.#service.context.views.people(), { kind: 'operate', by, order }, done);
+    this.#submitIfSupported(
+      this.#service.context.views.people(),
+      { kind: 'operate', by: operator, order: command },
+      done,
+    );
   }
 
   /** Submits an operator's limits for conversations. */
@@ -239,7 +252,7 @@ export class NodeCommands {
     const { clock, views, log, node, files } = this.#service.context;
     const nowMs = clock.nowMs();
     if (nowMs < this.#dueAtMs) return;
-    this.#dueAtMs = nowMs + EVERY_MS;
+    this.#dueAtMs = nowMs + PERIODIC_WORK_EVERY_MS;
     const conversations = views.conversations();
     if (conversations === null) return;
     const needsClock = activity === 'serving' || this.#reportedOffsetMs !== null;

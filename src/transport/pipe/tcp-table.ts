@@ -1,3 +1,5 @@
+/* Reads the state of connections from Linux's TCP tables, because Node does not expose it. */
+
 import { createReadStream, readFileSync } from 'node:fs';
 import { SocketAddress, type Socket } from 'node:net';
 
@@ -13,7 +15,7 @@ const MAX_RETRANSMISSIONS = 7;
  * Matches an open connection that has retransmissions (hexadecimal) or window probes (decimal). Captures the local port, the remote address and port,
  * and both counts.
  */
-const LINE =
+const RETRANSMITTING_LINE =
   /^ *\d+: \w+:(\w{4}) (\w+):(\w{4}) 0[18] \w+:\w+ \w+:\w+ (?!00000000 +\d+ +0 )(\w{8}) +\d+ +(\d+) /gm;
 
 /**
@@ -45,12 +47,12 @@ async function* unansweredIn(table: string): AsyncGenerator<string> {
 
 /** Parses whole lines of a TCP table, and returns the keys of connections that have long been unresponsive. */
 export function unanswered(lines: string): readonly string[] {
-  return [...lines.matchAll(LINE)]
+  return [...lines.matchAll(RETRANSMITTING_LINE)]
     .filter(([, , , , retransmissions = '', probes = '']) =>
       [Number.parseInt(retransmissions, 16), Number(probes)].some((times) => times >= MAX_RETRANSMISSIONS),
     )
     .map(([, localPort = '', address = '', port = '']) =>
-      connectionKey(Number.parseInt(localPort, 16), addressOf(address), Number.parseInt(port, 16)),
+      connectionKey(Number.parseInt(localPort, 16), parseHexAddress(address), Number.parseInt(port, 16)),
     );
 }
 
@@ -87,7 +89,7 @@ export function unacknowledged(
   return [...table.matchAll(OPEN_LINE)]
     .filter(([, , , port = '']) => ports.has(Number.parseInt(port, 16)))
     .map(([, localPort = '', address = '', port = '', state, bytes = '']) => [
-      connectionKey(Number.parseInt(localPort, 16), addressOf(address), Number.parseInt(port, 16)),
+      connectionKey(Number.parseInt(localPort, 16), parseHexAddress(address), Number.parseInt(port, 16)),
       { bytes: Number.parseInt(bytes, 16), hasEnded: state === '8' },
     ]);
 }
@@ -99,7 +101,7 @@ export const keyOf = ({ localPort, remoteAddress, remotePort }: Socket): string 
   connectionKey(localPort, remoteAddress?.split('%', 1)[0], remotePort);
 
 /** Parses a hexadecimal address made of little-endian 32-bit words. */
-function addressOf(hex: string): string {
+function parseHexAddress(hex: string): string {
   const bytes = [...hex.matchAll(/(..)(..)(..)(..)/g)].flatMap(([, a, b, c, d]) => [d, c, b, a]);
   if (bytes.length === 4) return bytes.map((byte) => Number.parseInt(byte ?? '', 16)).join('.');
   const address = bytes.map((byte, index) => `${byte}${index % 2 === 1 && index < 15 ? ':' : ''}`).join('');

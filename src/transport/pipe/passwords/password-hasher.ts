@@ -14,7 +14,7 @@ export const HASH_BYTES = 32;
 /** After a failed check, an account's passwords are not sent to other nodes for this long. */
 const GUESSES_STAY_LOCAL_MS = 15 * 60_000;
 
-const STORED =
+const STORED_HASH_PATTERN =
   /^\$scrypt\$ln=([0-9]{1,2}),r=([0-9]{1,2}),p=([0-9]{1,2})\$([A-Za-z0-9+/]{1,88})\$([A-Za-z0-9+/]{1,88})$/;
 
 interface StoredHash {
@@ -31,7 +31,7 @@ const UNREADABLE: PasswordAnswer = {
   why: "the account's password hash cannot be read by this version",
 };
 
-type Answer = (answer: PasswordAnswer) => void;
+type AnswerCallback = (answer: PasswordAnswer) => void;
 
 /** Hashes passwords off the event loop. Each job occupies a thread of the pool, so callers should limit concurrency. */
 export class PasswordHasher {
@@ -48,7 +48,7 @@ export class PasswordHasher {
   }
 
   /** Calls back with `$scrypt$ln=15,r=8,p=3$salt$hash`, using a fresh salt. Never throws, and never calls back synchronously. */
-  hash(password: string, answer: Answer): void {
+  hash(password: string, answer: AnswerCallback): void {
     const salt = randomBytes(SALT_BYTES);
     const job = { password: composed(password), salt, keyBytes: HASH_BYTES, cost: SCRYPT_COST };
     this.#pool.run(job, true, (hash) => {
@@ -68,7 +68,7 @@ export class PasswordHasher {
    * Checks the password against the hash in constant time. Never throws, and never calls back synchronously. Accepts accented letters in both
    * composed and decomposed form.
    */
-  check(password: string, passwordHash: string, answer: Answer): void {
+  check(password: string, passwordHash: string, answer: AnswerCallback): void {
     if (this.isCached(password, passwordHash)) {
       setImmediate(answer, { kind: 'checked', matches: true } satisfies PasswordAnswer);
       return;
@@ -91,7 +91,12 @@ export class PasswordHasher {
     });
   }
 
-  #checkForms(forms: readonly string[], stored: StoredHash, mayDelegate: boolean, answer: Answer): void {
+  #checkForms(
+    forms: readonly string[],
+    stored: StoredHash,
+    mayDelegate: boolean,
+    answer: AnswerCallback,
+  ): void {
     const [password = '', ...others] = forms;
     const { salt, hash, cost } = stored;
     this.#pool.run({ password, salt, keyBytes: hash.length, cost }, mayDelegate, (key) => {
@@ -116,7 +121,7 @@ const formsOf = (password: string, { ofForm }: StoredHash): readonly string[] =>
 };
 
 const parseStored = (text: string): StoredHash | null => {
-  const match = STORED.exec(text);
+  const match = STORED_HASH_PATTERN.exec(text);
   const [, log2N, r, p, salt, hash] = match ?? [];
   if (salt === undefined || hash === undefined) return null;
   const cost = { N: 2 ** Number(log2N), r: Number(r), p: Number(p) };

@@ -7,8 +7,8 @@ import type { PipeService } from '../pipe-service.ts';
 /** How often waiting clients are sent their queue position. The notices also show them that the node is alive. */
 const POSITION_EVERY_MS = 2_000;
 /** The initial estimate of one hash's duration, and the weight of each measurement in the moving average. */
-const FIRST_GUESS_MS = 250;
-const SHARE_OF_LAST = 1 / 8;
+const INITIAL_ESTIMATE_MS = 250;
+const MEASUREMENT_WEIGHT = 1 / 8;
 
 /** A password to hash or check, with the request that needs the result. */
 export interface PasswordTask {
@@ -28,7 +28,7 @@ export class PasswordJobs {
   /** Running jobs and their start times. */
   readonly #running = new Map<PasswordJobId, number>();
   #lastJobId = 0;
-  #averageMs = FIRST_GUESS_MS;
+  #averageMs = INITIAL_ESTIMATE_MS;
   #positionsSentAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(service: PipeService) {
@@ -80,7 +80,7 @@ export class PasswordJobs {
     if (task === undefined) return undefined;
     const tookMs = this.#service.context.clock.nowMs() - (this.#running.get(job) ?? 0);
     // Cache hits are left out of the average.
-    if (tookMs > 1) this.#averageMs += (tookMs - this.#averageMs) * SHARE_OF_LAST;
+    if (tookMs > 1) this.#averageMs += (tookMs - this.#averageMs) * MEASUREMENT_WEIGHT;
     this.#open.delete(job);
     this.#running.delete(job);
     this.#startNext();
@@ -193,10 +193,10 @@ class PasswordScheduler {
   readonly #newcomers = new RoundRobin('newest');
   /** These clients do not time out, so the oldest goes first. */
   readonly #patient = new RoundRobin('oldest');
-  readonly #right = new RoundRobin('oldest');
-  readonly #wrong = new RoundRobin('oldest');
+  readonly #lastWasRight = new RoundRobin('oldest');
+  readonly #lastWasWrong = new RoundRobin('oldest');
   /** The classes in rotation order. */
-  #classQueues = [this.#newcomers, this.#patient, this.#right, this.#wrong];
+  #classQueues = [this.#newcomers, this.#patient, this.#lastWasRight, this.#lastWasWrong];
 
   add(connection: Connection, job: PasswordJobId): void {
     this.#queueOf(connection).add(connection.addressKey, job);
@@ -204,8 +204,8 @@ class PasswordScheduler {
 
   /** Removes the job if it is still queued. */
   remove({ addressKey }: Connection, job: PasswordJobId): 'removed' | 'not-here' {
-    const wasIn = this.#classQueues.find((queue) => queue.remove(addressKey, job) === 'removed');
-    return wasIn === undefined ? 'not-here' : 'removed';
+    const foundIn = this.#classQueues.find((queue) => queue.remove(addressKey, job) === 'removed');
+    return foundIn === undefined ? 'not-here' : 'removed';
   }
 
   /** Dequeues the next job. */
@@ -235,8 +235,8 @@ class PasswordScheduler {
   }
 
   #queueOf({ lastPassword, outbox, wantsQueuePosition }: Connection): RoundRobin {
-    if (lastPassword === 'wrong' || outbox.isAbandoned) return this.#wrong;
-    if (lastPassword === 'right') return this.#right;
+    if (lastPassword === 'wrong' || outbox.isAbandoned) return this.#lastWasWrong;
+    if (lastPassword === 'right') return this.#lastWasRight;
     return wantsQueuePosition ? this.#patient : this.#newcomers;
   }
 }

@@ -22,13 +22,18 @@ import { isOpenToNetwork } from '../request-guard.ts';
 import { guessedTooOften, tooManyAccounts } from '../failure-reasons.ts';
 import type { CommandBody, TypedCommand } from '../../../chat/commands/index.ts';
 import { refusalText } from '../../../chat/text/refusals.ts';
+import { idOfName } from '../../../chat/state/people.ts';
 
 /** How many `|` characters to try as the separator between the old and the new password. Most passwords contain none. */
 const MAX_SEPARATORS = 4;
 /** How long a password may stay queued if its client sent `queue`. */
 const QUEUE_MS = 600_000;
 
-/** Handles requests that contain a password. It has the password hashed or checked, and then submits the command. */
+/**
+ * Handles requests that contain a password. It has the password hashed or checked, and then submits the
+ * command. The handlers are coroutines, which suspend at each `yield*`. A `typed` parameter is raw text from
+ * the request.
+ */
 export class PasswordRequests {
   readonly #service: PipeService;
   readonly #jobs: PasswordJobs;
@@ -109,8 +114,8 @@ export class PasswordRequests {
       return yield* runner.submitAndWait(pending, { kind: 'log-in-app', id, key, after: 0 });
     }
     // Password reset: `0|id|ticket|new`, where the ticket comes from an emailed link.
-    const [ticket, newPassword] = splitAt(typed ?? '', '|');
-    const link = context.accountMail?.verifyResetTicket(ticket) ?? null;
+    const [resetTicket, newPassword] = splitAt(typed ?? '', '|');
+    const link = context.accountMail?.verifyResetTicket(resetTicket) ?? null;
     if (link !== null && credential?.account === link.account) {
       const { account } = credential;
       const { credentialVersion } = link;
@@ -120,14 +125,14 @@ export class PasswordRequests {
       });
     }
     // With a one-time password from an operator, the line also contains the new password.
-    const [given, chosen] =
+    const [currentPassword, chosenPassword] =
       typed !== null && credential?.serves === 'once' ? splitAt(typed, '|') : [typed, ''];
-    const proof = yield* this.prove(pending, id, given);
+    const proof = yield* this.prove(pending, id, currentPassword);
     if (credential !== undefined && (proof.kind === 'none' || proof.passwordMatches))
       yield* deliveries.beforeTakeover(pending, credential.account);
-    if (chosen === '' || proof.kind === 'none' || !proof.passwordMatches)
+    if (chosenPassword === '' || proof.kind === 'none' || !proof.passwordMatches)
       return yield* runner.submitAndWait(pending, { kind: 'login', id, proof });
-    return yield* this.#submitNewPassword(pending, nameOfId(id), chosen, (passwordHash) => {
+    return yield* this.#submitNewPassword(pending, nameOfId(id), chosenPassword, (passwordHash) => {
       return { kind: 'choose-password', id, proof, passwordHash };
     });
   }
@@ -175,21 +180,21 @@ export class PasswordRequests {
   *#tryChange(pending: PendingRequest, typed: string): Steps {
     const { context, runner } = this.#service;
     const account = context.views.connection(context.node, pending.connection.number)?.account ?? null;
-    const id = `${account?.name ?? ''}123`;
+    const id = idOfName(account?.name ?? '');
     const credential = account === null ? undefined : context.views.credentialById(id);
     const cuts = separatorOffsets(typed);
     let [cut = 0] = cuts;
     let proof: LoginProof = { kind: 'none' };
     if (credential !== undefined && credential.passwordHash !== null) {
-      let found: 'right' | 'wrong' = 'wrong';
-      for (let attempt = 0; found === 'wrong' && attempt < Math.max(1, cuts.length); attempt += 1) {
+      let verdict: 'right' | 'wrong' = 'wrong';
+      for (let attempt = 0; verdict === 'wrong' && attempt < Math.max(1, cuts.length); attempt += 1) {
         cut = cuts[attempt] ?? 0;
         const guess = { id, password: typed.slice(0, cut), credential };
         const isLast = attempt + 1 >= cuts.length;
-        found = yield* this.#check(pending, isLast ? guess : { ...guess, hasMoreAttempts: true });
+        verdict = yield* this.#check(pending, isLast ? guess : { ...guess, hasMoreAttempts: true });
       }
-      proof = proofOf(credential, found);
-      if (found === 'wrong')
+      proof = proofOf(credential, verdict);
+      if (verdict === 'wrong')
         return yield* runner.submitAndWait(pending, { kind: 'change-password', proof, passwordHash: '' });
     }
     return yield* this.#submitNewPassword(
@@ -297,9 +302,9 @@ export class PasswordRequests {
   /** Queues the job, and extends the deadline for clients that are willing to wait. A timeout and retry would waste the work already begun. */
   #enqueue(task: PasswordTask): void {
     const { outbox, queue, listener, wantsQueuePosition } = task.pending.connection;
-    const withinMs = wantsQueuePosition ? QUEUE_MS : listener.passwordWithinMs;
-    if (withinMs !== undefined && !outbox.isAbandoned)
-      queue.setDeadlineFrom(this.#service.context.clock.nowMs() + withinMs, task.pending);
+    const timeoutMs = wantsQueuePosition ? QUEUE_MS : listener.passwordWithinMs;
+    if (timeoutMs !== undefined && !outbox.isAbandoned)
+      queue.setDeadlineFrom(this.#service.context.clock.nowMs() + timeoutMs, task.pending);
     this.#jobs.enqueue(task);
   }
 
@@ -325,12 +330,10 @@ interface NewAccount {
 function separatorOffsets(typed: string): readonly number[] {
   const cuts: number[] = [];
   let bar = typed.indexOf('|');
-  for (
-    ;
-    bar !== -1 && bar + 1 < typed.length && cuts.length < MAX_SEPARATORS;
-    bar = typed.indexOf('|', bar + 1)
-  )
+  while (bar !== -1 && bar + 1 < typed.length && cuts.length < MAX_SEPARATORS) {
     cuts.push(bar);
+    bar = typed.indexOf('|', bar + 1);
+  }
   return cuts;
 }
 
@@ -341,7 +344,7 @@ const splitAt = (text: string, sign: string): readonly [string, string] => {
 };
 
 /** An ID is the account's name followed by `123`. */
-const nameOfId = (id: string): string => id.replace(/123$/, '');
+export const nameOfId = (id: string): string => id.replace(/123$/, '');
 
 /** One password attempt for an account. */
 interface Guess {
@@ -352,17 +355,20 @@ interface Guess {
   readonly hasMoreAttempts?: boolean;
 }
 
-const proofOf = ({ account, credentialVersion }: CredentialView, found: 'right' | 'wrong'): LoginProof => ({
+const proofOf = ({ account, credentialVersion }: CredentialView, verdict: 'right' | 'wrong'): LoginProof => ({
   kind: 'checked',
   account,
   credentialVersion,
-  passwordMatches: found === 'right',
+  passwordMatches: verdict === 'right',
 });
 
 type SsoLogin = Extract<TypedCommand, { readonly kind: 'vouch' }>;
 type MailRequest = Extract<TypedCommand, { readonly kind: 'mail' }>;
 
-/** Handles single sign-on. This node verifies the ticket from the provider's callback, which the rules cannot do. */
+/**
+ * Handles single sign-on, whose stored command kind is `vouch`. This node verifies the login ticket from the
+ * provider's callback, which the rules cannot do.
+ */
 export function* ssoLogin(
   { context, runner }: PipeService,
   pending: PendingRequest,
@@ -370,11 +376,11 @@ export function* ssoLogin(
 ): Steps {
   const user = context.sso?.verifyTicket(request.ticket, request.code) ?? null;
   if (user !== null) return yield* runner.submitAndWait(pending, { kind: 'vouch', ...user });
-  // This may be the retry of a command that succeeded while the ticket was valid.
-  const before = runner.storedResult(pending.connection, pending);
-  return before === undefined
+  // This may be the retry of a command that succeeded while the login ticket was valid.
+  const stored = runner.storedResult(pending.connection, pending);
+  return stored === undefined
     ? conversationReply(refused('no-ticket', ''))
-    : replyTo(request, before as ShortResult);
+    : replyTo(request, stored as ShortResult);
 }
 
 /** Handles `mail`, which sets an account's email address or, without a login, sends a password reset link. */
@@ -393,15 +399,15 @@ export function* mail(
     account === null
       ? context.accountMail?.requestPasswordReset(typed, addressKey, listener.languages)
       : context.accountMail?.confirm(account, typed, listener.languages);
-  return REPLIES[sent ?? 'off'](typed, account === null ? 'stranger' : 'person');
+  return REPLIES[sent ?? 'off'](typed, account !== null);
 }
 
-/** The replies to `mail`, by outcome. A `person` is logged in, and a `stranger` is not. */
+/** The replies to `mail`, by outcome. */
 const REPLIES = {
-  sent: (mail: string, who: 'person' | 'stranger') =>
+  sent: (mail: string, isLoggedIn: boolean) =>
     oneLine(
       'ok',
-      who === 'person'
+      isLoggedIn
         ? `[open the link that was sent to ${mail}]`
         : `[if ${mail} belongs to an account with a password, a link to a new one was sent there]`,
     ),

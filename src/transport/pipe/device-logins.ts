@@ -1,0 +1,179 @@
+/*
+ * Logins for IRC clients. A device is a client that keeps its position in an account's messages from one
+ * connection to the next, under a client ID. IRC clients cannot store such an ID, so the node derives one
+ * from the account and a device name.
+ */
+
+import { createHash } from 'node:crypto';
+import type { CommandBody } from '../../chat/commands/index.ts';
+import type { AccountIndex, ClientKey, MessageId } from '../../chat/ids.ts';
+import { replyTo, type ShortResult } from '../../chat/protocol/replies.ts';
+import type { ParsedLine, Request } from '../../chat/protocol/requests.ts';
+import type { LoginProof } from '../../chat/rules/logins.ts';
+import { clientKeyOf } from './client-identity.ts';
+import type { Connection, PendingRequest, Steps } from './connection.ts';
+import { guestClientKeyOf } from './guest-ids.ts';
+import { nameOfId } from './passwords/passwords.ts';
+import type { PipeService } from './pipe-service.ts';
+
+/** The device names (slots) that are assigned to an account's clients which give no name of their own. */
+const UNNAMED_SLOTS = ['/1', '/2', '/3', '/4'] as const;
+/** How many client IDs are tried for one device. A device whose ID has expired needs a new one. */
+const MAX_GENERATIONS = 16;
+
+/** A command's fingerprint is normally a hash of its line. This one is fixed, to leave out the password. */
+const LOGIN_FINGERPRINT = createHash('sha256').update('attach').digest('hex').slice(0, 32);
+
+/** The protocol's word for a device login is `attach`. */
+type DeviceLoginRequest = Extract<Request, { readonly kind: 'attach' }>;
+
+interface Device {
+  /** It has a form that no client can send, so the device cannot be taken over without the password. */
+  readonly clientId: string;
+  /** The hash of `clientId`, under which the cluster stores the device. */
+  readonly key: ClientKey;
+  readonly nextCommandNumber: number;
+  /** The ID of the last message that the user has received, on this device or another; 0 if there is none. */
+  readonly receivedUpTo: number;
+}
+
+/** A login by app password. `key` is the password's stored hash. */
+interface AppProof {
+  readonly kind: 'app';
+  readonly key: string;
+}
+
+/** Handles `attach|id|device|password`, which logs a connection in as one of an account's devices. */
+export class DeviceLogins {
+  readonly #service: PipeService;
+  /** The devices that are reserved for logins in progress. */
+  readonly #reserved = new Map<PendingRequest, ClientKey>();
+  /**
+   * The slots in order of preference. Each node prefers different ones, because two nodes may assign a slot
+   * to the same user at the same time.
+   */
+  readonly #unnamedSlots: readonly string[];
+
+  constructor(service: PipeService) {
+    this.#service = service;
+    const { nodes = [], node } = service.context;
+    const isPreferred = (index: number): boolean => nodes[index % nodes.length]?.id === node;
+    this.#unnamedSlots = [
+      ...UNNAMED_SLOTS.filter((_, index) => isPreferred(index)),
+      ...UNNAMED_SLOTS.filter((_, index) => !isPreferred(index)),
+    ];
+  }
+
+  /** Runs one login, and returns its reply. Each `yield*` waits for the cluster or for a password check. */
+  *logIn(pending: PendingRequest, request: DeviceLoginRequest): Steps {
+    const { context, passwords, reads, runner } = this.#service;
+    const { views } = context;
+    const { connection } = pending;
+    const { id, password } = request;
+
+    // Verify the password first, because the next step takes the device from its previous connection.
+    yield* reads.untilReadable(pending);
+    passwords.reportUnknownId(connection, id);
+    const appKey = passwords.appKeyFor(id, password);
+    const proof: LoginProof | AppProof =
+      appKey === null ? yield* passwords.prove(pending, id, password) : { kind: 'app', key: appKey };
+    const account = views.credentialById(id)?.account;
+    if (account === undefined || (proof.kind === 'checked' && !proof.passwordMatches))
+      return replyTo(request, { kind: 'not-recognized', id });
+
+    // Register the connection as the device. `floor` is the lowest command number that still needs a reply.
+    const device =
+      request.device === '' ? this.#pickSlot(account, id) : this.#findDevice(account, request.device);
+    this.#reserved.set(pending, device.key);
+    const hello = { kind: 'hello-device', client: device.key, floor: device.nextCommandNumber } as const;
+    const helloResult = yield* runner.submitAndWait(pending, hello, null);
+    if (helloResult.kind !== 'hello') return replyTo(request, helloResult as ShortResult);
+    connection.role = { kind: 'client', clientId: device.clientId, as: 'device' };
+
+    // Log the device in.
+    const login = this.#loginCommand(id, proof, device.receivedUpTo as MessageId | 0);
+    const numbering = { number: device.nextCommandNumber, fingerprint: LOGIN_FINGERPRINT };
+    const result = yield* runner.submitAndWait(pending, login, numbering);
+    const reply = replyTo(request, result as ShortResult);
+    if (result.kind !== 'logged-in') return reply;
+
+    // A user without a position begins where the pushes begin. The client fetches older messages itself.
+    const pushedAfter = views.client(device.key)?.receivedUpTo ?? 0;
+    const receivedUpTo = device.receivedUpTo === 0 ? pushedAfter : device.receivedUpTo;
+    const details = `next=${device.nextCommandNumber + 1};name=${result.name};after=${receivedUpTo};from=${pushedAfter}`;
+    return { ...reply, before: [details] };
+  }
+
+  #loginCommand(id: string, proof: LoginProof | AppProof, receivedUpTo: MessageId | 0): CommandBody {
+    if (proof.kind === 'app') return { kind: 'log-in-app', id, key: proof.key, after: receivedUpTo };
+    // Before version 4 of the chat rules, a login cannot carry a position.
+    return this.#service.context.views.rulesVersion < 4
+      ? { kind: 'login', id, proof }
+      : { kind: 'attach', id, proof, after: receivedUpTo };
+  }
+
+  /**
+   * Picks the device for a client that gave no device name. It is a slot that is not connected, or else the
+   * least recently used one. All slots share the furthest position that any of them has reached.
+   */
+  #pickSlot(account: AccountIndex, id: string): Device {
+    const slots = this.#unnamedSlots.map((name) => this.#findDevice(account, name));
+    const { views } = this.#service.context;
+    for (const pending of this.#reserved.keys()) if (pending.isSettled) this.#reserved.delete(pending);
+    // A user's clients may connect at the same moment, as after a node failure. They need different slots, or
+    // one would disconnect the other.
+    const reservedKeys = new Set(this.#reserved.values());
+    const unreserved = slots.filter(({ key }) => !reservedKeys.has(key));
+    const disconnected = unreserved.find(({ key }) => views.client(key)?.isConnected !== true);
+    const lastUseOf = ({ key }: Device): number => views.client(key)?.lastUse ?? 0;
+    const [leastRecentlyUsed] = unreserved.toSorted((a, b) => lastUseOf(a) - lastUseOf(b));
+    const device = disconnected ?? leastRecentlyUsed ?? this.#findDevice(account, UNNAMED_SLOTS[0]);
+
+    const furthest = Math.max(...slots.map(({ receivedUpTo }) => receivedUpTo));
+    if (furthest > 0) return { ...device, receivedUpTo: furthest };
+    // An account that began as a guest (an IRC client without a password) inherits the guest's position.
+    const guestKey = guestClientKeyOf(views, nameOfId(id), account);
+    return { ...device, receivedUpTo: guestKey === null ? 0 : (views.client(guestKey)?.receivedUpTo ?? 0) };
+  }
+
+  /** Returns the account's device with this name, which may be new. Skips client IDs that have expired. */
+  #findDevice(account: AccountIndex, name: string): Device {
+    const { views } = this.#service.context;
+    for (let generation = 0; ; generation += 1) {
+      const clientId = `irc:${account}:${name}${generation === 0 ? '' : `:${generation}`}`;
+      const key = clientKeyOf(clientId);
+      const client = views.client(key);
+      if (client?.isForgotten === true && generation < MAX_GENERATIONS) continue;
+      return { clientId, key, nextCommandNumber: client?.next ?? 1, receivedUpTo: client?.receivedUpTo ?? 0 };
+    }
+  }
+}
+
+/** A line with a tag, as in `#7|command`. */
+const TAGGED = /^#([A-Za-z0-9_-]{1,64})\|(.*)$/s;
+
+/**
+ * Parses the two commands that only the node's own IRC service may send, and returns null for all others.
+ * `attach` is the device login. `settle|n` lets the cluster discard the results of commands below number n.
+ */
+export function parseInternalLine(text: string, { role }: Connection): ParsedLine | null {
+  const [, tag = null, command = text] = TAGGED.exec(text) ?? [];
+  const [word, ...fields] = command.split('|');
+  if (word === 'attach') {
+    const [id = '', device = '', ...passwordParts] = fields;
+    const password = passwordParts.join('|');
+    // `command` omits the password. The reply supplies the next command number.
+    return {
+      tag,
+      command: word,
+      request: { kind: 'attach', id, device, password: password === '' ? null : password },
+    };
+  }
+  if (word === 'settle' && role.kind === 'client')
+    return {
+      tag,
+      command,
+      request: { kind: 'hello', clientId: role.clientId, floor: Number(fields[0]), as: 'device' },
+    };
+  return null;
+}

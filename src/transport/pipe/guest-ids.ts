@@ -1,0 +1,29 @@
+/*
+ * A guest is an IRC client with a temporary account that has no password. Its client ID is derived from its
+ * nick, so that any node can later recognize the account as a guest's.
+ */
+
+import { createHmac } from 'node:crypto';
+import type { AccountIndex, ClientKey } from '../../chat/ids.ts';
+import type { ChatViews } from '../../chat/views/chat-views.ts';
+import { clientKeyOf } from './client-identity.ts';
+
+/** How many client IDs are derived per nick. Nicks are often reused, and each IRC guest needs an ID that the chat has not seen. */
+const IDS_PER_NICK = 64;
+
+/** Yields the possible client IDs of IRC guests with this nick. They are derived from a cluster secret, so only nodes can compute them. */
+export function* guestIdsOf(chat: ChatViews, nick: string): Generator<string> {
+  const secret = chat.files()?.uploadKey ?? null;
+  if (secret === null) return;
+  for (let id = 0; id < IDS_PER_NICK; id += 1)
+    yield createHmac('sha256', secret).update(`irc guest ${id} ${nick.toLowerCase()}`).digest('base64url');
+}
+
+/** Returns the client key that an account used as an IRC guest, even if it has a password by now. Null if there is none. */
+export function guestClientKeyOf(chat: ChatViews, nick: string, account: AccountIndex): ClientKey | null {
+  for (const id of guestIdsOf(chat, nick)) {
+    const key = clientKeyOf(id);
+    if (chat.isOwnClient(key, account)) return key;
+  }
+  return null;
+}
