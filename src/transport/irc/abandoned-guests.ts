@@ -1,7 +1,9 @@
 import type { AccountIndex } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
-import { clientKeyOf, guestIdsOf, guestOf } from '../pipe/client-identity.ts';
+import { clientKeyOf } from '../pipe/client-identity.ts';
+import { guestClientKeyOf, guestIdsOf } from '../pipe/guest-ids.ts';
 import type { IrcContext } from './irc-context.ts';
+import { idOfName } from '../../chat/state/people.ts';
 
 /*
  * A guest is an IRC client without a password, which gets a temporary account. That account is deleted when the connection ends. The deletion can
@@ -23,7 +25,7 @@ const GRACE_PERIOD_MS = 10_000;
 const MAX_NAMES = 1_000;
 const MAX_WITHOUT_PASSWORD = 8;
 /** The most accounts deleted at a time. */
-const MAX_AT_ONCE = 50;
+const MAX_DELETIONS_PER_SCAN = 50;
 
 /** Finds the accounts of guests who have disconnected, by scanning all accounts in batches. */
 export class AbandonedGuests {
@@ -42,29 +44,28 @@ export class AbandonedGuests {
     const due: string[] = [];
     for (const [name, sinceMs] of this.#offlineSince)
       if (this.#offlineAccountWithoutPassword(name) === null) this.#offlineSince.delete(name);
-      else if (nowMs - sinceMs >= GRACE_PERIOD_MS && due.length < MAX_AT_ONCE) due.push(name);
+      else if (nowMs - sinceMs >= GRACE_PERIOD_MS && due.length < MAX_DELETIONS_PER_SCAN) due.push(name);
     return due;
   }
 
   #scanNextBatch(nowMs: number): void {
     const names = this.#chat.freezeNames();
     const end = Math.min(names.length, this.#cursor + MAX_NAMES);
-    let left = MAX_WITHOUT_PASSWORD;
-    for (; this.#cursor < end && left > 0; this.#cursor += 1) {
+    let hashesLeft = MAX_WITHOUT_PASSWORD;
+    for (; this.#cursor < end && hashesLeft > 0; this.#cursor += 1) {
       const name = names.at(this.#cursor);
       const account =
         name === undefined || this.#offlineSince.has(name) ? null : this.#offlineAccountWithoutPassword(name);
       if (name === undefined || account === null) continue;
-      left -= 1;
-      if (guestOf(this.#chat, name, account) !== null) this.#offlineSince.set(name, nowMs);
+      hashesLeft -= 1;
+      if (guestClientKeyOf(this.#chat, name, account) !== null) this.#offlineSince.set(name, nowMs);
     }
     if (this.#cursor >= names.length) this.#cursor = 0;
   }
 
   /** Returns the account if it has no password and is offline, and otherwise null. */
   #offlineAccountWithoutPassword(name: string): AccountIndex | null {
-    // In the pipe protocol, an account's ID is its name followed by `123`.
-    const credential = this.#chat.credentialById(`${name}123`);
+    const credential = this.#chat.credentialById(idOfName(name));
     if (credential === undefined || credential.passwordHash !== null) return null;
     return this.#chat.conversations()?.isOnline(credential.account) === false ? credential.account : null;
   }

@@ -4,6 +4,7 @@ import { cardOf, realNameOf } from './conversation-lines.ts';
 import { request, requestWithRetries, waitUntilCaughtUp, type Flow } from './flow.ts';
 import { isSameName } from './irc-context.ts';
 import type { IrcSession, Person } from './session.ts';
+import { idOfName } from '../../chat/state/people.ts';
 
 /*
  * Logins, nick changes and new accounts for IRC clients. A guest is a client with a temporary account that has no password. Strings such as
@@ -47,8 +48,8 @@ export function* logIn(session: IrcSession, login: Login, sendReply: (reason: st
     sendReply(null);
     return registration.proceed();
   }
-  // A guest must not take over another guest's account. An account's ID is its name followed by `123`.
-  if (session.context.chat.credentialById(`${login.account}123`)?.passwordHash === null)
+  // A guest must not take over another guest's account.
+  if (session.context.chat.credentialById(idOfName(login.account))?.passwordHash === null)
     return sendReply(`${login.account} is a guest. Enter the name and password of your account`);
   const { mask } = session;
   const reply = yield* replaceGuest(session, person, registration.attach(login));
@@ -117,23 +118,26 @@ function announceNick(session: IrcSession, formerMask: string): void {
   feed.open();
 }
 
-/** Records that this person's client has quit, and notifies the other nodes. `then` is called once they have been notified. */
+/**
+ * Records that this user's client has quit, and notifies the other nodes. Calls back once they have been
+ * notified.
+ */
 export function recordQuit(
   session: IrcSession,
   { name, isGuest }: Person,
   reason: string,
-  then?: () => void,
+  callback?: () => void,
 ): void {
   const { guestList, localClients, clock, otherNodes } = session.context;
-  const card = cardOf(session, name);
-  const realName = card === null ? name : realNameOf(session, card);
-  const gone = { name, user: session.userOf(name), realName, why: reason };
+  const profile = cardOf(session, name);
+  const realName = profile === null ? name : realNameOf(session, profile);
+  const departure = { name, user: session.userOf(name), realName, why: reason };
   const atMs = clock.wallTimeMs();
   if (isGuest) {
-    guestList.leave({ ...gone, atMs });
+    guestList.leave({ ...departure, atMs });
     localClients.notifyGuestLeft(name);
-  } else guestList.quit({ ...gone, atMs });
-  otherNodes.broadcast({ kind: isGuest ? 'gone' : 'quit', ...gone }, then);
+  } else guestList.quit({ ...departure, atMs });
+  otherNodes.broadcast({ kind: isGuest ? 'gone' : 'quit', ...departure }, callback);
 }
 
 // ---- new accounts ----
@@ -148,7 +152,8 @@ export function* register(session: IrcSession, account: string, password: string
     return refuse('ACCOUNT_NAME_MUST_BE_NICK', 'The account name must be your nick');
   if (!NEW_NICK.test(name)) return refuse('BAD_ACCOUNT_NAME', NEW_NICK_HINT);
   return yield* createAccount(session, name, password, (reply) => {
-    if (reply.code !== 'ok') return refuse(FAULTS[reply.code] ?? 'TEMPORARILY_UNAVAILABLE', errorText(reply));
+    if (reply.code !== 'ok')
+      return refuse(REGISTER_ERROR_CODES[reply.code] ?? 'TEMPORARILY_UNAVAILABLE', errorText(reply));
     session.answer({ command: 'REGISTER', params: ['SUCCESS', name, 'Your account is ready'] });
     if (session.person?.isGuest === false)
       session.reply('900', session.mask, name, `You are now logged in as ${name}`);
@@ -156,7 +161,10 @@ export function* register(session: IrcSession, account: string, password: string
 }
 
 /** The IRCv3 error code of `REGISTER` for each reply code of the chat. */
-const FAULTS: Readonly<Record<string, string>> = { taken: 'ACCOUNT_EXISTS', invalid: 'WEAK_PASSWORD' };
+const REGISTER_ERROR_CODES: Readonly<Record<string, string>> = {
+  taken: 'ACCOUNT_EXISTS',
+  invalid: 'WEAK_PASSWORD',
+};
 
 /**
  * Creates an account, and logs the client in.

@@ -1,7 +1,13 @@
+/*
+ * IRC commands are translated into the chat's own line protocol, the pipe protocol. This file holds the
+ * in-process connections that carry them, and handles the lines that the chat pushes back.
+ */
+
 import { withoutBrackets } from '../../chat/text/read-replies.ts';
 import type { IrcSession } from './session.ts';
+import { idOfName } from '../../chat/state/people.ts';
 
-/** Receives the output of the pipe service (the chat's own line protocol, to which IRC commands are translated) on one connection. */
+/** Receives the output of the pipe service on one connection. */
 export interface ChatListener {
   received(text: string): void;
   /** The service has ended the connection. */
@@ -50,13 +56,16 @@ export class ChatLink implements ChatListener {
     string,
     { readonly onReply: (reply: ChatReply) => void; readonly lines: string[] }
   >();
-  #next = 1;
+  #nextNumber = 1;
   #acknowledgedBelow = 1;
-  /** For a `client`, the service stores each command's result until the link acknowledges it. A `stranger` has not identified itself as a client yet. */
-  #role: 'stranger' | 'client' = 'stranger';
-  /** Text received from the service. The unprocessed part starts at `#from`. */
+  /**
+   * For a `client`, the service stores each command's result until the link acknowledges it. An `anonymous`
+   * link has not identified itself as a client yet.
+   */
+  #role: 'anonymous' | 'client' = 'anonymous';
+  /** Text received from the service. The unprocessed part starts at `#offset`. */
   #buffer = '';
-  #from = 0;
+  #offset = 0;
   /**
    * The state of the connection.
    * - `ended`: the service has closed the connection.
@@ -81,42 +90,42 @@ export class ChatLink implements ChatListener {
       callback(CUT_OFF);
       return;
     }
-    const tag = String(this.#next);
-    this.#next += 1;
+    const tag = String(this.#nextNumber);
+    this.#nextNumber += 1;
     this.#waiting.set(tag, { onReply: callback, lines: [] });
     this.#pipe.write(`#${tag}|${command}\n`);
-    if (this.#role === 'client' && this.#next >= this.#acknowledgedBelow + ACKNOWLEDGE_EVERY)
+    if (this.#role === 'client' && this.#nextNumber >= this.#acknowledgedBelow + ACKNOWLEDGE_EVERY)
       this.#acknowledgeResults();
   }
 
   /** Marks the connection as a client with numbered commands. `next` is its next command number. */
   becomeClient(next: number): void {
     this.#role = 'client';
-    this.#next = next;
+    this.#nextNumber = next;
     this.#acknowledgedBelow = next;
   }
 
   received(text: string): void {
     if (this.#isOver) return;
-    this.#buffer = this.#buffer.slice(this.#from) + text;
-    this.#from = 0;
+    this.#buffer = this.#buffer.slice(this.#offset) + text;
+    this.#offset = 0;
   }
 
   /** The number of received characters that are not processed yet. */
   get bufferedCharacters(): number {
-    return this.#buffer.length - this.#from;
+    return this.#buffer.length - this.#offset;
   }
 
   get hasLine(): boolean {
-    return this.#buffer.includes('\n', this.#from);
+    return this.#buffer.includes('\n', this.#offset);
   }
 
   /** Processes the next complete line, if there is one. */
   processLine(): void {
-    const end = this.#buffer.indexOf('\n', this.#from);
+    const end = this.#buffer.indexOf('\n', this.#offset);
     if (end === -1) return;
-    const line = this.#buffer.slice(this.#from, end);
-    this.#from = end + 1;
+    const line = this.#buffer.slice(this.#offset, end);
+    this.#offset = end + 1;
     this.#handleLine(line);
   }
 
@@ -157,22 +166,22 @@ export class ChatLink implements ChatListener {
   }
 
   /**
-   * Deletes a guest's account, and closes the connection. Acknowledges all messages first, because unread ones would prevent the deletion.
-   * @param deleted called when that is done.
+   * Deletes a guest's account, and closes the connection. Acknowledges all messages first, because unread
+   * ones would prevent the deletion.
    */
-  endGuest(name: string, deleted: () => void = () => undefined): void {
+  endGuest(name: string, onDeleted: () => void = () => undefined): void {
     this.#onPush = () => undefined;
-    // Pipe command `6` acknowledges messages up to an ID, and `5` deletes an account. An account's ID is its name followed by `123`.
+    // Pipe command `6` acknowledges messages up to an ID, and `5` deletes an account.
     this.request(`6|${Number.MAX_SAFE_INTEGER}`, () => undefined);
-    this.request(`5|${name}123`, () => {
+    this.request(`5|${idOfName(name)}`, () => {
       this.end();
-      deleted();
+      onDeleted();
     });
   }
 
   /** Acknowledges earlier results, so that the chat can discard them. */
   #acknowledgeResults(): void {
-    const [oldest = String(this.#next)] = this.#waiting.keys();
+    const [oldest = String(this.#nextNumber)] = this.#waiting.keys();
     this.#acknowledgedBelow = Number(oldest);
     this.#pipe.write(`settle|${oldest}\n`);
   }

@@ -1,3 +1,8 @@
+/*
+ * Converts the chat's messages, events and reactions to IRC messages. Each client gets them in the form that
+ * its IRCv3 capabilities allow.
+ */
+
 import { RecentMap } from '../../base/memory.ts';
 import { withAbsoluteFileAddress, plainFileText } from '../../chat/text/file-address.ts';
 import { roomEventIn, type RoomEvent } from '../../chat/text/room-events.ts';
@@ -8,6 +13,7 @@ import { firstCharacters, textCapacity, toIrc, toMultiline, type ServerLine } fr
 import { CONCATENATED, MULTILINE } from './ircv3.ts';
 import type { IrcSession } from './session.ts';
 import type { PersonCard } from '../../chat/views/people-views.ts';
+import { idOfName } from '../../chat/state/people.ts';
 
 /** The default reason of a KICK, which clients display after the name. */
 export const NO_REASON = 'no reason given';
@@ -47,13 +53,13 @@ export function conversationLines(session: IrcSession, line: Line): readonly Ser
       return textLines(session, line, wasNotice ? 'NOTICE' : 'PRIVMSG', `(changed) ${text}`);
     }
     case 'joined': {
-      const card = capabilities.has('extended-join') ? cardOf(session, from) : null;
+      const profile = capabilities.has('extended-join') ? cardOf(session, from) : null;
       return capabilities.has('extended-join')
         ? event(
             'JOIN',
             conversation,
             accountOf(session, from) ?? '*',
-            card === null ? from : realNameOf(session, card),
+            profile === null ? from : realNameOf(session, profile),
           )
         : event('JOIN', conversation);
     }
@@ -201,15 +207,18 @@ function tagsOf(session: IrcSession, line: Line, index = 0): Readonly<Record<str
   };
 }
 
-/** Returns the profile of the user with exactly this name. `views.card` also accepts account IDs such as `ann123`, which are not nicks. */
+/**
+ * Returns the profile of the user with exactly this name. `views.publicProfile` also accepts account IDs such
+ * as `ann123`, which are not nicks.
+ */
 export function cardOf({ views }: IrcSession, name: string): PersonCard | null {
-  const card = views.card(name);
-  return card !== null && isSameName(card.name, name) ? card : null;
+  const profile = views.card(name);
+  return profile !== null && isSameName(profile.name, name) ? profile : null;
 }
 
 /** Returns `name` if that account has a password. Returns null for guests and other accounts without one. */
 export function accountOf({ context }: IrcSession, name: string): string | null {
-  const hash = context.chat.credentialById(`${name}123`)?.passwordHash ?? null;
+  const hash = context.chat.credentialById(idOfName(name))?.passwordHash ?? null;
   return hash === null ? null : name;
 }
 
@@ -254,22 +263,22 @@ export class Reactions {
     if (line !== null && !session.isMe(line.from)) return;
     const page = session.views.reactions(session.account, conversation, { first: id, last: id });
     if (typeof page === 'string') return;
-    const now = new Set(
+    const current = new Set(
       (page.messages[0]?.reactions ?? []).flatMap(({ emoji, names }) => names.map((it) => `${emoji} ${it}`)),
     );
-    const before = this.#cache.get(id) ?? this.#guessPrevious(now);
-    this.#cache.set(id, now);
+    const previous = this.#cache.get(id) ?? this.#guessPrevious(current);
+    this.#cache.set(id, current);
     if (line !== null) {
-      for (const it of now) if (!before.has(it)) this.#sendNotice(it, line);
+      for (const it of current) if (!previous.has(it)) this.#sendNotice(it, line);
       return;
     }
-    for (const it of now) if (!before.has(it)) this.#sendTagmsg('+draft/react', it, conversation, id);
-    for (const it of before) if (!now.has(it)) this.#sendTagmsg('+draft/unreact', it, conversation, id);
+    for (const it of current) if (!previous.has(it)) this.#sendTagmsg('+draft/react', it, conversation, id);
+    for (const it of previous) if (!current.has(it)) this.#sendTagmsg('+draft/unreact', it, conversation, id);
   }
 
   /** Guesses the previous reactions of a message that is not cached. Only a lone reaction is known to be new. */
-  #guessPrevious(now: ReactionSet): ReactionSet {
-    return now.size === 1 ? new Set() : now;
+  #guessPrevious(current: ReactionSet): ReactionSet {
+    return current.size === 1 ? new Set() : current;
   }
 
   /** Sends a reaction as a NOTICE, which bots do not reply to. */

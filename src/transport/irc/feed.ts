@@ -30,7 +30,11 @@ interface Range {
   readonly upTo: number;
 }
 
-/** Sends an IRC client the lines of its conversations in ID order, beginning with those that it missed. `hold` pauses it, and `release` resumes it. */
+/**
+ * Sends an IRC client the lines (messages and events) of its conversations in ID order, beginning with those
+ * that it missed. `hold` pauses it, and `release` resumes it. Long work runs as jobs, which yield to other
+ * clients.
+ */
 export class Feed {
   readonly #session: IrcSession;
   /** Lines buffered until the client has been sent its rooms, or while its own message is being submitted. */
@@ -41,7 +45,7 @@ export class Feed {
   /** The number of `hold` calls without a `release`. The feed starts paused, until `open`. */
   #holds = 1;
   /** IDs of lines sent on this connection. They are echoed in the reply, if at all, so the feed skips them. */
-  readonly #own = new Set<number>();
+  readonly #ownIds = new Set<number>();
   #sentUpTo = 0;
   /** Messages in the mailbox that a client with `chathistory` has not fetched yet, and when they are sent anyway. */
   #unfetched: { readonly ids: Set<MessageId>; readonly dueAtMs: number } | null = null;
@@ -120,7 +124,7 @@ export class Feed {
     const line = id === 0 ? null : session.views.line(session.account, id as Line['id']);
     if (line === null) return;
     // Messages to oneself are shown as received, too.
-    if (!session.isMe(line.conversation)) this.#own.add(id);
+    if (!session.isMe(line.conversation)) this.#ownIds.add(id);
     if (isMessage(line.kind) && !session.capabilities.has('echo-message')) return;
     for (const it of this.#linesOf(line)) session.answer(it);
   }
@@ -183,8 +187,8 @@ export class Feed {
   }
 
   #show(text: string): void {
-    const line = lineOf(text);
-    const isOwn = this.#own.delete(line.id);
+    const line = parsePushedLine(text);
+    const isOwn = this.#ownIds.delete(line.id);
     if (line.id <= this.#sentUpTo) return;
     this.#sentUpTo = line.id;
     if (!isOwn) this.#write(line);
@@ -230,8 +234,8 @@ export class Feed {
           return [];
         }
         rooms.forgetQuit(from);
-        const card = capabilities.has('away-notify') ? cardOf(session, from) : null;
-        const away = card === null || card.away === '' ? null : awayText(card);
+        const profile = capabilities.has('away-notify') ? cardOf(session, from) : null;
+        const away = profile === null || profile.away === '' ? null : awayText(profile);
         return away === null
           ? lines
           : [...lines, { source: session.maskOf(from), command: 'AWAY', params: [away] }];
@@ -284,7 +288,7 @@ export class Feed {
       yield;
     }
     // Scan the range page by page.
-    for (let from = start; from < upTo; yield) {
+    for (let from = start; from < upTo;) {
       const { lines } = yield* views.loadLines(account, from, { max: PAGE, of: 'all', scanBudget: Infinity });
       session.chargeWork(WORK_PER_LINE * lines.length);
       for (const { id, conversation, kind, about } of lines)
@@ -293,6 +297,7 @@ export class Feed {
         else if (id <= upTo && (isMessage(kind) || (kind === 'edit' && about <= start)))
           add(conversation, id);
       from = lines.length < PAGE ? upTo : (lines.at(-1)?.id ?? upTo);
+      yield;
     }
     // Send one batch per conversation. If there are too many messages, send only the latest ones and those in the mailbox.
     const maxPerConversation = Math.max(
@@ -308,7 +313,7 @@ export class Feed {
       if (batch !== null)
         session.write({ command: 'BATCH', params: [`+${batch}`, 'chathistory', conversation] });
       for (const id of shown) {
-        const line = this.#own.delete(id) ? null : yield* read(session, () => this.#find(id));
+        const line = this.#ownIds.delete(id) ? null : yield* read(session, () => this.#find(id));
         for (const it of line === null ? [] : this.#linesOf(line))
           session.write(batch === null ? it : { ...it, tags: { batch, ...it.tags } });
         yield;
@@ -335,7 +340,7 @@ export class Feed {
 const isMessage = (kind: Line['kind']): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
 
 /** Parses a pushed line, such as `18|#room|ann|2026-01-31T12:00:01.000Z|text|0|hi`. */
-function lineOf(text: string): Line {
+function parsePushedLine(text: string): Line {
   const fields = text.split('|');
   const [id = '', conversation = '', from = '', time = '', kind = '', about = ''] = fields;
   return {

@@ -24,7 +24,7 @@ export const actions = {
 
 const MAX_GUESTS = 10_000;
 /** How many names are kept for `WHOWAS`. */
-const MAX_GONE = 200;
+const MAX_PAST_GUESTS = 200;
 /** How many reasons are kept, and for how long. */
 const MAX_REASONS = 200;
 const REASON_FOR_MS = 10_000;
@@ -32,7 +32,7 @@ const REASON_FOR_MS = 10_000;
 /** Keeps IRC data that the chat does not store: guests' names, quit messages, and reasons for actions. */
 export class GuestList {
   readonly #guests = new RecentMap<string, Guest>(MAX_GUESTS);
-  #gone: readonly Departure[] = [];
+  #pastGuests: readonly Departure[] = [];
   /** The last quit of each account. */
   readonly #quits = new RecentMap<string, Departure>(MAX_GUESTS);
   readonly #reasons = new RecentMap<string, { readonly why: string; readonly atMs: number }>(MAX_REASONS);
@@ -54,7 +54,7 @@ export class GuestList {
   /** Removes a guest whose account is deleted, and records it for `WHOWAS`. */
   leave(guest: Departure): void {
     this.forget(guest.name);
-    this.#gone = [guest, ...this.#gone].slice(0, MAX_GONE);
+    this.#pastGuests = [guest, ...this.#pastGuests].slice(0, MAX_PAST_GUESTS);
   }
 
   /** Records that an account's client has quit. */
@@ -78,7 +78,7 @@ export class GuestList {
   /** Returns the past guests with this name, the most recent first. */
   pastGuests(name: string): readonly Departure[] {
     const key = name.toLowerCase();
-    return this.#gone.filter((it) => it.name.toLowerCase() === key);
+    return this.#pastGuests.filter((it) => it.name.toLowerCase() === key);
   }
 
   /** The last quit of one of this account's clients. */

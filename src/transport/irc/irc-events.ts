@@ -5,7 +5,10 @@ import type { IrcContext } from './irc-context.ts';
 
 const text = z.string().max(1_000);
 const IrcEventSchema = z.discriminatedUnion('kind', [
-  /** The reason (`why`) for an upcoming action, such as a kick. `deed` identifies the action. The reason is empty if none was given. */
+  /**
+   * The reason (`why`) for an upcoming action, such as a kick. `deed` is the key of that action; nodes of
+   * other releases depend on this field name. The reason is empty if none was given.
+   */
   z.object({ kind: z.literal('why'), deed: text, why: text }),
   /** A guest has connected (`guest`) or left (`gone`). A guest is a temporary account without a password. */
   z.object({ kind: z.literal('guest'), name: text, user: text, realName: text }),

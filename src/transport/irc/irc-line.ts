@@ -1,3 +1,8 @@
+/*
+ * The IRC wire format: parses and serializes lines, and splits texts so that they fit into IRC's length
+ * limit.
+ */
+
 import { LineSplitter, type SplitLine } from '../../base/line-splitter.ts';
 import { ME } from '../../chat/text/markup.ts';
 import { safeLines, safeLine, visibleText } from '../../chat/text/visible-text.ts';
@@ -55,8 +60,8 @@ const endOfWord = (text: string): number => {
   return space === -1 ? text.length : space;
 };
 
-const ESCAPES: Readonly<Record<string, string>> = { ':': ';', s: ' ', '\\': '\\', r: '\r', n: '\n' };
-const ESCAPED: Readonly<Record<string, string>> = {
+const TAG_UNESCAPES: Readonly<Record<string, string>> = { ':': ';', s: ' ', '\\': '\\', r: '\r', n: '\n' };
+const TAG_ESCAPES: Readonly<Record<string, string>> = {
   ';': '\\:',
   ' ': '\\s',
   '\\': '\\\\',
@@ -72,7 +77,7 @@ function parseTags(text: string): ReadonlyMap<string, string> {
     const value = equals === -1 ? '' : tag.slice(equals + 1);
     tags.set(
       equals === -1 ? tag : tag.slice(0, equals),
-      value.replace(/\\(.?)/gsu, (_, it: string) => ESCAPES[it] ?? it),
+      value.replace(/\\(.?)/gsu, (_, it: string) => TAG_UNESCAPES[it] ?? it),
     );
   }
   return tags;
@@ -85,7 +90,7 @@ const UNSOURCED: ReadonlySet<string> = new Set(['AUTHENTICATE', 'ERROR', 'PING']
  * How many parameters precede a command's trailing text. That text gets a colon even if it is one word, because simple bots rely on it. For numerics,
  * the count includes the client's nick.
  */
-const BEFORE_TEXT: ReadonlyMap<string, number> = new Map([
+const PARAMS_BEFORE_TEXT: ReadonlyMap<string, number> = new Map([
   ...(['PING', 'QUIT', 'AWAY', 'SETNAME'] as const).map((it) => [it, 0] as const),
   ...(['PRIVMSG', 'NOTICE', 'TOPIC', 'PART', '302', '303'] as const).map((it) => [it, 1] as const),
   ...(['KICK', 'CAP', 'RENAME', '301', '319', '332'] as const).map((it) => [it, 2] as const),
@@ -104,7 +109,7 @@ export function formatIrcLine({ tags = {}, source, command, params }: ServerLine
   const tagPrefix = tagTexts.length === 0 ? '' : `@${tagTexts.join(';')} `;
   const last = params.at(-1)?.replace(/[\r\n\0]+/g, ' ');
   const middle = params.slice(0, -1).map((it) => ` ${middleParam(it)}`);
-  const isText = params.length > (BEFORE_TEXT.get(command) ?? Number.POSITIVE_INFINITY);
+  const isText = params.length > (PARAMS_BEFORE_TEXT.get(command) ?? Number.POSITIVE_INFINITY);
   let trailing = '';
   if (last !== undefined) {
     const shown = escapeLastParam(command, last);
@@ -138,9 +143,12 @@ export function textCapacity(
   return { line, piece: line - Buffer.byteLength(`:${source} `) - 1 };
 }
 
-/** Whether the line fits into `most` bytes. The fast path relies on a UTF-16 code unit taking at most three bytes. */
-const fitsIn = (line: string, most: number): boolean =>
-  line.length <= most / 3 || Buffer.byteLength(line) <= most;
+/**
+ * Whether the line fits into `maxBytes`. The fast path relies on a UTF-16 code unit taking at most three
+ * bytes.
+ */
+const fitsIn = (line: string, maxBytes: number): boolean =>
+  line.length <= maxBytes / 3 || Buffer.byteLength(line) <= maxBytes;
 
 /** Sanitizes a parameter other than the last. It must have no spaces, not be empty, and not begin with a colon. */
 function middleParam(text: string): string {
@@ -163,7 +171,7 @@ function escapeLastParam(command: string, text: string): string {
   return isCtcp ? `${CTCP}${safeLine(text.slice(1, -1))}${CTCP}` : safeLine(text);
 }
 
-const tagValue = (value: string): string => value.replace(/[; \\\r\n\0]/g, (it) => ESCAPED[it] ?? '');
+const tagValue = (value: string): string => value.replace(/[; \\\r\n\0]/g, (it) => TAG_ESCAPES[it] ?? '');
 
 const needsColon = (text: string): boolean => text === '' || text.startsWith(':') || text.includes(' ');
 
@@ -279,7 +287,7 @@ export function toMultiline(text: string, bytes: number): readonly Piece[] | nul
   return pieces.length > 1 ? pieces : null;
 }
 
-/** The limit of IRC lines for one message. More would fill everybody's screen. */
+/** The limit of IRC lines for one message. More would fill every reader's screen. */
 const MAX_LINES = 100;
 /** Replaces line breaks in a message with more than `MAX_LINES` lines. */
 const BREAK = ' ⏎ ';
@@ -308,10 +316,10 @@ export function inLines(words: readonly string[], separator: string, characters:
 const truncateBytes = (text: string, bytes: number): string =>
   text.slice(0, new Graphemes(text).endOf(0, bytes));
 
-/** Truncates a text to at most `most` code points, at a grapheme boundary. */
-export function firstCharacters(text: string, most: number): string {
-  const { length } = Array.from(text.slice(0, 2 * most))
-    .slice(0, most)
+/** Truncates a text to at most `maxCharacters` code points, at a grapheme boundary. */
+export function firstCharacters(text: string, maxCharacters: number): string {
+  const { length } = Array.from(text.slice(0, 2 * maxCharacters))
+    .slice(0, maxCharacters)
     .join('');
   return text.slice(0, new Graphemes(text).boundaryAt(0, length));
 }

@@ -12,6 +12,7 @@ import { POLL_EVERY_MS, AbandonedGuests } from './abandoned-guests.ts';
 import { LOGIN_TIMEOUT_MS } from './registration.ts';
 import { IrcSession } from './session.ts';
 import type { SessionOutput } from './session-output.ts';
+import { idOfName } from '../../chat/state/people.ts';
 
 const TICK_EVERY_MS = 100;
 /** The most output bytes buffered for one client. Above that, its session is paused. */
@@ -53,7 +54,10 @@ export interface IrcAccepted {
   readonly from?: () => string;
 }
 
-/** Owns the IRC sockets and timer. Each IRC connection has an in-process connection to the pipe service, whose limits apply to both. */
+/**
+ * Owns the IRC sockets and timer. Each IRC connection has an in-process connection to the pipe service (the
+ * chat's own protocol), whose limits apply to both.
+ */
 export class IrcServer {
   readonly #parts: IrcServerParts;
   readonly #connections = new Set<IrcConnection>();
@@ -104,9 +108,9 @@ export class IrcServer {
     const { context, pipe } = this.#parts;
     const guests = (): 'welcome' | 'refused' => {
       const { openAccounts } = this.#parts;
-      const areWelcome =
+      const areAllowed =
         openAccounts === 'everywhere' || (openAccounts === 'loopback' && accepted.reach === 'loopback');
-      return areWelcome ? 'welcome' : 'refused';
+      return areAllowed ? 'welcome' : 'refused';
     };
     // Limnoria and others read 1,024 bytes and then wait on the socket, even if the rest of a larger TLS record is buffered.
     if (stream instanceof TLSSocket) stream.setMaxSendFragment(1_024);
@@ -169,8 +173,9 @@ export class IrcServer {
     // This connection has no real socket.
     pipe.accept({ stream: serviceSide, tcp: new Socket(), listener, remoteAddress: 'this node' });
     toChat.on('error', () => undefined).resume();
-    // Request 5 deletes the account, which requires an empty mailbox. So request 4 reads the mailbox first.
-    for (const name of names) toChat.write(`4|${name}123\n5|${name}123\n`);
+    // Pipe command `5` deletes the account, which requires an empty mailbox. So command `4` reads the mailbox
+    // first.
+    for (const name of names) toChat.write(`4|${idOfName(name)}\n5|${idOfName(name)}\n`);
     toChat.end();
   }
 
@@ -179,14 +184,14 @@ export class IrcServer {
     const nowMs = clock.nowMs();
     counts.recordOnline(chat.conversations()?.onlineCount ?? 0);
     let heldBytes = 0;
-    let greediest: IrcConnection | null = null;
+    let largest: IrcConnection | null = null;
     for (const connection of this.#connections) {
       connection.tick(nowMs);
       heldBytes += connection.heldBytes;
-      if (greediest === null || connection.heldBytes > greediest.heldBytes) greediest = connection;
+      if (largest === null || connection.heldBytes > largest.heldBytes) largest = connection;
     }
     // A limit per client is not enough, because thousands of clients may stop reading.
-    if (heldBytes > MAX_HELD_BYTES) greediest?.destroy();
+    if (heldBytes > MAX_HELD_BYTES) largest?.destroy();
   }
 
   /** Queues a connection that has work. Connections run in rotation, with the node's other work in between. */

@@ -1,3 +1,7 @@
+/*
+ * The IRCv3 extensions that keep state for each client: multiline input, capabilities, and labeled responses.
+ */
+
 import { isSameName } from './irc-context.ts';
 import { inLines, type IrcLine, type ServerLine } from './irc-line.ts';
 import type { IrcSession } from './session.ts';
@@ -88,14 +92,14 @@ export class MultilineInput {
 
   #refuse(
     code: string,
-    about: readonly string[],
+    context: readonly string[],
     reason: string,
     batch: Pick<OpenBatch, 'tags'> & { state?: OpenBatch['state'] } = { tags: new Map() },
   ): void {
     batch.state = 'refused';
     const { responses } = this.#session;
     responses.begin(this.#session.labelOf(batch.tags));
-    this.#session.fail('BATCH', code, ...about, reason);
+    this.#session.fail('BATCH', code, ...context, reason);
     responses.end();
   }
 }
@@ -202,7 +206,7 @@ export class Responses {
   }
 
   add(line: ServerLine): void {
-    if (this.#openBatch !== null) this.#write(within(this.#openBatch, line));
+    if (this.#openBatch !== null) this.#write(inBatch(this.#openBatch, line));
     else if (this.#label === null) this.#write(line);
     else {
       this.#buffered.push(line);
@@ -240,14 +244,14 @@ export class Responses {
   #wrapInBatch(label: string): void {
     const batch = this.newBatch();
     this.#write({ tags: { label }, command: 'BATCH', params: [`+${batch}`, 'labeled-response'] });
-    for (const line of this.#buffered) this.#write(within(batch, line));
+    for (const line of this.#buffered) this.#write(inBatch(batch, line));
     this.#buffered = [];
     this.#label = null;
     this.#openBatch = batch;
   }
 }
 
-const within = (batch: string, line: ServerLine): ServerLine =>
+const inBatch = (batch: string, line: ServerLine): ServerLine =>
   line.tags?.['batch'] === undefined ? { ...line, tags: { ...line.tags, batch } } : line;
 
 const labelled = (line: ServerLine, label: string): ServerLine => ({
@@ -258,7 +262,7 @@ const labelled = (line: ServerLine, label: string): ServerLine => ({
 /** Whether the lines so far all belong to one batch, such as a multiline message. The last line may close that batch. */
 const isOneBatch = (lines: readonly ServerLine[]): boolean => {
   const [first] = lines;
-  const before = lines.at(-2);
-  const isOver = before?.command === 'BATCH' && before.params[0] === `-${first?.params[0]?.slice(1)}`;
+  const previous = lines.at(-2);
+  const isOver = previous?.command === 'BATCH' && previous.params[0] === `-${first?.params[0]?.slice(1)}`;
   return first?.command === 'BATCH' && !isOver;
 };

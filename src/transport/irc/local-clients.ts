@@ -23,23 +23,26 @@ export class LocalClients {
     readonly name: string;
     readonly room: string;
   }): void {
-    for (const session of this.#others('invite-notify', by))
+    for (const session of this.#othersWith('invite-notify', by))
       if (!isSameName(session.nick, name) && session.rooms.has(room))
         session.write({ source: session.maskOf(by), command: 'INVITE', params: [name, room] });
   }
 
   /** Notifies the clients that have `account-notify` that a guest has registered a permanent account. */
   notifyRegistered(name: string): void {
-    for (const session of this.#others('account-notify', name))
+    for (const session of this.#othersWith('account-notify', name))
       if (session.watch.isInterestedIn(name))
         session.write({ source: session.maskOf(name), command: 'ACCOUNT', params: [name] });
   }
 
-  /** Sends a moved read mark to the user's other clients. `by` is the session that moved it, or the user's name if that happened on another node. */
-  notifyReadMark(by: IrcSession | string, conversation: string): void {
-    const name = typeof by === 'string' ? by : by.nick;
+  /**
+   * Sends a moved read mark to the user's other clients. `mover` is the session that moved it, or the user's
+   * name if that happened on another node.
+   */
+  notifyReadMark(mover: IrcSession | string, conversation: string): void {
+    const name = typeof mover === 'string' ? mover : mover.nick;
     for (const session of this.#sessions)
-      if (session !== by && session.capabilities.has('draft/read-marker') && session.isMe(name))
+      if (session !== mover && session.capabilities.has('draft/read-marker') && session.isMe(name))
         session.rooms.pushReadMark(conversation);
   }
 
@@ -48,7 +51,7 @@ export class LocalClients {
     for (const session of this.#sessions) session.watch.gone(name);
   }
 
-  *#others(capability: 'invite-notify' | 'account-notify', name: string): Iterable<IrcSession> {
+  *#othersWith(capability: 'invite-notify' | 'account-notify', name: string): Iterable<IrcSession> {
     for (const session of this.#sessions)
       if (session.capabilities.has(capability) && !isSameName(session.nick, name)) yield session;
   }

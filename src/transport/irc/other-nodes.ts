@@ -6,7 +6,7 @@ const WAIT_MS = 300;
 /** An unreachable node is skipped for this long, because it may be down. */
 const BACKOFF_MS = 10_000;
 const MAX_WAITING = 500;
-const MAX_AT_ONCE = 100;
+const MAX_BATCH_SIZE = 100;
 
 export interface OtherNodesParts {
   readonly others: () => readonly NodeId[];
@@ -24,25 +24,28 @@ export class OtherNodes {
     this.#parts = parts;
   }
 
-  /** Sends an event to all reachable nodes. @param then called once they have it, or after a timeout. It must not throw. */
-  broadcast(ircEvent: IrcEvent, then: () => void = () => undefined): void {
+  /**
+   * Sends an event to all reachable nodes.
+   * @param callback called once they have it, or after a timeout. It must not throw.
+   */
+  broadcast(ircEvent: IrcEvent, callback: () => void = () => undefined): void {
     const others = this.#state === 'open' ? this.#parts.others() : [];
     for (const id of this.#queues.keys()) if (!others.includes(id)) this.#queues.delete(id);
     const queues = others.map((id) => this.#queueTo(id)).filter((it) => it.isOpen);
-    let left = queues.length;
-    if (left === 0) {
-      then();
+    let pendingCount = queues.length;
+    if (pendingCount === 0) {
+      callback();
       return;
     }
     const end = (): void => {
       clearTimeout(timer);
-      left = 0;
-      then();
+      pendingCount = 0;
+      callback();
     };
     const timer = setTimeout(end, WAIT_MS);
     const onSent = (): void => {
-      left -= 1;
-      if (left === 0) end();
+      pendingCount -= 1;
+      if (pendingCount === 0) end();
     };
     for (const queue of queues) queue.add(ircEvent, onSent);
   }
@@ -90,7 +93,7 @@ class NodeQueue {
   async #drain(): Promise<void> {
     this.#isSending = true;
     while (this.#waiting.length > 0) {
-      const items = this.#waiting.splice(0, MAX_AT_ONCE);
+      const items = this.#waiting.splice(0, MAX_BATCH_SIZE);
       try {
         await this.#parts.send(this.#to, JSON.stringify(items.map(({ ircEvent }) => ircEvent)));
       } catch {

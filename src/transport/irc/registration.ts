@@ -17,6 +17,7 @@ import {
 import { askForPassword } from './commands/services.ts';
 import { REAL_NAME_CHARACTERS, greet, welcome } from './commands/server.ts';
 import type { IrcSession } from './session.ts';
+import { idOfName } from '../../chat/state/people.ts';
 
 /** Matches the name of every existing account. New names have stricter rules (`NEW_NICK`). */
 const NICK = /^[A-Za-z0-9_.-]{1,32}$/;
@@ -37,8 +38,9 @@ const DELETED: ChatReply = {
 };
 
 /**
- * Handles IRC connection registration (`PASS`, `NICK`, `USER`, SASL), from the client's first line to the welcome. The client logs in to an account,
- * or becomes a guest, which is a temporary account without a password.
+ * Handles IRC connection registration (`PASS`, `NICK`, `USER`, SASL), from the client's first line to the
+ * welcome. The client logs in to an account, or becomes a guest, which is a temporary account without a
+ * password. Three-digit strings are IRC numeric replies.
  */
 export class Registration {
   readonly #session: IrcSession;
@@ -83,10 +85,10 @@ export class Registration {
     else if (!NICK.test(nick) && !this.#hasLogin)
       session.reply('432', nick, 'A nick must have 1 to 32 characters of A-Z a-z 0-9 _ - .');
     else {
-      const before = session.mask;
+      const formerMask = session.mask;
       this.nick = nick;
       if (session.state === 'unauthenticated') {
-        session.answer({ source: before, command: 'NICK', params: [nick] });
+        session.answer({ source: formerMask, command: 'NICK', params: [nick] });
         askForPassword(session, nick);
       } else this.proceed();
     }
@@ -156,15 +158,15 @@ export class Registration {
     } else this.#appendSasl(this.#sasl, text);
   }
 
-  #appendSasl(before: string, text: string): void {
+  #appendSasl(received: string, text: string): void {
     const session = this.#session;
-    if (text.length > SASL_PIECE || before.length + text.length > MAX_SASL_CHARACTERS) {
+    if (text.length > SASL_PIECE || received.length + text.length > MAX_SASL_CHARACTERS) {
       this.#sasl = null;
       if (text.length > SASL_PIECE) session.reply('905', 'SASL message too long');
       else session.reply('904', 'SASL authentication failed: the password is too long');
       return;
     }
-    this.#sasl = text === '+' ? before : before + text;
+    this.#sasl = text === '+' ? received : received + text;
     if (text.length === SASL_PIECE) return;
     const message = this.#sasl;
     this.#sasl = null;
@@ -175,11 +177,12 @@ export class Registration {
     const session = this.#session;
     yield* waitUntilCaughtUp(session);
     // SASL PLAIN sends the identity to act as (usually empty), the login name, and the password.
-    const [authorized = '', name = '', password = ''] = decoded(message).split('\0');
-    const named = loginOf(name, password);
+    const [authorized = '', name = '', password = ''] = decodeBase64(message).split('\0');
+    const namedLogin = loginOf(name, password);
     // HexChat sends its "user name", which is often the computer's login name, so fall back to the nick.
     const byNick = this.nick === null ? null : loginOf(this.nick, password);
-    const login = named !== null && (this.#exists(named.account) || byNick === null) ? named : byNick;
+    const login =
+      namedLogin !== null && (this.#exists(namedLogin.account) || byNick === null) ? namedLogin : byNick;
     if (
       login === null ||
       (authorized !== '' && authorized !== name && !isSameName(authorized, login.account))
@@ -204,9 +207,9 @@ export class Registration {
   *#logInWithPassword(nick: string, text: string): Flow {
     const session = this.#session;
     const colon = text.indexOf(':');
-    const named = colon === -1 ? null : loginOf(text.slice(0, colon), text.slice(colon + 1));
+    const namedLogin = colon === -1 ? null : loginOf(text.slice(0, colon), text.slice(colon + 1));
     // A password may contain a colon, so the part before it only counts if it names an account.
-    const login = named !== null && this.#exists(named.account) ? named : loginOf(nick, text);
+    const login = namedLogin !== null && this.#exists(namedLogin.account) ? namedLogin : loginOf(nick, text);
     if (login === null) return;
     const reply = yield* this.attach(login);
     if (reply.code === 'ok') {
@@ -226,8 +229,7 @@ export class Registration {
       this.nick = null;
       session.reply(number, nick, reason);
     };
-    // In the pipe protocol, an account's ID is its name followed by `123`.
-    const credential = session.context.chat.credentialById(`${nick}123`);
+    const credential = session.context.chat.credentialById(idOfName(nick));
     if (credential === undefined && !NEW_NICK.test(nick)) return refuse('432', NEW_NICK_HINT);
     if (credential !== undefined && credential.passwordHash !== null)
       return refuse('433', `${IN_USE}. If it is yours, set its password as the server password or for SASL`);
@@ -245,14 +247,14 @@ export class Registration {
     const session = this.#session;
     const { context } = session;
     yield* this.#requireRooms();
-    const greeted = yield* requestWithRetries(session, `hello|${guestId(context, nick)}|1|device`);
-    if (greeted.code !== 'ok') return greeted;
+    const helloReply = yield* requestWithRetries(session, `hello|${guestId(context, nick)}|1|device`);
+    if (helloReply.code !== 'ok') return helloReply;
     session.links.first.becomeClient(1);
     // Pipe command `1` creates an account.
     const created = yield* request(session, `1|${nick}`);
     context.counts.countLogin(created.code);
     if (created.code !== 'ok') return created;
-    const index = context.chat.credentialById(`${nick}123`)?.account;
+    const index = context.chat.credentialById(idOfName(nick))?.account;
     if (index === undefined) return DELETED;
     session.person = { name: nick, index, isGuest: true };
     this.after = session.views.last;
@@ -267,11 +269,11 @@ export class Registration {
   *attach({ account, device, password }: Login): Flow<ChatReply> {
     const session = this.#session;
     yield* this.#requireRooms();
-    const reply = yield* requestWithRetries(session, `attach|${account}123|${device}|${password}`);
+    const reply = yield* requestWithRetries(session, `attach|${idOfName(account)}|${device}|${password}`);
     session.context.counts.countLogin(reply.code);
     if (reply.code !== 'ok') return reply;
     const fields = parseFields(reply.lines[0] ?? '');
-    const index = session.context.chat.credentialById(`${account}123`)?.account;
+    const index = session.context.chat.credentialById(idOfName(account))?.account;
     const name = fields.get('name');
     if (index === undefined || name === undefined) return DELETED;
     session.person = { name, index, isGuest: false };
@@ -286,16 +288,16 @@ export class Registration {
   }
 
   #exists(account: string): boolean {
-    return this.#session.context.chat.credentialById(`${account}123`) !== undefined;
+    return this.#session.context.chat.credentialById(idOfName(account)) !== undefined;
   }
 
   #isOnline(name: string): boolean {
     const views = this.#session.context.chat.conversations();
-    const account = this.#session.context.chat.credentialById(`${name}123`)?.account;
+    const account = this.#session.context.chat.credentialById(idOfName(name))?.account;
     return views !== null && account !== undefined && views.isOnline(account);
   }
 }
 
-function decoded(base64: string): string {
+function decodeBase64(base64: string): string {
   return Buffer.from(base64, 'base64').toString('utf8');
 }

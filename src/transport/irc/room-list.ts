@@ -1,3 +1,8 @@
+/*
+ * What one IRC client has been sent about rooms (`RoomList`) and about other users' presence (`PresenceWatch`).
+ * Three-digit strings are IRC numeric replies. Generators are jobs, which yield to other clients.
+ */
+
 import type { Line, MemberSummary, RoomSummary } from '../../chat/views/conversation-types.ts';
 import { NO_REASON, accountOf, awayText, cardOf, realNameOf } from './conversation-lines.ts';
 import { isSameName, timeTag } from './irc-context.ts';
@@ -5,6 +10,7 @@ import { actions } from './guest-list.ts';
 import { inLines, type ServerLine } from './irc-line.ts';
 import { read, type Steps } from './commands/command.ts';
 import type { IrcSession } from './session.ts';
+import { idOfName } from '../../chat/state/people.ts';
 
 /** The most bytes of names in one line of `NAMES`. */
 const NAMES_BYTES = 380;
@@ -23,7 +29,7 @@ export class RoomList {
   readonly #session: IrcSession;
   readonly #joined = new Map<string, Joined>();
   /** The deleted accounts for which a QUIT has been sent. */
-  readonly #quit = new Set<string>();
+  readonly #quitSentFor = new Set<string>();
   /** When the account's rooms last changed; null if no refresh is pending. */
   #changedAtMs: number | null = null;
 
@@ -109,29 +115,29 @@ export class RoomList {
   }
 
   /** Sends a `RENAME` for a renamed room. Clients without that capability get a PART for the old name and a JOIN for the new one. */
-  renamed(before: string, by: string): void {
+  renamed(oldName: string, by: string): void {
     const session = this.#session;
-    const room = this.find(before);
-    const known = this.#joined.get(before.toLowerCase());
+    const room = this.find(oldName);
+    const known = this.#joined.get(oldName.toLowerCase());
     if (room === null || known === undefined || known.name === room.name) return;
-    const why = session.reasonFor(actions.renamed(before));
+    const why = session.reasonFor(actions.renamed(oldName));
     if (session.capabilities.has('draft/channel-rename')) {
-      this.#joined.delete(before.toLowerCase());
+      this.#joined.delete(oldName.toLowerCase());
       this.#record(room);
       session.answer({
         source: this.#session.maskOf(by),
         command: 'RENAME',
-        params: [before, room.name, why],
+        params: [oldName, room.name, why],
       });
       return;
     }
-    this.#joined.delete(before.toLowerCase());
-    if (isSameName(before, room.name)) {
+    this.#joined.delete(oldName.toLowerCase());
+    if (isSameName(oldName, room.name)) {
       this.#record(room);
       return;
     }
     const partMessage = why === '' ? `renamed to ${room.name} by ${by}` : why;
-    session.answer({ source: session.mask, command: 'PART', params: [before, partMessage] });
+    session.answer({ source: session.mask, command: 'PART', params: [oldName, partMessage] });
     this.#join(room);
   }
 
@@ -142,11 +148,11 @@ export class RoomList {
     const linesWithReason = reason === '' ? lines : lines.map((it) => withReason(it, reason));
     // A removed user's line has the room operator's name in `text`, and stays a KICK.
     if (text !== '') return linesWithReason;
-    if (this.#quit.has(key)) return [];
+    if (this.#quitSentFor.has(key)) return [];
     const accountExists = cardOf(this.#session, from) !== null;
     if (accountExists) return linesWithReason;
-    if (this.#quit.size >= MAX_QUIT) this.#quit.clear();
-    this.#quit.add(key);
+    if (this.#quitSentFor.size >= MAX_QUIT) this.#quitSentFor.clear();
+    this.#quitSentFor.add(key);
     const why = this.#session.context.guestList.pastGuests(from)[0]?.why ?? 'the account was deleted';
     return [
       {
@@ -159,16 +165,16 @@ export class RoomList {
 
   /** Records that a deleted account's name is in use again, so that its next deletion produces a QUIT. */
   forgetQuit(name: string): void {
-    this.#quit.delete(name.toLowerCase());
+    this.#quitSentFor.delete(name.toLowerCase());
   }
 
   /** Returns a `MODE +o` if the room has a new owner, as happens when its owner leaves. */
   newOwnerLines(name: string): readonly ServerLine[] {
-    const before = this.#joined.get(name.toLowerCase());
-    const owner = before === undefined ? null : this.#ownerOf(name);
-    if (before === undefined || owner === null || owner === before.owner) return [];
-    this.#record(before);
-    return [{ command: 'MODE', params: [before.name, '+o', owner] }];
+    const known = this.#joined.get(name.toLowerCase());
+    const owner = known === undefined ? null : this.#ownerOf(name);
+    if (known === undefined || owner === null || owner === known.owner) return [];
+    this.#record(known);
+    return [{ command: 'MODE', params: [known.name, '+o', owner] }];
   }
 
   #join(room: RoomSummary): void {
@@ -179,8 +185,8 @@ export class RoomList {
   *#showJoined(room: RoomSummary): Steps {
     const session = this.#session;
     const { capabilities, nick } = session;
-    const card = cardOf(session, nick);
-    const realName = card === null ? nick : realNameOf(session, card);
+    const profile = cardOf(session, nick);
+    const realName = profile === null ? nick : realNameOf(session, profile);
     const params = capabilities.has('extended-join')
       ? [room.name, accountOf(session, nick) ?? '*', realName]
       : [room.name];
@@ -349,7 +355,7 @@ export class Watch {
   /** Reports deleted accounts, such as departed guests, as offline. The chat sends no presence notices for them. */
   tick(): void {
     for (const name of this.#online)
-      if (this.#session.context.chat.credentialById(`${name}123`) === undefined)
+      if (this.#session.context.chat.credentialById(idOfName(name)) === undefined)
         this.#sendPresence(name, 'offline');
   }
 
@@ -392,8 +398,8 @@ export class Watch {
   }
 
   #sendAway(name: string): void {
-    const card = cardOf(this.#session, name);
-    const away = card === null ? null : awayText(card);
+    const profile = cardOf(this.#session, name);
+    const away = profile === null ? null : awayText(profile);
     this.#session.write({
       source: this.#session.maskOf(name),
       command: 'AWAY',
@@ -408,7 +414,7 @@ export class Watch {
 
   sharesRoom(name: string): boolean {
     const { views, account, context } = this.#session;
-    const other = context.chat.credentialById(`${name}123`)?.account;
+    const other = context.chat.credentialById(idOfName(name))?.account;
     return other !== undefined && views.shareRoom(account, other);
   }
 }

@@ -75,9 +75,9 @@ export class IrcSession {
   readonly #bucket: TokenBucket;
   readonly #jobs = new Jobs();
   /** Lines written or examined in the current step. */
-  #spent = 0;
+  #linesSpent = 0;
   /** How many pending operations the current command waits for. */
-  #pending = 0;
+  #pendingOperations = 0;
   /** How many chat commands the current command has sent. */
   #chatCommands = 0;
   #closing: { readonly why: string; readonly quitMessage: string; readonly untilMs: number } | null = null;
@@ -116,7 +116,8 @@ export class IrcSession {
     this.#isPinged = false;
     this.#reader.push(bytes);
     this.#takeReceipts();
-    if (this.#pending === 0 && this.#bucket.isEmpty(this.#lastInputAtMs)) this.context.counts.slowed += 1;
+    if (this.#pendingOperations === 0 && this.#bucket.isEmpty(this.#lastInputAtMs))
+      this.context.counts.slowed += 1;
   }
 
   /** Processes a receipt PONG at once, because the connection may end before its other lines are processed. */
@@ -132,7 +133,7 @@ export class IrcSession {
   tick(): void {
     if (this.state === 'ended') return;
     const nowMs = this.context.clock.nowMs();
-    if (this.state !== 'open' && this.#pending === 0 && nowMs > this.#loginDueAtMs) {
+    if (this.state !== 'open' && this.#pendingOperations === 0 && nowMs > this.#loginDueAtMs) {
       this.close('login timed out');
       return;
     }
@@ -177,7 +178,7 @@ export class IrcSession {
   /** Handles the end of the client's input. Commands already received are still run. */
   inputEnded(): void {
     this.#input = 'ended';
-    if (!this.#reader.hasLine && this.#pending === 0 && this.#jobs.isIdle) this.clientEnded();
+    if (!this.#reader.hasLine && this.#pendingOperations === 0 && this.#jobs.isIdle) this.clientEnded();
   }
 
   /** Ends the session because the client has disconnected. */
@@ -204,11 +205,11 @@ export class IrcSession {
   work(lines: number): number {
     let done = 0;
     while (done < lines && this.hasWork) {
-      this.#spent = 1;
+      this.#linesSpent = 1;
       this.#step();
       this.#endReplyIfDone();
       if (!this.feed.receipts.isPingPending) this.#finishClosing();
-      done += this.#spent;
+      done += this.#linesSpent;
     }
     if (this.#input === 'ended') this.inputEnded();
     return done;
@@ -222,7 +223,7 @@ export class IrcSession {
   /** Charges for items that were examined but not sent, such as members of a room. Ten cost as much as one line. */
   chargeWork(items: number): void {
     const lines = items / 10;
-    this.#spent += lines;
+    this.#linesSpent += lines;
     this.#bucket.take(lines * COST_OF_LINE);
   }
 
@@ -245,19 +246,19 @@ export class IrcSession {
   get #mayTakeCommand(): boolean {
     const isWithinRateLimit = this.#closing !== null || !this.#bucket.isEmpty(this.context.clock.nowMs());
     const hasCommand = this.#reader.hasLine || (this.state === 'open' && this.#postponed.length > 0);
-    return this.#pending === 0 && hasCommand && isWithinRateLimit;
+    return this.#pendingOperations === 0 && hasCommand && isWithinRateLimit;
   }
 
   /** Ends the reply to the current command if nothing is pending. */
   #endReplyIfDone(): void {
-    if (this.#pending === 0 && this.#jobs.isIdle) this.responses.end();
+    if (this.#pendingOperations === 0 && this.#jobs.isIdle) this.responses.end();
   }
 
   // ---- output ----
 
   write(line: ServerLine): void {
     if (this.state === 'ended') return;
-    this.#spent += 1;
+    this.#linesSpent += 1;
     this.context.counts.countLine('out');
     this.#output.toClient(formatIrcLine(line, this.context.server));
   }
@@ -279,15 +280,15 @@ export class IrcSession {
   }
 
   /** Sends a command to the chat. The client's next command waits for the answer. */
-  request(command: string, then: (reply: ChatReply) => void): void {
-    this.#pending += 1;
+  request(command: string, callback: (reply: ChatReply) => void): void {
+    this.#pendingOperations += 1;
     this.#chatCommands += 1;
     // `JOIN #a,#b,#c` costs as much as three commands.
     if (this.#chatCommands > 1) this.#bucket.take();
     this.links.first.request(command, (reply) => {
-      this.#pending -= 1;
+      this.#pendingOperations -= 1;
       this.#resetLoginDeadline();
-      if (this.state !== 'ended') then(reply);
+      if (this.state !== 'ended') callback(reply);
     });
   }
 
@@ -305,7 +306,7 @@ export class IrcSession {
   /** Sends a chat command that adds a line to a conversation. The client gets that line in the reply, and not again from the feed. */
   requestAndEcho(
     command: string,
-    refused: (reply: ChatReply) => void,
+    onRefused: (reply: ChatReply) => void,
     done: () => void = () => undefined,
   ): void {
     this.feed.hold();
@@ -313,14 +314,14 @@ export class IrcSession {
       if (reply.code === 'ok') {
         this.feed.echoOwn(Number(parseFields(reply.lines[0] ?? '').get('id') ?? 0));
         done();
-      } else refused(reply);
+      } else onRefused(reply);
       this.feed.release();
     });
   }
 
   /** Runs a callback after a delay. The client's next command waits for it. */
   runAfter(ms: number, run: () => void): void {
-    this.#pending += 1;
+    this.#pendingOperations += 1;
     this.#delayed.push({ atMs: this.context.clock.nowMs() + ms, run });
   }
 
@@ -329,15 +330,15 @@ export class IrcSession {
     if (due.length === 0) return;
     this.#delayed = this.#delayed.filter((it) => !due.includes(it));
     for (const { run } of due) {
-      this.#pending -= 1;
+      this.#pendingOperations -= 1;
       run();
     }
     this.#endReplyIfDone();
   }
 
   /** Sends a command to the chat without blocking the client's next command. */
-  requestInBackground(command: string, then: (reply: ChatReply) => void = () => undefined): void {
-    this.links.first.request(command, then);
+  requestInBackground(command: string, callback: (reply: ChatReply) => void = () => undefined): void {
+    this.links.first.request(command, callback);
   }
 
   /** Closes the session after the client has confirmed the lines it was sent, or after a timeout. Its next connection would get unconfirmed lines again. */
@@ -381,14 +382,14 @@ export class IrcSession {
   }
 
   /** Deletes the client's former guest account. The client's next command waits for that. */
-  endGuest(guest: Person, why: string, then: () => void): void {
-    this.#pending += 1;
+  endGuest(guest: Person, why: string, callback: () => void): void {
+    this.#pendingOperations += 1;
     recordQuit(this, guest, why, () => {
       // Clear this first, because another guest may take the name a moment later.
       this.formerGuest = null;
       this.links.endGuest(guest.name, () => {
-        this.#pending -= 1;
-        then();
+        this.#pendingOperations -= 1;
+        callback();
       });
     });
   }
@@ -403,25 +404,28 @@ export class IrcSession {
     return this.maskOf(this.nick);
   }
 
-  /** Sends the reason for an upcoming action, such as a kick, to all nodes, and then calls `then`. The client's next command waits. */
-  shareReason(action: string, text: string, then: () => void): void {
+  /**
+   * Sends the reason for an upcoming action, such as a kick, to all nodes, and then calls back. The client's
+   * next command waits.
+   */
+  shareReason(action: string, text: string, callback: () => void): void {
     const { guestList, clock } = this.context;
     const why = fromIrc(text) ?? '';
     if (guestList.setReason(action, why, clock.wallTimeMs()))
-      this.notifyOtherNodes({ kind: 'why', deed: action, why }, then);
-    else then();
+      this.notifyOtherNodes({ kind: 'why', deed: action, why }, callback);
+    else callback();
   }
 
-  /** Notifies the other nodes, and then calls `then`. The client's next command waits. */
-  notifyOtherNodes(ircEvent: IrcEvent, then: () => void): void {
-    // A later callback goes through `#delayed`, so that `then` runs in the session's next tick.
+  /** Notifies the other nodes, and then calls back. The client's next command waits. */
+  notifyOtherNodes(ircEvent: IrcEvent, callback: () => void): void {
+    // A later callback goes through `#delayed`, so that it runs in the session's next tick.
     let isSynchronous = true;
-    this.#pending += 1;
+    this.#pendingOperations += 1;
     this.context.otherNodes.broadcast(ircEvent, () => {
       if (isSynchronous) {
-        this.#pending -= 1;
-        then();
-      } else this.#delayed.push({ atMs: 0, run: then });
+        this.#pendingOperations -= 1;
+        callback();
+      } else this.#delayed.push({ atMs: 0, run: callback });
     });
     isSynchronous = false;
   }
@@ -430,7 +434,10 @@ export class IrcSession {
     return this.context.guestList.reasonFor(action, this.context.clock.wallTimeMs());
   }
 
-  /** Returns a hostmask such as `ann!ann@conclave`. All nodes agree on it, as bots recognize their owner by it. `an operator` maps to the server's name. */
+  /**
+   * Returns a hostmask such as `ann!ann@conclave`. All nodes agree on it, as bots recognize their owner by
+   * it. A name with a space, such as `an operator`, is no nick and maps to the server's name.
+   */
   maskOf(name: string): string {
     return name.includes(' ') ? this.context.server : `${name}!${this.userOf(name)}@${HOST}`;
   }

@@ -7,6 +7,8 @@ import type { IrcSession } from './session.ts';
 const MAX_LINES = 500;
 const PAGE = 100;
 const MAX_ROOMS = 1_000;
+/** The cost of examining one line against the client's rate limit. */
+const WORK_PER_LINE = 10;
 
 /** A cached topic, and the line that set it. */
 interface CachedTopic {
@@ -33,7 +35,7 @@ export class TopicSetters {
     for (let searched = 0; searched < MAX_LINES; searched += PAGE) {
       const page = views.page(account, room, { direction: 'before', from, max: PAGE }, PAGE);
       if (typeof page === 'string') return null;
-      session.chargeWork(10 * page.lines.length);
+      session.chargeWork(WORK_PER_LINE * page.lines.length);
       const found = page.lines.findLast(({ kind }) => kind === 'topic');
       if (found !== undefined) {
         if (found.text !== topic) return null;

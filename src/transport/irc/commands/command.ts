@@ -1,6 +1,12 @@
+/*
+ * What the handlers of IRC commands share: their interface, error replies, mask matching, and multi-step
+ * jobs.
+ */
+
 import type { Pause, PendingReads } from '../../../base/cold-store.ts';
 import type { ConversationViews } from '../../../chat/views/conversation-views.ts';
 import type { IrcSession } from '../session.ts';
+import { idOfName } from '../../../chat/state/people.ts';
 
 /** The handler of an IRC command. */
 export interface IrcCommand {
@@ -28,30 +34,30 @@ export function refuse(session: IrcSession, code: string, subject: string, text:
   else session.answer({ command: 'NOTICE', params: [session.nick, `${subject}: ${text}`] });
 }
 
-/** Whether `target` names this server. IRC clients see only one server, so every existing nick names it, too. `NAME123` is an account's ID. */
+/** Whether `target` names this server. IRC clients see only one server, so every existing nick names it, too. */
 export const isThisServer = ({ context }: IrcSession, target: string): boolean =>
-  matcherOf(target)(context.server) || context.chat.credentialById(`${target}123`) !== undefined;
+  matcherOf(target)(context.server) || context.chat.credentialById(idOfName(target)) !== undefined;
 
 export const listOf = (text: string): readonly string[] => text.split(',').filter((it) => it !== '');
 
 /** Returns a case-insensitive matcher for a mask, with `*` for any characters and `?` for one. Takes linear time even with many stars. */
 export function matcherOf(mask: string): (text: string) => boolean {
-  const wanted = mask.toLowerCase();
+  const pattern = mask.toLowerCase();
   return (text) => {
-    const given = text.toLowerCase();
+    const candidate = text.toLowerCase();
     let textIndex = 0;
     let maskIndex = 0;
     /** Backtracking state: the mask position after the last `*`, and the end of the text that this `*` has matched. */
     let star = -1;
     let starEnd = 0;
-    while (textIndex < given.length)
-      if (wanted[maskIndex] === '*') {
+    while (textIndex < candidate.length)
+      if (pattern[maskIndex] === '*') {
         maskIndex += 1;
         star = maskIndex;
         starEnd = textIndex;
       } else if (
-        maskIndex < wanted.length &&
-        (wanted[maskIndex] === '?' || wanted[maskIndex] === given[textIndex])
+        maskIndex < pattern.length &&
+        (pattern[maskIndex] === '?' || pattern[maskIndex] === candidate[textIndex])
       ) {
         maskIndex += 1;
         textIndex += 1;
@@ -60,7 +66,7 @@ export function matcherOf(mask: string): (text: string) => boolean {
         textIndex = starEnd;
         maskIndex = star;
       } else return false;
-    return /^\**$/.test(wanted.slice(maskIndex));
+    return /^\**$/.test(pattern.slice(maskIndex));
   };
 }
 

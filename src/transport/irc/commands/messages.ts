@@ -1,3 +1,8 @@
+/*
+ * The IRC commands for messages, reactions and history. Three-digit strings are IRC numeric replies, and
+ * strings such as `react|17|👍` are commands of the pipe protocol, the chat's own line protocol.
+ */
+
 import type { Pause } from '../../../base/cold-store.ts';
 import { isService } from '../../../chat/protocol/names-and-passwords.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
@@ -56,25 +61,26 @@ function handleMessage(
     refuse('411', `No recipient given (${command})`);
     return;
   }
-  const words = fromIrc(text);
-  const all = listOf(targets);
-  if (all.some((it) => isService(it.split('@', 1)[0] ?? ''))) {
-    if (all.length > 1)
+  const chatText = fromIrc(text);
+  const recipients = listOf(targets);
+  if (recipients.some((it) => isService(it.split('@', 1)[0] ?? ''))) {
+    if (recipients.length > 1)
       refuse(
         '407',
         targets,
         'A message to a service cannot have other recipients, because it may contain a password',
       );
-    else sendToService(session, command, all[0] ?? '', words ?? '');
+    else sendToService(session, command, recipients[0] ?? '', chatText ?? '');
     return;
   }
-  if (words === null && command === 'PRIVMSG') answerCtcp(session, targets, text);
-  if (text === '' || words === '') refuse('412', 'No text to send');
-  if (words === null || words === '') return;
+  if (chatText === null && command === 'PRIVMSG') answerCtcp(session, targets, text);
+  if (text === '' || chatText === '') refuse('412', 'No text to send');
+  if (chatText === null || chatText === '') return;
   // Older rules have no notices. Sent as normal messages, they could make two bots reply to each other forever.
   if (command === 'NOTICE' && session.context.chat.rulesVersion < NOTICES_SINCE_VERSION) return;
-  for (const target of all.slice(0, MAX_TARGETS)) sendTo(session, command, target, words, tags, refuse);
-  for (const target of all.slice(MAX_TARGETS)) refuse('407', target, 'Too many targets');
+  for (const target of recipients.slice(0, MAX_TARGETS))
+    sendTo(session, command, target, chatText, tags, refuse);
+  for (const target of recipients.slice(MAX_TARGETS)) refuse('407', target, 'Too many targets');
 }
 
 /** Handles a message to a service name. It never reaches a user of that name, who could otherwise collect passwords. */
@@ -97,13 +103,13 @@ function answerCtcp(session: IrcSession, targets: string, text: string): void {
   };
   const request = word.toUpperCase();
   for (const target of listOf(targets).slice(0, MAX_TARGETS)) {
-    const card = target.startsWith('#') ? null : cardOf(session, target);
-    if (card === null) continue;
+    const profile = target.startsWith('#') ? null : cardOf(session, target);
+    if (profile === null) continue;
     if (request === 'DCC')
-      session.reply('404', card.name, 'DCC is not supported. Send files on the web page');
+      session.reply('404', profile.name, 'DCC is not supported. Send files on the web page');
     else if (Object.hasOwn(answers, request))
       session.answer({
-        source: session.maskOf(card.name),
+        source: session.maskOf(profile.name),
         command: 'NOTICE',
         params: [session.nick, `\u{1}${request} ${answers[request]}\u{1}`],
       });
@@ -120,26 +126,26 @@ function sendTo(
   refuse: (number: string, ...params: readonly string[]) => void,
 ): void {
   const isRoom = target.startsWith('#');
-  const card = isRoom ? null : cardOf(session, target);
+  const profile = isRoom ? null : cardOf(session, target);
   if (isRoom && session.rooms.find(target) === null) {
     refuse('403', target, 'No such channel');
     return;
   }
-  if (!isRoom && card === null) {
+  if (!isRoom && profile === null) {
     refuse('401', target, 'No such nick');
     return;
   }
-  const written = escapeText(text);
+  const escapedText = escapeText(text);
   const repliedTo = command === 'PRIVMSG' ? replyTargetOf(session, target, tags) : null;
   // Pipe command `3` sends an ordinary message.
   let chatCommand = repliedTo === null ? `3|${target}` : `reply|${repliedTo}`;
   if (command === 'NOTICE') chatCommand = `notice|${target}`;
   session.requestAndEcho(
-    `${chatCommand}|${written}`,
+    `${chatCommand}|${escapedText}`,
     (reply) => refuse(!isRoom && reply.code === 'not-found' ? '401' : '404', target, errorText(reply)),
     () => {
-      const away = card === null || command === 'NOTICE' ? null : awayText(card);
-      if (card !== null && away !== null) session.reply('301', card.name, away);
+      const away = profile === null || command === 'NOTICE' ? null : awayText(profile);
+      if (profile !== null && away !== null) session.reply('301', profile.name, away);
     },
   );
 }
@@ -201,7 +207,7 @@ const WORK_PER_LINE = 10;
 type HistoryPosition = { readonly before: number; readonly after: number };
 
 /** A search that may pause, and returns the IDs of the lines that it found. */
-type Found = Generator<Pause, readonly MessageId[], undefined>;
+type IdSearch = Generator<Pause, readonly MessageId[], undefined>;
 
 /** Reads the history of one conversation, as the session's user sees it. */
 class HistoryReader {
@@ -228,7 +234,7 @@ class HistoryReader {
     upTo: number,
     max: number,
     isWanted: (line: Line) => boolean,
-  ): Found {
+  ): IdSearch {
     const { account } = this.#session;
     const found: MessageId[] = [];
     let at = from;
@@ -241,14 +247,14 @@ class HistoryReader {
       const inOrder = direction === 'after' ? page.lines : page.lines.toReversed();
       for (const line of inOrder) {
         const isBeyond = direction === 'after' ? line.id >= upTo : line.id <= upTo;
-        if (isBeyond || found.length === max) return ordered(found, direction);
+        if (isBeyond || found.length === max) return oldestFirst(found, direction);
         if (isWanted(line)) found.push(line.id);
       }
       at = page.hiddenTo ?? inOrder.at(-1)?.id ?? at;
       if (!page.more) break;
       yield;
     }
-    return ordered(found, direction);
+    return oldestFirst(found, direction);
   }
 
   positionAt(timeMs: number): HistoryPosition {
@@ -259,15 +265,15 @@ class HistoryReader {
   }
 }
 
-const ordered = (ids: readonly MessageId[], direction: PageQuery['direction']): readonly MessageId[] =>
+const oldestFirst = (ids: readonly MessageId[], direction: PageQuery['direction']): readonly MessageId[] =>
   direction === 'after' ? ids : ids.toReversed();
 
 /** The position `*`, which sets no bound in either direction. */
-const END: HistoryPosition = { before: Number.MAX_SAFE_INTEGER, after: 0 };
+const UNBOUNDED: HistoryPosition = { before: Number.MAX_SAFE_INTEGER, after: 0 };
 
 /** Parses a CHATHISTORY reference: `msgid=18`, `timestamp=2026-…`, or `*`. */
 function parsePosition(reader: HistoryReader, text: string): HistoryPosition | null {
-  if (text === '*') return END;
+  if (text === '*') return UNBOUNDED;
   const [kind, value = ''] = text.split('=');
   if (kind === 'msgid' && /^\d+(\.\d+)?$/.test(value)) {
     const id = Number.parseInt(value, 10);
@@ -314,12 +320,16 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
     return;
   }
   const isWanted = historyFilter(session);
-  const findIds = (pageDirection: PageQuery['direction'], from: number, upTo: number, max = limit): Found =>
-    reader.findIds(pageDirection, from, upTo, max, isWanted);
+  const findIds = (
+    pageDirection: PageQuery['direction'],
+    from: number,
+    upTo: number,
+    max = limit,
+  ): IdSearch => reader.findIds(pageDirection, from, upTo, max, isWanted);
   let ids: readonly MessageId[];
   switch (direction) {
     case 'LATEST':
-      ids = yield* findIds('before', Number.MAX_SAFE_INTEGER, first === END ? 0 : first.after);
+      ids = yield* findIds('before', Number.MAX_SAFE_INTEGER, first === UNBOUNDED ? 0 : first.after);
       break;
     case 'BEFORE':
       ids = yield* findIds('before', first.before, 0);
@@ -334,7 +344,7 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
       break;
     }
     case 'BETWEEN': {
-      const other = second ?? END;
+      const other = second ?? UNBOUNDED;
       ids = yield* other.before >= first.before
         ? findIds('after', first.after, other.before)
         : findIds('before', first.before, other.after);

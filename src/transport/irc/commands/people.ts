@@ -1,3 +1,8 @@
+/*
+ * The IRC commands about users. Three-digit strings are IRC numeric replies, and strings such as
+ * `profile|away|lunch` are commands of the pipe protocol, the chat's own line protocol.
+ */
+
 import type { PersonCard } from '../../../chat/views/people-views.ts';
 import { accountOf, awayText, cardOf, realNameOf } from '../conversation-lines.ts';
 import { HOST, NETWORK } from '../irc-context.ts';
@@ -27,9 +32,9 @@ export const peopleCommands: Commands = {
     when: 'open',
     params: 1,
     run: (session, params) => {
-      const cards = params.flatMap((it) => it.split(' ')).flatMap((it) => cardOf(session, it) ?? []);
+      const profiles = params.flatMap((it) => it.split(' ')).flatMap((it) => cardOf(session, it) ?? []);
       const services = params.flatMap((it) => it.split(' ')).flatMap((it) => serviceNamed(it) ?? []);
-      const online = new Set([...services, ...cards.filter((it) => it.isOnline).map((it) => it.name)]);
+      const online = new Set([...services, ...profiles.filter((it) => it.isOnline).map((it) => it.name)]);
       const lines = inLines([...online], ' ', LIST_CHARACTERS);
       for (const line of online.size === 0 ? [''] : lines) session.reply('303', line);
     },
@@ -56,18 +61,18 @@ export const peopleCommands: Commands = {
 const NO_SERVER = '*';
 
 /** The flags of a `WHO` reply: `H` (here) or `G` (gone), the prefix of the user's rank, and `B` for a bot. */
-const flagsOf = (card: PersonCard, rank: string): string =>
-  `${awayText(card) === null ? 'H' : 'G'}${rank}${card.isBot ? 'B' : ''}`;
+const flagsOf = (profile: PersonCard, rank: string): string =>
+  `${awayText(profile) === null ? 'H' : 'G'}${rank}${profile.isBot ? 'B' : ''}`;
 
 /** Handles `WHO`. Options such as `%tcn,7` (WHOX) select the fields of the reply by letter, and give a token to echo. */
 function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]): Steps {
   const [, requestedFields = '', token = '0'] = /^[^%]*%([a-z]*)(?:,(\w+))?/i.exec(options) ?? [];
-  const sendEntry = (card: PersonCard, room: string, rank: string): void => {
-    const { name } = card;
-    const realName = realNameOf(session, card);
+  const sendEntry = (profile: PersonCard, room: string, rank: string): void => {
+    const { name } = profile;
+    const realName = realNameOf(session, profile);
     const user = session.userOf(name);
     if (requestedFields === '') {
-      session.reply('352', room, user, HOST, NO_SERVER, name, flagsOf(card, rank), `0 ${realName}`);
+      session.reply('352', room, user, HOST, NO_SERVER, name, flagsOf(profile, rank), `0 ${realName}`);
       return;
     }
     const fields: Readonly<Record<string, string>> = {
@@ -78,7 +83,7 @@ function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]
       h: HOST,
       s: NO_SERVER,
       n: name,
-      f: flagsOf(card, rank),
+      f: flagsOf(profile, rank),
       d: '0',
       l: '0',
       a: accountOf(session, name) ?? '0',
@@ -96,13 +101,13 @@ function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]
   if (mask.startsWith('#')) {
     const room = session.rooms.find(mask)?.name ?? mask;
     for (const member of session.rooms.members(mask)) {
-      const card = cardOf(session, member.name);
-      if (card !== null) sendEntry(card, room, prefixOf(member));
+      const profile = cardOf(session, member.name);
+      if (profile !== null) sendEntry(profile, room, prefixOf(member));
       yield;
     }
   } else
-    for (const card of matching(session, mask)) {
-      if (card !== null) sendEntry(card, '*', '');
+    for (const profile of matchingUsers(session, mask)) {
+      if (profile !== null) sendEntry(profile, '*', '');
       yield;
     }
   session.reply('315', mask, 'End of WHO list');
@@ -112,23 +117,23 @@ function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]
  * Yields the users who match a mask. An exact nick finds that user. Otherwise the mask is matched against the nick and real name of online users who
  * share a room with the client, because everybody has mode +i. Yields null for each non-match, so that the caller can pause.
  */
-function* matching(session: IrcSession, mask: string): Iterable<PersonCard | null> {
-  const one = /[*?]/.test(mask) ? null : cardOf(session, mask);
-  if (one !== null) {
-    yield one;
+function* matchingUsers(session: IrcSession, mask: string): Iterable<PersonCard | null> {
+  const exactMatch = /[*?]/.test(mask) ? null : cardOf(session, mask);
+  if (exactMatch !== null) {
+    yield exactMatch;
     return;
   }
   const matches = matcherOf(mask === '0' ? '*' : mask);
   let found = 0;
   for (const name of session.views.online()) {
     session.chargeWork(1 + mask.length / CHARACTERS_PER_WORK_UNIT);
-    const card = cardOf(session, name);
+    const profile = cardOf(session, name);
     const isFound =
-      card !== null &&
-      (matches(name) || matches(realNameOf(session, card))) &&
+      profile !== null &&
+      (matches(name) || matches(realNameOf(session, profile))) &&
       (session.isMe(name) || session.watch.sharesRoom(name));
     if (isFound) found += 1;
-    yield isFound ? card : null;
+    yield isFound ? profile : null;
     if (found === MAX_FOUND) return;
   }
 }
@@ -141,19 +146,19 @@ function* whois(session: IrcSession, params: readonly string[]): Steps {
   else if (server !== '' && !isThisServer(session, server)) session.reply('402', server, 'No such server');
   else {
     const service = serviceNamed(name);
-    const card = service === null ? cardOf(session, name) : null;
+    const profile = service === null ? cardOf(session, name) : null;
     if (service !== null) {
       session.reply('311', service, service, HOST, '*', `Type /msg ${service} HELP`);
       session.reply('312', service, session.context.server, NETWORK);
-    } else if (card === null) session.reply('401', name, 'No such nick');
-    else yield* describe(session, card);
+    } else if (profile === null) session.reply('401', name, 'No such nick');
+    else yield* sendWhois(session, profile);
     session.reply('318', query, 'End of /WHOIS list');
   }
 }
 
-function* describe(session: IrcSession, card: PersonCard): Steps {
-  const { name } = card;
-  session.reply('311', name, session.userOf(name), HOST, '*', realNameOf(session, card));
+function* sendWhois(session: IrcSession, profile: PersonCard): Steps {
+  const { name } = profile;
+  session.reply('311', name, session.userOf(name), HOST, '*', realNameOf(session, profile));
   const rooms: string[] = [];
   for (const [at, room] of session.rooms.all.entries()) {
     const member = session.views.member(session.account, room, name);
@@ -161,11 +166,11 @@ function* describe(session: IrcSession, card: PersonCard): Steps {
     if ((at + 1) % ROOMS_PER_STEP === 0) yield;
   }
   for (const line of inLines(rooms, ' ', LIST_CHARACTERS)) session.reply('319', name, line);
-  const away = awayText(card);
+  const away = awayText(profile);
   if (away !== null) session.reply('301', name, away);
-  if (card.isBot) session.reply('335', name, 'is a bot');
+  if (profile.isBot) session.reply('335', name, 'is a bot');
   if (accountOf(session, name) !== null) session.reply('330', name, name, 'is logged in as');
-  if (card.status !== '') session.reply('320', name, card.status);
+  if (profile.status !== '') session.reply('320', name, profile.status);
 }
 
 /** Shows past guests with this nick. For an account it shows the account, even while that is online. */
@@ -175,15 +180,20 @@ function whowas(session: IrcSession, [name, count]: readonly string[]): void {
     return;
   }
   const { guestList, server } = session.context;
-  const card = accountOf(session, name) === null ? null : cardOf(session, name);
-  const gone = card === null ? guestList.pastGuests(name) : [];
-  if (card !== null) {
+  const profile = accountOf(session, name) === null ? null : cardOf(session, name);
+  const pastGuests = profile === null ? guestList.pastGuests(name) : [];
+  if (profile !== null) {
     const quit = guestList.lastQuit(name);
-    session.reply('314', card.name, card.name, HOST, '*', realNameOf(session, card));
-    session.reply('330', card.name, card.name, 'was logged in as');
-    session.reply('312', card.name, server, quit === undefined ? NETWORK : new Date(quit.atMs).toISOString());
-  } else if (gone.length === 0) session.reply('406', name, 'There was no such nickname');
-  for (const it of Number(count) > 0 ? gone.slice(0, Number(count)) : gone) {
+    session.reply('314', profile.name, profile.name, HOST, '*', realNameOf(session, profile));
+    session.reply('330', profile.name, profile.name, 'was logged in as');
+    session.reply(
+      '312',
+      profile.name,
+      server,
+      quit === undefined ? NETWORK : new Date(quit.atMs).toISOString(),
+    );
+  } else if (pastGuests.length === 0) session.reply('406', name, 'There was no such nickname');
+  for (const it of Number(count) > 0 ? pastGuests.slice(0, Number(count)) : pastGuests) {
     session.reply('314', it.name, it.user, HOST, '*', it.realName);
     session.reply('312', it.name, server, new Date(it.atMs).toISOString());
   }
@@ -191,51 +201,52 @@ function whowas(session: IrcSession, [name, count]: readonly string[]): void {
 }
 
 function away(session: IrcSession, [text = '']: readonly string[]): void {
-  const words = firstCharacters(plain(text), AWAY_CHARACTERS);
-  session.request(`profile|away|${words}`, (reply) => {
+  const cleanText = firstCharacters(profileText(text), AWAY_CHARACTERS);
+  session.request(`profile|away|${cleanText}`, (reply) => {
     if (reply.code !== 'ok') refuse(session, reply.code, session.nick, errorText(reply));
-    else if (words === '') session.reply('305', 'You are no longer marked as being away');
+    else if (cleanText === '') session.reply('305', 'You are no longer marked as being away');
     else session.reply('306', 'You have been marked as being away');
   });
 }
 
 function setName(session: IrcSession, [text = '']: readonly string[]): void {
-  const words = plain(text);
-  session.request(`profile|name|${words}`, (reply) => {
+  const cleanText = profileText(text);
+  session.request(`profile|name|${cleanText}`, (reply) => {
     if (reply.code !== 'ok') session.fail('SETNAME', 'INVALID_REALNAME', errorText(reply));
     else if (session.capabilities.has('setname'))
       session.answer({
         source: session.mask,
         command: 'SETNAME',
-        params: [words === '' ? session.nick : words],
+        params: [cleanText === '' ? session.nick : cleanText],
       });
   });
 }
 
 /** Removes colours, which profiles lack, and replaces `|`, which separates fields in the pipe protocol. */
-const plain = (text: string): string => (fromIrc(text) ?? '').replaceAll('|', '/').trim();
+const profileText = (text: string): string => (fromIrc(text) ?? '').replaceAll('|', '/').trim();
 
 function monitor(session: IrcSession, [word = '', names = '']: readonly string[]): void {
   const { watch } = session;
   const show = (listed: readonly string[]): void => {
     const online: string[] = [];
-    const gone: string[] = [];
+    const offline: string[] = [];
     for (const name of listed) {
-      const card = cardOf(session, name);
-      if (card?.isOnline === true) {
-        online.push(session.maskOf(card.name));
-        watch.markOnline(card.name);
-      } else gone.push(name);
+      const profile = cardOf(session, name);
+      if (profile?.isOnline === true) {
+        online.push(session.maskOf(profile.name));
+        watch.markOnline(profile.name);
+      } else offline.push(name);
     }
     for (const line of inLines(online, ',', LIST_CHARACTERS)) session.reply('730', line);
-    for (const line of inLines(gone, ',', LIST_CHARACTERS)) session.reply('731', line);
+    for (const line of inLines(offline, ',', LIST_CHARACTERS)) session.reply('731', line);
   };
   switch (word.toUpperCase()) {
     case '+': {
       const all = listOf(names);
-      const full = all.filter((it) => watch.add(it) === 'full');
-      show(all.filter((it) => !full.includes(it)));
-      if (full.length > 0) session.reply('734', `${MAX_WATCHED}`, full.join(','), 'Monitor list is full.');
+      const rejected = all.filter((it) => watch.add(it) === 'full');
+      show(all.filter((it) => !rejected.includes(it)));
+      if (rejected.length > 0)
+        session.reply('734', `${MAX_WATCHED}`, rejected.join(','), 'Monitor list is full.');
       return;
     }
     case '-':

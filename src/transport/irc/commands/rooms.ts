@@ -1,3 +1,8 @@
+/*
+ * The IRC commands for rooms (channels). Three-digit strings are IRC numeric replies, and strings such as
+ * `join|#room` are commands of the pipe protocol, the chat's own line protocol.
+ */
+
 import type { RoomSummary } from '../../../chat/views/conversation-types.ts';
 import { cardOf } from '../conversation-lines.ts';
 import { isSameName } from '../irc-context.ts';
@@ -64,17 +69,17 @@ function join(session: IrcSession, [names = '']: readonly string[]): void {
 
 /** Joins a room, and creates it if it is not found. If creating fails because the name exists, it calls itself once more with `created` set to `taken`. */
 function joinOrCreate(session: IrcSession, name: string, created: 'taken' | null = null): void {
-  session.request(`join|${name}`, (joined) => {
-    if (joined.code === 'ok') session.rooms.joined(name);
-    else if (joined.code === 'denied') refuseEntry(session, name);
-    else if (joined.code !== 'not-found') refuse(session, joined.code, name, errorText(joined));
+  session.request(`join|${name}`, (joinReply) => {
+    if (joinReply.code === 'ok') session.rooms.joined(name);
+    else if (joinReply.code === 'denied') refuseEntry(session, name);
+    else if (joinReply.code !== 'not-found') refuse(session, joinReply.code, name, errorText(joinReply));
     // The room exists, but is hidden from this person.
     else if (created === 'taken') refuseEntry(session, name);
     else
-      session.request(`create|${name}|open|all`, (made) => {
-        if (made.code === 'ok') session.rooms.joined(name);
-        else if (made.code === 'taken') joinOrCreate(session, name, 'taken');
-        else refuse(session, made.code, name, errorText(made));
+      session.request(`create|${name}|open|all`, (createReply) => {
+        if (createReply.code === 'ok') session.rooms.joined(name);
+        else if (createReply.code === 'taken') joinOrCreate(session, name, 'taken');
+        else refuse(session, createReply.code, name, errorText(createReply));
       });
   });
 }
@@ -156,13 +161,13 @@ export function kick(session: IrcSession, [rooms = '', names = '', reason = '']:
 
 function kickOne(session: IrcSession, room: string, name: string, reason: string): void {
   if (checkMembership(session, room) !== null) return;
-  const own = session.rooms.find(room);
-  if (own === null || !isOperator(own)) session.reply('482', room, "You're not channel operator");
+  const ownRoom = session.rooms.find(room);
+  if (ownRoom === null || !isOperator(ownRoom)) session.reply('482', room, "You're not channel operator");
   else if (cardOf(session, name) === null) session.reply('401', name, 'No such nick');
   else if (session.views.member(session.account, room, name) === null)
     session.reply('441', name, room, "They aren't on that channel");
   else
-    session.shareReason(actions.leaves(name, own.name), reason, () => {
+    session.shareReason(actions.leaves(name, ownRoom.name), reason, () => {
       session.requestAndEcho(`remove|${room}|${name}`, (reply) =>
         refuse(session, reply.code, room, errorText(reply)),
       );
@@ -173,28 +178,28 @@ function kickOne(session: IrcSession, room: string, name: string, reason: string
 }
 
 /** Handles `RENAME`, which is part of `draft/channel-rename`. */
-function rename(session: IrcSession, [before = '', after = '', reason = '']: readonly string[]): void {
-  if (checkMembership(session, before) !== null) return;
-  const room = session.rooms.find(before);
-  if (room === null || !isOperator(room)) session.reply('482', before, "You're not channel operator");
-  else if (!ROOM.test(after))
+function rename(session: IrcSession, [oldName = '', newName = '', reason = '']: readonly string[]): void {
+  if (checkMembership(session, oldName) !== null) return;
+  const room = session.rooms.find(oldName);
+  if (room === null || !isOperator(room)) session.reply('482', oldName, "You're not channel operator");
+  else if (!ROOM.test(newName))
     session.fail(
       'RENAME',
       'CANNOT_RENAME',
-      before,
-      after,
+      oldName,
+      newName,
       'A room name must be # and 1 to 32 characters of A-Z a-z 0-9 _ - .',
     );
   else
     session.shareReason(actions.renamed(room.name), reason, () =>
-      session.request(`room|${before}|name|${after}`, (reply) => {
-        if (reply.code === 'ok') session.rooms.renamed(before, session.nick);
+      session.request(`room|${oldName}|name|${newName}`, (reply) => {
+        if (reply.code === 'ok') session.rooms.renamed(oldName, session.nick);
         else
           session.fail(
             'RENAME',
             reply.code === 'taken' ? 'CHANNEL_NAME_IN_USE' : 'CANNOT_RENAME',
-            before,
-            after,
+            oldName,
+            newName,
             errorText(reply),
           );
       }),
@@ -232,7 +237,7 @@ export function mode(session: IrcSession, [target = '', modes = '', ...values]: 
   else if (requested.length === 0) session.reply('324', room.name, modesOf(room));
   else
     for (const change of requested.slice(0, MAX_MODES))
-      if (change.letter === 'b' && change.value === undefined) bans(session, room.name);
+      if (change.letter === 'b' && change.value === undefined) listBans(session, room.name);
       else if (UNSUPPORTED_MODES[change.letter] !== undefined)
         // The key is a password, so it is not echoed.
         session.reply('696', room.name, change.letter, '*', UNSUPPORTED_MODES[change.letter] ?? '');
@@ -248,12 +253,13 @@ export function mode(session: IrcSession, [target = '', modes = '', ...values]: 
 
 /** Parses mode changes such as `+o-b ann bob!*@*`. */
 function parseModeChanges(modes: string, values: readonly string[]): readonly ModeChange[] {
-  const left = [...values];
+  const remainingValues = [...values];
   let sign: ModeChange['sign'] = '+';
   const requested: ModeChange[] = [];
   for (const letter of modes)
     if (letter === '+' || letter === '-') sign = letter;
-    else requested.push({ sign, letter, value: WITH_VALUE.test(letter) ? left.shift() : undefined });
+    else
+      requested.push({ sign, letter, value: WITH_VALUE.test(letter) ? remainingValues.shift() : undefined });
   return requested;
 }
 
@@ -314,13 +320,13 @@ function setVoice(session: IrcSession, room: string, sign: ModeChange['sign'], n
 /** Sets or lifts a ban. The mask must name one account, as `bob` or `bob!*@*`. */
 function ban(session: IrcSession, room: string, sign: ModeChange['sign'], mask: string): void {
   const [name = ''] = mask.split('!');
-  const card = /[*?@]/.test(name) ? null : cardOf(session, name);
-  if (card === null) {
+  const profile = /[*?@]/.test(name) ? null : cardOf(session, name);
+  if (profile === null) {
     session.reply('696', room, 'b', mask === '' ? '*' : mask, 'A ban must name one account, as in bob!*@*');
     return;
   }
   session.requestAndEcho(
-    `rank|${room}|${card.name}|${sign === '+' ? 'banned' : 'none'}`,
+    `rank|${room}|${profile.name}|${sign === '+' ? 'banned' : 'none'}`,
     (reply) => {
       // Lifting a ban that does not exist does nothing.
       if (sign === '+' || reply.code !== 'not-found') refuse(session, reply.code, room, errorText(reply));
@@ -329,14 +335,14 @@ function ban(session: IrcSession, room: string, sign: ModeChange['sign'], mask: 
       session.answer({
         source: session.mask,
         command: 'MODE',
-        params: [room, `${sign}b`, banMask(card.name)],
+        params: [room, `${sign}b`, banMask(profile.name)],
       }),
   );
 }
 
 const banMask = (name: string): string => `${name}!*@*`;
 
-function bans(session: IrcSession, room: string): void {
+function listBans(session: IrcSession, room: string): void {
   const outsiders = session.views.outsiders(session.account, room);
   for (const { name, is } of typeof outsiders === 'string' ? [] : outsiders)
     if (is === 'banned') session.reply('367', room, banMask(name));
@@ -345,10 +351,10 @@ function bans(session: IrcSession, room: string): void {
 
 /** Handles user modes. `i` is accepted and has no effect, because all addresses are hidden. `B` marks the account as a bot. */
 function userMode(session: IrcSession, name: string, requested: readonly ModeChange[]): void {
-  const card = cardOf(session, name);
-  if (card === null) session.reply('401', name, 'No such nick');
+  const profile = cardOf(session, name);
+  if (profile === null) session.reply('401', name, 'No such nick');
   else if (!session.isMe(name)) session.reply('502', "Can't change mode for other users");
-  else if (requested.length === 0) session.reply('221', `+${card.isBot ? 'B' : ''}i`);
+  else if (requested.length === 0) session.reply('221', `+${profile.isBot ? 'B' : ''}i`);
   else
     for (const { sign, letter } of requested) {
       const done = (): void =>

@@ -1,3 +1,8 @@
+/*
+ * The IRC commands for logging in and for information about the server. Three-digit strings are IRC numeric
+ * replies.
+ */
+
 import type { IrcSession } from '../session.ts';
 import { isThisServer, type Commands, type IrcCommand } from './command.ts';
 import { register } from '../accounts.ts';
@@ -110,7 +115,7 @@ const NAME_CHARACTERS = 32;
 export const REAL_NAME_CHARACTERS = 64;
 
 /** The mode letters and member prefixes for a version of the rules. Version 5 added `m`, `t` and `v`. `withParameter` lists the modes that take a nick or mask. */
-const modesBy = (
+const modesForVersion = (
   version: number,
 ): Readonly<Record<'rooms' | 'all' | 'withParameter' | 'prefixes', string>> =>
   version < 5
@@ -124,7 +129,7 @@ const isupportTokens = (version: number): readonly string[] => [
   'CASEMAPPING=ascii',
   'CHANLIMIT=#:',
   `CHANNELLEN=${NAME_CHARACTERS + 1}`,
-  `CHANMODES=b,,,${modesBy(version).rooms}`,
+  `CHANMODES=b,,,${modesForVersion(version).rooms}`,
   'CHANTYPES=#',
   `CHATHISTORY=${MAX_HISTORY}`,
   'CLIENTTAGDENY=*,-draft/react,-draft/reply,-draft/unreact,-reply',
@@ -137,7 +142,7 @@ const isupportTokens = (version: number): readonly string[] => [
   `NAMELEN=${REAL_NAME_CHARACTERS}`,
   `NETWORK=${NETWORK}`,
   `NICKLEN=${NAME_CHARACTERS}`,
-  `PREFIX=${modesBy(version).prefixes}`,
+  `PREFIX=${modesForVersion(version).prefixes}`,
   'SAFELIST',
   `TARGMAX=JOIN:,KICK:,NAMES:,NOTICE:${MAX_TARGETS},PART:,PRIVMSG:${MAX_TARGETS},WHOIS:1`,
   `TOPICLEN=${TOPIC_CHARACTERS}`,
@@ -145,7 +150,7 @@ const isupportTokens = (version: number): readonly string[] => [
   'UTF8ONLY',
   'WHOX',
 ];
-const SUPPORTED_IN_A_LINE = 12;
+const ISUPPORT_TOKENS_PER_LINE = 12;
 
 /** Opens the session after a login. Sends the client its rooms, and then missed messages. */
 export function welcome(session: IrcSession): void {
@@ -172,7 +177,7 @@ export function greet(session: IrcSession): void {
   session.reply('001', `Welcome to ${NETWORK}, ${nick}`);
   session.reply('002', `Your host is ${server}, running Conclave ${version}`);
   session.reply('003', `This server was started at ${new Date(context.startedAtMs).toISOString()}`);
-  const { all, withParameter } = modesBy(context.chat.rulesVersion);
+  const { all, withParameter } = modesForVersion(context.chat.rulesVersion);
   session.reply('004', server, `conclave-${version}`, 'Bi', all, withParameter);
   sendIsupport(session);
   if (session.person !== null) userCounts(session);
@@ -181,10 +186,10 @@ export function greet(session: IrcSession): void {
 
 function sendIsupport(session: IrcSession): void {
   const supported = isupportTokens(session.context.chat.rulesVersion);
-  for (let from = 0; from < supported.length; from += SUPPORTED_IN_A_LINE)
+  for (let from = 0; from < supported.length; from += ISUPPORT_TOKENS_PER_LINE)
     session.reply(
       '005',
-      ...supported.slice(from, from + SUPPORTED_IN_A_LINE),
+      ...supported.slice(from, from + ISUPPORT_TOKENS_PER_LINE),
       'are supported by this server',
     );
 }
@@ -200,9 +205,9 @@ function userCounts(session: IrcSession): void {
   session.reply('254', `${rooms}`, 'channels formed');
   session.reply('255', `I have ${online} clients and 0 servers`);
   counts.recordOnline(online);
-  const most = `${counts.mostOnline}`;
-  session.reply('265', `${online}`, most, `Current local users ${online}, max ${most}`);
-  session.reply('266', `${online}`, most, `Current global users ${online}, max ${most}`);
+  const peak = `${counts.mostOnline}`;
+  session.reply('265', `${online}`, peak, `Current local users ${online}, max ${peak}`);
+  session.reply('266', `${online}`, peak, `Current global users ${online}, max ${peak}`);
 }
 
 function motd(session: IrcSession): void {
@@ -355,9 +360,9 @@ const HELP = new Map<string, readonly string[]>([
   ],
 ]);
 
-function help(session: IrcSession, [asked = '']: readonly string[]): void {
-  const subject = asked === '' || asked.includes(' ') ? '*' : asked;
-  const [title, ...lines] = (asked.includes(' ') ? undefined : HELP.get(subject.toLowerCase())) ?? [];
+function help(session: IrcSession, [topic = '']: readonly string[]): void {
+  const subject = topic === '' || topic.includes(' ') ? '*' : topic;
+  const [title, ...lines] = (topic.includes(' ') ? undefined : HELP.get(subject.toLowerCase())) ?? [];
   const last = lines.pop();
   if (title === undefined || last === undefined) {
     session.reply('524', subject, 'No help on this. Try HELP');

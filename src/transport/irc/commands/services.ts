@@ -9,6 +9,7 @@ import type { IrcSession } from '../session.ts';
 import type { Commands } from './command.ts';
 import { invite, kick, mode, topic } from './rooms.ts';
 import { MAX_MODES } from './server.ts';
+import { idOfName } from '../../../chat/state/people.ts';
 
 /*
  * Emulates NickServ and ChanServ, which IRC users and bots expect. Their commands map to chat commands, or suggest an alternative. Messages to them
@@ -22,11 +23,12 @@ type Service = (typeof SERVICES)[number];
 export const serviceNamed = (name: string): Service | null =>
   SERVICES.find((it) => it.toLowerCase() === name.split('@')[0]?.toLowerCase()) ?? null;
 
-const BY_MESSAGE = ['PRIVMSG', 'NOTICE', 'SQUERY'];
+const MESSAGE_COMMANDS = ['PRIVMSG', 'NOTICE', 'SQUERY'];
 
 /** Whether the line is addressed to a service. Such lines are allowed before a login. */
 export const isForService = ({ command, params: [target = ''] }: IrcLine): boolean =>
-  Object.hasOwn(serviceCommands, command) || (BY_MESSAGE.includes(command) && serviceNamed(target) !== null);
+  Object.hasOwn(serviceCommands, command) ||
+  (MESSAGE_COMMANDS.includes(command) && serviceNamed(target) !== null);
 
 const aliasOf = (service: Service): Commands[string] => ({
   when: 'open',
@@ -68,6 +70,7 @@ export function runService(session: IrcSession, service: Service, text: string):
 /** One call of a service command. */
 interface ServiceCall {
   readonly session: IrcSession;
+  /** Sends lines to the client as notices from the service. */
   readonly say: (...lines: readonly string[]) => void;
   /** The text after the command word. */
   readonly rest: string;
@@ -111,13 +114,13 @@ const unsupported = (words: readonly string[], advice: string): ServiceCommand =
 /** Prompts a client that is not logged in to identify or register with NickServ. */
 export function askForPassword(session: IrcSession, nick: string): void {
   const { chat, page } = session.context;
-  const isKnown = chat.credentialById(`${nick}123`) !== undefined;
-  const elsewhere = page === null ? '' : `, or on ${page}`;
+  const isKnown = chat.credentialById(idOfName(nick)) !== undefined;
+  const pageHint = page === null ? '' : `, or on ${page}`;
   const lines = isKnown
     ? [`The nick ${nick} belongs to an account. If it is yours, type: /msg NickServ IDENTIFY password`]
     : [
         'To log in, type: /msg NickServ IDENTIFY account password',
-        `To create the account ${nick}, type: /msg NickServ REGISTER password${elsewhere}`,
+        `To create the account ${nick}, type: /msg NickServ REGISTER password${pageHint}`,
       ];
   for (const line of lines)
     session.answer({ source: session.maskOf('NickServ'), command: 'NOTICE', params: [nick, line] });
@@ -134,10 +137,10 @@ function identify({ session, say, rest }: ServiceCall): void {
   }
   const [first = ''] = rest.split(' ', 1);
   const afterFirst = rest.slice(first.length).trim();
-  const named = afterFirst === '' ? null : loginOf(first, afterFirst);
-  // In the pipe protocol, an account's ID is its name followed by `123`.
-  const isKnown = named !== null && context.chat.credentialById(`${named.account}123`) !== undefined;
-  const login = isKnown ? named : loginOf(session.nick, rest);
+  const accountLogin = afterFirst === '' ? null : loginOf(first, afterFirst);
+  const isKnown =
+    accountLogin !== null && context.chat.credentialById(idOfName(accountLogin.account)) !== undefined;
+  const login = isKnown ? accountLogin : loginOf(session.nick, rest);
   if (rest === '' || login === null) {
     say('The password is missing: IDENTIFY [account] password');
     return;
@@ -161,7 +164,7 @@ function registerNick({ session, say, rest, words }: ServiceCall): void {
 }
 
 /** Handles `SET PASSWORD old new`. */
-function set({ session, say, words }: ServiceCall): void {
+function setPassword({ session, say, words }: ServiceCall): void {
   const [setting = '', old, chosen, ...others] = words;
   if (!/^PASS(WORD|WD)?$/i.test(setting)) say('Only the password can be set here: SET PASSWORD old new');
   else if (old === undefined || chosen === undefined || others.length > 0)
@@ -178,29 +181,29 @@ function ghost(call: ServiceCall): void {
   else say('Not needed: several of your clients can be connected at once');
 }
 
-function info({ session, say, words: [asked = session.nick] }: ServiceCall): void {
-  const card = cardOf(session, asked);
-  if (card === null) {
-    say(`There is no account ${asked}`);
+function info({ session, say, words: [requestedNick = session.nick] }: ServiceCall): void {
+  const profile = cardOf(session, requestedNick);
+  if (profile === null) {
+    say(`There is no account ${requestedNick}`);
     return;
   }
-  const { name } = card;
+  const { name } = profile;
   const kind = accountOf(session, name) === null ? 'a guest' : 'an account';
-  const away = awayText(card);
+  const away = awayText(profile);
   say(
-    `${name} is ${kind}, called ${realNameOf(session, card)}`,
+    `${name} is ${kind}, called ${realNameOf(session, profile)}`,
     away === null ? `${name} is here` : `${name} is away: ${away}`,
   );
 }
 
 /** The status that bots check before they trust a nick: 3 for logged in, 1 for an account without a password, 0 for offline or unknown. */
-const levelOf = (session: IrcSession, name: string): number => {
-  const card = cardOf(session, name);
-  if (card?.isOnline !== true) return 0;
+const statusLevelOf = (session: IrcSession, name: string): number => {
+  const profile = cardOf(session, name);
+  if (profile?.isOnline !== true) return 0;
   return accountOf(session, name) === null ? 1 : 3;
 };
 
-const MAX_ASKED = 16;
+const MAX_STATUS_NICKS = 16;
 
 const NICKSERV_COMMANDS: readonly ServiceCommand[] = [
   {
@@ -221,7 +224,7 @@ const NICKSERV_COMMANDS: readonly ServiceCommand[] = [
     words: ['SET'],
     usage: 'PASSWORD old new',
     does: 'changes your password, and logs out your other clients',
-    run: set,
+    run: setPassword,
   },
   { words: ['INFO'], usage: 'nick', does: "shows a user's profile", run: info },
   {
@@ -236,15 +239,16 @@ const NICKSERV_COMMANDS: readonly ServiceCommand[] = [
     usage: 'nick',
     does: 'for bots: shows whether a user is logged in (3) or a guest (1)',
     run: ({ session, say, words }) => {
-      for (const name of words.length === 0 ? [session.nick] : words.slice(0, MAX_ASKED))
-        say(`STATUS ${name} ${levelOf(session, name)}`);
+      for (const name of words.length === 0 ? [session.nick] : words.slice(0, MAX_STATUS_NICKS))
+        say(`STATUS ${name} ${statusLevelOf(session, name)}`);
     },
   },
   {
     words: ['ACC'],
     usage: 'nick',
     does: 'same as STATUS, in another format',
-    run: ({ session, say, words: [name = session.nick] }) => say(`${name} ACC ${levelOf(session, name)}`),
+    run: ({ session, say, words: [name = session.nick] }) =>
+      say(`${name} ACC ${statusLevelOf(session, name)}`),
   },
   unsupported(['LOGOUT'], 'Type /quit: your account stays in its rooms'),
   unsupported(['DROP'], 'To delete your account, type /delete in conclave chat'),
@@ -258,7 +262,7 @@ const NICKSERV_COMMANDS: readonly ServiceCommand[] = [
 // ---- ChanServ ----
 
 /** Builds a ChanServ command that runs `MODE`. It applies to the sender if no nick is given. */
-const modeOf =
+const modeCommand =
   (modes: string) =>
   ({ session, words: [room = '', ...names] }: ServiceCall): void => {
     const people = names.length === 0 ? [session.nick] : names.slice(0, MAX_MODES);
@@ -277,15 +281,17 @@ function roomInfo({ session, say, words: [name = ''] }: ServiceCall): void {
     say(`There is no room ${name}`);
     return;
   }
-  const { members, entry, writes, talk, topic: about } = room;
+  const { members, entry, writes, talk: participants, topic: topicText } = room;
   const owner = session.views.ownerOf(session.account, room.name);
   const ownership =
-    talk === null ? `belongs to ${owner ?? 'nobody'}` : `is a group conversation with ${talk.join(', ')}`;
+    participants === null
+      ? `belongs to ${owner ?? 'nobody'}`
+      : `is a group conversation with ${participants.join(', ')}`;
   say(
     `${room.name} ${ownership}, and has ${members} ${members === 1 ? 'member' : 'members'}`,
-    ...(talk === null ? [entry === 'open' ? 'Anyone can join' : 'Joining needs an invitation'] : []),
+    ...(participants === null ? [entry === 'open' ? 'Anyone can join' : 'Joining needs an invitation'] : []),
     ...(writes === 'all' ? [] : [WRITERS[writes]]),
-    about === '' ? 'It has no topic' : `Topic: ${about.replace(/\s+/g, ' ')}`,
+    topicText === '' ? 'It has no topic' : `Topic: ${topicText.replace(/\s+/g, ' ')}`,
   );
 }
 
@@ -305,7 +311,7 @@ function inviteTo({ session, say, words: [room = '', name] }: ServiceCall): void
 }
 
 /** Starts or finds a group conversation. All its participants become members at once. */
-function talk({ session, say, words }: ServiceCall): void {
+function startGroupConversation({ session, say, words }: ServiceCall): void {
   if (words.length === 0) say('The nicks are missing: TALK nick nick');
   else if (words.length === 1)
     say(`A group conversation needs at least three people. For one, type /msg ${words[0] ?? ''}`);
@@ -331,25 +337,25 @@ const CHANSERV_COMMANDS: readonly ServiceCommand[] = [
     words: ['OP'],
     usage: '#room [nick]',
     does: 'makes a member an operator, like /mode +o',
-    run: modeOf('+o'),
+    run: modeCommand('+o'),
   },
-  { words: ['DEOP'], usage: '#room [nick]', does: 'undoes OP', run: modeOf('-o') },
+  { words: ['DEOP'], usage: '#room [nick]', does: 'undoes OP', run: modeCommand('-o') },
   {
     words: ['VOICE'],
     usage: '#room [nick]',
     does: 'lets a member post despite +m',
     since: 5,
-    run: modeOf('+v'),
+    run: modeCommand('+v'),
   },
-  { words: ['DEVOICE'], usage: '#room [nick]', does: 'undoes VOICE', since: 5, run: modeOf('-v') },
+  { words: ['DEVOICE'], usage: '#room [nick]', does: 'undoes VOICE', since: 5, run: modeCommand('-v') },
   {
     words: ['KICK'],
     usage: '#room nick [why]',
     does: 'removes a member',
     run: ({ session, words: [room = '', name = '', ...why] }) => kick(session, [room, name, why.join(' ')]),
   },
-  { words: ['BAN', 'AKICK'], usage: '#room nick', does: 'bans a user', run: modeOf('+b') },
-  { words: ['UNBAN'], usage: '#room nick', does: 'lifts a ban', run: modeOf('-b') },
+  { words: ['BAN', 'AKICK'], usage: '#room nick', does: 'bans a user', run: modeCommand('+b') },
+  { words: ['UNBAN'], usage: '#room nick', does: 'lifts a ban', run: modeCommand('-b') },
   { words: ['INVITE'], usage: '#room nick', does: 'invites a user', run: inviteTo },
   {
     words: ['TOPIC'],
@@ -362,7 +368,7 @@ const CHANSERV_COMMANDS: readonly ServiceCommand[] = [
     usage: 'nick nick',
     does: 'starts a group conversation',
     since: 5,
-    run: talk,
+    run: startGroupConversation,
   },
   { words: ['INFO', 'STATUS'], usage: '#room', does: 'shows the owner and settings', run: roomInfo },
   { words: ['ACCESS', 'FLAGS', 'LIST'], usage: '#room', does: 'lists the operators', run: operators },
