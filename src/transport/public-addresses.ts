@@ -1,3 +1,8 @@
+/*
+ * Distinguishes public IP addresses from private ones, so that a URL from a client cannot make a node call
+ * into its own network.
+ */
+
 import { lookup as lookUp } from 'node:dns';
 import { BlockList, isIPv4, type LookupFunction } from 'node:net';
 

@@ -1,3 +1,8 @@
+/*
+ * Web Push notifications: when to send them (`PushNotices`), and how to encrypt, sign and deliver them
+ * (`PushSender`).
+ */
+
 import { createECDH, createHash, randomBytes } from 'node:crypto';
 import { request } from 'node:https';
 import ece from 'http_ece';
@@ -75,9 +80,9 @@ export class PushNotices {
   /** Schedules the notifications for a message that this node received. */
   onMessage(id: MessageId): void {
     const { views, nowMs } = this.#parts;
-    const outside = views.outside();
-    if (outside?.isPushEnabled !== true) return;
-    for (const account of outside.reachable(id)) {
+    const integrations = views.outside();
+    if (integrations?.isPushEnabled !== true) return;
+    for (const account of integrations.reachable(id)) {
       const isOnline = views.conversations()?.isOnline(account) === true;
       const dueMs = nowMs() + (isOnline ? ONLINE_DELAY_MS : 0);
       this.#enqueue({ account, id, browser: null, dueMs, untilMs: dueMs + RETRY_WINDOW_MS });
@@ -86,20 +91,20 @@ export class PushNotices {
 
   /** Sends the notifications that are due. Call it periodically. */
   poll(): void {
-    const outside = this.#parts.views.outside();
-    if (outside?.isPushEnabled !== true) {
+    const integrations = this.#parts.views.outside();
+    if (integrations?.isPushEnabled !== true) {
       this.#waiting = [];
       this.#deferred.clear();
       return;
     }
     const nowMs = this.#parts.nowMs();
-    if (outside.key === null && nowMs - this.#madeKeyMs >= KEY_RETRY_MS) {
+    if (integrations.key === null && nowMs - this.#madeKeyMs >= KEY_RETRY_MS) {
       this.#madeKeyMs = nowMs;
       this.#parts.submit({ kind: 'sign-push', key: newPushKey() });
     }
     const wallTimeMs = this.#parts.wallTimeMs();
     const isQuiet = (account: AccountIndex): boolean =>
-      outside.quietUntilMs(account, wallTimeMs) > wallTimeMs;
+      integrations.quietUntilMs(account, wallTimeMs) > wallTimeMs;
     let checksLeft = Math.min(this.#deferred.size, DEFERRED_PER_POLL);
     for (const [key, deferred] of this.#deferred) {
       if (checksLeft-- === 0) break;
@@ -149,8 +154,8 @@ export class PushNotices {
     const conversations = views.conversations();
     if (conversations === null) return null;
     const activityMatch = await runView(conversations.activityMatch(account, id));
-    const outside = views.outside();
-    return outside?.isPushEnabled === true ? outside.noticeFor(account, id, activityMatch) : null;
+    const integrations = views.outside();
+    return integrations?.isPushEnabled === true ? integrations.noticeFor(account, id, activityMatch) : null;
   }
 
   #enqueue(waiting: PendingNotification): void {
@@ -175,9 +180,9 @@ export class PushNotices {
     const { views, sender, submit, nowMs } = this.#parts;
     // Checked just before sending, because the message may have been read, deleted or muted meanwhile.
     const notice = await this.#noticeFor(account, id);
-    const outside = views.outside();
-    if (notice === null || outside === null || outside.key === null) return;
-    const { key, contact, services } = outside;
+    const integrations = views.outside();
+    if (notice === null || integrations === null || integrations.key === null) return;
+    const { key, contact, services } = integrations;
     const sent = await sender.send(browser, notice, { key, contact, services });
     if ('why' in sent) this.#warn(sent.why);
     if (sent.kind === 'gone') submit({ kind: 'end-push', address: browser.address });
@@ -214,14 +219,17 @@ const TTL_S = 24 * 3_600;
 const MAX_CHARACTERS = 500;
 /** Every service accepts 4,096 bytes, of which encryption takes 103 (RFC 8291 §4). */
 const MAX_PAYLOAD_BYTES = 3_993;
-const GIVE_CONTACT =
+const CONTACT_ADVICE =
   'Apple takes notices only from who names a real mail address: npx --no conclave people push on --contact ADDRESS';
-const USUAL_PAUSE_MS = 60_000;
-/** The pause after a service did not answer. Otherwise a node without internet access would wait in vain for each message. */
-const SILENT_PAUSE_MS = 60_000;
+const DEFAULT_PAUSE_MS = 60_000;
+/**
+ * The pause after a service did not respond. Otherwise a node without internet access would wait in vain for
+ * each message.
+ */
+const UNREACHABLE_PAUSE_MS = 60_000;
 /** Caps `Retry-After`, because a pause affects all browsers that use the service. */
 const LONGEST_SERVICE_PAUSE_MS = 3_600_000;
-const MAX_KNOWN = 1_000;
+const MAX_PAUSED_SERVICES = 1_000;
 
 /** Sends notifications to the push services of browsers, and backs off from a service that is overloaded or unreachable. */
 export class PushSender {
@@ -240,12 +248,12 @@ export class PushSender {
     const { origin } = target.url;
     const pauseMs = (this.#pauses.get(origin) ?? 0) - performance.now();
     if (pauseMs > 0) return { kind: 'later', afterMs: pauseMs };
-    let sent = await this.#try(target, to, notice, rules);
-    if (sent === 'too-large') sent = await this.#try(target, to, { ...notice, text: '' }, rules);
+    let sent = await this.#attempt(target, to, notice, rules);
+    if (sent === 'too-large') sent = await this.#attempt(target, to, { ...notice, text: '' }, rules);
     return sent === 'too-large' ? { kind: 'lost', why: `${origin} takes no notice, however short` } : sent;
   }
 
-  async #try(
+  async #attempt(
     target: PushTarget,
     to: Subscription,
     notice: PushNotice,
@@ -273,19 +281,19 @@ export class PushSender {
       if (status === 404 || status === 410) return { kind: 'gone' };
       if (status >= 200 && status < 300) return { kind: 'sent' };
       if (status === 401 || status === 403)
-        return { kind: 'lost', why: `${origin} answers ${status}. ${GIVE_CONTACT}` };
+        return { kind: 'lost', why: `${origin} answers ${status}. ${CONTACT_ADVICE}` };
       if (status !== 429 && status < 500) return { kind: 'lost', why: `${origin} answers ${status}` };
-      return this.#pause(origin, retryAfterMs ?? USUAL_PAUSE_MS);
+      return this.#pause(origin, retryAfterMs ?? DEFAULT_PAUSE_MS);
     } catch (error) {
       // If the service did get it, the browser shows only one, because both have the same tag.
       const why = `${origin} cannot be reached: ${(error as Error).message}`;
-      return { ...this.#pause(origin, SILENT_PAUSE_MS), why };
+      return { ...this.#pause(origin, UNREACHABLE_PAUSE_MS), why };
     }
   }
 
-  #pause(origin: string, askedMs: number): Extract<Sent, { kind: 'later' }> {
-    const afterMs = Math.min(askedMs, LONGEST_SERVICE_PAUSE_MS);
-    if (this.#pauses.size >= MAX_KNOWN) this.#pauses.clear();
+  #pause(origin: string, requestedMs: number): Extract<Sent, { kind: 'later' }> {
+    const afterMs = Math.min(requestedMs, LONGEST_SERVICE_PAUSE_MS);
+    if (this.#pauses.size >= MAX_PAUSED_SERVICES) this.#pauses.clear();
     this.#pauses.set(origin, performance.now() + afterMs);
     return { kind: 'later', afterMs };
   }
@@ -364,16 +372,16 @@ function callPushService(
         ...(reach === 'public' && { lookup: publicLookup }),
         ...(ca !== undefined && { ca }),
       },
-      (answer) => {
+      (response) => {
         let bytes = 0;
-        answer.on('data', (piece: Buffer) => {
+        response.on('data', (piece: Buffer) => {
           bytes += piece.length;
-          if (bytes > MAX_ANSWER_BYTES) answer.destroy();
+          if (bytes > MAX_ANSWER_BYTES) response.destroy();
         });
-        answer.on('error', () => undefined);
+        response.on('error', () => undefined);
         resolve({
-          status: answer.statusCode ?? 0,
-          retryAfterMs: retryAfterMs(answer.headers['retry-after']),
+          status: response.statusCode ?? 0,
+          retryAfterMs: retryAfterMs(response.headers['retry-after']),
         });
       },
     );

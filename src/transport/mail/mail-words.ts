@@ -1,6 +1,8 @@
 /**
- * The texts of emails, and of the pages that their links open, in the languages of the chat page. Names in braces are placeholders. An email that the user did not
- * just request is in English, because the chat does not store a user's language. A language model wrote the translations.
+ * The texts of emails, and of the pages that their links open, in the languages of the chat page. Names in
+ * braces are placeholders, and `{company}` is the name of the single sign-on provider. An email that the user
+ * did not just request is in English, because the chat does not store a user's language. A language model
+ * wrote the translations.
  */
 
 const en = {

@@ -8,6 +8,7 @@ import { sign, verified } from '../sso/single-sign-on.ts';
 import { fillPlaceholders, wordsFor } from './mail-words.ts';
 import { failureOf, type Email, type Mailer, type SendOptions } from './mailer.ts';
 import { PendingResets, type ResetPeers, type ResetRequest } from './pending-resets.ts';
+import { idOfName } from '../../chat/state/people.ts';
 
 export { Mailer, type Email } from './mailer.ts';
 
@@ -28,10 +29,13 @@ export interface MailParts {
   readonly peers?: ResetPeers | undefined;
 }
 
-/* A ticket is the signed token in a link. It is signed for one of these purposes, and is invalid for the others. */
-const ADDRESS = 'mail address';
-const PASSWORD = 'mailed password';
-const UNSUBSCRIBE = 'end of mail';
+/*
+ * A ticket is the signed token in an email's link. It is signed for one of these purposes, and is invalid for
+ * the others.
+ */
+const ADDRESS_PURPOSE = 'mail address';
+const PASSWORD_PURPOSE = 'mailed password';
+const UNSUBSCRIBE_PURPOSE = 'end of mail';
 const DAY_MS = 86_400_000;
 /** The lifetimes of links. */
 const ADDRESS_MS = DAY_MS;
@@ -46,7 +50,7 @@ const RESET_BURST = 20;
 const RESETS_PER_SECOND = 1 / 60;
 
 /** Confirms an email address. It is valid only until the password changes, because an attacker with the old password may have requested it. */
-interface AddressTicket {
+interface AddressConfirmationTicket {
   readonly account: AccountIndex;
   readonly mail: string;
   readonly credentialVersion: number | null;
@@ -54,7 +58,7 @@ interface AddressTicket {
 }
 
 /** Allows a password reset. It is valid only until the password changes, so it works only once. */
-interface PasswordTicket {
+interface PasswordResetTicket {
   readonly account: number;
   readonly credentialVersion: number;
   readonly untilMs: number;
@@ -116,17 +120,17 @@ export class AccountMail {
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
     const untilMs = this.#parts.nowMs() + ADDRESS_MS;
     const credentialVersion = this.#credentialVersionOf(account.index);
-    const payload: AddressTicket = { account: account.index, mail, credentialVersion, untilMs };
-    const ticket = sign(key, ADDRESS, payload);
-    const words = wordsFor(languages);
+    const payload: AddressConfirmationTicket = { account: account.index, mail, credentialVersion, untilMs };
+    const ticket = sign(key, ADDRESS_PURPOSE, payload);
+    const texts = wordsFor(languages);
     const isFree = owner === null || owner.account === account.index;
-    const text = fillPlaceholders(isFree ? words.addressText : words.addressTaken, {
+    const text = fillPlaceholders(isFree ? texts.addressText : texts.addressTaken, {
       name: linkless(account.name),
       owner: linkless(owner?.name ?? ''),
       link: `${site}/mail/confirm?ticket=${ticket}`,
       site,
     });
-    this.send({ to: mail, subject: words.addressSubject, text });
+    this.send({ to: mail, subject: texts.addressSubject, text });
     return 'sent';
   }
 
@@ -140,13 +144,17 @@ export class AccountMail {
     if (typeof ready === 'string') return ready;
     const { site } = ready;
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
-    const company = this.#parts.views.people()?.provider?.name;
-    const words = wordsFor(languages);
-    if (owner !== null && owner.ban === null && owner.company !== '' && company !== undefined)
+    const providerName = this.#parts.views.people()?.provider?.name;
+    const texts = wordsFor(languages);
+    if (owner !== null && owner.ban === null && owner.company !== '' && providerName !== undefined)
       this.send({
         to: owner.mail,
-        subject: words.companySubject,
-        text: fillPlaceholders(words.companyText, { name: linkless(owner.name), site, company }),
+        subject: texts.companySubject,
+        text: fillPlaceholders(texts.companyText, {
+          name: linkless(owner.name),
+          site,
+          company: providerName,
+        }),
       });
     if (owner === null || !mayHavePassword(owner)) return 'sent';
     const version = this.#credentialVersionOf(owner.account) ?? undefined;
@@ -160,9 +168,10 @@ export class AccountMail {
     languages,
     credentialVersion: versionAtRequest = Infinity,
   }: ResetRequest): void {
-    const [key, site] = [this.#parts.key(), this.#parts.site()];
+    const key = this.#parts.key();
+    const site = this.#parts.site();
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
-    const credential = owner === null ? undefined : this.#parts.views.credentialById(`${owner.name}123`);
+    const credential = owner === null ? undefined : this.#parts.views.credentialById(idOfName(owner.name));
     if (
       key === null ||
       site === null ||
@@ -173,40 +182,43 @@ export class AccountMail {
       !mayHavePassword(owner)
     )
       return this.resets.forget(id);
-    const words = wordsFor(languages);
+    const texts = wordsFor(languages);
     const { account, credentialVersion } = credential;
     const untilMs = this.#parts.nowMs() + PASSWORD_MS;
-    const payload: PasswordTicket = { account, credentialVersion, untilMs };
-    const ticket = sign(key, PASSWORD, payload);
+    const payload: PasswordResetTicket = { account, credentialVersion, untilMs };
+    const ticket = sign(key, PASSWORD_PURPOSE, payload);
     // Mail programs on Android end a link at an unescaped bar.
     const link = `${site}/#password=${owner.name}%7C${ticket}`;
-    const text = fillPlaceholders(words.passwordText, { name: linkless(owner.name), link });
-    const email = { to: owner.mail, subject: words.passwordSubject, text };
+    const text = fillPlaceholders(texts.passwordText, { name: linkless(owner.name), link });
+    const email = { to: owner.mail, subject: texts.passwordSubject, text };
     if (!this.#queue({ email, retryAfterMs: PASSWORD_RETRY_AFTER_MS, reset: id })) this.resets.forget(id);
   }
 
   /** Returns the account and address of a confirmation link; null if the link is invalid or expired. */
   verifyAddressTicket(ticket: string): { readonly account: AccountIndex; readonly mail: string } | null {
-    const found = this.#verify(ADDRESS, ticket) as AddressTicket | null;
+    const found = this.#verify(ADDRESS_PURPOSE, ticket) as AddressConfirmationTicket | null;
     return found?.credentialVersion === this.#credentialVersionOf(found?.account) ? found : null;
   }
 
   /** Returns the account and credential version of a password reset link; null if the ticket is not a valid one. */
-  verifyResetTicket(ticket: string): Pick<PasswordTicket, 'account' | 'credentialVersion'> | null {
-    return ticket.includes('.') ? (this.#verify(PASSWORD, ticket) as PasswordTicket | null) : null;
+  verifyResetTicket(ticket: string): Pick<PasswordResetTicket, 'account' | 'credentialVersion'> | null {
+    return ticket.includes('.')
+      ? (this.#verify(PASSWORD_PURPOSE, ticket) as PasswordResetTicket | null)
+      : null;
   }
 
   /** Returns the account's URL for unsubscribing from reminders of missed messages. */
   unsubscribeUrlOf(account: AccountIndex): string | null {
-    const [key, site] = [this.#parts.key(), this.#parts.site()];
+    const key = this.#parts.key();
+    const site = this.#parts.site();
     if (key === null || site === null) return null;
     const payload: UnsubscribeTicket = { account, untilMs: this.#parts.nowMs() + UNSUBSCRIBE_MS };
-    return `${site}/mail/end?ticket=${sign(key, UNSUBSCRIBE, payload)}`;
+    return `${site}/mail/end?ticket=${sign(key, UNSUBSCRIBE_PURPOSE, payload)}`;
   }
 
   /** Returns the account of an unsubscribe link; null if the link is invalid or expired. */
   verifyUnsubscribeTicket(ticket: string): AccountIndex | null {
-    return (this.#verify(UNSUBSCRIBE, ticket) as UnsubscribeTicket | null)?.account ?? null;
+    return (this.#verify(UNSUBSCRIBE_PURPOSE, ticket) as UnsubscribeTicket | null)?.account ?? null;
   }
 
   /** Queues an email, and retries it after temporary failures. */
@@ -253,15 +265,15 @@ export class AccountMail {
     const next = this.#inFlight < MAX_CONCURRENT ? this.#waiting.shift() : undefined;
     if (next === undefined) return;
     this.#inFlight += 1;
-    void this.#attempt(next).then((againAfterMs) => {
+    void this.#attempt(next).then((retryDelayMs) => {
       this.#inFlight -= 1;
-      if (againAfterMs === null) {
+      if (retryDelayMs === null) {
         this.#unfinished -= 1;
         if (next.reset !== undefined) this.resets.forget(next.reset);
       } else
         setTimeout(
           () => this.#enqueueAttempt({ ...next, retryAfterMs: next.retryAfterMs.slice(1) }),
-          againAfterMs,
+          retryDelayMs,
         ).unref();
       this.#sendNext();
     });
@@ -279,13 +291,13 @@ export class AccountMail {
     } catch (error) {
       const isFinal = failureOf(error as Error) === 'final';
       if (isFinal && reset !== undefined) this.resets.finish(reset);
-      const againAfterMs = isFinal ? null : (retryAfterMs[0] ?? null);
-      const what = againAfterMs === null ? 'was not sent' : `will be retried in ${againAfterMs / 60_000} min`;
+      const retryDelayMs = isFinal ? null : (retryAfterMs[0] ?? null);
+      const what = retryDelayMs === null ? 'was not sent' : `will be retried in ${retryDelayMs / 60_000} min`;
       this.#parts.warn(
         `an email ${what}: ${describeFailure(server, error)}`,
-        againAfterMs === null ? 'lost' : 'waits',
+        retryDelayMs === null ? 'lost' : 'waits',
       );
-      return againAfterMs;
+      return retryDelayMs;
     }
   }
 
@@ -298,7 +310,8 @@ export class AccountMail {
     limiter: KeyedRateLimiter,
     requester: string,
   ): Exclude<Sent, 'sent'> | { readonly key: string; readonly site: string } {
-    const [key, site] = [this.#parts.key(), this.#parts.site()];
+    const key = this.#parts.key();
+    const site = this.#parts.site();
     if (this.#parts.server() === null || key === null || site === null) return 'off';
     const nowMs = performance.now();
     const to = mail.toLowerCase();
@@ -312,12 +325,12 @@ export class AccountMail {
   #credentialVersionOf(account: AccountIndex | undefined): number | null {
     const { views } = this.#parts;
     const name = account === undefined ? undefined : views.people()?.at(account)?.name;
-    return name === undefined ? null : (views.credentialById(`${name}123`)?.credentialVersion ?? null);
+    return name === undefined ? null : (views.credentialById(idOfName(name))?.credentialVersion ?? null);
   }
 
-  #verify(use: string, ticket: string): unknown {
+  #verify(purpose: string, ticket: string): unknown {
     const key = this.#parts.key();
-    return key === null ? null : verified(key, use, ticket, this.#parts.nowMs());
+    return key === null ? null : verified(key, purpose, ticket, this.#parts.nowMs());
   }
 }
 
@@ -333,5 +346,8 @@ const describeFailure = ({ server }: MailServer, error: unknown): string =>
 /** Inserts invisible word joiners (U+2060) into a name, so that mail programs do not turn it into a link. */
 export const linkless = (text: string): string => text.replaceAll(/[./@]/g, '$&\u2060');
 
-/** Single sign-on users have no password, and a new password would not help a banned user. */
+/**
+ * Single sign-on users (`company` is their identity at the provider) have no password, and a new password
+ * would not help a banned user.
+ */
 const mayHavePassword = ({ company, ban }: PersonSummary): boolean => company === '' && ban === null;

@@ -50,11 +50,11 @@ export class Mailer {
   async send(server: MailServer, email: Email, { claim, withinMs }: SendOptions = {}): Promise<void> {
     const message = await compose(server.from, email);
     let isTransmitted = false;
-    await this.#session(server, withinMs ?? ENVELOPE_MS, (smtp, done, deadline) => {
+    await this.#session(server, withinMs ?? ENVELOPE_MS, (smtp, done, setDeadline) => {
       // The library starts to read this stream when the server has accepted DATA.
       async function* text(): AsyncGenerator<Buffer> {
         if ((await claim?.()) === false) throw new Error('canceled before sending');
-        if (withinMs === undefined) deadline(CONFIRMATION_MS);
+        if (withinMs === undefined) setDeadline(CONFIRMATION_MS);
         isTransmitted = true;
         yield message;
       }
@@ -69,11 +69,15 @@ export class Mailer {
     return this.#session(server, CHECK_MS, (_smtp, done) => done());
   }
 
-  /** Connects, logs in, and runs `use`, which may replace the deadline. */
+  /** Connects, logs in, and runs `action`, which may replace the deadline. */
   async #session(
     { server, from, user, password }: MailServer,
     withinMs: number,
-    use: (smtp: SMTPConnection, done: (error?: Error | null) => void, deadline: (ms: number) => void) => void,
+    action: (
+      smtp: SMTPConnection,
+      done: (error?: Error | null) => void,
+      setDeadline: (ms: number) => void,
+    ) => void,
   ): Promise<void> {
     // Loaded on demand, because most nodes never need it.
     const { default: Connection } = await import('nodemailer/lib/smtp-connection');
@@ -92,12 +96,12 @@ export class Mailer {
     try {
       await new Promise<void>((resolve, reject) => {
         const done = (error?: Error | null): void => (error ? reject(firstCause(error)) : resolve());
-        const deadline = (ms: number): void => {
+        const setDeadline = (ms: number): void => {
           clearTimeout(timer);
           if (!socket.destroyed)
             timer = setTimeout(() => done(new Error(`no response for ${ms / 1_000} s`)), ms).unref();
         };
-        deadline(withinMs);
+        setDeadline(withinMs);
         socket.on('error', done).once('connect', () => {
           const isLocal = isLoopback(socket.remoteAddress ?? '');
           const session = new Connection({
@@ -117,7 +121,8 @@ export class Mailer {
             },
           });
           smtp = session;
-          const next = (error?: Error | null): void => (error ? done(error) : use(session, done, deadline));
+          const next = (error?: Error | null): void =>
+            error ? done(error) : action(session, done, setDeadline);
           session.on('error', done).connect((error) => {
             if (error || user === '' || !session.allowsAuth) next(error);
             else session.login({ user, pass: password }, next);

@@ -37,10 +37,10 @@ const CONVERSATIONS_PER_STEP = 10;
 /** The interval between scans of the absent users. */
 const ROUND_MS = 60_000;
 /** The most conversations that one email lists. */
-const MAX_NAMED = 10;
+const MAX_LISTED_CONVERSATIONS = 10;
 
 /** An offline user with missed messages. */
-interface Absent {
+interface AbsentUser {
   mailAtMs: number;
   /** The email's ID. Retries keep it, so that mail programs can hide duplicates. */
   readonly id: string;
@@ -60,13 +60,13 @@ interface Absent {
  */
 export class MissedMail {
   readonly #parts: MissedParts;
-  #absent = new Map<AccountIndex, Absent>();
+  #absent = new Map<AccountIndex, AbsentUser>();
   /** One job queue per connection to the mail server. Each sends its reminders one after another. */
   readonly #lanes = Array.from({ length: MAX_CONCURRENT }, (): (() => Promise<void>)[] => []);
   /** The accounts that the current scan has yet to check. */
-  #round: readonly AccountIndex[] = [];
+  #accountsToCheck: readonly AccountIndex[] = [];
   /** The check of the current account, if it takes more than one step. */
-  #steps: Generator<Pause, void> | null = null;
+  #currentCheck: Generator<Pause, void> | null = null;
   #nextRoundMs = 0;
   #polledAtMs = Number.POSITIVE_INFINITY;
 
@@ -77,8 +77,8 @@ export class MissedMail {
   /** Drops all state. Call it when this node is no longer the leader, or email is off. */
   reset(): void {
     this.#absent.clear();
-    this.#round = [];
-    this.#steps = null;
+    this.#accountsToCheck = [];
+    this.#currentCheck = null;
   }
 
   /** Checks the next batch of users. Call it periodically. */
@@ -87,36 +87,40 @@ export class MissedMail {
     // After a long freeze, this node may still act as leader although its successor has sent the emails.
     if (nowMs() - this.#polledAtMs >= DELAY_MS) this.reset();
     this.#polledAtMs = nowMs();
-    const [people, conversations] = [views.people(), views.conversations()];
+    const people = views.people();
+    const conversations = views.conversations();
     if (people === null || conversations === null) return;
-    if (this.#round.length === 0 && this.#steps === null) {
+    if (this.#accountsToCheck.length === 0 && this.#currentCheck === null) {
       if (nowMs() < this.#nextRoundMs) return;
       this.#nextRoundMs = nowMs() + ROUND_MS;
-      this.#round = people.emailCandidates(wallTimeMs(), (it) => this.#absent.get(it)?.claimedUpTo ?? null);
-      const away = new Set(this.#round);
+      this.#accountsToCheck = people.emailCandidates(
+        wallTimeMs(),
+        (it) => this.#absent.get(it)?.claimedUpTo ?? null,
+      );
+      const away = new Set(this.#accountsToCheck);
       for (const [account, { claimedUpTo }] of this.#absent) {
         // Only this node can retry a reminder that it has claimed, so the claim must outlast a pause.
         const isPaused = (views.outside()?.quietUntilMs(account, wallTimeMs()) ?? 0) > wallTimeMs();
         if (!away.has(account) && !(claimedUpTo !== null && isPaused)) this.#absent.delete(account);
       }
     }
-    let taken = 0;
+    let checkedCount = 0;
     for (let step = 0; step < STEPS_PER_TURN; step += 1) {
-      if (this.#steps === null) {
-        const account = this.#round[taken];
+      if (this.#currentCheck === null) {
+        const account = this.#accountsToCheck[checkedCount];
         if (account === undefined) break;
-        taken += 1;
-        this.#steps = this.#checkAccount(account, conversations, people);
+        checkedCount += 1;
+        this.#currentCheck = this.#checkAccount(account, conversations, people);
       }
-      const steps = this.#steps;
+      const steps = this.#currentCheck;
       const { done, value: reads } = steps.next();
-      if (done === true) this.#steps = null;
+      if (done === true) this.#currentCheck = null;
       else if (reads?.isDone === false) {
-        reads.whenDone(() => this.#steps === steps && this.poll());
+        reads.whenDone(() => this.#currentCheck === steps && this.poll());
         break;
       }
     }
-    this.#round = this.#round.slice(taken);
+    this.#accountsToCheck = this.#accountsToCheck.slice(checkedCount);
   }
 
   /** Checks one account for missed messages, and queues its reminder if that is due. */
@@ -136,7 +140,7 @@ export class MissedMail {
     // The user may have returned meanwhile.
     const person = people.at(account);
     if (person === null || person.isOnline) return;
-    const missed = missedBy(account, chats.sort(newestFirst), conversations, people);
+    const missed = summarizeMissed(account, chats.sort(newestFirst), conversations, people);
     if (missed === null) {
       this.#absent.delete(account);
       return;
@@ -153,7 +157,8 @@ export class MissedMail {
       this.#recordMailed(absent, account, absent.mailedUpTo);
       return;
     }
-    const [page, unsubscribeUrl] = [site(), unsubscribeUrlOf(account)];
+    const page = site();
+    const unsubscribeUrl = unsubscribeUrlOf(account);
     // The shortest queue.
     const lane = this.#lanes.reduce((a, b) => (b.length < a.length ? b : a));
     const isFull = lane.length * MAX_CONCURRENT >= MAX_QUEUED;
@@ -166,7 +171,7 @@ export class MissedMail {
   }
 
   /** Sends one reminder. If the server refused it for good before the claim, it is recorded anyway, so that no node tries again. */
-  async #mail(absent: Absent, account: AccountIndex, upTo: MessageId, email: Email): Promise<void> {
+  async #mail(absent: AbsentUser, account: AccountIndex, upTo: MessageId, email: Email): Promise<void> {
     const { send, nowMs } = this.#parts;
     if (this.#absent.get(account) !== absent) return;
     const outcome = await send(email, () => this.#claim(absent, account, upTo));
@@ -180,7 +185,7 @@ export class MissedMail {
   }
 
   /** Claims the reminder in the log, and resolves to whether this node may send it. The log accepts only one claim until the user's next visit. */
-  #claim(absent: Absent, account: AccountIndex, upTo: MessageId): Promise<boolean> {
+  #claim(absent: AbsentUser, account: AccountIndex, upTo: MessageId): Promise<boolean> {
     return new Promise((resolve) => {
       this.#parts.recordMailed(account, upTo, (outcome, result) => {
         if (result?.kind === 'ordered') absent.claimedUpTo = upTo;
@@ -190,7 +195,7 @@ export class MissedMail {
   }
 
   /** Records the reminder in the log, then forgets the user, so that messages missed after their next visit get a new email. */
-  #recordMailed(absent: Absent, account: AccountIndex, upTo: MessageId): void {
+  #recordMailed(absent: AbsentUser, account: AccountIndex, upTo: MessageId): void {
     this.#parts.recordMailed(account, upTo, (outcome) => {
       if (outcome === 'done' && this.#absent.get(account) === absent) this.#absent.delete(account);
     });
@@ -199,7 +204,10 @@ export class MissedMail {
 
 /** Runs the jobs in order, including those added meanwhile. A job stays in the list while it runs. */
 async function drain(jobs: (() => Promise<void>)[]): Promise<void> {
-  for (let job = jobs[0]; job !== undefined; jobs.shift(), job = jobs[0]) await job();
+  for (let job = jobs[0]; job !== undefined; job = jobs[0]) {
+    await job();
+    jobs.shift();
+  }
 }
 
 /** A summary of missed messages for an email. */
@@ -217,7 +225,7 @@ const shownName = (person: Pick<PersonSummary, 'displayName'> | null, name: stri
 };
 
 /** Summarizes unread messages to the account, and its mentions in rooms. Returns null if its notification settings exclude them all. */
-function missedBy(
+function summarizeMissed(
   account: AccountIndex,
   chats: readonly ChatSummary[],
   conversations: ConversationViews,
@@ -225,39 +233,44 @@ function missedBy(
 ): Missed | null {
   const shown = (name: string): string => shownName(people.byName(name), name);
   const lines: string[] = [];
-  let [count, elsewhere, upTo] = [0, 0, 0 as MessageId | 0];
-  for (const { name, displayName, unread, notifications, last, talk } of chats) {
+  let count = 0;
+  let unnamedCount = 0;
+  let upTo = 0 as MessageId | 0;
+  for (const { name, displayName, unread, notifications, last, talk: participants } of chats) {
     if (notifications === null || notifications.notify === 'none' || unread === 0) continue;
-    const isRoom = name.startsWith('#') && talk === null;
+    const isRoom = name.startsWith('#') && participants === null;
     const missed = isRoom || notifications.notify === 'mentions' ? notifications.mentions : unread;
     if (missed === 0) continue;
     count += missed;
     if (last > upTo) upTo = last;
     const room = displayName ? shownName({ displayName: `#${displayName}` }, name) : linkless(name);
     // Rooms that are not open, and conversations beyond the limit, are counted but not named.
-    if (isRoom && conversations.room(account, name)?.entry !== 'open') elsewhere += missed;
-    else if (lines.length >= MAX_NAMED) elsewhere += missed;
-    else if (isRoom) lines.push(`You were mentioned ${times(missed)} in ${room}`);
-    else if (talk === null) lines.push(`${shown(name)} wrote to you ${times(missed)}`);
-    else lines.push(`${listed(talk.map(shown))} wrote ${times(missed)} in your group conversation`);
+    if (isRoom && conversations.room(account, name)?.entry !== 'open') unnamedCount += missed;
+    else if (lines.length >= MAX_LISTED_CONVERSATIONS) unnamedCount += missed;
+    else if (isRoom) lines.push(`You were mentioned ${formatTimes(missed)} in ${room}`);
+    else if (participants === null) lines.push(`${shown(name)} wrote to you ${formatTimes(missed)}`);
+    else
+      lines.push(
+        `${formatNames(participants.map(shown))} wrote ${formatTimes(missed)} in your group conversation`,
+      );
   }
   if (upTo === 0) return null;
-  if (elsewhere > 0)
-    lines.push(`${lines.length === 0 ? '' : 'and '}${elsewhere} more in other conversations`);
+  if (unnamedCount > 0)
+    lines.push(`${lines.length === 0 ? '' : 'and '}${unnamedCount} more in other conversations`);
   return { lines, count, upTo };
 }
 
-const MAX_LISTED = 4;
+const MAX_LISTED_NAMES = 4;
 
 /** Formats names as in `ann, ben and 3 others`. */
-function listed(names: readonly string[]): string {
-  const over = names.length - MAX_LISTED;
-  const some = over > 1 ? [...names.slice(0, MAX_LISTED), `${over} others`] : names;
+function formatNames(names: readonly string[]): string {
+  const over = names.length - MAX_LISTED_NAMES;
+  const some = over > 1 ? [...names.slice(0, MAX_LISTED_NAMES), `${over} others`] : names;
   return new Intl.ListFormat('en-GB').format(some);
 }
 
 /** Formats a count. Unread messages are counted only up to 100. */
-function times(count: number): string {
+function formatTimes(count: number): string {
   if (count === 1) return 'once';
   if (count === 2) return 'twice';
   return `${count >= 100 ? '100 or more' : count} times`;

@@ -65,10 +65,10 @@ export class PendingResets {
 
   /** Ends a request on all nodes, because the link was sent or no node can send it. */
   finish(id: string): void {
-    const before = this.#announced.get(id) ?? [];
+    const announcements = this.#announced.get(id) ?? [];
     this.forget(id);
     for (const [rank, to] of (this.#peers?.others() ?? []).entries())
-      void Promise.resolve(before[rank]).then(() => this.#notify(to, { kind: 'finished', id }));
+      void Promise.resolve(announcements[rank]).then(() => this.#notify(to, { kind: 'finished', id }));
   }
 
   /** Ends a request on this node only. */

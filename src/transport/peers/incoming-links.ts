@@ -1,3 +1,5 @@
+/* Accepts, authenticates and reads the connections that other nodes open to this one. */
+
 import { randomBytes } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
 import { formatAddress, type Address } from '../../config/address.ts';
@@ -203,7 +205,7 @@ interface IncomingConnectionEvents {
 
 type State =
   /** It has not identified itself yet. */
-  | { readonly kind: 'stranger' }
+  | { readonly kind: 'unidentified' }
   /** It was refused, and has some time to read the reason. */
   | { readonly kind: 'refused' }
   | { readonly kind: 'peer'; readonly id: NodeId }
@@ -211,11 +213,11 @@ type State =
   | { readonly kind: 'heartbeats'; readonly main: IncomingConnection }
   | { readonly kind: 'over' };
 
-const CLOCK_MS = 10_000;
+const CLOCK_INTERVAL_MS = 10_000;
 /** Longer than TCP takes to retransmit a lost packet. */
 const STALLED_MS = 500;
 /** Without further incoming data, a pending receipt is sent after this multiple of `receiptMs`. */
-const LATEST_RECEIPT = 1.5;
+const RECEIPT_DELAY_FACTOR = 1.5;
 
 /**
  * One incoming connection. It must send a greeting in time, and its later frames go to the listener. In the other direction it sends receipts, which
@@ -226,7 +228,7 @@ class IncomingConnection {
   readonly #options: PeerLinksOptions;
   readonly #events: IncomingConnectionEvents;
   readonly #parser: FrameParser;
-  #state: State = { kind: 'stranger' };
+  #state: State = { kind: 'unidentified' };
   /** Before admission, the greeting timeout. Afterwards, the timer for a pending receipt. */
   #timer: NodeJS.Timeout | undefined;
   #receiptAtMs = 0;
@@ -271,12 +273,12 @@ class IncomingConnection {
 
   #read(chunk: Uint8Array): void {
     const { serveHttp } = this.#options;
-    if (this.#state.kind === 'stranger' && serveHttp !== undefined && beginsHttp(chunk))
+    if (this.#state.kind === 'unidentified' && serveHttp !== undefined && beginsHttp(chunk))
       return this.#handOver(chunk, serveHttp);
     if (this.#state.kind === 'refused' || this.#state.kind === 'over') return;
     const parsed = this.#parser.push(chunk);
     if (parsed.kind === 'broken') return this.close(`sent ${parsed.why}`);
-    const frames = this.#state.kind === 'stranger' ? this.#readOpening(parsed.frames) : parsed.frames;
+    const frames = this.#state.kind === 'unidentified' ? this.#readOpening(parsed.frames) : parsed.frames;
     if (this.#state.kind === 'heartbeats') return this.#state.main.#takeCopies(frames);
     if (this.#state.kind !== 'peer') return;
     this.#readAtMs = performance.now();
@@ -340,8 +342,8 @@ class IncomingConnection {
     const { self, versions, listener } = this.#options;
     const outdatedReason = this.#events.outdatedReason(greeting.from);
     if (outdatedReason !== null) return this.close(outdatedReason);
-    const fits = checkGreeting(greeting, { self, from: null, versions });
-    const judgement = fits.kind === 'admitted' ? listener.admit(greeting) : fits;
+    const greetingCheck = checkGreeting(greeting, { self, from: null, versions });
+    const judgement = greetingCheck.kind === 'admitted' ? listener.admit(greeting) : greetingCheck;
     if (judgement.kind === 'refused') return this.#refuse(greeting.from, judgement.why);
     clearTimeout(this.#timer);
     this.#timer = undefined;
@@ -357,7 +359,7 @@ class IncomingConnection {
     });
     this.#socket.write(encodeFrames([opening]));
     if (clocks !== undefined)
-      this.#clockTimer = setInterval(() => this.#writeReceipt(), this.#timeouts.clockMs ?? CLOCK_MS);
+      this.#clockTimer = setInterval(() => this.#writeReceipt(), this.#timeouts.clockMs ?? CLOCK_INTERVAL_MS);
     this.#events.admitted(greeting);
   }
 
@@ -372,7 +374,7 @@ class IncomingConnection {
   #scheduleReceipt(): void {
     const { receiptMs } = this.#timeouts;
     if (this.#readAtMs - this.#receiptAtMs >= receiptMs) this.#writeReceipt();
-    else this.#timer ??= setTimeout(() => this.#writeReceipt(), LATEST_RECEIPT * receiptMs);
+    else this.#timer ??= setTimeout(() => this.#writeReceipt(), RECEIPT_DELAY_FACTOR * receiptMs);
   }
 
   #writeReceipt(): void {
@@ -409,16 +411,16 @@ interface SecuredConnection {
  * Authenticates an incoming connection with one of the accepted credentials. Of an unauthenticated connection, only the first bytes are read, to
  * detect a node without a secret and send it a refusal.
  * @param needsSecret the text of that refusal.
- * @param entered called once, or never if the socket is closed first.
+ * @param onSecured called once, or never if the socket is closed first.
  */
 function secureConnection(
   socket: Socket,
   credentials: () => readonly Credentials[],
   needsSecret: string,
-  entered: (entry: SecuredConnection) => void,
+  onSecured: (entry: SecuredConnection) => void,
 ): void {
   if (credentials().every(({ kind }) => kind === 'plain'))
-    return entered({ socket, credentialName: 'plain' });
+    return onSecured({ socket, credentialName: 'plain' });
   socket.on('error', () => undefined);
   socket.once('data', (first: Buffer) => {
     socket.pause();
@@ -427,9 +429,9 @@ function secureConnection(
       return acceptPsk(
         socket,
         (identity) => keyIn(credentials(), identity),
-        (proof) => entered({ socket: proof.socket, credentialName: proof.identity }),
+        (proof) => onSecured({ socket: proof.socket, credentialName: proof.identity }),
       );
-    if (credentials().some(({ kind }) => kind === 'plain')) entered({ socket, credentialName: 'plain' });
+    if (credentials().some(({ kind }) => kind === 'plain')) onSecured({ socket, credentialName: 'plain' });
     else socket.end(encodeFrames([encodeOpening({ kind: 'refusal', why: needsSecret })]));
     socket.resume();
   });

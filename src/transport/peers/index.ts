@@ -71,7 +71,7 @@ export function tcpNetwork(
   const known = new Map(Object.entries(readAddresses(addresses)));
   const { listenOn, observe = () => undefined } = options;
   const credentials = readCredentials(options);
-  const elsewhere = listenOn === undefined ? undefined : readAddress('listenOn', listenOn);
+  const listenAddress = listenOn === undefined ? undefined : readAddress('listenOn', listenOn);
   return async (listener) => {
     // Read this node's own name from a greeting. Any recipient will do.
     const { from: self, versions } = listener.greetingFor(nodeId(''));
@@ -82,7 +82,7 @@ export function tcpNetwork(
       );
     const links = new PeerLinks({
       self,
-      listenOn: elsewhere ?? readAddress(self, own),
+      listenOn: listenAddress ?? readAddress(self, own),
       peers: [...known].map(([name, address]) => ({ id: nodeId(name), address })),
       versions,
       listener,
@@ -135,11 +135,11 @@ function readAddresses(addresses: unknown): Readonly<Record<string, string>> {
   return addresses as Readonly<Record<string, string>>;
 }
 
-function readAddress(of: string, text: unknown) {
+function readAddress(owner: string, text: unknown) {
   const address = typeof text === 'string' ? parseAddress(text) : undefined;
   if (address === undefined)
     throw new ReplicaOptionsError(
-      `The address of ${of} must be host:port, as in 10.0.0.1:7001, not ${describeValue(text)}.`,
+      `The address of ${owner} must be host:port, as in 10.0.0.1:7001, not ${describeValue(text)}.`,
     );
   return address;
 }

@@ -1,3 +1,5 @@
+/* One outgoing connection to another node, and the choice of the address to dial. */
+
 import { connect, type LookupFunction, type Socket } from 'node:net';
 import { lookup } from 'node:dns/promises';
 import { parseAddress } from '../../config/address.ts';
@@ -68,12 +70,12 @@ export class OutgoingConnection {
   /** Null if the peer does not support heartbeat connections. */
   #heartbeats: HeartbeatConnection | null = null;
   #reportedQueueFull = false;
-  #at: string;
-  #addresses = 1;
+  #addressLabel: string;
+  #addressCount = 1;
 
   constructor(peer: NodeId, target: DialTarget, options: PeerLinksOptions, events: OutgoingConnectionEvents) {
     this.#peer = peer;
-    this.#at = target.address;
+    this.#addressLabel = target.address;
     this.#options = options;
     this.#events = events;
     this.#target = target;
@@ -99,7 +101,7 @@ export class OutgoingConnection {
     const waiting = this.#socket.writableLength;
     const queued = waiting + wireBytes(frames);
     this.#heartbeats?.copy(frames, queued, this.#mayOvertake);
-    if (waiting > 0 && queued > this.#options.maxQueueBytes) return this.#dropped();
+    if (waiting > 0 && queued > this.#options.maxQueueBytes) return this.#reportQueueFull();
     const pieces = wirePieces(frames);
     // Corking combines several pieces into one system call.
     if (pieces.length > 1) this.#socket.cork();
@@ -131,8 +133,8 @@ export class OutgoingConnection {
     this.#setDeadline(this.#timeouts.openingMs, 'does not answer');
     const { host, port } = parseAddress(this.#target.address) ?? { host: '', port: 0 };
     const lookup = lookupNth(this.#target.nth, (ip, addresses) => {
-      this.#at = `${this.#target.address} (${ip})`;
-      this.#addresses = addresses;
+      this.#addressLabel = `${this.#target.address} (${ip})`;
+      this.#addressCount = addresses;
     });
     const socket = connect({
       host,
@@ -253,8 +255,8 @@ export class OutgoingConnection {
   /** Checks the peer's greeting, and opens or ends the connection. */
   #handleGreeting(greeting: Greeting, clockMs: number | undefined, token: string | undefined): void {
     const { self, versions, listener, clocks } = this.#options;
-    const fits = checkGreeting(greeting, { self, from: this.#peer, versions });
-    const judgement = fits.kind === 'admitted' ? listener.admit(greeting) : fits;
+    const greetingCheck = checkGreeting(greeting, { self, from: this.#peer, versions });
+    const judgement = greetingCheck.kind === 'admitted' ? listener.admit(greeting) : greetingCheck;
     if (judgement.kind === 'refused') return this.#end(judgement.why, 'refused');
     this.#clearDeadline();
     this.#state = 'open';
@@ -268,7 +270,7 @@ export class OutgoingConnection {
     this.#events.opened(greeting);
   }
 
-  #dropped(): void {
+  #reportQueueFull(): void {
     if (this.#reportedQueueFull) return;
     this.#reportedQueueFull = true;
     this.#events.queueFull();
@@ -289,7 +291,7 @@ export class OutgoingConnection {
   #end(why: string, kind: ConnectionEnd['kind'] = this.#state === 'open' ? 'lost' : 'unreachable'): void {
     if (this.#state === 'over') return;
     this.close();
-    this.#events.ended({ kind, why, at: this.#at, addresses: this.#addresses });
+    this.#events.ended({ kind, why, at: this.#addressLabel, addresses: this.#addressCount });
   }
 
   get #timeouts() {
@@ -332,7 +334,7 @@ export class DialOrder {
   #advertised: string | null = null;
   #answered: DialTarget | null = null;
   /** Still to be tried in this round. */
-  #left: DialTarget[] = [];
+  #untried: DialTarget[] = [];
 
   constructor(known: readonly string[]) {
     this.known = known;
@@ -340,20 +342,20 @@ export class DialOrder {
 
   /** Whether all addresses of this round have been tried. */
   get isRoundOver(): boolean {
-    return this.#left.length === 0;
+    return this.#untried.length === 0;
   }
 
   /** Returns the address to try next. */
   next(): DialTarget {
-    if (this.#left.length === 0) this.#left = this.#round();
-    return this.#left.shift() ?? { address: this.known[0] ?? '', nth: 0 };
+    if (this.#untried.length === 0) this.#untried = this.#round();
+    return this.#untried.shift() ?? { address: this.known[0] ?? '', nth: 0 };
   }
 
   /** Records the address that the peer advertised when it connected to us. A new address is tried next. */
   setAdvertised(address: string): void {
     if (address === this.#advertised) return;
     this.#advertised = address;
-    this.#left = [{ address, nth: 0 }];
+    this.#untried = [{ address, nth: 0 }];
   }
 
   /** Records where the peer answered. After a disconnect, the next round starts there. */
@@ -363,17 +365,17 @@ export class DialOrder {
 
   /** Restarts from the most likely address. A round is one pass through all addresses. */
   restartRound(): void {
-    this.#left = [];
+    this.#untried = [];
   }
 
   /** Records a failed attempt, and queues the host name's next IP address. `addresses` is the number of its IP addresses. */
   failedAt({ address, nth }: DialTarget, addresses: number): void {
-    if (nth + 1 < Math.min(addresses, MAX_PER_NAME)) this.#left.unshift({ address, nth: nth + 1 });
+    if (nth + 1 < Math.min(addresses, MAX_PER_NAME)) this.#untried.unshift({ address, nth: nth + 1 });
   }
 
   /** Queues this target to be retried next. */
   retryNext(target: DialTarget): void {
-    this.#left.unshift(target);
+    this.#untried.unshift(target);
   }
 
   #round(): DialTarget[] {
@@ -403,15 +405,15 @@ export function addressesOf(name: string): Promise<Addresses> {
 
 /** A `lookup` for `connect` that picks a name's nth address, or its last if it has fewer. `found` receives that address and the total count. */
 function lookupNth(nth: number, found: (address: string, count: number) => void): LookupFunction {
-  return (name, _options, answer) => {
+  return (name, _options, callback) => {
     addressesOf(name).then(
       (addresses) => {
         const one = addresses[Math.min(nth, addresses.length - 1)];
-        if (one === undefined) return answer(new Error('has no address'), '');
+        if (one === undefined) return callback(new Error('has no address'), '');
         found(one.address, addresses.length);
-        answer(null, one.address, one.family);
+        callback(null, one.address, one.family);
       },
-      (error: NodeJS.ErrnoException) => answer(error, ''),
+      (error: NodeJS.ErrnoException) => callback(error, ''),
     );
   };
 }

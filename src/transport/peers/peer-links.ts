@@ -72,7 +72,9 @@ export class PeerLinks implements PeerNetwork {
     );
     this.#incoming.closeAllExcept(new Set(wanted.keys()));
     for (const id of this.#members.keys()) if (!wanted.has(id)) this.#hangUp(this.#members, id);
-    for (const { id, address, places = [address] } of wanted.values()) this.#dial(this.#members, id, places);
+    // `places` is the public name of all the addresses at which a peer may be.
+    for (const { id, address, places: addresses = [address] } of wanted.values())
+      this.#dial(this.#members, id, addresses);
     for (const id of this.#unlisted.keys()) if (wanted.has(id)) this.#hangUp(this.#unlisted, id);
   }
 
@@ -115,9 +117,9 @@ export class PeerLinks implements PeerNetwork {
   }
 
   /** Dials a peer, unless its addresses are unchanged or it is already connected at the first of them. */
-  #dial(links: Map<NodeId, OutgoingLink>, peer: NodeId, places: readonly string[]): void {
+  #dial(links: Map<NodeId, OutgoingLink>, peer: NodeId, addresses: readonly string[]): void {
     // Skips invalid addresses. A node without a known address is dialled once it has connected and sent one.
-    const known = places.filter((target) => parseAddress(target) !== undefined);
+    const known = addresses.filter((target) => parseAddress(target) !== undefined);
     const [first] = known;
     const existing = links.get(peer);
     if (existing !== undefined && first !== undefined) {
@@ -207,7 +209,7 @@ type LinkState =
 class OutgoingLink {
   readonly #peer: NodeId;
   readonly #options: PeerLinksOptions;
-  readonly #suspicion: Suspicion;
+  readonly #exitDetector: Suspicion;
   readonly #dialOrder: DialOrder;
   #state: LinkState;
   #failures = 0;
@@ -221,7 +223,7 @@ class OutgoingLink {
     this.#dialOrder = new DialOrder(known);
     this.#peer = peer;
     this.#options = options;
-    this.#suspicion = new Suspicion(() => this.#unreachable());
+    this.#exitDetector = new Suspicion(() => this.#unreachable());
     this.#state = this.#dial();
   }
 
@@ -251,14 +253,14 @@ class OutgoingLink {
   /** Called when the peer has connected to us, with the address that it advertised. Dials it without waiting. */
   onIncomingOpened(address: string | null): void {
     if (address !== null) this.#dialOrder.setAdvertised(address);
-    this.#suspicion.clear();
+    this.#exitDetector.clear();
     this.#dialNow();
   }
 
   /** Called when the peer's connection to us has ended. Dials now, because a refused connection shows that its process has exited. */
   onIncomingClosed(): void {
     if (this.#state.kind === 'closed') return;
-    this.#suspicion.begin();
+    this.#exitDetector.begin();
     this.#dialNow();
   }
 
@@ -283,7 +285,7 @@ class OutgoingLink {
       default:
         this.#state satisfies never;
     }
-    this.#suspicion.clear();
+    this.#exitDetector.clear();
     this.#state = { kind: 'closed' };
   }
 
@@ -308,7 +310,7 @@ class OutgoingLink {
     this.#dialOrder.answeredAt(target);
     this.#failed = [];
     this.#reported = new Set();
-    this.#suspicion.clear();
+    this.#exitDetector.clear();
     this.#options.observe({ kind: 'connected', peer: this.#peer });
     this.#options.listener.connected(this.#peer, greeting);
   }
@@ -331,14 +333,14 @@ class OutgoingLink {
   /** Returns the delay in milliseconds before the next dial. A stable connection is redialled at once, to distinguish a reset from an exited process. */
   #redialDelay({ kind, addresses }: ConnectionEnd, target: DialTarget): number | 'at-once' {
     if (kind === 'lost') {
-      this.#suspicion.begin();
+      this.#exitDetector.begin();
       this.#dialOrder.restartRound();
       if (performance.now() - this.#openedAtMs >= STABLE_MS) {
         this.#failures = 0;
         return 'at-once';
       }
     }
-    if (this.#suspicion.dialFailed(kind) === 'dial-at-once') {
+    if (this.#exitDetector.dialFailed(kind) === 'dial-at-once') {
       this.#dialOrder.retryNext(target);
       return 'at-once';
     }
@@ -364,12 +366,12 @@ class OutgoingLink {
   /** Reports the new failures of a round in which no address worked. Failures are not reported if another address works. */
   #reportFailed(): void {
     const peer = this.#peer;
-    const before = this.#reported;
+    const alreadyReported = this.#reported;
     const failed = new Map(this.#failed.map((end) => [`${end.kind} ${end.at} ${end.why}`, end]));
     this.#failed = [];
     this.#reported = new Set(failed.keys());
     for (const [key, { kind, why, at }] of failed) {
-      if (before.has(key)) continue;
+      if (alreadyReported.has(key)) continue;
       if (kind === 'refused' || kind === 'refused-by') this.#options.observe({ kind, peer, why });
       else this.#options.observe({ kind: 'unreachable', peer, at, why });
       if (kind === 'refused-by') this.#options.listener.refused(peer, why);
@@ -380,8 +382,8 @@ class OutgoingLink {
 /** An exiting process resets its connections just before or after it stops listening. So a dial that is reset is retried at once, up to this many times. */
 const MAX_BROKEN_OFF = 3;
 /** The range of the random delay before an exit is reported. */
-const SHORTEST_MS = 1;
-const LONGEST_MS = 4;
+const MIN_REPORT_DELAY_MS = 1;
+const MAX_REPORT_DELAY_MS = 4;
 
 /**
  * Detects that a peer's process has exited. The evidence is that an established connection breaks, and a new one is refused immediately. A paused or
@@ -428,7 +430,7 @@ export class Suspicion {
 
   #confirm(): void {
     this.#state = 'confirmed';
-    const waitMs = SHORTEST_MS + Math.random() * (LONGEST_MS - SHORTEST_MS);
+    const waitMs = MIN_REPORT_DELAY_MS + Math.random() * (MAX_REPORT_DELAY_MS - MIN_REPORT_DELAY_MS);
     this.#timer = setTimeout(() => {
       this.#state = 'none';
       this.#confirmed();
@@ -436,15 +438,15 @@ export class Suspicion {
   }
 }
 
-const SHORTEST_WAIT_MS = 50;
-const LONGEST_WAIT_MS = 1_000;
+const MIN_BACKOFF_MS = 50;
+const MAX_BACKOFF_MS = 1_000;
 
 /**
  * Returns the delay before redialling after this many consecutive failures (from 1). It doubles from 50 ms to 1 s. Jitter reduces it by up to half,
  * so that nodes that disconnected together do not dial in step.
- * @param chance a random number in [0, 1)
+ * @param random a random number in [0, 1)
  */
-export function backoffMs(failures: number, chance: number): number {
-  const full = Math.min(LONGEST_WAIT_MS, SHORTEST_WAIT_MS * 2 ** Math.min(failures, 16));
-  return Math.max(SHORTEST_WAIT_MS, Math.round(full * (1 - chance / 2)));
+export function backoffMs(failures: number, random: number): number {
+  const full = Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** Math.min(failures, 16));
+  return Math.max(MIN_BACKOFF_MS, Math.round(full * (1 - random / 2)));
 }

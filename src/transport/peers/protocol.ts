@@ -1,3 +1,8 @@
+/*
+ * The wire format between nodes: length-prefixed frames, the JSON greeting that opens a connection, and
+ * receipts.
+ */
+
 import { nodeId, type NodeId } from '../../base/ordered-log.ts';
 import type { Greeting, VersionRange } from '../../raft/driver/peers.ts';
 

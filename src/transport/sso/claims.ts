@@ -1,3 +1,7 @@
+/*
+ * Turns the claims of an OpenID Connect provider into a chat user, and decides whether that user is admitted.
+ */
+
 import { createHash } from 'node:crypto';
 import { looksOfficial } from '../../chat/protocol/names-and-passwords.ts';
 import { asciiAddress, isMailAddress, type Provider } from '../../chat/state/login-and-mail.ts';
@@ -9,7 +13,10 @@ export type Claims = Readonly<Record<string, unknown>>;
 
 /** A user who has signed in at the provider. */
 export interface SsoUser {
-  /** The user's stable identity at the provider, which is a digest of the issuer and the subject. */
+  /**
+   * The user's stable identity at the provider, which is a digest of the issuer and the subject. The name
+   * `company` is fixed, because login tickets and the log store it.
+   */
   readonly company: string;
   /** Empty unless the address is verified or trusted. */
   readonly mail: string;
@@ -79,13 +86,13 @@ export function ssoUserFrom(provider: Provider, claims: Claims): SsoUser {
   return {
     company: createHash('sha256').update(subject).digest('hex').slice(0, 32),
     mail: isAddressAccepted(provider, claims) && isMailAddress(email) ? email : '',
-    name: nameFor([usernameIn(claims), email, fullName]),
+    name: chooseAccountName([usernameIn(claims), email, fullName]),
     displayName: profileFault('name', displayName) === null ? displayName : '',
   };
 }
 
 /** The first candidate that is a valid name and does not look like an operator's. */
-function nameFor(candidates: readonly string[]): string {
+function chooseAccountName(candidates: readonly string[]): string {
   const names = candidates.map((it) => accountName([it.split('@', 1)[0] ?? '', FALLBACK_NAME], () => false));
   return names.find((it) => it !== FALLBACK_NAME && !looksOfficial(it)) ?? FALLBACK_NAME;
 }

@@ -30,7 +30,7 @@ export class ProviderError extends Error {
 }
 
 /** Loaded on demand, because most nodes never need it. */
-const library = (): Promise<typeof Oidc> => import('openid-client');
+const loadOidc = (): Promise<typeof Oidc> => import('openid-client');
 
 const TIMEOUT_S = 5;
 /** The tolerated skew of the provider's clock. */
@@ -91,7 +91,7 @@ export class ProviderClient {
     prompt: Prompt | null = null,
     scopes: Scopes = 'all',
   ): Promise<{ readonly url: string; readonly authorization: AuthorizationRequest }> {
-    const [oidc, config] = await Promise.all([library(), this.#configOf(provider)]);
+    const [oidc, config] = await Promise.all([loadOidc(), this.#configOf(provider)]);
     const authorization = {
       state: oidc.randomState(),
       nonce: oidc.randomNonce(),
@@ -139,7 +139,7 @@ export class ProviderClient {
     const tokens = await this.#redeem(provider, callbackUrl, authorization);
     const idToken = tokens.claims();
     if (idToken === undefined) throw new ProviderError('refused', 'the provider sent no ID token');
-    const [oidc, config] = await Promise.all([library(), this.#configOf(provider)]);
+    const [oidc, config] = await Promise.all([loadOidc(), this.#configOf(provider)]);
     const isUserInfoOptional = isSufficient(idToken, provider);
     const isComplete =
       isUserInfoOptional && (provider.mail === 'trusted' || verifiedClaim(idToken) !== undefined);
@@ -158,10 +158,13 @@ export class ProviderClient {
     callbackUrl: URL,
     { state, nonce, verifier }: AuthorizationRequest,
   ): ReturnType<typeof Oidc.authorizationCodeGrant> {
-    const [oidc, server] = await Promise.all([library(), this.#metadataOf(provider)]);
+    const [oidc, server] = await Promise.all([loadOidc(), this.#metadataOf(provider)]);
     const { token_endpoint_auth_methods_supported: offered = ['client_secret_basic'] } = server;
     // The method that worked last goes first, then those that the provider offers, then the rest.
-    const rank = (it: ClientAuth): number => (it === this.#clientAuth ? 0 : offered.includes(it) ? 1 : 2);
+    const rank = (it: ClientAuth): number => {
+      if (it === this.#clientAuth) return 0;
+      return offered.includes(it) ? 1 : 2;
+    };
     const methods = DIFFERENCES.clientAuth.variants.toSorted((a, b) => rank(a) - rank(b));
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier };
     let rejection: unknown;
@@ -212,7 +215,7 @@ export class ProviderClient {
     scopes: Scopes,
   ): Promise<AuthorizationRequest> {
     const { url, authorization } = await this.begin(provider, redirectUri, null, scopes);
-    const { status, headers } = await callProvider(this.#ca, 'headers')(url, {
+    const { status, headers } = await providerFetch(this.#ca, 'headers')(url, {
       method: 'GET',
       headers: { accept: 'text/html' },
       body: undefined,
@@ -227,14 +230,14 @@ export class ProviderClient {
         'refused',
         `the provider rejected the client ID or the redirect URI ${redirectUri}`,
       );
-    const answer = new URLSearchParams(/\?([^#]*)/.exec(headers.get('location') ?? '')?.[1]);
-    const error = answer.get('error');
+    const redirectParams = new URLSearchParams(/\?([^#]*)/.exec(headers.get('location') ?? '')?.[1]);
+    const error = redirectParams.get('error');
     if (error === 'invalid_scope' && scopes === 'all')
       return this.#checkAuthorization(provider, redirectUri, 'basic');
     if (error !== null)
       throw new ProviderError(
         'refused',
-        `the provider reported: ${answer.get('error_description') ?? error}`,
+        `the provider reported: ${redirectParams.get('error_description') ?? error}`,
       );
     const skewS = Math.round(Math.abs(Date.parse(headers.get('date') ?? '') - this.#wallTimeMs()) / 1_000);
     if (skewS > TOLERANCE_S + TIMEOUT_S)
@@ -243,15 +246,15 @@ export class ProviderClient {
   }
 
   async #configOf(provider: Provider, method?: ClientAuth): Promise<Oidc.Configuration> {
-    const [oidc, server] = await Promise.all([library(), this.#metadataOf(provider)]);
+    const [oidc, server] = await Promise.all([loadOidc(), this.#metadataOf(provider)]);
     const { client } = provider;
     const clocks = {
       [oidc.clockTolerance]: TOLERANCE_S,
       [oidc.clockSkew]: Math.round((this.#wallTimeMs() - Date.now()) / 1_000),
     };
-    const config = new oidc.Configuration(server, client, clocks, authBy(oidc, method, provider));
+    const config = new oidc.Configuration(server, client, clocks, clientAuthFor(oidc, method, provider));
     config.timeout = TIMEOUT_S;
-    config[oidc.customFetch] = callProvider(this.#ca);
+    config[oidc.customFetch] = providerFetch(this.#ca);
     return config;
   }
 
@@ -273,8 +276,8 @@ export class ProviderClient {
   }
 
   async #discover(issuer: string, client: string): Promise<Oidc.ServerMetadata> {
-    const oidc = await library();
-    const options = { timeout: TIMEOUT_S, [oidc.customFetch]: callProvider(this.#ca) };
+    const oidc = await loadOidc();
+    const options = { timeout: TIMEOUT_S, [oidc.customFetch]: providerFetch(this.#ca) };
     try {
       return (await oidc.discovery(new URL(issuer), client, undefined, undefined, options)).serverMetadata();
     } catch (error) {
@@ -292,7 +295,7 @@ export class ProviderClient {
   }
 }
 
-function authBy(
+function clientAuthFor(
   oidc: typeof Oidc,
   method: ClientAuth | undefined,
   { client, secret }: Provider,
@@ -356,7 +359,7 @@ function asProviderError(error: unknown): ProviderError {
 const MAX_BYTES = 64 * 1_024;
 
 /** Creates the fetch function for a provider. It uses only HTTPS, follows no redirects, and limits the size of responses. */
-const callProvider =
+const providerFetch =
   (ca: string | undefined, reads: 'headers' | 'body' = 'body'): Oidc.CustomFetch =>
   (url, { method, headers, body, signal }) =>
     new Promise((resolve, reject) => {
@@ -365,10 +368,10 @@ const callProvider =
       const call = request(
         url,
         { method, headers, ...(signal !== undefined && { signal }), ...(ca !== undefined && { ca }) },
-        (answer) => {
+        (response) => {
           const pieces: Buffer[] = [];
           const respond = (): void => {
-            const { statusCode: status = 0, headers: reported } = answer;
+            const { statusCode: status = 0, headers: reported } = response;
             const headerList = Object.entries(reported).map(([name, value]): [string, string] => [
               name,
               String(value),
@@ -383,18 +386,18 @@ const callProvider =
             }
           };
           let bytes = 0;
-          answer.on('data', (piece: Buffer) => {
+          response.on('data', (piece: Buffer) => {
             bytes += piece.length;
             pieces.push(piece);
             if (bytes <= MAX_BYTES) return;
             fail('sent a response that is too large');
-            answer.destroy();
+            response.destroy();
           });
-          answer.on('error', (error) => fail(`cannot be read: ${error.message}`, error));
-          answer.on('end', respond);
+          response.on('error', (error) => fail(`cannot be read: ${error.message}`, error));
+          response.on('end', respond);
           if (reads === 'body') return;
           respond();
-          answer.destroy();
+          response.destroy();
         },
       );
       call.on('error', (error) => fail(`cannot be reached: ${error.message}`, error));

@@ -36,8 +36,8 @@ export interface LoginParts {
 
 /** How long a sign-in may take at the provider, including a password and a second factor. */
 const SIGN_IN_TIMEOUT_MS = 600_000;
-/** A ticket's lifetime. The page redeems it immediately. */
-const TICKET_MS = 60_000;
+/** A login ticket's lifetime. The page redeems it immediately. */
+const LOGIN_TICKET_MS = 60_000;
 
 /** One cookie holds the sign-ins of several tabs. It must fit into the 4 KB that nginx allows for all headers of a response. */
 const MAX_COOKIE_CHARACTERS = 2_400;
@@ -51,10 +51,10 @@ const MAX_PROBLEM_CHARACTERS = 700;
 const CALLBACK_PATH = '/login/done';
 
 /* The purposes for which keys are derived. See `keyFor`. */
-const COOKIE = 'login cookie';
-const TICKET = 'login ticket';
+const COOKIE_PURPOSE = 'login cookie';
+const LOGIN_TICKET_PURPOSE = 'login ticket';
 
-/** A started sign-in: the provider's URL and the cookie to set. `by` is the scheme of this node's `publicUrl`. */
+/** A started sign-in: the provider's URL, the cookie to set, and the scheme of this node's `publicUrl`. */
 export interface SignInRedirect {
   readonly url: string;
   readonly cookie: string;
@@ -75,7 +75,7 @@ interface PendingSignIn extends AuthorizationRequest {
 }
 
 /** A signed, short-lived proof of a completed sign-in. The page redeems it, together with its secret code, to log in. */
-interface Ticket extends SsoUser {
+interface LoginTicket extends SsoUser {
   readonly for: string;
   readonly untilMs: number;
 }
@@ -121,14 +121,14 @@ export class SingleSignOn {
       untilMs: this.#parts.nowMs() + SIGN_IN_TIMEOUT_MS,
     };
     const others = this.#pending(cookie).map((it) => it.sealed);
-    return { url, ...this.#cookieWith([seal(key, COOKIE, signIn), ...others]) };
+    return { url, ...this.#cookieWith([seal(key, COOKIE_PURPOSE, signIn), ...others]) };
   }
 
   /** Restarts a sign-in that the provider rejected, without the optional scope or with the prompt `login`. Returns null if neither can help. */
   async retry(query: string, cookie: string): Promise<SignInRedirect | null> {
-    const answer = new URLSearchParams(query);
-    const error = answer.get('error');
-    const signIn = this.#pending(cookie).find((it) => it.signIn.state === answer.get('state'))?.signIn;
+    const params = new URLSearchParams(query);
+    const error = params.get('error');
+    const signIn = this.#pending(cookie).find((it) => it.signIn.state === params.get('state'))?.signIn;
     if (signIn === undefined || error === null || error === 'access_denied') return null;
     const others = this.cookieWithout(query, cookie).cookie;
     if (error === 'invalid_scope' && signIn.scopes === 'all')
@@ -136,7 +136,10 @@ export class SingleSignOn {
     return signIn.prompt === 'select_account' ? this.begin(signIn.for, 'login', others, signIn.scopes) : null;
   }
 
-  /** Completes a sign-in, and returns a ticket for the page. Throws a `ProviderError`. @param query the query string of the callback URL. */
+  /**
+   * Completes a sign-in, and returns a login ticket for the page. Throws a `ProviderError`.
+   * @param query the query string of the callback URL.
+   */
   async finish(query: string, cookie: string): Promise<string> {
     const { provider, key } = this.#requireSettings();
     const { nowMs, client } = this.#parts;
@@ -150,8 +153,8 @@ export class SingleSignOn {
       const user = await client.finish(provider, new URL(`${signIn.back}?${query}`), signIn, (it) =>
         this.#record(it),
       );
-      const ticket: Ticket = { ...user, for: signIn.for, untilMs: nowMs() + TICKET_MS };
-      return sign(key, TICKET, ticket);
+      const ticket: LoginTicket = { ...user, for: signIn.for, untilMs: nowMs() + LOGIN_TICKET_MS };
+      return sign(key, LOGIN_TICKET_PURPOSE, ticket);
     } catch (error) {
       if (error instanceof ProviderError) this.#record(`a sign-in failed: ${error.message}`);
       throw error;
@@ -185,7 +188,7 @@ export class SingleSignOn {
   #pending(cookie: string): readonly { readonly sealed: string; readonly signIn: PendingSignIn }[] {
     const { key } = this.#requireSettings();
     return cookie.split('.', MAX_TABS).flatMap((sealed) => {
-      const signIn = unseal(key, COOKIE, sealed, this.#parts.nowMs()) as PendingSignIn | null;
+      const signIn = unseal(key, COOKIE_PURPOSE, sealed, this.#parts.nowMs()) as PendingSignIn | null;
       return signIn === null ? [] : [{ sealed, signIn }];
     });
   }
@@ -200,10 +203,16 @@ export class SingleSignOn {
     return { cookie, ageMs: cookie === '' ? 0 : SIGN_IN_TIMEOUT_MS, by };
   }
 
-  /** Returns the user in a ticket; null if the ticket is invalid, expired, or for a page with another code. */
+  /**
+   * Returns the user in a login ticket; null if the ticket is invalid, expired, or for a page with another
+   * code.
+   */
   verifyTicket(ticket: string, code: string): SsoUser | null {
     const key = this.#parts.key();
-    const found = key === null ? null : (verified(key, TICKET, ticket, this.#parts.nowMs()) as Ticket | null);
+    const found =
+      key === null
+        ? null
+        : (verified(key, LOGIN_TICKET_PURPOSE, ticket, this.#parts.nowMs()) as LoginTicket | null);
     if (found === null || found.for !== hashOf(code)) return null;
     const { company, mail, name, displayName } = found;
     return { company, mail, name, displayName };
@@ -216,7 +225,9 @@ export class SingleSignOn {
   }
 
   #requireSettings(): { readonly provider: Provider; readonly key: string; readonly site: string } {
-    const [provider, key, site] = [this.#parts.provider(), this.#parts.key(), this.#parts.site()];
+    const provider = this.#parts.provider();
+    const key = this.#parts.key();
+    const site = this.#parts.site();
     if (provider === null) throw new ProviderError('refused', 'single sign-on is turned off');
     if (key === null || site === null) throw new ProviderError('unreachable', 'this node is still starting');
     return { provider, key, site };
@@ -231,8 +242,9 @@ const TAG_BYTES = 16;
 /** A longer token would fit into neither a command nor a cookie. */
 const MAX_CHARACTERS = 4_000;
 
-/** Derives a separate key for each use, so that a token made for one use is invalid for another. */
-const keyFor = (key: string, use: string): Buffer => Buffer.from(hkdfSync('sha256', key, '', use, KEY_BYTES));
+/** Derives a separate key for each purpose, so that a token made for one purpose is invalid for another. */
+const keyFor = (key: string, purpose: string): Buffer =>
+  Buffer.from(hkdfSync('sha256', key, '', purpose, KEY_BYTES));
 
 /** A token's expiry time. */
 interface Expiring {
@@ -241,18 +253,18 @@ interface Expiring {
 }
 
 /** Encrypts a value so that only nodes can read it. */
-export function seal(key: string, use: string, value: Expiring): string {
+export function seal(key: string, purpose: string, value: Expiring): string {
   const iv = randomBytes(IV_BYTES);
-  const cipher = createCipheriv('aes-256-gcm', keyFor(key, use), iv);
+  const cipher = createCipheriv('aes-256-gcm', keyFor(key, purpose), iv);
   const text = Buffer.concat([cipher.update(JSON.stringify(value), 'utf8'), cipher.final()]);
   return Buffer.concat([iv, text, cipher.getAuthTag()]).toString('base64url');
 }
 
-/** Decrypts the result of `seal`. Returns null if it is forged, for another use, or expired. */
-export function unseal(key: string, use: string, text: string, nowMs: number): unknown {
+/** Decrypts the result of `seal`. Returns null if it is forged, for another purpose, or expired. */
+export function unseal(key: string, purpose: string, text: string, nowMs: number): unknown {
   const bytes = Buffer.from(text.slice(0, MAX_CHARACTERS), 'base64url');
   if (bytes.length <= IV_BYTES + TAG_BYTES) return null;
-  const decipher = createDecipheriv('aes-256-gcm', keyFor(key, use), bytes.subarray(0, IV_BYTES));
+  const decipher = createDecipheriv('aes-256-gcm', keyFor(key, purpose), bytes.subarray(0, IV_BYTES));
   decipher.setAuthTag(bytes.subarray(-TAG_BYTES));
   try {
     const json = Buffer.concat([decipher.update(bytes.subarray(IV_BYTES, -TAG_BYTES)), decipher.final()]);
@@ -262,23 +274,26 @@ export function unseal(key: string, use: string, text: string, nowMs: number): u
   }
 }
 
-/** Creates a ticket of the form `payload.signature`. Anybody can read it, but only nodes can create it. */
-export function sign(key: string, use: string, value: Expiring): string {
+/** Creates a token of the form `payload.signature`. It is readable, but only nodes can create it. */
+export function sign(key: string, purpose: string, value: Expiring): string {
   const payload = Buffer.from(JSON.stringify(value)).toString('base64url');
-  return `${payload}.${signatureOf(key, use, payload)}`;
+  return `${payload}.${signatureOf(key, purpose, payload)}`;
 }
 
-/** Verifies the result of `sign`, and returns its payload. Returns null if it is forged, for another use, or expired. */
-export function verified(key: string, use: string, ticket: string, nowMs: number): unknown {
-  const [payload = '', signature = '', ...others] = ticket.slice(0, MAX_CHARACTERS).split('.');
-  const expected = Buffer.from(signatureOf(key, use, payload));
+/**
+ * Verifies the result of `sign`, and returns its payload. Returns null if it is forged, for another purpose,
+ * or expired.
+ */
+export function verified(key: string, purpose: string, token: string, nowMs: number): unknown {
+  const [payload = '', signature = '', ...others] = token.slice(0, MAX_CHARACTERS).split('.');
+  const expected = Buffer.from(signatureOf(key, purpose, payload));
   const given = Buffer.from(signature);
   if (others.length > 0 || given.length !== expected.length || !timingSafeEqual(given, expected)) return null;
   return unlessExpired(JSON.parse(Buffer.from(payload, 'base64url').toString()), nowMs);
 }
 
-const signatureOf = (key: string, use: string, payload: string): string =>
-  createHmac('sha256', keyFor(key, use)).update(payload).digest('base64url');
+const signatureOf = (key: string, purpose: string, payload: string): string =>
+  createHmac('sha256', keyFor(key, purpose)).update(payload).digest('base64url');
 
 const unlessExpired = (value: unknown, nowMs: number): unknown =>
   nowMs < (value as Expiring).untilMs ? value : null;
