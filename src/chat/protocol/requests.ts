@@ -45,6 +45,7 @@ export type Request =
       readonly kind: 'invalid';
       readonly why: string;
       readonly asked: 'hello' | 'other';
+      /** Set if `why` describes syntax that needs newer chat rules. It has the error for older rules. */
       readonly newer?: Fault['newer'];
     };
 
