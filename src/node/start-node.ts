@@ -8,7 +8,7 @@ import { Certificate } from '../secrets/certificate.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import { seededRandom } from '../raft/core/random.ts';
 import { PEER_PROTOCOL } from '../raft/driver/cluster-node.ts';
-import { CATCH_UP_TIMEOUT_MS } from '../transport/http/admin/admin-answers.ts';
+import { CATCH_UP_TIMEOUT_MS } from '../transport/http/timeouts.ts';
 import { startHttpServer } from '../transport/http/http-server.ts';
 import type { NodeStatus } from '../status/node-status.ts';
 import { publicUrls, siteNodes, type SiteNode } from '../transport/http/http-gate.ts';

@@ -3,7 +3,7 @@ import type { MemberStatus } from '../../status/node-status.ts';
 import { CliError, EXIT, printError, printLines } from '../output.ts';
 import { RequestError, requestHttp, reasonOf, type HttpReply, type NodeAnswer } from './query-node.ts';
 import { PLAIN, type Credentials } from '../../secrets/cluster-keys.ts';
-import type { AdminReply } from '../../transport/http/admin/admin-answers.ts';
+import type { AdminReply } from '../../transport/http/admin/admin-replies.ts';
 import { type ClusterOptions, queryCluster } from './query-cluster.ts';
 import { operatorCredentials } from './credentials.ts';
 

@@ -5,7 +5,7 @@ import type { AuthoredLines } from '../../chat/views/people-views.ts';
 import { messageId, type AccountIndex, type MessageId } from '../../chat/ids.ts';
 import type { NodeCommands, OutsideCommand, TaskDone } from '../../transport/pipe/submissions.ts';
 import type { Replication } from '../replication.ts';
-import { CATCH_UP_TIMEOUT_MS } from '../../transport/http/admin/admin-answers.ts';
+import { CATCH_UP_TIMEOUT_MS } from '../../transport/http/timeouts.ts';
 
 /**
  * `unsay` is the stored kind of both the operator's purge command and the removal commands that carry it out.

@@ -103,7 +103,7 @@ describe('command declarations', () => {
     if (sent !== null) {
       const { request } = parseLine(sent, { maxPatternLength: 100 });
       expect(request, sent).not.toMatchObject({ kind: 'invalid' });
-      const parsedKind = 'question' in request ? request.question.kind : request.kind;
+      const parsedKind = 'query' in request ? request.query.kind : request.kind;
       expect(parsedKind, `${typed} means one command: another one is typed ${verb}, too`).toBe(kind);
     }
     expect(SLASH_WORDS).toContain(verb);

@@ -48,8 +48,8 @@ export class Asking extends PeopleByName {
   /** Runs a query to its end. `onPause` is called between steps, and `isLate` simulates a passed deadline. */
   ask(name: string, line: string, { isLate = false, onPause = (): unknown => null } = {}) {
     const request = parsed(line);
-    if (request.kind !== 'question') throw new Error(`${line} is not a query`);
-    const { answer } = QUESTIONS.find(({ kind }) => kind === request.question.kind)!;
+    if (request.kind !== 'query') throw new Error(`${line} is not a query`);
+    const { answer } = QUESTIONS.find(({ kind }) => kind === request.query.kind)!;
     const context: QuestionContext = {
       views: this.views,
       account: this.account(name),
@@ -61,7 +61,7 @@ export class Asking extends PeopleByName {
     };
     const answering = (answer as (by: QuestionContext, query: unknown) => Answering)(
       context,
-      request.question,
+      request.query,
     );
     if (!(Symbol.iterator in answering)) throw new Error(`${line} never pauses`);
     for (let steps = 1; ; steps += 1) {
