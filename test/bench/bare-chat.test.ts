@@ -1,3 +1,5 @@
+/* Tests the minimal chat that the benchmark runs on its relay, as a baseline for Conclave. */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { measure } from '../../bench/measure.ts';
 import { BareChat } from '../../bench/relay/bare-chat.ts';
@@ -5,20 +7,20 @@ import { RelaySystem } from '../../bench/system/relay-system.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 
 const linesTo = (...names: readonly string[]): Buffer =>
-  Buffer.from(names.map((name, place) => `3|${name}|text ${place} for ${name}\n`).join(''), 'latin1');
+  Buffer.from(names.map((name, index) => `3|${name}|text ${index} for ${name}\n`).join(''), 'latin1');
 
-describe('the bare chat', () => {
-  it('keeps each text for whom it is meant', () => {
+describe('BareChat', () => {
+  it("stores each text in its recipient's mailbox", () => {
     const chat = new BareChat();
-    const said: string[] = [];
-    chat.keep(linesTo('ann', 'bob', 'ann'), (recipient) => said.push(recipient));
-    expect(said).toEqual(['ann', 'bob', 'ann']);
+    const recipients: string[] = [];
+    chat.keep(linesTo('ann', 'bob', 'ann'), (recipient) => recipients.push(recipient));
+    expect(recipients).toEqual(['ann', 'bob', 'ann']);
     expect(chat.mailbox('ann')).toEqual(['text 0 for ann', 'text 2 for ann']);
     expect(chat.mailbox('bob')).toEqual(['text 1 for bob']);
     expect(chat.mailbox('carol')).toEqual([]);
   });
 
-  it('has the same hash for the same lines, and another for others', () => {
+  it('has the same hash for the same lines in any chunks, and another hash for other lines', () => {
     const hashOf = (...chunks: readonly Buffer[]): number => {
       const chat = new BareChat();
       for (const lines of chunks) chat.keep(lines, () => undefined);
@@ -29,7 +31,7 @@ describe('the bare chat', () => {
     expect(hashOf(linesTo('ann', 'carol'))).not.toBe(whole);
   });
 
-  it('goes on in new memory when the first is full', () => {
+  it('continues in a new slab when the first one is full', () => {
     const chat = new BareChat();
     const text = 'x'.repeat(1_000);
     const lines = Buffer.from(`3|ann|${text}\n`.repeat(600), 'latin1');
@@ -39,14 +41,14 @@ describe('the bare chat', () => {
   });
 });
 
-describe.runIf(IS_DEEP)('the relay with a bare chat', () => {
+describe.runIf(IS_DEEP)('RelaySystem with a bare chat', () => {
   let system: RelaySystem;
   beforeAll(async () => {
     system = await RelaySystem.start('chat');
   });
   afterAll(() => system.stop());
 
-  it('answers every line', async () => {
+  it('acknowledges every message under load', async () => {
     const level = { inFlight: 32, connections: 4 };
     const { acknowledged, unanswered, refused } = await measure(system, await system.load(), level, {
       warmMs: 100,

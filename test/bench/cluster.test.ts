@@ -1,3 +1,5 @@
+/* Tests the benchmark's load generator against a real cluster of three nodes. */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { measure } from '../../bench/measure.ts';
 import { ClusterSystem } from '../../bench/system/cluster-system.ts';
@@ -13,9 +15,9 @@ afterAll(() => system.stop());
 const load = async (kind: LoadKind) =>
   measure(system, await system.load(kind), { inFlight: 24, connections: 3 }, { warmMs: 100, runMs: 400 });
 
-describe.runIf(IS_DEEP)('the load on a cluster', () => {
+describe.runIf(IS_DEEP)('ClusterSystem under load', () => {
   it.each([LOAD_KINDS.leader, LOAD_KINDS.spread])(
-    'leaves every acknowledged message there afterwards, and no other: clients $clients',
+    'stores exactly the acknowledged messages with clients $clients',
     async (kind) => {
       const before = await system.stored();
       const { acknowledgedInAll, unanswered, refused } = await load(kind);
@@ -25,7 +27,7 @@ describe.runIf(IS_DEEP)('the load on a cluster', () => {
     },
   );
 
-  it('times the push of every message to a recipient who is online', async () => {
+  it('measures the delivery of every message to online recipients', async () => {
     const { acknowledgedInAll, pushed, unanswered } = await load(LOAD_KINDS['spread-online']);
     expect(acknowledgedInAll).toBeGreaterThan(0);
     expect(unanswered, 'neither an answer nor a push is missing').toBe(0);

@@ -1,3 +1,5 @@
+/* Tests the benchmark's baseline, a replicated line server without Raft. */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { measure } from '../../bench/measure.ts';
 import { RelaySystem } from '../../bench/system/relay-system.ts';
@@ -9,8 +11,8 @@ beforeAll(async () => {
 });
 afterAll(() => relay.stop());
 
-describe.runIf(IS_DEEP)('the bare relay', () => {
-  it('answers every line, and costs something', async () => {
+describe.runIf(IS_DEEP)('RelaySystem', () => {
+  it('acknowledges every message under load, and reports its memory use', async () => {
     const source = await relay.load();
     const level = { inFlight: 32, connections: 4 };
     const measurement = await measure(relay, source, level, { warmMs: 100, runMs: 300 });

@@ -2,9 +2,13 @@ import { describe, expect, it } from 'vitest';
 import { histogram } from '../../bench/failover/failover-report.ts';
 import { SilenceMeter } from '../../bench/failover/silence-meter.ts';
 
-function meterAfter(blowAtMs: number, acknowledged: readonly (readonly [number, number])[]): SilenceMeter {
+/**
+ * A meter that saw a leader fault at `faultAtMs`, then these messages, each as
+ * `[sentAtMs, acknowledgedAtMs]`.
+ */
+function meterAfter(faultAtMs: number, acknowledged: readonly (readonly [number, number])[]): SilenceMeter {
   const meter = new SilenceMeter();
-  meter.blow(blowAtMs);
+  meter.blow(faultAtMs);
   for (const [sentAtMs, atMs] of acknowledged) {
     meter.sent();
     meter.acknowledged(sentAtMs, atMs);
@@ -12,8 +16,8 @@ function meterAfter(blowAtMs: number, acknowledged: readonly (readonly [number, 
   return meter;
 }
 
-describe('the silence after a blow', () => {
-  it('lasts from the blow to the first acknowledgement of a message sent after it', () => {
+describe('SilenceMeter', () => {
+  it('measures from the fault to the first acknowledgement of a message sent after it', () => {
     const meter = meterAfter(100, [
       [99, 105],
       [101, 140],
@@ -24,7 +28,7 @@ describe('the silence after a blow', () => {
     expect(meter.acknowledgedCount).toBe(3);
   });
 
-  it('is the longest one, if it became silent again', () => {
+  it('reports the longest gap when acknowledgements stop again', () => {
     const meter = meterAfter(100, [
       [101, 103],
       [102, 190],
@@ -34,14 +38,14 @@ describe('the silence after a blow', () => {
     expect(meter.longestMs).toBe(87);
   });
 
-  it('has not ended while nothing is acknowledged', () => {
+  it('reports no first acknowledgement while the only message is unanswered', () => {
     const meter = meterAfter(100, []);
     meter.sent();
     expect(meter.firstAfterMs).toBeNull();
     expect(meter.open).toBe(1);
   });
 
-  it('is shown as a histogram that counts each once', () => {
+  it('counts each gap once in the histogram of the report', () => {
     const lines = histogram([5, 12, 14, 31, 5_000]);
     const counts = lines.map((line) => Number(/ (\d+) █*$/.exec(line)?.[1] ?? Number.NaN));
     expect(counts.reduce((sum, count) => sum + count, 0)).toBe(5);

@@ -28,7 +28,7 @@ const sample = (contender: string, round: number, rate: number): Sample => ({
   measurement: measurement(rate),
 });
 
-describe('the summary of a run', () => {
+describe('load benchmark summary', () => {
   it('takes medians over the rounds, and compares with the relay of the same round', () => {
     const rows = summarize([
       sample('relay', 1, 100),
@@ -45,14 +45,14 @@ describe('the summary of a run', () => {
     expect(loadPicture(rows)).toMatch(/^<svg [^]*relay[^]*leader[^]*<\/svg>\n$/);
   });
 
-  it('knows the middle of an even number', () => {
+  it('averages the two middle values for an even count, and gives NaN for no values', () => {
     expect(median([4, 1, 3, 2])).toBe(2.5);
     expect(median([])).toBeNaN();
   });
 });
 
-describe('levels', () => {
-  it('are numbers in flight, with connections if these are not the usual ones', () => {
+describe('parseLevels', () => {
+  it('parses messages in flight with an optional number of connections', () => {
     const levels = parseLevels('1,64,256/256');
     expect(levels).toEqual([
       { inFlight: 1, connections: 1 },
@@ -62,7 +62,7 @@ describe('levels', () => {
     expect(levels.map(levelName)).toEqual(['1', '64', '256 over 256']);
   });
 
-  it.each(['', 'many', '0', '16/'])('refuses "%s"', (text) => {
+  it.each(['', 'many', '0', '16/'])('rejects "%s"', (text) => {
     expect(() => parseLevels(text)).toThrow('in flight');
   });
 });
