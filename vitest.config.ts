@@ -5,25 +5,30 @@ import { defineConfig } from 'vitest/config';
 import { BaseSequencer } from 'vitest/node';
 import type { TestSpecification } from 'vitest/node';
 
-/** A mock replaces a module before it is loaded, so its file cannot share the modules that other files have loaded. */
-const mocking = readdirSync(join(import.meta.dirname, 'test'), { recursive: true, encoding: 'utf8' })
+/**
+ * Test files that use mocks. A mock must be set before its module loads, so these files cannot share loaded
+ * modules with others.
+ */
+const filesWithMocks = readdirSync(join(import.meta.dirname, 'test'), { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('.test.ts'))
   .map((name) => `test/${name.replaceAll('\\', '/')}`)
   .filter((path) => /vi\.(mock|doMock)\(/.test(readFileSync(join(import.meta.dirname, path), 'utf8')));
 
-/** Files that run for long or wait for processes begin first, so that no worker is left alone with one at the end. */
+/**
+ * Files that run long or wait for processes start first, so that no worker is left alone with one at the end.
+ */
 const LONG = /\/test\/(end-to-end|package|simulation|mutants|cli|releases|raft\/runtime)\//;
-/** With a browser and a cluster for many tests in a row. */
+/** These run many tests in a row with a browser and a cluster. */
 const LONGEST = /\/test\/web\/(chat-page|every-browser|cluster\/cluster-page)\./;
 
-/** The tests of the chat once more, with nearly every message in a history file. */
-const IN_A_FILE = {
+/** Runs the chat's tests again, with nearly every message stored in a history file. */
+const HISTORY_FILE_PROJECT = {
   extends: true as const,
   test: {
     name: 'history-file',
     include: ['test/chat/**/*.test.ts', 'test/transport/pipe/**/*.test.ts'],
     setupFiles: 'test/support/every-chat-in-a-file.ts',
-    // Random tests make their short number of runs.
+    // Randomized tests use their small number of runs.
     env: { TEST_DEPTH: 'shallow' },
   },
 };
@@ -39,12 +44,12 @@ class LongFilesFirst extends BaseSequencer {
 
 export default defineConfig({
   test: {
-    // Whatever waits for a process gives up by itself, later on a busy machine (test/support/until.ts).
+    // Waits for processes have their own timeouts, which grow on a busy machine (test/support/until.ts).
     testTimeout: 1_800_000,
     hookTimeout: 1_800_000,
-    // Many tests wait for other processes most of their time. Each further worker loads all modules once more.
+    // Many tests mostly wait for other processes. More workers would each load all modules again.
     maxWorkers: availableParallelism() + 1,
-    // The files of a worker share its memory, and some of it is never given back.
+    // A worker's test files share its memory, and some of it is never freed.
     execArgv: ['--max-old-space-size=6144'],
     sequence: { sequencer: LongFilesFirst },
     globalSetup: 'test/support/build-bundle.ts',
@@ -53,10 +58,10 @@ export default defineConfig({
     projects: [
       {
         extends: true,
-        test: { name: 'shared', isolate: false, include: ['test/**/*.test.ts'], exclude: mocking },
+        test: { name: 'shared', isolate: false, include: ['test/**/*.test.ts'], exclude: filesWithMocks },
       },
-      { extends: true, test: { name: 'mocking', include: mocking } },
-      ...(process.env['TEST_DEPTH'] === 'deep' ? [IN_A_FILE] : []),
+      { extends: true, test: { name: 'mocking', include: filesWithMocks } },
+      ...(process.env['TEST_DEPTH'] === 'deep' ? [HISTORY_FILE_PROJECT] : []),
     ],
     coverage: {
       provider: 'v8',

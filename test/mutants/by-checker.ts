@@ -1,5 +1,5 @@
 /*
- * `npx tsx test/mutants/by-checker.ts [PREFIX]`: plants each bug of Raft's core, runs random schedules with only the trace checker watching, and
+ * `npx tsx test/mutants/trace-checker-coverage.ts [PREFIX]`: plants each bug of Raft's core, runs random schedules with only the trace checker watching, and
  * prints what caught the bug. It shows what `conclave replay` can see.
  */
 import { readFileSync } from 'node:fs';
@@ -16,6 +16,7 @@ const SCHEDULES = 60;
 const MAX_EFFECTS = 20_000;
 const CHOICES_EACH = 1_500;
 
+/** Bundles and loads the random schedules with this bug planted, or with none for null. */
 async function schedulesWith(mutant: Mutant | null): Promise<typeof Schedules> {
   const { outputFiles } = await build({
     entryPoints: [join(PROJECT, 'test/raft/core/support/changing-schedule.ts')],
@@ -49,7 +50,8 @@ function verdict({ ChangingSchedule, CHOICES }: typeof Schedules): string {
       seed % 4 === 0
         ? new ChangingSchedule(FIVE, [], budget)
         : new ChangingSchedule(THREE, FIVE.slice(3, 3 + (seed % 3)), budget);
-    // The schedules need to know what is committed, but their own checks must not come first.
+    // The schedules need this check to learn what is committed. Its failures are swallowed, so that only the
+    // trace checker reports.
     const check = schedule.safety.check.bind(schedule.safety);
     schedule.safety.check = () => {
       try {
@@ -59,7 +61,7 @@ function verdict({ ChangingSchedule, CHOICES }: typeof Schedules): string {
         schedule.cluster.compact = () => undefined;
       }
     };
-    // Some bugs make nodes answer each other for ever.
+    // Some bugs make nodes exchange messages forever.
     const { cluster } = schedule;
     const step = cluster.step.bind(cluster);
     cluster.step = (id, input) => {
@@ -78,9 +80,9 @@ function verdict({ ChangingSchedule, CHOICES }: typeof Schedules): string {
   return found;
 }
 
-const isAsked = (name: string): boolean => name.startsWith(process.argv[2] ?? '');
+const isSelected = (name: string): boolean => name.startsWith(process.argv[2] ?? '');
 for (const mutant of [
   null,
-  ...MUTANTS.filter(({ file, name }) => file.startsWith('src/raft/core/') && isAsked(name)),
+  ...MUTANTS.filter(({ file, name }) => file.startsWith('src/raft/core/') && isSelected(name)),
 ])
   console.log(`${mutant?.name ?? '(no bug)'}\t${verdict(await schedulesWith(mutant))}`);

@@ -7,19 +7,20 @@ import { plant, type Mutant } from './mutant.ts';
 /** The root of this project. */
 export const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
 
-/** What a run of the simulator needs, or a test file. */
+/** The files that a simulator run or a test file needs. */
 const COPIED = ['src', 'test', 'package.json', 'tsconfig.json', 'vitest.config.ts'];
 
-/** A copy of the project in a temporary folder, with a bug in it or without. */
+/** A copy of the project in a temporary folder, with or without a planted bug. */
 export interface Copy {
   readonly folder: string;
-  /** The bug is taken out again, and the folder is free for another. */
+  /** Removes the bug and frees the folder for reuse. */
   giveBack(): void;
 }
 
 /**
- * The copies in which bugs are planted, all of the source as it was when the first was made; the project itself is never
- * touched. A folder is used again: what is compiled once for it need not be compiled for every bug.
+ * A pool of project copies in which bugs are planted, so the project itself is never changed. All copies hold
+ * the source as it was when the pool was created. Folders are reused, so that unchanged files are not
+ * compiled again for every bug.
  */
 export class Copies {
   readonly #root = mkdtempSync(join(tmpdir(), 'conclave-mutants-'));
@@ -30,6 +31,7 @@ export class Copies {
     this.#fill(PROJECT, this.#pristine);
   }
 
+  /** Returns a copy with this bug planted, or an unchanged copy for null. */
   take(mutant: Mutant | null): Copy {
     const folder = this.#free.pop() ?? this.#make();
     if (mutant === null) return { folder, giveBack: () => this.#free.push(folder) };

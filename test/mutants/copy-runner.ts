@@ -6,61 +6,61 @@ import { cpuMsOf } from './cpu-time.ts';
 import type { RunOutcome, RunRequest } from './serve-runs.ts';
 
 const PROGRAM = fileURLToPath(new URL('./mutant-process.js', import.meta.url));
-/** Of a process that dies, the last that it said is the reason. */
-const LAST_WORDS = 400;
-const MAX_BY_THE_CLOCK = 10;
-const LOOK_AGAIN_MS = 1_000;
+/** How many characters from the end of stderr are reported when the process dies. */
+const STDERR_TAIL_LENGTH = 400;
+const WALL_TIME_FACTOR = 10;
+const MIN_CHECK_INTERVAL_MS = 1_000;
 
-/** Runs the simulator of one copy, in a process of its own that may hang or die without harm. */
+/** Runs the simulator of one project copy in a child process, which may safely hang or crash. */
 export class CopyRunner {
   readonly #copy: Copy;
   readonly #process: ChildProcess;
   readonly #loaded: Promise<unknown>;
-  #lastWords = '';
+  #stderrTail = '';
 
   constructor(copy: Copy) {
     this.#copy = copy;
     this.#process = fork(PROGRAM, [this.#copy.folder], { stdio: ['ignore', 'ignore', 'pipe', 'ipc'] });
     this.#process.stderr?.on('data', (bytes: Buffer) => {
-      this.#lastWords = (this.#lastWords + bytes.toString('utf8')).slice(-LAST_WORDS);
+      this.#stderrTail = (this.#stderrTail + bytes.toString('utf8')).slice(-STDERR_TAIL_LENGTH);
     });
     this.#loaded = Promise.race([once(this.#process, 'message'), once(this.#process, 'exit')]);
   }
 
   /**
-   * One run. A run that takes more than `limitMs` of the processor, or ten times that by the clock, has failed; so has one that the process
-   * does not survive. On a busy machine the clock says nothing.
+   * Runs one seed. The run fails if the process dies, uses more than `limitMs` of CPU time, or takes ten
+   * times that in wall time. Wall time alone is unreliable on a busy machine.
    */
   async run({ seed, theme }: RunRequest, limitMs: number): Promise<RunOutcome> {
     await this.#loaded;
-    if (!this.#isAlive) return { ...failedRun(seed), failure: this.#death() };
+    if (!this.#isAlive) return { ...failedRun(seed), failure: this.#crashFailure() };
     const answer = new Promise<RunOutcome>((resolve) => {
       const began = { atMs: Date.now(), cpuMs: this.#cpuMs };
-      const look = (): void => {
+      const checkLimits = (): void => {
         const leftMs = limitMs - (this.#cpuMs - began.cpuMs);
-        const isLate = Date.now() - began.atMs >= MAX_BY_THE_CLOCK * limitMs;
+        const isLate = Date.now() - began.atMs >= WALL_TIME_FACTOR * limitMs;
         if (leftMs > 0 && !isLate) {
-          timer = setTimeout(look, Math.max(LOOK_AGAIN_MS, leftMs));
+          timer = setTimeout(checkLimits, Math.max(MIN_CHECK_INTERVAL_MS, leftMs));
           return;
         }
         const failure = { invariant: 'Every Run Ends', what: `the run did not end within ${limitMs} ms` };
         finish({ ...failedRun(seed), cpuSeconds: limitMs / 1_000, failure });
       };
-      let timer = setTimeout(look, limitMs);
-      const told = (outcome: RunOutcome): void => finish(outcome);
-      const died = (): void => finish({ ...failedRun(seed), failure: this.#death() });
+      let timer = setTimeout(checkLimits, limitMs);
+      const onOutcome = (outcome: RunOutcome): void => finish(outcome);
+      const onClose = (): void => finish({ ...failedRun(seed), failure: this.#crashFailure() });
       const finish = (outcome: RunOutcome): void => {
         clearTimeout(timer);
-        this.#process.off('message', told).off('close', died);
+        this.#process.off('message', onOutcome).off('close', onClose);
         resolve(outcome);
       };
-      this.#process.once('message', told).once('close', died);
+      this.#process.once('message', onOutcome).once('close', onClose);
     });
     this.#process.send({ seed, theme });
     return answer;
   }
 
-  /** Ends the process and gives the copy back. */
+  /** Kills the process and releases the copy. */
   async stop(): Promise<void> {
     if (this.#isAlive) {
       const gone = once(this.#process, 'exit');
@@ -70,7 +70,7 @@ export class CopyRunner {
     this.#copy.giveBack();
   }
 
-  /** Where nobody can say, the clock must do. */
+  /** The CPU time of the process, or wall time where that is unavailable. */
   get #cpuMs(): number {
     const { pid } = this.#process;
     return (pid === undefined ? null : cpuMsOf(pid)) ?? Date.now();
@@ -80,8 +80,8 @@ export class CopyRunner {
     return this.#process.exitCode === null && this.#process.signalCode === null;
   }
 
-  #death(): NonNullable<RunOutcome['failure']> {
-    return { invariant: 'The Process Survives', what: `the process died: ${this.#lastWords.trim()}` };
+  #crashFailure(): NonNullable<RunOutcome['failure']> {
+    return { invariant: 'The Process Survives', what: `the process died: ${this.#stderrTail.trim()}` };
   }
 }
 

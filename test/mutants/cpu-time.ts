@@ -1,12 +1,15 @@
 import { readFileSync } from 'node:fs';
 
-/** Fields of /proc/PID/stat behind the name of the program, which may hold anything: in user mode, and in the kernel. */
+/**
+ * Indexes of user and kernel time in /proc/PID/stat, counted from after the program's name, which may contain
+ * spaces.
+ */
 const USER = 11;
 const SYSTEM = 12;
-/** The unit of these fields, on every Linux there is: a hundredth of a second. */
+/** These fields count hundredths of a second on every Linux. */
 const TICK_MS = 10;
 
-/** How much of the processor a process has had so far, in milliseconds; null where nobody can say. */
+/** The CPU time that a process has used, in milliseconds, or null if /proc does not have it. */
 export function cpuMsOf(pid: number): number | null {
   let stat: string;
   try {

@@ -1,3 +1,5 @@
+/* Checks planted bugs that a test file must catch instead of the simulator (`Mutant.heldBy`). */
+
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import process from 'node:process';
@@ -5,18 +7,21 @@ import { PROJECT, type Copies, type Copy } from './copy-folder.ts';
 import type { Mutant } from './mutant.ts';
 
 const VITEST = join(PROJECT, 'node_modules/vitest/vitest.mjs');
-/** Of a report that cannot be understood, the beginning says why. */
-const FIRST_WORDS = 400;
-/** By the clock: far longer than a test file takes on a busy machine. */
+/** How many characters of an unparsable report are quoted in the error. */
+const QUOTED_LENGTH = 400;
+/** Wall time, far longer than a test file takes on a busy machine. */
 const LIMIT_MS = 600_000;
 const MAX_REPORT_BYTES = 16 * 1024 * 1024;
 
-/** Whether the test file that is to hold a bug does: it fails with the bug in the source, and passes without it. */
+/** A test file "holds" a bug if it fails with the bug and passes without it. */
 export type Hold =
-  /** `what`: the tests that fail with it, and how. */
+  /** `what` lists the failing tests and their errors. */
   { readonly kind: 'held'; readonly what: string } | { readonly kind: 'passes-all-the-same' };
 
-/** Throws if the file cannot be run, or fails on the source as it is: then it says nothing about a bug. */
+/**
+ * Runs the test file with the bug and, if it fails, without. Throws if the file cannot be run or also fails
+ * without the bug.
+ */
 export async function holds(mutant: Mutant, file: string, copies: Copies): Promise<Hold> {
   const withBug = await failures(copies.take(mutant), file);
   if (withBug.length === 0) return { kind: 'passes-all-the-same' };
@@ -26,7 +31,7 @@ export async function holds(mutant: Mutant, file: string, copies: Copies): Promi
   return { kind: 'held', what: withBug.join('; ') };
 }
 
-/** What vitest's JSON report says of each test, as far as it is of use here. */
+/** The fields of vitest's JSON report that are used here. */
 interface Report {
   readonly testResults: readonly {
     readonly message: string;
@@ -38,7 +43,7 @@ interface Report {
   }[];
 }
 
-/** Runs one test file of a copy, and gives the copy back. A file that does not end has failed. */
+/** Runs one test file in a copy, then releases the copy. A timeout counts as a failure. */
 async function failures(copy: Copy, file: string): Promise<readonly string[]> {
   try {
     const { stdout, isOutOfTime } = await runVitest(copy.folder, file);
@@ -55,14 +60,14 @@ function runVitest(
   const args = [VITEST, 'run', file, '--reporter=json', '--root', folder];
   const options = {
     cwd: folder,
-    // With all its random runs: it may hold the bug by one of them.
+    // Includes all random runs, because one of them may be what catches the bug.
     env: { ...process.env, TEST_DEPTH: 'deep' },
     timeout: LIMIT_MS,
     maxBuffer: MAX_REPORT_BYTES,
     killSignal: 'SIGKILL',
   } as const;
   return new Promise((resolve) => {
-    // The exit code says no more than the report.
+    // The exit code adds nothing to the report.
     execFile(process.execPath, args, options, (error, stdout) => {
       resolve({ stdout, isOutOfTime: error?.killed === true });
     });
@@ -74,7 +79,7 @@ function failuresIn(report: string, file: string): readonly string[] {
   try {
     results = (JSON.parse(report) as Report).testResults;
   } catch (cause) {
-    throw new Error(`${file} could not be run: ${report.slice(0, FIRST_WORDS)}`, { cause });
+    throw new Error(`${file} could not be run: ${report.slice(0, QUOTED_LENGTH)}`, { cause });
   }
   const tests = results.flatMap(({ assertionResults }) => assertionResults);
   if (tests.length === 0)

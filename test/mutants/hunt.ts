@@ -5,37 +5,40 @@ import type { Mutant } from './mutant.ts';
 import type { RunOutcome, RunRequest } from './serve-runs.ts';
 import { themeOf } from './theme-of.ts';
 
-/** What became of a planted bug. */
+/** The result of searching for one planted bug. */
 export type Verdict =
   | {
       readonly kind: 'caught';
-      /** Which check noticed it. */
+      /** The invariant that failed. */
       readonly by: string;
       readonly what: string;
       readonly seed: number;
       readonly runs: number;
-      /** In all runs together. */
+      /** Simulator events in all runs together. */
       readonly events: number;
-      /** Of the processor. */
+      /** CPU time. */
       readonly seconds: number;
     }
-  /** By a test file; `what`: its tests that fail. */
+  /** Caught by the test file `by`. `what` lists its failing tests. */
   | { readonly kind: 'held'; readonly by: string; readonly what: string }
   | { readonly kind: 'survived'; readonly runs: number; readonly events: number; readonly seconds: number };
 
 export interface HuntOptions {
   readonly firstSeed: number;
-  /** Of the processor, for each bug. */
+  /** CPU time for each bug. */
   readonly budgetSeconds: number;
-  /** A run of the simulator that takes longer, of the processor, hangs. */
+  /** A simulator run that uses more CPU time than this counts as hanging. */
   readonly runLimitMs: number;
 }
 
-/** The source as it is: a seed on which it fails too proves nothing about a bug. Made when it is first needed. */
+/**
+ * The control group, which runs seeds on the unchanged source. A seed that fails there too proves nothing
+ * about a bug. Its process starts on first use.
+ */
 export class Control {
   readonly #copies: Copies;
   #runner: CopyRunner | null = null;
-  readonly #failing = new Map<string, Promise<RunOutcome>>();
+  readonly #outcomes = new Map<string, Promise<RunOutcome>>();
 
   constructor(copies: Copies) {
     this.#copies = copies;
@@ -45,12 +48,12 @@ export class Control {
     const key = `${request.seed} ${request.theme}`;
     this.#runner ??= new CopyRunner(this.#copies.take(null));
     const runner = this.#runner;
-    let outcome = this.#failing.get(key);
+    let outcome = this.#outcomes.get(key);
     if (outcome === undefined) {
-      // One after the other: the process takes one seed at a time.
-      const before = Promise.allSettled(this.#failing.values());
+      // Queued, because the process runs one seed at a time.
+      const before = Promise.allSettled(this.#outcomes.values());
       outcome = before.then(() => runner.run(request, limitMs));
-      this.#failing.set(key, outcome);
+      this.#outcomes.set(key, outcome);
     }
     return (await outcome).failure !== null;
   }
@@ -60,7 +63,7 @@ export class Control {
   }
 }
 
-/** Looks whether a bug is noticed: by the test file that is to hold it, or else by the simulator. */
+/** Checks whether a bug is caught, by its test file if it names one, and otherwise by the simulator. */
 export async function hunt(
   mutant: Mutant,
   copies: Copies,
@@ -74,7 +77,7 @@ export async function hunt(
   return { kind: 'survived', runs: 1, events: 0, seconds: 0 };
 }
 
-/** Runs seed after seed until the bug is caught, or its time is spent. */
+/** Runs one seed after another until the bug is caught or its budget is spent. */
 async function huntBySeeds(
   mutant: Mutant,
   copies: Copies,

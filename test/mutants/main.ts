@@ -21,7 +21,7 @@ test file holds, that file, which must fail.
   --list            only list the bugs: what each breaks, where it comes from, and where it is looked for
 Exit code 1 if one was not caught, 2 if there is none of that name.
 `;
-/** Of the processor: far longer than a run takes. */
+/** CPU time, far longer than a run takes. */
 const RUN_LIMIT_MS = 90_000;
 const EXIT_INTERRUPTED = 130;
 const EXIT_MISUSE = 2;
@@ -70,13 +70,13 @@ export async function main(args: readonly string[]): Promise<number> {
   return 1;
 }
 
-/** Those that were asked for by name, or by how their names begin; all if none was. */
+/** The bugs whose names start with one of the `--only` prefixes, or all if there is none. */
 function chosen<Bug extends Mutant>(bugs: readonly Bug[], only: readonly string[]): readonly Bug[] {
   if (only.length === 0) return bugs;
   return bugs.filter(({ name }) => only.some((start) => name.startsWith(start)));
 }
 
-/** As many at a time as there are jobs, in the order of the list. */
+/** Checks `jobs` bugs at a time. The results are in the order of the list. */
 async function huntAll(
   mutants: readonly Mutant[],
   options: HuntOptions,

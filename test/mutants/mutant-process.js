@@ -1,4 +1,5 @@
-// Runs the simulator of a copy of the project, seed by seed, as its parent asks. The copy's own source is what runs.
+// The child process of `CopyRunner`. It runs the seeds that its parent sends, on the source of a project
+// copy.
 import process from 'node:process';
 import { register } from 'tsx/esm/api';
 

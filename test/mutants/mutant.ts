@@ -1,12 +1,15 @@
 /** Where a planted bug comes from. */
 export type Origin =
-  /** A real system shipped it. `reference`: an issue, pull request or commit there, or how it was found. */
+  /**
+   * The real system `by` shipped it. `reference` is an issue, pull request or commit there, or how it was
+   * found.
+   */
   | { readonly kind: 'shipped'; readonly by: string; readonly reference: string }
-  /** Known from the literature as a mistake that is easily made; `where` says in which place. */
+  /** A common mistake known from the literature. `where` cites the source. */
   | { readonly kind: 'known'; readonly where: string }
   | { readonly kind: 'planted-by-us' };
 
-/** A bug, planted in a copy of the source by one change in one place. */
+/** A bug that is planted in a copy of the source by one text replacement. */
 export interface Mutant {
   readonly name: string;
   readonly origin: Origin;
@@ -14,18 +17,21 @@ export interface Mutant {
   readonly breaks: string;
   /** Path from the root of the project. */
   readonly file: string;
-  /** This text occurs exactly once in the file … */
+  /** The text to replace. It must occur exactly once in the file. */
   readonly find: string;
-  /** … and is replaced by this. */
+  /** The replacement. */
   readonly replace: string;
   /**
-   * Where the simulator does not reach, or hardly ever: a test file, by its path from the root of the project, that fails with this bug
-   * and passes without it. The simulator is not asked then.
+   * For a bug that the simulator rarely or never reaches: a test file that fails with the bug and passes
+   * without it. The path starts at the project's root. The simulator is then not run.
    */
   readonly heldBy?: string;
 }
 
-/** A bug that nobody can observe, because something else makes up for it. `proof` says what, and why that is enough. */
+/**
+ * A bug without a visible effect, because another mechanism compensates. `proof` names it and explains why it
+ * is enough.
+ */
 export interface Unobservable extends Mutant {
   readonly proof: string;
 }
@@ -47,14 +53,14 @@ export function formatOrigin(origin: Origin): string {
   }
 }
 
-/** The source with the bug in it. Throws if the place to change is not there, or is there more than once. */
+/** Returns the source with the bug planted. Throws unless `find` occurs exactly once. */
 export function plant({ name, file, find, replace }: Mutant, source: string): string {
-  const places = source.split(find).length - 1;
-  if (places !== 1) {
+  const occurrences = source.split(find).length - 1;
+  if (occurrences !== 1) {
     throw new Error(
-      `The bug "${name}" cannot be planted: the text to change occurs ${places} times in ${file}, and must occur once. The source has changed: look for the place, and change the bug's \`find\`.`,
+      `The bug "${name}" cannot be planted: the text to change occurs ${occurrences} times in ${file}, and must occur once. The source has changed: look for the place, and change the bug's \`find\`.`,
     );
   }
-  // A function, so that no dollar sign of the replacement means anything.
+  // A function, so that `$` in the replacement is taken literally.
   return source.replace(find, () => replace);
 }

@@ -1,4 +1,4 @@
-// Plants known bugs in copies of the source, and looks whether the simulator catches each: npm run mutants
+// `npm run mutants`: plants known bugs in copies of the source, and checks that each one is caught.
 import process from 'node:process';
 import { register } from 'tsx/esm/api';
 

@@ -1,3 +1,5 @@
+/* Tests the list of planted bugs (mutants) and the runner behind `npm run mutants`. */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -13,17 +15,17 @@ import { verdictLine } from './table.ts';
 import { THEMED_BUGS, themeOf } from './theme-of.ts';
 import { UNOBSERVABLE } from './unobservable.ts';
 
-/** What the planted bug makes of its file. */
+/** The source of the bug's file, with the bug planted. */
 const planted = (mutant: Mutant): string => plant(mutant, readFileSync(join(PROJECT, mutant.file), 'utf8'));
 
-describe('the planted bugs', () => {
-  it('are many, and each has a name of its own', () => {
+describe('planted bugs', () => {
+  it('number at least 170 and have unique names', () => {
     const names = [...MUTANTS, ...UNOBSERVABLE].map(({ name }) => name);
     expect(MUTANTS.length).toBeGreaterThanOrEqual(170);
     expect(new Set(names).size).toBe(names.length);
   });
 
-  it('are looked for in themes that the simulator has', () => {
+  it('are assigned only to simulator themes that exist', () => {
     const names = new Set(MUTANTS.map(({ name }) => name));
     expect(THEMED_BUGS.filter((name) => !names.has(name))).toEqual([]);
     for (const mutant of MUTANTS) {
@@ -32,20 +34,23 @@ describe('the planted bugs', () => {
     }
   });
 
-  it('are held by test files that are there', () => {
+  it('name only existing test files in heldBy', () => {
     const files = MUTANTS.flatMap(({ heldBy }) => heldBy ?? []);
     expect(files.filter((file) => !file.endsWith('.test.ts') || !existsSync(join(PROJECT, file)))).toEqual(
       [],
     );
   });
 
-  it.each([...MUTANTS, ...UNOBSERVABLE])('can be planted in the source as it is now: $name', (mutant) => {
-    const source = planted(mutant);
-    expect(parseSync(mutant.file, source).errors, 'it is still TypeScript').toEqual([]);
-    expect(mutant.file, 'it is in the product, not in its tests').toMatch(/^src\//);
-  });
+  it.each([...MUTANTS, ...UNOBSERVABLE])(
+    'apply to the current source and leave valid TypeScript ($name)',
+    (mutant) => {
+      const source = planted(mutant);
+      expect(parseSync(mutant.file, source).errors, 'it is still TypeScript').toEqual([]);
+      expect(mutant.file, 'it is in the product, not in its tests').toMatch(/^src\//);
+    },
+  );
 
-  it('are listed with what they break and where they are looked for', () => {
+  it('are listed with their effect and the check that should catch them', () => {
     const held = MUTANTS.find(({ heldBy }) => heldBy !== undefined)!;
     const themed = MUTANTS.find(({ name }) => name === 'hint-never-cleared')!;
     const list = listOf([held, themed], UNOBSERVABLE.slice(0, 1));
@@ -56,7 +61,7 @@ describe('the planted bugs', () => {
     expect(list).toContain(`why nobody can notice it: ${UNOBSERVABLE[0]!.proof}`);
   });
 
-  it('are refused when the source has changed under them', () => {
+  it('fail to apply unless the text to replace occurs exactly once', () => {
     const [mutant] = MUTANTS;
     expect(() => plant(mutant!, 'nothing of the kind')).toThrow(/occurs 0 times.*The source has changed/);
     expect(() => plant(mutant!, mutant!.find.repeat(2))).toThrow(/occurs 2 times/);
@@ -71,11 +76,11 @@ beforeAll(() => {
 
 afterAll(() => copies?.remove());
 
-describe.runIf(IS_DEEP)('a test file that is to hold a bug', () => {
+describe.runIf(IS_DEEP)('hunt with a test file', () => {
   const mutant = MUTANTS.find(({ name }) => name === 'hint-never-cleared')!;
   const options = { firstSeed: 1, budgetSeconds: 60, runLimitMs: 100_000 };
 
-  it('does if it fails with the bug, and passes without it', async () => {
+  it('reports the bug as held when the file fails with it and passes without it', async () => {
     const heldBy = 'test/raft/core/suspicion.test.ts';
     const verdict = await hunt({ ...mutant, heldBy }, copies, new Control(copies), options);
     expect(verdict).toMatchObject({
@@ -86,15 +91,15 @@ describe.runIf(IS_DEEP)('a test file that is to hold a bug', () => {
     expect(verdictLine({ mutant, verdict })).toMatch(/^held +hint-never-cleared: test\/raft/);
   });
 
-  it('does not if it passes all the same', async () => {
+  it('reports the bug as survived when the file passes with it', async () => {
     const heldBy = 'test/raft/core/log.test.ts';
     const verdict = await hunt({ ...mutant, heldBy }, copies, new Control(copies), options);
     expect(verdict).toMatchObject({ kind: 'survived' });
   });
 });
 
-describe.runIf(IS_DEEP)('the hunt', () => {
-  it('catches a bug, and finds nothing wrong where none was planted', async () => {
+describe.runIf(IS_DEEP)('hunt with the simulator', () => {
+  it('catches a bug on a seed that passes on the unchanged source', async () => {
     const mutant = MUTANTS.find(({ name }) => name === 'quorum-too-small')!;
     const control = new Control(copies);
     try {

@@ -4,23 +4,26 @@ import { pathToFileURL } from 'node:url';
 import type { drawPlan } from '../simulation/faults/draw-plan.ts';
 import type { run } from '../simulation/run.ts';
 
-/** What a process that runs a copy is asked. */
+/** A request to the child process for one simulator run. */
 export interface RunRequest {
   readonly seed: number;
-  /** Null: as the seed decides. */
+  /** Null lets the seed choose the theme. */
   readonly theme: string | null;
 }
 
-/** What one run of the simulator came to. */
+/** The result of one simulator run. */
 export interface RunOutcome {
   readonly seed: number;
   readonly events: number;
-  /** Of the processor: what it took, however busy the machine is. */
+  /** CPU time, which does not depend on how busy the machine is. */
   readonly cpuSeconds: number;
   readonly failure: { readonly invariant: string; readonly what: string } | null;
 }
 
-/** In a process of its own: loads the simulator of the copy in this folder, and runs the seeds that the parent sends. */
+/**
+ * Runs in the child process. Loads the simulator of the project copy in `folder`, and runs the seeds that the
+ * parent sends.
+ */
 export async function serveRuns(folder: string): Promise<void> {
   const load = (path: string): Promise<unknown> => import(pathToFileURL(join(folder, path)).href);
   const plans = (await load('test/simulation/faults/draw-plan.ts')) as { readonly drawPlan: typeof drawPlan };

@@ -1,3 +1,5 @@
+/* Formats the results of `npm run mutants`. */
+
 import type { Verdict } from './hunt.ts';
 import { formatOrigin, type Mutant } from './mutant.ts';
 import { themeOf } from './theme-of.ts';
@@ -9,20 +11,27 @@ export interface Hunted {
 
 const HEAD = ['bug', 'origin', 'caught by', 'theme', 'runs', 'events', 'seconds'] as const;
 
-const whole = (number: number): string => Math.round(number).toLocaleString('en-US');
+const formatInteger = (number: number): string => Math.round(number).toLocaleString('en-US');
 
 function cellsOf({ mutant, verdict }: Hunted): readonly string[] {
   const bug = [mutant.name, formatOrigin(mutant.origin)];
   if (verdict.kind === 'held') return [...bug, `held by ${verdict.by}`, '–', '–', '–', '–'];
   const by = verdict.kind === 'caught' ? verdict.by : 'NOT CAUGHT';
   const theme = themeOf(mutant) ?? 'any';
-  return [...bug, by, theme, whole(verdict.runs), whole(verdict.events), whole(verdict.seconds)];
+  return [
+    ...bug,
+    by,
+    theme,
+    formatInteger(verdict.runs),
+    formatInteger(verdict.events),
+    formatInteger(verdict.seconds),
+  ];
 }
 
-/** One line while the hunt goes on: what became of one bug. */
+/** The progress line for one bug. */
 export function verdictLine({ mutant, verdict }: Hunted): string {
   if (verdict.kind === 'held') return `held        ${mutant.name}: ${verdict.by}: ${verdict.what}`;
-  const effort = `${verdict.runs} runs, ${whole(verdict.events)} events, ${whole(verdict.seconds)} s`;
+  const effort = `${verdict.runs} runs, ${formatInteger(verdict.events)} events, ${formatInteger(verdict.seconds)} s`;
   if (verdict.kind === 'survived') return `NOT CAUGHT  ${mutant.name}: ${effort}`;
   const [what = ''] = verdict.what.split('\n');
   return `caught      ${mutant.name}: seed ${verdict.seed}, ${effort}: ${what}`;

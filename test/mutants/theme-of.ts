@@ -1,6 +1,9 @@
 import type { Mutant } from './mutant.ts';
 
-/** In which theme of the simulator the trouble lies that a bug needs. It is looked for in such runs alone; all others in any run. */
+/**
+ * Planted bugs by the simulator theme (a family of fault scenarios) that triggers them. These bugs are
+ * searched for only in runs of that theme, and all others in any run.
+ */
 const BUGS_OF_THEME: Readonly<Record<string, readonly string[]>> = {
   overtaken: [
     'conflicting-tail-kept-at-start',
@@ -40,11 +43,12 @@ const BUGS_OF_THEME: Readonly<Record<string, readonly string[]>> = {
     'lost-log-starts-empty',
   ],
   suspected: ['hint-never-cleared'],
-  // Three of five must lack what the fourth was told by the leader just before it died.
+  // Three of five nodes must lack entries that the leader sent to the fourth just before it died.
   'last words': ['hint-forgets-the-log'],
-  // Mail must come in between two pieces of a snapshot that is being written.
+  // A message must arrive between two pieces of a snapshot that is being written.
   'turns too short': ['frozen-mailbox-grows', 'inputs-left-over-forgotten'],
-  // They need a longer log that ends in an earlier term, votes that come late or twice, two elections that one turn hears of, or cut logs that are read again soon.
+  // These need a longer log that ends in an earlier term, late or duplicate votes, two elections within one
+  // turn, or truncated logs that are soon read again.
   contested: [
     'vote-ignores-term-of-log',
     'vote-refuses-either',
@@ -61,9 +65,9 @@ const BUGS_OF_THEME: Readonly<Record<string, readonly string[]>> = {
     'pushes-held-back-for-ever',
     'mail-put-back-out-of-order',
   ],
-  // Something must wait for a disk while leaders are cut off in turn.
+  // A disk write must be pending while one leader after another is partitioned.
   'late disks': ['storage-ack-aba', 'pre-vote-promised-before-the-leader'],
-  // The successor must be away for longer than its leader waits.
+  // The target of a leadership transfer must be unreachable for longer than the leader waits.
   'absent successors': ['transfer-never-ends'],
   'disks mixed up': ['folder-of-another-node', 'log-of-another-folder'],
   alone: ['damage-taken-for-torn-tail'],
@@ -106,8 +110,8 @@ const THEMES = new Map(
   Object.entries(BUGS_OF_THEME).flatMap(([theme, bugs]) => bugs.map((bug) => [bug, theme] as const)),
 );
 
-/** The bugs that are looked for in runs of one theme. */
+/** The names of the bugs that have a theme. */
 export const THEMED_BUGS: readonly string[] = [...THEMES.keys()];
 
-/** Null: in any run. */
+/** The theme in which to search for a bug, or null for any run. */
 export const themeOf = ({ name }: Mutant): string | null => THEMES.get(name) ?? null;
