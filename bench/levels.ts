@@ -4,7 +4,10 @@ import { LOAD_KINDS, type LoadKindName } from './system/system.ts';
 
 const USUAL_CONNECTIONS = 16;
 
-/** `1,16,256/256`: so many in flight, over 16 connections (or as many as are in flight) unless said otherwise. */
+/**
+ * Parses a list such as `1,16,256/256`. Each level is `IN_FLIGHT[/CONNECTIONS]`. Connections default to 16,
+ * and never exceed the messages in flight.
+ */
 export function parseLevels(text: string): readonly Level[] {
   return text.split(',').map((part) => {
     const [, inFlight = '', connections] = /^([1-9]\d{0,5})(?:\/([1-9]\d{0,5}))?$/.exec(part) ?? [];
@@ -17,7 +20,7 @@ export function parseLevels(text: string): readonly Level[] {
   });
 }
 
-/** Over as many connections as where nothing is said. */
+/** Whether the level has the default number of connections. */
 export const isUsual = ({ inFlight, connections }: Level): boolean =>
   connections === Math.min(inFlight, USUAL_CONNECTIONS);
 
@@ -27,7 +30,7 @@ export function levelName(level: Level): string {
   return isUsual(level) ? String(inFlight) : `${inFlight} over ${connections}`;
 }
 
-/** `leader,spread`: which loads are put on the cluster. */
+/** Parses a list of load kinds such as `leader,spread`. */
 export function parseKinds(text: string): readonly LoadKindName[] {
   return text.split(',').map((name) => {
     if (!(name in LOAD_KINDS))
@@ -41,5 +44,5 @@ export function parseCount(text: string): number {
   return Number(text);
 }
 
-/** Numbers with commas between them. */
+/** Parses comma-separated counts. */
 export const parseCounts = (text: string): readonly number[] => text.split(',').map(parseCount);

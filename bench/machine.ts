@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { arch, cpus, platform, release, totalmem } from 'node:os';
 
-/** Where and when figures were measured, and of what. */
+/** When, on which commit and on which machine a benchmark ran. */
 export interface Circumstances {
   readonly at: string;
   readonly commit: string;

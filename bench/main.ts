@@ -86,7 +86,7 @@ interface ReturnFlags {
   readonly json?: string;
 }
 
-/** Of what is measured by turns. */
+/** Flags of the benchmarks that alternate between contenders. */
 interface TurnsFlags {
   readonly levels: readonly Level[];
   readonly rounds: number;
@@ -115,10 +115,13 @@ interface RoomsFlags extends Omit<RoomsOptions, 'say'> {
   readonly json?: string;
 }
 
-/** `npm run bench`: what is claimed about speed, measured. Progress goes to standard error, results to standard output. */
+/**
+ * `npm run bench`: measures the documented performance figures. Progress goes to standard error, results to
+ * standard output.
+ */
 export async function main(argv: readonly string[]): Promise<void> {
   const say = (line: string): void => void process.stderr.write(`${line}\n`);
-  const tell = (report: string, data: unknown, json: string | undefined): void => {
+  const printResult = (report: string, data: unknown, json: string | undefined): void => {
     if (json !== undefined) write(json, JSON.stringify({ ...circumstances(), data }, null, 1));
     process.stdout.write(`${report}\n`);
   };
@@ -148,7 +151,7 @@ export async function main(argv: readonly string[]): Promise<void> {
       const samples = await runLoad({ levels, kinds, bareChat, rounds, duration: { runMs, warmMs }, say });
       const rows = summarize(samples);
       if (picture !== undefined) write(picture, loadPicture(rows));
-      tell(loadReport(rows, circumstances()), { rows, samples }, json);
+      printResult(loadReport(rows, circumstances()), { rows, samples }, json);
     });
   program
     .command('failover')
@@ -156,14 +159,14 @@ export async function main(argv: readonly string[]): Promise<void> {
     .option('--trials <n>', 'of each blow', parseCount, 20)
     .addOption(
       new Option('--blows <list>', Object.keys(BLOWS).join(', '))
-        .argParser(parseBlows)
+        .argParser(parseFaults)
         .default(Object.keys(BLOWS) as Blow[]),
     )
     .option('--json <file>', 'all figures, for machines')
     .action(async ({ trials, blows, json }: FailoverFlags) => {
       const results: FailoverResult[] = [];
       for (const blow of blows) results.push(await runFailover(blow, trials, say));
-      tell(failoverReport(results, circumstances()), results, json);
+      printResult(failoverReport(results, circumstances()), results, json);
     });
   program
     .command('grow')
@@ -174,7 +177,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     .option('--json <file>', 'all figures, for machines')
     .action(async ({ messages, accounts, connections, json }: GrowFlags) => {
       const result = await runGrow({ messages, accounts, connections, say });
-      tell(growReport(result, circumstances()), result, json);
+      printResult(growReport(result, circumstances()), result, json);
     });
   program
     .command('apply')
@@ -184,7 +187,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     .action(async ({ runs, json }: ApplyFlags) => {
       const results: ApplyResult[] = [];
       for (const kind of APPLY_KINDS) results.push(await runApply(kind, runs));
-      tell(applyReport(results, circumstances()), results, json);
+      printResult(applyReport(results, circumstances()), results, json);
     });
   program
     .command('history')
@@ -194,7 +197,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     .action(async ({ lines, json }: { readonly lines: readonly number[]; readonly json?: string }) => {
       const results: HistoryResult[] = [];
       for (const count of lines) results.push(await runHistory(count, say));
-      tell(historyReport(results, circumstances()), results, json);
+      printResult(historyReport(results, circumstances()), results, json);
     });
   program
     .command('pauses')
@@ -205,7 +208,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     .option('--json <file>', 'all figures, for machines')
     .action(async ({ messages, json }: PausesFlags) => {
       const rows = await runPauses({ messages, say });
-      tell(pausesReport(rows, circumstances()), rows, json);
+      printResult(pausesReport(rows, circumstances()), rows, json);
     });
   program
     .command('restart')
@@ -216,7 +219,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     .option('--json <file>', 'all figures, for machines')
     .action(async ({ mib, textLength, starts, json }: RestartFlags) => {
       const result = await runRestart({ mib, textLength, starts, say });
-      tell(restartReport(result, circumstances()), result, json);
+      printResult(restartReport(result, circumstances()), result, json);
     });
   program
     .command('return')
@@ -226,7 +229,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     .option('--json <file>', 'all figures, for machines')
     .action(async ({ people, trials, json }: ReturnFlags) => {
       const results = await runReturn({ people, trials, say });
-      tell(returnReport(results, people, circumstances()), results, json);
+      printResult(returnReport(results, people, circumstances()), results, json);
     });
   program
     .command('files')
@@ -237,7 +240,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     .option('--json <file>', 'all figures, for machines')
     .action(async ({ levels, rounds, runMs, json }: TurnsFlags) => {
       const result = await runFiles({ levels, rounds, runMs, say });
-      tell(filesReport(result, circumstances()), result, json);
+      printResult(filesReport(result, circumstances()), result, json);
     });
   program
     .command('rooms')
@@ -250,7 +253,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     .option('--json <file>', 'all figures, for machines')
     .action(async ({ json, ...options }: RoomsFlags) => {
       const result = await runRooms({ ...options, say });
-      tell(roomsReport(result, options, circumstances()), result, json);
+      printResult(roomsReport(result, options, circumstances()), result, json);
     });
   program
     .command('logins')
@@ -264,7 +267,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     .option('--json <file>', 'all figures, for machines')
     .action(async ({ json, ...options }: LoginsFlags) => {
       const result = await runLogins({ ...options, say });
-      tell(loginsReport(result, circumstances()), result, json);
+      printResult(loginsReport(result, circumstances()), result, json);
     });
   program
     .command('moving')
@@ -280,7 +283,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     .option('--json <file>', 'all figures, for machines')
     .action(async ({ json, ...options }: MovingFlags) => {
       const results = await runMoving({ ...options, say });
-      tell(movingReport(results, circumstances()), results, json);
+      printResult(movingReport(results, circumstances()), results, json);
     });
   program
     .command('secret')
@@ -304,7 +307,7 @@ export async function main(argv: readonly string[]): Promise<void> {
         runMs,
         say,
       });
-      tell(turnsReport(samples, ['plain', 'encrypted'], circumstances()), samples, json);
+      printResult(turnsReport(samples, ['plain', 'encrypted'], circumstances()), samples, json);
     });
   program
     .command('idle')
@@ -314,7 +317,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     .option('--json <file>', 'all figures, for machines')
     .action(async ({ json, ...options }: IdleFlags) => {
       const rows = await runIdle({ ...options, say });
-      tell(idleReport(rows, options, circumstances()), rows, json);
+      printResult(idleReport(rows, options, circumstances()), rows, json);
     });
   program
     .command('beside')
@@ -347,14 +350,14 @@ export async function main(argv: readonly string[]): Promise<void> {
         const contenders = [...others, { name: 'this', start: () => ClusterSystem.start() }];
         const samples = await runTurns({ contenders, kinds, levels, slowDisks, rounds, runMs, say });
         const names = contenders.map(({ name }) => name);
-        tell(turnsReport(samples, names, circumstances()), samples, json);
+        printResult(turnsReport(samples, names, circumstances()), samples, json);
       },
     );
   addReleaseCommands(program, say);
   await program.parseAsync([...argv]);
 }
 
-function parseBlows(text: string): readonly Blow[] {
+function parseFaults(text: string): readonly Blow[] {
   return text.split(',').map((name) => {
     if (!(name in BLOWS)) throw new Error(`Blows are ${Object.keys(BLOWS).join(', ')}.`);
     return name as Blow;

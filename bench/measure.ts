@@ -2,7 +2,7 @@ import { runClosedLoop, type LoadResult } from '../src/cli/local/bench.ts';
 import { machineTimeUs, processorTimeUs, residentBytes } from './system/proc-stat.ts';
 import type { LoadSource, System } from './system/system.ts';
 
-/** How much is outstanding, over how many connections. */
+/** A level of load: the messages in flight, and the connections that carry them. */
 export interface Level {
   readonly inFlight: number;
   readonly connections: number;
@@ -11,11 +11,11 @@ export interface Level {
 export interface Measurement extends LoadResult {
   /** Processor time of all servers together, for one acknowledged message, in microseconds. */
   readonly serverCpuUs: number;
-  /** The same of the process that makes the load. */
+  /** Processor time of the load generator for one acknowledged message, in microseconds. */
   readonly clientCpuUs: number;
-  /** Cores that neither the servers nor the load used: somebody else on the machine. */
+  /** Cores used by other processes on the machine. */
   readonly otherCores: number;
-  /** Of all servers together, at the end of the measured time. */
+  /** Resident memory of all servers together, at the end of the measured time. */
   readonly residentBytes: number;
 }
 
@@ -24,7 +24,7 @@ export interface Duration {
   readonly runMs: number;
 }
 
-/** One level of load on one system, with what it cost. */
+/** Runs one level of load on one system, and measures its speed and resource use. */
 export async function measure(
   system: System,
   source: LoadSource,
@@ -32,7 +32,7 @@ export async function measure(
   duration: Duration,
 ): Promise<Measurement> {
   const usage = { servers: 0, client: 0, machine: 0, resident: 0 };
-  const take = (sign: 1 | -1): void => {
+  const addUsage = (sign: 1 | -1): void => {
     const { user, system: kernel } = process.cpuUsage();
     usage.servers += sign * sum(system.pids.map(processorTimeUs));
     usage.client += sign * (user + kernel);
@@ -42,9 +42,9 @@ export async function measure(
   const result = await runClosedLoop({
     ...level,
     ...duration,
-    open: (place) => source.open(place),
-    onBegin: () => take(-1),
-    onEnd: () => take(1),
+    open: (index) => source.open(index),
+    onBegin: () => addUsage(-1),
+    onEnd: () => addUsage(1),
   });
   const { count } = result.acknowledged;
   return {

@@ -1,6 +1,7 @@
-// This project as one more system of a harness that compares replicated systems. What it expects of an adapter: name, note,
-// start({ dir }) -> { nodes: [{ id, pid, port }], leader(), connect(id), killNow(id), restart(id), count(), stop() }; of a
-// client: send(payload, callback), dead, close(). An acknowledgement means: durable on a majority, and applied.
+// Adapts Conclave to an external harness that compares replicated systems. The harness expects name, note and
+// start({ dir }) -> { nodes: [{ id, pid, port }], leader(), connect(id), killNow(id), restart(id), count(),
+// stop() }. A client has send(payload, callback), dead and close(). An acknowledged message is durable on a
+// majority and applied.
 import { register } from 'tsx/esm/api';
 
 register();

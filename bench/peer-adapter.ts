@@ -1,3 +1,5 @@
+/* The adapter for an external benchmark harness. `peer-adapter.js` describes the interface. */
+
 import { LineConnection, ReplyLines, classifyByPrefix } from '../src/cli/local/chat-load.ts';
 import { randomBytes } from 'node:crypto';
 import { ClusterSystem } from './system/cluster-system.ts';
@@ -12,7 +14,7 @@ interface AdaptedClient {
   close(): void;
 }
 
-const judge = classifyByPrefix([
+const classifyReply = classifyByPrefix([
   ['message from ', 'acknowledged'],
   ['', 'refused'],
 ]);
@@ -25,16 +27,16 @@ export const adapter = {
     const system = await ClusterSystem.start();
     const { nodes } = system.config;
     const run = randomBytes(3).toString('hex');
-    const processOf = (place: number) => {
-      const node = nodes[place];
+    const processOf = (index: number) => {
+      const node = nodes[index];
       const process = node === undefined ? undefined : system.cluster.process(node.id);
-      if (node === undefined || process === undefined) throw new Error(`there is no node ${place}`);
+      if (node === undefined || process === undefined) throw new Error(`there is no node ${index}`);
       return { node, process };
     };
     const [first] = nodes;
     if (first === undefined) throw new Error('a cluster has nodes');
     const chat = await LineConnection.open(first.client);
-    for (let place = 0; place < MAILBOXES; place += 1) await chat.create(`a${run}m${place}`);
+    for (let index = 0; index < MAILBOXES; index += 1) await chat.create(`a${run}m${index}`);
     chat.close();
     let clients = 0;
     return {
@@ -46,15 +48,15 @@ export const adapter = {
         port: client.port,
       })),
       leader: () => system.leader(),
-      async connect(place: number): Promise<AdaptedClient> {
+      async connect(index: number): Promise<AdaptedClient> {
         clients += 1;
-        const conversation = await LineConnection.open(processOf(place).node.client);
-        await conversation.create(`a${run}t${clients}`);
-        return adaptedClient(conversation, (serial) => `a${run}m${serial % MAILBOXES}`);
+        const connection = await LineConnection.open(processOf(index).node.client);
+        await connection.create(`a${run}t${clients}`);
+        return adaptedClient(connection, (serial) => `a${run}m${serial % MAILBOXES}`);
       },
-      killNow: (place: number) => processOf(place).process.signal('SIGKILL'),
-      async restart(place: number) {
-        const { node, process } = processOf(place);
+      killNow: (index: number) => processOf(index).process.signal('SIGKILL'),
+      async restart(index: number) {
+        const { node, process } = processOf(index);
         await process.exited;
         system.cluster.start(node);
         await system.leader();
@@ -65,10 +67,10 @@ export const adapter = {
   },
 };
 
-/** Gathers the lines of a turn into one write; replies come in the order of the lines. */
-function adaptedClient(conversation: LineConnection, recipient: (serial: number) => string): AdaptedClient {
-  const socket = conversation.release();
-  const replies = new ReplyLines(judge);
+/** Batches the lines of one tick into one write. Replies come in the order of the lines. */
+function adaptedClient(connection: LineConnection, recipient: (serial: number) => string): AdaptedClient {
+  const socket = connection.release();
+  const replies = new ReplyLines(classifyReply);
   let waiting: (Callback | undefined)[] = [];
   let head = 0;
   let serial = 0;

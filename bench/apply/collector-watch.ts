@@ -1,15 +1,15 @@
 import { constants, PerformanceObserver } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Node tells of collections a while after they were. */
-const UNTIL_TOLD_MS = 200;
+/** Node reports garbage collections with a delay. */
+const REPORT_DELAY_MS = 200;
 
 interface Collection {
   readonly startTime: number;
   readonly detail: { readonly kind: number };
 }
 
-/** Counts how often the collector goes through the whole heap of this process in some spans of time. */
+/** Counts this process's major garbage collections within given time spans. */
 export class CollectorWatch {
   readonly #collections: Collection[] = [];
   readonly #spans: (readonly [number, number])[] = [];
@@ -21,14 +21,14 @@ export class CollectorWatch {
     this.#observer.observe({ entryTypes: ['gc'] });
   }
 
-  /** A span to be counted in, by `performance.now()`. */
+  /** Adds a span to count in, by `performance.now()`. */
   span(fromMs: number, toMs: number): void {
     this.#spans.push([fromMs, toMs]);
   }
 
-  /** Those of all spans. Ends the watch. */
+  /** Stops observing, and returns the count for all spans. */
   async majorCollections(): Promise<number> {
-    await sleep(UNTIL_TOLD_MS);
+    await sleep(REPORT_DELAY_MS);
     this.#observer.disconnect();
     return this.#collections.filter(
       ({ startTime, detail }) =>

@@ -19,16 +19,16 @@ import { ApplyScript, type ApplyKind } from './apply-script.ts';
 
 export interface ApplyResult {
   readonly kind: ApplyKind;
-  /** CPU for each message in microseconds, all threads of this process, of each run. */
+  /** For each run, the CPU time of all threads per message, in microseconds. */
   readonly costsUs: readonly number[];
-  /** How often the collector went through the whole heap in all runs. */
+  /** Major garbage collections in all runs. */
   readonly majorCollections: number;
   readonly stateHash: string;
 }
 
 const NODE = nodeId('n1');
 const BATCH = 64;
-const RUN = 25_600;
+const MESSAGES_PER_RUN = 25_600;
 const LIMIT = 10_000_000;
 const LIMITS: ChatLimits = {
   mailboxMessages: LIMIT,
@@ -39,7 +39,7 @@ const LIMITS: ChatLimits = {
   outstandingPerClient: 1_024,
   stateBytes: Number.MAX_SAFE_INTEGER,
 };
-const NOBODY_WAITS: ApplyVisitor<unknown> = {
+const NO_OP_VISITOR: ApplyVisitor<unknown> = {
   command: () => undefined,
   incarnationChanged: () => undefined,
   versionRaised: () => undefined,
@@ -53,16 +53,16 @@ export async function runApply(kind: ApplyKind, runs: number): Promise<ApplyResu
   const replica = new Replica(machine);
   const script = new ApplyScript(kind);
   replica.applyAll(replica.batched(script.opening()));
-  replica.applyAll(replica.batched(script.messages(RUN)));
+  replica.applyAll(replica.batched(script.messages(MESSAGES_PER_RUN)));
   const collector = new CollectorWatch();
   const costsUs: number[] = [];
   for (let run = 0; run < runs; run += 1) {
-    const entries = replica.batched(script.messages(RUN));
+    const entries = replica.batched(script.messages(MESSAGES_PER_RUN));
     const beganAtMs = performance.now();
     const before = process.cpuUsage();
     replica.applyAll(entries);
     const { user, system } = process.cpuUsage(before);
-    costsUs.push((user + system) / RUN);
+    costsUs.push((user + system) / MESSAGES_PER_RUN);
     collector.span(beganAtMs, performance.now());
   }
   const majorCollections = await collector.majorCollections();
@@ -95,9 +95,9 @@ export class Replica {
     const entries: Entry[] = [];
     let batch: Uint8Array[] = [];
     const seal = (): void => {
-      const keeper = new CommandPool();
+      const pool = new CommandPool();
       const pieces = new BatchPieces();
-      for (const command of batch) pieces.add(keeper.store(submissionId(1), command));
+      for (const command of batch) pieces.add(pool.store(submissionId(1), command));
       const { payload } = encodeCommandBatch(NODE, 1, this.#seq, batch.length, pieces.finish());
       entries.push(this.#entry('commands', payload));
       this.#seq += batch.length;
@@ -109,12 +109,13 @@ export class Replica {
   }
 
   applyAll(entries: readonly Entry[]): void {
-    for (const entry of entries) this.applier.apply(entry, NOBODY_WAITS);
+    for (const entry of entries) this.applier.apply(entry, NO_OP_VISITOR);
   }
 
   #entry(kind: EntryKind, payload: Uint8Array): Entry {
     this.#index += 1;
-    // Earlier releases ran this benchmark without that entry, and their hashes are compared.
+    // Time does not advance for the version entry. Earlier releases ran this benchmark without it, and their
+    // hashes are compared.
     if (kind !== 'version') this.#timeMs += 1;
     return sealEntry(term(1), logIndex(this.#index), { kind, clusterTimeMs: this.#timeMs, payload });
   }

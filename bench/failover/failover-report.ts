@@ -4,7 +4,7 @@ import { median } from '../load/summary.ts';
 import { PROBE_EVERY_MS } from './prober.ts';
 import { BLOWS, type FailoverResult } from './run-failover.ts';
 
-const BAR = 50;
+const BAR_WIDTH = 50;
 const EDGES_MS = [10, 20, 30, 50, 75, 100, 150, 200, 300, 450, 600, 1_000, 2_000, Number.POSITIVE_INFINITY];
 
 export function failoverReport(
@@ -31,21 +31,21 @@ export function failoverReport(
   ].join('\n');
 }
 
-/** How many silences were how long, a line each; none before the first and none after the last. */
+/** One line for each bucket of durations. Empty buckets at both ends are left out. */
 export function histogram(silencesMs: readonly number[]): readonly string[] {
   const counts = EDGES_MS.map(
-    (edge, place) =>
-      silencesMs.filter((ms) => ms < edge && ms >= (place === 0 ? 0 : (EDGES_MS[place - 1] ?? 0))).length,
+    (edge, index) =>
+      silencesMs.filter((ms) => ms < edge && ms >= (index === 0 ? 0 : (EDGES_MS[index - 1] ?? 0))).length,
   );
-  const most = Math.max(...counts);
+  const maxCount = Math.max(...counts);
   const first = counts.findIndex((count) => count > 0);
   const last = counts.findLastIndex((count) => count > 0);
-  return counts.flatMap((count, place) => {
-    if (place < first || place > last) return [];
-    const edge = EDGES_MS[place] ?? 0;
+  return counts.flatMap((count, index) => {
+    if (index < first || index > last) return [];
+    const edge = EDGES_MS[index] ?? 0;
     const name = edge === Number.POSITIVE_INFINITY ? 'longer' : `< ${edge} ms`;
     return [
-      `${name.padStart(10)} ${String(count).padStart(4)} ${'█'.repeat(Math.ceil((count / most) * BAR))}`,
+      `${name.padStart(10)} ${String(count).padStart(4)} ${'█'.repeat(Math.ceil((count / maxCount) * BAR_WIDTH))}`,
     ];
   });
 }

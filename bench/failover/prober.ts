@@ -6,22 +6,22 @@ import { SilenceMeter } from './silence-meter.ts';
 /** One message to every node this often. */
 export const PROBE_EVERY_MS = 5;
 
-/** What a node answers to `3`; that nobody knows is not the same as that nothing was done. */
-const judge = classifyByPrefix([
+/** Classifies replies to the send command (`3`). A "refused" message may still have been stored. */
+const classifyReply = classifyByPrefix([
   ['message from ', 'acknowledged'],
   ['', 'refused'],
 ]);
 
-/** Sends small messages to all nodes all the time, as clients that are connected to them would, and notes when each is acknowledged. */
+/** Continuously sends small messages to all nodes, and records when each is acknowledged. */
 export class Prober {
   readonly meter = new SilenceMeter();
-  readonly #doors: readonly Door[];
+  readonly #connections: readonly ProbeConnection[];
   readonly #timer: NodeJS.Timeout;
 
   private constructor(addresses: readonly Address[], mailbox: string) {
-    this.#doors = addresses.map((address) => new Door(address, mailbox, this.meter));
+    this.#connections = addresses.map((address) => new ProbeConnection(address, mailbox, this.meter));
     this.#timer = setInterval(() => {
-      for (const door of this.#doors) door.probe();
+      for (const connection of this.#connections) connection.probe();
     }, PROBE_EVERY_MS);
   }
 
@@ -37,12 +37,12 @@ export class Prober {
 
   stop(): void {
     clearInterval(this.#timer);
-    for (const door of this.#doors) door.close();
+    for (const connection of this.#connections) connection.close();
   }
 }
 
-/** The prober's connection to one node; there is a new one as soon as there can be. */
-class Door {
+/** The prober's connection to one node. It reconnects as soon as it can. */
+class ProbeConnection {
   readonly #address: Address;
   readonly #mailbox: string;
   readonly #meter: SilenceMeter;
@@ -75,15 +75,15 @@ class Door {
       const chat = await LineConnection.open(this.#address);
       this.#close = () => chat.close();
       await chat.create(`prober${randomBytes(6).toString('hex')}`);
-      this.#talk(chat);
+      this.#startProbing(chat);
     } catch {
       this.#closed();
     }
   }
 
-  #talk(chat: LineConnection): void {
+  #startProbing(chat: LineConnection): void {
     const socket = chat.release();
-    const replies = new ReplyLines(judge);
+    const replies = new ReplyLines(classifyReply);
     const sentAtMs: number[] = [];
     this.#send = (line) => {
       sentAtMs.push(performance.now());

@@ -5,7 +5,7 @@ import type { NodeConfig } from '../../src/config/cluster-config.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
 import { Prober } from './prober.ts';
 
-/** What befalls the leader. */
+/** The faults that can be injected into the leader. Flags and output call them "blows". */
 export const BLOWS = {
   none: 'nothing befalls it: how long this machine keeps everybody waiting by itself',
   kill: 'kill -9 of the leader: its connections are reset',
@@ -21,7 +21,7 @@ export interface FailoverResult {
   /** The longest time without an acknowledgement in each trial, in milliseconds. */
   readonly silencesMs: readonly number[];
   readonly acknowledged: number;
-  /** Neither acknowledged nor refused for certain. */
+  /** Messages that may or may not have been stored. */
   readonly unknown: number;
   readonly stored: number;
 }
@@ -29,12 +29,15 @@ export interface FailoverResult {
 const SIGNALS = { kill: 'SIGKILL', stop: 'SIGTERM', cut: 'SIGSTOP' } as const;
 const CALM_MS = 700;
 const PHASE_MS = 300;
-/** The silence is over by then, or there is none. */
+/** A trial ends after this long without an acknowledgement. */
 const GIVE_UP_MS = 30_000;
 const AFTERMATH_MS = 1_000;
 const SETTLE_MS = 8_000;
 
-/** Strikes the leader of a cluster under probes, again and again. Throws if anything acknowledged is lost. */
+/**
+ * Repeatedly injects a fault into the leader while probes are sent. Throws if an acknowledged message is
+ * lost.
+ */
 export async function runFailover(
   blow: Blow,
   trials: number,
@@ -45,9 +48,9 @@ export async function runFailover(
     const prober = await Prober.start(system.config.nodes.map(({ client }) => client));
     const silencesMs: number[] = [];
     for (let trial = 1; trial <= trials; trial += 1) {
-      // Somewhere between two heartbeats.
+      // The fault comes at a random point between two heartbeats.
       await sleep(CALM_MS + Math.random() * PHASE_MS);
-      const ms = await strike(system, prober, blow);
+      const ms = await injectFault(system, prober, blow);
       silencesMs.push(ms);
       say(`${blow} ${trial}: ${ms.toFixed(0)} ms`);
     }
@@ -65,9 +68,9 @@ export async function runFailover(
   }
 }
 
-async function strike(system: ClusterSystem, { meter }: Prober, blow: Blow): Promise<number> {
-  const place = await system.leader();
-  const node = system.config.nodes[place];
+async function injectFault(system: ClusterSystem, { meter }: Prober, blow: Blow): Promise<number> {
+  const leaderIndex = await system.leader();
+  const node = system.config.nodes[leaderIndex];
   const leader = node === undefined ? undefined : system.cluster.process(node.id);
   if (node === undefined || leader === undefined) throw new Error('there is no leader to strike');
   meter.blow(performance.now());
@@ -95,7 +98,7 @@ async function handOver({ http }: NodeConfig): Promise<void> {
   if (code !== 'done') throw new Error(`the leader did not hand over: ${message}`);
 }
 
-/** What is open is answered, or its connection is closed: after the longest time that a command may wait. */
+/** Waits until no probe is outstanding, at most for the longest time that a command may wait. */
 async function settled({ meter }: Prober): Promise<void> {
   const untilMs = performance.now() + SETTLE_MS;
   while (meter.open > 0 && performance.now() < untilMs) await sleep(20);

@@ -1,14 +1,14 @@
 /**
- * How long nothing was acknowledged after a blow. Only messages that were sent after it count: an answer that was on its
- * way already says nothing.
+ * Measures how long no message is acknowledged after a leader fault. Only messages sent after the fault
+ * count, because earlier replies may already be in transit.
  */
 export class SilenceMeter {
-  /** All that ever were. */
+  /** The total over all trials. */
   acknowledgedCount = 0;
-  /** Refused, in doubt, or on a connection that broke: they may be stored or not. */
+  /** Messages that were refused, in doubt or on a broken connection. They may or may not be stored. */
   unknownCount = 0;
   #open = 0;
-  #blowAtMs = Number.POSITIVE_INFINITY;
+  #faultAtMs = Number.POSITIVE_INFINITY;
   #lastAtMs = 0;
   #longestMs = 0;
   #firstAfterMs: number | null = null;
@@ -20,8 +20,8 @@ export class SilenceMeter {
   acknowledged(sentAtMs: number, atMs: number): void {
     this.#open -= 1;
     this.acknowledgedCount += 1;
-    if (sentAtMs < this.#blowAtMs) return;
-    this.#firstAfterMs ??= atMs - this.#blowAtMs;
+    if (sentAtMs < this.#faultAtMs) return;
+    this.#firstAfterMs ??= atMs - this.#faultAtMs;
     this.#longestMs = Math.max(this.#longestMs, atMs - this.#lastAtMs);
     this.#lastAtMs = atMs;
   }
@@ -31,25 +31,25 @@ export class SilenceMeter {
     this.unknownCount += 1;
   }
 
-  /** Messages whose answer is still awaited. */
+  /** The number of messages that await a reply. */
   get open(): number {
     return this.#open;
   }
 
-  /** Now the leader is struck. */
+  /** Starts a trial with a fault at this time. */
   blow(atMs: number): void {
-    this.#blowAtMs = atMs;
+    this.#faultAtMs = atMs;
     this.#lastAtMs = atMs;
     this.#longestMs = 0;
     this.#firstAfterMs = null;
   }
 
-  /** From the blow to the first acknowledgement, in milliseconds; null if there was none yet. */
+  /** Milliseconds from the fault to the first acknowledgement, or null if there was none yet. */
   get firstAfterMs(): number | null {
     return this.#firstAfterMs;
   }
 
-  /** The longest time since the blow in which nothing was acknowledged, in milliseconds. */
+  /** The longest gap between acknowledgements since the fault, in milliseconds. */
   get longestMs(): number {
     return this.#longestMs;
   }

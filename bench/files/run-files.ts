@@ -11,7 +11,7 @@ import { Uploader } from './uploader.ts';
 
 export interface FilesOptions {
   readonly levels: readonly Level[];
-  /** Times that something is uploaded, at each level. */
+  /** Upload periods at each level. */
   readonly rounds: number;
   readonly runMs: number;
   readonly say: (line: string) => void;
@@ -25,7 +25,7 @@ interface Figure {
   readonly p99Ms: number;
 }
 
-/** A time with an upload, and the quiet ones before and after it. */
+/** A period with an upload, and the periods without one before and after it. */
 export interface FilesSample {
   readonly level: Level;
   readonly before: Figure;
@@ -36,19 +36,19 @@ export interface FilesSample {
 export interface FilesResult {
   readonly samples: readonly FilesSample[];
   readonly uploadedBytes: number;
-  /** Terms that began meanwhile. */
+  /** Raft terms that began during the benchmark. */
   readonly elections: number;
 }
 
 const WARM_UP_MS = 10_000;
 const WARM_UP_LEVEL: Level = { inFlight: 1024, connections: 16 };
-/** Until what was on its way has arrived. */
+/** A pause before each measurement, so that data in transit arrives. */
 const BETWEEN_MS = 150;
-const SAID_EVERY = 10;
+const PROGRESS_EVERY_ROUNDS = 10;
 
 /**
- * Loads one cluster with messages all the time. Meanwhile a large file is uploaded, and stands still after each moment for as long: the turns are so short that whatever
- * else disturbs the machine meets both.
+ * Keeps one cluster under message load while a large upload alternately runs and pauses. The periods are
+ * short, so other work on the machine affects both alike.
  */
 export async function runFiles({ levels, rounds, runMs, say }: FilesOptions): Promise<FilesResult> {
   const system = await ClusterSystem.start();
@@ -73,7 +73,7 @@ export async function runFiles({ levels, rounds, runMs, say }: FilesOptions): Pr
         const after = await quiet();
         samples.push({ level, before, uploading, after });
         before = after;
-        if (round % SAID_EVERY === 0)
+        if (round % PROGRESS_EVERY_ROUNDS === 0)
           say(`${levelName(level)} in flight, ${round} rounds: ${shareOf(samples, level).toFixed(2)}`);
       }
       load.end();
@@ -86,29 +86,29 @@ export async function runFiles({ levels, rounds, runMs, say }: FilesOptions): Pr
   }
 }
 
-/** Of the quiet rate, how much is left while something is uploaded. */
+/** The message rate during an upload, as a fraction of the rate without one. */
 export function shareOf(samples: readonly FilesSample[], level: Level): number {
   const own = samples.filter((sample) => sample.level === level);
   return median(own.map(({ before, uploading, after }) => (2 * uploading.rate) / (before.rate + after.rate)));
 }
 
-/** Messages that are outstanding all the time, measured now and then. */
+/** A constant number of messages in flight, measured on demand. */
 class Load {
-  readonly #talkers: LoadSender[] = [];
+  readonly #senders: LoadSender[] = [];
   #seen = new Latencies();
 
   static async begin(source: LoadSource, { inFlight, connections }: Level): Promise<Load> {
     const load = new Load();
     const each = Math.ceil(inFlight / connections);
-    for (let place = 0; place < connections; place += 1) {
-      const talker = new LoadSender(await source.open(place), each, {
+    for (let index = 0; index < connections; index += 1) {
+      const sender = new LoadSender(await source.open(index), each, {
         onReply: (meaning, sentAtMs, atMs) => {
           if (meaning === 'acknowledged') load.#seen.add(atMs - sentAtMs);
         },
         onDelivery: () => undefined,
       });
-      load.#talkers.push(talker);
-      talker.send(each);
+      load.#senders.push(sender);
+      sender.send(each);
     }
     return load;
   }
@@ -125,9 +125,9 @@ class Load {
   }
 
   end(): void {
-    for (const talker of this.#talkers) {
-      talker.stop();
-      talker.close();
+    for (const sender of this.#senders) {
+      sender.stop();
+      sender.close();
     }
   }
 }

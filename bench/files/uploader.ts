@@ -4,19 +4,19 @@ import { json } from 'node:stream/consumers';
 import type { Address } from '../../src/config/address.ts';
 import { LineConnection } from '../../src/cli/local/chat-load.ts';
 
-/** The largest that a cluster takes, unless its operator says otherwise. */
+/** The default limit for a file's size. */
 const FILE_BYTES = 25 * 2 ** 20;
 const CHUNK = Buffer.alloc(64 * 2 ** 10, 'film');
-/** Gets the files, and is never there. */
-const SHELF = 'shelf';
+/** The account that receives the files. It is always offline. */
+const RECIPIENT = 'shelf';
 
-/** Somebody who sends one large file after the other, and stops in the middle of it when told to. */
+/** A user who uploads one large file after another, and can pause in the middle of one. */
 export class Uploader {
   readonly #chat: LineConnection;
   #state: 'sends' | 'rests' | 'gone' = 'rests';
   #wake = (): void => undefined;
   #uploadedBytes = 0;
-  /** Why it had to give up. */
+  /** Rejects if an upload fails, and never resolves. */
   readonly failed: Promise<never>;
 
   private constructor(chat: LineConnection) {
@@ -26,9 +26,9 @@ export class Uploader {
   }
 
   static async come(client: Address): Promise<Uploader> {
-    const shelf = await LineConnection.open(client);
-    await shelf.create(SHELF);
-    shelf.close();
+    const recipient = await LineConnection.open(client);
+    await recipient.create(RECIPIENT);
+    recipient.close();
     const chat = await LineConnection.open(client);
     await chat.create('uploader');
     return new Uploader(chat);
@@ -55,15 +55,15 @@ export class Uploader {
 
   async #sendAll(): Promise<void> {
     while (this.#state !== 'gone') {
-      const told = await this.#chat.request(`upload|${FILE_BYTES}`);
-      const address = /"(http[^"]+)"/.exec(told)?.[1];
-      if (address === undefined) throw new Error(`nothing can be uploaded: ${told}`);
+      const reply = await this.#chat.request(`upload|${FILE_BYTES}`);
+      const address = /"(http[^"]+)"/.exec(reply)?.[1];
+      if (address === undefined) throw new Error(`nothing can be uploaded: ${reply}`);
       const id = await this.#upload(address);
-      if (id !== null) await this.#chat.request(`file|${SHELF}|${id}|`);
+      if (id !== null) await this.#chat.request(`file|${RECIPIENT}|${id}|`);
     }
   }
 
-  /** @returns its ID; null if this was told to leave. */
+  /** @returns the file's ID, or null if the uploader was closed meanwhile. */
   async #upload(address: string): Promise<string | null> {
     const headers = { 'content-length': FILE_BYTES };
     const upload = request(address, { method: 'POST', headers, agent: false });

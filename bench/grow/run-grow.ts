@@ -18,10 +18,10 @@ export interface GrowOptions {
 
 export interface GrowResult {
   readonly stages: readonly Stage[];
-  /** Of one node, in bytes: what it grew by, divided by what it had to hold. */
+  /** One node's memory growth in bytes, divided by the number of messages or connections added. */
   readonly bytesPerMessage: number;
   readonly bytesPerConnection: number;
-  /** With the idle connections, of the rate without them, in each round. */
+  /** For each round, the rate with idle connections as a fraction of the rate without. */
   readonly ofRateWithout: readonly number[];
   readonly restart: Restart;
 }
@@ -35,22 +35,25 @@ export interface Stage {
 const LEVEL: Level = { inFlight: 1024, connections: 16 };
 const DURATION: Duration = { warmMs: 3_000, runMs: 5_000 };
 const WARMING: Duration = { warmMs: 0, runMs: 10_000 };
-/** Of three nodes against five, by turns. */
+/** Rounds that compare three nodes with five. */
 const ROUNDS = 2;
-/** With idle connections and without, by turns: so briefly that all rounds together do not fill the state. */
+/** Rounds with and without idle connections. They are short, so that together they do not fill the state. */
 const CROWD_ROUNDS = 5;
 const CROWD_DURATION: Duration = { warmMs: 500, runMs: 2_500 };
-/** More than is written meanwhile: a snapshot in one of these measurements would make more of a difference than the connections do. */
+/** More than these rounds write. A snapshot would affect a measurement more than the connections do. */
 const NO_SNAPSHOTS = { snapshotBytes: 8 * 1_024 ** 3 };
-/** Until those that have gone are forgotten. */
+/** Time for the nodes to forget closed connections. */
 const DISPERSED_MS = 3_000;
 const FILLING: Duration = { warmMs: 0, runMs: 2_000 };
-const MAKERS = 64;
+const SETUP_CONNECTIONS = 64;
 
 /** Measures one stage. Returns messages a second. */
 type StageRun = (name: string, system: ClusterSystem, duration?: Duration) => Promise<number>;
 
-/** Measures the same load on a cluster that is new, and that holds much, of which a node is restarted; on one with many connections; and on others of three and five nodes. */
+/**
+ * Measures the same load on a new cluster, a full one, one with many idle connections, and on three against
+ * five nodes. Also times a restart in the full cluster.
+ */
 export async function runGrow(options: GrowOptions): Promise<GrowResult> {
   const { say } = options;
   const three = await ClusterSystem.start();
@@ -65,14 +68,14 @@ export async function runGrow(options: GrowOptions): Promise<GrowResult> {
       say(`${name}: ${Math.round(measurement.rate)} a second`);
       return measurement.rate;
     };
-    // Code that is not compiled yet would be measured instead.
+    // Warms up the JIT compiler.
     await measure(three, await three.load(LOAD_KINDS.leader), LEVEL, WARMING);
     await stage('new', three);
     const bytesPerMessage = await fill(three, options);
     await stage(`with ${options.accounts} accounts and ${options.messages} messages`, three);
     const restart = await restartFollower(three);
     await three.stop();
-    const { bytesPerConnection, ofRateWithout } = await crowded(options.connections, stage);
+    const { bytesPerConnection, ofRateWithout } = await measureIdleConnections(options.connections, stage);
     await compareSizes(stage);
     return { stages, bytesPerMessage, bytesPerConnection, ofRateWithout, restart };
   } finally {
@@ -80,8 +83,8 @@ export async function runGrow(options: GrowOptions): Promise<GrowResult> {
   }
 }
 
-/** Without idle connections and with them, by turns, in a new cluster. */
-async function crowded(
+/** Alternates between no idle connections and many, in a new cluster. */
+async function measureIdleConnections(
   connections: number,
   stage: StageRun,
 ): Promise<Pick<GrowResult, 'bytesPerConnection' | 'ofRateWithout'>> {
@@ -93,21 +96,23 @@ async function crowded(
     for (let round = 1; round <= CROWD_ROUNDS; round += 1) {
       const without = await stage(`no idle connections, round ${round}`, system, CROWD_DURATION);
       const alone = memory(system);
-      const crowd = await Crowd.gather(system.config, connections);
+      const crowd = await IdleConnections.gather(system.config, connections);
       bytesPerConnection.push((memory(system) - alone) / crowd.size);
       const name = `${crowd.size} idle connections, round ${round}`;
       ofRateWithout.push((await stage(name, system, CROWD_DURATION)) / without);
       crowd.disperse();
       await sleep(DISPERSED_MS);
     }
-    // The first of them: what they leave behind is used again by the others.
+    // Only the first round counts, because later ones reuse its memory.
     return { bytesPerConnection: bytesPerConnection[0] ?? Number.NaN, ofRateWithout };
   } finally {
     await system.stop();
   }
 }
 
-/** Three nodes and five, in new clusters and by turns: other work on the machine strikes both. */
+/**
+ * Alternates between new clusters of three and five nodes, so that other work on the machine affects both.
+ */
 async function compareSizes(stage: StageRun): Promise<void> {
   for (let round = 1; round <= ROUNDS; round += 1) {
     for (const nodes of [3, 5]) {
@@ -137,8 +142,8 @@ async function fill(system: ClusterSystem, { messages, accounts, say }: GrowOpti
 async function makeAccounts(system: ClusterSystem, count: number): Promise<void> {
   const { nodes } = system.config;
   let next = 0;
-  const maker = async (place: number): Promise<void> => {
-    const node = nodes[place % nodes.length];
+  const maker = async (index: number): Promise<void> => {
+    const node = nodes[index % nodes.length];
     if (node === undefined) return;
     const chat = await LineConnection.open(node.client);
     while (next < count) {
@@ -147,27 +152,27 @@ async function makeAccounts(system: ClusterSystem, count: number): Promise<void>
     }
     chat.close();
   };
-  await Promise.all(Array.from({ length: MAKERS }, (_, place) => maker(place)));
+  await Promise.all(Array.from({ length: SETUP_CONNECTIONS }, (_, index) => maker(index)));
 }
 
 /** Connections that do nothing, spread over all nodes. */
-class Crowd {
+class IdleConnections {
   readonly #sockets: readonly Socket[];
 
   private constructor(sockets: readonly Socket[]) {
     this.#sockets = sockets;
   }
 
-  static async gather(config: ClusterConfig, count: number): Promise<Crowd> {
+  static async gather(config: ClusterConfig, count: number): Promise<IdleConnections> {
     const sockets: Socket[] = [];
-    for (let place = 0; place < count; place += 1) {
-      const node = config.nodes[place % config.nodes.length];
+    for (let index = 0; index < count; index += 1) {
+      const node = config.nodes[index % config.nodes.length];
       if (node === undefined) break;
       const socket = connect({ ...node.client, noDelay: true });
       await once(socket, 'data');
       sockets.push(socket);
     }
-    return new Crowd(sockets);
+    return new IdleConnections(sockets);
   }
 
   get size(): number {

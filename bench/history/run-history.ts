@@ -38,8 +38,8 @@ export async function runHistory(lines: number, say: (line: string) => void): Pr
   const folder = await makeBenchFolder(2);
   const { config } = folder;
   const [n1, n2] = config.nodes as readonly [NodeConfig, NodeConfig];
-  const said: string[] = [];
-  const onLine = (node: string, line: string): void => void said.push(`${node} | ${line}`);
+  const logLines: string[] = [];
+  const onLine = (node: string, line: string): void => void logLines.push(`${node} | ${line}`);
   const cluster = new LocalCluster({ config, program: PROGRAM, onLine, onExit: () => undefined });
   const result: HistoryResult = { lines, megabytes: { 'heap limit': heapMB }, steps: {} };
   const cpuS = (): number => cluster.processes.reduce((sum, { pid }) => sum + processorTimeUs(pid), 0) / 1e6;
@@ -49,10 +49,10 @@ export async function runHistory(lines: number, say: (line: string) => void): Pr
     result.steps[name] = { cpuS: cpuS() - cpuBefore, wallS: (performance.now() - before) / 1_000 };
     say(`${lines} lines, ${name}: ${JSON.stringify(result.steps[name])}`);
   };
-  const until = async (isSo: () => Promise<boolean>): Promise<void> => {
-    for (const end = performance.now() + WITHIN_MS; !(await isSo()); await sleep(100))
+  const until = async (condition: () => Promise<boolean>): Promise<void> => {
+    for (const end = performance.now() + WITHIN_MS; !(await condition()); await sleep(100))
       if (performance.now() > end || cluster.processes.some(({ hasExited: isOver }) => isOver))
-        throw new Error(`a node ended or hangs:\n${said.slice(-30).join('\n')}`);
+        throw new Error(`a node ended or hangs:\n${logLines.slice(-30).join('\n')}`);
   };
   const start = (node: NodeConfig): Promise<void> => {
     cluster.start(node);

@@ -8,24 +8,24 @@ import { processorTimeUs } from '../system/proc-stat.ts';
 
 export interface IdleOptions {
   readonly seconds: number;
-  /** On each node: connected, and silent. */
+  /** Idle connections on each node. */
   readonly people: number;
   readonly say: (line: string) => void;
 }
 
-/** What a node does while nobody writes, in a second. */
+/** One idle node's activity per second. */
 export interface IdleRow {
   readonly node: string;
   readonly role: 'leader' | 'follower';
-  /** How often its main thread had waited, and went on. */
+  /** How often its main thread woke up. */
   readonly wakeUps: number;
-  /** Milliseconds of a processor, of all its threads. */
+  /** CPU time of all its threads. */
   readonly cpuMs: number;
 }
 
 const REST_MS = 15_000;
 
-/** Lets a cluster rest, and counts how often its nodes wake up all the same. */
+/** Measures the wake-ups and CPU time of an idle cluster's nodes. */
 export async function runIdle({ seconds, people, say }: IdleOptions): Promise<readonly IdleRow[]> {
   const system = await ClusterSystem.start();
   const open: LineConnection[] = [];
@@ -36,14 +36,14 @@ export async function runIdle({ seconds, people, say }: IdleOptions): Promise<re
     say(`${open.length} people are connected; the cluster rests`);
     await sleep(REST_MS);
     const leader = await system.leader();
-    const look = () => system.pids.map((pid) => ({ wakeUps: waits(pid), cpuUs: processorTimeUs(pid) }));
-    const before = look();
+    const sample = () => system.pids.map((pid) => ({ wakeUps: waits(pid), cpuUs: processorTimeUs(pid) }));
+    const before = sample();
     await sleep(seconds * 1_000);
-    return look().map(({ wakeUps, cpuUs }, place) => ({
-      node: nodes[place]?.id ?? '',
-      role: place === leader ? 'leader' : 'follower',
-      wakeUps: (wakeUps - (before[place]?.wakeUps ?? 0)) / seconds,
-      cpuMs: (cpuUs - (before[place]?.cpuUs ?? 0)) / 1_000 / seconds,
+    return sample().map(({ wakeUps, cpuUs }, index) => ({
+      node: nodes[index]?.id ?? '',
+      role: index === leader ? 'leader' : 'follower',
+      wakeUps: (wakeUps - (before[index]?.wakeUps ?? 0)) / seconds,
+      cpuMs: (cpuUs - (before[index]?.cpuUs ?? 0)) / 1_000 / seconds,
     }));
   } finally {
     for (const connection of open) connection.close();
@@ -51,7 +51,7 @@ export async function runIdle({ seconds, people, say }: IdleOptions): Promise<re
   }
 }
 
-/** How often the main thread of a process has given its core away because it had nothing to do. */
+/** The number of voluntary context switches of a process's main thread. */
 function waits(pid: number): number {
   const status = readFileSync(`/proc/${pid}/task/${pid}/status`, 'latin1');
   return Number(/^voluntary_ctxt_switches:\s+(\d+)$/m.exec(status)?.[1]);

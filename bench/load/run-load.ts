@@ -8,14 +8,14 @@ import { levelName } from '../levels.ts';
 export interface LoadOptions {
   readonly levels: readonly Level[];
   readonly kinds: readonly LoadKindName[];
-  /** Whether the relay with the least of a chat is measured, too. */
+  /** Whether to also measure the relay with a minimal chat on top. */
   readonly bareChat: boolean;
   readonly rounds: number;
   readonly duration: Duration;
   readonly say: (line: string) => void;
 }
 
-/** One figure: which contender, at which level, in which round. */
+/** One measurement of one contender, at one level, in one round. */
 export interface Sample {
   readonly contender: string;
   readonly level: Level;
@@ -29,14 +29,17 @@ interface Contender {
   readonly source: LoadSource;
 }
 
-/** Every contender is loaded for this long before anything is measured: a service has been running for a while, and is compiled. */
+/**
+ * Each contender is loaded for this long before measuring, so that its code is compiled as in a long-running
+ * service.
+ */
 const WARM_UP: Duration = { warmMs: 0, runMs: 10_000 };
 const WARM_UP_LEVEL: Level = { inFlight: 1024, connections: 16 };
 export const RELAY = 'relay';
 
 /**
- * Loads the cluster and the relay by turns: at each level one after the other, so that both meet the same disturbance. New
- * processes in each round. Throws if anything acknowledged is missing at the end of a round, or anything else is there.
+ * Loads the cluster and the relay alternately at each level, so that both see the same disturbances. Each
+ * round starts new processes. Throws if a round ends with acknowledged messages missing, or with extra ones.
  */
 export async function runLoad(options: LoadOptions): Promise<readonly Sample[]> {
   const samples: Sample[] = [];
@@ -74,14 +77,14 @@ async function oneRound(
       const measurement = await measure(system, source, level, duration);
       account.add(system, measurement);
       samples.push({ contender: name, level, round, measurement });
-      say(sentence(round, name, level, measurement));
+      say(progressLine(round, name, level, measurement));
     }
   }
   if (kinds.every((kind) => LOAD_KINDS[kind].recipients === 'offline')) await account.check();
   return samples;
 }
 
-/** What the cluster must hold: what was acknowledged, and at most what was not answered beside it. */
+/** Checks that the cluster stores all acknowledged messages, plus at most the unanswered ones. */
 export class Account {
   readonly #cluster: ClusterSystem;
   #acknowledged = 0;
@@ -106,7 +109,7 @@ export class Account {
   }
 }
 
-function sentence(round: number, name: string, level: Level, it: Measurement): string {
+function progressLine(round: number, name: string, level: Level, it: Measurement): string {
   const { p50, p99, p999 } = it.acknowledged;
   const times = [p50, p99, p999].map((ms) => ms.toFixed(2)).join(' / ');
   const troubles =

@@ -9,7 +9,7 @@ export interface Row {
   readonly rate: number;
   readonly lowestRate: number;
   readonly highestRate: number;
-  /** Of the relay's rate in the same round, the median of the rounds; null for the relay. */
+  /** The median of the rate as a fraction of the relay's in the same round. Null for the relay itself. */
   readonly ofRelay: number | null;
   readonly p50: number;
   readonly p99: number;
@@ -77,7 +77,7 @@ function ratio(sample: Sample, all: readonly Sample[]): number {
   return relay === undefined ? Number.NaN : sample.measurement.rate / relay.measurement.rate;
 }
 
-/** The middle one, or the mean of the two in the middle. NaN of nothing. */
+/** The middle value, or the mean of the two middle ones. NaN for no values. */
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
   const middle = sorted.length >> 1;

@@ -2,19 +2,19 @@ import { ClientShell, type Connection, type ConnectionListener } from '../../src
 import type { ClientNode } from '../../src/client/client-types.ts';
 import { NodeConnection } from '../../src/client/create-client.ts';
 
-/** What a page asks for whenever it is connected. */
-const QUESTIONS = ['chats', 'rooms', 'who|on', 'who', 'blocked'] as const;
+/** The queries that the chat page sends after each connect. */
+const QUERIES = ['chats', 'rooms', 'who|on', 'who', 'blocked'] as const;
 
-/** Somebody's page: the client of the web page with its questions, over TCP. */
+/** Simulates one user's chat page, with the same client and queries, but over TCP. */
 export class Page {
-  /** How often a node told it to try again. */
+  /** How often a node answered "try again". */
   heldBack = 0;
   readonly #shell: ClientShell;
   readonly #name: string;
   readonly #password: string;
   #connection: { readonly connection: Connection; readonly listener: ConnectionListener } | null = null;
 
-  /** `password`: empty for none. */
+  /** An empty `password` means none. */
   constructor(node: ClientNode, name: string, password: string) {
     this.#name = name;
     this.#password = password === '' ? '' : `|${password}`;
@@ -47,23 +47,25 @@ export class Page {
     await this.ask(`1|${this.#name}${this.#password}`);
   }
 
-  /** Resolves once it shows its conversations. Gives how long the login took, and all of it. */
+  /** Logs in and loads the conversations. Returns the duration of the login, and of both together. */
   async signIn(): Promise<{ readonly loginMs: number; readonly allMs: number }> {
     const beganMs = performance.now();
     this.#shell.start();
     await this.ask(`0|${this.#name}123${this.#password}`);
     const loginMs = performance.now() - beganMs;
-    await this.#look();
+    await this.#runQueries();
     return { loginMs, allMs: performance.now() - beganMs };
   }
 
-  /** Its connection breaks, and it makes another one. Gives how long it takes until it shows everything again. */
+  /**
+   * Breaks the connection. Returns the milliseconds until the page has reconnected and reloaded everything.
+   */
   async comeBack(): Promise<number> {
     const beganMs = performance.now();
     const broken = this.#connection;
     broken?.connection.abandon();
     broken?.listener.ended('the connection was cut');
-    await this.#look();
+    await this.#runQueries();
     return performance.now() - beganMs;
   }
 
@@ -76,7 +78,7 @@ export class Page {
     if (code !== 'ok') throw new Error(`${line.split('|', 1)[0]} was answered with ${code}: ${text}`);
   }
 
-  async #look(): Promise<void> {
-    for (const question of QUESTIONS) await this.ask(question);
+  async #runQueries(): Promise<void> {
+    for (const query of QUERIES) await this.ask(query);
   }
 }

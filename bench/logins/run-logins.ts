@@ -13,7 +13,7 @@ export interface LoginsOptions {
   readonly people: number;
   readonly rooms: number;
   readonly lines: number;
-  /** Their accounts have no passwords, so nothing keeps them from being there all at one moment. */
+  /** Accounts have no passwords, so hashing does not spread the logins out. */
   readonly open: boolean;
   /** All log in at the first node, as if only its address were published. */
   readonly oneNode?: boolean;
@@ -22,7 +22,7 @@ export interface LoginsOptions {
   readonly say: (line: string) => void;
 }
 
-/** How long the messages of others took while something went on. */
+/** The latency of other users' messages during one stage. */
 export interface LoginsStage {
   readonly name: string;
   readonly messageMs: readonly number[];
@@ -39,20 +39,26 @@ export interface NodeWork {
 export interface LoginsResult {
   readonly stages: readonly LoginsStage[];
   readonly pauses: readonly PauseRow[];
-  /** Of each page: until its login was answered, and until it showed its conversations. */
+  /**
+   * For each page, the time until its login was answered (`loginMs`) and until it had its conversations
+   * (`allMs`).
+   */
   readonly loginMs: readonly number[];
   readonly allMs: readonly number[];
   readonly heldBack: number;
-  /** The same of those pages, whose connections all broke at one moment. */
+  /** For each page, the time to reload after all connections broke at once. */
   readonly backMs: readonly number[];
 }
 
 const QUIET_MS = 5_000;
-/** Of the rooms, each person is in so many. */
+/** Each user joins this many rooms. */
 const ROOMS_OF_EACH = 10;
-const MAKERS = 6;
+const SETUP_CONNECTIONS = 6;
 
-/** Many people log in at one moment and ask for their conversations, while somebody chats at each node. Then all their connections break at once. */
+/**
+ * Many users log in at once and load their conversations, while one user chats on each node. Then all their
+ * connections break at once.
+ */
 export async function runLogins({
   people,
   rooms,
@@ -66,7 +72,7 @@ export async function runLogins({
   const system = await ClusterSystem.start({ ...other, peers: 'encrypted' });
   const watch = new PauseWatch(system, notes, 'made');
   const pages: Page[] = [];
-  const talkers: Talker[] = [];
+  const senders: Talker[] = [];
   try {
     const { nodes } = system.config;
     const passwordOf = (name: string): string => (open ? '' : `the password of ${name}`);
@@ -74,14 +80,14 @@ export async function runLogins({
     await makePeople(oneNode ? nodes.slice(1) : nodes, names, rooms, passwordOf);
     await fillRooms(system, rooms, lines);
     say(`${people} people in ${rooms} rooms with ${lines} lines each`);
-    for (const [at, { client }] of nodes.entries()) talkers.push(await Talker.at(client, `talker${at}`));
+    for (const [at, { client }] of nodes.entries()) senders.push(await Talker.at(client, `talker${at}`));
     const stages: LoginsStage[] = [];
-    const stage = async (name: string, happen: () => Promise<unknown>): Promise<void> => {
+    const stage = async (name: string, action: () => Promise<unknown>): Promise<void> => {
       watch.begin(name);
-      for (const talker of talkers) talker.take();
+      for (const sender of senders) sender.take();
       const before = await workOf(system);
-      await happen();
-      const messageMs = talkers.flatMap((talker) => talker.take());
+      await action();
+      const messageMs = senders.flatMap((sender) => sender.take());
       const work = (await workOf(system)).map(({ processorMs, hashes }, at) => ({
         processorMs: processorMs - (before[at]?.processorMs ?? 0),
         hashes: hashes - (before[at]?.hashes ?? 0),
@@ -91,7 +97,7 @@ export async function runLogins({
     };
     await stage('nothing else', () => sleep(QUIET_MS));
     for (const [at, name] of names.entries()) {
-      // Another node than the one that has seen the password.
+      // Not the node that created the account, which has seen the password.
       pages.push(new Page(nodeAt(nodes, oneNode ? 0 : at + 1), name, passwordOf(name)));
     }
     let times: Awaited<ReturnType<Page['signIn']>>[] = [];
@@ -113,14 +119,14 @@ export async function runLogins({
     };
   } finally {
     for (const page of pages) await page.close();
-    await Promise.all(talkers.map((talker) => talker.end().catch(() => undefined)));
+    await Promise.all(senders.map((sender) => sender.end().catch(() => undefined)));
     await watch.end();
     await system.stop();
     notes.remove();
   }
 }
 
-/** What each node has done since its start. */
+/** Each node's CPU time and password hashes since its start. */
 function workOf({ config, pids }: ClusterSystem): Promise<readonly NodeWork[]> {
   const ofNode = async ({ http }: ClusterConfig['nodes'][number], at: number): Promise<NodeWork> => {
     const metrics = await (await fetch(`http://${formatAddress(http)}/metrics`)).text();
@@ -133,7 +139,7 @@ function workOf({ config, pids }: ClusterSystem): Promise<readonly NodeWork[]> {
   return Promise.all(config.nodes.map(ofNode));
 }
 
-/** Accounts with passwords, each made at one node and in some of the rooms. */
+/** Creates the rooms and the accounts. Each account is created on one node and joins some rooms. */
 async function makePeople(
   nodes: ClusterConfig['nodes'],
   names: readonly string[],
@@ -155,7 +161,7 @@ async function makePeople(
       await page.close();
     }
   };
-  await Promise.all(Array.from({ length: MAKERS }, make));
+  await Promise.all(Array.from({ length: SETUP_CONNECTIONS }, make));
 }
 
 async function fillRooms(system: ClusterSystem, rooms: number, lines: number): Promise<void> {

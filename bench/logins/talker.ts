@@ -4,14 +4,14 @@ import type { Address } from '../../src/config/address.ts';
 
 const EVERY_MS = 10;
 
-/** Somebody who goes on chatting at one node: writes to himself, and notes how long each message takes. */
+/** A user who keeps sending messages through one node, and records the latency of each. */
 export class Talker {
   #tookMs: number[] = [];
   readonly #end = new AbortController();
-  readonly #talking: Promise<void>;
+  readonly #sending: Promise<void>;
 
   private constructor(connection: LineConnection, name: string) {
-    this.#talking = this.#talk(connection, name);
+    this.#sending = this.#sendUntilEnded(connection, name);
   }
 
   static async at(node: Address, name: string): Promise<Talker> {
@@ -21,17 +21,17 @@ export class Talker {
     return new Talker(connection, name);
   }
 
-  /** What all messages since the last call took. */
+  /** Returns the latencies recorded since the last call. */
   take(): readonly number[] {
     return this.#tookMs.splice(0);
   }
 
   async end(): Promise<void> {
     this.#end.abort();
-    await this.#talking;
+    await this.#sending;
   }
 
-  async #talk(connection: LineConnection, name: string): Promise<void> {
+  async #sendUntilEnded(connection: LineConnection, name: string): Promise<void> {
     while (!this.#end.signal.aborted) {
       const beganMs = performance.now();
       await connection.request(`3|${name}-post|hello`);

@@ -11,7 +11,10 @@ const WORDS = 'The quick brown fox jumps over the lazy dog, and somebody writes 
 
 const userId = (at: number): string => `U${`${at}`.padStart(8, '0')}`;
 
-/** Writes an export as Slack makes it: with all that Slack says of each message, threads, reactions, links and mentions. Gives how many messages it has. */
+/**
+ * Writes a synthetic Slack export, with Slack's metadata for each message, threads, reactions, links and
+ * mentions. Returns the number of messages.
+ */
 export async function writeSlackExport(path: string, messages: number, days: number): Promise<number> {
   const zip = new yazl.ZipFile();
   const users = Array.from({ length: PEOPLE }, (_, at) => ({
@@ -38,7 +41,7 @@ export async function writeSlackExport(path: string, messages: number, days: num
   for (const [room, { name }] of channels.entries())
     for (let day = 0; day < days; day += 1) {
       const file = `${name}/${new Date(FIRST_MS + day * DAY_MS).toISOString().slice(0, 10)}.json`;
-      // Made when it is written: the whole export would not fit into memory.
+      // Generated lazily, because the whole export would not fit into memory.
       zip.addReadStreamLazy(file, (give) => give(null, Readable.from([dayOf(room, day, perDay)])));
     }
   zip.end();
@@ -51,7 +54,7 @@ function dayOf(room: number, day: number, perDay: number): Buffer {
     `${(FIRST_MS + day * DAY_MS) / 1_000 + Math.floor((80_000 * at) / perDay)}.${`${at}`.padStart(6, '0')}`;
   const messages = Array.from({ length: perDay }, (_, at) => {
     const number = day * perDay + at;
-    const by = (number * 7 + room) % PEOPLE;
+    const author = (number * 7 + room) % PEOPLE;
     const more =
       number % 10 === 0 ? ' <@U00000003> see <https://example.com/a?b=1&amp;c=2|the page> :tada:' : '';
     const text = `${WORDS}${number}${more}`;
@@ -60,10 +63,10 @@ function dayOf(room: number, day: number, perDay: number): Buffer {
       client_msg_id: `${room}-${number}`.padStart(32, '0'),
       type: 'message',
       text,
-      user: userId(by),
+      user: userId(author),
       ts: time(at),
       team: 'T0000001',
-      user_profile: { avatar_hash: '0a1b2c3d4e5f', real_name: `Person ${by}`, name: `p${by}` },
+      user_profile: { avatar_hash: '0a1b2c3d4e5f', real_name: `Person ${author}`, name: `p${author}` },
       blocks: [{ type: 'rich_text', elements: [{ type: 'rich_text_section', elements: [{ text }] }] }],
       ...(at % 5 < 2 && { thread_ts: time(first) }),
       ...(number % 25 === 0 && { reactions: [{ name: '+1', users: [userId(1), userId(2)], count: 2 }] }),

@@ -43,6 +43,5 @@ export function movingReport(
   ].join('\n');
 }
 
-/** Of any number of values. */
-const longest = (values: readonly number[]): number =>
-  values.reduce((most, value) => Math.max(most, value), 0);
+/** Unlike `Math.max(...values)`, this works for any number of values. */
+const longest = (values: readonly number[]): number => values.reduce((max, value) => Math.max(max, value), 0);

@@ -9,11 +9,11 @@ import { machineTimeUs, mostResidentBytes, processorTimeUs, residentBytes } from
 import { writeSlackExport } from './made-export.ts';
 
 export interface MovingOptions {
-  /** One import for each, into a new cluster. */
+  /** Message counts. Each gets one import into a new cluster. */
   readonly messages: readonly number[];
-  /** On which something was said: each room has a file for each of them. */
+  /** Days with messages. The export has a file for each room and day. */
   readonly days: number;
-  /** An import that takes longer is ended. */
+  /** The time limit for one import, named after the flag `--most-minutes`. */
   readonly mostMinutes: number;
   readonly say: (line: string) => void;
 }
@@ -21,24 +21,24 @@ export interface MovingOptions {
 export interface MovingResult {
   readonly messages: number;
   readonly seconds: number;
-  /** Processor time, and the most memory, of the command. */
+  /** Processor time and peak memory of `conclave import`. */
   readonly commandCpuSeconds: number;
   readonly commandBytes: number;
-  /** Processor time of all nodes, and the memory of the largest in the end. */
+  /** Processor time of all nodes, and the final memory of the largest. */
   readonly nodesCpuSeconds: number;
   readonly nodeBytes: number;
-  /** What others waited for their messages before, and meanwhile. */
+  /** The latencies of other users' messages before and during the import. */
   readonly beforeMs: readonly number[];
   readonly meanwhileMs: readonly number[];
-  /** Cores that something else used meanwhile. */
+  /** Cores used by other processes during the import. */
   readonly otherCores: number;
 }
 
 const QUIET_MS = 5_000;
-const LOOK_EACH_MS = 200;
+const POLL_EVERY_MS = 200;
 const PROGRAM = fileURLToPath(new URL('../../bin/conclave.js', import.meta.url));
 
-/** Imports made exports of Slack into a cluster, while somebody chats at each node. */
+/** `bench moving`: imports synthetic Slack exports into a cluster, while one user chats on each node. */
 export async function runMoving({
   messages,
   days,
@@ -46,56 +46,56 @@ export async function runMoving({
   say,
 }: MovingOptions): Promise<readonly MovingResult[]> {
   const results: MovingResult[] = [];
-  for (const count of messages) results.push(await moveIn(count, days, mostMinutes * 60_000, say));
+  for (const count of messages) results.push(await measureImport(count, days, mostMinutes * 60_000, say));
   return results;
 }
 
-async function moveIn(
+async function measureImport(
   wanted: number,
   days: number,
-  mostMs: number,
+  timeoutMs: number,
   say: (line: string) => void,
 ): Promise<MovingResult> {
   const system = await ClusterSystem.start();
-  const talkers: Talker[] = [];
-  const taken = (): readonly number[] => talkers.flatMap((talker) => talker.take());
+  const senders: Talker[] = [];
+  const takeLatencies = (): readonly number[] => senders.flatMap((sender) => sender.take());
   try {
     const { path: folder } = system.folder;
     const path = join(folder, 'slack.zip');
-    const made = await writeSlackExport(path, wanted, days);
-    say(`an export with ${made.toLocaleString('en')} messages is made`);
+    const messageCount = await writeSlackExport(path, wanted, days);
+    say(`an export with ${messageCount.toLocaleString('en')} messages is made`);
     for (const [at, { client }] of system.config.nodes.entries())
-      talkers.push(await Talker.at(client, `talker${at}`));
-    taken();
+      senders.push(await Talker.at(client, `talker${at}`));
+    takeLatencies();
     await sleep(QUIET_MS);
-    const beforeMs = taken();
+    const beforeMs = takeLatencies();
     const usedByNodes = (): number => system.pids.reduce((sum, pid) => sum + processorTimeUs(pid), 0);
     const [nodesUs, machineUs, beganMs] = [usedByNodes(), machineTimeUs(), performance.now()];
     const command = spawn(process.execPath, [PROGRAM, 'import', path, '--yes'], {
       cwd: folder,
       stdio: ['ignore', 'pipe', 'pipe'],
-      timeout: mostMs,
+      timeout: timeoutMs,
     });
-    let said = '';
+    let output = '';
     for (const stream of [command.stdout, command.stderr])
-      stream.setEncoding('utf8').on('data', (text: string) => (said += text));
+      stream.setEncoding('utf8').on('data', (text: string) => (output += text));
     const ended = once(command, 'exit');
     let [commandUs, commandBytes] = [0, 0];
     while (command.exitCode === null && command.signalCode === null) {
       const { pid = 0 } = command;
       commandUs = Math.max(commandUs, processorTimeUs(pid));
       commandBytes = Math.max(commandBytes, mostResidentBytes(pid));
-      await Promise.race([ended, sleep(LOOK_EACH_MS)]);
+      await Promise.race([ended, sleep(POLL_EVERY_MS)]);
     }
     const ms = performance.now() - beganMs;
-    const meanwhileMs = taken();
-    if (command.exitCode !== 0) throw new Error(`the import of ${made} messages failed:\n${said}`);
-    if (!said.includes(`Imported ${made.toLocaleString('en')} messages`))
-      throw new Error(`not all ${made} messages came:\n${said}`);
-    say(`${made.toLocaleString('en')} messages came in ${(ms / 1_000).toFixed(1)} s`);
+    const meanwhileMs = takeLatencies();
+    if (command.exitCode !== 0) throw new Error(`the import of ${messageCount} messages failed:\n${output}`);
+    if (!output.includes(`Imported ${messageCount.toLocaleString('en')} messages`))
+      throw new Error(`not all ${messageCount} messages came:\n${output}`);
+    say(`${messageCount.toLocaleString('en')} messages came in ${(ms / 1_000).toFixed(1)} s`);
     const nodesCpu = usedByNodes() - nodesUs;
     return {
-      messages: made,
+      messages: messageCount,
       seconds: ms / 1_000,
       commandCpuSeconds: commandUs / 1e6,
       commandBytes,
@@ -106,7 +106,7 @@ async function moveIn(
       otherCores: Math.max(0, machineTimeUs() - machineUs - nodesCpu - commandUs) / (ms * 1e3),
     };
   } finally {
-    await Promise.all(talkers.map((talker) => talker.end().catch(() => undefined)));
+    await Promise.all(senders.map((sender) => sender.end().catch(() => undefined)));
     await system.stop();
   }
 }

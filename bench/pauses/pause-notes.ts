@@ -4,19 +4,22 @@ import { join } from 'node:path';
 
 const PROBE = new URL('pause-probe.js', import.meta.url);
 
-/** One time for which a process attended to nothing else. Milliseconds. */
+/** One stall of a process's event loop. Times are in milliseconds. */
 export interface Pause {
   readonly pid: number;
   /** By the wall clock. */
   readonly endedAt: number;
   readonly pauseMs: number;
-  /** For so much of it, and of at most 5 ms before it, its main thread was on a core. */
+  /** How long the main thread ran on a core, during the pause and at most 5 ms before it. */
   readonly workedMs: number;
-  /** For so much of it it could have been, and others were. */
+  /** How long the main thread waited for a core. */
   readonly waitedMs: number;
 }
 
-/** What the probe notes in the processes that are started between its making and its removal. */
+/**
+ * Collects the pauses that `pause-probe.js` records. The probe is loaded into every process started between
+ * construction and `remove`.
+ */
 export class PauseNotes {
   readonly #folder = mkdtempSync(join(tmpdir(), 'conclave-pauses-'));
   readonly #file = join(this.#folder, 'pauses.ndjson');
@@ -27,7 +30,7 @@ export class PauseNotes {
     process.env['NODE_OPTIONS'] = `${this.#optionsBefore} --import=${PROBE.href}`;
   }
 
-  /** All pauses of 10 ms and more that were noted so far. */
+  /** All pauses of at least 10 ms recorded so far. */
   read(): readonly Pause[] {
     const lines = readOrNothing(this.#file).split('\n').slice(0, -1);
     return lines.map((line) => JSON.parse(line) as Pause);

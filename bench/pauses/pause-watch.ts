@@ -9,11 +9,11 @@ const POLL_EVERY_MS = 1_000;
 export interface PauseRow {
   readonly stage: string;
   readonly node: string;
-  /** The longest time for which it attended to nothing else; null if none was of 10 ms. */
+  /** The longest stall of its event loop, or null if none reached 10 ms. */
   readonly longest: Pause | null;
-  /** The longest time that its main thread worked within a pause. Milliseconds. */
+  /** The longest that its main thread ran within one pause. The name is a key of the `--json` output. */
   readonly mostWorkedMs: number;
-  /** Snapshots that it took or was sent. */
+  /** Snapshots that it took or received. */
   readonly snapshots: number;
   readonly snapshotBytes: number;
 }
@@ -24,11 +24,11 @@ interface SeenSnapshot {
   readonly bytes: number;
 }
 
-/** Gathers, stage by stage, for how long the nodes' event loops stood still, and asks them every second for their snapshots. */
+/** Collects the stalls of the nodes' event loops for each stage, and polls their snapshots every second. */
 export class PauseWatch {
   readonly #system: ClusterSystem;
   readonly #notes: PauseNotes;
-  /** Of each process that serves: which node it is, and since when. Starting takes as long as it takes. */
+  /** By pid, the node's ID and when it began to serve. Pauses during startup do not count. */
   readonly #serving = new Map<number, { readonly node: string; readonly since: number }>();
   readonly #stages: { readonly name: string; readonly beganAt: number }[] = [];
   readonly #snapshots: SeenSnapshot[] = [];
@@ -44,7 +44,7 @@ export class PauseWatch {
     this.#watching = this.#watch();
   }
 
-  /** This process serves from now on. */
+  /** Counts this process's pauses from now on. */
   serves(node: string, pid: number): void {
     this.#serving.set(pid, { node, since: Date.now() });
   }
@@ -64,8 +64,8 @@ export class PauseWatch {
     this.#end.abort();
     await this.#watching;
     const pauses = this.#notes.read();
-    return this.#stages.flatMap(({ name, beganAt }, place) => {
-      const endedAt = this.#stages[place + 1]?.beganAt ?? Date.now();
+    return this.#stages.flatMap(({ name, beganAt }, index) => {
+      const endedAt = this.#stages[index + 1]?.beganAt ?? Date.now();
       const seen = pauses.filter((pause) => pause.endedAt >= beganAt && pause.endedAt < endedAt);
       return this.#system.config.nodes.map(({ id }) => this.#row(name, id, seen));
     });
@@ -74,7 +74,7 @@ export class PauseWatch {
   #row(stage: string, node: string, pauses: readonly Pause[]): PauseRow {
     const own = pauses.flatMap((pause) => {
       const process = this.#serving.get(pause.pid);
-      return process?.node === node && pause.endedAt > process.since ? [behind(process.since, pause)] : [];
+      return process?.node === node && pause.endedAt > process.since ? [clipPause(process.since, pause)] : [];
     });
     const snapshots = this.#snapshots.filter((it) => it.stage === stage && it.node === node);
     return {
@@ -89,12 +89,12 @@ export class PauseWatch {
 
   async #watch(): Promise<void> {
     while (!this.#end.signal.aborted) {
-      await this.#look();
+      await this.#pollSnapshots();
       await sleep(POLL_EVERY_MS, undefined, { signal: this.#end.signal }).catch(() => undefined);
     }
   }
 
-  async #look(): Promise<void> {
+  async #pollSnapshots(): Promise<void> {
     const stage = this.#stages.at(-1)?.name ?? '';
     const answers = await Promise.all(this.#system.config.nodes.map(({ id, http }) => queryNode(id, http)));
     for (const answer of answers) {
@@ -107,8 +107,8 @@ export class PauseWatch {
   }
 }
 
-/** What of a pause is behind this moment, and as much of the work in it as may have been. */
-function behind(since: number, pause: Pause): Pause {
+/** Clips a pause to the part after `since`, and caps its working and waiting times to match. */
+function clipPause(since: number, pause: Pause): Pause {
   const pauseMs = Math.min(pause.pauseMs, pause.endedAt - since);
   return {
     ...pause,

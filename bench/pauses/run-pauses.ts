@@ -13,21 +13,20 @@ export interface PausesOptions {
   readonly say: (line: string) => void;
 }
 
-/** As much as the machine can do: a node's thread then also waits for a core, and that is a pause like any other. */
+/** Saturates the machine. A node's thread then also waits for a core, which counts as a pause. */
 const FULL: Level = { inFlight: 1024, connections: 16 };
 const FILLING: Duration = { warmMs: 0, runMs: 2_000 };
-/** Less than the machine can do: what is left are the node's own pauses. */
+/** Leaves cores free, so the remaining pauses are the node's own. */
 const LIGHT: Level = { inFlight: 8, connections: 8 };
 const A_WHILE: Duration = { warmMs: 0, runMs: 1_000 };
-/** How long load goes on after what a stage is about. */
+/** How long the load continues after a stage's action. */
 const AFTERWARDS_MS = 5_000;
 /** Small, so that several snapshots are taken, and a follower that was emptied needs one. */
 const STORAGE = { snapshotBytes: 32 * 1_024 * 1_024, trailingBytes: 1_024 * 1_024 };
 
 /**
- * Stores messages on a cluster of three, as fast as it can. Then, with a few messages in flight all the while: until each node
- * has taken a snapshot; a follower's folder emptied, so that it is sent a snapshot and installs it; another follower started anew,
- * which loads its own.
+ * Fills a cluster of three at full speed. Then measures pauses under light load in three stages: each node
+ * takes a snapshot, a wiped follower receives and installs one, and a restarted follower loads its own.
  */
 export async function runPauses({ messages, say }: PausesOptions): Promise<readonly PauseRow[]> {
   const notes = new PauseNotes();
@@ -37,9 +36,9 @@ export async function runPauses({ messages, say }: PausesOptions): Promise<reado
     const source = await system.load(LOAD_KINDS.leader);
     while ((await system.stored()) < messages) await measure(system, source, FULL, FILLING);
     say(`${await system.stored()} messages stored`);
-    const stage = async (name: string, happen: () => Promise<void>): Promise<void> => {
+    const stage = async (name: string, action: () => Promise<void>): Promise<void> => {
       watch.begin(name);
-      await underLoad(system, source, happen);
+      await underLoad(system, source, action);
       say(`${name}: ${await system.stored()} messages stored`);
     };
     await stage('snapshots taken', () => watch.untilAllTookOne());
@@ -53,25 +52,25 @@ export async function runPauses({ messages, say }: PausesOptions): Promise<reado
   }
 }
 
-/** Has something happen while a few messages are in flight, from before it begins until a while after. */
+/** Runs an action under light load, which continues for a while afterwards. */
 async function underLoad(
   system: ClusterSystem,
   source: LoadSource,
-  happen: () => Promise<void>,
+  action: () => Promise<void>,
 ): Promise<void> {
   const end = new AbortController();
   const load = async (): Promise<void> => {
     while (!end.signal.aborted) await measure(system, source, LIGHT, A_WHILE);
   };
-  const happenings = async (): Promise<void> => {
+  const runAction = async (): Promise<void> => {
     try {
-      await happen();
+      await action();
       await sleep(AFTERWARDS_MS);
     } finally {
       end.abort();
     }
   };
-  await Promise.all([load(), happenings()]);
+  await Promise.all([load(), runAction()]);
 }
 
 async function watchRestart(

@@ -2,19 +2,19 @@ import { SLAB_BYTES, allocateUncounted } from '../../src/base/memory.ts';
 
 const NEWLINE = 10;
 const BAR = 124;
-/** `3|` */
+/** The length of the prefix `3|`, the send command. */
 const COMMAND_BYTES = 2;
-/** In front of each text: how long it is. */
+/** Each stored text has a length prefix of this size. */
 const LENGTH_BYTES = 4;
 
 /**
- * The least that a chat must do with lines `3|name|text` that are on a majority of disks: find whom each is for, keep its text in memory, hashed so
- * that nodes can be compared, and note it for its recipient. It asks nobody who they are, refuses nothing, forgets nothing and knows of no
- * second attempt.
+ * The minimum that a chat must do with committed lines `3|name|text`. It stores the text in memory, hashes it
+ * so that nodes can be compared, and adds it to the recipient's mailbox. It has no authentication, limits,
+ * deletion or deduplication.
  */
 export class BareChat {
   readonly #mailboxes = new Map<string, number[]>();
-  /** The texts, one behind the other. The last slab is written to. */
+  /** The texts, stored back to back. New ones go into the last slab. */
   readonly #slabs = [allocateUncounted(SLAB_BYTES)];
   #view = viewOf(this.#slabs[0]);
   #used = 0;
@@ -26,25 +26,25 @@ export class BareChat {
   }
 
   mailbox(name: string): readonly string[] {
-    return (this.#mailboxes.get(name) ?? []).map((place) => this.#textAt(place));
+    return (this.#mailboxes.get(name) ?? []).map((position) => this.#textAt(position));
   }
 
-  /** Takes whole lines in, and says of each for whom it was. */
-  keep(lines: Buffer, said: (recipient: string) => void): void {
+  /** Stores complete lines, and calls `onStored` with the recipient of each. */
+  keep(lines: Buffer, onStored: (recipient: string) => void): void {
     for (let start = 0; start < lines.length;) {
       const bar = lines.indexOf(BAR, start + COMMAND_BYTES);
       const end = lines.indexOf(NEWLINE, bar);
       const recipient = lines.toString('latin1', start + COMMAND_BYTES, bar);
-      const place = this.#store(lines, bar + 1, end);
+      const position = this.#store(lines, bar + 1, end);
       const mailbox = this.#mailboxes.get(recipient);
-      if (mailbox === undefined) this.#mailboxes.set(recipient, [place]);
-      else mailbox.push(place);
-      said(recipient);
+      if (mailbox === undefined) this.#mailboxes.set(recipient, [position]);
+      else mailbox.push(position);
+      onStored(recipient);
       start = end + 1;
     }
   }
 
-  /** Copies a text and hashes it in one pass. Gives the place where it is kept. */
+  /** Copies and hashes a text in one pass. Returns its position in the slabs. */
   #store(lines: Buffer, start: number, end: number): number {
     const length = end - start;
     if (this.#used + LENGTH_BYTES + length > SLAB_BYTES) {
@@ -74,9 +74,9 @@ export class BareChat {
     return (this.#slabs.length - 1) * SLAB_BYTES + at;
   }
 
-  #textAt(place: number): string {
-    const slab = this.#slabs[Math.floor(place / SLAB_BYTES)];
-    const at = place % SLAB_BYTES;
+  #textAt(position: number): string {
+    const slab = this.#slabs[Math.floor(position / SLAB_BYTES)];
+    const at = position % SLAB_BYTES;
     const length = viewOf(slab).getUint32(at, true);
     return Buffer.from(slab?.subarray(at + LENGTH_BYTES, at + LENGTH_BYTES + length) ?? []).toString(
       'latin1',

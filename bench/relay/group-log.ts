@@ -3,15 +3,15 @@ import * as fs from 'node:fs';
 const FILE_BYTES = 64 * 1024 * 1024;
 const ZEROS = Buffer.alloc(1024 * 1024);
 
-/** Appends to a file, in groups: what comes while a sync runs goes with the next one. */
+/** A log with group commit. Data that arrives during a sync is written with the next one. */
 export interface GroupLog {
   /** The bytes end with the message of this number. */
   append(bytes: Uint8Array, lastMessage: number): void;
-  /** To be told up to which message everything is on disk. */
+  /** Called with the number of the last message that is on disk. */
   onDurable: (lastMessage: number) => void;
 }
 
-/** A file of fixed size, filled beforehand, written round and round: nothing but the bytes themselves has to reach the disk. */
+/** Uses a preallocated file as a ring, so that a sync writes no metadata. */
 export function openGroupLog(path: string): GroupLog {
   const file = fs.openSync(path, 'w+');
   for (let at = 0; at < FILE_BYTES; at += ZEROS.length) fs.writeSync(file, ZEROS, 0, ZEROS.length, at);
@@ -36,7 +36,7 @@ export function openGroupLog(path: string): GroupLog {
     const upTo = waitingUpTo;
     waiting = [];
     if (position + group.length > FILE_BYTES) position = 0;
-    // Into the system's cache, which takes microseconds; only the sync is worth a thread.
+    // Writing to the page cache takes microseconds. Only the sync is worth a thread.
     fs.writeSync(file, group, 0, group.length, position);
     position += group.length;
     fs.fdatasync(file, (error) => {

@@ -3,7 +3,10 @@ import type { BareChat } from './bare-chat.ts';
 import type { GroupLog } from './group-log.ts';
 import { FRAME_HEADER_BYTES, encodeAck } from './relay-frames.ts';
 
-/** Writes what the leader sends to its disk, and says up to where it has. A chat, if there is one, is then given the lines. */
+/**
+ * Writes the leader's frames to disk and acknowledges them. Durable lines then go to the chat, if there is
+ * one.
+ */
 export function startFollower(port: number, log: GroupLog, chat: BareChat | null): void {
   createServer({ noDelay: true }, (socket) => {
     let rest: Buffer | null = null;

@@ -1,6 +1,6 @@
-/** In front of the messages that the leader sends in one go: their bytes (u32), and how many they are (u32). */
+/** A frame from the leader starts with its payload's size (u32) and its number of messages (u32). */
 export const FRAME_HEADER_BYTES = 8;
-/** What a follower answers: up to which message it has everything on disk. */
+/** A follower's acknowledgement holds the number of its last message on disk. */
 export const ACK_BYTES = 6;
 
 export function encodeFrame(messages: readonly Uint8Array[], bytes: number, count: number): Buffer {
@@ -16,7 +16,7 @@ export function encodeAck(lastMessage: number): Buffer {
   return ack;
 }
 
-/** Reads acknowledgements, of which only the last one of a chunk says anything. */
+/** Reads acknowledgements. They are cumulative, so only the last of a chunk matters. */
 export class AckReader {
   #rest: Buffer | null = null;
 

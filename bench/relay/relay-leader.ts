@@ -6,7 +6,7 @@ import { AckReader, encodeFrame } from './relay-frames.ts';
 const NEWLINE = 10;
 
 /** Messages of one connection that arrived together and are answered together. */
-interface Asked {
+interface Batch {
   readonly socket: Socket;
   readonly lines: Buffer;
   readonly first: number;
@@ -14,8 +14,8 @@ interface Asked {
 }
 
 /**
- * Takes lines, puts them on its own and its followers' disks, and answers a line when two of the three have it: with its number, or as a
- * chat does, if there is one.
+ * Writes lines to its own and its followers' disks, and answers each once two of the three have it. The reply
+ * is the line's number, or the chat's reply if there is a chat.
  */
 export function startLeader(
   port: number,
@@ -41,8 +41,8 @@ export function startLeader(
   }).listen(port, '127.0.0.1');
 }
 
-/** One line for each message that was asked. */
-type Answer = (asked: Asked) => string;
+/** Returns one reply line for each message of the batch. */
+type Answer = (batch: Batch) => string;
 
 const countedAnswer: Answer = ({ first, last }) => {
   let text = '';
@@ -64,25 +64,25 @@ class Relay {
   readonly #log: GroupLog;
   readonly #answerTo: Answer;
   readonly #followers: readonly Socket[];
-  /** Up to which message each disk has everything; the leader's is the first. */
+  /** The last durable message on each disk. The leader's disk is first. */
   readonly #durable: number[];
   #gathered: Buffer[] = [];
   #gatheredBytes = 0;
   #gatheredCount = 0;
   #lastMessage = 0;
   #answered = 0;
-  #asked: Asked[] = [];
+  #pending: Batch[] = [];
 
   constructor(followerPorts: readonly number[], log: GroupLog, answerTo: Answer) {
     this.#log = log;
     this.#answerTo = answerTo;
     this.#durable = [0, ...followerPorts.map(() => 0)];
     log.onDurable = (upTo) => this.#reached(0, upTo);
-    this.#followers = followerPorts.map((port, place) => {
+    this.#followers = followerPorts.map((port, index) => {
       const acks = new AckReader();
       return connect({ port, host: '127.0.0.1', noDelay: true }).on('data', (chunk: Buffer) => {
         const upTo = acks.push(chunk);
-        if (upTo !== null) this.#reached(place + 1, upTo);
+        if (upTo !== null) this.#reached(index + 1, upTo);
       });
     });
   }
@@ -92,7 +92,7 @@ class Relay {
     this.#gathered.push(bytes);
     this.#gatheredBytes += bytes.length;
     this.#gatheredCount += lines;
-    this.#asked.push({
+    this.#pending.push({
       socket,
       lines: bytes,
       first: this.#lastMessage + 1,
@@ -101,7 +101,7 @@ class Relay {
     this.#lastMessage += lines;
   }
 
-  /** What came in one turn of the event loop goes on in one piece. */
+  /** Sends and logs everything from one turn of the event loop as one frame. */
   #ship(): void {
     const frame = encodeFrame(this.#gathered, this.#gatheredBytes, this.#gatheredCount);
     this.#gathered = [];
@@ -122,12 +122,12 @@ class Relay {
     this.#answered = upTo;
     const texts = new Map<Socket, string>();
     let done = 0;
-    for (const asked of this.#asked) {
-      if (asked.last > upTo) break;
+    for (const batch of this.#pending) {
+      if (batch.last > upTo) break;
       done += 1;
-      texts.set(asked.socket, (texts.get(asked.socket) ?? '') + this.#answerTo(asked));
+      texts.set(batch.socket, (texts.get(batch.socket) ?? '') + this.#answerTo(batch));
     }
-    this.#asked = this.#asked.slice(done);
+    this.#pending = this.#pending.slice(done);
     for (const [socket, text] of texts) socket.write(text, 'latin1');
   }
 }

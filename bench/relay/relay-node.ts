@@ -5,10 +5,10 @@ import { startFollower } from './relay-follower.ts';
 import { startLeader } from './relay-leader.ts';
 
 /**
- * One of the three processes of the bare relay: lines in, on three disks, lines out. No Raft, no terms, no elections,
- * no checksums, no state, no chat: what is left is what a replicated line server in Node cannot do without, so no such
- * server is faster. With `chat` each of them does the least of a chat besides. Arguments: role, `lines` or `chat`, port, folder, and for the
- * leader the ports of its followers.
+ * One of the three processes of the bare relay, which writes lines to three disks and acknowledges them. It
+ * has no Raft, checksums or state, so it is an upper bound for the speed of any replicated line server in
+ * Node. With `chat`, each process also runs a minimal chat.
+ * Arguments: role, `lines` or `chat`, port, folder, and for the leader the ports of its followers.
  */
 export function main([role, content, port, folder, ...followers]: readonly string[]): void {
   const log = openGroupLog(join(folder ?? '.', 'relay.log'));

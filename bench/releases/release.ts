@@ -19,6 +19,6 @@ export async function flagsOf(program: string): Promise<readonly string[]> {
   return ((await import(source.href)) as { readonly NODE_FLAGS: readonly string[] }).NODE_FLAGS;
 }
 
-/** Each of them once in every round. The order is reversed from round to round. */
+/** Repeats the items once for each round, and reverses their order every other round. */
 export const inTurns = <It>(all: readonly It[], rounds: number): readonly It[] =>
   Array.from({ length: rounds }, (_, round) => (round % 2 === 0 ? all : all.toReversed())).flat();

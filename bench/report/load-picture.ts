@@ -11,12 +11,12 @@ interface Scale {
   readonly ticks: readonly number[];
 }
 
-/** Between the names of two curves that end at the same height. */
+/** The minimum distance between the labels of two curves. */
 const LINE_HEIGHT = 14;
 
 /**
- * Latency against rate, both on logarithmic scales, a curve for each contender, from few in flight to many: an SVG. Solid p50, dashed p99. What was measured
- * over another number of connections is another load: a point of its own.
+ * Draws latency against rate as an SVG with logarithmic scales, with one curve for each contender. p50 is
+ * solid and p99 dashed. A level with a non-default number of connections is drawn as a separate point.
  */
 export function loadPicture(rows: readonly Row[]): string {
   const x = logScale(
@@ -32,11 +32,11 @@ export function loadPicture(rows: readonly Row[]): string {
   const contenders = [...new Set(rows.map(({ contender }) => contender))];
   const ends: { readonly name: string; readonly colour: string; readonly x: number; readonly y: number }[] =
     [];
-  const curves = contenders.map((name, place) => {
+  const curves = contenders.map((name, index) => {
     const own = rows
       .filter(({ contender }) => contender === name)
       .toSorted((a, b) => a.level.inFlight - b.level.inFlight);
-    const colour = COLOURS[place % COLOURS.length] ?? '#000000';
+    const colour = COLOURS[index % COLOURS.length] ?? '#000000';
     const last = own.findLast(({ level }) => isUsual(level)) ?? own.at(-1);
     if (last !== undefined) ends.push({ name, colour, x: x.at(last.rate), y: y.at(last.p50) });
     return curve(own, { x, y }, colour);
@@ -70,7 +70,7 @@ function curve(rows: readonly Row[], { x, y }: { x: Scale; y: Scale }, colour: s
   const path = (of: (row: Row) => number): string =>
     rows
       .filter(({ level }) => isUsual(level))
-      .map((row, place) => `${place === 0 ? 'M' : 'L'}${round(x.at(row.rate))} ${round(y.at(of(row)))}`)
+      .map((row, index) => `${index === 0 ? 'M' : 'L'}${round(x.at(row.rate))} ${round(y.at(of(row)))}`)
       .join(' ');
   return [
     `<path d="${path(({ p50 }) => p50)}" fill="none" stroke="${colour}" stroke-width="2"/>`,
@@ -82,15 +82,15 @@ function curve(rows: readonly Row[], { x, y }: { x: Scale; y: Scale }, colour: s
   ].join('\n');
 }
 
-/** Powers of ten that hold all values, mapped onto a line. */
+/** A logarithmic scale between the powers of ten that enclose all values. */
 function logScale(values: readonly number[], from: number, to: number): Scale {
   const known = values.filter((value) => Number.isFinite(value) && value > 0);
   const lowest = Math.floor(Math.log10(Math.min(...known, 1e9)));
   const highest = Math.max(lowest + 1, Math.ceil(Math.log10(Math.max(...known, 1e-9))));
   return {
     at: (value) => from + ((Math.log10(value) - lowest) / (highest - lowest)) * (to - from),
-    ticks: Array.from({ length: highest - lowest + 1 }, (_, place) =>
-      Number((10 ** (lowest + place)).toPrecision(3)),
+    ticks: Array.from({ length: highest - lowest + 1 }, (_, index) =>
+      Number((10 ** (lowest + index)).toPrecision(3)),
     ),
   };
 }

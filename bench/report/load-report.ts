@@ -21,7 +21,7 @@ const HEAD = [
   'MiB',
 ];
 
-/** The table as people read it, with what they need to know to believe it. */
+/** The table of results, followed by the conditions of the measurement. */
 export function loadReport(rows: readonly Row[], { at, commit, machine, node }: Circumstances): string {
   const table = markdownTable(HEAD, rows.map(cells));
   const kinds = Object.entries(LOAD_KINDS).map(

@@ -1,4 +1,4 @@
-/** A table in Markdown, its columns aligned; the first to the left, the others, which are figures, to the right. */
+/** A Markdown table. The first column is aligned left, and the others, which hold figures, right. */
 export function markdownTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const widths = head.map((title, column) =>
     Math.max(title.length, 4, ...rows.map((row) => row[column]?.length ?? 0)),
@@ -9,7 +9,7 @@ export function markdownTable(head: readonly string[], rows: readonly (readonly 
   return [line(head), rule, ...rows.map(line)].join('\n');
 }
 
-/** A figure with about three digits that matter. */
+/** Formats a number with about three significant digits. */
 export function figure(value: number): string {
   if (Number.isNaN(value)) return '';
   if (value >= 100) return Math.round(value).toLocaleString('en-US');

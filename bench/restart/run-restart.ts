@@ -5,7 +5,7 @@ import { aFollower, dataBytesOf, restartFollower, type Restart } from '../system
 import { LOAD_KINDS } from '../system/system.ts';
 
 export interface RestartOptions {
-  /** What the folder holds at least. */
+  /** The minimum size of the follower's data folder. */
   readonly mib: number;
   /** Characters of each message. */
   readonly textLength: number;
@@ -23,13 +23,16 @@ const LEVEL: Level = { inFlight: 1024, connections: 16 };
 const FILLING: Duration = { warmMs: 0, runMs: 2_000 };
 const MIB = 1024 * 1024;
 
-/** Fills a cluster of three, with the defaults for snapshots; then kills a follower and starts it again, several times, while the others have nothing to do. */
+/**
+ * Fills a cluster of three with default snapshot settings. Then kills and restarts a follower several times
+ * while the cluster is idle.
+ */
 export async function runRestart({ mib, textLength, starts, say }: RestartOptions): Promise<RestartResult> {
   const system = await ClusterSystem.start();
   try {
     const source = await system.load(LOAD_KINDS.leader, textLength);
     const follower = await aFollower(system);
-    // A snapshot makes the folder smaller again: what counts is what is left of it.
+    // A snapshot shrinks the folder, so the size counts only once the cluster is idle.
     while (dataBytesOf(system, follower) < mib * MIB) {
       await measure(system, source, LEVEL, FILLING);
       if (dataBytesOf(system, follower) >= mib * MIB) await atRest([system]);

@@ -9,11 +9,11 @@ export function returnReport(
   { at, commit, machine, node }: Circumstances,
 ): string {
   const seconds = (ms: number): string => figure(ms / 1_000);
-  const rows = trials.flatMap((trial, place) =>
+  const rows = trials.flatMap((trial, index) =>
     PASSWORDS.map((kind) => {
       const { backMs, loginMs, gaveUp } = trial.with[kind];
       return [
-        `${place + 1}`,
+        `${index + 1}`,
         kind,
         `${backMs.length}`,
         `${gaveUp}`,

@@ -1,9 +1,12 @@
 import irc from 'irc-framework';
 import type { Address } from '../../src/config/address.ts';
 
-/** Somebody with an ordinary IRC client, which goes to the next address when its node is gone. */
+/** An ordinary IRC client that reconnects to the next address when its node dies. */
 export class Returner {
-  /** When it was last told that it is in its room, when it reached a node, and when it gave up; null: not since `forget`. */
+  /**
+   * When it last joined its room, connected to a node, and gave up. Each is null if that has not happened
+   * since `resetTimes`.
+   */
   backAtMs: number | null = null;
   reachedAtMs: number | null = null;
   gaveUpAtMs: number | null = null;
@@ -11,7 +14,7 @@ export class Returner {
   readonly #client = new irc.Client();
   readonly #options: { host: string; port: number } & Readonly<Record<string, unknown>>;
 
-  /** `addresses`: the first is that of its node. */
+  /** It connects to the first of `addresses`, and fails over to the others. */
   constructor(login: { readonly nick: string; readonly password: string }, addresses: readonly Address[]) {
     const { nick, password } = login;
     const [home = { host: '', port: 0 }, ...others] = addresses;

@@ -11,46 +11,46 @@ export interface ReturnOptions {
   readonly say: (line: string) => void;
 }
 
-/** With the password of the account, or with one that was made for the program. */
+/** A client logs in with the account's own password or with an app password. */
 export const PASSWORDS = ['own', 'app'] as const;
 export type PasswordKind = (typeof PASSWORDS)[number];
 
-/** How those with one kind of password came back. */
+/** Reconnection times of the clients with one kind of password. */
 export interface Return {
-  /** Of each, from the blow until it was in its room. */
+  /** For each client, from the kill until it was back in its room. */
   readonly backMs: readonly number[];
-  /** Of the same, from reaching another node until then. */
+  /** For each client, from connecting to another node until it was back in its room. */
   readonly loginMs: readonly number[];
   readonly gaveUp: number;
 }
 
-/** What followed when the node of all these people was killed. */
+/** The result of killing the node that all clients were connected to. */
 export interface ReturnTrial {
   readonly with: Readonly<Record<PasswordKind, Return>>;
-  /** What the nodes, and all else on this machine, had of its processors a second. */
+  /** Cores used by the nodes, and by everything else on this machine. */
   readonly nodesCores: number;
   readonly othersCores: number;
-  /** Processes that wanted one, on average over the last minute. */
+  /** The load average of the last minute. */
   readonly load: number;
 }
 
 const ROOM = '#lobby';
-const MAKERS = 2;
-/** A client that is thrown out sooner stays away. */
+const SETUP_CONNECTIONS = 2;
+/** The IRC client does not reconnect if it is disconnected sooner than this. */
 const SETTLED_MS = 6_000;
 const GIVE_UP_MS = 90_000;
 const POLL_EVERY_MS = 50;
 
-/** Kills the node on which all people are, again and again, and waits until they are back on the others. */
+/** Repeatedly kills the node that all IRC clients use, and waits until they are back on the others. */
 export async function runReturn({ people, trials, say }: ReturnOptions): Promise<readonly ReturnTrial[]> {
   const system = await ClusterSystem.start();
   const clients: Returner[] = [];
   try {
     const results: ReturnTrial[] = [];
     for (let trial = 1; trial <= trials; trial += 1) {
-      // New people each time: the nodes that live on have not seen them.
+      // New accounts for each trial, so the surviving nodes have not seen their passwords.
       const logins = await makeAccounts(system, people, `t${trial}p`);
-      const result = await strike(system, logins, clients);
+      const result = await killAndMeasure(system, logins, clients);
       results.push(result);
       say(
         `${trial}: ${PASSWORDS.map((kind) => {
@@ -69,11 +69,11 @@ export async function runReturn({ people, trials, say }: ReturnOptions): Promise
 interface Login {
   readonly nick: string;
   readonly kind: PasswordKind;
-  /** With which it logs in. */
+  /** The password that the client logs in with. */
   readonly password: string;
 }
 
-async function strike(
+async function killAndMeasure(
   system: ClusterSystem,
   logins: readonly Login[],
   clients: Returner[],
@@ -83,8 +83,8 @@ async function strike(
   const victim = home === undefined ? undefined : system.cluster.process(home.id);
   if (home === undefined || victim === undefined) throw new Error('a cluster has nodes');
   const addresses = others.flatMap(({ irc }) => irc ?? []);
-  for (const [place, login] of logins.entries()) {
-    const turned = place % 2 === 0 ? addresses : addresses.toReversed();
+  for (const [index, login] of logins.entries()) {
+    const turned = index % 2 === 0 ? addresses : addresses.toReversed();
     clients.push(new Returner(login, [home.irc ?? [], ...turned].flat()));
   }
   for (const client of clients) {
@@ -103,8 +103,8 @@ async function strike(
   await settled(clients);
   const tookUs = (performance.now() - struckAtMs) * 1_000;
   const nodesCores = (nodesUs() - before.nodes) / tookUs;
-  const those = (kind: PasswordKind): Return => {
-    const all = clients.filter((_, place) => logins[place]?.kind === kind);
+  const resultsFor = (kind: PasswordKind): Return => {
+    const all = clients.filter((_, index) => logins[index]?.kind === kind);
     const back = all.filter(({ backAtMs }) => backAtMs !== null);
     return {
       backMs: back.map(({ backAtMs }) => (backAtMs ?? 0) - struckAtMs),
@@ -113,7 +113,7 @@ async function strike(
     };
   };
   const result: ReturnTrial = {
-    with: { own: those('own'), app: those('app') },
+    with: { own: resultsFor('own'), app: resultsFor('app') },
     nodesCores,
     othersCores: (machineTimeUs() - before.all) / tookUs - nodesCores,
     load: loadavg()[0] ?? 0,
@@ -125,16 +125,16 @@ async function strike(
   return result;
 }
 
-/** Accounts with passwords, half of them with one for their program, and the room in which they will be. */
+/** Creates accounts with passwords. Half of them also get an app password. */
 async function makeAccounts(
   system: ClusterSystem,
   people: number,
   prefix: string,
 ): Promise<readonly Login[]> {
-  const logins = Array.from({ length: people }, (_, place): Login => {
-    const nick = `${prefix}${place}`;
-    // Neighbours go to different nodes.
-    const kind = place % 4 < 2 ? 'own' : 'app';
+  const logins = Array.from({ length: people }, (_, index): Login => {
+    const nick = `${prefix}${index}`;
+    // In pairs, because consecutive clients fail over to different nodes.
+    const kind = index % 4 < 2 ? 'own' : 'app';
     return { nick, kind, password: `the-password-of-the-${kind}-kind-of-${nick}` };
   });
   const left = [...logins];
@@ -148,16 +148,16 @@ async function makeAccounts(
         `1|${next.nick}|${isOwn ? next.password : `password of ${next.nick}`}`,
       );
       if (!answer.startsWith('Success ')) throw new Error(`an account could not be made: ${answer}`);
-      const said = isOwn ? '[' : await chat.request(`app|irc|${next.password}`);
-      if (!said.startsWith('[')) throw new Error(`a password for a program could not be made: ${said}`);
+      const reply = isOwn ? '[' : await chat.request(`app|irc|${next.password}`);
+      if (!reply.startsWith('[')) throw new Error(`a password for a program could not be made: ${reply}`);
     }
     chat.close();
   };
-  await Promise.all(Array.from({ length: MAKERS }, make));
+  await Promise.all(Array.from({ length: SETUP_CONNECTIONS }, make));
   return logins;
 }
 
-/** Waits until each is in its room or has given up, or has had its time. */
+/** Waits until each client is in its room or has given up, or until the timeout. */
 async function settled(clients: readonly Returner[]): Promise<void> {
   const untilMs = performance.now() + GIVE_UP_MS;
   const isOpen = ({ backAtMs, gaveUpAtMs }: Returner): boolean => backAtMs === null && gaveUpAtMs === null;

@@ -3,7 +3,10 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import type { Address } from '../../src/config/address.ts';
 
-/** A device of an open account: tells each line as it comes, with the time. */
+/**
+ * A device's connection to an account without a password. It reports each received line with its arrival
+ * time.
+ */
 export class DeviceLine {
   readonly #socket: Socket;
   readonly #onLine: (line: string, atMs: number) => void;
@@ -31,7 +34,7 @@ export class DeviceLine {
     return device;
   }
 
-  /** Sends commands at once, and waits for the last line of the last reply. Gives when it came. */
+  /** Sends commands at once. Resolves with the arrival time of the last line of the last reply. */
   async ask(commands: readonly (readonly [number: string, command: string])[]): Promise<number> {
     const last = commands.at(-1)?.[0] ?? '';
     const answer = this.answered(last);

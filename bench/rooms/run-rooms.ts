@@ -5,43 +5,43 @@ import { DeviceLine } from './device-line.ts';
 
 export interface RoomsOptions {
   readonly members: number;
-  /** Of the members, spread over all nodes. */
+  /** How many members are online, spread over all nodes. */
   readonly online: number;
-  /** Said in the room, one after the other. */
+  /** Lines sent to the room, one after the other. */
   readonly lines: number;
-  /** Of somebody who was away. */
+  /** Conversations of the user who was away. */
   readonly conversations: number;
   readonly missed: number;
   readonly say: (line: string) => void;
 }
 
 export interface RoomsResult {
-  /** From sending a line until all who are online have it. */
+  /** From sending a line until all online members have it. */
   readonly reachedMs: readonly number[];
-  /** From the reply to the sender until then. */
+  /** From the sender's reply until all online members have it. */
   readonly afterReplyMs: readonly number[];
   readonly entriesALine: number;
-  /** From asking for the login until the list of conversations and a page of one are there. */
+  /** From the login request until the list of conversations and one page of history have arrived. */
   readonly firstPageMs: readonly number[];
 }
 
-const MAKERS = 32;
+const SETUP_CONNECTIONS = 32;
 const LOGINS = 20;
-/** Half of the conversations of the one who was away; the others are with people. */
+/** The share of the absent user's conversations that are rooms. The others are direct messages. */
 const ROOMS_SHARE = 1 / 2;
 
 /** A room with many members of whom few are online, and a login after a long absence. */
 export async function runRooms(options: RoomsOptions): Promise<RoomsResult> {
   const system = await ClusterSystem.start();
   try {
-    const room = await sayToMany(system, options);
-    return { ...room, firstPageMs: await comeBack(system, options) };
+    const room = await measureFanOut(system, options);
+    return { ...room, firstPageMs: await measureCatchUp(system, options) };
   } finally {
     await system.stop();
   }
 }
 
-async function sayToMany(
+async function measureFanOut(
   system: ClusterSystem,
   { members, online, lines, say }: RoomsOptions,
 ): Promise<Omit<RoomsResult, 'firstPageMs'>> {
@@ -49,8 +49,8 @@ async function sayToMany(
   const speaker = await openLeader(system);
   await speaker.create('speaker');
   await expectAnswer(speaker, 'create|#crowd', '[you created #crowd]');
-  await inParallel(system, members, async (chat, place) => {
-    await chat.create(`m${place}`);
+  await inParallel(system, members, async (chat, index) => {
+    await chat.create(`m${index}`);
     await expectAnswer(chat, 'join|#crowd', '[you are in #crowd]');
   });
   say(`${members} members`);
@@ -63,9 +63,9 @@ async function sayToMany(
     if (left === 0) reached(atMs);
   };
   const devices: DeviceLine[] = [];
-  for (let place = 0; place < online; place += 1) {
-    const node = nodes[place % nodes.length];
-    if (node !== undefined) devices.push(await DeviceLine.open(node.client, `m${place}`, onLine));
+  for (let index = 0; index < online; index += 1) {
+    const node = nodes[index % nodes.length];
+    if (node !== undefined) devices.push(await DeviceLine.open(node.client, `m${index}`, onLine));
   }
   say(`${devices.length} of them online`);
 
@@ -89,25 +89,25 @@ async function sayToMany(
   return { ...result, entriesALine };
 }
 
-async function comeBack(
+async function measureCatchUp(
   system: ClusterSystem,
   { conversations, missed, say }: RoomsOptions,
 ): Promise<readonly number[]> {
   const away = await openLeader(system);
   await away.create('away');
   const rooms = Math.floor(conversations * ROOMS_SHARE);
-  for (let place = 0; place < rooms; place += 1)
-    await expectAnswer(away, `create|#r${place}`, `[you created #r${place}]`);
+  for (let index = 0; index < rooms; index += 1)
+    await expectAnswer(away, `create|#r${index}`, `[you created #r${index}]`);
   away.close();
-  await inParallel(system, conversations - rooms, async (chat, place) => {
-    await chat.create(`f${place}`);
+  await inParallel(system, conversations - rooms, async (chat, index) => {
+    await chat.create(`f${index}`);
     await chat.request('3|away|hello');
   });
-  await inParallel(system, rooms, async (chat, place) => {
-    await chat.create(`r${place}`);
-    await chat.request(`join|#r${place}`);
+  await inParallel(system, rooms, async (chat, index) => {
+    await chat.create(`r${index}`);
+    await chat.request(`join|#r${index}`);
     for (let line = 0; line < missed / rooms; line += 1)
-      await expectAnswer(chat, `3|#r${place}|line ${line}`, `[sent to #r${place}]`);
+      await expectAnswer(chat, `3|#r${index}|line ${line}`, `[sent to #r${index}]`);
   });
   say(`${conversations} conversations with ${missed} lines that somebody has missed`);
 
@@ -133,26 +133,26 @@ async function openLeader(system: ClusterSystem): Promise<LineConnection> {
   return LineConnection.open(node.client);
 }
 
-/** Does something once for each place, on a connection each, some at a time. */
+/** Calls `act` for each index below `count`, each with its own connection, several at a time. */
 async function inParallel(
   system: ClusterSystem,
   count: number,
-  act: (chat: LineConnection, place: number) => Promise<void>,
+  act: (chat: LineConnection, index: number) => Promise<void>,
 ): Promise<void> {
   let next = 0;
   const { nodes } = system.config;
   const worker = async (): Promise<void> => {
     while (next < count) {
-      const place = next;
+      const index = next;
       next += 1;
-      const node = nodes[place % nodes.length];
+      const node = nodes[index % nodes.length];
       if (node === undefined) return;
       const chat = await LineConnection.open(node.client);
-      await act(chat, place);
+      await act(chat, index);
       chat.close();
     }
   };
-  await Promise.all(Array.from({ length: MAKERS }, worker));
+  await Promise.all(Array.from({ length: SETUP_CONNECTIONS }, worker));
 }
 
 async function expectAnswer(chat: LineConnection, line: string, answer: string): Promise<void> {

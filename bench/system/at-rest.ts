@@ -5,13 +5,13 @@ import type { System } from './system.ts';
 const POLL_EVERY_MS = 1_000;
 /** An idle cluster uses about a tenth of a core for its clocks. */
 const RESTING_CORES = 0.3;
-const AT_MOST_MS = 60_000;
+const MAX_WAIT_MS = 60_000;
 
-/** Waits until the servers have done what a load left them to do, a snapshot above all; a minute at most. */
+/** Waits up to a minute until the servers finish their background work, such as a snapshot. */
 export async function atRest(systems: readonly System[]): Promise<void> {
   const spentUs = (): number =>
     systems.flatMap(({ pids }) => pids).reduce((total, pid) => total + processorTimeUs(pid), 0);
-  for (let waitedMs = 0; waitedMs < AT_MOST_MS; waitedMs += POLL_EVERY_MS) {
+  for (let waitedMs = 0; waitedMs < MAX_WAIT_MS; waitedMs += POLL_EVERY_MS) {
     const before = spentUs();
     await sleep(POLL_EVERY_MS);
     if (spentUs() - before < RESTING_CORES * POLL_EVERY_MS * 1_000) return;

@@ -9,7 +9,7 @@ import { newSecret } from '../../src/secrets/cluster-keys.ts';
 
 const PORTS_PER_NODE = 4;
 
-/** The quota is raised, so that no run ends at a limit; all timings and all that makes a message safe are the defaults. */
+/** Raised so that no run hits a limit. Timings and durability settings stay at their defaults. */
 export const RAISED_LIMITS = {
   mailboxMessages: 1_000_000,
   storedMessages: 50_000_000,
@@ -22,25 +22,28 @@ export const RAISED_LIMITS = {
 /** For a busy machine, where the defaults cause elections and timeouts. Only processor time is worth measuring there. */
 const PATIENT_TIMINGS = { electionTimeoutMs: 3_000, nodeSilenceMs: 60_000, commandTimeoutMs: 120_000 };
 
-/** A folder of its own for a cluster on free ports of this machine. */
+/** A temporary folder with the configuration of a cluster on free local ports. */
 export interface BenchFolder {
   readonly path: string;
   readonly config: ClusterConfig;
   remove(): void;
 }
 
-/** `storage`: what is otherwise than by default. `peers`: whether the nodes have a secret, and encrypt what they say to each other. */
+/**
+ * `storage` overrides the default storage settings. `peers` chooses whether traffic between nodes is
+ * encrypted.
+ */
 export async function makeBenchFolder(
   nodeCount: number,
   storage: Readonly<Record<string, number>> = {},
   peers: 'plain' | 'encrypted' = 'plain',
 ): Promise<BenchFolder> {
   const ports = await findFreePorts(nodeCount * PORTS_PER_NODE);
-  const addressOf = (place: number): string => `127.0.0.1:${ports[place] ?? 0}`;
-  const nodes = Array.from({ length: nodeCount }, (_, place) => {
-    const first = place * PORTS_PER_NODE;
+  const addressOf = (index: number): string => `127.0.0.1:${ports[index] ?? 0}`;
+  const nodes = Array.from({ length: nodeCount }, (_, index) => {
+    const first = index * PORTS_PER_NODE;
     return {
-      id: `n${place + 1}`,
+      id: `n${index + 1}`,
       peer: addressOf(first),
       client: addressOf(first + 1),
       http: addressOf(first + 2),

@@ -7,16 +7,16 @@ import { flagsOf } from '../releases/release.ts';
 import { makeBenchFolder, type BenchFolder } from './bench-folder.ts';
 import type { LoadKind, LoadSource, System } from './system.ts';
 
-/** Accounts that messages are kept for: many, so that no single mailbox is what is measured. */
+/** Offline recipients. There are many, so that no single mailbox dominates the measurement. */
 const MAILBOXES = 256;
 const TEXT_LENGTH = 100;
 const START_WITHIN_MS = 300_000;
 
 export interface ClusterStart {
   readonly nodes?: number;
-  /** As in a configuration, where it is not to be the default. */
+  /** Overrides the default storage settings. */
   readonly storage?: Readonly<Record<string, number>>;
-  /** How the nodes speak to each other. */
+  /** Whether traffic between nodes is encrypted. */
   readonly peers?: 'plain' | 'encrypted';
   /** The file `bin/conclave.js` of another release. */
   readonly program?: string;
@@ -27,14 +27,14 @@ export class ClusterSystem implements System {
   readonly name: string;
   readonly folder: BenchFolder;
   readonly cluster: LocalCluster;
-  /** What the nodes said last: shown if something goes wrong. */
-  readonly #said: string[];
+  /** The nodes' last log lines, shown after a failure. */
+  readonly #logLines: string[];
 
-  private constructor(name: string, folder: BenchFolder, cluster: LocalCluster, said: string[]) {
+  private constructor(name: string, folder: BenchFolder, cluster: LocalCluster, logLines: string[]) {
     this.name = name;
     this.folder = folder;
     this.cluster = cluster;
-    this.#said = said;
+    this.#logLines = logLines;
   }
 
   static async start({
@@ -44,10 +44,10 @@ export class ClusterSystem implements System {
     program,
   }: ClusterStart = {}): Promise<ClusterSystem> {
     const folder = await makeBenchFolder(nodes, storage, peers);
-    const said: string[] = [];
+    const logLines: string[] = [];
     const cluster = new LocalCluster({
       config: folder.config,
-      onLine: (node, line) => void said.splice(0, said.push(`${node} | ${line}`) - 50),
+      onLine: (node, line) => void logLines.splice(0, logLines.push(`${node} | ${line}`) - 50),
       onExit: () => undefined,
       ...(program !== undefined && { program, flags: await flagsOf(program) }),
     });
@@ -55,14 +55,14 @@ export class ClusterSystem implements System {
       nodes === 3 ? 'conclave' : `conclave, ${nodes} nodes`,
       folder,
       cluster,
-      said,
+      logLines,
     );
     cluster.startAll();
     try {
       await cluster.untilReady(AbortSignal.timeout(START_WITHIN_MS));
     } catch (error) {
       await system.stop();
-      throw new Error(`the cluster did not come up:\n${said.join('\n')}`, { cause: error });
+      throw new Error(`the cluster did not come up:\n${logLines.join('\n')}`, { cause: error });
     }
     return system;
   }
@@ -75,13 +75,13 @@ export class ClusterSystem implements System {
     return this.cluster.processes.filter((process) => !process.hasExited).map(({ pid }) => pid);
   }
 
-  /** The leader's place among the nodes. Waits until there is one. */
+  /** The leader's index in `config.nodes`. Waits until there is a leader. */
   async leader(): Promise<number> {
     const { leader } = await this.cluster.untilReady(AbortSignal.timeout(START_WITHIN_MS));
     return this.config.nodes.findIndex(({ id }) => id === leader);
   }
 
-  /** Texts of 100 characters, unless they are to have another length. */
+  /** Prepares the accounts for a load. Texts have 100 characters by default. */
   async load(kind: LoadKind, textLength = TEXT_LENGTH): Promise<LoadSource> {
     const addresses = this.config.nodes.map(({ client }) => client);
     const leader = await this.leader();
@@ -96,7 +96,10 @@ export class ClusterSystem implements System {
     return load;
   }
 
-  /** Asks all nodes, until all have applied as much; throws if they then hold different states. */
+  /**
+   * Waits until all nodes have applied the same index, and returns the number of stored messages. Throws if
+   * their states differ.
+   */
   async stored(): Promise<number> {
     for (;;) {
       const answers = await Promise.all(this.config.nodes.map(({ id, http }) => queryNode(id, http)));
@@ -123,7 +126,7 @@ export class ClusterSystem implements System {
 
   #assertAlive(): void {
     if (this.pids.length < this.config.nodes.length)
-      throw new Error(`a node has ended:\n${this.#said.join('\n')}`);
+      throw new Error(`a node has ended:\n${this.#logLines.join('\n')}`);
   }
 }
 

@@ -1,27 +1,29 @@
 import { readFileSync } from 'node:fs';
 
-/** Microseconds of one tick of the kernel's accounting: it counts in hundredths of a second. */
+/** The kernel counts CPU time in hundredths of a second. */
 const TICK_US = 10_000;
 
-/** What all threads of a process have used of the processors so far, in user and in system mode, in microseconds. 0 if there is no such process. */
+/**
+ * The user and system CPU time of all threads of a process, in microseconds. 0 if there is no such process.
+ */
 export function processorTimeUs(pid: number): number {
   const stat = readOrNothing(`/proc/${pid}/stat`);
-  // The name, in parentheses, may hold anything; what follows it is fields between blanks.
+  // The name in parentheses may contain spaces. The fields after it are separated by spaces.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return (Number(fields[11] ?? 0) + Number(fields[12] ?? 0)) * TICK_US;
 }
 
-/** What a process holds in memory now, in bytes. 0 if there is no such process. */
+/** The resident memory of a process. 0 if there is no such process. */
 export function residentBytes(pid: number): number {
   return kibibytesOf(pid, 'VmRSS') * 1_024;
 }
 
-/** The most that it has ever held. */
+/** The peak resident memory of a process. */
 export function mostResidentBytes(pid: number): number {
   return kibibytesOf(pid, 'VmHWM') * 1_024;
 }
 
-/** What the whole machine has done so far, in microseconds of all processors. */
+/** The busy time of all processors since boot, in microseconds. */
 export function machineTimeUs(): number {
   const [first = ''] = readOrNothing('/proc/stat').split('\n');
   const [user = 0, nice = 0, system = 0, , , irq = 0, softIrq = 0, steal = 0] = first

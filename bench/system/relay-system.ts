@@ -14,9 +14,9 @@ import type { LoadSource, System } from './system.ts';
 const PROGRAM = fileURLToPath(new URL('../relay/relay-node.js', import.meta.url));
 const START_WITHIN_MS = 30_000;
 const LINE_LENGTH = 112;
-const judge = classifyByPrefix([['OK ', 'acknowledged']]);
+const classifyReply = classifyByPrefix([['OK ', 'acknowledged']]);
 
-/** What the relay does with lines: pass them on, or the least of a chat besides. */
+/** Whether the relay only replicates lines, or also runs a minimal chat. */
 type RelayContent = 'lines' | 'chat';
 
 /** The bare relay: the ceiling for any replicated line server in Node on this machine. With a bare chat, the ceiling for any replicated chat. */
@@ -51,7 +51,7 @@ export class RelaySystem implements System {
         env: { ...NODE_VARIABLES, ...process.env },
       });
     };
-    const children = followers.map((port, place) => start(`f${place}`, ['follower', port]));
+    const children = followers.map((port, index) => start(`f${index}`, ['follower', port]));
     for (const port of followers) await untilOpen(port);
     children.unshift(start('leader', ['leader', leader, ...followers]));
     await untilOpen(leader);
@@ -63,7 +63,7 @@ export class RelaySystem implements System {
   }
 
   load(): Promise<LoadSource> {
-    return Promise.resolve({ open: (place) => this.#open(place) });
+    return Promise.resolve({ open: (index) => this.#open(index) });
   }
 
   stored(): Promise<null> {
@@ -80,15 +80,15 @@ export class RelaySystem implements System {
     rmSync(this.#folder, { recursive: true, force: true, maxRetries: 5 });
   }
 
-  async #open(place: number): Promise<SenderConnection> {
+  async #open(index: number): Promise<SenderConnection> {
     const socket = await untilOpen(this.#port, 'keep');
     let serial = 0;
     const nextLine = (): string => {
       serial += 1;
-      const head = `3|b00000000m${serial % 256}|b00000000t${place} ${serial} `;
+      const head = `3|b00000000m${serial % 256}|b00000000t${index} ${serial} `;
       return `${head}${PADDING.slice(head.length)}\n`;
     };
-    return { socket, classify: judge, nextLine, listener: null };
+    return { socket, classify: classifyReply, nextLine, listener: null };
   }
 }
 

@@ -4,26 +4,26 @@ import { nodeDataDir, type NodeConfig } from '../../src/config/cluster-config.ts
 import type { ClusterSystem } from './cluster-system.ts';
 import { processorTimeUs } from './proc-stat.ts';
 
-/** What a start on a folder with data took. */
+/** The cost of starting a node on a folder with data. */
 export interface Restart {
   readonly dataBytes: number;
   /** Until it listens. */
   readonly listensAfterMs: number;
   /** Until it has read its data, has caught up, and answers clients. */
   readonly readyAfterMs: number;
-  /** Of all its threads, until then. */
+  /** CPU time of all its threads until it is ready. */
   readonly cpuMs: number;
 }
 
-/** A node that does not lead, always the same while the leader is: the first behind it, or another. */
-export async function aFollower(system: ClusterSystem, behind = 1): Promise<NodeConfig> {
+/** The follower that comes `offset` positions after the leader in the configuration. */
+export async function aFollower(system: ClusterSystem, offset = 1): Promise<NodeConfig> {
   const { nodes } = system.config;
-  const follower = nodes[((await system.leader()) + behind) % nodes.length];
+  const follower = nodes[((await system.leader()) + offset) % nodes.length];
   if (follower === undefined) throw new Error('there is no follower');
   return follower;
 }
 
-/** Until it is gone. */
+/** Kills a node and waits for its exit. */
 export async function kill({ cluster }: ClusterSystem, { id }: NodeConfig): Promise<void> {
   const process = cluster.process(id);
   process?.signal('SIGKILL');
@@ -44,7 +44,7 @@ export async function restartFollower(system: ClusterSystem): Promise<Restart> {
   return { dataBytes, listensAfterMs, readyAfterMs, cpuMs: processorTimeUs(again.pid) / 1_000 };
 }
 
-/** Bytes of all files in a node's folder, which may write to it meanwhile. */
+/** The size of all files in a node's folder. The node may be writing to it. */
 export function dataBytesOf({ config }: ClusterSystem, node: NodeConfig): number {
   const folder = nodeDataDir(config, node.id);
   return readdirSync(folder, { withFileTypes: true })

@@ -1,22 +1,22 @@
 import type { SenderConnection } from '../../src/cli/local/chat-load.ts';
 
-/** Three processes under load. */
+/** A system to benchmark, either a cluster or the relay. */
 export interface System {
   readonly name: string;
-  /** Of the servers, for what they use of the machine. */
+  /** The server processes, for measuring their resource use. */
   readonly pids: readonly number[];
-  /** A way to talk to it. `prepare` is called before the first `open`, once. */
+  /** Prepares a load, and returns the source of its connections. */
   load(kind: LoadKind): Promise<LoadSource>;
-  /** How many messages it holds, if it can tell: all nodes alike. */
+  /** The number of messages stored on each node, or null if the system does not count them. */
   stored(): Promise<number | null>;
   stop(): Promise<void>;
 }
 
 export interface LoadSource {
-  open(place: number): Promise<SenderConnection>;
+  open(index: number): Promise<SenderConnection>;
 }
 
-/** Where the clients are, and whether those they write to are there. */
+/** Which nodes the senders connect to, and whether the recipients are online. */
 export interface LoadKind {
   readonly clients: 'on the leader' | 'on the followers' | 'on all nodes';
   readonly recipients: 'offline' | 'online';

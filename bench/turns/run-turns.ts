@@ -34,11 +34,14 @@ const WARM_MS = 500;
 const WARM_UP = { warmMs: 0, runMs: 10_000 };
 const WARM_UP_LEVEL: Level = { inFlight: 1024, connections: 16 };
 
-/** Loads several clusters by turns; who is first changes from round to round. Throws if one has lost a message, or its nodes differ. */
+/**
+ * Loads several clusters alternately, and reverses their order in each round. Throws if a cluster loses a
+ * message or its nodes differ.
+ */
 export async function runTurns(options: TurnsOptions): Promise<readonly TurnsSample[]> {
-  const running: Running[] = [];
+  const running: RunningCluster[] = [];
   try {
-    for (const { name, start } of options.contenders) running.push(new Running(name, await start()));
+    for (const { name, start } of options.contenders) running.push(new RunningCluster(name, await start()));
     for (const contender of running) await contender.load('spread', WARM_UP_LEVEL, WARM_UP);
     await atRest(running.map(({ system }) => system));
     const samples: TurnsSample[] = [];
@@ -46,8 +49,8 @@ export async function runTurns(options: TurnsOptions): Promise<readonly TurnsSam
       for (const kind of options.kinds)
         for (const level of options.levels)
           for (const slowDisk of options.slowDisks) {
-            const order = round % 2 === 0 ? running : running.toReversed();
-            const figures = await oneTurn(order, { kind, level, slowDisk, runMs: options.runMs });
+            const sequence = round % 2 === 0 ? running : running.toReversed();
+            const figures = await oneTurn(sequence, { kind, level, slowDisk, runMs: options.runMs });
             samples.push({ kind, level, slowDisk, figures });
             const rates = Object.entries(figures).map(([name, { rate }]) => `${Math.round(rate)} ${name}`);
             const where = slowDisk === 'none' ? '' : `, slow disk: ${slowDisk}`;
@@ -63,21 +66,21 @@ export async function runTurns(options: TurnsOptions): Promise<readonly TurnsSam
 }
 
 async function oneTurn(
-  order: readonly Running[],
+  sequence: readonly RunningCluster[],
   { kind, level, slowDisk, runMs }: Omit<TurnsSample, 'figures'> & { readonly runMs: number },
 ): Promise<Readonly<Record<string, Measurement>>> {
   const figures: Record<string, Measurement> = {};
-  for (const contender of order)
-    figures[contender.name] = await alone(contender, order, () =>
+  for (const contender of sequence)
+    figures[contender.name] = await withOthersSuspended(contender, sequence, () =>
       withSlowDisk(contender.system, slowDisk, () => contender.load(kind, level, { warmMs: WARM_MS, runMs })),
     );
   return figures;
 }
 
-/** Stops the others meanwhile: releases differ in what they use while nobody writes. */
-async function alone<Result>(
-  { system }: Running,
-  all: readonly Running[],
+/** Suspends the other clusters meanwhile, because releases differ in their idle CPU use. */
+async function withOthersSuspended<Result>(
+  { system }: RunningCluster,
+  all: readonly RunningCluster[],
   measured: () => Promise<Result>,
 ): Promise<Result> {
   const others = all.filter((other) => other.system !== system).flatMap((other) => other.system.pids);
@@ -90,7 +93,7 @@ async function alone<Result>(
 }
 
 /** A cluster with the loads that were prepared on it. */
-class Running {
+class RunningCluster {
   readonly name: string;
   readonly system: ClusterSystem;
   readonly account: Account;
@@ -113,7 +116,7 @@ class Running {
     return measurement;
   }
 
-  /** Another node may lead by now: then the clients belong elsewhere. */
+  /** Prepares the load again if the leader has changed, because its clients then belong on other nodes. */
   async #source(kind: LoadKindName): Promise<LoadSource> {
     const leader = await this.system.leader();
     const known = this.#sources.get(kind);

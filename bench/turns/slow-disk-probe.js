@@ -1,6 +1,4 @@
-/*
- * Loaded into every node ahead of the node itself: after a signal, each sync of a file takes some milliseconds longer, until the next signal.
- */
+/* Preloaded into every node. SIGUSR2 toggles a delay of some milliseconds on each `fdatasync`. */
 import fs from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
 

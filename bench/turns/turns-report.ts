@@ -20,12 +20,12 @@ export function turnsReport(
     .map((load) => [load, samples.filter((it) => loadOf(it) === load)] as const)
     .flatMap(([load, own]) =>
       names.map((name) => {
-        const of = (pick: (its: Measurement) => number): number =>
+        const of = (pick: (measurement: Measurement) => number): number =>
           median(own.flatMap(({ figures }) => (figures[name] === undefined ? [] : pick(figures[name]))));
-        const shareOf = (pick: (its: Measurement) => number): string =>
+        const shareOf = (pick: (measurement: Measurement) => number): string =>
           median(
-            own.flatMap(({ figures: { [name]: its, [first]: theirs } }) =>
-              its === undefined || theirs === undefined ? [] : pick(its) / pick(theirs),
+            own.flatMap(({ figures: { [name]: measurement, [first]: baseline } }) =>
+              measurement === undefined || baseline === undefined ? [] : pick(measurement) / pick(baseline),
             ),
           ).toFixed(2);
         return [
