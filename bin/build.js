@@ -29,36 +29,43 @@ const KEPT_MS = isPacking ? 0 : 3_600_000;
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const dist = join(root, 'dist');
-const plainPath = (path) => relative(root, path).split(sep).join('/');
+const relativePath = (path) => relative(root, path).split(sep).join('/');
 
 /** Writes a file atomically. */
-function replace(name, bytes) {
+function writeAtomically(name, bytes) {
   const file = join(root, name);
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(`${file}.${process.pid}`, bytes);
   renameSync(`${file}.${process.pid}`, file);
 }
 
-function removeOthers(files) {
+/** Deletes the files of earlier builds from `dist/`. */
+function removeStaleFiles(files) {
   for (const entry of readdirSync(dist, { recursive: true, withFileTypes: true })) {
     const file = join(entry.parentPath, entry.name);
-    const isOther = entry.isFile() && file !== currentFile(root) && !files.has(plainPath(file));
-    if (isOther && Date.now() - statSync(file).mtimeMs >= KEPT_MS) rmSync(file, { force: true });
+    const isStale = entry.isFile() && file !== currentFile(root) && !files.has(relativePath(file));
+    if (isStale && Date.now() - statSync(file).mtimeMs >= KEPT_MS) rmSync(file, { force: true });
   }
 }
 
-/** The web pages as the program reads them (`src/transport/http/web-routes.ts`): the list of what there is comes last. */
+/**
+ * The web pages in the form that `src/transport/http/web-routes.ts` reads. Their index, `site.json`, is
+ * written last.
+ */
 function siteOf({ pages, files }) {
   const made = [...files].map(([address, bytes]) => [`dist/web${address}`, bytes]);
   const site = { pages: Object.fromEntries(pages), files: [...files.keys()] };
   return [...made, ['dist/web/site.json', Buffer.from(JSON.stringify(site))]];
 }
 
-/** Null if a source was changed since it was read for the program, or a moment ago: one more change might then leave the same stamp. */
-function stampFor(sources, of, files) {
+/**
+ * The stamp (see `stampOf`) of this build. Null if a source changed since it was bundled, or within the last
+ * second, because a further change could then leave the same stamp.
+ */
+function stampFor(sources, sourcesDigest, files) {
   const { newestMs } = stampOf(root, sources);
   const stamp = stampOf(root, [...sources, ...files]).text;
-  return newestMs < Date.now() - 1_000 && digestOf(read(root, sources)) === of ? stamp : null;
+  return newestMs < Date.now() - 1_000 && digestOf(read(root, sources)) === sourcesDigest ? stamp : null;
 }
 
 async function make() {
@@ -75,18 +82,18 @@ async function make() {
   const outputs = new Map([...program.outputs, ...siteOf(web)]);
   const types = declare(root, library);
   const files = new Map([...types, ...outputs]);
-  for (const [name, bytes] of files) replace(name, bytes);
-  const of = digestOf(sources);
-  // The types are left out: no process loads them.
+  for (const [name, bytes] of files) writeAtomically(name, bytes);
+  const sourcesDigest = digestOf(sources);
+  // The types are not in the digest, because no process loads them.
   const current = {
     sources: [...sources.keys()],
-    of,
+    of: sourcesDigest,
     files: [...outputs.keys()],
     made: digestOf(outputs),
-    stamp: stampFor([...sources.keys()], of, [...outputs.keys()]),
+    stamp: stampFor([...sources.keys()], sourcesDigest, [...outputs.keys()]),
     types: [...types.keys()],
   };
-  replace(plainPath(currentFile(root)), JSON.stringify(current));
+  writeAtomically(relativePath(currentFile(root)), JSON.stringify(current));
 }
 
 restoreDependencies(root);
@@ -96,5 +103,5 @@ if (!existsSync(join(root, 'node_modules/esbuild'))) {
 }
 if (!isBuilt(root)) await make();
 const { files, types } = JSON.parse(readFileSync(currentFile(root), 'utf8'));
-removeOthers(new Set([...files, ...types]));
+removeStaleFiles(new Set([...files, ...types]));
 if (isPacking) hideDependencies(root);

@@ -8,10 +8,13 @@ import module from 'node:module';
 import { join } from 'node:path';
 import { PROGRAM, SOURCE } from './program.js';
 
-/** Says of which sources `dist/` was made, what they were, and which files belong to it. Written last. */
+/**
+ * The build's manifest, written last. It lists the `sources` with their digest (`of`), and the output `files`
+ * with theirs (`made`).
+ */
 export const currentFile = (root) => join(root, 'dist/current.json');
 
-/** The file to import. */
+/** Returns the file to import. Registers the TypeScript loader if that is a source file. */
 export async function programInClone(root) {
   // Node 20 has no compile cache. Its default folder is not used, because other users can create that folder first.
   module.enableCompileCache?.(join(root, 'node_modules/.cache/conclave'));
@@ -20,7 +23,7 @@ export async function programInClone(root) {
   return join(root, SOURCE);
 }
 
-/** Whether `dist/` is whole, and of these sources. */
+/** Whether `dist/` is complete and was built from the current sources. */
 export function isBuilt(root) {
   try {
     const { sources, of, files, made, stamp } = JSON.parse(readFileSync(currentFile(root), 'utf8'));
@@ -32,8 +35,9 @@ export function isBuilt(root) {
 }
 
 /**
- * Changes whenever one of these files is written, moved or replaced: much faster than their digest, which every process would have to make.
- * `newestMs`: when the newest of them changed.
+ * A hash of file metadata that changes whenever one of these files is written, moved or replaced. It is much
+ * faster than a digest of the contents, which every process would have to compute. `newestMs` is the time of
+ * the latest change.
  */
 export function stampOf(root, names) {
   const hash = createHash('sha256');
@@ -46,7 +50,7 @@ export function stampOf(root, names) {
   return { text: hash.digest('hex'), newestMs };
 }
 
-/** Of these files' names and contents: pairs, in any order. */
+/** A digest of `[name, bytes]` pairs, independent of their order. */
 export function digestOf(files) {
   const hash = createHash('sha256');
   for (const [name, bytes] of [...files].sort(([a], [b]) => (a < b ? -1 : 1)))

@@ -10,15 +10,15 @@ const root = dirname(dirname(fileURLToPath(import.meta.url)));
 /** An installed package contains only the build. A clone contains the sources, and may contain a build. */
 const isClone = existsSync(join(root, 'src'));
 
-function giveUp(sentence) {
-  process.stderr.write(`conclave: ${sentence}\n`);
+function exitWithError(message) {
+  process.stderr.write(`conclave: ${message}\n`);
   process.exit(2);
 }
 
 const why = whyUnsupported(process.versions.node);
-if (why !== null) giveUp(why);
+if (why !== null) exitWithError(why);
 if (!isClone && !existsSync(join(root, PROGRAM)))
-  giveUp(
+  exitWithError(
     'this package was packed without its build, probably with --ignore-scripts. Run `npm pack` in a clone, and install that file.',
   );
 
@@ -28,5 +28,5 @@ try {
   await main(process.argv);
 } catch (error) {
   if (!isClone || error.code !== 'ERR_MODULE_NOT_FOUND') throw error;
-  giveUp(`a dependency is missing. In ${root}, run: npm ci`);
+  exitWithError(`a dependency is missing. In ${root}, run: npm ci`);
 }

@@ -1,4 +1,4 @@
-/** Where the built program is, from the folder of `package.json`, and of what it was made. */
+/** The built program and its source, relative to the folder of `package.json`. */
 export const PROGRAM = 'dist/cli/main.js';
 export const SOURCE = 'src/cli/main.ts';
 /** Further entries, which the program loads into threads. */

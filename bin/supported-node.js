@@ -1,4 +1,7 @@
-/** Why this version of Node cannot run the program, as a sentence; null if it can. `engines` in package.json says the same. */
+/**
+ * An error message if this version of Node.js is unsupported, otherwise null. It must agree with `engines` in
+ * package.json.
+ */
 export function whyUnsupported(version) {
   const [major, minor] = version.split('.').map(Number);
   if (major === 20 ? minor >= 19 : major > 22 || (major === 22 && minor >= 2)) return null;

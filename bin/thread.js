@@ -1,6 +1,6 @@
 /*
- * Begins a thread of a program that runs from its sources. `workerData`: the source to load, from the folder of `package.json`. A built program loads its threads
- * as they are.
+ * The entry of a worker thread when Conclave runs from its sources. `workerData` is the source file to load,
+ * relative to the folder of `package.json`. A build loads its threads directly.
  */
 import { workerData } from 'node:worker_threads';
 import { registerTypeScript } from './typescript.js';

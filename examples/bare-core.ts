@@ -1,4 +1,5 @@
-// The algorithm alone: three cores whose clock, network and disks are one list of inputs. They elect a leader, and commit a command.
+// The Raft algorithm alone. Three cores elect a leader and commit commands. One queue of inputs stands in for
+// their clock, network and disks.
 // Run it: node --import tsx examples/bare-core.ts (in a clone)
 import {
   NO_INDEX,
@@ -18,11 +19,11 @@ import {
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
 const decode = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 
-/** What a `members` entry holds is the driver's business; here it is JSON. */
+/** The driver chooses the format of a `members` entry. Here it is JSON. */
 const readMembership = (payload: Uint8Array): Membership => JSON.parse(decode(payload)) as Membership;
 
 function newCore(id: NodeId, members: Membership, seed: number): Raft {
-  // The log of every cluster begins with an entry that says who its members are: the same on every disk, in term 1.
+  // Every log begins with an entry that lists the members. It is in term 1, and the same on every node.
   const payload = encode(JSON.stringify(members));
   const first = sealEntry(term(1), logIndex(1), { kind: 'members', clusterTimeMs: 0, payload });
   return new Raft({
@@ -42,19 +43,19 @@ function newCore(id: NodeId, members: Membership, seed: number): Raft {
   });
 }
 
-/** Has three cores agree on these commands; returns what each of them has committed, in order. */
+/** Replicates these commands on three cores. Returns the commands that each has committed, in order. */
 export function agreeOn(commands: readonly string[]): readonly (readonly string[])[] {
   const ids = ['n1', 'n2', 'n3'].map(nodeId);
   const member = (id: NodeId) => ({ id, folderId: `folder of ${id}`, role: 'voter' as const });
-  const cores = new Map(ids.map((id, place) => [id, newCore(id, { members: ids.map(member) }, place)]));
+  const cores = new Map(ids.map((id, index) => [id, newCore(id, { members: ids.map(member) }, index)]));
   const committed = new Map(ids.map((id) => [id, NO_INDEX]));
   const inputs: { readonly to: NodeId; readonly input: Input }[] = [];
 
   const carryOut = (id: NodeId, effect: Effect): void => {
-    // Over a network a message may be late, lost, or come twice.
+    // On a real network, a message may be delayed, lost or duplicated.
     if (effect.kind === 'send')
       inputs.push({ to: effect.to, input: { kind: 'receive', from: id, message: effect.message } });
-    // On a disk this is where term, vote and entries are written, and synced before it is said that they are.
+    // A real driver writes and syncs the term, vote and entries here, before it reports `persisted`.
     if (effect.kind === 'persist')
       inputs.push({ to: id, input: { kind: 'persisted', ticket: effect.ticket } });
     if (effect.kind === 'commit') committed.set(id, effect.index);
@@ -76,7 +77,7 @@ export function agreeOn(commands: readonly string[]): readonly (readonly string[
     payload: encode(text),
   }));
   inputs.push({ to: leader() ?? nodeId('n1'), input: { kind: 'propose', proposals } });
-  // The followers learn with the next heartbeat what is committed.
+  // The followers learn the commit index with the next heartbeat.
   for (let ticks = 0; ticks < 3; ticks += 1) tick();
   return ids.map((id) => {
     const log = cores.get(id)?.log;

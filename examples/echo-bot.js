@@ -1,13 +1,13 @@
-// A bot that answers everybody. It survives the death of any node, and its own.
+// A bot that echoes every message. It survives a crash of any node, and its own.
 // Run it beside a cluster: node examples/echo-bot.js [HOST:PORT ...]
 import { createClient } from 'conclave/client';
 
 const given = process.argv.slice(2);
 const client = createClient({
   nodes: given.length > 0 ? given : ['127.0.0.1:6666', '127.0.0.1:6667', '127.0.0.1:6668'],
-  // What was unanswered when the bot died is sent again, once.
+  // Requests that were unanswered when the bot died are sent again, and take effect once.
   stateFile: 'echo-bot.state.json',
-  // People see that it is a program.
+  // Marks the account as a bot.
   bot: true,
 });
 
@@ -24,7 +24,7 @@ for await (const message of client.messages({ signal: stop.signal })) {
   const { from, text } = message;
   console.log(`${from}: ${text}`);
   await client.send(from, `You said: ${text}`, { answers: message }).catch((error) => {
-    // Whoever deleted his account, or lets his mail pile up, must not stop the bot.
+    // A deleted account or a full mailbox must not stop the bot.
     if (error.code !== 'NOT_FOUND' && error.code !== 'FULL') throw error;
   });
 }

@@ -1,4 +1,5 @@
-// A counter on three replicas, in one process for the example: whoever adds, all agree, and a restart forgets nothing.
+// A counter on three replicas in one process. Any replica can add, all agree on the sum, and it survives a
+// restart.
 // Run it: node --import tsx examples/replicated-counter.ts FOLDER (in a clone)
 import { join } from 'node:path';
 import {
@@ -13,7 +14,7 @@ import {
   type StateRestore,
 } from 'conclave/raft';
 
-/** Applies "add n". Deterministic: no clock, no chance, nothing from outside. */
+/** Applies "add n". It must be deterministic, so it uses no clock, randomness or outside input. */
 class Counter implements StateMachine<number> {
   value = 0;
   genesis(): void {}
@@ -26,7 +27,7 @@ class Counter implements StateMachine<number> {
     return this.value.toString(16);
   }
   behaviourChanged(): void {}
-  // The value at the moment of the call: what is applied while pieces are taken must not show in them.
+  // Captures the value now. Commands applied while the pieces are written must not appear in them.
   takeSnapshot(): Iterator<Uint8Array, undefined> {
     return [new TextEncoder().encode(String(this.value))].values();
   }
@@ -39,7 +40,10 @@ class Counter implements StateMachine<number> {
   }
 }
 
-/** A network within one process. Over sockets it is the same: greet, admit, then carry frames; they may get lost. */
+/**
+ * A network within one process. One over sockets takes the same steps: greet, admit, then carry frames, which
+ * may get lost.
+ */
 class InProcessNetwork {
   readonly #listeners = new Map<NodeId, PeerNetworkListener>();
 
@@ -62,18 +66,18 @@ class InProcessNetwork {
   }
 }
 
-/** Adds 1 to 10, each number through another replica; returns what the replicas say in the end. */
+/** Adds 1 to 10 through the replicas in turn. Returns each replica's final value. */
 export async function countTogether(folder: string): Promise<readonly number[]> {
   const network = new InProcessNetwork();
   const nodes = ['n1', 'n2', 'n3'];
   const counters = nodes.map(() => new Counter());
   const replicas = await Promise.all(
-    nodes.map((id, place) =>
+    nodes.map((id, index) =>
       startReplica({
         id,
         nodes,
         folder: join(folder, id),
-        machine: counters[place] ?? new Counter(),
+        machine: counters[index] ?? new Counter(),
         network: (listener) => network.attach(nodeId(id), listener),
       }),
     ),

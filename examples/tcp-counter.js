@@ -1,4 +1,5 @@
-// A counter on three machines, or in three terminals: whoever adds, all agree, and one of the three may die.
+// A counter on three machines, or in three terminals. Any replica can add, all agree on the sum, and one of
+// the three may fail.
 // Run it three times, with n1, n2 and n3, and type numbers: node examples/tcp-counter.js n1
 import { createInterface } from 'node:readline';
 import { bodyOf, startReplica } from 'conclave/raft';
@@ -11,7 +12,7 @@ const decode = (bytes) => new TextDecoder().decode(bytes);
 
 let value = 0;
 const machine = {
-  // Deterministic: no clock, no chance, nothing from outside.
+  // Must be deterministic, so it uses no clock, randomness or outside input.
   apply: (command) => (value += Number(decode(bodyOf(command)))),
   takeSnapshot: () => [encode(String(value))].values(),
   beginRestore() {

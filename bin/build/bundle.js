@@ -2,8 +2,8 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
 import { build } from 'esbuild';
 
-/** What the outcome depends on beside the sources: how it is made, and the versions of the dependencies. */
-const ALSO = [
+/** The build also depends on these: the build scripts and the versions of the dependencies. */
+const BUILD_INPUTS = [
   'bin/build.js',
   'bin/build/bundle.js',
   'bin/build/declare.js',
@@ -14,7 +14,7 @@ const ALSO = [
   'package-lock.json',
 ];
 
-/** zod brings its messages in forty languages, and we write our own. */
+/** Drops zod's messages in forty languages, because Conclave writes its own. */
 const withoutLanguages = {
   name: 'without-languages',
   setup: ({ onLoad }) => {
@@ -24,18 +24,19 @@ const withoutLanguages = {
   },
 };
 
-/** Dependencies that are CommonJS ask for modules of Node by `require`. */
+/** CommonJS dependencies load Node's modules with `require`. */
 const REQUIRE =
   "import{createRequire as _require}from'node:module';const require=_require(import.meta.url);\n";
 
 /**
- * Entries, files of `src/`, with all that they import, dependencies too: who installs the package installs nothing else.
- * @param alsoInside other files whose packages are in the package: their licences belong there too.
- * @returns what was made, and the sources that it was made of, as they were read: a file that is changed meanwhile must not pass for what is in it.
+ * Bundles entry files of `src/` with all their imports and dependencies, so the package needs no other.
+ * @param alsoInside further files that ship in the package, whose licences must be listed too.
+ * @returns the outputs, and the sources as they were read, so that a file changed during the build is not
+ * taken as built.
  */
 export async function bundle(root, entries, alsoInside) {
-  const sources = new Map(ALSO.map((name) => [name, readFileSync(join(root, name))]));
-  const remembering = {
+  const sources = new Map(BUILD_INPUTS.map((name) => [name, readFileSync(join(root, name))]));
+  const recordSources = {
     name: 'remembering',
     setup: ({ onLoad }) => {
       onLoad({ filter: /\.(ts|json)$/ }, ({ path }) => {
@@ -51,21 +52,21 @@ export async function bundle(root, entries, alsoInside) {
     write: false,
     bundle: true,
     platform: 'node',
-    // What is made to be bundled, where a package has it.
+    // Prefers a package's ES module build.
     mainFields: ['module', 'main'],
     target: 'node20.19',
     tsconfigRaw: {},
     legalComments: 'none',
     // `debug` loads it only if it is there, and here a development tool happens to install it.
     external: ['supports-color'],
-    plugins: [remembering, withoutLanguages],
+    plugins: [recordSources, withoutLanguages],
     logLevel: 'warning',
     entryPoints: entries,
     outbase: 'src',
     outdir: 'dist',
     chunkNames: 'shared/[name]-[hash]',
     metafile: true,
-    // What a command does not need it does not load.
+    // A command loads only the chunks that it needs.
     splitting: true,
     format: 'esm',
   });

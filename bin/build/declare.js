@@ -3,7 +3,10 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join, sep } from 'node:path';
 
-/** The types of these files of `src/`, and of all that they import, as files of `dist/`. */
+/**
+ * Generates the `.d.ts` files for these entries of `src/` and their imports. Returns their contents by path
+ * in `dist/`.
+ */
 export function declare(root, entries) {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-types-'));
   try {

@@ -4,7 +4,7 @@ import { gemoji } from 'gemoji';
 
 const require = createRequire(import.meta.url);
 
-/** The same emoji with or without the sign that asks for its colours. */
+/** Removes the variation selector, so that both forms of an emoji compare equal. */
 const plain = (emoji) => emoji.replaceAll('\uFE0F', '');
 
 const gitHubNames = new Set(gemoji.flatMap(({ names }) => names));
@@ -17,13 +17,13 @@ const slackNames = new Map(
 );
 
 /**
- * All emoji, as `src/web/chat/composer/emoji.tsx` reads them: by category, each with the names by which it can be typed, further words that find it, and how
- * people call it in this language.
- * @param language `de`; English names are the typed ones.
+ * Builds the emoji list that `src/web/chat/composer/emoji.tsx` reads. It is grouped by category. Each emoji
+ * has its shortcodes, search keywords and label in this language.
+ * @param language a code such as `de`. English needs no labels, because the shortcodes are English.
  */
 export function emojiFile(language = 'en') {
   const source = `emojibase-data/${language}/compact.json`;
-  const own = new Map(
+  const translations = new Map(
     language === 'en'
       ? []
       : require(source).map(({ unicode, label, tags }) => [plain(unicode), { label, tags }]),
@@ -31,16 +31,18 @@ export function emojiFile(language = 'en') {
   const categories = new Map();
   for (const { emoji, names, tags, category } of gemoji) {
     const known = categories.get(category) ?? [];
-    const found = own.get(plain(emoji));
-    // What the name contains finds it anyway.
-    const words = (found?.tags ?? tags).filter((word) => found?.label.toLowerCase().includes(word) !== true);
+    const translation = translations.get(plain(emoji));
+    // Keywords that the label contains are redundant.
+    const words = (translation?.tags ?? tags).filter(
+      (word) => translation?.label.toLowerCase().includes(word) !== true,
+    );
     categories.set(category, [
       ...known,
       [
         emoji,
         [...names, ...(slackNames.get(plain(emoji)) ?? [])],
         words,
-        ...(found === undefined ? [] : [found.label]),
+        ...(translation === undefined ? [] : [translation.label]),
       ],
     ]);
   }
@@ -48,7 +50,7 @@ export function emojiFile(language = 'en') {
   return {
     name: `emoji-${language}-${createHash('sha256').update(bytes).digest('hex').slice(0, 8)}.json`,
     bytes,
-    /** Its licence goes into the package. */
+    /** The file that the data came from. Its package's licence must be shipped. */
     source: language === 'en' ? 'node_modules/gemoji/index.js' : `node_modules/${source}`,
   };
 }

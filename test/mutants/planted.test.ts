@@ -86,7 +86,7 @@ describe.runIf(IS_DEEP)('hunt with a test file', () => {
     expect(verdict).toMatchObject({
       kind: 'held',
       by: heldBy,
-      what: expect.stringMatching(/void as soon as the leader speaks/),
+      what: expect.stringMatching(/ends when the leader sends a heartbeat/),
     });
     expect(verdictLine({ mutant, verdict })).toMatch(/^held +hint-never-cleared: test\/raft/);
   });
