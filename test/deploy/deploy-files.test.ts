@@ -8,8 +8,8 @@ import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { loadConfig } from '../../src/config/load-config.ts';
 
-const deploy = (name: string): string => fileURLToPath(new URL(`../../deploy/${name}`, import.meta.url));
-const read = (name: string): string => readFileSync(deploy(name), 'utf8');
+const deployPath = (name: string): string => fileURLToPath(new URL(`../../deploy/${name}`, import.meta.url));
+const read = (name: string): string => readFileSync(deployPath(name), 'utf8');
 
 interface Compose {
   readonly services: Readonly<Record<string, ComposeService>>;
@@ -28,31 +28,31 @@ interface ComposeService {
 const hasSystemd = spawnSync('systemd-analyze', ['--version']).status === 0;
 const hasCompose = spawnSync('docker-compose', ['--version']).status === 0;
 
-describe('the systemd unit', () => {
-  it('starts the program itself, so that signals arrive', () => {
+describe('systemd unit', () => {
+  it('starts Node.js directly, so that signals reach it', () => {
     expect(read('conclave@.service')).toMatch(/^ExecStart=\S+\/node \S+\/bin\/conclave\.js node %i$/m);
   });
 
-  it.runIf(hasSystemd)('is one that systemd understands (left out without systemd-analyze)', () => {
+  it.runIf(hasSystemd)('passes systemd-analyze verify (skipped without systemd-analyze)', () => {
     const folder = mkdtempSync(join(tmpdir(), 'conclave-unit-'));
     try {
       const unit = join(folder, 'conclave@.service');
-      // It looks whether the program is there, and here Node.js may be elsewhere.
+      // systemd-analyze checks that the executable exists, and Node.js may be installed elsewhere here.
       writeFileSync(unit, read('conclave@.service').replace('/usr/bin/node', process.execPath));
       const { status, stderr } = spawnSync('systemd-analyze', ['verify', '--man=no', unit], {
         encoding: 'utf8',
       });
-      // Units of the machine are looked at, too.
-      const about = stderr.split('\n').filter((line) => line.includes('conclave'));
-      expect([status, about]).toEqual([0, []]);
+      // It also reports on the host's own units.
+      const complaints = stderr.split('\n').filter((line) => line.includes('conclave'));
+      expect([status, complaints]).toEqual([0, []]);
     } finally {
       rmSync(folder, { recursive: true });
     }
   });
 });
 
-describe('the command for the whole machine', () => {
-  it('is the program of the unit, with the configuration of the unit, and its texts call it by its name', () => {
+describe('deploy/conclave wrapper script', () => {
+  it("uses the unit's executable and configuration, and exports the command and unit names", () => {
     const [, program = ''] = /^ExecStart=(.*) node %i$/m.exec(read('conclave@.service')) ?? [];
     expect(read('conclave')).toContain(`exec ${program} "$@"`);
     const [, file = ''] = /^Environment=CONCLAVE_CONFIG=(.*)$/m.exec(read('conclave@.service')) ?? [];
@@ -66,30 +66,34 @@ describe('the command for the whole machine', () => {
   });
 });
 
-describe('the files for containers', () => {
-  it('say first that they were never tried', () => {
+describe('container files', () => {
+  it('start with a note that they are checked for form only', () => {
     for (const name of ['Containerfile', 'compose.yaml'])
       expect(read(name).split('\n')[0]).toMatch(/^# Checked for form only: /);
   });
 
-  it('describe an image without a mistake that a linter finds', () => {
+  it('have a Containerfile that passes the linter', () => {
     expect(validate(read('Containerfile'))).toEqual([]);
   });
 
-  it.runIf(hasCompose)('are what Compose understands (left out without docker-compose)', () => {
-    const { status, stderr } = spawnSync('docker-compose', ['-f', deploy('compose.yaml'), 'config', '-q'], {
-      encoding: 'utf8',
-    });
+  it.runIf(hasCompose)('pass docker-compose config (skipped without docker-compose)', () => {
+    const { status, stderr } = spawnSync(
+      'docker-compose',
+      ['-f', deployPath('compose.yaml'), 'config', '-q'],
+      {
+        encoding: 'utf8',
+      },
+    );
     expect([status, stderr]).toEqual([0, '']);
   });
 
-  it('start each node of the configuration under its own name, with data of its own', () => {
+  it('start each configured node with its own host name and volume', () => {
     const { services, volumes } = parse(read('compose.yaml'), { merge: true }) as Compose;
-    const { nodes } = loadConfig(deploy('cluster.config.json'));
+    const { nodes } = loadConfig(deployPath('cluster.config.json'));
     expect(Object.keys(services)).toEqual(['secret', ...nodes.map(({ id }) => id)]);
     expect(Object.keys(volumes)).toEqual(['secret', ...nodes.map(({ id }) => id)]);
     for (const { id, peer, client, http, publicUrl = '' } of nodes) {
-      // Only containers know the names of containers.
+      // Container names don't resolve on the host, so the public URL needs a published port.
       const { port } = new URL(publicUrl);
       expect(services[id]?.ports).toContain(`127.0.0.1:${port}:${http.port}`);
       expect(services[id]?.restart).toBe('unless-stopped');

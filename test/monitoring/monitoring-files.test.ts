@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { METRICS } from '../../src/node/monitoring/metrics.ts';
 import { alerts, expressions, panels, prometheus } from './monitoring-files.ts';
 
-/** The names of the metrics in an expression, and whether all of it can be read. */
+/** Parses a PromQL expression. Returns the metrics that it uses, and whether its syntax is valid. */
 function readExpression(expr: string): { readonly names: readonly string[]; readonly isValid: boolean } {
   const names: string[] = [];
   let isValid = true;
@@ -18,7 +18,7 @@ function readExpression(expr: string): { readonly names: readonly string[]; read
   return { names, isValid };
 }
 
-/** What Prometheus stores for a metric; `up` is its own. */
+/** The names of the series that Prometheus stores for a node. Prometheus adds `up` itself. */
 const exported = new Set([
   'up',
   ...METRICS.flatMap(({ name, kind }) =>
@@ -26,32 +26,35 @@ const exported = new Set([
   ),
 ]);
 
-/** Comes with Prometheus. */
+/** Runs promtool, which ships with Prometheus. */
 const promtool = (...args: readonly string[]): ReturnType<typeof spawnSync> => spawnSync('promtool', args);
 const hasPromtool = promtool('--version').status === 0;
 
-describe('the files for Prometheus and Grafana', () => {
-  it.each(expressions)('name only metrics that a node exports: %s', (_, expr) => {
+describe('Prometheus and Grafana files', () => {
+  it.each(expressions)('use only metrics that a node exports in %s', (_, expr) => {
     const { names, isValid } = readExpression(expr);
     expect(isValid, expr).toBe(true);
     expect(names.length).toBeGreaterThan(0);
     expect(names.filter((name) => !exported.has(name))).toEqual([]);
   });
 
-  it.each(alerts)('say of $alert what is wrong and what to do', ({ labels, annotations }) => {
-    expect(labels['severity']).toMatch(/^(critical|warning)$/);
-    expect(annotations['summary']).toMatch(/\.$/);
-    expect(annotations['description']).toMatch(/\.$/);
-  });
+  it.each(alerts)(
+    'give the alert $alert a severity, a summary and a description',
+    ({ labels, annotations }) => {
+      expect(labels['severity']).toMatch(/^(critical|warning)$/);
+      expect(annotations['summary']).toMatch(/\.$/);
+      expect(annotations['description']).toMatch(/\.$/);
+    },
+  );
 
-  it.runIf(hasPromtool)('can be read by Prometheus (left out without promtool)', () => {
+  it.runIf(hasPromtool)('pass promtool check config (skipped without promtool)', () => {
     const file = fileURLToPath(new URL('../../monitoring/prometheus.yml', import.meta.url));
     const { status, stderr } = promtool('check', 'config', file);
     expect([status, String(stderr)]).toEqual([0, '']);
   });
 
   it.runIf(hasPromtool)(
-    'raise each alert when they should, and none in a healthy cluster (left out without promtool)',
+    'fire each alert in its test case, and none when healthy (skipped without promtool)',
     () => {
       const cases = fileURLToPath(new URL('alert-cases.yml', import.meta.url));
       const { status, stderr } = promtool('test', 'rules', cases);
@@ -59,7 +62,7 @@ describe('the files for Prometheus and Grafana', () => {
     },
   );
 
-  it('have an alert for everything that an operator must not miss', () => {
+  it('define exactly the expected alerts', () => {
     expect(alerts.map(({ alert }) => alert.replace('Conclave', ''))).toEqual([
       'NoLeader',
       'TooFewNodesStore',
@@ -80,7 +83,7 @@ describe('the files for Prometheus and Grafana', () => {
     ]);
   });
 
-  it('fit together: the example loads the rules, and its job has the name that they look for', () => {
+  it('load alerts.yml and use the job name that the rules expect', () => {
     expect(prometheus.rule_files).toEqual(['alerts.yml']);
     expect(prometheus.scrape_configs.map(({ job_name }) => job_name)).toEqual(['conclave']);
     expect(panels.length).toBeGreaterThan(0);

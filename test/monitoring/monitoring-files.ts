@@ -1,3 +1,7 @@
+/*
+ * The parsed files of monitoring/: the Prometheus configuration, the alert rules and the Grafana dashboard.
+ */
+
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
@@ -29,11 +33,11 @@ export const alerts: readonly AlertRule[] = (
 export const panels = (JSON.parse(read('grafana-dashboard.json')) as { readonly panels: readonly Panel[] })
   .panels;
 
-/** All expressions, by where they stand. */
+/** Every PromQL expression, with the name of its alert or panel. */
 export const expressions: readonly (readonly [string, string])[] = [
   ...alerts.map(({ alert, expr }) => [alert, expr] as const),
   ...panels.flatMap(({ title, targets = [] }) =>
-    // Grafana puts in the interval.
+    // Grafana substitutes this variable before Prometheus sees the query.
     targets.map(({ expr }) => [title, expr.replaceAll('$__rate_interval', '1m')] as const),
   ),
 ];

@@ -1,3 +1,7 @@
+/*
+ * Tests how bin/conclave.js chooses between the build in dist/ and the sources, in a clone of the repository.
+ */
+
 import { spawnSync } from 'node:child_process';
 import {
   appendFileSync,
@@ -20,17 +24,20 @@ import { IS_DEEP } from '../support/random-runs.ts';
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const SOURCE = 'src/raft/core/raft.ts';
 
-/** A clone after `npm ci`, as the tests find this one, but without what runs the sources: only the built program can answer. */
+/**
+ * A copy of this clone after `npm ci`. Its TypeScript loader is deleted, so a command succeeds only if the
+ * launcher uses the build.
+ */
 let clone: string;
 
-const run = (...args: string[]): { readonly status: number | null; readonly said: string } => {
+const run = (...args: string[]): { readonly status: number | null; readonly output: string } => {
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: clone, encoding: 'utf8' });
-  return { status, said: stdout + stderr };
+  return { status, output: stdout + stderr };
 };
 
 const inClone = (file: string): string => join(clone, file);
-const shared = (): readonly string[] => readdirSync(inClone('dist/shared'));
-const runsBuilt = (): boolean => run('bin/conclave.js', '--version').status === 0;
+const sharedChunks = (): readonly string[] => readdirSync(inClone('dist/shared'));
+const usesBuild = (): boolean => run('bin/conclave.js', '--version').status === 0;
 
 beforeAll(() => {
   clone = mkdtempSync(join(tmpdir(), 'conclave-clone-'));
@@ -43,55 +50,55 @@ beforeAll(() => {
 
 afterAll(() => rmSync(clone, { recursive: true }));
 
-it('the built program is the program', () => {
-  const schema: unknown = JSON.parse(run('bin/conclave.js', 'schema').said);
+it('the built CLI prints the same schema as cluster.schema.json', () => {
+  const schema: unknown = JSON.parse(run('bin/conclave.js', 'schema').output);
   expect(schema).toEqual(JSON.parse(readFileSync(join(ROOT, 'cluster.schema.json'), 'utf8')));
 });
 
-it('it is taken only as long as it is of these very sources', () => {
+it('the launcher ignores the build after a source file was changed or deleted', () => {
   const source = readFileSync(inClone(SOURCE));
   appendFileSync(inClone(SOURCE), '\n');
-  expect(runsBuilt()).toBe(false);
+  expect(usesBuild()).toBe(false);
   rmSync(inClone(SOURCE));
-  expect(runsBuilt()).toBe(false);
+  expect(usesBuild()).toBe(false);
   writeFileSync(inClone(SOURCE), source);
-  expect(runsBuilt()).toBe(true);
+  expect(usesBuild()).toBe(true);
 });
 
-it('it is taken only as long as it is whole', () => {
+it('the launcher ignores the build if its manifest or one of its files is truncated', () => {
   const current = readFileSync(inClone('dist/current.json'));
   writeFileSync(inClone('dist/current.json'), '{"sources":');
-  expect(runsBuilt()).toBe(false);
+  expect(usesBuild()).toBe(false);
   writeFileSync(inClone('dist/current.json'), current);
-  // Parts of earlier builds may lie beside it.
+  // Take the file name from the manifest, because dist/ may also hold files of earlier builds.
   const { files } = JSON.parse(String(current)) as { files: readonly string[] };
   const part = inClone(files.find((name) => name.includes('/start-node')) ?? '');
   const whole = readFileSync(part);
   truncateSync(part, 100);
-  expect(runsBuilt()).toBe(false);
+  expect(usesBuild()).toBe(false);
   writeFileSync(part, whole);
-  expect(runsBuilt()).toBe(true);
+  expect(usesBuild()).toBe(true);
 });
 
 it.runIf(IS_DEEP)(
-  'the next one leaves what processes may still load, for an hour; a package holds nothing of it',
+  'a rebuild keeps old chunks for an hour for running processes, except with --to-pack',
   () => {
-    const before = shared();
+    const before = sharedChunks();
     appendFileSync(inClone('src/cli/local/up.ts'), 'export const changed = true;\n');
-    expect(run('bin/build.js')).toEqual({ status: 0, said: '' });
-    expect(runsBuilt()).toBe(true);
-    expect(shared()).toEqual(expect.arrayContaining([...before]));
-    const both = shared().length;
+    expect(run('bin/build.js')).toEqual({ status: 0, output: '' });
+    expect(usesBuild()).toBe(true);
+    expect(sharedChunks()).toEqual(expect.arrayContaining([...before]));
+    const countAfterRebuild = sharedChunks().length;
     utimesSync(inClone(`dist/shared/${before.find((name) => name.startsWith('up-'))}`), 0, 0);
     expect(run('bin/build.js').status).toBe(0);
-    expect(shared()).toHaveLength(both - 1);
+    expect(sharedChunks()).toHaveLength(countAfterRebuild - 1);
     writeFileSync(inClone('dist/shared/left-over.js'), '');
     expect(run('bin/build.js', '--to-pack').status).toBe(0);
-    expect(shared()).not.toContain('left-over.js');
+    expect(sharedChunks()).not.toContain('left-over.js');
   },
 );
 
-it('without its dependencies it says what to run, and an installation does not fail', () => {
+it('without dependencies, postprepare succeeds, and the build and the CLI suggest npm ci', () => {
   rmSync(inClone('node_modules'));
   rmSync(inClone('dist'), { recursive: true });
   const { scripts } = JSON.parse(readFileSync(inClone('package.json'), 'utf8')) as {
@@ -99,8 +106,8 @@ it('without its dependencies it says what to run, and an installation does not f
   };
   expect(spawnSync(scripts.postprepare, { cwd: clone, shell: true }).status).toBe(0);
   const unbuilt = run('bin/build.js');
-  expect(unbuilt).toEqual({ status: 1, said: expect.stringMatching(/^conclave: .*npm ci\n$/) as string });
+  expect(unbuilt).toEqual({ status: 1, output: expect.stringMatching(/^conclave: .*npm ci\n$/) as string });
   cpSync(join(ROOT, 'bin/typescript.js'), inClone('bin/typescript.js'));
   const started = run('bin/conclave.js', 'status');
-  expect(started).toEqual({ status: 2, said: expect.stringMatching(/^conclave: .*npm ci\n$/) as string });
+  expect(started).toEqual({ status: 2, output: expect.stringMatching(/^conclave: .*npm ci\n$/) as string });
 });

@@ -8,10 +8,12 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const page = readFileSync(join(ROOT, 'docs/embedding.md'), 'utf8');
-const blocks = (language: string): readonly string[] =>
-  [...page.matchAll(/^```(\w+)\n(.*?)^```$/gms)].flatMap(([, of, text]) => (of === language ? [text!] : []));
+const codeBlocks = (language: string): readonly string[] =>
+  [...page.matchAll(/^```(\w+)\n(.*?)^```$/gms)].flatMap(([, blockLanguage, text]) =>
+    blockLanguage === language ? [text!] : [],
+  );
 
-/** A program's folder as the page describes it, with this clone for the installed package. */
+/** A project folder as docs/embedding.md describes it, with this clone linked in as the installed package. */
 let folder: string;
 
 beforeAll(() => {
@@ -24,12 +26,13 @@ beforeAll(() => {
 
 afterAll(() => rmSync(folder, { recursive: true }));
 
-it('what docs/embedding.md shows in TypeScript compiles with the settings that it names', () => {
-  const [settings] = blocks('json');
+it('the TypeScript examples in docs/embedding.md compile with the documented tsconfig', () => {
+  const [settings] = codeBlocks('json');
   writeFileSync(join(folder, 'tsconfig.json'), settings!);
-  const programs = blocks('ts');
+  const programs = codeBlocks('ts');
   expect(programs.length).toBeGreaterThanOrEqual(3);
-  for (const [at, program] of programs.entries()) writeFileSync(join(folder, `program-${at}.ts`), program);
+  for (const [index, program] of programs.entries())
+    writeFileSync(join(folder, `program-${index}.ts`), program);
   const tsc = join(ROOT, 'node_modules/typescript/bin/tsc');
   const compile = (): string => {
     try {

@@ -15,7 +15,7 @@ const repository = fileURLToPath(new URL('../..', import.meta.url));
 let folder: string;
 let running: Command | undefined;
 
-/** A folder for programs that import the library as it is built of these sources. */
+/** Builds the library, and creates a project folder in which programs can import it. */
 beforeAll(() => {
   execFileSync(process.execPath, [join(repository, 'bin/build.js')]);
   folder = mkdtempSync(join(tmpdir(), 'conclave-examples-'));
@@ -32,7 +32,7 @@ const run = (program: string, ...args: readonly string[]): Command =>
   (running = new Command(args, folder, program));
 
 describe('examples', () => {
-  it('echo-bot.js answers, goes on after it was killed, and stops cleanly', async () => {
+  it('echo-bot.js replies, catches up after it was killed, and exits cleanly on SIGTERM', async () => {
     const chat = await serveChat();
     const client = createClient({ nodes: [chat.address] });
     const answers = client.messages();
@@ -53,7 +53,7 @@ describe('examples', () => {
     await chat.stop();
   });
 
-  it('the greeter of docs/client.md makes its room on a new cluster, greets others and not itself, and says so when the name of the room is wrong', async () => {
+  it('the greeter in docs/client.md creates its room, greets a user, and rejects a bad room name', async () => {
     const chat = await serveChat();
     const page = readFileSync(join(repository, 'docs/client.md'), 'utf8');
     const programs = [...page.matchAll(/```js\n(.*?)```/gs)].map(([, program = '']) => program);
@@ -75,8 +75,8 @@ describe('examples', () => {
         () => false,
       ),
     );
-    const heard = ann.messages();
-    expect((await heard.next()).value).toMatchObject({ from: 'greeter', text: 'Welcome, ann' });
+    const received = ann.messages();
+    expect((await received.next()).value).toMatchObject({ from: 'greeter', text: 'Welcome, ann' });
     await ann.send('#lobby', 'thanks');
     await ann.close();
     running?.kill();
@@ -86,29 +86,32 @@ describe('examples', () => {
     await chat.stop();
   });
 
-  it('the bot of docs/client.md that people call answers and reacts, and is known as a bot', async () => {
+  it('the dice bot in docs/client.md replies and reacts to a mention, and is marked as a bot', async () => {
     const chat = await serveChat();
     const ann = createClient({ nodes: [chat.address], as: 'device' });
     await ann.createAccount('ann');
     await ann.createRoom('#lobby');
-    const heard = ann.messages();
+    const received = ann.messages();
     const page = readFileSync(join(repository, 'docs/client.md'), 'utf8');
     const [, program = ''] = /```js\n((?:(?!```).)*'dice'.*?)```/s.exec(page) ?? [];
     writeFileSync(join(folder, 'dice.js'), program.replace('127.0.0.1:6666', chat.address));
     run(join(folder, 'dice.js'));
-    expect((await heard.next()).value).toMatchObject({ kind: 'joined', from: 'dice' });
+    expect((await received.next()).value).toMatchObject({ kind: 'joined', from: 'dice' });
     await ann.send('#lobby', 'hello @all');
-    const call = await ann.send('#lobby', '@Dice, please');
-    const { value: answer } = await heard.next();
-    expect(answer).toMatchObject({ about: call.id, text: expect.stringMatching(/^You rolled a [1-6]\.$/) });
-    expect(await ann.reactions(call)).toEqual([{ emoji: '🎲', count: 1, by: ['dice'] }]);
+    const mention = await ann.send('#lobby', '@Dice, please');
+    const { value: answer } = await received.next();
+    expect(answer).toMatchObject({
+      about: mention.id,
+      text: expect.stringMatching(/^You rolled a [1-6]\.$/),
+    });
+    expect(await ann.reactions(mention)).toEqual([{ emoji: '🎲', count: 1, by: ['dice'] }]);
     expect(await ann.profile('dice')).toMatchObject({ isBot: true });
     await ann.close();
     running?.kill();
     await chat.stop();
   });
 
-  it('of docs/embedding.md counts, here on a cluster of one', async () => {
+  it('the counter in docs/embedding.md runs on a single-node cluster', async () => {
     const page = readFileSync(join(repository, 'docs/embedding.md'), 'utf8');
     const [, program = ''] = /```js\n(.*?)```/s.exec(page) ?? [];
     const [port] = await findFreePorts(1);

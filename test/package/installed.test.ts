@@ -23,7 +23,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 const repository = fileURLToPath(new URL('../..', import.meta.url));
 const page = readFileSync(join(repository, 'docs/embedding.md'), 'utf8');
 
-/** Its folder, configuration and ports: the processes are those of the installed package. */
+/** Provides only the folder, the configuration and the ports. The installed package starts the processes. */
 let cluster: RealCluster;
 let clone: string;
 let up: Command | undefined;
@@ -35,7 +35,9 @@ const node = (...args: readonly string[]): string => run(process.execPath, ...ar
 const clients = (): readonly string[] => cluster.ids.map((id) => formatAddress(cluster.node(id).client));
 const write = (name: string, text: string): void => writeFileSync(join(cluster.folder, name), text);
 
-/** What a stranger does, in an empty folder: the commands of docs/embedding.md, and `conclave up`. */
+/**
+ * Does what a new user does in an empty folder: runs the commands of docs/embedding.md, then `conclave up`.
+ */
 beforeAll(async () => {
   cluster = await RealCluster.prepare({ nodes: 1 });
   // Packing rewrites package.json for a moment, which other tests must not see.
@@ -45,10 +47,10 @@ beforeAll(async () => {
       cpSync(join(repository, name), join(clone, name), { recursive: true });
   symlinkSync(join(repository, 'node_modules'), join(clone, 'node_modules'));
   execFileSync('npm', ['pack', '--silent', '--pack-destination', cluster.folder], { cwd: clone });
-  const [, begin = ''] = /^ +(npm init .*?) +#/m.exec(page) ?? [];
-  run('sh', '-c', begin);
+  const [, initCommand = ''] = /^ +(npm init .*?) +#/m.exec(page) ?? [];
+  run('sh', '-c', initCommand);
   const [packed = ''] = readdirSync(cluster.folder).filter((name) => name.endsWith('.tgz'));
-  // There is nothing to fetch.
+  // The package has no dependencies to download.
   run('npm', 'install', '--offline', '--no-audit', '--no-fund', `./${packed}`);
   up = new Command(['up'], cluster.folder, join(cluster.folder, 'node_modules/.bin/conclave'));
   await up.untilPrinted(/Ctrl-C stops all nodes\./);
@@ -61,8 +63,8 @@ afterAll(async () => {
   rmSync(clone, { recursive: true });
 });
 
-describe('the package, installed in an empty folder', () => {
-  it('is alone there: built, with types and licences, without tests and sources', () => {
+describe('npm package, installed in an empty folder', () => {
+  it('installs no dependencies, and ships the build and licences without tests or sources', () => {
     expect(readdirSync(join(cluster.folder, 'node_modules')).filter((name) => !name.startsWith('.'))).toEqual(
       ['conclave'],
     );
@@ -88,7 +90,7 @@ describe('the package, installed in an empty folder', () => {
       expect(existsSync(inPackage(name)), name).toBe(true);
   });
 
-  it('records the version of each dependency that it contains, and leaves package.json of the clone as it was', () => {
+  it("records the versions of bundled dependencies, and leaves the clone's package.json as is", () => {
     const read = (...path: string[]): string => readFileSync(join(...path), 'utf8');
     const packed = JSON.parse(read(cluster.folder, 'node_modules/conclave/package.json')) as object;
     expect(packed).not.toHaveProperty('dependencies');
@@ -99,7 +101,7 @@ describe('the package, installed in an empty folder', () => {
     expect(read(clone, 'package.json')).toBe(read(repository, 'package.json'));
   });
 
-  it('contains nothing that `npm audit --omit=dev` would skip', () => {
+  it('bundles no dependency that `npm audit --omit=dev` would skip', () => {
     const { packages } = JSON.parse(readFileSync(join(repository, 'package-lock.json'), 'utf8')) as {
       packages: Record<string, { version: string; dev?: true }>;
     };
@@ -112,7 +114,7 @@ describe('the package, installed in an empty folder', () => {
     expect(audited).toEqual(expect.arrayContaining(contained));
   });
 
-  it('serves a program in plain JavaScript', () => {
+  it('works in a plain JavaScript program', () => {
     write(
       'talk.js',
       `import { createClient } from 'conclave/client';
@@ -128,7 +130,7 @@ describe('the package, installed in an empty folder', () => {
     expect(node('talk.js', ...clients())).toBe('ann says hello\n');
   });
 
-  it.runIf(IS_DEEP)('serves a strict program in TypeScript, with the options of docs/embedding.md', () => {
+  it.runIf(IS_DEEP)('works in a strict TypeScript program with the options of docs/embedding.md', () => {
     const [, options = ''] = /```json\n([^`]*)```/.exec(page) ?? [];
     write('tsconfig.json', options);
     write(
@@ -153,7 +155,7 @@ describe('the package, installed in an empty folder', () => {
     expect(node('counter.js', 'counter-data')).toContain('55, 55, 55');
   });
 
-  it('can be required, too', () => {
+  it('can be loaded with require()', () => {
     expect(node('--no-warnings', '-p', "typeof require('conclave/raft').startReplica")).toBe('function\n');
   });
 });

@@ -10,13 +10,15 @@ const pages = ['.', 'docs', 'docs/decisions', 'deploy'].flatMap((folder) =>
     .map((name) => join(ROOT, folder, name)),
 );
 
-/** Without what is code, and no link. */
+/**
+ * The text of a page, without code blocks and without brackets in inline code, which could look like links.
+ */
 const textOf = (page: string): string =>
   readFileSync(page, 'utf8')
     .replaceAll(/^```[^]*?^```/gm, '')
     .replaceAll(/`[^`\n]+`/g, (code) => code.replaceAll(/[[\]()]/g, ''));
 
-/** By what links lead to the headings of a page on the web. */
+/** The anchors that GitHub generates for the headings of a page. */
 const anchorsOf = (page: string): readonly string[] =>
   Array.from(textOf(page).matchAll(/^#{1,6} (.*)$/gm), ([, heading = '']) =>
     heading
@@ -26,7 +28,7 @@ const anchorsOf = (page: string): readonly string[] =>
       .replaceAll(' ', '-'),
   );
 
-it('every link from a page of this project to another arrives', () => {
+it('every relative link in the docs points to an existing file and heading', () => {
   const broken = pages.flatMap((page) =>
     Array.from(textOf(page).matchAll(/\]\(([^)\s]+)\)/g), ([, link = '']) => link)
       .filter((link) => !/^[a-z]+:/.test(link))
@@ -41,14 +43,14 @@ it('every link from a page of this project to another arrives', () => {
   expect(broken).toEqual([]);
 });
 
-it('no page has readers run npx without --no, which can download an unrelated package', () => {
+it('no page runs npx conclave without --no, which could download an unrelated package', () => {
   const unsafe = pages
     .filter((page) => !page.endsWith('CHANGELOG.md'))
     .filter((page) => /npx conclave\b/.test(readFileSync(page, 'utf8')));
   expect(unsafe.map((page) => relative(ROOT, page))).toEqual([]);
 });
 
-it('links from outside to the manual when it was one page still find their headings', () => {
+it('docs/operating.md keeps the anchors of the former single-page manual', () => {
   const anchors = anchorsOf(join(ROOT, 'docs/operating.md'));
   expect(anchors).toEqual(
     expect.arrayContaining([
@@ -66,10 +68,10 @@ it('links from outside to the manual when it was one page still find their headi
   expect(anchors).toHaveLength(40);
 });
 
-it('each trouble ends with how one knows that it is over', () => {
+it('each problem in docs/trouble.md ends with how to tell that it is over', () => {
   const [, ...troubles] = readFileSync(join(ROOT, 'docs/trouble.md'), 'utf8').split(/^## /m);
-  const endless = troubles
+  const withoutEnding = troubles
     .filter((trouble) => !trouble.trimEnd().split('\n').at(-1)?.startsWith('**It is over** when'))
     .map((trouble) => trouble.split('\n')[0]);
-  expect(endless).toEqual(['Warnings']);
+  expect(withoutEnding).toEqual(['Warnings']);
 });

@@ -23,9 +23,9 @@ describe.runIf(IS_DEEP)('conclave-raft, installed in an empty folder', () => {
   let installed: string;
   const run = (command: string, ...args: readonly string[]): string =>
     execFileSync(command, args, { cwd: folder, encoding: 'utf8' });
-  const blocks = (language: string): readonly string[] =>
+  const readmeCodeBlocks = (language: string): readonly string[] =>
     [...readFileSync(join(installed, 'README.md'), 'utf8').matchAll(/^```(\w+)\n(.*?)^```$/gms)].flatMap(
-      ([, of, text]) => (of === language ? [text!] : []),
+      ([, blockLanguage, text]) => (blockLanguage === language ? [text!] : []),
     );
 
   beforeAll(() => {
@@ -38,7 +38,7 @@ describe.runIf(IS_DEEP)('conclave-raft, installed in an empty folder', () => {
 
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  it('takes less than 1 MB, and holds nothing of the chat', () => {
+  it('is smaller than 1 MB and contains no chat, web or CLI files', () => {
     const files = readdirSync(installed, { recursive: true, encoding: 'utf8' });
     const sizes = files
       .map((name) => statSync(join(installed, name)))
@@ -47,9 +47,9 @@ describe.runIf(IS_DEEP)('conclave-raft, installed in an empty folder', () => {
     expect(files.filter((name) => /chat|web|cli\b/.test(name))).toEqual([]);
   });
 
-  it('runs the first program of its README, here on a cluster of one', async () => {
+  it('runs the first README example on a single-node cluster', async () => {
     const [port] = await findFreePorts(1);
-    const program = blocks('js')[0]!.replace(
+    const program = readmeCodeBlocks('js')[0]!.replace(
       /^const addresses = .*$/m,
       `const addresses = { n1: '127.0.0.1:${port}' };`,
     );
@@ -57,16 +57,16 @@ describe.runIf(IS_DEEP)('conclave-raft, installed in an empty folder', () => {
     expect(run(process.execPath, 'counter.js')).toBe('5\n');
   });
 
-  it('runs its key-value store', () => {
+  it('runs the key-value store example', () => {
     expect(run(process.execPath, join(installed, 'examples/key-value-store.js'))).toContain('n2 has 20 keys');
   });
 
-  it('has types with which the TypeScript of its README compiles', () => {
+  it("has types that compile the README's TypeScript examples", () => {
     mkdirSync(join(folder, 'node_modules/@types'));
     symlinkSync(join(ROOT, 'node_modules/@types/node'), join(folder, 'node_modules/@types/node'));
-    writeFileSync(join(folder, 'tsconfig.json'), blocks('json')[0]!);
-    for (const [at, program] of blocks('ts').entries())
-      writeFileSync(join(folder, `program-${at}.ts`), program);
+    writeFileSync(join(folder, 'tsconfig.json'), readmeCodeBlocks('json')[0]!);
+    for (const [index, program] of readmeCodeBlocks('ts').entries())
+      writeFileSync(join(folder, `program-${index}.ts`), program);
     expect(run(process.execPath, join(ROOT, 'node_modules/typescript/bin/tsc'), '--noEmit')).toBe('');
   });
 });

@@ -4,15 +4,16 @@ import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+/** A numbered step of a reading path in docs/design.md. It captures a source file and a name in that file. */
 const STEP = /^\d+\. `([\w/.-]+\.tsx?)` `(#?\w+)`:/gm;
 
-/** Whether the name is declared there, and not only used. */
+/** Whether the source declares the name, rather than only using it. */
 const declares = (source: string, name: string): boolean =>
   new RegExp(`(?:^ +(?:async |readonly )?|(?:function\\*?|class|const) )${name}(?:\\(|<| |:)`, 'm').test(
     source,
   );
 
-it('the files and functions that docs/design.md tells a reader to open are there', () => {
+it('every file and function in the reading paths of docs/design.md exists', () => {
   const steps = [...readFileSync(join(ROOT, 'docs/design.md'), 'utf8').matchAll(STEP)];
   expect(steps.length).toBeGreaterThan(25);
   const wrong = steps

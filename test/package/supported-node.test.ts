@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 const file = new URL('../../bin/supported-node.js', import.meta.url);
 
-it('a Node that cannot run the program is told with a sentence, as `engines` has it', async () => {
+it('whyUnsupported rejects the Node.js versions outside `engines` in package.json', async () => {
   const { whyUnsupported } = (await import(file.href)) as {
     readonly whyUnsupported: (version: string) => string | null;
   };

@@ -1,3 +1,8 @@
+/*
+ * Checks the table under "Single sign-on" in SECURITY.md. Each row is a login attempt, which runs here
+ * against a fake identity provider.
+ */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -11,25 +16,25 @@ import { PipeHarness, type Person } from '../transport/pipe/pipe-harness.ts';
 
 const SITE = 'https://chat.example.com';
 const DAY_MS = 86_400_000;
-const TAB = 'the-code-of-a-tab';
+const TAB_CODE = 'the-code-of-a-tab';
 
-let company: OddProvider;
+let provider: OddProvider;
 let chat: PipeHarness;
 let logins: SingleSignOn;
-let desk: AccountMail;
+let accountMail: AccountMail;
 let nowMs: number;
-const letters: string[] = [];
+const emails: string[] = [];
 
 beforeEach(async () => {
   nowMs = Date.now();
-  letters.length = 0;
-  company = await OddProvider.open();
+  emails.length = 0;
+  provider = await OddProvider.open();
   chat = new PipeHarness({ freeGuesses: Infinity }, {}, NEXT_RULES, undefined, undefined, {
-    sso: { verifyTicket: (ticket, code) => logins.verifyTicket(ticket, code) },
+    sso: { verifyTicket: (loginTicket, code) => logins.verifyTicket(loginTicket, code) },
     accountMail: {
-      confirm: (account, mail) => desk.confirm(account, mail),
-      requestPasswordReset: (mail, place) => desk.requestPasswordReset(mail, place),
-      verifyResetTicket: (ticket) => desk.verifyResetTicket(ticket),
+      confirm: (account, mail) => accountMail.confirm(account, mail),
+      requestPasswordReset: (mail, addressKey) => accountMail.requestPasswordReset(mail, addressKey),
+      verifyResetTicket: (resetTicket) => accountMail.verifyResetTicket(resetTicket),
     },
   });
   const { machine } = chat.cluster;
@@ -37,24 +42,31 @@ beforeEach(async () => {
   logins = new SingleSignOn({
     ...shared,
     provider: () => machine.people()?.provider ?? null,
-    client: new ProviderClient(company.ca),
+    client: new ProviderClient(provider.ca),
   });
-  desk = new AccountMail({
+  accountMail = new AccountMail({
     ...shared,
     views: machine,
     server: () => machine.people()?.mailServer ?? null,
-    mailer: { send: async (_server, { text }) => void letters.push(text) },
+    mailer: { send: async (_server, { text }) => void emails.push(text) },
     warn: () => undefined,
   });
-  orders(providerIs(''));
-  orders({ kind: 'mail', mail: 'on', server: 'smtp://a.example', from: 'a@b', user: '', password: '' });
+  runOperatorCommand(enableSso(''));
+  runOperatorCommand({
+    kind: 'mail',
+    mail: 'on',
+    server: 'smtp://a.example',
+    from: 'a@b',
+    user: '',
+    password: '',
+  });
 });
-afterEach(() => company.close());
+afterEach(() => provider.close());
 
-const providerIs = (only: string): Order => ({
+const enableSso = (only: string): Order => ({
   kind: 'login',
   login: 'on',
-  issuer: company.issuer,
+  issuer: provider.issuer,
   ...CLIENT,
   name: 'Example Ltd',
   only,
@@ -62,8 +74,8 @@ const providerIs = (only: string): Order => ({
   days: 30,
 });
 
-function orders(order: Order): void {
-  chat.n1.service.nodeCommands.operate('root', order, () => undefined);
+function runOperatorCommand(command: Order): void {
+  chat.n1.service.nodeCommands.operate('root', command, () => undefined);
   chat.settle();
 }
 
@@ -72,20 +84,28 @@ interface Login {
   readonly cookie: string;
 }
 
-async function goesThere(claims: object = {}, code = TAB): Promise<Login> {
-  for (const name of Object.keys(company.claims)) delete company.claims[name];
-  Object.assign(company.claims, { sub: '42', preferred_username: 'ann' }, claims);
+/**
+ * Visits the identity provider as a user with these claims. Returns the callback's query and the login's
+ * cookie.
+ */
+async function visitProvider(claims: object = {}, code = TAB_CODE): Promise<Login> {
+  for (const name of Object.keys(provider.claims)) delete provider.claims[name];
+  Object.assign(provider.claims, { sub: '42', preferred_username: 'ann' }, claims);
   const { url, cookie } = await logins.begin(hashOf(code));
-  const back = await new LoginBrowser(company.ca).visit(url, SITE);
+  const back = await new LoginBrowser(provider.ca).visit(url, SITE);
   return { query: new URL(back).search.slice(1), cookie };
 }
 
-const ticketOf = async ({ query, cookie }: Login): Promise<string> =>
+const finishLogin = async ({ query, cookie }: Login): Promise<string> =>
   logins.finish(query, cookie).catch(() => 'no.ticket');
 
-/** The name of the account as which somebody is logged in; null: nobody. */
-function enters(ticket: string, code = TAB, at: Person = chat.connect()): string | null {
-  const [answer = ''] = at.says(`vouch|${ticket}|${code}`);
+/** Logs in with a login ticket. Returns the account's name, or null if the login is refused. */
+function logInWithTicket(
+  loginTicket: string,
+  code = TAB_CODE,
+  connection: Person = chat.connect(),
+): string | null {
+  const [answer = ''] = connection.says(`vouch|${loginTicket}|${code}`);
   return (
     /^user : (\S+) is now|new Account ID: (\S+)123$/
       .exec(answer)
@@ -94,63 +114,68 @@ function enters(ticket: string, code = TAB, at: Person = chat.connect()): string
   );
 }
 
-const comes = async (claims?: object): Promise<string | null> =>
-  enters(await ticketOf(await goesThere(claims)));
+const logInBySso = async (claims?: object): Promise<string | null> =>
+  logInWithTicket(await finishLogin(await visitProvider(claims)));
 
-/** In the last letter that went out. */
-const linkIn = (name: string): string => new RegExp(`/#${name}=(\\S+)`).exec(letters.pop() ?? '')?.[1] ?? '';
+/** The value of the link parameter `name` in the last email sent. */
+const lastEmailLink = (name: string): string =>
+  new RegExp(`/#${name}=(\\S+)`).exec(emails.pop() ?? '')?.[1] ?? '';
 
-const makes = (name: string): void => void chat.connect().says(`1|${name}|secret`, 'bye');
-const gives = (name: string, mail: string): void => orders({ kind: 'address', name, mail });
+const createAccount = (name: string): void => void chat.connect().says(`1|${name}|secret`, 'bye');
+const setEmail = (name: string, mail: string): void => runOperatorCommand({ kind: 'address', name, mail });
 
-const ROWS: Readonly<Record<string, () => Promise<string | null>>> = {
+/**
+ * One scenario for each row of the table. It returns a key of `EXPECTED_CELLS`, or null if the login is
+ * refused.
+ */
+const SCENARIOS: Readonly<Record<string, () => Promise<string | null>>> = {
   async 'an employee with an account here'() {
-    await comes();
-    return (await comes({ preferred_username: 'married' })) === 'ann' ? 'yes' : null;
+    await logInBySso();
+    return (await logInBySso({ preferred_username: 'married' })) === 'ann' ? 'yes' : null;
   },
-  'an employee who is new here': async () => ((await comes()) === 'ann' ? 'new' : null),
+  'an employee who is new here': async () => ((await logInBySso()) === 'ann' ? 'new' : null),
   async 'an employee whose email address an operator gave to an account'() {
-    makes('anna');
-    gives('anna', 'ann@example.com');
+    createAccount('anna');
+    setEmail('anna', 'ann@example.com');
     const mail = { email: 'ann@example.com', email_verified: true };
-    const first = await comes(mail);
-    return first === 'anna' && (await comes({ sub: '43', ...mail })) === 'ann' ? 'once' : null;
+    const first = await logInBySso(mail);
+    return first === 'anna' && (await logInBySso({ sub: '43', ...mail })) === 'ann' ? 'once' : null;
   },
   async 'a new employee with the name of a former one'() {
-    makes('ann');
-    return (await comes()) === 'ann2' ? 'new' : null;
+    createAccount('ann');
+    return (await logInBySso()) === 'ann2' ? 'new' : null;
   },
   async "an employee who claims another user's email address"() {
-    makes('boss');
-    gives('boss', 'boss@example.com');
-    return (await comes({ email: 'boss@example.com' })) === 'ann' ? 'new' : null;
+    createAccount('boss');
+    setEmail('boss', 'boss@example.com');
+    return (await logInBySso({ email: 'boss@example.com' })) === 'ann' ? 'new' : null;
   },
   async 'an employee whose address another user entered for their own account'() {
     const eve = chat.connect();
     eve.says('1|eve|secret');
     eve.says('mail|boss@example.com');
-    const { account, mail: given } = desk.verifyAddressTicket(
-      /ticket=(\S+)/.exec(letters.pop() ?? '')?.[1] ?? '',
+    const { account, mail: given } = accountMail.verifyAddressTicket(
+      /ticket=(\S+)/.exec(emails.pop() ?? '')?.[1] ?? '',
     )!;
     chat.n1.service.nodeCommands.submit({ kind: 'set-mail', account, mail: given }, () => undefined);
     chat.settle();
     expect(chat.cluster.machine.people()?.withMail(given)?.name).toBe('eve');
     const mail = { email: 'boss@example.com', email_verified: true };
-    return (await comes({ ...mail, preferred_username: 'boss' })) === 'boss' ? 'new' : null;
+    return (await logInBySso({ ...mail, preferred_username: 'boss' })) === 'boss' ? 'new' : null;
   },
   async 'an employee outside the required group'() {
-    orders(providerIs('groups=chat'));
-    return comes({ groups: ['staff'] });
+    runOperatorCommand(enableSso('groups=chat'));
+    return logInBySso({ groups: ['staff'] });
   },
   async 'an employee who is banned here'() {
-    await comes();
-    orders({ kind: 'ban', name: 'ann', note: 'has left' });
-    return comes();
+    await logInBySso();
+    runOperatorCommand({ kind: 'ban', name: 'ann', note: 'has left' });
+    return logInBySso();
   },
   async 'a user whose last single sign-on was 30 days ago'() {
     const ann = chat.connect();
     ann.says('1|ann|secret');
-    enters(await ticketOf(await goesThere()), TAB, ann);
+    logInWithTicket(await finishLogin(await visitProvider()), TAB_CODE, ann);
     chat.cluster.timeMs = 30 * DAY_MS;
     chat.n1.service.nodeCommands.submit({ kind: 'rest' }, () => undefined);
     chat.settle();
@@ -159,43 +184,43 @@ const ROWS: Readonly<Record<string, () => Promise<string | null>>> = {
     expect(answer).toContain('sign in with Example Ltd');
     return answer.startsWith('user : ') ? 'yes' : null;
   },
-  'a user with a token from another provider': () => comes({ iss: 'https://evil.example' }),
-  'a user with a token for another application': () => comes({ aud: 'another' }),
+  'a user with a token from another provider': () => logInBySso({ iss: 'https://evil.example' }),
+  'a user with a token for another application': () => logInBySso({ aud: 'another' }),
   async 'a user with a token that is two minutes old'() {
-    company.skewS = -181;
-    return comes();
+    provider.skewS = -181;
+    return logInBySso();
   },
   async 'a user with the response to another login'() {
-    const [ann, eve] = [await goesThere(), await goesThere()];
-    return enters(await ticketOf({ query: ann.query, cookie: eve.cookie }));
+    const [ann, eve] = [await visitProvider(), await visitProvider()];
+    return logInWithTicket(await finishLogin({ query: ann.query, cookie: eve.cookie }));
   },
   async "a user who opens a login's URL a second time"() {
-    const login = await goesThere();
-    expect(enters(await ticketOf(login))).toBe('ann');
-    return enters(await ticketOf(login));
+    const login = await visitProvider();
+    expect(logInWithTicket(await finishLogin(login))).toBe('ann');
+    return logInWithTicket(await finishLogin(login));
   },
   async "a user who opens a link with another user's ticket"() {
-    const ticket = await ticketOf(await goesThere());
-    return enters(ticket, 'the-code-of-their-own-tab');
+    const loginTicket = await finishLogin(await visitProvider());
+    return logInWithTicket(loginTicket, 'the-code-of-their-own-tab');
   },
   async "another site that starts a login in a user's browser"() {
-    // It has chosen the code, but the ticket goes to the page of the chat, which has another one.
-    const ticket = await ticketOf(await goesThere({}, 'a-code-of-the-other-site'));
-    return enters(ticket);
+    // The other site chose the code, but the login ticket goes to the chat page, which has a different code.
+    const loginTicket = await finishLogin(await visitProvider({}, 'a-code-of-the-other-site'));
+    return logInWithTicket(loginTicket);
   },
   async 'a user with a ticket that is a minute old'() {
-    const ticket = await ticketOf(await goesThere());
+    const loginTicket = await finishLogin(await visitProvider());
     nowMs += 60_000;
-    return enters(ticket);
+    return logInWithTicket(loginTicket);
   },
   async 'a user with a used or expired password reset link'() {
-    makes('ann');
-    gives('ann', 'ann@example.com');
-    const linked = (): string => {
+    createAccount('ann');
+    setEmail('ann', 'ann@example.com');
+    const requestResetLink = (): string => {
       chat.connect().says('mail|ann@example.com');
-      return decodeURIComponent(linkIn('password')).slice('ann|'.length);
+      return decodeURIComponent(lastEmailLink('password')).slice('ann|'.length);
     };
-    const [used, old] = [linked(), linked()];
+    const [used, old] = [requestResetLink(), requestResetLink()];
     expect(chat.connect().says(`0|ann123|${used}|another`)[0]).toMatch(/^user : ann/);
     const [again = ''] = chat.connect().says(`0|ann123|${used}|a third`);
     nowMs += 3_600_000;
@@ -204,7 +229,7 @@ const ROWS: Readonly<Record<string, () => Promise<string | null>>> = {
   },
 };
 
-const SAYS: Readonly<Record<string, RegExp>> = {
+const EXPECTED_CELLS: Readonly<Record<string, RegExp>> = {
   yes: /^yes$/,
   new: /^yes, with a new account$/,
   once: /^yes, once$/,
@@ -218,12 +243,12 @@ const TABLE = readFileSync(join(import.meta.dirname, '../../SECURITY.md'), 'utf8
   .map((line) => line.split('|').map((cell) => cell.trim()))
   .map(([, who = '', result = '']) => ({ who, result }));
 
-it('the table of SECURITY.md has a row for each case that is tried here', () => {
-  expect(TABLE.map(({ who }) => who)).toEqual(Object.keys(ROWS));
+it('the single sign-on table in SECURITY.md lists exactly the cases tested here', () => {
+  expect(TABLE.map(({ who }) => who)).toEqual(Object.keys(SCENARIOS));
 });
 
-it.each(TABLE)('$who gets in: $result', async ({ who, result }) => {
-  const came = await ROWS[who]!();
-  if (came === null) expect(result).toMatch(/^no\b/);
-  else expect(result).toMatch(SAYS[came] ?? /^$/);
+it.each(TABLE)('login by $who has the documented result ($result)', async ({ who, result }) => {
+  const outcome = await SCENARIOS[who]!();
+  if (outcome === null) expect(result).toMatch(/^no\b/);
+  else expect(result).toMatch(EXPECTED_CELLS[outcome] ?? /^$/);
 });

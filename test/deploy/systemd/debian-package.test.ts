@@ -10,8 +10,9 @@ import { until } from '../../support/until.ts';
 import { Child, Lab, hasProgram, whyNoMachines, type Machine } from './machines.ts';
 
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
-const whyNot = IS_DEEP ? whyNoMachines() : 'it needs TEST_DEPTH=deep';
-if (IS_DEEP && whyNot !== null) process.stderr.write(`Skipping the test under a real systemd: ${whyNot}.\n`);
+const skipReason = IS_DEEP ? whyNoMachines() : 'it needs TEST_DEPTH=deep';
+if (IS_DEEP && skipReason !== null)
+  process.stderr.write(`Skipping the test under a real systemd: ${skipReason}.\n`);
 
 const INSTALL = 'apt-get install -y --allow-downgrades /srv/shared';
 const TLS = '/etc/conclave/tls';
@@ -21,7 +22,7 @@ let lab: Lab | undefined;
 /** The machines of n1, n2 and n3, and a spare one that runs the clients. */
 let [m1, m2, m3, spare] = [] as unknown as [Machine, Machine, Machine, Machine];
 let hasFailed = false;
-let chats = 0;
+let chatCount = 0;
 
 /** Builds current.deb, and next.deb with the same files and a later version. Packing rewrites package.json, so it uses a copy of the clone. */
 async function build(shared: string): Promise<void> {
@@ -66,13 +67,16 @@ const untilLogged = (machine: Machine, options: string, text: string): Promise<b
     (await machine.run(`journalctl -o cat ${options}`)).includes(text),
   );
 
-/** Asks without starting a program first, so that the node gets no extra time. */
-const askStatus = ({ address }: Machine): string =>
+/**
+ * A shell command that fetches /status. It starts no program first, so the node gets no extra time to come
+ * up.
+ */
+const statusCommand = ({ address }: Machine): string =>
   `exec 3<> /dev/tcp/${address}/8001; printf 'GET /status HTTP/1.0\\r\\nHost: ${address}:8001\\r\\n\\r\\n' >&3; tail -n 1 <&3`;
 const statusOf = async (machine: Machine): Promise<NodeStatus> =>
-  JSON.parse(await machine.run(askStatus(machine))) as NodeStatus;
+  JSON.parse(await machine.run(statusCommand(machine))) as NodeStatus;
 
-const untilComplete = (machine = m1): Promise<boolean> =>
+const untilFaultTolerant = (machine = m1): Promise<boolean> =>
   until('the cluster can lose a node', async () =>
     (await machine.attempt('conclave status')).output.includes('can lose 1 more'),
   );
@@ -93,18 +97,18 @@ const leader = (): Promise<readonly [Machine, string]> =>
 async function whileChatting(action: () => Promise<unknown>): Promise<void> {
   const nodes = cluster().map(([{ address }]) => `${address}:6666`);
   const chatter = spare.start(
-    `/usr/lib/conclave/node /srv/shared/chatter.mjs /usr/lib/conclave/dist/client/index.js chat${++chats} ${nodes.join(' ')}`,
+    `/usr/lib/conclave/node /srv/shared/chatter.mjs /usr/lib/conclave/dist/client/index.js chat${++chatCount} ${nodes.join(' ')}`,
   );
   await chatter.untilPrinted('sending');
   await action();
-  await untilComplete();
+  await untilFaultTolerant();
   const report = (await chatter.succeed()).split('\n').at(-1) ?? '';
   const { sent, arrived } = JSON.parse(report) as { sent: number; arrived: readonly number[] };
   expect(arrived).toEqual(Array.from({ length: sent }, (_, number) => number));
 }
 
-describe.runIf(whyNot === null)(
-  `the Debian package under systemd${whyNot === null ? '' : ` (skipped: ${whyNot})`}`,
+describe.runIf(skipReason === null)(
+  `the Debian package under systemd${skipReason === null ? '' : ` (skipped: ${skipReason})`}`,
   () => {
     beforeAll(async () => {
       folder = mkdtempSync(join(tmpdir(), 'conclave-deb-'));
@@ -144,7 +148,7 @@ describe.runIf(whyNot === null)(
     const install = (machine: Machine): Promise<string> =>
       machine.run(`${INSTALL}/current.deb${certificateFor(machine.address)}`);
 
-    it('init --start creates nothing while a machine lacks the package, or has a secret already', async () => {
+    it('init --start creates nothing if a machine lacks the package or already has a secret', async () => {
       await Promise.all([m1, m2, spare].map(install));
       expect((await m1.attempt(init())).output).toContain(`Conclave is not installed on ${m3.address}`);
       await install(m3);
@@ -169,7 +173,9 @@ describe.runIf(whyNot === null)(
 
     it('systemctl restart returns only when the node votes again', async () => {
       const before = await statusOf(m2);
-      const after = JSON.parse(await m2.run(`systemctl restart conclave@n2; ${askStatus(m2)}`)) as NodeStatus;
+      const after = JSON.parse(
+        await m2.run(`systemctl restart conclave@n2; ${statusCommand(m2)}`),
+      ) as NodeStatus;
       expect(after.standing).toBe('voting');
       expect(after.incarnation).toBeGreaterThan(before.incarnation ?? 0);
     });
@@ -197,10 +203,10 @@ describe.runIf(whyNot === null)(
       await m2.run(`systemd-run --unit=squatter --socket-property=ListenStream=${m2.address}:6696 true`);
       expect((await m2.attempt('systemctl start conclave@n2')).code).toBe(1);
       await m2.run('systemctl stop squatter.socket');
-      await untilComplete();
+      await untilFaultTolerant();
     });
 
-    it('a killed leader comes back, and no message is lost', () =>
+    it('restarts a killed leader without losing a message', () =>
       whileChatting(async () => {
         const [machine, node] = await leader();
         const before = await property(machine, node, 'InvocationID');
@@ -211,16 +217,16 @@ describe.runIf(whyNot === null)(
         );
       }));
 
-    it("the leader's machine reboots, and no message is lost", () =>
+    it("loses no message when the leader's machine reboots", () =>
       whileChatting(async () => (await leader())[0].reboot()));
 
-    it('the watchdog gets keep-alives, and restarts a node that stands still', async () => {
+    it('the watchdog gets keep-alives, and restarts a frozen node', async () => {
       const dropIn = '/etc/systemd/system/conclave@n3.service.d';
       const restart = 'systemctl daemon-reload; systemctl restart conclave@n3';
-      const fedAt = (): Promise<string> => property(m3, 'n3', 'WatchdogTimestampMonotonic');
+      const lastKeepAlive = (): Promise<string> => property(m3, 'n3', 'WatchdogTimestampMonotonic');
       await until('n3 is active', async () => (await property(m3, 'n3', 'ActiveState')) === 'active');
-      const [invocation, first] = [await property(m3, 'n3', 'InvocationID'), await fedAt()];
-      await until('a keep-alive arrives', async () => (await fedAt()) !== first);
+      const [invocation, first] = [await property(m3, 'n3', 'InvocationID'), await lastKeepAlive()];
+      await until('a keep-alive arrives', async () => (await lastKeepAlive()) !== first);
       expect(await property(m3, 'n3', 'InvocationID')).toBe(invocation);
 
       await m3.run(
@@ -232,12 +238,12 @@ describe.runIf(whyNot === null)(
       await untilLogged(m3, '', 'conclave@n3.service: Watchdog timeout');
       // The signal may then have stopped its successor, which has no watchdog before it is ready.
       await m3.attempt('systemctl kill --kill-whom=main --signal=CONT conclave@n3');
-      await untilComplete();
+      await untilFaultTolerant();
       await m3.run(`rm -r ${dropIn}; ${restart}`);
     });
 
-    it('three machines that are upgraded at once restart one at a time, and no message is lost', async () => {
-      await untilComplete();
+    it('upgrading three machines at once restarts one node at a time and loses no message', async () => {
+      await untilFaultTolerant();
       const transfers = async (): Promise<number> => {
         const logs = await Promise.all(
           cluster().map(([machine]) => machine.run('journalctl --sync; journalctl -o cat -t conclave')),
@@ -260,7 +266,7 @@ describe.runIf(whyNot === null)(
         downtimes.push([await at('ActiveExit'), await at('ActiveEnter')]);
       }
       downtimes.sort(([a], [b]) => a - b);
-      const overlaps = downtimes.filter(([from], place) => from < (downtimes[place - 1]?.[1] ?? 0));
+      const overlaps = downtimes.filter(([from], index) => from < (downtimes[index - 1]?.[1] ?? 0));
       // A busy machine causes elections, and a restart permit ends with its term.
       const elections = (await statusOf(m1)).term - termBefore - ((await transfers()) - transfersBefore);
       const hasOutlastedPermit = downtimes.some(([from, to]) => to - from > (PERMIT_MS * 1_000) / 2);
@@ -287,7 +293,7 @@ describe.runIf(whyNot === null)(
       expect(await folderOf()).toBe(before);
     });
 
-    it('apt purge deletes everything, and join brings the empty machine back under its old ID', async () => {
+    it('apt purge deletes everything, and join restores the empty machine under its old ID', async () => {
       await m2.run('apt-get purge -y conclave');
       expect(
         await m2.run(
@@ -341,7 +347,7 @@ describe.runIf(whyNot === null)(
       expect(await spare.run(replaceN3())).toContain('n4 is a voter');
     });
 
-    it.runIf(whyNot === null && ['gpg', 'gpg-agent', 'dpkg-scanpackages'].every(hasProgram))(
+    it.runIf(skipReason === null && ['gpg', 'gpg-agent', 'dpkg-scanpackages'].every(hasProgram))(
       'apt upgrades from a signed repository (skipped without gpg and dpkg-dev)',
       async () => {
         await m3.run(`

@@ -1,4 +1,4 @@
-/* Machines with a real systemd: containers that boot this machine's own system, on a private network. */
+/* Test machines with a real systemd: containers that boot the host's own system, on a private network. */
 
 import { spawn, spawnSync, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -17,7 +17,7 @@ const cgroupRoot = (): string =>
 /** Whether the machines will have this program. */
 export const hasProgram = (name: string): boolean => shell(`command -v ${name}`).status === 0;
 
-/** Why machines cannot run here; null if they can. */
+/** Why the containers cannot run on this host; null if they can. */
 export function whyNoMachines(): string | null {
   if (process.getuid?.() !== 0) return 'it needs root';
   const missing = PROGRAMS.filter((name) => !hasProgram(name));
@@ -119,7 +119,7 @@ export class Machine {
     await until(`${this.address} has booted`, async () => {
       if (this.#container.output.includes('the container has ended')) throw new Error(this.#container.output);
       if ([undefined, previousInit].includes(this.#init())) return false;
-      // Units of this machine's system that cannot work in a container make it "degraded".
+      // The state is "degraded" if some of the host's units cannot work in a container.
       return /^(running|degraded)$/m.test((await this.attempt('systemctl is-system-running')).output);
     });
   }
@@ -131,7 +131,7 @@ export class Machine {
     await this.untilBooted(init);
   }
 
-  /** Kills everything in it, and removes it. */
+  /** Kills all processes of the container, and removes it. */
   async remove(): Promise<void> {
     await this.#container.succeed();
   }
