@@ -1,3 +1,5 @@
+/* Tests the display names of rooms, such as "Büro" for #buro, in all parts of the chat page. */
+
 import { expect, it } from 'vitest';
 import { markup } from '../../../src/chat/text/markup.ts';
 import { readRoom } from '../../../src/client/rooms.ts';
@@ -45,7 +47,7 @@ it.each([
   ['これは#日本語です', 'これは<#room>です'],
   ['#C++ (alt) and #den', '<#c> and <#den>'],
   ['#Büros a#Büro `#Büro`', '<#B>üros a#Büro code'],
-])('%j links rooms as %s', (text, linked) => {
+])('room names in %j are linked as %s', (text, linked) => {
   const parts = roomLinker(state.rooms.values())(markup(text));
   const shown = parts.map((it) =>
     it.type === 'room' ? `<${it.name}>` : it.type === 'words' ? it.text : it.type,
@@ -53,7 +55,7 @@ it.each([
   expect(shown.join('')).toBe(linked);
 });
 
-it('a display name finds its room in the switcher, the search, completion and commands', () => {
+it('the switcher, search, completion and slash commands find a room by its display name', () => {
   expect(conversationsMatching(state, '日本', [])).toEqual(['#room']);
   expect(queryOf('tea in:büro', state)).toBe('tea|#buro');
   expect(partialWordAt('in #日本', 6)).toMatchObject({ kind: 'room', word: '日本' });
@@ -73,12 +75,14 @@ it('a refusal names a room by its display name', () => {
 });
 
 it('a new display name is shown at once, and a rename clears it', () => {
-  const named = withCommandApplied(state, 'room|#den|display|Höhle');
-  expect(conversationName(named, '#den')).toBe('#Höhle');
-  expect(conversationName(withCommandApplied(named, 'room|#den|name|#cave'), '#cave')).toBe('#cave');
+  const withDisplayName = withCommandApplied(state, 'room|#den|display|Höhle');
+  expect(conversationName(withDisplayName, '#den')).toBe('#Höhle');
+  expect(conversationName(withCommandApplied(withDisplayName, 'room|#den|name|#cave'), '#cave')).toBe(
+    '#cave',
+  );
 });
 
-it('the lines that the rules store about a display name are translated', () => {
+it('history lines about a changed display name are shown as sentences', () => {
   const team = new Team();
   for (const name of ['Große Halle', '']) team.ann.says(`room|#hall|display|${name}`);
   const texts = team.ask(team.ann, 'history|#hall').map((line) => line.split('|').at(-1) ?? '');

@@ -10,11 +10,11 @@ it.each([
   ['afterToday', 31, new Date(2027, 0, 1)],
   ['afterThisWeek', 21, new Date(2026, 11, 28)],
   ['afterThisWeek', 27, new Date(2026, 11, 28)],
-] as const)('a status that ends %s, set at noon on December %i, ends at %s', (end, day, time) => {
+] as const)('a status with the expiry %s, set at noon on December %i, expires at %s', (end, day, time) => {
   expect(expiryTime(end, '', new Date(2026, 11, day, 12))).toBe(time.toISOString());
 });
 
-it('statuses are removed in the order of their ends, and others stay', () => {
+it('statuses are cleared in order of expiry, and those without an expiry stay', () => {
   const lines = ['ann|until=2026-12-21T13:00Z||lunch|', 'ben|until=2026-12-21T12:00Z||call|', 'cem|||here|'];
   let state = { ...emptyState, people: new Map(lines.map(readPerson).map((it) => [it.name, it])) };
   const expire = (): readonly string[] => {
@@ -26,7 +26,7 @@ it('statuses are removed in the order of their ends, and others stay', () => {
   expect(nextStatusEnd(state.people)).toBe(Infinity);
 });
 
-it('the square of a picture stays within it when it is moved or zoomed out', () => {
+it('the crop of a profile picture stays inside the image when it is moved or zoomed out', () => {
   const size = { width: 400, height: 200 };
   expect(moveCrop(largestCrop(size), size, 9, 9)).toEqual({ x: 300, y: 100, zoom: 1 });
   const corner = moveCrop({ ...largestCrop(size), zoom: 4 }, size, -9, -9);
@@ -34,7 +34,7 @@ it('the square of a picture stays within it when it is moved or zoomed out', () 
   expect(moveCrop({ ...corner, zoom: 1 }, size)).toEqual({ x: 100, y: 100, zoom: 1 });
 });
 
-it('one finger moves a picture, and two fingers zoom it within the limits', () => {
+it('dragging one finger moves the crop, and pinching zooms it between 1 and 4', () => {
   const size = { width: 400, height: 200 };
   const drag = (from: number, to: number, other?: { x: number; y: number }) =>
     dragged(largestCrop(size), size, { x: from, y: 0 }, { x: to, y: 0 }, other);

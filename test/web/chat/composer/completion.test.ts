@@ -36,13 +36,13 @@ it.each([
   ['für:ta', null],
   ['std::ta', null],
   ['https://example.com/a:80', null],
-])('behind %j one looks for %s', (typed, sought) => {
+])('partialWordAt after %j finds the word to complete: %s', (typed, expected) => {
   const found = partialWordAt(`${typed} and more`, typed.length);
-  expect(found && `${found.kind} ${found.word}`).toBe(sought);
+  expect(found && `${found.kind} ${found.word}`).toBe(expected);
 });
 
 it.each([':D', ':DD', ':DDD', ':P', ':-D', ':-P', ':-p', ':xD', ':XD', ':oO', ':Oo', ':oo', ':pp', ':33'])(
-  '%s is a smiley, and no search',
+  'the smiley %s does not start an emoji search',
   (smiley) => {
     for (const typed of [smiley, `Well done ${smiley}`])
       expect(partialWordAt(typed, typed.length)).toBeNull();
@@ -58,12 +58,12 @@ it.each([
   ['@an', ['x17', 'Mia Anders'], true],
   ['meet @', ['ann', ''], false],
   ['@5', ['x5', ''], false],
-])('behind %s Enter takes %j: %s', (typed, names, isTaken) => {
+])('isPrefixMatch of %s against the names %j is %s', (typed, names, isMatch) => {
   const unfinished = partialWordAt(typed, typed.length);
-  expect(unfinished !== null && isPrefixMatch(unfinished, names)).toBe(isTaken);
+  expect(unfinished !== null && isPrefixMatch(unfinished, names)).toBe(isMatch);
 });
 
-it('writes what was chosen, with one space behind it', () => {
+it('a completion inserts the chosen name with exactly one space after it', () => {
   const unfinished = partialWordAt('hi @an, you', 6);
   expect(unfinished && completed('hi @an, you', unfinished, '@anna')).toEqual({
     text: 'hi @anna , you',
@@ -72,7 +72,7 @@ it('writes what was chosen, with one space behind it', () => {
   expect(unfinished && completed('hi @an you', unfinished, '@anna').text).toBe('hi @anna you');
 });
 
-it('finds people by any part of either name, the beginning first', () => {
+it('findNames matches any part of the account or display name, with prefix matches first', () => {
   const people = [
     { name: 'johanna', displayName: '' },
     { name: 'x17', displayName: 'Mia Anders' },
@@ -82,7 +82,7 @@ it('finds people by any part of either name, the beginning first', () => {
   expect(findNames(people, 'AN', 5).map(({ name }) => name)).toEqual(['ann', 'x17', 'johanna']);
 });
 
-it('suggests @here and @channel after people, and only where @all exists', () => {
+it('findMentions lists @here and @channel after users, and only where @all exists', () => {
   const people = ['charles', 'everyone'].map((name) => ({ name, displayName: '' }));
   const room = [...people, { name: 'all', displayName: 'Everyone in this room' }];
   const found = (word: string, names = room): readonly string[] =>
@@ -94,7 +94,7 @@ it('suggests @here and @channel after people, and only where @all exists', () =>
   expect(found('he', people)).toEqual([]);
 });
 
-it('suggests people outside a conversation, but no bots, and nobody until its members are known', () => {
+it('findOutsiders suggests non-members except bots, but only once the members are loaded', () => {
   const person = (name: string) => ({ ...readPerson(''), name, displayName: '', isBot: name === 'alerts' });
   const state: ChatState = {
     ...emptyState,

@@ -11,26 +11,26 @@ import { RecentEmoji, MemoryStorage } from '../../../../src/web/chat/session/dev
 const { emojiFile } = (await import(new URL('../../../../bin/build/emoji.js', import.meta.url).href)) as {
   readonly emojiFile: (language?: string) => { readonly bytes: Buffer };
 };
-const all = readEmoji(JSON.parse(emojiFile().bytes.toString('utf8')) as EmojiFile);
+const english = readEmoji(JSON.parse(emojiFile().bytes.toString('utf8')) as EmojiFile);
 
-it('a name finds its emoji first, then longer names, then other words', () => {
-  const found = (word: string): readonly string[] => findEmoji(all, word, 200).map(({ emoji }) => emoji);
+it('findEmoji ranks an exact name first, and also matches keywords', () => {
+  const found = (word: string): readonly string[] => findEmoji(english, word, 200).map(({ emoji }) => emoji);
   expect(found('tada')).toEqual(['🎉']);
   expect(found('heart')[0]).toBe('❤️');
   expect(found('party')).toContain('🎉');
   expect(found('no such emoji')).toEqual([]);
 });
 
-it('emoji are found by what they are called in the language of the page, and still by their names', () => {
+it('findEmoji matches German labels and keywords, and still matches the English codes', () => {
   const german = readEmoji(JSON.parse(emojiFile('de').bytes.toString('utf8')) as EmojiFile);
   const found = (word: string): readonly string[] => findEmoji(german, word, 200).map(({ emoji }) => emoji);
   expect(found('konfettib')[0]).toBe('🎉');
   expect(found('tada')).toEqual(['🎉']);
   expect(found('juhu')).toContain('🎉');
-  const same = german.flatMap(({ all: some }) =>
+  const untranslated = german.flatMap(({ all: some }) =>
     some.filter(({ label: called, names }) => called === names[0]),
   );
-  expect(same.map(({ emoji }) => emoji)).toEqual(['🕉️']);
+  expect(untranslated.map(({ emoji }) => emoji)).toEqual(['🕉️']);
 });
 
 it.each([
@@ -40,11 +40,11 @@ it.each([
   ['user:key:value 1:100:3 std::key::x', 'user:key:value 1:100:3 std::key::x'],
   ['https://example.com/:key:/ I`m :tada: it`s', 'https://example.com/:key:/ I`m 🎉 it`s'],
   ['`:tada:` and ```\n:tada:\n``` :TADA:', '`:tada:` and ```\n:tada:\n``` 🎉'],
-])('%j is sent as %j', (typed, sent) => {
-  expect(expandEmojiCodes(typed, all)).toBe(sent);
+])('expandEmojiCodes turns %j into %j', (typed, sent) => {
+  expect(expandEmojiCodes(typed, english)).toBe(sent);
 });
 
-it('remembers which emoji somebody uses, the last one first', () => {
+it('RecentEmoji lists the most recently used emoji first, without duplicates', () => {
   const recentEmoji = new RecentEmoji(new MemoryStorage());
   const first = recentEmoji.last;
   recentEmoji.use('🦉');
@@ -59,12 +59,12 @@ it.each([
   ['pasted :tada: :nothing:', null],
   ['pasted :tada: key:+1:', null],
   ['pasted :tada: ', null],
-])('typing the end of %j replaces only the last name', (typed, last) => {
-  expect(lastEmoji(typed, all)).toEqual(last);
+])('lastEmoji matches only a known code at the very end of %j', (typed, last) => {
+  expect(lastEmoji(typed, english)).toEqual(last);
 });
 
-it("expands Slack's codes, which webhooks send", () => {
-  expect(expandEmojiCodes(':large_green_circle: up :robot_face: :+1::skin-tone-4: :own_logo:', all)).toBe(
+it("expandEmojiCodes expands Slack's codes, which webhooks send", () => {
+  expect(expandEmojiCodes(':large_green_circle: up :robot_face: :+1::skin-tone-4: :own_logo:', english)).toBe(
     '🟢 up 🤖 👍🏽 :own_logo:',
   );
 });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { currentFile } from '../../../../src/web/chat/files/attached.tsx';
 
-it('the list of attached files shows a failure, or else the running upload, or else the newest file', () => {
+it('currentFile prefers a failed file, then the running upload, then the newest file', () => {
   const uploaded = { state: { kind: 'uploaded', id: 'a' } } as const;
   const running = { state: { kind: 'on-its-way', part: 0 } } as const;
   const waiting = { state: { kind: 'waiting' } } as const;

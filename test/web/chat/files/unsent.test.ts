@@ -1,3 +1,8 @@
+/*
+ * Tests that unsent input survives failures and reloads: attached files, their captions, queued messages and
+ * drafts.
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { ClientReply } from '../../../../src/client/client-types.ts';
 import type { Attachment, ReplyTarget } from '../../../../src/web/chat/files/files.tsx';
@@ -16,8 +21,11 @@ const reply = (line: string, code: string, text = ''): ClientReply => ({
   text,
 });
 
-/** A page with its field for writing to ben. What a file is uploaded as, and what the cluster says to that, is up to the test. */
-class Desk {
+/**
+ * Ann's composer for messages to ben, with a fake server. The test finishes or fails each upload, and sets
+ * `refusal` to have posts refused.
+ */
+class FakeComposer {
   readonly storage = new MemoryStorage();
   readonly drafts = new Drafts(this.storage, 'ann');
   readonly posted: string[] = [];
@@ -54,7 +62,7 @@ class Desk {
     );
   }
 
-  /** What the field of a page says that is opened now, after this one was closed. */
+  /** The draft that the composer would show after a reload. */
   get afterReload(): string {
     return new Drafts(this.storage, 'ann').of('ben');
   }
@@ -72,75 +80,75 @@ class Desk {
   }
 }
 
-describe('the files of one message', () => {
-  async function afterFailedUpload(): Promise<Desk> {
-    const desk = new Desk();
-    desk.attach('one', 'two', 'three');
-    desk.files.send('ben', 'all');
-    for (const [place, name] of ['one', 'two', 'three'].entries()) {
-      await until(`${name} is on its way`, async () => desk.uploads.length > place);
-      if (name === 'two') desk.uploads[place]?.fail(new Error('The connection was lost.'));
-      else desk.uploads[place]?.done(name);
+describe('files of one message', () => {
+  async function afterFailedUpload(): Promise<FakeComposer> {
+    const composer = new FakeComposer();
+    composer.attach('one', 'two', 'three');
+    composer.files.send('ben', 'all');
+    for (const [index, name] of ['one', 'two', 'three'].entries()) {
+      await until(`${name} is on its way`, async () => composer.uploads.length > index);
+      if (name === 'two') composer.uploads[index]?.fail(new Error('The connection was lost.'));
+      else composer.uploads[index]?.done(name);
     }
-    await desk.until(['one uploaded all', 'two failed', 'three uploaded']);
-    expect(desk.posted).toEqual([]);
-    return desk;
+    await composer.until(['one uploaded all', 'two failed', 'three uploaded']);
+    expect(composer.posted).toEqual([]);
+    return composer;
   }
 
-  it('are posted in order after the last upload, also if that is a retry', async () => {
-    const desk = await afterFailedUpload();
-    desk.files.retry('ben', desk.attached[1] as Attachment);
-    await until('it is on its way again', async () => desk.uploads.length === 4);
-    desk.uploads[3]?.done('two');
-    await desk.until([]);
-    expect(desk.posted).toEqual(['file|ben|one|all', 'file|ben|two|', 'file|ben|three|']);
+  it('are posted in order once the retry of a failed upload succeeds', async () => {
+    const composer = await afterFailedUpload();
+    composer.files.retry('ben', composer.attached[1] as Attachment);
+    await until('it is on its way again', async () => composer.uploads.length === 4);
+    composer.uploads[3]?.done('two');
+    await composer.until([]);
+    expect(composer.posted).toEqual(['file|ben|one|all', 'file|ben|two|', 'file|ben|three|']);
   });
 
-  it('are posted without a failed one that the user removes', async () => {
-    const desk = await afterFailedUpload();
-    desk.files.remove('ben', desk.attached[1] as Attachment);
-    expect(desk.posted).toEqual(['file|ben|one|all', 'file|ben|three|']);
+  it('are posted without the failed file once the user removes it', async () => {
+    const composer = await afterFailedUpload();
+    composer.files.remove('ben', composer.attached[1] as Attachment);
+    expect(composer.posted).toEqual(['file|ben|one|all', 'file|ben|three|']);
   });
 
-  it('are uploaded without one that is cancelled while its ticket is requested', async () => {
-    const desk = new Desk();
-    desk.attach('one', 'two');
-    const stop = desk.files.waiting.listen(() => {
-      const [first] = desk.attached;
+  it('skip a file that is removed while its upload ticket is being requested', async () => {
+    const composer = new FakeComposer();
+    composer.attach('one', 'two');
+    const stop = composer.files.waiting.listen(() => {
+      const [first] = composer.attached;
       if (first?.state.kind !== 'on-its-way') return;
       stop();
-      desk.files.remove('ben', first);
+      composer.files.remove('ben', first);
     });
-    desk.files.send('ben', '');
-    const upload = await until('an upload has started', () => desk.uploads[0]);
-    expect(desk.states).toEqual(['two on-its-way']);
+    composer.files.send('ben', '');
+    const upload = await until('an upload has started', () => composer.uploads[0]);
+    expect(composer.states).toEqual(['two on-its-way']);
     upload.done('two');
-    await desk.until([]);
-    expect(desk.posted).toEqual(['file|ben|two|']);
+    await composer.until([]);
+    expect(composer.posted).toEqual(['file|ben|two|']);
   });
 
-  it('are not posted for the next account that signs in', async () => {
-    const desk = await afterFailedUpload();
-    desk.files.clear();
-    expect([desk.posted, desk.states]).toEqual([[], []]);
+  it('are dropped by clear(), so that the next account does not post them', async () => {
+    const composer = await afterFailedUpload();
+    composer.files.clear();
+    expect([composer.posted, composer.states]).toEqual([[], []]);
   });
 });
 
-describe('several files under version 6', () => {
+describe('several files under version 6 of the rules', () => {
   async function sent(
     names: readonly string[],
-    answers: ReplyTarget | null = null,
+    replyTarget: ReplyTarget | null = null,
     refusal = '',
-  ): Promise<Desk> {
-    const desk = Object.assign(new Desk(), { hasVersion6: true, refusal });
-    desk.attach(...names);
-    desk.files.send('ben', 'look', answers);
-    await upload(desk, names);
-    return desk;
+  ): Promise<FakeComposer> {
+    const composer = Object.assign(new FakeComposer(), { hasVersion6: true, refusal });
+    composer.attach(...names);
+    composer.files.send('ben', 'look', replyTarget);
+    await upload(composer, names);
+    return composer;
   }
-  async function upload(desk: Desk, names: readonly string[], before = 0): Promise<void> {
-    for (const [place, name] of names.entries())
-      (await until(`${name} is on its way`, () => desk.uploads[before + place])).done(name);
+  async function upload(composer: FakeComposer, names: readonly string[], before = 0): Promise<void> {
+    for (const [index, name] of names.entries())
+      (await until(`${name} is on its way`, () => composer.uploads[before + index])).done(name);
   }
 
   it.each<[string, ReplyTarget | null, readonly string[]]>([
@@ -148,25 +156,28 @@ describe('several files under version 6', () => {
     ['ab', { id: 17, to: '#g' }, ['files|reply=17|a,b|look']],
     ['a', { id: 17, to: '#g', isComment: true }, ['files|comment=17|a|look']],
     ['abcdefghijkl', null, ['files|ben|a,b,c,d,e,f,g,h,i,j|look', 'files|ben|k,l|']],
-  ])('are posted with one command for every ten: %s, %j', async (names, answers, commands) => {
-    const desk = await sent(names.split(''), answers);
-    await desk.until([]);
-    expect(desk.posted).toEqual(commands);
-  });
+  ])(
+    'are posted with one command per ten files (files %s, reply target %j)',
+    async (names, replyTarget, commands) => {
+      const composer = await sent(names.split(''), replyTarget);
+      await composer.until([]);
+      expect(composer.posted).toEqual(commands);
+    },
+  );
 
-  it('all stay with their words if the message is refused, and one retry sends them all', async () => {
-    const desk = await sent(['a', 'b'], null, '[ben has blocked you]');
-    await desk.until(['a failed look', 'b failed']);
-    expect(desk.afterReload).toBe('look');
-    desk.refusal = '';
-    desk.files.retry('ben', desk.attached[1] as Attachment);
-    await upload(desk, ['c', 'd'], 2);
-    await desk.until([]);
-    expect([desk.posted.at(-1), desk.afterReload]).toEqual(['files|ben|c,d|look', '']);
+  it('are kept with their caption if the message is refused, and one retry sends them all', async () => {
+    const composer = await sent(['a', 'b'], null, '[ben has blocked you]');
+    await composer.until(['a failed look', 'b failed']);
+    expect(composer.afterReload).toBe('look');
+    composer.refusal = '';
+    composer.files.retry('ben', composer.attached[1] as Attachment);
+    await upload(composer, ['c', 'd'], 2);
+    await composer.until([]);
+    expect([composer.posted.at(-1), composer.afterReload]).toEqual(['files|ben|c,d|look', '']);
   });
 });
 
-it('a comment and several files are restored from the queue after a reload', () => {
+it('queued comments and messages with several files are restored after a reload', () => {
   const comment = { to: '#g', text: 'a|b', about: 17, isComment: true } as const;
   const waiting = [
     formatSendLine(comment),
@@ -183,85 +194,85 @@ it('a comment and several files are restored from the queue after a reload', () 
   ]);
 });
 
-describe('words that go with files', () => {
-  it('go with the files of their own message only', async () => {
-    const desk = new Desk();
-    desk.attach('one', 'two');
-    desk.files.send('ben', 'both');
-    desk.attach('three');
-    await desk.until(['one on-its-way both', 'two waiting', 'three ready']);
-    desk.files.send('ben', 'another');
-    for (const [place, name] of ['one', 'two', 'three'].entries()) {
-      await until(`${name} is uploaded`, async () => desk.uploads.length > place);
-      desk.uploads[place]?.done(name);
+describe('caption of attached files', () => {
+  it('is posted only with the first file of its own message', async () => {
+    const composer = new FakeComposer();
+    composer.attach('one', 'two');
+    composer.files.send('ben', 'both');
+    composer.attach('three');
+    await composer.until(['one on-its-way both', 'two waiting', 'three ready']);
+    composer.files.send('ben', 'another');
+    for (const [index, name] of ['one', 'two', 'three'].entries()) {
+      await until(`${name} is uploaded`, async () => composer.uploads.length > index);
+      composer.uploads[index]?.done(name);
     }
-    await desk.until([]);
-    expect(desk.posted).toEqual(['file|ben|one|both', 'file|ben|two|', 'file|ben|three|another']);
-    expect(desk.afterReload).toBe('');
+    await composer.until([]);
+    expect(composer.posted).toEqual(['file|ben|one|both', 'file|ben|two|', 'file|ben|three|another']);
+    expect(composer.afterReload).toBe('');
   });
 
-  it('answer a message together with all files', async () => {
-    const desk = new Desk();
-    desk.attach('one', 'two');
-    desk.files.send('ben', 'both', { id: 17, to: 'ben' });
-    for (const [place, name] of ['one', 'two'].entries()) {
-      await until(`${name} is uploaded`, async () => desk.uploads.length > place);
-      desk.uploads[place]?.done(name);
+  it('is posted as a reply, like all its files, if the message has a reply target', async () => {
+    const composer = new FakeComposer();
+    composer.attach('one', 'two');
+    composer.files.send('ben', 'both', { id: 17, to: 'ben' });
+    for (const [index, name] of ['one', 'two'].entries()) {
+      await until(`${name} is uploaded`, async () => composer.uploads.length > index);
+      composer.uploads[index]?.done(name);
     }
-    await desk.until([]);
-    expect(desk.posted).toEqual(['answer|17|one|both', 'answer|17|two|']);
+    await composer.until([]);
+    expect(composer.posted).toEqual(['answer|17|one|both', 'answer|17|two|']);
   });
 
-  it('are in the field again when the page is loaded anew, or the file is removed', async () => {
-    const desk = new Desk();
-    desk.attach('one', 'two');
-    desk.drafts.save('ben', 'first');
-    desk.files.send('ben', 'first');
-    desk.drafts.save('ben', '');
-    desk.drafts.save('ben', 'typed since');
-    expect(desk.drafts.of('ben')).toBe('typed since');
-    expect(desk.afterReload).toBe('first\ntyped since');
-    const [one] = desk.attached;
-    if (one !== undefined) desk.files.remove('ben', one);
-    expect(desk.drafts.of('ben')).toBe('first\ntyped since');
-    expect(desk.drafts.revision.value).toBe(1);
+  it('returns to the draft after a reload, or when its file is removed', async () => {
+    const composer = new FakeComposer();
+    composer.attach('one', 'two');
+    composer.drafts.save('ben', 'first');
+    composer.files.send('ben', 'first');
+    composer.drafts.save('ben', '');
+    composer.drafts.save('ben', 'typed since');
+    expect(composer.drafts.of('ben')).toBe('typed since');
+    expect(composer.afterReload).toBe('first\ntyped since');
+    const [one] = composer.attached;
+    if (one !== undefined) composer.files.remove('ben', one);
+    expect(composer.drafts.of('ben')).toBe('first\ntyped since');
+    expect(composer.drafts.revision.value).toBe(1);
   });
 
-  it('stay with a file that failed, and are sent with it when it is tried again', async () => {
-    const desk = new Desk();
-    desk.attach('one');
-    desk.files.send('ben', 'look');
-    await until('it is on its way', async () => desk.uploads.length === 1);
-    desk.uploads[0]?.fail(new Error('The connection broke.'));
-    await desk.until(['one failed look']);
-    expect(desk.afterReload).toBe('look');
-    const [one] = desk.attached;
-    if (one !== undefined) desk.files.retry('ben', one);
-    await until('it is on its way again', async () => desk.uploads.length === 2);
-    desk.refusal = '[ben has blocked you]';
-    desk.uploads[1]?.done('id');
-    await desk.until(['one failed look']);
-    expect(desk.afterReload).toBe('look');
+  it('stays with its file when the upload fails, and when the retry is refused', async () => {
+    const composer = new FakeComposer();
+    composer.attach('one');
+    composer.files.send('ben', 'look');
+    await until('it is on its way', async () => composer.uploads.length === 1);
+    composer.uploads[0]?.fail(new Error('The connection broke.'));
+    await composer.until(['one failed look']);
+    expect(composer.afterReload).toBe('look');
+    const [one] = composer.attached;
+    if (one !== undefined) composer.files.retry('ben', one);
+    await until('it is on its way again', async () => composer.uploads.length === 2);
+    composer.refusal = '[ben has blocked you]';
+    composer.uploads[1]?.done('id');
+    await composer.until(['one failed look']);
+    expect(composer.afterReload).toBe('look');
   });
 
-  it('are not taken by a file that is too large, or cannot be read', async () => {
-    const desk = new Desk();
-    desk.attach('film');
-    await desk.until(['film failed']);
-    desk.files.send('ben', 'this goes alone');
-    expect(desk.states).toEqual(['film failed']);
-    desk.mostBytes = 10_000;
-    desk.attach('film');
-    desk.files.send('ben', 'look');
-    await until('it is on its way', async () => desk.uploads.length === 1);
-    expect(desk.states.at(-1)).toBe('film on-its-way look');
+  it('is not assigned to a file that is too large', async () => {
+    const composer = new FakeComposer();
+    composer.attach('film');
+    await composer.until(['film failed']);
+    composer.files.send('ben', 'this goes alone');
+    expect(composer.states).toEqual(['film failed']);
+    composer.mostBytes = 10_000;
+    composer.attach('film');
+    composer.files.send('ben', 'look');
+    await until('it is on its way', async () => composer.uploads.length === 1);
+    expect(composer.states.at(-1)).toBe('film on-its-way look');
   });
 });
 
-it('every text that is refused is kept: messages, answers, changes, and the words of files', () => {
-  const places = { 17: '#lobby' };
+it('refusedBy recovers the text of a refused message, reply, edit or caption', () => {
+  const conversationsById = { 17: '#lobby' };
   const refused = (line: string, code = 'denied'): object | null =>
-    refusedBy(reply(line, code, '[you are not in #lobby]'), places);
+    refusedBy(reply(line, code, '[you are not in #lobby]'), conversationsById);
   const why = 'You are not in #lobby.';
   expect(refused('3|#lobby|a\\nb')).toEqual({ to: '#lobby', text: 'a\nb', about: 0, why });
   expect(refused('reply|17|a|b')).toEqual({ to: '#lobby', text: 'a|b', about: 17, why });
@@ -272,7 +283,7 @@ it('every text that is refused is kept: messages, answers, changes, and the word
   expect(refused('3|#lobby|a', 'ok')).toBeNull();
 });
 
-it('a change of a message is sent like every other text, and goes on after a reload', () => {
+it('queued edits and captions are restored after a reload', () => {
   const change = { to: 'ben', text: 'a\tb', about: 0, changes: 17 };
   const saved = { unanswered: [{ number: 3, line: formatSendLine(change) }], waiting: ['file|ben|id|look'] };
   const state = { ...saved, version: 1, clientId: '', nextNumber: 4, shown: [], login: null } as const;
@@ -283,7 +294,7 @@ it('a change of a message is sent like every other text, and goes on after a rel
   expect(outgoingOf(answer, { 17: 'ben' })).toEqual([{ ...look, about: 17 }]);
 });
 
-it('an answer and an unfinished change go on after a reload, also where the room has another name', () => {
+it('a draft, its reply target and an unfinished edit survive a room rename and a reload', () => {
   const storage = new MemoryStorage();
   const drafts = new Drafts(storage, 'ann');
   drafts.save('#Hut', 'text');
@@ -301,7 +312,7 @@ it('an answer and an unfinished change go on after a reload, also where the room
   expect(storage.length).toBe(0);
 });
 
-it('a draft stays in its conversation when the browser has no room for it, or another tab writes there, too', () => {
+it('a tab keeps its draft when another tab overwrites it, or when storage is full', () => {
   const storage = new MemoryStorage();
   const [here, there] = [new Drafts(storage, 'ann'), new Drafts(storage, 'ann')];
   here.save('ben', 'typed here');
@@ -314,10 +325,10 @@ it('a draft stays in its conversation when the browser has no room for it, or an
   expect(here.of('cleo')).toBe('a long text');
 });
 
-it('a text and an unfinished change wait in their conversation, and a space does not', () => {
+it('hasDraft is true for a text or an unfinished edit, but not for whitespace', () => {
   const drafts = new Drafts(new MemoryStorage(), 'ann');
   drafts.save('ben', 'text');
   drafts.saveEdit('#hut', { id: 18, text: 'better' });
   drafts.save('zoe', ' ');
-  expect(['ben', '#hut', 'zoe', '#den'].filter((talk) => drafts.hasDraft(talk))).toEqual(['ben', '#hut']);
+  expect(['ben', '#hut', 'zoe', '#den'].filter((name) => drafts.hasDraft(name))).toEqual(['ben', '#hut']);
 });

@@ -14,66 +14,75 @@ import { formatList, say } from '../../../../src/web/chat/i18n/say.ts';
 
 const LANGUAGES = { de, es, fr };
 
-/** Which places a text has, in any order. `n` chooses a form, and need not stand in it. */
-const placesOf = (text: string): readonly string[] =>
+/**
+ * The sorted names of a text's placeholders. `n` is left out, because it selects the plural form and need not
+ * appear in the text.
+ */
+const placeholdersOf = (text: string): readonly string[] =>
   [...new Set(Array.from(text.matchAll(/\{(\w+)\}/g), ([, name = '']) => name))]
     .filter((name) => name !== 'n')
     .sort();
 
-it.each(Object.entries(LANGUAGES))('each text has the places of the English one (%s)', (_, language) => {
-  for (const [name, text] of Object.entries(language.texts)) {
-    const original = english[name as keyof typeof english] ?? name;
-    const expected = placesOf(typeof original === 'string' ? original : original.other);
-    for (const form of typeof text === 'string' ? [text] : Object.values(text ?? {}))
-      expect([name, ...placesOf(form)]).toEqual([name, ...expected]);
-  }
-});
+it.each(Object.entries(LANGUAGES))(
+  'each translated text has the same placeholders as the English one (%s)',
+  (_, language) => {
+    for (const [name, text] of Object.entries(language.texts)) {
+      const original = english[name as keyof typeof english] ?? name;
+      const expected = placeholdersOf(typeof original === 'string' ? original : original.other);
+      for (const form of typeof text === 'string' ? [text] : Object.values(text ?? {}))
+        expect([name, ...placeholdersOf(form)]).toEqual([name, ...expected]);
+    }
+  },
+);
 
 const PAGE = join(import.meta.dirname, '../../../src/web/chat');
 const source = readdirSync(PAGE, { recursive: true, encoding: 'utf8' })
   .filter((name) => /\.tsx?$/.test(name))
   .map((name) => readFileSync(join(PAGE, name), 'utf8'))
   .join('\n');
-/** Texts that stand in English where they are said. */
-const unnamed = new Set(
+/** The English texts that the source passes to `say` directly, instead of by key. */
+const inlineTexts = new Set(
   Array.from(source.matchAll(/\bsay\(\s*(['"])([A-Z].*?)\1/g), ([, , text = '']) => text),
 );
 
-describe.each(Object.entries(LANGUAGES))('a text without a name (%s)', (code, { texts }) => {
-  it('is translated as long as the page says it', () => {
+describe.each(Object.entries(LANGUAGES))('inline texts (%s)', (code, { texts }) => {
+  it('have no translation that the page no longer uses', () => {
     const translated = Object.keys(texts).filter((name) => /^[A-Z]/.test(name));
-    expect(translated.filter((text) => !unnamed.has(text))).toEqual([]);
+    expect(translated.filter((text) => !inlineTexts.has(text))).toEqual([]);
   });
-  // They are listed with the results, for whoever speaks the language.
-  for (const text of unnamed) if (!Object.hasOwn(texts, text)) it.todo(`${code}.ts: translate "${text}"`);
-});
-
-it.each(Object.entries(LANGUAGES))('every form that a number can need is there (%s)', (code, language) => {
-  const rules = new Intl.PluralRules(code);
-  const needed = new Set(Array.from({ length: 1_001 }, (_, n) => rules.select(n)));
-  for (const text of Object.values(language.texts))
-    if (typeof text !== 'string')
-      expect(Object.keys(text ?? {})).toEqual(expect.arrayContaining([...needed]));
+  // Missing translations appear as todos in the test report.
+  for (const text of inlineTexts) if (!Object.hasOwn(texts, text)) it.todo(`${code}.ts: translate "${text}"`);
 });
 
 it.each(Object.entries(LANGUAGES))(
-  'each refusal has the places of the English one (%s)',
-  (_, { answers: own }) => {
-    for (const [reason, text] of Object.entries(englishAnswers))
-      expect([reason, placesOf(own[reason as 'banned'])]).toEqual([reason, placesOf(text)]);
+  'each plural text has every form that the language needs (%s)',
+  (code, language) => {
+    const rules = new Intl.PluralRules(code);
+    const needed = new Set(Array.from({ length: 1_001 }, (_, n) => rules.select(n)));
+    for (const text of Object.values(language.texts))
+      if (typeof text !== 'string')
+        expect(Object.keys(text ?? {})).toEqual(expect.arrayContaining([...needed]));
   },
 );
 
-it('each text of a refusal belongs to a reason, and uses only the places that the node fills', () => {
+it.each(Object.entries(LANGUAGES))(
+  'each translated refusal has the same placeholders as the English one (%s)',
+  (_, { answers: own }) => {
+    for (const [reason, text] of Object.entries(englishAnswers))
+      expect([reason, placeholdersOf(own[reason as 'banned'])]).toEqual([reason, placeholdersOf(text)]);
+  },
+);
+
+it('each refusal text has a known reason, and uses only placeholders that the node fills', () => {
   for (const [reason, text] of Object.entries(englishAnswers).filter(([key]) => /^[a-z]/.test(key))) {
     const original = Object.hasOwn(REFUSALS, reason)
       ? REFUSALS[reason as 'banned'][1]
       : refusalText(reason as 'too-long', { subject: '{subject}', limit: '{limit}' });
-    expect(placesOf(original), reason).toEqual(expect.arrayContaining([...placesOf(text)]));
+    expect(placeholdersOf(original), reason).toEqual(expect.arrayContaining([...placeholdersOf(text)]));
   }
 });
 
-it("a refusal is shown by its reason, and an unknown one in the node's words", () => {
+it("a known refusal is shown in the page's wording, and an unknown one in the node's", () => {
   expect(refusalSentence(invalidReply(passwordFault('abc', 'ann') ?? '').text)).toBe(
     'A password needs at least 6 characters.',
   );
@@ -83,7 +92,7 @@ it("a refusal is shown by its reason, and an unknown one in the node's words", (
   expect(refusalSentence('[the moon is full]')).toBe('The moon is full.');
 });
 
-it('a refusal names people by their display names, and repeats other names as they were typed', () => {
+it('a refusal shows users by display name, but repeats a typed name unchanged', () => {
   const shown = (): string => 'Ben Yılmaz';
   expect(refusalSentence('[ben has blocked you, nothing was sent]', shown)).toBe(
     'Ben Yılmaz has blocked you.',
@@ -94,7 +103,7 @@ it('a refusal names people by their display names, and repeats other names as th
 });
 
 it.each([[['en-US@posix']], [['C', 'de-AT']], [[]], [['x', 'i-klingon', '*']]])(
-  'a browser may say anything of its languages: %j',
+  'invalid browser languages are ignored when the locale is chosen: %j',
   async (languages) => {
     vi.resetModules();
     vi.stubGlobal('navigator', { languages });
@@ -104,11 +113,11 @@ it.each([[['en-US@posix']], [['C', 'de-AT']], [[]], [['x', 'i-klingon', '*']]])(
   },
 );
 
-it('a text without a name is said as it stands there, with its places filled', () => {
+it('an inline text is shown as written, with its placeholders filled in', () => {
   expect(say('Copy for {name}', { name: 'ann' })).toBe('Copy for ann');
 });
 
-it('sentences are filled in, with numbers, lists and what was done to a room', () => {
+it('plurals, numbers, lists and room events are formatted as English sentences', () => {
   expect(say('members', { n: 1 })).toBe('1 member');
   expect(say('members', { n: 1200 })).toBe('1,200 members');
   expect(say('joined', { n: 3, names: formatList(['ann', 'ben', 'carla']) })).toBe(

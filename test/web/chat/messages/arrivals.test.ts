@@ -2,9 +2,13 @@ import { expect, it } from 'vitest';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import { joinTexts } from '../../../../src/web/chat/messages/text.tsx';
 
-const told = (...who: readonly string[]): readonly (string | null)[] => {
-  const lines = who.map((from, place): ConversationLine => ({
-    id: place + 1,
+/**
+ * The "joined" text of each line, for a history in which these users join. 'speaker' writes a message
+ * instead.
+ */
+const joinSentences = (...senders: readonly string[]): readonly (string | null)[] => {
+  const lines = senders.map((from, index): ConversationLine => ({
+    id: index + 1,
     conversation: '#lobby',
     from,
     time: '2026-01-31T12:00:00.000Z',
@@ -15,13 +19,15 @@ const told = (...who: readonly string[]): readonly (string | null)[] => {
   return [...joinTexts(lines).values()];
 };
 
-it('people who join one after the other are told of in one sentence', () => {
-  expect(told('ann', 'speaker', 'ben', 'carla', 'speaker')).toEqual([
+it('joinTexts merges consecutive joins into one sentence', () => {
+  expect(joinSentences('ann', 'speaker', 'ben', 'carla', 'speaker')).toEqual([
     'ann joined',
     null,
     'ben and carla joined',
   ]);
-  expect(told('ann', 'ben', 'carla', 'dora').at(-1)).toBe('ann, ben, carla and dora joined');
-  expect(told('ann', 'ben', 'carla', 'dora', 'emil').at(-1)).toBe('ann, ben, carla and 2 others joined');
-  expect(told('ann', 'ann').at(-1)).toBe('ann joined');
+  expect(joinSentences('ann', 'ben', 'carla', 'dora').at(-1)).toBe('ann, ben, carla and dora joined');
+  expect(joinSentences('ann', 'ben', 'carla', 'dora', 'emil').at(-1)).toBe(
+    'ann, ben, carla and 2 others joined',
+  );
+  expect(joinSentences('ann', 'ann').at(-1)).toBe('ann joined');
 });

@@ -46,7 +46,7 @@ describe('/msg', () => {
     expect(read(typed)).toMatchObject({ kind: 'ambiguous', candidates });
   });
 
-  it('looks for a name only at the start of a long text', () => {
+  it('looks up names only at the start of a long text', () => {
     const text = 'a '.repeat(500_000).trim();
     let lookups = 0;
     const rooms = new Map(known.rooms);

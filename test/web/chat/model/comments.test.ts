@@ -1,3 +1,8 @@
+/*
+ * Tests comments (replies that appear only in their thread) and messages with several files (one line for
+ * each file).
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { ClientReply } from '../../../../src/client/client-types.ts';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
@@ -34,87 +39,90 @@ const comment = (id: number, about: number): ConversationLine => line(id, { abou
 const continued = (id: number): ConversationLine => line(id, { isContinued: true });
 const deletion = (id: number, about: number): ConversationLine => line(id, { kind: 'deletion', about });
 
-/** Ann has read #g up to line 10, and these lines arrive while she looks elsewhere. */
-function after(...lines: readonly ConversationLine[]): ChatState {
+/**
+ * The state after Ann has read #g up to line 10, and these lines have arrived while she was in another
+ * conversation.
+ */
+function stateAfter(...lines: readonly ConversationLine[]): ChatState {
   const account = { name: 'ann', id: 'ann123' };
   const start = withConversation(
     { ...emptyState, isLoaded: true, hasVersion6: true, account },
     '#g',
-    (talk) => withHistory({ ...talk, last: 10, readUpTo: 10 }, [line(10)], 'more'),
+    (conversation) => withHistory({ ...conversation, last: 10, readUpTo: 10 }, [line(10)], 'more'),
   );
   return lines.reduce((state, one) => withNewLine(state, one, 'elsewhere'), start);
 }
-const roomIn = ({ conversations: talks }: ChatState): Conversation => talks.get('#g') as Conversation;
+const roomIn = ({ conversations }: ChatState): Conversation => conversations.get('#g') as Conversation;
 
-/** A node that replies at once. `lines` returns null for a refusal. */
-function node(lines: (request: string) => readonly string[] | null, text = '') {
-  const asked: string[] = [];
+/** A fake node that replies at once. `lines` returns null for a refusal. */
+function fakeNode(lines: (request: string) => readonly string[] | null, text = '') {
+  const requests: string[] = [];
   const ask = async (request: string): Promise<ClientReply> => {
-    asked.push(request);
+    requests.push(request);
     const found = lines(request);
     const code = found === null ? 'not-found' : 'ok';
     return { ticket: null, number: null, line: request, code, lines: found ?? [], text };
   };
-  return { asked, ask };
+  return { asked: requests, ask };
 }
 
-describe('a comment', () => {
-  it('is not unread in its room, even with a mention, and its deletion changes no count', () => {
+describe('comment', () => {
+  it('does not count as unread in its room, even with a mention or after its deletion', () => {
     const lines = [line(11), { ...comment(12, 10), text: '@ann' }];
-    expect(roomIn(after(...lines))).toMatchObject({ unread: 1, mentions: 0 });
-    expect(roomIn(after(...lines, deletion(13, 12))).unread).toBe(1);
-    expect(roomIn(after(...lines, deletion(13, 11))).unread).toBe(0);
+    expect(roomIn(stateAfter(...lines))).toMatchObject({ unread: 1, mentions: 0 });
+    expect(roomIn(stateAfter(...lines, deletion(13, 12))).unread).toBe(1);
+    expect(roomIn(stateAfter(...lines, deletion(13, 11))).unread).toBe(0);
   });
 
-  it('does not hold up the read mark', () => {
-    const { asked, ask } = node(() => []);
-    const marks = new ReadMarks(new Store(after(comment(11, 10), line(12))), ask, async () => undefined);
+  it("does not keep the room's read mark from advancing", () => {
+    const { asked: requests, ask } = fakeNode(() => []);
+    const marks = new ReadMarks(new Store(stateAfter(comment(11, 10), line(12))), ask, async () => undefined);
     marks.markRead('#g', { first: 12, from: 12, last: 12, isAtEnd: true });
-    expect(asked).toEqual(['read|#g|12']);
+    expect(requests).toEqual(['read|#g|12']);
   });
 
   it('stays new in Activity although the room is read', () => {
-    expect(initialReadEntries(after(), [comment(9, 5)])).toEqual({ upTo: 8, also: [] });
+    expect(initialReadEntries(stateAfter(), [comment(9, 5)])).toEqual({ upTo: 8, also: [] });
   });
 
   it('is read in Activity at the first visit if the room is read, as after an import', () => {
-    expect(initialReadEntries(after(), [comment(9, 5)], 0, true)).toEqual({ upTo: 9, also: [] });
-    expect(initialReadEntries(after(), [], 0, true)).toEqual({ upTo: 1, also: [] });
+    expect(initialReadEntries(stateAfter(), [comment(9, 5)], 0, true)).toEqual({ upTo: 9, also: [] });
+    expect(initialReadEntries(stateAfter(), [], 0, true)).toEqual({ upTo: 1, also: [] });
   });
 
-  it('is counted below its first message, even alone, and below a deleted comment', () => {
+  it("counts in the reply summary of the thread's first message, even below a deleted comment", () => {
     const counts = (...lines: readonly ConversationLine[]) =>
-      [...summarizeReplies(roomIn(after(...lines)).pages)].map(([id, { count }]) => [id, count]);
+      [...summarizeReplies(roomIn(stateAfter(...lines)).pages)].map(([id, { count }]) => [id, count]);
     expect(counts(comment(11, 10))).toEqual([[10, 1]]);
     expect(counts(comment(11, 10), { ...comment(12, 10), isContinued: true })).toEqual([[10, 1]]);
     expect(counts(comment(11, 10), comment(12, 11), deletion(13, 11))).toEqual([[10, 1]]);
   });
 
-  it('leads to the first message of its thread, or to the first one that the user can see', async () => {
-    const { asked, ask } = node((request) =>
+  it('resolves to the first message of its thread that the user can see', async () => {
+    const { asked: requests, ask } = fakeNode((request) =>
       request === 'show|5' ? [`5|#g|ben|${TIME}|text|3|five`] : null,
     );
-    const state = new Store(after(comment(11, 10)));
+    const state = new Store(stateAfter(comment(11, 10)));
     const session = { state, annotations: new AnnotationLoader(state, ask) };
     expect((await threadRootOf(session, comment(12, 11))).id).toBe(10);
     expect((await threadRootOf(session, comment(13, 5))).id).toBe(5);
-    expect(asked).toEqual(['show|5', 'show|3']);
+    expect(requests).toEqual(['show|5', 'show|3']);
   });
 
-  it('shares its thread with other replies to a hidden message', () => {
-    const { pages } = roomIn(after(comment(11, 3), comment(12, 4), comment(13, 3)));
+  it('shares its thread with the other replies to a hidden message', () => {
+    const { pages } = roomIn(stateAfter(comment(11, 3), comment(12, 4), comment(13, 3)));
     expect(threadNow([comment(11, 3)], pages).map(({ id }) => id)).toEqual([11, 13]);
   });
 
-  it('does not make the room open at an old read mark, however many there are', async () => {
-    const { asked, ask } = node((request) => {
+  it('does not make the room open at an old read mark, even among thousands of comments', async () => {
+    const { asked: requests, ask } = fakeNode((request) => {
       const below = Number(/before\|(\d+)/.exec(request)?.[1] ?? 9_001);
       return Array.from({ length: 100 }, (_, at) => below - 100 + at).map(
         (id) => `${id}|#g|ben|${TIME}|${id === 9_000 ? 'text|0' : 'text+thread|10'}|words`,
       );
     }, 'more');
-    const state = withConversation(after(), '#g', (talk) => ({
-      ...talk,
+    const state = withConversation(stateAfter(), '#g', (conversation) => ({
+      ...conversation,
       last: 9_000,
       unread: 1,
       pages: [],
@@ -122,38 +130,38 @@ describe('a comment', () => {
     }));
     const room = await new HistoryLoader(new Store(state), ask).loadUnread('#g');
     expect(room).toMatchObject({ excerpt: null, unread: 1 });
-    expect(asked).toHaveLength(10);
+    expect(requests).toHaveLength(10);
   });
 });
 
-describe('several files', () => {
+describe('message with several files', () => {
   const files = [line(11), continued(12), continued(13)];
   const rows = ({ pages }: Pick<Conversation, 'pages'>) =>
     pages
       .flatMap(({ lines }) => runsOf(lines, 0))
       .map(([{ id, further = [] }]) => [id, ...further.map((one) => one.id)].join());
 
-  it('are one row, and one unread message', () => {
-    const state = after(...files, line(14), continued(15));
+  it('is one row, and counts as one unread message', () => {
+    const state = stateAfter(...files, line(14), continued(15));
     expect(rows(roomIn(state))).toEqual(['10', '11,12,13', '14,15']);
     expect(roomIn(state).unread).toBe(2);
     expect(furtherFiles(state, line(11)).map(({ id }) => id)).toEqual([12, 13]);
   });
 
-  it('are all part of the thread that they start', () => {
-    const { pages } = roomIn(after(...files, line(14), continued(15), comment(16, 11)));
+  it('shows all its files in the thread that it starts', () => {
+    const { pages } = roomIn(stateAfter(...files, line(14), continued(15), comment(16, 11)));
     expect(threadNow([line(11)], pages).map(({ id }) => id)).toEqual([11, 12, 13, 16]);
   });
 
-  it('do not join an earlier message after another client has deleted the first', () => {
+  it('does not merge into an earlier message after another client deleted its first file', () => {
     expect(rows({ pages: [{ key: 10, lines: [line(10), continued(12), continued(13)] }] })).toEqual([
       '10',
       '12,13',
     ]);
   });
 
-  it('stay one row if two ranges of history split them', () => {
-    const room = { ...roomIn(after()), pages: [] };
+  it('stays one row when its lines are loaded in two ranges of history', () => {
+    const room = { ...roomIn(stateAfter()), pages: [] };
     const newest = withHistory(room, [continued(13), line(14)], 'more');
     expect(rows(withHistory(newest, files.slice(0, 2), 'more'))).toEqual(['11,12,13', '14']);
     const { excerpt } = withExcerpt(

@@ -6,12 +6,15 @@ import {
   conversationAddress,
 } from '../../../../src/web/chat/model/conversation.ts';
 
-it.each(['ann', '#lobby', 'J.R_R-x', 'ann~17'])('the address of %s leads there', (talk) => {
-  expect(parseRoute(conversationAddress(talk))).toEqual({ conversation: talk, line: null });
-  expect(parseRoute(lineAddress(talk, 17))).toEqual({ conversation: talk, line: 17 });
-});
+it.each(['ann', '#lobby', 'J.R_R-x', 'ann~17'])(
+  'parseRoute reads back the address of the conversation %s, and of a line in it',
+  (name) => {
+    expect(parseRoute(conversationAddress(name))).toEqual({ conversation: name, line: null });
+    expect(parseRoute(lineAddress(name, 17))).toEqual({ conversation: name, line: 17 });
+  },
+);
 
-it('a link to a message leads to it, wherever it was said', () => {
+it('parseRoute reads a message link as a line without a conversation', () => {
   const { hash } = new URL(messageAddress(17), 'http://localhost:8001');
   expect(parseRoute(hash)).toEqual({ conversation: null, line: 17 });
 });
@@ -24,7 +27,7 @@ it.each([
   '#ann%0A5%7Cann123',
   '#%E0%A4%A',
   `#${'a'.repeat(33)}`,
-])('the address %j leads to the list of conversations', (hash) => {
+])('parseRoute finds no conversation in %j', (hash) => {
   expect(parseRoute(hash)).toEqual({ conversation: null, line: null });
 });
 
@@ -33,6 +36,6 @@ it.each([
   ['##hut%20weekend', '#hut weekend'],
   ['#日本語', '日本語'],
   ['#%23a%7Cb', '#a|b'],
-])('the address %j is a display name, and never a conversation', (hash, displayName) => {
+])('parseRoute reads %j as a display name, not as a conversation', (hash, displayName) => {
   expect(parseRoute(hash)).toEqual({ conversation: null, line: null, displayName });
 });

@@ -11,7 +11,7 @@ it.each([
   ['straße', '#strasse'],
   ['a|invited', '#a-invited'],
   ['会议', '#会议'],
-])('the room name for %j is %s', (typed, name) => {
+])('roomName turns %j into %s', (typed, name) => {
   expect(roomName(typed)).toBe(name);
 });
 
@@ -22,6 +22,6 @@ it.each([
   ['日本語', ''],
   ['IT отдел', ''],
   ['🎉', ''],
-])('the suggested address for %j is %j', (typed, name) => {
+])('suggestedName turns the display name %j into %j', (typed, name) => {
   expect(suggestedName(typed)).toBe(name);
 });

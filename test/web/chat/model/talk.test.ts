@@ -39,17 +39,17 @@ const line = (id: number, more: Partial<ConversationLine> = {}): ConversationLin
   ...more,
 });
 const lines = (first: number, last: number): readonly ConversationLine[] =>
-  Array.from({ length: last - first + 1 }, (_, place) => line(first + place));
-const ids = (talk: Conversation): readonly number[] => linesOf(talk).map(({ id }) => id);
+  Array.from({ length: last - first + 1 }, (_, index) => line(first + index));
+const ids = (conversation: Conversation): readonly number[] => linesOf(conversation).map(({ id }) => id);
 const state: ChatState = { ...emptyState, account: { name: 'ann', id: 'ann123' } };
 
-describe('a conversation', () => {
-  it('has each line once and in order, in whatever order pushes, replies and history come', () => {
+describe('conversation', () => {
+  it('holds each line once and sorted, whatever the order of pushes and history', () => {
     const pushed = [line(7), line(9), line(8), line(9)].reduce(withLine, newConversation('ben'));
     expect(ids(withHistory(pushed, lines(5, 9), 'more'))).toEqual([5, 6, 7, 8, 9]);
   });
 
-  it('keeps the pages that are drawn when older lines come', () => {
+  it('keeps its existing pages when older lines are loaded', () => {
     const first = withHistory(newConversation('ben'), lines(101, 200), 'more');
     const second = withHistory(first, lines(1, 100), 'nothing');
     expect(second.pages.slice(-first.pages.length)).toEqual(first.pages);
@@ -57,9 +57,9 @@ describe('a conversation', () => {
     expect(ids(second)).toEqual(lines(1, 200).map(({ id }) => id));
   });
 
-  it('shows a change in its place, and no line for it', () => {
-    const talk = withHistory(newConversation('ben'), lines(1, 3), 'nothing');
-    const edited = withLine(talk, line(4, { kind: 'edit', about: 2, text: 'better' }));
+  it('applies an edit or deletion to the original line, and adds no line for it', () => {
+    const conversation = withHistory(newConversation('ben'), lines(1, 3), 'nothing');
+    const edited = withLine(conversation, line(4, { kind: 'edit', about: 2, text: 'better' }));
     const deleted = withLine(edited, line(5, { kind: 'deletion', about: 3, text: '' }));
     expect(linesOf(deleted).map(({ kind, text }) => `${kind} ${text}`)).toEqual([
       'text text 1',
@@ -69,7 +69,7 @@ describe('a conversation', () => {
     expect(deleted.last).toBe(5);
   });
 
-  it('loses what an operator removed of one person, wherever it is shown, and says so in one line', () => {
+  it("drops a user's purged messages, also from quotes and search results, and shows the purge", () => {
     const flood = [
       line(2, { from: 'Eve' }),
       line(3),
@@ -87,24 +87,24 @@ describe('a conversation', () => {
     });
     const text = 'removed what eve wrote from 2 to 4';
     const after = withNewLine(before, line(6, { from: 'an operator', kind: 'clearing', text }), 'seen');
-    const talk = after.conversations.get('ben')!;
-    expect(ids(talk)).toEqual([3, 5, 6]);
+    const conversation = after.conversations.get('ben')!;
+    expect(ids(conversation)).toEqual([3, 5, 6]);
     expect(after.found?.map(({ id }) => id)).toEqual([3, 5]);
     expect([...after.quoted].map(([id, quote]) => [id, quote?.id ?? null])).toEqual([
       [2, null],
       [3, 3],
     ]);
-    // The text of a person is no order of an operator.
-    expect(ids(withLine(talk, line(7, { text: 'removed what ben wrote from 1 to 9' })))).toEqual([
+    // An ordinary message with the same wording purges nothing.
+    expect(ids(withLine(conversation, line(7, { text: 'removed what ben wrote from 1 to 9' })))).toEqual([
       3, 5, 6, 7,
     ]);
   });
 
-  it('passes over kinds that it does not know', () => {
+  it('ignores lines of an unknown kind', () => {
     expect(ids(withLine(newConversation('ben'), line(1, { kind: 'poll' })))).toEqual([]);
   });
 
-  it('is loaded anew after a gap', () => {
+  it('drops its pages after a gap, so that they are loaded again', () => {
     expect(withGap(withLine(newConversation('ben'), line(1)))).toMatchObject({
       pages: [],
       older: 'unknown',
@@ -112,41 +112,41 @@ describe('a conversation', () => {
     });
   });
 
-  it('counts what others said elsewhere, until it is read on some device', () => {
-    const heard = [1, 2, 3].reduce((known, id) => withNewLine(known, line(id), 'elsewhere'), state);
-    const talk = heard.conversations.get('ben') ?? newConversation('');
-    expect(talk.unread).toBe(3);
-    expect(withRead(talk, 2, 'ann').unread).toBe(1);
-    expect(withRead(talk, 3, 'ann').unread).toBe(0);
-    // The notice is repeated whenever the other mark moves.
-    expect(withRead(talk, 0, 'ann')).toBe(talk);
-    const answered = withNewLine(heard, line(4, { from: 'ann' }), 'elsewhere');
+  it('counts messages as unread until they are read on any device, or the user replies', () => {
+    const received = [1, 2, 3].reduce((known, id) => withNewLine(known, line(id), 'elsewhere'), state);
+    const conversation = received.conversations.get('ben') ?? newConversation('');
+    expect(conversation.unread).toBe(3);
+    expect(withRead(conversation, 2, 'ann').unread).toBe(1);
+    expect(withRead(conversation, 3, 'ann').unread).toBe(0);
+    // Notices can repeat a read mark, and that must change nothing.
+    expect(withRead(conversation, 0, 'ann')).toBe(conversation);
+    const answered = withNewLine(received, line(4, { from: 'ann' }), 'elsewhere');
     expect(answered.conversations.get('ben')?.unread).toBe(0);
   });
 });
 
-describe('a conversation that is opened in its middle', () => {
-  const piece = (first: number, last: number, beyond: 'more' | 'nothing' = 'more'): HistoryRange => ({
+describe('conversation opened at an old message (excerpt)', () => {
+  const range = (first: number, last: number, beyond: 'more' | 'nothing' = 'more'): HistoryRange => ({
     lines: lines(first, last),
     beyond,
   });
   const shown = ({ excerpt, pages }: Conversation): readonly number[] =>
     (excerpt?.pages ?? pages).flatMap((page) => page.lines.map(({ id }) => id));
   const known = withHistory(newConversation('ben'), lines(901, 1000), 'more');
-  const opened = withExcerpt(known, piece(451, 500), piece(501, 550));
+  const opened = withExcerpt(known, range(451, 500), range(501, 550));
 
-  it('shows what was said around a line, and more as one reads on in either direction', () => {
-    const read = withNewer(withOlder(opened, piece(351, 450)), piece(551, 650));
+  it('shows the surrounding lines, and grows in both directions', () => {
+    const read = withNewer(withOlder(opened, range(351, 450)), range(551, 650));
     expect(shown(read)).toEqual(lines(351, 650).map(({ id }) => id));
-    // The newest lines are kept meanwhile, and so are those that come.
+    // The newest lines are kept beside the excerpt, and new lines are added to them.
     expect(ids(withLine(read, line(1001)))).toEqual(lines(901, 1001).map(({ id }) => id));
   });
 
-  it('is whole again where it reaches the newest lines', () => {
-    const joined = withNewer(withNewer(opened, piece(551, 850)), piece(851, 950));
+  it('merges with the newest lines when it reaches them', () => {
+    const joined = withNewer(withNewer(opened, range(551, 850)), range(851, 950));
     expect(joined.excerpt).toBeNull();
     expect(ids(joined)).toEqual(lines(451, 1000).map(({ id }) => id));
-    expect(withExcerpt(newConversation('ben'), piece(1, 5, 'nothing'), piece(6, 9, 'nothing'))).toMatchObject(
+    expect(withExcerpt(newConversation('ben'), range(1, 5, 'nothing'), range(6, 9, 'nothing'))).toMatchObject(
       {
         excerpt: null,
         older: 'nothing',
@@ -154,13 +154,13 @@ describe('a conversation that is opened in its middle', () => {
     );
   });
 
-  it('shows changes there, too', () => {
+  it('applies edits to the excerpt', () => {
     const { excerpt } = withLine(opened, line(1001, { kind: 'edit', about: 500, text: 'better' }));
     expect(excerpt?.pages.flatMap((page) => page.lines).find(({ id }) => id === 500)?.text).toBe('better');
   });
 });
 
-describe('a message that waits for its confirmation', () => {
+describe('unconfirmed outgoing message', () => {
   const waiting: ChatState = {
     ...state,
     outgoing: [
@@ -169,16 +169,20 @@ describe('a message that waits for its confirmation', () => {
     ],
   };
 
-  it('is not shown beside the line that it has become', () => {
+  it('is hidden once its own line has arrived', () => {
     const pushed = withNewLine(waiting, line(8, { from: 'ann', text: 'ok' }), 'seen');
     expect(unconfirmedIn(pushed, pushed.conversations.get('ben') ?? newConversation('ben'))).toEqual([
       { to: 'BEN', text: 'ok', about: 0 },
     ]);
   });
 
-  it('is shown beside an older one with the same words', () => {
-    const talk = withHistory(newConversation('ben'), [line(1, { from: 'ann', text: 'ok' })], 'nothing');
-    expect(unconfirmedIn(waiting, talk)).toHaveLength(2);
+  it('is not hidden by an older message with the same text', () => {
+    const conversation = withHistory(
+      newConversation('ben'),
+      [line(1, { from: 'ann', text: 'ok' })],
+      'nothing',
+    );
+    expect(unconfirmedIn(waiting, conversation)).toHaveLength(2);
   });
 
   it('keeps its conversation in the list', () => {
@@ -186,64 +190,64 @@ describe('a message that waits for its confirmation', () => {
   });
 });
 
-/** What `ann` has heard, told to her while she looks elsewhere. */
-const hear = (known: ChatState, ...heard: readonly ConversationLine[]): ChatState =>
-  heard.reduce((before, one) => withNewLine(before, one, 'elsewhere'), known);
-const talkOf = ({ conversations: talks }: ChatState, name: string): Conversation =>
-  talks.get(name) ?? newConversation(name);
+/** Applies lines that arrive while Ann is in another conversation. */
+const receive = (known: ChatState, ...received: readonly ConversationLine[]): ChatState =>
+  received.reduce((before, one) => withNewLine(before, one, 'elsewhere'), known);
+const conversationIn = ({ conversations }: ChatState, name: string): Conversation =>
+  conversations.get(name) ?? newConversation(name);
 
-describe('what outlives a message nowhere', () => {
+describe('edited, deleted and hidden messages', () => {
   const deletion = line(9, { kind: 'deletion', about: 2, text: '' });
 
-  it('the list shows the newest message as it reads now', () => {
-    const heard = hear(state, line(1), line(2, { text: 'my password is hunter2' }));
-    const edited = hear(heard, line(3, { kind: 'edit', about: 2, text: 'never mind' }));
-    expect(previewOf(talkOf(edited, 'ben'))).toBe('never mind');
-    expect(previewOf(talkOf(hear(heard, deletion), 'ben'))).toBe('This message was deleted.');
-    expect(JSON.stringify([...hear(heard, deletion).conversations])).not.toContain('hunter2');
+  it('updates the preview in the conversation list after an edit or deletion', () => {
+    const received = receive(state, line(1), line(2, { text: 'my password is hunter2' }));
+    const edited = receive(received, line(3, { kind: 'edit', about: 2, text: 'never mind' }));
+    expect(previewOf(conversationIn(edited, 'ben'))).toBe('never mind');
+    expect(previewOf(conversationIn(receive(received, deletion), 'ben'))).toBe('This message was deleted.');
+    expect(JSON.stringify([...receive(received, deletion).conversations])).not.toContain('hunter2');
   });
 
-  it('the time beside it is its own, and not that of an invitation behind it', () => {
+  it('shows the time of the previewed message, not that of a later invitation', () => {
     const later = { kind: 'invitation', text: '#hut', time: '2026-02-03T12:00:00.000Z' } as const;
-    const talk = talkOf(hear(state, line(1), line(2, later)), 'ben');
-    expect(previewOf(talk)).toBe('text 1');
-    expect(lastMessageTime(talk)).toBe(line(1).time);
+    const conversation = conversationIn(receive(state, line(1), line(2, later)), 'ben');
+    expect(previewOf(conversation)).toBe('text 1');
+    expect(lastMessageTime(conversation)).toBe(line(1).time);
   });
 
-  it('a deleted message is unread no more, once', () => {
-    const heard = hear(state, line(1), line(2));
-    expect(talkOf(hear(heard, deletion, deletion), 'ben').unread).toBe(1);
-    expect(talkOf(hear(heard, { ...deletion, about: 0 }), 'ben').unread).toBe(2);
-    // What the account itself deletes was never counted.
-    expect(talkOf(hear(heard, { ...deletion, from: 'ann' }), 'ben').unread).toBe(2);
+  it('decrements the unread count once when an unread message is deleted', () => {
+    const received = receive(state, line(1), line(2));
+    expect(conversationIn(receive(received, deletion, deletion), 'ben').unread).toBe(1);
+    expect(conversationIn(receive(received, { ...deletion, about: 0 }), 'ben').unread).toBe(2);
+    // The user's own messages never counted as unread.
+    expect(conversationIn(receive(received, { ...deletion, from: 'ann' }), 'ben').unread).toBe(2);
   });
 
-  it('a search shows what it found as it reads now', () => {
+  it('blanks a search result when its message is deleted', () => {
     const found = { ...state, found: [line(2, { text: 'my password is hunter2' })] };
-    expect(hear(found, deletion).found).toMatchObject([{ kind: 'deleted', text: '' }]);
+    expect(receive(found, deletion).found).toMatchObject([{ kind: 'deleted', text: '' }]);
   });
 
-  it('a room is gone from everything on all devices of who leaves it, or is removed', () => {
-    const said = line(2, { conversation: '#den' });
-    const inside = hear(withCommandApplied(state, 'create|#den'), said);
-    const left = hear(
-      { ...inside, found: [said] },
+  it('removes a room from the list and from search results when the user leaves it', () => {
+    const message = line(2, { conversation: '#den' });
+    const inside = receive(withCommandApplied(state, 'create|#den'), message);
+    const left = receive(
+      { ...inside, found: [message] },
       line(3, { conversation: '#den', from: 'ann', kind: 'left' }),
     );
     expect(listedConversations(left)).toEqual([]);
     expect(left.found).toEqual([]);
   });
 
-  it('what somebody who is blocked said in rooms is loaded anew, without it', () => {
-    const heard = hear(state, line(1, { conversation: '#den' }), line(2));
-    const blocked = withBlocked(heard, new Map([['ben', 'ben']]));
-    expect(ids(talkOf(blocked, '#den'))).toEqual([]);
-    expect(ids(talkOf(blocked, 'ben'))).toEqual([2]);
+  it('drops the loaded lines of rooms when a user is blocked, but keeps direct messages', () => {
+    const received = receive(state, line(1, { conversation: '#den' }), line(2));
+    const blocked = withBlocked(received, new Map([['ben', 'ben']]));
+    expect(ids(conversationIn(blocked, '#den'))).toEqual([]);
+    expect(ids(conversationIn(blocked, 'ben'))).toEqual([2]);
     expect(withBlocked(blocked, new Map([['ben', 'Ben']]))).toBe(blocked);
   });
 });
 
-describe('the list of conversations, answered', () => {
+describe('stale reply to the `chats` query', () => {
   const chat = (more: Partial<Chat>): Chat => ({
     name: 'ben',
     last: 5,
@@ -260,22 +264,25 @@ describe('the list of conversations, answered', () => {
     ...more,
   });
 
-  it('before a line came: that counts, too', () => {
-    expect(talkOf(withChats(hear(state, line(6)), [chat({})], state), 'ben')).toMatchObject({
+  it('keeps counting a line that arrived after the query', () => {
+    expect(conversationIn(withChats(receive(state, line(6)), [chat({})], state), 'ben')).toMatchObject({
       last: 6,
       unread: 6,
     });
   });
 
-  it('before the account read it: it stays read', () => {
-    const read = withRead(talkOf(withChats(state, [chat({})], state), 'ben'), 5, 'ann');
+  it('does not undo a read mark that was set after the query', () => {
+    const read = withRead(conversationIn(withChats(state, [chat({})], state), 'ben'), 5, 'ann');
     const known = { ...state, conversations: new Map([['ben', read]]) };
-    expect(talkOf(withChats(known, [chat({})], known), 'ben')).toMatchObject({ readUpTo: 5, unread: 0 });
+    expect(conversationIn(withChats(known, [chat({})], known), 'ben')).toMatchObject({
+      readUpTo: 5,
+      unread: 0,
+    });
   });
 
-  it('before the first line of a conversation came: it stays in the list', () => {
-    const heard = hear(state, line(6));
-    expect(listedConversations(withChats(heard, [], state))).toHaveLength(1);
-    expect(listedConversations(withChats(heard, [], heard))).toHaveLength(0);
+  it('keeps a conversation that started after the query', () => {
+    const received = receive(state, line(6));
+    expect(listedConversations(withChats(received, [], state))).toHaveLength(1);
+    expect(listedConversations(withChats(received, [], received))).toHaveLength(0);
   });
 });

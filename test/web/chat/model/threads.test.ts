@@ -15,7 +15,7 @@ const line = (id: number, about = 0, kind = 'text'): ConversationLine => ({
 const pages = (...lines: readonly ConversationLine[]): readonly Page[] =>
   lines.map((one) => ({ key: one.id, lines: [one] }));
 
-it('answers to answers count for the message with which it began', () => {
+it('summarizeReplies counts nested replies for the first message of the thread', () => {
   const all = pages(line(11), line(12, 11), line(13), line(14, 12), line(15, 14, 'edited'), line(16, 13));
   expect([...summarizeReplies(all)]).toEqual(
     [[11, { count: 3, time: '2026-12-21T02:00:15.000Z' }]].concat([
@@ -24,7 +24,7 @@ it('answers to answers count for the message with which it began', () => {
   );
 });
 
-it('a single answer right below its message needs no sign, and a deleted one is none', () => {
+it('summarizeReplies skips a single reply directly below its message, and deleted replies', () => {
   expect([...summarizeReplies(pages(line(11), line(12, 11), line(13)))]).toEqual([]);
   expect([...summarizeReplies(pages(line(11), line(12, 0, 'joined'), line(13, 11)))]).toEqual([]);
   expect([...summarizeReplies(pages(line(11), line(12), line(13, 11, 'deleted')))]).toEqual([]);
@@ -35,7 +35,7 @@ it('a single answer right below its message needs no sign, and a deleted one is 
   expect([...summarizeReplies(pages(line(11), picture(12), line(13), picture(14))).keys()]).toEqual([11]);
 });
 
-it('a thread has what the cluster said of it, as it reads now, and what was said since', () => {
+it('threadNow applies later edits and replies to a loaded thread', () => {
   const known = [line(3), line(12, 3)];
   const edited = { ...line(12, 3, 'edited'), text: 'better' };
   const now = threadNow(known, pages(edited, line(13), line(14, 12), line(15, 14)));
@@ -47,7 +47,7 @@ it('a thread has what the cluster said of it, as it reads now, and what was said
   ]);
 });
 
-it('a thread loses what an operator removed', () => {
+it('threadNow drops messages that an operator purged', () => {
   const eve = { ...line(12, 3), from: 'eve' };
   const clearing = { ...line(14, 0, 'clearing'), text: 'removed what eve wrote from 1 to 13' };
   expect(threadNow([line(3), eve], pages(line(13, 3), clearing)).map(({ id }) => id)).toEqual([3, 13]);

@@ -4,9 +4,9 @@ import { readPerson } from '../../../../src/client/people.ts';
 import { emptyState, withConversation } from '../../../../src/web/chat/model/chat-state.ts';
 import { formatSearch, queryOf, parseSearch } from '../../../../src/web/chat/navigation/search-dialog.tsx';
 
-const state = withConversation(emptyState, '#Lobby', (talk) => talk);
+const state = withConversation(emptyState, '#Lobby', (conversation) => conversation);
 
-it('the form writes what can also be typed, and reads it again', () => {
+it('parseSearch and formatSearch round-trip the filters, and keep invalid ones as words', () => {
   const typed = 'green tea from:ann in:#lobby after:2026-03-01 before:2026-04-01 has:file';
   const wanted = parseSearch(typed);
   expect(wanted).toEqual({
@@ -24,20 +24,20 @@ it('the form writes what can also be typed, and reads it again', () => {
   });
 });
 
-it('a search in one conversation names it behind a bar, if there is one', () => {
+it('queryOf appends a known in: conversation after a |, and keeps an unknown one as a word', () => {
   expect(queryOf('tea in:#lobby', state)).toBe('tea|#Lobby');
   expect(queryOf('tea|cake in:#nowhere', state)).toBe('tea cake in:#nowhere');
 });
 
-it('days begin at midnight where the reader lives', () => {
+it('a date filter starts at local midnight', () => {
   const [, time = ''] = /after:(\S+)/.exec(queryOf('after:2026-3-1', state)) ?? [];
   expect(searchTerms(`after:${time}`).sinceMs).toBe(new Date(2026, 2, 1).getTime());
 });
 
-it('people and rooms are found as people type them', () => {
+it('queryOf resolves from:me, partial user names and room names without #', () => {
   const people = ['anna.muller', 'bob', 'bobby'].map((name) => [name, readPerson(`${name}||`)] as const);
   const known = {
-    ...withConversation(state, 'bob', (talk) => talk),
+    ...withConversation(state, 'bob', (conversation) => conversation),
     account: { name: 'Cleo', id: 'Cleo123' },
     people: new Map(people),
   };
@@ -45,7 +45,7 @@ it('people and rooms are found as people type them', () => {
   expect(queryOf('in:@bob from:anna from:bob from:bo', known)).toBe('from:anna.muller from:bob from:bo|bob');
 });
 
-it('words between quotation marks are one phrase', () => {
+it('searchTerms treats quoted words as one phrase', () => {
   expect(searchTerms('"Green  Tea" cake „from:ann here“ 5" "open').words).toEqual([
     'green tea',
     'from:ann here',

@@ -32,42 +32,44 @@ const reply = (code: string, text: string, lines: readonly string[] = []): Clien
   text,
 });
 
-it('loads reactions, pins and quotes of what is shown once, and again after a connection', async () => {
+it('AnnotationLoader loads reactions, pins and quotes once, and again on reload()', async () => {
   const state = new Store<ChatState>(
-    withConversation(empty, '#g', (talk) =>
-      withHistory(talk, [line(7), line(8, { about: 7 }), line(9, { about: 2 })], 'nothing'),
+    withConversation(empty, '#g', (conversation) =>
+      withHistory(conversation, [line(7), line(8, { about: 7 }), line(9, { about: 2 })], 'nothing'),
     ),
   );
-  const asked: string[] = [];
-  const answers: Readonly<Record<string, ClientReply>> = {
+  const queries: string[] = [];
+  const replies: Readonly<Record<string, ClientReply>> = {
     'pins|#g': reply('ok', 'end', ['7|#g|mia|2026-12-21T02:00:00.000Z|text|0|line 7']),
     'reactions|#g|7|9': reply('ok', 'more|8', ['7|👍 2 ann,ben']),
     'reactions|#g|8|9': reply('ok', 'end', ['9|🎉 1 ben|👍 1 mia']),
     'show|2': reply('not-found', ''),
   };
-  const annotations = new AnnotationLoader(state, (question) => {
-    asked.push(question);
-    return Promise.resolve(answers[question] ?? reply('invalid', ''));
+  const annotations = new AnnotationLoader(state, (query) => {
+    queries.push(query);
+    return Promise.resolve(replies[query] ?? reply('invalid', ''));
   });
   annotations.load('#g');
   annotations.load('#g');
   await expect.poll(() => state.value.quoted.size).toBe(2);
-  const talk = state.value.conversations.get('#g');
-  expect([...(talk?.reactions ?? [])].map(([id, all]) => [id, all.map(({ emoji }) => emoji)])).toEqual([
+  const conversation = state.value.conversations.get('#g');
+  expect(
+    [...(conversation?.reactions ?? [])].map(([id, all]) => [id, all.map(({ emoji }) => emoji)]),
+  ).toEqual([
     [7, ['👍']],
     [9, ['🎉', '👍']],
   ]);
-  expect(talk?.pins.map(({ id }) => id)).toEqual([7]);
+  expect(conversation?.pins.map(({ id }) => id)).toEqual([7]);
   expect([...state.value.quoted]).toEqual([
     [7, line(7)],
     [2, null],
   ]);
-  expect([...asked].sort()).toEqual(Object.keys(answers).sort());
+  expect([...queries].sort()).toEqual(Object.keys(replies).sort());
   annotations.reload();
-  expect(asked.filter((question) => question === 'pins|#g')).toHaveLength(2);
+  expect(queries.filter((query) => query === 'pins|#g')).toHaveLength(2);
 });
 
-it('a quote reads as its message does now', () => {
+it('a quote follows edits and deletions of its message', () => {
   const state = { ...empty, quoted: new Map([[7, line(7)]]) };
   const edited = withNewLine(state, line(8, { kind: 'edit', about: 7, text: 'better' }), 'seen');
   expect(edited.quoted.get(7)).toMatchObject({ kind: 'edited', text: 'better' });
@@ -75,21 +77,21 @@ it('a quote reads as its message does now', () => {
   expect(deleted.quoted.get(7)).toMatchObject({ kind: 'deleted', text: '' });
 });
 
-it('counts messages that call the account, until they are read', () => {
+it('mentions, @all and replies to the user count as mentions until the user writes', () => {
   const mine = withNewLine(empty, line(1, { from: 'ann' }), 'seen');
-  const heard = [
+  const received = [
     line(2),
     line(3, { text: 'ask @Ann.' }),
     line(4, { text: '@all: lunch' }),
     line(5, { about: 1 }),
     line(6, { text: '@anna' }),
   ].reduce((state, one) => withNewLine(state, one, 'elsewhere'), mine);
-  expect(heard.conversations.get('#g')).toMatchObject({ unread: 5, mentions: 3 });
-  const answered = withNewLine(heard, line(7, { from: 'ann' }), 'seen');
+  expect(received.conversations.get('#g')).toMatchObject({ unread: 5, mentions: 3 });
+  const answered = withNewLine(received, line(7, { from: 'ann' }), 'seen');
   expect(answered.conversations.get('#g')).toMatchObject({ unread: 0, mentions: 0 });
 });
 
-it('reads what nodes tell of reactions, pins and people', () => {
+it('readNotice parses notices about reactions, pins and profiles', () => {
   expect(readNotice('reactions', '#g|17|👍 3 ann,bob|🎉 1 ann')).toMatchObject({
     conversation: '#g',
     id: 17,
@@ -100,9 +102,9 @@ it('reads what nodes tell of reactions, pins and people', () => {
   expect(readNotice('profile', 'ann')).toEqual({ kind: 'profile', name: 'ann' });
 });
 
-it('what an answer quotes is there at once, if it is loaded', () => {
+it('loadQuote uses a message that is already loaded, without waiting for the node', () => {
   const state = new Store<ChatState>(
-    withConversation(empty, '#g', (talk) => withHistory(talk, [line(7)], 'nothing')),
+    withConversation(empty, '#g', (conversation) => withHistory(conversation, [line(7)], 'nothing')),
   );
   const annotations = new AnnotationLoader(state, () => Promise.resolve(reply('invalid', '')));
   void annotations.loadQuote(line(8, { about: 7 }));

@@ -1,3 +1,7 @@
+/*
+ * A device is a client identity that the browser stores with its unsent messages. One tab at a time holds it.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { ClientError } from '../../../../src/client/requests.ts';
 import type { SavedState } from '../../../../src/client/saved-state.ts';
@@ -30,10 +34,10 @@ const saved: SavedState = {
   login: 'ann123',
   device: true,
 };
-const none = new Set<string>();
+const noOpenTabs = new Set<string>();
 
-describe('the devices of a browser', () => {
-  it('are left to the next tab, with what they have to send and without a password', () => {
+describe('DeviceStorage', () => {
+  it('passes a released device to the next tab, with its unsent messages but no passwords', () => {
     const storage = new MemoryStorage();
     const first = new DeviceStorage(storage, 'tab-1');
     first.claim('d1');
@@ -43,7 +47,7 @@ describe('the devices of a browser', () => {
     expect(storage.getItem('conclave.device.d1')).toContain('two');
 
     const second = new DeviceStorage(storage, 'tab-2');
-    const chosen = chooseDevice(second.all(), none, null);
+    const chosen = chooseDevice(second.all(), noOpenTabs, null);
     expect(chosen).toMatchObject({
       name: 'd1',
       account: ann,
@@ -55,7 +59,7 @@ describe('the devices of a browser', () => {
     });
   });
 
-  it('are written by one tab at a time: who has lost his stops', () => {
+  it('stops a tab from saving or releasing a device that another tab has claimed', () => {
     const storage = new MemoryStorage();
     const [first, second] = [new DeviceStorage(storage, 'tab-1'), new DeviceStorage(storage, 'tab-2')];
     first.claim('d1');
@@ -65,16 +69,16 @@ describe('the devices of a browser', () => {
     expect(second.holds('d1')).toBe(true);
   });
 
-  it('are not taken from a tab that is open, but from one that has crashed', () => {
+  it('takes over the device of a crashed tab, but not that of an open tab', () => {
     const storage = new DeviceStorage(new MemoryStorage(), 'tab-1');
     storage.claim('d1');
     storage.save('d1', ann, saved, { 17: '#lobby' });
     expect(hasHeldDevice(storage.all())).toBe(true);
     expect(chooseDevice(storage.all(), new Set(['tab-1']), 'd1')).toBeNull();
-    expect(chooseDevice(storage.all(), none, null)?.name).toBe('d1');
+    expect(chooseDevice(storage.all(), noOpenTabs, null)?.name).toBe('d1');
   });
 
-  it('survive what others write there', () => {
+  it('tolerates corrupt entries in the storage', () => {
     const storage = new MemoryStorage();
     storage.setItem('conclave.device.d1', '{"state":');
     storage.setItem('conclave.holder.d1', 'null');
@@ -84,8 +88,8 @@ describe('the devices of a browser', () => {
   });
 });
 
-it('lines are sent whole, in messages that a node takes', () => {
-  const lines = Array.from({ length: 100 }, (_, place) => `#${place}|3|ben|${'ж'.repeat(2_000)}\n`);
+it('messagesOf splits only between lines, into WebSocket messages below 64 KiB', () => {
+  const lines = Array.from({ length: 100 }, (_, index) => `#${index}|3|ben|${'ж'.repeat(2_000)}\n`);
   const messages = messagesOf(lines.join(''));
   expect(messages.join('')).toBe(lines.join(''));
   for (const message of messages) {

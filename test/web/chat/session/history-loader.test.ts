@@ -23,17 +23,17 @@ const line = (id: number): ConversationLine => ({
   text: `line ${id}`,
 });
 
-/** A page whose questions are answered when the test says so. */
-class Page {
+/** A HistoryLoader for the room #g, whose queries stay open until the test replies. */
+class LoaderHarness {
   readonly state = new Store<ChatState>({ ...emptyState, account: { name: 'ann', id: 'ann123' } });
   readonly asked: string[] = [];
-  readonly #answers: ((reply: ClientReply) => void)[] = [];
+  readonly #resolvers: ((reply: ClientReply) => void)[] = [];
   readonly loader = new HistoryLoader(
     this.state,
-    (question) =>
+    (query) =>
       new Promise((resolve) => {
-        this.asked.push(question);
-        this.#answers.push(resolve);
+        this.asked.push(query);
+        this.#resolvers.push(resolve);
       }),
   );
 
@@ -45,166 +45,167 @@ class Page {
     this.state.change((state) => withNewLine(state, line(id), 'seen'));
   }
 
-  change(change: (talk: Conversation) => Conversation): void {
+  change(change: (conversation: Conversation) => Conversation): void {
     this.state.change((state) => withConversation(state, '#g', change));
   }
 
-  /** Answers the oldest open question, and lets the page go on. */
+  /** Replies to the oldest open query with these lines, and lets the loader continue. */
   async answer(code: string, text: string, ...ids: readonly number[]): Promise<void> {
     const lines = ids.map((id) => `${id}|#g|mia|2026-12-21T02:00:00.000Z|text|0|line ${id}`);
-    this.#answers.shift()?.({ ticket: 1, number: 1, line: '', code, lines, text });
+    this.#resolvers.shift()?.({ ticket: 1, number: 1, line: '', code, lines, text });
     await new Promise(setImmediate);
   }
 }
 
-it('an answer to a question from before a gap is thrown away, and the question put again', async () => {
-  const page = new Page();
-  page.hear(149);
-  page.change((talk) => ({ ...talk, older: 'more' }));
-  const loaded = page.loader.loadOlder('#g');
-  page.change(withGap);
-  page.hear(1_821);
-  await page.answer('ok', 'end', 147, 148);
-  expect(page.talk.older).toBe('unknown');
-  expect(page.asked).toEqual(['history|#g|before|149|100', 'history|#g|100']);
-  await page.answer('ok', 'more', 1_820, 1_821);
+it('discards the reply to a query from before a gap, and queries again', async () => {
+  const harness = new LoaderHarness();
+  harness.hear(149);
+  harness.change((conversation) => ({ ...conversation, older: 'more' }));
+  const loaded = harness.loader.loadOlder('#g');
+  harness.change(withGap);
+  harness.hear(1_821);
+  await harness.answer('ok', 'end', 147, 148);
+  expect(harness.talk.older).toBe('unknown');
+  expect(harness.asked).toEqual(['history|#g|before|149|100', 'history|#g|100']);
+  await harness.answer('ok', 'more', 1_820, 1_821);
   await loaded;
-  expect(page.talk.older).toBe('more');
-  expect(linesOf(page.talk).map(({ id }) => id)).toEqual([1_820, 1_821]);
+  expect(harness.talk.older).toBe('more');
+  expect(linesOf(harness.talk).map(({ id }) => id)).toEqual([1_820, 1_821]);
 });
 
-it('a refusal says nothing of where a conversation begins', async () => {
-  const page = new Page();
-  const loaded = page.loader.loadOlder('#g');
-  await page.answer('not-taken', 'This client has been closed.');
+it('does not mistake a refusal for the start of the conversation', async () => {
+  const harness = new LoaderHarness();
+  const loaded = harness.loader.loadOlder('#g');
+  await harness.answer('not-taken', 'This client has been closed.');
   await loaded;
-  expect(page.talk.older).toBe('unknown');
+  expect(harness.talk.older).toBe('unknown');
 });
 
-it('an answer brings back neither a room that was left meanwhile nor what another account had read', async () => {
-  const page = new Page();
-  page.hear(5);
-  const loaded = page.loader.loadOlder('#g');
-  page.state.change((state) => withCommandApplied(state, 'leave|#g'));
-  await page.answer('ok', 'end', 4, 5);
+it('ignores a late reply after the room was left or the account changed', async () => {
+  const harness = new LoaderHarness();
+  harness.hear(5);
+  const loaded = harness.loader.loadOlder('#g');
+  harness.state.change((state) => withCommandApplied(state, 'leave|#g'));
+  await harness.answer('ok', 'end', 4, 5);
   await loaded;
-  expect(page.state.value.conversations.size).toBe(0);
+  expect(harness.state.value.conversations.size).toBe(0);
 
-  const again = page.loader.loadOlder('#g');
-  page.state.change(() => ({ ...emptyState, account: { name: 'ben', id: 'ben123' } }));
-  await page.answer('ok', 'end', 4, 5);
+  const again = harness.loader.loadOlder('#g');
+  harness.state.change(() => ({ ...emptyState, account: { name: 'ben', id: 'ben123' } }));
+  await harness.answer('ok', 'end', 4, 5);
   await again;
-  expect(page.state.value.conversations.size).toBe(0);
+  expect(harness.state.value.conversations.size).toBe(0);
 });
 
-it('a message that was looked for does not open once the reader has turned back to the newest ones', async () => {
-  const page = new Page();
-  page.hear(900);
-  const opened = page.loader.open('#g', 50);
-  page.loader.showNewest('#g');
-  await page.answer('ok', 'more', 49, 50);
-  await page.answer('ok', 'more', 51, 52);
+it('cancels the jump to a message when the user returns to the newest lines', async () => {
+  const harness = new LoaderHarness();
+  harness.hear(900);
+  const opened = harness.loader.open('#g', 50);
+  harness.loader.showNewest('#g');
+  await harness.answer('ok', 'more', 49, 50);
+  await harness.answer('ok', 'more', 51, 52);
   await opened;
-  expect(page.talk.excerpt).toBeNull();
+  expect(harness.talk.excerpt).toBeNull();
 });
 
-it('everything that was not read is loaded, with what stands before it', async () => {
-  const page = new Page();
-  page.change((talk) => ({ ...talk, unread: 100, readUpTo: 50, last: 250 }));
+it('loadUnread loads all unread lines, and the page before them', async () => {
+  const harness = new LoaderHarness();
+  harness.change((conversation) => ({ ...conversation, unread: 100, readUpTo: 50, last: 250 }));
   const ids = (first: number, last: number): readonly number[] =>
-    Array.from({ length: last - first + 1 }, (_, place) => first + place);
-  const loaded = page.loader.loadUnread('#g');
-  // The view asks for the newest lines at the same time.
-  void page.loader.loadOlder('#g');
-  await page.answer('ok', 'more', ...ids(151, 250));
-  await page.answer('ok', 'more', ...ids(51, 150));
-  await page.answer('ok', 'more', ...ids(1, 50));
+    Array.from({ length: last - first + 1 }, (_, index) => first + index);
+  const loaded = harness.loader.loadUnread('#g');
+  // The view requests the newest lines at the same time.
+  void harness.loader.loadOlder('#g');
+  await harness.answer('ok', 'more', ...ids(151, 250));
+  await harness.answer('ok', 'more', ...ids(51, 150));
+  await harness.answer('ok', 'more', ...ids(1, 50));
   expect((await loaded).unread).toBe(200);
-  expect(page.asked).toEqual(['history|#g|100', 'history|#g|before|151|100', 'history|#g|before|51|100']);
+  expect(harness.asked).toEqual(['history|#g|100', 'history|#g|before|151|100', 'history|#g|before|51|100']);
 });
 
-it('a question that is refused ends the search for the first unread line', async () => {
-  const page = new Page();
-  page.change((talk) => ({ ...talk, unread: 3, readUpTo: 50, last: 250 }));
-  const loaded = page.loader.loadUnread('#g');
-  await page.answer('denied', '');
+it('loadUnread stops when a query is refused', async () => {
+  const harness = new LoaderHarness();
+  harness.change((conversation) => ({ ...conversation, unread: 3, readUpTo: 50, last: 250 }));
+  const loaded = harness.loader.loadUnread('#g');
+  await harness.answer('denied', '');
   expect((await loaded).unread).toBe(3);
 });
 
-it('a conversation with thousands of unread messages opens in its middle, after a thousand lines', async () => {
-  const page = new Page();
-  page.change((talk) => ({ ...talk, unread: 100, readUpTo: 50, last: 9_000 }));
+it('loadUnread gives up after 1,000 lines, and opens an excerpt at the read mark', async () => {
+  const harness = new LoaderHarness();
+  harness.change((conversation) => ({ ...conversation, unread: 100, readUpTo: 50, last: 9_000 }));
   const ids = (first: number, last: number): readonly number[] =>
-    Array.from({ length: last - first + 1 }, (_, place) => first + place);
-  const loaded = page.loader.loadUnread('#g');
-  for (let last = 9_000; last > 8_000; last -= 100) await page.answer('ok', 'more', ...ids(last - 99, last));
-  await page.answer('ok', 'more', ...ids(1, 50));
-  await page.answer('ok', 'more', ...ids(51, 100));
+    Array.from({ length: last - first + 1 }, (_, index) => first + index);
+  const loaded = harness.loader.loadUnread('#g');
+  for (let last = 9_000; last > 8_000; last -= 100)
+    await harness.answer('ok', 'more', ...ids(last - 99, last));
+  await harness.answer('ok', 'more', ...ids(1, 50));
+  await harness.answer('ok', 'more', ...ids(51, 100));
   const { excerpt } = await loaded;
   expect(excerpt?.pages.flatMap(({ lines }) => lines.map(({ id }) => id))).toEqual(ids(1, 100));
-  expect(page.asked).toHaveLength(12);
+  expect(harness.asked).toHaveLength(12);
 });
 
-const between = (first: number, last: number): readonly number[] =>
-  Array.from({ length: last - first + 1 }, (_, place) => first + place);
+const idRange = (first: number, last: number): readonly number[] =>
+  Array.from({ length: last - first + 1 }, (_, index) => first + index);
 const shownIn = ({ pages, excerpt }: Conversation): readonly number[] =>
   (excerpt?.pages ?? pages).flatMap(({ lines }) => lines.map(({ id }) => id));
 
-it('a message that was looked for stands there once, whatever is loaded first around it', async () => {
-  // The view asks for the newest lines at the same time.
-  const early = new Page();
+it('shows each line once when a jump races with loading the newest lines', async () => {
+  // The view requests the newest lines at the same time.
+  const early = new LoaderHarness();
   void early.loader.loadOlder('#g');
   void early.loader.open('#g', 950);
-  await early.answer('ok', 'more', ...between(901, 1_000));
-  await early.answer('ok', 'more', ...between(876, 950));
-  await early.answer('ok', 'end', ...between(951, 1_000));
-  expect(shownIn(early.talk)).toEqual(between(901, 1_000));
+  await early.answer('ok', 'more', ...idRange(901, 1_000));
+  await early.answer('ok', 'more', ...idRange(876, 950));
+  await early.answer('ok', 'end', ...idRange(951, 1_000));
+  expect(shownIn(early.talk)).toEqual(idRange(901, 1_000));
 
-  const late = new Page();
+  const late = new LoaderHarness();
   void late.loader.open('#g', 950);
   void late.loader.loadOlder('#g');
-  await late.answer('ok', 'more', ...between(901, 950));
-  await late.answer('ok', 'more', ...between(901, 1_000));
-  await late.answer('ok', 'more', ...between(951, 990));
+  await late.answer('ok', 'more', ...idRange(901, 950));
+  await late.answer('ok', 'more', ...idRange(901, 1_000));
+  await late.answer('ok', 'more', ...idRange(951, 990));
   void late.loader.loadNewer('#g');
-  await late.answer('ok', 'end', ...between(991, 1_000));
+  await late.answer('ok', 'end', ...idRange(991, 1_000));
   expect(late.talk.excerpt).toBeNull();
-  expect(shownIn(late.talk)).toEqual(between(901, 1_000));
+  expect(shownIn(late.talk)).toEqual(idRange(901, 1_000));
   const keys = late.talk.pages.map(({ key }) => key);
   expect(new Set(keys).size).toBe(keys.length);
 });
 
-it('who opens a found message stays there, however much is unread behind it', async () => {
-  const page = new Page();
-  page.change((talk) => ({ ...talk, unread: 100, readUpTo: 500, last: 9_000 }));
-  void page.loader.loadUnread('#g');
-  void page.loader.open('#g', 50);
-  await page.answer('ok', 'more', ...between(8_901, 9_000));
-  await page.answer('ok', 'end', ...between(1, 50));
-  await page.answer('ok', 'more', ...between(51, 100));
-  expect(shownIn(page.talk)).toEqual(between(1, 100));
-  expect(page.asked).toHaveLength(3);
+it('stays at an opened message, however many unread lines follow it', async () => {
+  const harness = new LoaderHarness();
+  harness.change((conversation) => ({ ...conversation, unread: 100, readUpTo: 500, last: 9_000 }));
+  void harness.loader.loadUnread('#g');
+  void harness.loader.open('#g', 50);
+  await harness.answer('ok', 'more', ...idRange(8_901, 9_000));
+  await harness.answer('ok', 'end', ...idRange(1, 50));
+  await harness.answer('ok', 'more', ...idRange(51, 100));
+  expect(shownIn(harness.talk)).toEqual(idRange(1, 100));
+  expect(harness.asked).toHaveLength(3);
 });
 
-it('the next range is loaded even if the view asks for it as soon as the last one appears', async () => {
-  const page = new Page();
-  void page.loader.loadOlder('#g');
-  const stop = page.state.listen(() => {
+it('loads the next range even if it is requested as soon as the previous one appears', async () => {
+  const harness = new LoaderHarness();
+  void harness.loader.loadOlder('#g');
+  const stop = harness.state.listen(() => {
     stop();
-    void page.loader.loadOlder('#g');
+    void harness.loader.loadOlder('#g');
   });
-  await page.answer('ok', 'more', ...between(901, 1_000));
-  expect(page.asked).toEqual(['history|#g|100', 'history|#g|before|901|100']);
+  await harness.answer('ok', 'more', ...idRange(901, 1_000));
+  expect(harness.asked).toEqual(['history|#g|100', 'history|#g|before|901|100']);
 });
 
-it('both ends of an excerpt are loaded at the same time', async () => {
-  const page = new Page();
-  void page.loader.open('#g', 500);
-  await page.answer('ok', 'more', ...between(451, 500));
-  await page.answer('ok', 'more', ...between(501, 550));
-  void page.loader.loadOlder('#g');
-  void page.loader.loadNewer('#g');
-  await page.answer('ok', 'more', ...between(351, 450));
-  await page.answer('ok', 'more', ...between(551, 650));
-  expect(shownIn(page.talk)).toEqual(between(351, 650));
+it('loads both ends of an excerpt concurrently', async () => {
+  const harness = new LoaderHarness();
+  void harness.loader.open('#g', 500);
+  await harness.answer('ok', 'more', ...idRange(451, 500));
+  await harness.answer('ok', 'more', ...idRange(501, 550));
+  void harness.loader.loadOlder('#g');
+  void harness.loader.loadNewer('#g');
+  await harness.answer('ok', 'more', ...idRange(351, 450));
+  await harness.answer('ok', 'more', ...idRange(551, 650));
+  expect(shownIn(harness.talk)).toEqual(idRange(351, 650));
 });

@@ -37,8 +37,8 @@ const line = (id: number, more: Partial<ConversationLine> = {}): ConversationLin
   ...more,
 });
 
-/** A browser that shows notifications to ann, who looks elsewhere. */
-class Desk implements NotificationDisplay {
+/** A browser that shows notifications to Ann, who is not looking at #den. */
+class FakeBrowser implements NotificationDisplay {
   readonly state = new Store<ChatState>(
     ['create|#den', 'notify|#den|all'].reduce(withCommandApplied, {
       ...emptyState,
@@ -46,8 +46,8 @@ class Desk implements NotificationDisplay {
       isLoaded: true,
     }),
   );
-  readonly #shown = new Map<string, ShownNotification & { readonly says: string }>();
-  /** What another device of hers has chosen. */
+  readonly #shown = new Map<string, ShownNotification & { readonly text: string }>();
+  /** The end of "do not disturb", as set on another of Ann's devices. */
   quietUntil = '';
   readonly notifier = new Notifier(
     new MemoryStorage(),
@@ -64,7 +64,7 @@ class Desk implements NotificationDisplay {
     title: string,
     { body, tag = '', data }: NotificationOptions & { readonly data: NotificationData },
   ): Promise<void> {
-    this.#shown.set(tag, { says: `${title}: ${body}`, data, close: () => this.#shown.delete(tag) });
+    this.#shown.set(tag, { text: `${title}: ${body}`, data, close: () => this.#shown.delete(tag) });
     return Promise.resolve();
   }
 
@@ -73,28 +73,28 @@ class Desk implements NotificationDisplay {
   }
 
   async hear(...lines: readonly ConversationLine[]): Promise<void> {
-    const told = lines.map((one) => {
+    const notified = lines.map((one) => {
       this.state.change((state) => withNewLine(state, one, 'elsewhere'));
       return this.notifier.onLine(one);
     });
-    await Promise.all(told);
+    await Promise.all(notified);
   }
 
-  /** What can be read, once all has settled. */
+  /** The texts of the visible notifications, after pending promises have settled. */
   async says(): Promise<readonly string[]> {
     await new Promise(setImmediate);
-    return [...this.#shown.values()].map(({ says }) => says);
+    return [...this.#shown.values()].map(({ text }) => text);
   }
 }
 
-async function desk(): Promise<Desk> {
-  const made = new Desk();
-  await made.notifier.toggle('on');
-  return made;
+async function browserWithNotifications(): Promise<FakeBrowser> {
+  const browser = new FakeBrowser();
+  await browser.notifier.toggle('on');
+  return browser;
 }
 
-it('a notification leads to its message, reads as that does now, and goes when it is deleted', async () => {
-  const ann = await desk();
+it('a notification links to its message, follows edits, and closes on deletion', async () => {
+  const ann = await browserWithNotifications();
   await ann.hear(line(1), line(2));
   expect((await ann.shown())[1]?.data?.address).toBe('/#%23den/2');
   await ann.hear(line(3, { kind: 'edit', about: 1, text: 'better' }));
@@ -103,43 +103,47 @@ it('a notification leads to its message, reads as that does now, and goes when i
   expect(await ann.says()).toEqual(['ben in #den: text 2']);
 });
 
-it('it goes when an operator removed its message, and those of others stay', async () => {
-  const ann = await desk();
+it('a purge closes only the notifications of the purged messages', async () => {
+  const ann = await browserWithNotifications();
   await ann.hear(line(1), line(2, { from: 'eve' }), line(3));
   const text = 'removed what eve wrote from 1 to 3';
   await ann.hear(line(4, { from: 'an operator', kind: 'clearing', text }));
   expect(await ann.says()).toEqual(['ben in #den: text 1', 'ben in #den: text 3']);
 });
 
-it('it goes when the message is read on another device, and those behind it stay', async () => {
-  const ann = await desk();
+it('reading on another device closes the notifications up to the read mark', async () => {
+  const ann = await browserWithNotifications();
   await ann.hear(line(1), line(2));
-  ann.state.change((state) => withConversation(state, '#den', (talk) => withRead(talk, 1, 'Ann')));
+  ann.state.change((state) =>
+    withConversation(state, '#den', (conversation) => withRead(conversation, 1, 'Ann')),
+  );
   expect(await ann.says()).toEqual(['ben in #den: text 2']);
 });
 
-it('what is read or deleted at once is not told at all', async () => {
-  const ann = await desk();
+it('a message that is read or deleted immediately causes no notification', async () => {
+  const ann = await browserWithNotifications();
   await ann.hear(line(1), line(2, { kind: 'deletion', about: 1, text: '' }));
-  const told = ann.hear(line(3));
-  ann.state.change((state) => withConversation(state, '#den', (talk) => withRead(talk, 3, 'Ann')));
-  await told;
+  const notified = ann.hear(line(3));
+  ann.state.change((state) =>
+    withConversation(state, '#den', (conversation) => withRead(conversation, 3, 'Ann')),
+  );
+  await notified;
   expect(await ann.says()).toEqual([]);
 });
 
 it.each([
   ['leaves the room', (state: ChatState) => withCommandApplied(state, 'leave|#den')],
   ['is signed out', () => emptyState],
-  ['signs in as somebody else', () => ({ ...emptyState, account: { name: 'Ben', id: 'Ben123' } })],
-])('all are gone when the account %s', async (_what, change) => {
-  const ann = await desk();
+  ['switches accounts', () => ({ ...emptyState, account: { name: 'Ben', id: 'Ben123' } })],
+])('all notifications close when the user %s', async (_title, change) => {
+  const ann = await browserWithNotifications();
   await ann.hear(line(1));
   ann.state.change(change);
   expect(await ann.says()).toEqual([]);
 });
 
-it('goes by what another device has said of peace', async () => {
-  const ann = await desk();
+it('"do not disturb" set on another device suppresses notifications', async () => {
+  const ann = await browserWithNotifications();
   ann.quietUntil = new Date(Date.now() + 3_600_000).toISOString();
   await ann.hear(line(1));
   expect(await ann.says()).toEqual([]);
@@ -148,8 +152,8 @@ it('goes by what another device has said of peace', async () => {
   expect(await ann.says()).toEqual(['ben in #den: text 2']);
 });
 
-it('is silent during the daily quiet hours, and names a room by its display name', async () => {
-  const ann = await desk();
+it("notifications pause during the daily quiet hours, and use the room's display name", async () => {
+  const ann = await browserWithNotifications();
   const inHours = (hours: number): string =>
     new Date(Date.now() + hours * 3_600_000).toISOString().slice(11, 16);
   const quiet = (from: number, to: number): void =>
@@ -163,17 +167,17 @@ it('is silent during the daily quiet hours, and names a room by its display name
   expect(await ann.says()).toEqual(['ben in #Höhle: text 2']);
 });
 
-it('tells only of what one wants to hear of there', async () => {
-  const ann = await desk();
-  const hears = async (level: string): Promise<readonly string[]> => {
+it("notifications follow the room's notification level", async () => {
+  const ann = await browserWithNotifications();
+  const notificationsAtLevel = async (level: string): Promise<readonly string[]> => {
     ann.state.change((state) => withCommandApplied(state, `notify|#den|${level}`));
     const first = 10 * (ann.state.value.conversations.get('#den')?.last ?? 0) + 1;
     await ann.hear(line(first), line(first + 1, { text: 'and @ann' }));
-    const said = await ann.says();
+    const texts = await ann.says();
     await ann.notifier.forget('ann');
-    return said;
+    return texts;
   };
-  expect(await hears('none')).toEqual([]);
-  expect(await hears('mentions')).toEqual(['ben in #den: and @ann']);
-  expect(await hears('all')).toHaveLength(2);
+  expect(await notificationsAtLevel('none')).toEqual([]);
+  expect(await notificationsAtLevel('mentions')).toEqual(['ben in #den: and @ann']);
+  expect(await notificationsAtLevel('all')).toHaveLength(2);
 });

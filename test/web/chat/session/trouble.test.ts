@@ -13,7 +13,11 @@ const log = (leader: string | null) => ({ leader: () => leader }) as unknown as 
 
 it.each([
   ['a leader was lost a moment ago', nothingDone(NODE_CUT_OFF), { kind: 'electing' }],
-  ['there has been no leader for long', nothingDone(noAnswerIn(5_000, log(null))), { kind: 'too-few' }],
+  [
+    'there has been no leader for a long time',
+    nothingDone(noAnswerIn(5_000, log(null))),
+    { kind: 'too-few' },
+  ],
   ['the leader finds no majority', inDoubtReply(noAnswerIn(5_000, log('n1'))), { kind: 'too-few' }],
   [
     'disks are full',
@@ -24,15 +28,15 @@ it.each([
     },
   ],
   [
-    'somebody guesses passwords',
+    'too many passwords were wrong',
     busyReply(guessedTooOften(8_000)),
     {
       kind: 'other',
       why: 'Too many wrong passwords came from your address. Sign-in is paused for 8 seconds. Trying again…',
     },
   ],
-])('the page tells what is wrong when %s', (_when, { code, text }, trouble) => {
+])("troubleOf classifies the node's refusal when %s", (_when, { code, text }, trouble) => {
   expect(troubleOf(code, text)).toEqual(trouble);
-  // A node that refuses even to say hello says it, too, behind its address.
+  // A refusal of `hello` has the same text, prefixed with the node's address.
   expect(troubleOf(code, `127.0.0.1:8001: ${text}`)).toEqual(trouble);
 });

@@ -1,0 +1,9 @@
+import { expect, it } from 'vitest';
+import { plainTextWithNames } from '../../../../src/web/chat/messages/text.tsx';
+
+it('plainTextWithNames replaces mentions with display names, for previews and notifications', () => {
+  const shown = (name: string): string => (name.toLowerCase() === 'ben.yilmaz' ? 'Ben Yılmaz' : name);
+  expect(plainTextWithNames('**Ask** @ben.yilmaz. Or @Ben.Yilmaz, @eva, mail@ben.yilmaz', shown)).toBe(
+    'Ask @Ben Yılmaz. Or @Ben Yılmaz, @eva, mail@ben.yilmaz',
+  );
+});

@@ -1,0 +1,88 @@
+import { describe, expect, it } from 'vitest';
+import type { ConversationLine } from '../../../../src/client/server-line.ts';
+import { withHistory, withLine } from '../../../../src/web/chat/model/history.ts';
+import { newConversation } from '../../../../src/web/chat/model/conversation.ts';
+import { isLineShown, runsOf, sharesQuote } from '../../../../src/web/chat/model/rows.ts';
+
+describe('grouping of messages into rows', () => {
+  const line = (id: number, more: Partial<ConversationLine> = {}, caption = ''): ConversationLine => ({
+    id,
+    conversation: '#den',
+    from: 'ann',
+    time: '2026-01-31T12:00:00.000Z',
+    kind: 'text',
+    about: 0,
+    text: caption,
+    file: {
+      id: `${id}`,
+      name: 'a.jpg',
+      type: 'image/jpeg',
+      bytes: 1,
+      width: 4,
+      height: 3,
+      isGone: false,
+      caption,
+    },
+    ...more,
+  });
+  const runs = (lines: readonly ConversationLine[], firstUnread = 0): readonly (readonly number[])[] =>
+    runsOf(lines, firstUnread).map((run) => run.map(({ id }) => id));
+
+  it("groups one sender's consecutive pictures, and splits them at any interruption", () => {
+    const { file: _, ...words } = line(5, { text: 'nice' });
+    const lines = [
+      line(1, {}, 'the hut'),
+      line(2),
+      line(3),
+      line(4),
+      words,
+      line(6),
+      line(7, { from: 'ben' }),
+    ];
+    expect(runs(lines)).toEqual([[1, 2, 3, 4], [5], [6], [7]]);
+    expect(runs(lines, 3)).toEqual([[1, 2], [3, 4], [5], [6], [7]]);
+    expect(runs([line(1), line(2, {}, 'the lake'), line(3)])).toEqual([[1], [2, 3]]);
+    expect(runs([line(1), line(2, { about: 9 }), line(3, { about: 9 })])).toEqual([[1], [2, 3]]);
+    expect(runs([line(1), line(2, { kind: 'deleted', text: '' }), line(3)])).toEqual([[1], [2], [3]]);
+    expect(runs([line(1), line(2, { time: '2026-01-31T12:06:00.000Z' })])).toEqual([[1], [2]]);
+    expect(runs([])).toEqual([]);
+  });
+
+  it("groups files of any type that were sent together, even across another user's message", () => {
+    const pdf = (id: number, more: Partial<ConversationLine> = {}): ConversationLine => {
+      const { file, ...rest } = line(id, more);
+      return { ...rest, ...(file && { file: { ...file, type: 'application/pdf', width: null } }) };
+    };
+    const later = { time: '2026-01-31T12:01:00.000Z' };
+    const ben = line(2, { from: 'ben' });
+    expect(runs([line(1, {}, 'the hut'), ben, pdf(3), line(4)])).toEqual([[1, 3, 4], [2]]);
+    expect(runs([line(1), ben, line(3, later)])).toEqual([[1], [2], [3]]);
+    expect(runs([line(1), ben, line(3)], 2)).toEqual([[1], [2], [3]]);
+    expect(runs([pdf(1), pdf(2, later)])).toEqual([[1], [2]]);
+  });
+
+  it('keeps a group of pictures on one page, whether it was pushed or loaded from history', () => {
+    const lines = Array.from({ length: 83 }, (_, at) => line(at + 1, {}, at >= 39 && at < 45 ? '' : 'words'));
+    const arrived = lines.reduce(withLine, newConversation('#den'));
+    for (const { pages } of [arrived, withHistory(newConversation('#den'), lines, 'nothing')])
+      expect(pages.flatMap((page) => runs(page.lines)).filter((run) => run.length > 1)).toEqual([
+        [39, 40, 41, 42, 43, 44, 45],
+      ]);
+  });
+
+  it('lets consecutive replies to one message share a quote', () => {
+    expect(sharesQuote(line(2, { about: 1 }), 1)).toBe(true);
+    expect(sharesQuote(line(3, { about: 2 }), 1)).toBe(false);
+    expect(sharesQuote(line(2, { about: 1, kind: 'deleted' }), 1)).toBe(false);
+    expect(sharesQuote(line(2), 0)).toBe(false);
+  });
+
+  it('shows a deleted message only if it has replies, or for a day if an operator deleted it', () => {
+    const own = line(1, { kind: 'deleted' });
+    const sentMs = Date.parse(own.time);
+    expect(isLineShown(own, new Map(), sentMs)).toBe(false);
+    expect(isLineShown(own, new Map([[1, { count: 2, time: own.time }]]), sentMs)).toBe(true);
+    expect(isLineShown({ ...own, text: 'ben' }, new Map(), sentMs + 3_600_000)).toBe(true);
+    expect(isLineShown({ ...own, text: 'ben' }, new Map(), sentMs + 25 * 3_600_000)).toBe(false);
+  });
+});

@@ -1,0 +1,52 @@
+import { describe, expect, it } from 'vitest';
+import { fromIrc } from '../../../../src/transport/irc/irc-line.ts';
+import { readSlashCommand } from '../../../../src/web/chat/model/slash-commands.ts';
+
+describe('slash commands', () => {
+  it.each([
+    ['/join lobby', ['join|#lobby']],
+    ['/J #lobby', ['join|#lobby']],
+    ['/invite @ann, ben', ['invite|#den|ann', 'invite|#den|ben']],
+    ['/kick ann', ['remove|#den|ann']],
+    ['/topic one\nbye', ['topic|#den|one bye']],
+    ['/status', ['profile|status|']],
+    ['/mute', ['notify|#den|none']],
+    ['/dnd off', ['profile|quiet|']],
+  ])('turn %j into the requests %j', (text, lines) => {
+    expect(readSlashCommand(text, '#den')).toMatchObject({ kind: 'send', lines });
+  });
+
+  it.each([
+    ['/ME waves', { kind: 'post', text: fromIrc('\u0001ACTION waves\u0001') }],
+    ['/shrug oh well', { kind: 'post', text: String.raw`oh well ¯\_(ツ)_/¯` }],
+    ['/msg @ann two\nlines', { kind: 'message', to: 'ann', text: 'two\nlines' }],
+    ['//join us', { kind: 'post', text: '/join us' }],
+    ['//me waves', { kind: 'post', text: ' /me waves' }],
+    ['/giphy cats', { kind: 'unknown', name: 'giphy' }],
+  ])('parse %j as %j', (text, effect) => {
+    expect(readSlashCommand(text, '#den')).toEqual(effect);
+  });
+
+  it.each(['/etc/hosts is empty', '// a comment', '//todo fix', ' /join us', '/', 'a /join'])(
+    'treat %j as an ordinary message',
+    (text) => expect(readSlashCommand(text, '#den')).toBeNull(),
+  );
+
+  it.each([
+    '/join',
+    '/join a|b',
+    '/invite',
+    '/invite ann|x',
+    '/invite #a',
+    '/msg',
+    '/topic',
+    '/leave #other',
+    '/dnd soon',
+  ])('show the usage for %j', (text) =>
+    expect(readSlashCommand(text, '#den')).toMatchObject({ kind: 'usage' }),
+  );
+
+  it('refuse a room command in a direct message', () => {
+    expect(readSlashCommand('/topic tea', 'ann')).toMatchObject({ kind: 'needs-room' });
+  });
+});

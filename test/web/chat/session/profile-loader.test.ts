@@ -1,0 +1,82 @@
+import { expect, it } from 'vitest';
+import type { ClientReply } from '../../../../src/client/client-types.ts';
+import { emptyState, withConversation, type ChatState } from '../../../../src/web/chat/model/chat-state.ts';
+import { HistoryLoader, ProfileLoader, ListLoader } from '../../../../src/web/chat/session/loaders.ts';
+import { Store } from '../../../../src/web/chat/session/store.ts';
+
+const state: ChatState = { ...emptyState, account: { name: 'ann', id: 'ann123' } };
+
+it('ProfileLoader loads all pages of users, and queries an unknown name only once', async () => {
+  const store = new Store<ChatState>(withConversation(state, '#den', (conversation) => conversation));
+  const reply = (code: string, text: string, lines: readonly string[] = []): ClientReply => ({
+    ticket: null,
+    number: null,
+    line: '',
+    code,
+    lines,
+    text,
+  });
+  const replies: Readonly<Record<string, ClientReply>> = {
+    'people|': reply('ok', 'more|100', ['mia|online=yes;bot=no|Mia Q.||lunch']),
+    'people||100': reply('ok', 'end', ['ben|online=no;bot=no|||']),
+    'people|@zoe': reply('ok', 'end', ['zoe|online=no;bot=yes|Zoë||']),
+  };
+  const queries: string[] = [];
+  const profiles = new ProfileLoader(store, (query) => {
+    queries.push(query);
+    return Promise.resolve(replies[query] ?? reply('invalid', ''));
+  });
+  await profiles.load();
+  await profiles.ensure(['mia', 'Zoe', 'zoe']);
+  expect([...store.value.people.values()].map((one) => one.displayName)).toEqual(['Mia Q.', '', 'Zoë']);
+  expect(queries).toEqual(Object.keys(replies));
+  expect(store.value.features).toBe('all');
+});
+
+it('ProfileLoader falls back to basic features if the cluster rejects the people query', async () => {
+  const store = new Store<ChatState>(state);
+  const invalid: ClientReply = { ticket: null, number: null, line: '', code: 'invalid', lines: [], text: '' };
+  await new ProfileLoader(store, () => Promise.resolve(invalid)).load();
+  expect(store.value.features).toBe('basics');
+});
+
+it('a profile that changes just before the page subscribes to changes is up to date', async () => {
+  const store = new Store(state);
+  let status = 'asleep';
+  const answer = (lines: readonly string[]): Promise<ClientReply> =>
+    Promise.resolve({ ticket: null, number: null, line: '', code: 'ok', lines, text: '' });
+  const profiles = new ProfileLoader(store, () => answer([`mia|online=yes;bot=no||${status}|`]));
+  const ask = (query: string): Promise<ClientReply> => {
+    if (query === 'who|on') status = 'awake';
+    return answer([]);
+  };
+  await new ListLoader(store, ask, new HistoryLoader(store, ask), profiles).load();
+  expect(store.value.people.get('mia')?.status).toBe('awake');
+});
+
+it('ProfileLoader loads profiles again if a reconnect happened during the first load', async () => {
+  const store = new Store(state);
+  const waiting: ((status: string) => void)[] = [];
+  const ask = (): Promise<ClientReply> =>
+    new Promise((resolve) => {
+      waiting.push((status) =>
+        resolve({
+          ticket: null,
+          number: null,
+          line: '',
+          code: 'ok',
+          lines: [`mia|online=yes;bot=no||${status}|`],
+          text: '',
+        }),
+      );
+    });
+  const profiles = new ProfileLoader(store, ask);
+  const early = profiles.load();
+  profiles.expire();
+  waiting[0]?.('asleep');
+  await early;
+  const late = profiles.load();
+  waiting[1]?.('awake');
+  await late;
+  expect(store.value.people.get('mia')?.status).toBe('awake');
+});
