@@ -16,20 +16,23 @@ import { findChromium, startChromium } from './browsers/installed.ts';
 import { Person } from './person.ts';
 import { readOn } from './read-on.ts';
 
-const file = findChromium();
+const chromium = findChromium();
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
-/** If what is loaded moved what is seen, each of some hundred pages would. A frame that is late on a busy machine looks like one that does. */
+/**
+ * Allowed jumps of the scroll position. A real bug would cause one for each of about a hundred loaded pages,
+ * but a late frame on a busy machine also counts as one.
+ */
 const MAX_JUMPS = 3;
 
-/** One cluster and one browser for all: each test has people of its own. */
-describe.skipIf(file === null)('the chat page, in Chromium (left out where none is installed)', () => {
+/** All tests share one cluster and one browser, so each test creates its own users. */
+describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.raise(), startChromium(file ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.raise(), startChromium(chromium ?? '')]);
   });
-  // Pages that stay open go on working for whatever the next tests do.
+  // Pages that stay open would keep using the CPU during later tests.
   afterEach(async () => {
     for (const context of browser.contexts()) await context.close();
   });
@@ -38,31 +41,31 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
     await cluster?.remove();
   });
 
-  const come = async (name: string, node = 'n1'): Promise<Person> => {
+  const signUp = async (name: string, node = 'n1'): Promise<Person> => {
     const person = await Person.come(cluster, node, name, browser);
     await person.createAccount();
     return person;
   };
-  const untilHears = (person: Person, text: string): Promise<unknown> =>
+  const untilShows = (person: Person, text: string): Promise<unknown> =>
     until(`${person.name} reads ${text}`, async () =>
       (await person.messages()).some((one) => one.startsWith(text)),
     );
 
-  /** Has an operator do something about people. @returns what he reads. */
-  const operator = async (path: string, body: Readonly<Record<string, string>> = {}): Promise<string> => {
+  /** Sends an admin request to n1, and returns the message of its response. */
+  const adminRequest = async (path: string, body: Readonly<Record<string, string>> = {}): Promise<string> => {
     const { code, message } = await sendAdminRequest(
       formatAddress(cluster.node('n1').http),
       { method: 'POST', path, body },
       operatorCredentials({ config: cluster.config.file }),
     );
     expect(code, message).toBe('done');
-    // The next page may come from another node.
+    // Wait until all nodes have applied it, because the next page may come from another node.
     await cluster.hashesAtOneIndex();
     return message;
   };
 
-  // First: the first account owns the common room, and may pin there.
-  it('newcomers with any name meet in a room, read what was said before, and reply, react and pin', async () => {
+  // This test must run first. Its first account owns #general, and may therefore pin there.
+  it("lets new users with non-ASCII names read #general's history, reply, react and pin", async () => {
     const mia = await Person.come(cluster, 'n1', 'Mia Müller', browser);
     await mia.createAccount();
     await mia.page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
@@ -71,9 +74,9 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
     await ole.page.getByLabel('Name').fill('Ole Åberg');
     await ole.page.getByText('ole.aberg').waitFor();
     await ole.page.getByRole('button', { name: 'Create account' }).click();
-    await untilHears(ole, 'Who brings the stove?');
+    await untilShows(ole, 'Who brings the stove?');
 
-    // With the keyboard alone. What answers to these keys is loaded a moment after the page.
+    // Reply by keyboard only. Retry, because the key handlers may not be ready yet.
     const menu = ole.page.getByRole('dialog').getByRole('button', { name: 'Reply' });
     await until('the menu of the message is open', async () => {
       await ole.page.getByRole('textbox', { name: /^Message to/ }).press('Escape');
@@ -91,7 +94,7 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
     await ole.page.getByRole('option', { name: /tada/ }).waitFor();
     await ole.page.keyboard.press('Enter');
     await ole.page.keyboard.press('Enter');
-    await untilHears(mia, 'I do 🎉');
+    await untilShows(mia, 'I do 🎉');
     await ole.page.getByRole('button', { name: 'Close the replies' }).click();
     await ole.page.locator('.thread').waitFor({ state: 'detached' });
     const answer = mia.page.locator('.message', { hasText: 'I do' });
@@ -117,23 +120,23 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
     expect([...mia.problems, ...ole.problems]).toEqual([]);
   });
 
-  it('two people chat through different nodes, and what is typed while the leader dies arrives once', async () => {
+  it("delivers each message once when the sender's node, the leader, is killed", async () => {
     const leader = await cluster.leader();
     const [other = ''] = cluster.others(leader);
-    const ann = await come('ann', leader);
-    const ben = await come('ben', other);
+    const ann = await signUp('ann', leader);
+    const ben = await signUp('ben', other);
     await ann.turnTo('ben');
     await ben.turnTo('ann');
     await ann.say('before');
-    await untilHears(ben, 'before');
+    await untilShows(ben, 'before');
 
     const changes = await ann.linkChanges();
     const killed = cluster.kill(leader);
     for (const text of ['one', 'two', 'three']) await ann.say(text);
     await killed;
     await ben.say('four');
-    // Between the two, the node that was moved to may say that it waits for a leader.
-    await until('the line has come and gone', async () => {
+    // Between these two states, the page may also report that its new node waits for a leader.
+    await until('the page has reconnected', async () => {
       const seen = await changes();
       return seen.includes('moving') && seen.at(-1) === 'connected';
     });
@@ -141,29 +144,29 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
       const texts = await ann.messages();
       return texts.length === 5 && texts.filter((text) => text.endsWith('(delivered)')).length === 4;
     });
-    await untilHears(ann, 'four');
-    const said = ['before', 'one', 'two', 'three', 'four'];
-    const heard = (await ben.messages()).map((text) => text.replace(/ \(.*/, ''));
-    expect([...heard].sort()).toEqual([...said].sort());
-    expect(heard.filter((text) => text !== 'four')).toEqual(said.slice(0, 4));
+    await untilShows(ann, 'four');
+    const sent = ['before', 'one', 'two', 'three', 'four'];
+    const received = (await ben.messages()).map((text) => text.replace(/ \(.*/, ''));
+    expect([...received].sort()).toEqual([...sent].sort());
+    expect(received.filter((text) => text !== 'four')).toEqual(sent.slice(0, 4));
     expect([...ann.problems, ...ben.problems]).toEqual([]);
     cluster.start(leader);
     await cluster.untilHealed(leader);
   });
 
-  it('what people write is text, and not part of the page', async () => {
-    const eve = await come('eve');
+  it('shows HTML in a message as plain text', async () => {
+    const eve = await signUp('eve');
     await eve.turnTo('eve');
     const written = '<img src=x onerror="document.title=1"><b>not bold</b>';
     await eve.say(written);
-    await untilHears(eve, written);
+    await untilShows(eve, written);
     expect(await eve.page.locator('img[src=x], b').count()).toBe(0);
   });
 
   it.runIf(IS_DEEP)(
-    'a reload without a majority loses neither what was sent nor what was typed',
+    'keeps an unsent message and a draft across a reload while the cluster has no majority',
     async () => {
-      const carl = await come('carl');
+      const carl = await signUp('carl');
       await carl.turnTo('carl');
       await carl.say('first');
       await until('it is saved', async () =>
@@ -183,55 +186,52 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
         return texts.join() === 'first (saved),unsent (saved)';
       });
       expect(carl.problems).toEqual([]);
-      // One of them was enough for a majority, but the next tests use both.
+      // One restarted node was enough for a majority, but later tests use both.
       for (const id of ['n2', 'n3']) await cluster.untilHealed(id);
     },
   );
 
-  it.runIf(IS_DEEP)(
-    'three devices of one account agree, and a closed one leaves its messages to the others',
-    async () => {
-      const dora = await come('dora');
-      const devices = [dora];
-      for (const node of ['n2', 'n3']) {
-        const device = await Person.come(cluster, node, 'dora', browser);
-        await device.signIn();
-        devices.push(device);
-      }
-      // What one writes to oneself is a conversation, too.
-      for (const device of devices) await device.turnTo('dora');
-      for (const [place, device] of devices.entries()) {
-        await device.say(`from device ${place}`);
-        for (const one of devices) await untilHears(one, `from device ${place}`);
-      }
-      await dora.page.getByRole('textbox', { name: /^Message to/ }).press('ArrowUp');
-      await dora.say('changed');
-      for (const one of devices) await untilHears(one, 'changed');
-      // A device shows its own edit before it is saved, and receipts reach the nodes one after another.
-      const agreed = await until('all devices show the same', async () => {
-        const [first = [], ...others] = await Promise.all(devices.map((device) => device.messages()));
-        return others.every((other) => isDeepStrictEqual(other, first)) && first;
-      });
-      expect(agreed).toHaveLength(3);
-    },
-  );
+  it.runIf(IS_DEEP)('shows the same messages and edits on three devices of one account', async () => {
+    const dora = await signUp('dora');
+    const devices = [dora];
+    for (const node of ['n2', 'n3']) {
+      const device = await Person.come(cluster, node, 'dora', browser);
+      await device.signIn();
+      devices.push(device);
+    }
+    // Use the account's conversation with itself.
+    for (const device of devices) await device.turnTo('dora');
+    for (const [index, device] of devices.entries()) {
+      await device.say(`from device ${index}`);
+      for (const one of devices) await untilShows(one, `from device ${index}`);
+    }
+    await dora.page.getByRole('textbox', { name: /^Message to/ }).press('ArrowUp');
+    await dora.say('changed');
+    for (const one of devices) await untilShows(one, 'changed');
+    // A device shows its own edit before it is saved, and receipts reach the nodes one after another.
+    const agreed = await until('all devices show the same', async () => {
+      const [first = [], ...others] = await Promise.all(devices.map((device) => device.messages()));
+      return others.every((other) => isDeepStrictEqual(other, first)) && first;
+    });
+    expect(agreed).toHaveLength(3);
+  });
 
-  it.runIf(IS_DEEP)('a second tab goes on as the same person without the password', async () => {
+  it.runIf(IS_DEEP)('signs a second tab in to the same account without the password', async () => {
     const gina = await Person.come(cluster, 'n1', 'gina', browser);
     await gina.createAccount('secret');
     const second = await Person.come(cluster, 'n1', 'gina', gina.page.context());
     await second.page.getByRole('navigation').waitFor();
     for (const tab of [gina, second]) await tab.turnTo('gina');
     await gina.say('from the first');
-    await untilHears(second, 'from the first');
+    await untilShows(second, 'from the first');
     await second.say('from the second');
-    await untilHears(gina, 'from the second');
+    await untilShows(gina, 'from the second');
   });
 
   it.runIf(IS_DEEP)(
-    'what somebody deletes is gone from the list and the notifications of others, and what they read elsewhere is',
+    'withdraws the notification of a message that is deleted, or read on another device',
     async () => {
-      const nora = await come('nora');
+      const nora = await signUp('nora');
       const otto = await Person.come(cluster, 'n2', 'otto', browser, {
         permissions: ['notifications'],
       });
@@ -239,19 +239,20 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
       await otto.settings('Notifications');
       await otto.page.getByRole('button', { name: 'Turn on' }).click();
       await otto.page.getByRole('button', { name: 'Turn off' }).waitFor();
-      // Until it runs, the page shows notifications by itself.
+      // Until the service worker is ready, the page shows notifications without it.
       await otto.page.evaluate(async () => void (await navigator.serviceWorker.ready));
       const notifications = (): Promise<readonly string[]> =>
         otto.page.evaluate(async () => {
           const worker = await navigator.serviceWorker.getRegistration();
-          // Who asks without the lock makes Chromium forget one that is just being shown.
+          // Without the lock, getNotifications() can make Chromium lose a notification that is just being
+          // shown.
           const all = async () => (await worker?.getNotifications()) ?? [];
           return (await navigator.locks.request('conclave-notifications', all)).map(({ body }) => body);
         });
       await nora.turnTo(otto.name);
       await nora.say('hello');
       await nora.say('my password is hunter2');
-      await until('both are told', async () => (await notifications()).length === 2);
+      await until('both notifications are shown', async () => (await notifications()).length === 2);
       await nora.page.getByRole('textbox', { name: /^Message to/ }).press('ArrowUp');
       await nora.page.getByRole('button', { name: 'Delete it' }).click();
       await nora.page.getByRole('button', { name: 'Delete', exact: true }).click();
@@ -261,54 +262,59 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
       const phone = await Person.come(cluster, 'n3', otto.name, browser);
       await phone.signIn();
       await phone.turnTo(nora.name);
-      await until('nothing is left to tell', async () => (await notifications()).length === 0);
-      await until('nor does the title say anything', async () => (await otto.page.title()) === 'Conclave');
+      await until('no notification is left', async () => (await notifications()).length === 0);
+      await until('the title shows no count', async () => (await otto.page.title()) === 'Conclave');
     },
   );
 
   it.runIf(IS_DEEP)(
-    'a room of 500 with 10,000 lines scrolls to its beginning, and never draws more than what is near',
+    'scrolls to the start of a room with 10,000 lines while rendering fewer than 400 rows',
     async () => {
       await fillRoom(cluster, { room: '#big', members: 500, lines: 10_000 });
-      const fred = await come('fred');
+      const fred = await signUp('fred');
       await fred.turnTo('#big');
       await fred.page.getByRole('button', { name: 'Join #big' }).click();
-      await untilHears(fred, 'line 10000');
-      const { most, jumps } = await fred.page.evaluate(readOn, { text: 'line 1', by: -4_000 });
+      await untilShows(fred, 'line 10000');
+      const { maxRows, jumps } = await fred.page.evaluate(readOn, { text: 'line 1', stepPx: -4_000 });
       expect(await fred.messages()).toContain('line 1');
-      expect(most).toBeLessThan(400);
+      expect(maxRows).toBeLessThan(400);
       expect(jumps).toBeLessThan(MAX_JUMPS);
     },
   );
 
-  it.runIf(IS_DEEP)('a found message opens its place, from which one reads on', async () => {
-    const gus = await come('gus');
-    await gus.turnTo('#big');
-    await gus.page.getByRole('button', { name: 'Join #big' }).click();
-    await untilHears(gus, 'line 10000');
-    await gus.page.getByRole('searchbox').fill('line 5000');
-    await gus.page.getByRole('region', { name: 'Search results' }).getByText('line 5000').click();
-    const found = gus.page.getByText('line 5000', { exact: true }).last();
-    await until('it is shown', () => found.isVisible());
-    const place = (): Promise<number> => found.evaluate((row) => row.getBoundingClientRect().top);
-    const before = await place();
-    await until('what was said around it is there', async () => {
-      const texts = await gus.messages();
-      return texts.includes('line 4980') && texts.includes('line 5020');
-    });
-    expect(await place()).toBe(before);
-    expect(await gus.messages()).not.toContain('line 10000');
-    expect((await gus.page.evaluate(readOn, { text: 'line 5300', by: 500 })).jumps).toBeLessThan(MAX_JUMPS);
-    await gus.page.getByRole('button', { name: 'Newest' }).click();
-    await untilHears(gus, 'line 10000');
-    expect(gus.problems).toEqual([]);
-  });
+  it.runIf(IS_DEEP)(
+    'opens a search result in its context, and scrolls on from there without jumps',
+    async () => {
+      const gus = await signUp('gus');
+      await gus.turnTo('#big');
+      await gus.page.getByRole('button', { name: 'Join #big' }).click();
+      await untilShows(gus, 'line 10000');
+      await gus.page.getByRole('searchbox').fill('line 5000');
+      await gus.page.getByRole('region', { name: 'Search results' }).getByText('line 5000').click();
+      const found = gus.page.getByText('line 5000', { exact: true }).last();
+      await until('it is shown', () => found.isVisible());
+      const top = (): Promise<number> => found.evaluate((row) => row.getBoundingClientRect().top);
+      const before = await top();
+      await until('the surrounding messages are loaded', async () => {
+        const texts = await gus.messages();
+        return texts.includes('line 4980') && texts.includes('line 5020');
+      });
+      expect(await top()).toBe(before);
+      expect(await gus.messages()).not.toContain('line 10000');
+      expect((await gus.page.evaluate(readOn, { text: 'line 5300', stepPx: 500 })).jumps).toBeLessThan(
+        MAX_JUMPS,
+      );
+      await gus.page.getByRole('button', { name: 'Newest' }).click();
+      await untilShows(gus, 'line 10000');
+      expect(gus.problems).toEqual([]);
+    },
+  );
 
   it.runIf(IS_DEEP)(
-    'an account is created with a link that an operator sent, where one needs an invitation',
+    'creates an account from an invitation link, and explains closed registration',
     async () => {
-      await operator('/registration', { registration: 'invited' });
-      const [link = ''] = /http\S+/.exec(await operator('/invitations')) ?? [];
+      await adminRequest('/registration', { registration: 'invited' });
+      const [link = ''] = /http\S+/.exec(await adminRequest('/invitations')) ?? [];
       const hans = await Person.come(cluster, 'n2', 'hans', browser);
       await hans.page.getByLabel('Name').fill('hans');
       expect(await hans.page.getByLabel('Invitation code').inputValue()).toBe('');
@@ -317,20 +323,20 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
       await hans.createAccount();
       await hans.page.reload();
       await hans.page.getByRole('button', { name: 'Your account: hans' }).waitFor();
-      await operator('/registration', { registration: 'closed' });
+      await adminRequest('/registration', { registration: 'closed' });
       const ida = await Person.come(cluster, 'n2', 'ida', browser);
       await ida.page.getByRole('button', { name: 'New account' }).click();
       await ida.page.getByText('Only operators can create accounts on this server.').waitFor();
-      await operator('/registration', { registration: 'open' });
+      await adminRequest('/registration', { registration: 'open' });
     },
   );
 
   it.runIf(IS_DEEP)(
-    'people choose their own password after an operator has reset it, and read why they are banned',
+    "prompts for a new password after an operator's reset, and shows the reason for a ban",
     async () => {
       const jan = await Person.come(cluster, 'n1', 'jan', browser);
       await jan.createAccount('forgotten');
-      const [secret = ''] = /\w{4}-\w{4}-\w{4}/.exec(await operator('/people/jan/password')) ?? [];
+      const [secret = ''] = /\w{4}-\w{4}-\w{4}/.exec(await adminRequest('/people/jan/password')) ?? [];
       await jan.page.getByText('An operator has signed you out.').waitFor();
       await jan.page.getByLabel('Password').fill(secret);
       await jan.page.getByRole('button', { name: 'Sign in' }).last().click();
@@ -342,7 +348,7 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
       await jan.page.getByLabel('New password').fill('newer');
       await jan.page.getByRole('button', { name: 'Change password' }).click();
       await jan.page.getByText('Your password was changed.').waitFor();
-      await operator('/people/jan/ban', { reason: 'Too many jokes' });
+      await adminRequest('/people/jan/ban', { reason: 'Too many jokes' });
       await jan.page.getByText('An operator has signed you out.').waitFor();
       await jan.page.getByLabel('Password').fill('newer');
       await jan.page.getByRole('button', { name: 'Sign in' }).last().click();
@@ -351,47 +357,50 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
     },
   );
 
-  it.runIf(IS_DEEP)('whoever is blocked cannot write any more, until he is unblocked', async () => {
-    const [kai, lea] = [await come('kai'), await come('lea')];
-    await kai.turnTo('lea');
-    await lea.turnTo('kai');
-    await lea.page.getByRole('button', { name: 'About kai' }).click();
-    await lea.page.getByRole('button', { name: 'Block kai' }).click();
-    await lea.page.getByRole('button', { name: 'Unblock kai' }).waitFor();
-    await kai.say('Hello?');
-    await kai.page.getByText('Not sent. Lea has blocked you.').waitFor();
-    await lea.page.getByRole('button', { name: 'Close' }).click();
-    await lea.settings('Blocked');
-    await lea.page.getByRole('button', { name: 'Unblock kai' }).click();
-    await lea.page.getByText('No one. To block a person').waitFor();
-    await kai.page.getByRole('button', { name: 'Try again' }).click();
-    await untilHears(lea, 'Hello?');
-  });
+  it.runIf(IS_DEEP)(
+    'refuses messages from a blocked user, and sends them on retry after the unblock',
+    async () => {
+      const [kai, lea] = [await signUp('kai'), await signUp('lea')];
+      await kai.turnTo('lea');
+      await lea.turnTo('kai');
+      await lea.page.getByRole('button', { name: 'About kai' }).click();
+      await lea.page.getByRole('button', { name: 'Block kai' }).click();
+      await lea.page.getByRole('button', { name: 'Unblock kai' }).waitFor();
+      await kai.say('Hello?');
+      await kai.page.getByText('Not sent. Lea has blocked you.').waitFor();
+      await lea.page.getByRole('button', { name: 'Close' }).click();
+      await lea.settings('Blocked');
+      await lea.page.getByRole('button', { name: 'Unblock kai' }).click();
+      await lea.page.getByText('No one. To block a person').waitFor();
+      await kai.page.getByRole('button', { name: 'Try again' }).click();
+      await untilShows(lea, 'Hello?');
+    },
+  );
 
   it.runIf(IS_DEEP)(
-    'pages that are open learn of a node that joins, and move to it when all others are gone',
+    'discovers a node that joins, and connects to it when all others are unreachable',
     async () => {
-      const mia = await come('mia');
+      const mia = await signUp('mia');
       const watching = await Person.come(cluster, 'n2', 'nobody', browser);
       await watching.page.goto(new URL('/cluster', watching.page.url()).href);
-      // As if they were dead to her.
+      // Make n2 and n3 unreachable for Mia's page.
       for (const id of ['n2', 'n3'])
         await mia.page.routeWebSocket(new RegExp(`:${cluster.node(id).http.port}/`), (socket) =>
           socket.close(),
         );
       await mia.page.reload();
-      const learned = mia.page.waitForEvent('worker', { timeout: 0 });
+      const workerStarted = mia.page.waitForEvent('worker', { timeout: 0 });
       const n4 = await ExtraNode.prepare(cluster, 'n4');
       try {
         n4.start('--join', formatAddress(cluster.node('n2').http), ...n4.addresses);
         await n4.untilMember('voter');
-        await within('her page loads what reaches n4', learned);
+        await within('the page starts the worker that connects to n4', workerStarted);
         await watching.page.getByRole('article', { name: 'n4' }).getByText('follower').first().waitFor();
         await cluster.kill('n1');
         await mia.page.locator('.link-line[data-node="n4"]').waitFor({ state: 'attached' });
         await mia.turnTo('mia');
         await mia.say('Still here');
-        await untilHears(mia, 'Still here (delivered)');
+        await untilShows(mia, 'Still here (delivered)');
       } finally {
         cluster.start('n1');
         await cluster.untilHealed('n1');
@@ -400,68 +409,74 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
     },
   );
 
-  it.runIf(IS_DEEP).each(['light', 'dark'] as const)('axe finds nothing, %s', async (colorScheme) => {
-    const eve = await Person.come(cluster, 'n1', `eve-${colorScheme}`, browser, { colorScheme });
-    const { page } = eve;
-    const check = async (where: string): Promise<void> => {
-      await page.evaluate(axe);
-      const { violations } = await page.evaluate(
-        // It is there since the line before.
-        () => (globalThis as unknown as { axe: { run(): Promise<AxeResults> } }).axe.run(),
-      );
-      const found = violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`);
-      expect(found, where).toEqual([]);
-    };
-    const closed = async (): Promise<void> => {
-      await page.keyboard.press('Escape');
-      await page.locator('dialog').waitFor({ state: 'detached' });
-    };
-    await check('signing in');
-    await eve.createAccount();
-    await page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
-    await eve.say('See **https://example.com**, @all: `code` #general');
-    // Until it is saved, the message is dimmed on purpose.
-    await page.locator('.message.me[data-id]', { hasText: 'See' }).waitFor();
-    await check('a conversation');
-    await page.locator('.message.me').last().hover();
-    await page.locator('.message.me').last().getByRole('button', { name: 'React' }).click();
-    await page.getByRole('button', { name: 'grinning', exact: true }).waitFor();
-    await check('emoji');
-    await closed();
-    await page.locator('.message.me').last().getByRole('button', { name: 'More' }).click();
-    await check('the menu of a message');
-    await closed();
-    await eve.settings('You');
-    await check('settings');
-    await closed();
-    await page.getByRole('button', { name: 'About this room' }).click();
-    for (const section of ['About', 'People']) {
-      await page.getByRole('tab', { name: section }).click();
-      await check(section);
-    }
-    await closed();
-    await page.getByRole('button', { name: 'All people' }).click();
-    await check('all people');
-    await page.goto(`${new URL(page.url()).origin}/cluster`);
-    await page.getByRole('heading').first().waitFor();
-    await check('the cluster');
-  });
+  it.runIf(IS_DEEP).each(['light', 'dark'] as const)(
+    'has no axe accessibility violations in the %s theme',
+    async (colorScheme) => {
+      const eve = await Person.come(cluster, 'n1', `eve-${colorScheme}`, browser, { colorScheme });
+      const { page } = eve;
+      const check = async (where: string): Promise<void> => {
+        await page.evaluate(axe);
+        const { violations } = await page.evaluate(
+          // The previous evaluate() defined the global `axe`.
+          () => (globalThis as unknown as { axe: { run(): Promise<AxeResults> } }).axe.run(),
+        );
+        const found = violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`);
+        expect(found, where).toEqual([]);
+      };
+      const closeDialog = async (): Promise<void> => {
+        await page.keyboard.press('Escape');
+        await page.locator('dialog').waitFor({ state: 'detached' });
+      };
+      await check('signing in');
+      await eve.createAccount();
+      await page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
+      await eve.say('See **https://example.com**, @all: `code` #general');
+      // Until it is saved, the message is dimmed on purpose.
+      await page.locator('.message.me[data-id]', { hasText: 'See' }).waitFor();
+      await check('a conversation');
+      await page.locator('.message.me').last().hover();
+      await page.locator('.message.me').last().getByRole('button', { name: 'React' }).click();
+      await page.getByRole('button', { name: 'grinning', exact: true }).waitFor();
+      await check('emoji');
+      await closeDialog();
+      await page.locator('.message.me').last().getByRole('button', { name: 'More' }).click();
+      await check('the menu of a message');
+      await closeDialog();
+      await eve.settings('You');
+      await check('settings');
+      await closeDialog();
+      await page.getByRole('button', { name: 'About this room' }).click();
+      for (const section of ['About', 'People']) {
+        await page.getByRole('tab', { name: section }).click();
+        await check(section);
+      }
+      await closeDialog();
+      await page.getByRole('button', { name: 'All people' }).click();
+      await check('all people');
+      await page.goto(`${new URL(page.url()).origin}/cluster`);
+      await page.getByRole('heading').first().waitFor();
+      await check('the cluster');
+    },
+  );
 
-  it.runIf(IS_DEEP)('who signs in while many do reads their place in the queue, and is let in', async () => {
-    const late = await Person.come(cluster, 'n1', 'Late', browser);
-    await late.page.getByLabel('Name').fill('Late');
-    await late.page.getByLabel('Password').fill('a password of its own');
-    const others = Array.from({ length: 40 }, (_, at) => {
-      const socket = connect({ ...cluster.node('n1').client });
-      socket.write(`1|early${at}|a password of ${at}\n`);
-      return socket.resume();
-    });
-    await late.page.getByRole('button', { name: 'Create account' }).click();
-    await late.page.getByText(/You are number \d+ in line\. About \d+ s left\./).waitFor();
-    await late.page.getByRole('navigation').waitFor();
-    expect(late.problems).toEqual([]);
-    for (const socket of others) socket.destroy();
-  });
+  it.runIf(IS_DEEP)(
+    'shows the queue position while many users sign in, and then signs the user in',
+    async () => {
+      const late = await Person.come(cluster, 'n1', 'Late', browser);
+      await late.page.getByLabel('Name').fill('Late');
+      await late.page.getByLabel('Password').fill('a password of its own');
+      const others = Array.from({ length: 40 }, (_, at) => {
+        const socket = connect({ ...cluster.node('n1').client });
+        socket.write(`1|early${at}|a password of ${at}\n`);
+        return socket.resume();
+      });
+      await late.page.getByRole('button', { name: 'Create account' }).click();
+      await late.page.getByText(/You are number \d+ in line\. About \d+ s left\./).waitFor();
+      await late.page.getByRole('navigation').waitFor();
+      expect(late.problems).toEqual([]);
+      for (const socket of others) socket.destroy();
+    },
+  );
 });
 
 interface AxeResults {

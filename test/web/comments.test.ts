@@ -1,3 +1,5 @@
+/* Browser tests of comments (replies that appear only in their thread) and of messages with several files. */
+
 import type { Browser, BrowserContextOptions, Locator } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { readChat } from '../../src/client/rooms.ts';
@@ -8,241 +10,271 @@ import { findChromium, startChromium } from './browsers/installed.ts';
 import { picture } from './media-bytes.ts';
 import { Person } from './person.ts';
 
-const file = findChromium();
+const chromium = findChromium();
 const PHONE = { viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true };
 const FILES = [
   { name: 'hut.png', mimeType: 'image/png', buffer: picture() },
   { name: 'route.txt', mimeType: 'text/plain', buffer: Buffer.from('north') },
 ];
 
-const saved = (within: Locator, text: string): Locator =>
+/** The messages with this text that the cluster has confirmed. */
+const savedMessage = (within: Locator, text: string): Locator =>
   within.locator('.message[data-id]').filter({ has: within.page().locator('.text', { hasText: text }) });
 
-describe.skipIf(file === null || !IS_DEEP)('comments and several files (needs Chromium)', () => {
-  let cluster: RealCluster;
-  let browser: Browser;
-  let scenes = 0;
-  beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(file ?? '')]);
-  });
-  afterEach(async () => {
-    await Promise.all(browser.contexts().map((context) => context.close()));
-  });
-  afterAll(async () => {
-    await browser?.close();
-    await cluster?.remove();
-  });
-
-  /** A connection that sends commands, and returns the lines of their replies. */
-  async function program(): Promise<(...commands: readonly string[]) => Promise<readonly string[]>> {
-    const client = await cluster.connect('n1');
-    return async (...commands) => {
-      client.write(commands.map((command) => `#x|${command}\n`).join(''));
-      const replies: string[] = [];
-      for (let left = commands.length; left > 0;) {
-        const line = await client.nextLine();
-        if (!line.startsWith('#x|')) continue;
-        if (!/^#x\|(ok|\+)\|/.test(line)) throw new Error(line);
-        if (line.startsWith('#x|ok|')) left -= 1;
-        replies.push(line.replace(/^#x\|[^|]+\|/, ''));
-      }
-      return replies;
-    };
-  }
-
-  /** A user with the page open in a room, in which another user has asked a question. */
-  async function scene(options: BrowserContextOptions = {}) {
-    scenes += 1;
-    const [name, room] = [`user${scenes}`, `#room${scenes}`];
-    const user = await Person.come(cluster, 'n1', name, browser, options);
-    await user.createAccount();
-    const { page } = user;
-    await page.locator('[data-talk="#general"]').waitFor();
-    // It appears when all parts of the page are loaded.
-    await page.locator('a[href$="/activity"]').waitFor({ state: 'attached' });
-    const [other, own] = [await program(), await program()];
-    await other(`1|other${scenes}`, `create|${room}`);
-    await own(`0|${name}123`, `join|${room}`);
-    const chatOf = async (who: typeof own) =>
-      readChat((await who('chats')).find((line) => line.startsWith(`${room}|`)) ?? '');
-    /** Resolves with the ID of the last line. */
-    const write = async (...commands: readonly string[]): Promise<number> => {
-      await other(...commands);
-      return (await chatOf(other)).last;
-    };
-    const question = await write(`3|${room}|Who has the stove?`);
-    await user.turnTo(room);
-    const [main, thread] = [page.locator('.talk:not(.thread)'), page.locator('.thread')];
-    await saved(main, 'the stove').waitFor();
-    await main.getByText('2 members').waitFor();
-    const use = async (row: Locator, item: string): Promise<void> => {
-      await row.press('Enter');
-      await page.getByRole('dialog').getByRole('button', { name: item, exact: true }).click();
-    };
-    const field = thread.getByRole('textbox', { name: 'Your reply' });
-    const reply = async (text: string): Promise<void> => {
-      await field.fill(text);
-      await thread.getByRole('button', { name: 'Send', exact: true }).click();
-    };
-    return { user, page, name, room, other, own, chatOf, write, question, main, thread, use, field, reply };
-  }
-
-  it('a reply stays in its thread, unless it is also sent to the room', async () => {
-    const { user, page, room, other, chatOf, main, thread, use, field, reply } = await scene();
-    await use(saved(main, 'the stove'), 'Reply');
-    await until('the field has the focus', async () => (await thread.locator('textarea:focus').count()) > 0);
-    await reply('I do');
-    await main.getByRole('button', { name: /^1 reply/ }).waitFor();
-    await field.press('ArrowUp');
-    await thread.getByRole('button', { name: 'Delete it' }).waitFor();
-    await reply('I had it');
-    await saved(thread, 'I had it').getByText('edited').waitFor();
-    expect((await chatOf(other)).unread).toBe(0);
-    const also = page.getByLabel(`Also send to ${room}`);
-    await also.check();
-    await reply('It is in the cellar');
-    await saved(main, 'the cellar').waitFor();
-    expect(await also.isChecked()).toBe(false);
-    expect(await saved(main, 'I had it').count()).toBe(0);
-    expect((await chatOf(other)).unread).toBe(1);
-    expect(user.problems).toEqual([]);
-  });
-
-  it('a mention in a comment notifies a user who looks at the room, and Activity opens its thread', async () => {
-    const { user, page, name, write, question, main, thread } = await scene({
-      permissions: ['notifications'],
+describe.skipIf(chromium === null || !IS_DEEP)(
+  'comments and messages with several files (needs Chromium)',
+  () => {
+    let cluster: RealCluster;
+    let browser: Browser;
+    let scenes = 0;
+    beforeAll(async () => {
+      [cluster, browser] = await Promise.all([
+        RealCluster.raise({ nodes: 1 }),
+        startChromium(chromium ?? ''),
+      ]);
     });
-    await user.settings('Notifications');
-    await page.getByRole('button', { name: 'Turn on' }).click();
-    await page.getByRole('button', { name: 'Turn off' }).waitFor();
-    await page.keyboard.press('Escape');
-    await page.evaluate(async () => void (await navigator.serviceWorker.ready));
-    const notifications = (): Promise<string> =>
-      page.evaluate(async () => {
-        const worker = await navigator.serviceWorker.getRegistration();
-        const all = async () => (await worker?.getNotifications()) ?? [];
-        return (await navigator.locks.request('conclave-notifications', all)).map(({ body }) => body).join();
-      });
-    await write(`comment|${question}|anybody?`, `comment|${question}|you, @${name}?`);
-    await until('the mention is notified', async () => (await notifications()) === `you, @${name}?`);
-    await main.getByRole('button', { name: /^2 replies/ }).waitFor();
-    await page.getByRole('link', { name: /^Activity 1\b/ }).click();
-    await page.locator('.activity .entry').click();
-    await saved(thread, 'anybody?').waitFor();
-    await until('it is read', async () => (await page.title()) === 'Conclave');
-    await until('the notification is withdrawn', async () => (await notifications()) === '');
-    expect(user.problems).toEqual([]);
-  });
+    afterEach(async () => {
+      await Promise.all(browser.contexts().map((context) => context.close()));
+    });
+    afterAll(async () => {
+      await browser?.close();
+      await cluster?.remove();
+    });
 
-  it.each(['comment', 'reply'])(
-    'on a phone, Back returns to Activity from the thread of a %s',
-    async (kind) => {
-      const { user, page, name, write, question, thread } = await scene(PHONE);
-      await write(`${kind}|${question}|you, @${name}?`);
-      await page.evaluate(() => (location.hash = '/activity'));
-      await page.locator('.activity .entry').click();
-      await saved(thread, 'you, @').waitFor();
-      await page.goBack();
-      await page.getByRole('region', { name: 'Activity' }).waitFor();
+    /**
+     * Opens a raw connection. The returned function sends commands, and resolves with the lines of their
+     * replies.
+     */
+    async function connectRaw(): Promise<(...commands: readonly string[]) => Promise<readonly string[]>> {
+      const client = await cluster.connect('n1');
+      return async (...commands) => {
+        client.write(commands.map((command) => `#x|${command}\n`).join(''));
+        const replies: string[] = [];
+        for (let left = commands.length; left > 0;) {
+          const line = await client.nextLine();
+          if (!line.startsWith('#x|')) continue;
+          if (!/^#x\|(ok|\+)\|/.test(line)) throw new Error(line);
+          if (line.startsWith('#x|ok|')) left -= 1;
+          replies.push(line.replace(/^#x\|[^|]+\|/, ''));
+        }
+        return replies;
+      };
+    }
+
+    /** Opens the page for a new user, in a new room where another user has posted a first message. */
+    async function scene(options: BrowserContextOptions = {}) {
+      scenes += 1;
+      const [name, room] = [`user${scenes}`, `#room${scenes}`];
+      const user = await Person.come(cluster, 'n1', name, browser, options);
+      await user.createAccount();
+      const { page } = user;
+      await page.locator('[data-talk="#general"]').waitFor();
+      // The link to Activity appears when the page has finished loading.
+      await page.locator('a[href$="/activity"]').waitFor({ state: 'attached' });
+      const [other, own] = [await connectRaw(), await connectRaw()];
+      await other(`1|other${scenes}`, `create|${room}`);
+      await own(`0|${name}123`, `join|${room}`);
+      const chatOf = async (client: typeof own) =>
+        readChat((await client('chats')).find((line) => line.startsWith(`${room}|`)) ?? '');
+      /** Sends commands as the other user, and resolves with the ID of the room's last line. */
+      const write = async (...commands: readonly string[]): Promise<number> => {
+        await other(...commands);
+        return (await chatOf(other)).last;
+      };
+      const firstMessage = await write(`3|${room}|Who has the stove?`);
+      await user.turnTo(room);
+      const [main, thread] = [page.locator('.talk:not(.thread)'), page.locator('.thread')];
+      await savedMessage(main, 'the stove').waitFor();
+      await main.getByText('2 members').waitFor();
+      const use = async (row: Locator, item: string): Promise<void> => {
+        await row.press('Enter');
+        await page.getByRole('dialog').getByRole('button', { name: item, exact: true }).click();
+      };
+      const field = thread.getByRole('textbox', { name: 'Your reply' });
+      const reply = async (text: string): Promise<void> => {
+        await field.fill(text);
+        await thread.getByRole('button', { name: 'Send', exact: true }).click();
+      };
+      return {
+        user,
+        page,
+        name,
+        room,
+        other,
+        own,
+        chatOf,
+        write,
+        firstMessage,
+        main,
+        thread,
+        use,
+        field,
+        reply,
+      };
+    }
+
+    it('a reply stays in its thread, unless it is also sent to the room', async () => {
+      const { user, page, room, other, chatOf, main, thread, use, field, reply } = await scene();
+      await use(savedMessage(main, 'the stove'), 'Reply');
+      await until(
+        'the field has the focus',
+        async () => (await thread.locator('textarea:focus').count()) > 0,
+      );
+      await reply('I do');
+      await main.getByRole('button', { name: /^1 reply/ }).waitFor();
+      await field.press('ArrowUp');
+      await thread.getByRole('button', { name: 'Delete it' }).waitFor();
+      await reply('I had it');
+      await savedMessage(thread, 'I had it').getByText('edited').waitFor();
+      expect((await chatOf(other)).unread).toBe(0);
+      const alsoSendToRoom = page.getByLabel(`Also send to ${room}`);
+      await alsoSendToRoom.check();
+      await reply('It is in the cellar');
+      await savedMessage(main, 'the cellar').waitFor();
+      expect(await alsoSendToRoom.isChecked()).toBe(false);
+      expect(await savedMessage(main, 'I had it').count()).toBe(0);
+      expect((await chatOf(other)).unread).toBe(1);
       expect(user.problems).toEqual([]);
-    },
-  );
+    });
 
-  it('search and pins open an old comment in its thread, which follows edits and deletions', async () => {
-    const { user, page, room, write, question, main, thread } = await scene();
-    const id = await write(`comment|${question}|behind the paraffin`);
-    await write(`pin|${id}`, ...Array.from({ length: 300 }, (_, at) => `3|${room}|line ${at}`));
-    await user.say('enough');
-    await saved(main, 'enough').waitFor();
-    await page.reload();
-    await page.getByRole('searchbox').fill('paraffin');
-    await page.locator('.found').click();
-    await saved(thread, 'paraffin').waitFor();
-    await saved(main, 'the stove').waitFor();
-    expect(await saved(main, 'paraffin').count()).toBe(0);
-    await page.getByRole('button', { name: 'Close the replies' }).click();
-    await thread.waitFor({ state: 'detached' });
-    await page.getByRole('button', { name: /^Pinned/ }).click();
-    await page.getByRole('dialog').getByRole('link').click();
-    await saved(thread, 'paraffin').waitFor();
-    // The room now loads only its newest lines.
-    await page.reload();
-    await saved(thread, 'paraffin').waitFor();
-    await write(`edit|${id}|behind the wood`);
-    await saved(thread, 'the wood').waitFor();
-    await write(`delete|${id}`);
-    await saved(thread, 'the wood').waitFor({ state: 'detached' });
-    expect(user.problems).toEqual([]);
-  });
+    it('a mention in a comment notifies a user who has the room open, and Activity opens it', async () => {
+      const { user, page, name, write, firstMessage, main, thread } = await scene({
+        permissions: ['notifications'],
+      });
+      await user.settings('Notifications');
+      await page.getByRole('button', { name: 'Turn on' }).click();
+      await page.getByRole('button', { name: 'Turn off' }).waitFor();
+      await page.keyboard.press('Escape');
+      await page.evaluate(async () => void (await navigator.serviceWorker.ready));
+      const notifications = (): Promise<string> =>
+        page.evaluate(async () => {
+          const worker = await navigator.serviceWorker.getRegistration();
+          const all = async () => (await worker?.getNotifications()) ?? [];
+          return (await navigator.locks.request('conclave-notifications', all))
+            .map(({ body }) => body)
+            .join();
+        });
+      await write(`comment|${firstMessage}|anybody?`, `comment|${firstMessage}|you, @${name}?`);
+      await until('the mention is notified', async () => (await notifications()) === `you, @${name}?`);
+      await main.getByRole('button', { name: /^2 replies/ }).waitFor();
+      await page.getByRole('link', { name: /^Activity 1\b/ }).click();
+      await page.locator('.activity .entry').click();
+      await savedMessage(thread, 'anybody?').waitFor();
+      await until('it is read', async () => (await page.title()) === 'Conclave');
+      await until('the notification is withdrawn', async () => (await notifications()) === '');
+      expect(user.problems).toEqual([]);
+    });
 
-  it('a room with thousands of comments loads them in bounded steps', async () => {
-    const { user, page, name, room, write, question, main } = await scene();
-    await user.turnTo(name);
-    for (let round = 0; round < 5; round += 1)
-      await write(...Array.from({ length: 450 }, () => `comment|${question}|more`));
-    // The page must not catch up on the comments after the reload.
-    await write(`3|${name}|that was all`);
-    await until('the last message has arrived', async () => (await page.title()).startsWith('(1)'));
-    await page.reload();
-    await user.turnTo(room);
-    await main.getByRole('button', { name: 'Load more messages' }).click();
-    await main.getByRole('button', { name: /^2,?250 replies/ }).waitFor();
-    expect(await main.locator('.message').count()).toBe(1);
-    expect(user.problems).toEqual([]);
-  });
+    it.each(['comment', 'reply'])(
+      'on a phone, Back returns to Activity from the thread of a %s',
+      async (kind) => {
+        const { user, page, name, write, firstMessage, thread } = await scene(PHONE);
+        await write(`${kind}|${firstMessage}|you, @${name}?`);
+        await page.evaluate(() => (location.hash = '/activity'));
+        await page.locator('.activity .entry').click();
+        await savedMessage(thread, 'you, @').waitFor();
+        await page.goBack();
+        await page.getByRole('region', { name: 'Activity' }).waitFor();
+        expect(user.problems).toEqual([]);
+      },
+    );
 
-  it('a reply that is written offline after a reload stays in its thread', async () => {
-    const { user, page, room, main, thread, use, reply } = await scene(PHONE);
-    await use(saved(main, 'the stove'), 'Reply');
-    await page.getByLabel(`Also send to ${room}`).waitFor();
-    let isCut = true;
-    await page.routeWebSocket(/pipe/, (socket) => void (isCut ? socket.close() : socket.connectToServer()));
-    await page.reload();
-    await reply('I do');
-    await thread.locator('.waiting').waitFor();
-    isCut = false;
-    await saved(thread, 'I do').waitFor();
-    await page.goBack();
-    await main.getByRole('button', { name: /^1 reply/ }).waitFor();
-    expect(await saved(main, 'I do').count()).toBe(0);
-    expect(user.problems).toEqual([]);
-  });
+    it('search and pins open an old comment in its thread, which follows edits and deletions', async () => {
+      const { user, page, room, write, firstMessage, main, thread } = await scene();
+      const id = await write(`comment|${firstMessage}|behind the paraffin`);
+      await write(`pin|${id}`, ...Array.from({ length: 300 }, (_, at) => `3|${room}|line ${at}`));
+      await user.say('enough');
+      await savedMessage(main, 'enough').waitFor();
+      await page.reload();
+      await page.getByRole('searchbox').fill('paraffin');
+      await page.locator('.found').click();
+      await savedMessage(thread, 'paraffin').waitFor();
+      await savedMessage(main, 'the stove').waitFor();
+      expect(await savedMessage(main, 'paraffin').count()).toBe(0);
+      await page.getByRole('button', { name: 'Close the replies' }).click();
+      await thread.waitFor({ state: 'detached' });
+      await page.getByRole('button', { name: /^Pinned/ }).click();
+      await page.getByRole('dialog').getByRole('link').click();
+      await savedMessage(thread, 'paraffin').waitFor();
+      // The room now loads only its newest lines.
+      await page.reload();
+      await savedMessage(thread, 'paraffin').waitFor();
+      await write(`edit|${id}|behind the wood`);
+      await savedMessage(thread, 'the wood').waitFor();
+      await write(`delete|${id}`);
+      await savedMessage(thread, 'the wood').waitFor({ state: 'detached' });
+      expect(user.problems).toEqual([]);
+    });
 
-  it('several files and words are one message to edit, save and delete, also in a thread', async () => {
-    const { user, page, name, room, other, chatOf, main, thread, use, reply } = await scene();
-    const attach = async (where: Locator): Promise<void> => {
-      await where.locator('input[type=file]').setInputFiles(FILES);
-      await where.locator('.attached li.ready').nth(1).waitFor();
-    };
-    await attach(main);
-    await user.say('The way up');
-    const message = saved(main, 'The way');
-    await message.getByText('route.txt').waitFor();
-    expect((await chatOf(other)).unread).toBe(1);
-    await main.getByRole('textbox').press('ArrowUp');
-    await main.getByRole('button', { name: 'Delete it' }).waitFor();
-    await user.say('The way down');
-    await message.getByText('edited').waitFor();
-    expect(await message.locator('.tile').count()).toBe(2);
+    it('a room with thousands of comments loads them in bounded steps', async () => {
+      const { user, page, name, room, write, firstMessage, main } = await scene();
+      await user.turnTo(name);
+      for (let round = 0; round < 5; round += 1)
+        await write(...Array.from({ length: 450 }, () => `comment|${firstMessage}|more`));
+      // The page must not catch up on the comments after the reload.
+      await write(`3|${name}|that was all`);
+      await until('the last message has arrived', async () => (await page.title()).startsWith('(1)'));
+      await page.reload();
+      await user.turnTo(room);
+      await main.getByRole('button', { name: 'Load more messages' }).click();
+      await main.getByRole('button', { name: /^2,?250 replies/ }).waitFor();
+      expect(await main.locator('.message').count()).toBe(1);
+      expect(user.problems).toEqual([]);
+    });
 
-    await use(message, 'Reply');
-    await attach(thread);
-    await reply('Another route');
-    await saved(thread, 'Another route').getByText('route.txt').waitFor();
-    await saved(thread, 'The way down').getByText('route.txt').waitFor();
-    await page.getByRole('button', { name: 'Close the replies' }).click();
-    await thread.waitFor({ state: 'detached' });
-    await message.getByRole('button', { name: /^1 reply/ }).waitFor();
+    it('a reply that is written offline after a reload stays in its thread', async () => {
+      const { user, page, room, main, thread, use, reply } = await scene(PHONE);
+      await use(savedMessage(main, 'the stove'), 'Reply');
+      await page.getByLabel(`Also send to ${room}`).waitFor();
+      let isCut = true;
+      await page.routeWebSocket(/pipe/, (socket) => void (isCut ? socket.close() : socket.connectToServer()));
+      await page.reload();
+      await reply('I do');
+      await thread.locator('.waiting').waitFor();
+      isCut = false;
+      await savedMessage(thread, 'I do').waitFor();
+      await page.goBack();
+      await main.getByRole('button', { name: /^1 reply/ }).waitFor();
+      expect(await savedMessage(main, 'I do').count()).toBe(0);
+      expect(user.problems).toEqual([]);
+    });
 
-    await use(message, 'Save to your notes');
-    await page.getByRole('dialog').waitFor({ state: 'detached' });
-    await user.turnTo(name);
-    for (const part of ['.picture', 'a.file']) await main.locator(`.message[data-id] ${part}`).waitFor();
-    await user.turnTo(room);
-    await use(message, 'Delete');
-    await page.getByRole('dialog').getByRole('button', { name: 'Delete', exact: true }).click();
-    await main.locator('.text.deleted').waitFor();
-    expect(await main.locator('.file, .picture').count()).toBe(0);
-    expect(user.problems).toEqual([]);
-  });
-});
+    it('several files and words are one message to edit, save and delete, also in a thread', async () => {
+      const { user, page, name, room, other, chatOf, main, thread, use, reply } = await scene();
+      const attach = async (where: Locator): Promise<void> => {
+        await where.locator('input[type=file]').setInputFiles(FILES);
+        await where.locator('.attached li.ready').nth(1).waitFor();
+      };
+      await attach(main);
+      await user.say('The way up');
+      const message = savedMessage(main, 'The way');
+      await message.getByText('route.txt').waitFor();
+      expect((await chatOf(other)).unread).toBe(1);
+      await main.getByRole('textbox').press('ArrowUp');
+      await main.getByRole('button', { name: 'Delete it' }).waitFor();
+      await user.say('The way down');
+      await message.getByText('edited').waitFor();
+      expect(await message.locator('.tile').count()).toBe(2);
+
+      await use(message, 'Reply');
+      await attach(thread);
+      await reply('Another route');
+      await savedMessage(thread, 'Another route').getByText('route.txt').waitFor();
+      await savedMessage(thread, 'The way down').getByText('route.txt').waitFor();
+      await page.getByRole('button', { name: 'Close the replies' }).click();
+      await thread.waitFor({ state: 'detached' });
+      await message.getByRole('button', { name: /^1 reply/ }).waitFor();
+
+      await use(message, 'Save to your notes');
+      await page.getByRole('dialog').waitFor({ state: 'detached' });
+      await user.turnTo(name);
+      for (const part of ['.picture', 'a.file']) await main.locator(`.message[data-id] ${part}`).waitFor();
+      await user.turnTo(room);
+      await use(message, 'Delete');
+      await page.getByRole('dialog').getByRole('button', { name: 'Delete', exact: true }).click();
+      await main.locator('.text.deleted').waitFor();
+      expect(await main.locator('.file, .picture').count()).toBe(0);
+      expect(user.problems).toEqual([]);
+    });
+  },
+);

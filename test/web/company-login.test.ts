@@ -19,14 +19,14 @@ const AUTHORITY = fileURLToPath(new URL('../support/certificates/authority.pem',
 const hasIrssi = ['tmux', 'irssi'].every((it) => spawnSync('which', [it]).status === 0);
 const DAY_MS = 86_400_000;
 
-describe.skipIf(chromium === null || !IS_DEEP)('people with a login at their company', () => {
-  const closings: (() => unknown)[] = [];
+describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password reset in the browser', () => {
+  const cleanups: (() => unknown)[] = [];
   let cluster: RealCluster;
-  let company: CompanyProvider;
+  let provider: CompanyProvider;
   let mail: TestMailServer;
   let browser: Browser;
   let site = '';
-  /** Ann's browser. */
+  /** Ann's page, which the tests share in order. */
   let page: Page;
 
   beforeAll(async () => {
@@ -38,28 +38,28 @@ describe.skipIf(chromium === null || !IS_DEEP)('people with a login at their com
       secret: 'one-secret-for-all-nodes-and-operators',
       irc: true,
     });
-    closings.push(() => cluster.remove());
+    cleanups.push(() => cluster.remove());
     process.env['NODE_EXTRA_CA_CERTS'] = AUTHORITY;
     for (const id of cluster.ids) cluster.start(id);
     ports.release();
-    const front = await proxyTo(
+    const proxy = await proxyTo(
       cluster.ids.map((id) => cluster.node(id).http.port),
       port,
     );
-    closings.push(front.close);
-    company = await CompanyProvider.open([`${site}/login/done`]);
-    closings.push(() => company.close());
+    cleanups.push(proxy.close);
+    provider = await CompanyProvider.open([`${site}/login/done`]);
+    cleanups.push(() => provider.close());
     mail = await TestMailServer.open('hush');
-    closings.push(() => mail.close());
+    cleanups.push(() => mail.close());
     browser = await startChromium(chromium ?? '');
-    closings.push(() => browser.close());
+    cleanups.push(() => browser.close());
     await cluster.untilReady();
     writeFileSync(join(cluster.folder, 'secret.txt'), CLIENT.secret);
     writeFileSync(join(cluster.folder, 'password.txt'), 'hush');
-    await orders(
+    await runConclave(
       'people',
       'login',
-      company.issuer,
+      provider.issuer,
       '--client',
       CLIENT.client,
       '--secret-file',
@@ -67,7 +67,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('people with a login at their com
       '--name',
       'Example Ltd',
     );
-    await orders(
+    await runConclave(
       'people',
       'mail',
       mail.address,
@@ -83,20 +83,20 @@ describe.skipIf(chromium === null || !IS_DEEP)('people with a login at their com
 
   afterAll(async () => {
     delete process.env['NODE_EXTRA_CA_CERTS'];
-    for (const close of closings.toReversed()) await close();
+    for (const close of cleanups.toReversed()) await close();
   });
 
-  async function orders(...args: readonly string[]): Promise<void> {
+  async function runConclave(...args: readonly string[]): Promise<void> {
     const command = new Command(args, cluster.folder);
     const { code } = await within(`conclave ${args.join(' ')} ended`, command.ended);
     expect(`${code} ${command.stderr}`, command.stdout).toBe('0 ');
   }
 
-  /** In a browser that has never been here. */
+  /** Opens the page in a new browser context, once the page offers single sign-on. */
   async function newPage(): Promise<Page> {
     const context = await browser.newContext({ ignoreHTTPSErrors: true });
     const opened = await context.newPage();
-    await until('the page knows the company', async () => {
+    await until('the page offers single sign-on', async () => {
       await opened.goto(site);
       return (await opened.locator('meta[name="conclave-company"]').count()) > 0;
     });
@@ -108,15 +108,15 @@ describe.skipIf(chromium === null || !IS_DEEP)('people with a login at their com
     await on.getByRole('button', { name: /^Your account/ }).click();
     await on.getByRole('tab', { name: 'Account' }).click();
   };
-  const linkIn = async (to: string, pattern: RegExp): Promise<string> =>
+  const emailedLink = async (to: string, pattern: RegExp): Promise<string> =>
     until(`a link has come to ${to}`, async () => {
-      const letter = mail.mails.findLast((it) => it.to.includes(to));
-      return pattern.exec(letter?.text ?? '')?.[0];
+      const email = mail.mails.findLast((it) => it.to.includes(to));
+      return pattern.exec(email?.text ?? '')?.[0];
     });
 
-  it('get in with one click, though the node dies at which they began', async () => {
-    company.meanwhile = async () => {
-      company.meanwhile = async () => undefined;
+  it('signs a user in with one click, although the node that started the login dies', async () => {
+    provider.meanwhile = async () => {
+      provider.meanwhile = async () => undefined;
       await cluster.kill('n1');
       await cluster.leader();
     };
@@ -127,16 +127,16 @@ describe.skipIf(chromium === null || !IS_DEEP)('people with a login at their com
     await cluster.untilNodeReady('n1');
   });
 
-  it('make a password for a program, which it uses, and have none to change themselves', async () => {
+  it('offers an SSO user app passwords that work in clients, but no password change', async () => {
     await openAccount();
     expect(await page.getByText('Change your password').count()).toBe(0);
     await page.getByText('App passwords').click();
-    const codeFor = async (name: string): Promise<string> => {
+    const createAppPassword = async (name: string): Promise<string> => {
       await page.getByLabel('Name of the program').fill(name);
       await button('Create').click();
       return page.getByLabel(`The password for ${name}`).inputValue();
     };
-    const typed = `0|ann123|${await codeFor('terminal')}\npassword||mine\n`;
+    const typed = `0|ann123|${await createAppPassword('terminal')}\npassword||mine\n`;
     const chat = await Command.run(['chat'], cluster.folder, typed);
     expect(chat.stdout).toContain('user : ann is now logged in');
     expect(chat.stdout).toContain('an app password only logs in');
@@ -144,7 +144,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('people with a login at their com
     const folder = mkdtempSync(join(cluster.folder, 'irssi-'));
     const tmux = (...words: readonly string[]) => spawnSync('tmux', ['-S', join(folder, 'tmux'), ...words]);
     const { port = 0 } = cluster.node('n2').irc ?? {};
-    const irssi = `irssi --home=${folder} -c 127.0.0.1 -p ${port} -n ann -w ${await codeFor('irssi')}`;
+    const irssi = `irssi --home=${folder} -c 127.0.0.1 -p ${port} -n ann -w ${await createAppPassword('irssi')}`;
     tmux('-f', '/dev/null', 'new-session', '-d', '-x', '100', '-y', '30', ...irssi.split(' '));
     await until('irssi is logged in', () =>
       String(tmux('capture-pane', '-p').stdout).includes('End of /MOTD') ? true : undefined,
@@ -152,7 +152,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('people with a login at their com
     tmux('kill-server');
   });
 
-  it('sign out and in again, and are reminded a week before they would have to', async () => {
+  it('prompts for an account after a sign-out, and reminds the user before the login expires', async () => {
     await button('Sign out').click();
     // The provider still has her session, and rejects `select_account`.
     const prompts: (string | null)[] = [];
@@ -160,38 +160,38 @@ describe.skipIf(chromium === null || !IS_DEEP)('people with a login at their com
       const { pathname, searchParams } = new URL(request.url());
       if (pathname === '/auth') prompts.push(searchParams.get('prompt'));
     });
-    let questions = 0;
-    company.meanwhile = async () => void (questions += 1);
+    let loginForms = 0;
+    provider.meanwhile = async () => void (loginForms += 1);
     await button('Sign in with Example Ltd').click();
     await page.getByRole('button', { name: /^Your account.*Anna Müller/ }).waitFor();
-    expect([prompts, questions]).toEqual([['select_account', 'login'], 1]);
-    const again = page.getByRole('button', { name: /^Sign in with Example Ltd again before / });
-    expect(await again.count()).toBe(0);
+    expect([prompts, loginForms]).toEqual([['select_account', 'login'], 1]);
+    const reminder = page.getByRole('button', { name: /^Sign in with Example Ltd again before / });
+    expect(await reminder.count()).toBe(0);
     await page.clock.setFixedTime(Date.now() + 25 * DAY_MS);
     await page.reload();
-    await again.click();
+    await reminder.click();
     await page.getByRole('button', { name: /^You have signed in with Example Ltd/ }).click();
     expect(prompts.at(-1)).toBeNull();
   });
 
-  it('choose another password by mail, if they have one and have forgotten it', async () => {
+  it('confirms an email address, and resets a forgotten password by an emailed link', async () => {
     const maker = await cluster.connect('n2');
     // A busy node may refuse to hash the password.
     await until('bob exists', async () =>
       /Success|different username/.test(await maker.ask('1|bob|forgotten')),
     );
-    const bobs = await newPage();
-    await button('Sign in', bobs).first().click();
-    await bobs.getByLabel('Name').fill('bob');
-    await bobs.getByLabel('Password').fill('forgotten');
-    await button('Sign in', bobs).last().click();
-    await openAccount(bobs);
-    await bobs.getByText('Email address').first().click();
-    await bobs.getByLabel('Email address').fill('bob@example.com');
-    await button('Save', bobs).click();
-    await bobs.getByText('Open the link that was sent to bob@example.com').waitFor();
-    const confirm = await bobs.context().newPage();
-    await confirm.goto(await linkIn('bob@example.com', /http\S+confirm\S+/));
+    const bobsPage = await newPage();
+    await button('Sign in', bobsPage).first().click();
+    await bobsPage.getByLabel('Name').fill('bob');
+    await bobsPage.getByLabel('Password').fill('forgotten');
+    await button('Sign in', bobsPage).last().click();
+    await openAccount(bobsPage);
+    await bobsPage.getByText('Email address').first().click();
+    await bobsPage.getByLabel('Email address').fill('bob@example.com');
+    await button('Save', bobsPage).click();
+    await bobsPage.getByText('Open the link that was sent to bob@example.com').waitFor();
+    const confirm = await bobsPage.context().newPage();
+    await confirm.goto(await emailedLink('bob@example.com', /http\S+confirm\S+/));
     await button('Confirm', confirm).click();
     await confirm.getByText('Emails for bob now go to bob@example.com.').waitFor();
 
@@ -203,9 +203,9 @@ describe.skipIf(chromium === null || !IS_DEEP)('people with a login at their com
       await button('Send me a link', other).click();
       await other.getByText(`If an account with a password uses ${address}`).waitFor();
     }
-    const link = await linkIn('bob@example.com', /http\S+#password\S+/);
+    const link = await emailedLink('bob@example.com', /http\S+#password\S+/);
     expect(mail.mails.some(({ to }) => to.includes('nobody@example.com'))).toBe(false);
-    // Where somebody is signed in already.
+    // Open the link in a browser where another user is signed in.
     await page.goto(link);
     await page.getByLabel('New password').fill('a new one');
     await button('Save and sign in').click();

@@ -16,13 +16,13 @@ import { WebKitBrowser } from './browsers/web-kit.ts';
 const [chromium, firefox, webKit] = [findChromium(), findFirefox(), findWebKit()];
 const UNREAD = 130;
 
-interface Installed {
+interface BrowserSpec {
   readonly name: string;
   readonly isThere: boolean;
   readonly start: (port: number) => Promise<Hands>;
 }
 
-const BROWSERS: readonly Installed[] = [
+const BROWSERS: readonly BrowserSpec[] = [
   {
     name: 'Chromium',
     isThere: chromium !== null,
@@ -43,7 +43,7 @@ const BROWSERS: readonly Installed[] = [
   },
 ];
 
-describe.runIf(IS_DEEP)('a day in every browser', () => {
+describe.runIf(IS_DEEP)('everyday use in every browser', () => {
   let cluster: RealCluster;
   let folder: string;
   beforeAll(async () => {
@@ -56,8 +56,8 @@ describe.runIf(IS_DEEP)('a day in every browser', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  /** Somebody without a browser, whose name has letters of its own. */
-  const ben = async (name: string): Promise<LineClient> => {
+  /** Creates a user on a raw connection, with a non-ASCII display name. */
+  const createBen = async (name: string): Promise<LineClient> => {
     const client = await cluster.connect('n2');
     await client.ask(`1|${name}`);
     await client.ask(`profile|name|Ben Yılmaz ${name}`);
@@ -66,7 +66,7 @@ describe.runIf(IS_DEEP)('a day in every browser', () => {
   };
 
   for (const { name, isThere, start } of BROWSERS)
-    describe.skipIf(!isThere)(`${name} (left out where it is not installed)`, () => {
+    describe.skipIf(!isThere)(`${name} (skipped if not installed)`, () => {
       const other = `ben.${name.toLowerCase()}`;
       let ann: Anyone;
       beforeAll(async () => {
@@ -76,7 +76,7 @@ describe.runIf(IS_DEEP)('a day in every browser', () => {
       });
       afterAll(() => ann?.hands.close());
 
-      /** Whether the last message with this text has its picture. */
+      /** Whether the picture of the last message with this text has loaded. */
       const hasPicture = (text: string): Promise<boolean> =>
         ann.hands.run((wanted) => {
           const rows = [...document.querySelectorAll<HTMLElement>('.message')];
@@ -84,17 +84,17 @@ describe.runIf(IS_DEEP)('a day in every browser', () => {
           return last?.querySelector<HTMLImageElement>('.picture img')?.naturalWidth === 48;
         }, text);
 
-      it('one signs up, talks, answers, reacts, and changes a message', async () => {
-        const friend = await ben(other);
+      it('signs up, sends a message, replies, reacts and edits', async () => {
+        const friend = await createBen(other);
         await ann.enter('Name');
         await ann.hands.type(`Ann ${name}`);
         await ann.use('Create account');
         await ann.say(`Hello from **${name}**`.replaceAll('*', ''));
         await friend.ask(`3|#general|Who has the key, @ann.${name.toLowerCase()}?`);
-        // Those who were here before asked the same.
-        const question = `Who has the key, @Ann ${name}`;
-        await ann.reads(question);
-        await ann.useTool(question, 'Reply');
+        // Include the browser's name, because the earlier browsers' tests posted the same text.
+        const keyMessage = `Who has the key, @Ann ${name}`;
+        await ann.reads(keyMessage);
+        await ann.useTool(keyMessage, 'Reply');
         await ann.reads('Also send to #general', '.thread');
         await ann.hands.click('.also input');
         await ann.hands.run(() => document.querySelector<HTMLElement>('.thread textarea')?.focus(), null);
@@ -106,8 +106,8 @@ describe.runIf(IS_DEEP)('a day in every browser', () => {
           ann.hands.run(() => !document.querySelector('.thread'), null),
         );
         await ann.reads(`Ben Yılmaz ${other}`, '.message .quote');
-        await ann.useTool(question, '👍');
-        await ann.readsBeside(question, '👍 1');
+        await ann.useTool(keyMessage, '👍');
+        await ann.readsBeside(keyMessage, '👍 1');
         await until('the field has the focus again', async () => {
           await ann.hands.run(() => document.querySelector<HTMLElement>('.composer textarea')?.focus(), null);
           return (await ann.field()) === '';
@@ -117,11 +117,12 @@ describe.runIf(IS_DEEP)('a day in every browser', () => {
         await ann.hands.type(', at home');
         await ann.hands.press('Enter');
         await ann.readsBeside(`${name} has it, at home`, 'edited');
-        // A browser without a screen may lack the focus, and then marks nothing as read. A plain message does.
+        // A headless browser may lack the focus, and then marks nothing as read. Sending a message always
+        // marks the room as read.
         await ann.say(`That is settled, says ${name}`);
       });
 
-      it('one makes a room and invites somebody by the name that one reads', async () => {
+      it('creates a room, and invites a user by display name', async () => {
         await ann.use('New room');
         await ann.reads('Who can join?');
         await ann.hands.type(`Team ${name}`);
@@ -136,7 +137,7 @@ describe.runIf(IS_DEEP)('a day in every browser', () => {
         await ann.hands.press('Escape');
       });
 
-      it('one sends a picture, and what was typed survives a reload', async () => {
+      it('sends a picture, and keeps a draft across a reload', async () => {
         await ann.hands.choose('input[type=file]', join(folder, 'hut.png'));
         await ann.say(`the hut of ${name}`);
         await until('the picture is there', () => hasPicture(`the hut of ${name}`));
@@ -148,10 +149,10 @@ describe.runIf(IS_DEEP)('a day in every browser', () => {
         await ann.reads('half a sentence', '.message .text');
       });
 
-      it('one writes to several people, and answers them with a picture', async () => {
+      it('starts a group conversation, and replies there with a picture', async () => {
         const [third, fourth] = [`${other}.3`, `${other}.4`];
-        const friend = await ben(third);
-        await ben(fourth);
+        const friend = await createBen(third);
+        await createBen(fourth);
         await ann.use('New message');
         await ann.enter('To one person');
         await ann.hands.type(third);
@@ -163,8 +164,8 @@ describe.runIf(IS_DEEP)('a day in every browser', () => {
         await ann.hands.type('Hello');
         await ann.hands.press('Enter');
         await ann.reads(`Ben Yılmaz ${third} and Ben Yılmaz ${fourth}`, '.talk header');
-        const talk = await ann.hands.run(() => decodeURIComponent(location.hash.slice(1)), null);
-        await friend.ask(`3|${talk}|Where is the hut?`);
+        const conversation = await ann.hands.run(() => decodeURIComponent(location.hash.slice(1)), null);
+        await friend.ask(`3|${conversation}|Where is the hut?`);
         await ann.reads('Where is the hut?', '.message');
         await ann.useTool('Where is the hut?', 'Reply');
         await ann.hands.choose('input[type=file]', join(folder, 'hut.png'));
@@ -173,13 +174,13 @@ describe.runIf(IS_DEEP)('a day in every browser', () => {
         await ann.reads('Where is the hut?', '.message .quote');
       });
 
-      it('one goes on where one stopped reading', async () => {
-        const friend = await ben(`${other}.2`);
+      it('opens a room at the first unread message, and jumps to the end', async () => {
+        const friend = await createBen(`${other}.2`);
         for (let line = 1; line <= UNREAD; line += 1) await friend.ask(`3|#general|news ${line} of ${name}`);
         await ann.turnTo('#general');
         await ann.reads('New', '.day.unread');
         await ann.reads(`${UNREAD} new`, '.to-end');
-        const isInSight = (text: string): Promise<boolean> =>
+        const isInViewport = (text: string): Promise<boolean> =>
           ann.hands.run((wanted) => {
             const view = document.querySelector('.scroller')?.getBoundingClientRect();
             const row = [...document.querySelectorAll('.message .text')].find(
@@ -188,12 +189,12 @@ describe.runIf(IS_DEEP)('a day in every browser', () => {
             const at = row?.getBoundingClientRect();
             return view !== undefined && at !== undefined && at.top >= view.top && at.bottom <= view.bottom;
           }, text);
-        expect(await isInSight(`news 1 of ${name}`)).toBe(true);
+        expect(await isInViewport(`news 1 of ${name}`)).toBe(true);
         await ann.hands.click('.to-end');
-        await until('the end is there', () => isInSight(`news ${UNREAD} of ${name}`));
+        await until('the end is there', () => isInViewport(`news ${UNREAD} of ${name}`));
       });
 
-      it('one notices little when the node of the page dies, and can still send files', async () => {
+      it('sends messages and files after the node that served the page has died', async () => {
         await cluster.kill('n1');
         await ann.hands.run(() => document.querySelector<HTMLElement>('.composer textarea')?.focus(), null);
         await ann.say(`Is anybody there, asks ${name}?`);

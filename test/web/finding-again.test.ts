@@ -6,16 +6,19 @@ import { until } from '../support/until.ts';
 import { findChromium, startChromium } from './browsers/installed.ts';
 import { Person } from './person.ts';
 
-const file = findChromium();
+const chromium = findChromium();
 const PHONE = { viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true };
 
-describe.skipIf(file === null || !IS_DEEP)(
-  'finding things again (left out where no Chromium is installed)',
+describe.skipIf(chromium === null || !IS_DEEP)(
+  'thread panel, sidebar and search form (skipped without Chromium)',
   () => {
     let cluster: RealCluster;
     let browser: Browser;
     beforeAll(async () => {
-      [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(file ?? '')]);
+      [cluster, browser] = await Promise.all([
+        RealCluster.raise({ nodes: 1 }),
+        startChromium(chromium ?? ''),
+      ]);
     });
     afterEach(async () => {
       await Promise.all(browser.contexts().map((context) => context.close()));
@@ -25,13 +28,13 @@ describe.skipIf(file === null || !IS_DEEP)(
       await cluster?.remove();
     });
 
-    it('answers stand beside the conversation, and one more can be written there', async () => {
+    it('opens a thread beside the conversation or over it on a phone, and sends replies there', async () => {
       const ann = await Person.come(cluster, 'n1', 'ann', browser);
       await ann.createAccount();
       const ben = await Person.come(cluster, 'n1', 'ben', browser, PHONE);
       await ben.createAccount();
       await Promise.all([ann.turnTo('#general'), ben.turnTo('#general')]);
-      const answer = async (to: string, text: string): Promise<void> => {
+      const reply = async (to: string, text: string): Promise<void> => {
         const row = ann.page.locator('.message[data-id]', { hasText: to }).first();
         await row.hover();
         await row.getByRole('button', { name: 'Reply', exact: true }).click();
@@ -41,23 +44,23 @@ describe.skipIf(file === null || !IS_DEEP)(
       };
       await ann.say('Who brings the stove?');
       await ann.say('The weather will be fine.');
-      await answer('the stove', 'Not me');
-      await answer('Not me', 'Then Carla');
+      await reply('the stove', 'Not me');
+      await reply('Not me', 'Then Carla');
       await ann.page.getByRole('button', { name: 'Close the replies' }).click();
       await ann.page.locator('.thread').waitFor({ state: 'detached' });
       await ben.say(`The way up is ${'so long, '.repeat(20)}that I begin at six.`);
 
       const link = ben.page.getByRole('button', { name: /^2 replies, the last at/ });
       await link.tap();
-      const beside = ben.page.getByRole('region', { name: 'Replies to ann' });
-      await beside.getByText('Then Carla').first().waitFor();
-      expect(await beside.getByText('The weather').count()).toBe(0);
-      await beside.getByRole('textbox', { name: 'Your reply' }).fill('I do');
-      await beside.getByRole('button', { name: 'Send', exact: true }).tap();
-      await beside.locator('.message', { hasText: 'I do' }).locator('.state.saved').waitFor();
-      // The back button of the phone leads to the conversation.
+      const thread = ben.page.getByRole('region', { name: 'Replies to ann' });
+      await thread.getByText('Then Carla').first().waitFor();
+      expect(await thread.getByText('The weather').count()).toBe(0);
+      await thread.getByRole('textbox', { name: 'Your reply' }).fill('I do');
+      await thread.getByRole('button', { name: 'Send', exact: true }).tap();
+      await thread.locator('.message', { hasText: 'I do' }).locator('.state.saved').waitFor();
+      // The phone's back button returns to the conversation.
       await ben.page.goBack();
-      await beside.waitFor({ state: 'detached' });
+      await thread.waitFor({ state: 'detached' });
       await ben.page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
 
       const list = ann.page.getByRole('button', { name: /^3 replies/ });
@@ -68,7 +71,7 @@ describe.skipIf(file === null || !IS_DEEP)(
       await ann.page.keyboard.type('@b');
       await ann.page.getByRole('option', { name: /ben/ }).waitFor();
       await field.fill('');
-      // With less room, the tools of a long message stand above it.
+      // Beside an open thread the room is narrow, and the toolbar of a long message must stay clickable.
       const long = ann.page.locator('.talk:not(.thread) .message', { hasText: 'so long' });
       await long.hover();
       await long.getByRole('button', { name: 'More' }).click({ trial: true });
@@ -78,7 +81,7 @@ describe.skipIf(file === null || !IS_DEEP)(
       expect([...ann.problems, ...ben.problems]).toEqual([]);
     });
 
-    it('a text that was not sent is marked in the list, and rooms are completed by their names', async () => {
+    it("completes a room's name, and marks a conversation with a draft in the sidebar", async () => {
       const dora = await Person.come(cluster, 'n1', 'dora', browser);
       await dora.createAccount();
       await dora.turnTo('#general');
@@ -94,15 +97,15 @@ describe.skipIf(file === null || !IS_DEEP)(
       expect(dora.problems).toEqual([]);
     });
 
-    it('the list begins with what waits for its reader, wherever they were last', async () => {
+    it('scrolls the sidebar to the unread conversations after a reload', async () => {
       const emil = await Person.come(cluster, 'n1', 'emil', browser, {
         viewport: { width: 1000, height: 420 },
       });
       await emil.createAccount();
       const others = await cluster.connect('n1');
       await others.ask('1|gus');
-      for (let place = 0; place < 9; place += 1)
-        for (const line of [`1|fay${place}`, 'talk|emil,gus']) await others.ask(line);
+      for (let index = 0; index < 9; index += 1)
+        for (const line of [`1|fay${index}`, 'talk|emil,gus']) await others.ask(line);
       const entries = emil.page.locator('nav a.entry');
       await until('all are listed', async () => (await entries.count()) > 9);
       await entries.last().click();
@@ -116,7 +119,7 @@ describe.skipIf(file === null || !IS_DEEP)(
       expect(emil.problems).toEqual([]);
     });
 
-    it('a form finds messages by person and room, and writes what one can type', async () => {
+    it('searches by user and room with the form, and shows the equivalent typed query', async () => {
       const cleo = await Person.come(cluster, 'n1', 'cleo', browser);
       await cleo.createAccount();
       await cleo.turnTo('#general');

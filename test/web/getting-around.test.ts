@@ -7,17 +7,17 @@ import { until } from '../support/until.ts';
 import { findChromium, startChromium } from './browsers/installed.ts';
 import { Person } from './person.ts';
 
-const file = findChromium();
-const fieldOf = ({ page }: Person) => page.getByRole('textbox', { name: /^Message to/ });
-const saved = ({ page }: Person, text: string) => page.locator('.message[data-id]', { hasText: text });
+const chromium = findChromium();
+const composerOf = ({ page }: Person) => page.getByRole('textbox', { name: /^Message to/ });
+const savedMessage = ({ page }: Person, text: string) => page.locator('.message[data-id]', { hasText: text });
 const button = ({ page }: Person, name: string) => page.getByRole('button', { name, exact: true });
 
-describe.skipIf(file === null || !IS_DEEP)('finding and entering conversations (needs Chromium)', () => {
+describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversations (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   let ben: LineClient;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(file ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(chromium ?? '')]);
     ben = await cluster.connect('n1');
     for (const line of ['1|carla', '1|dieter', '1|ben', 'profile|name|Ben Yılmaz', 'welcome'])
       await ben.ask(line);
@@ -33,17 +33,17 @@ describe.skipIf(file === null || !IS_DEEP)('finding and entering conversations (
     await cluster?.remove();
   });
 
-  async function come(name: string): Promise<Person> {
+  async function signUp(name: string): Promise<Person> {
     const person = await Person.come(cluster, 'n1', name, browser);
     await person.createAccount();
     await person.turnTo('#general');
-    // It appears when all parts of the page are loaded.
+    // The button appears when the page has finished loading.
     await button(person, 'Ctrl+K').waitFor();
     return person;
   }
 
-  it('a user can write while a room is joined or created, and keeps the text if that fails', async () => {
-    const ann = await come('ann');
+  it('accepts typing while a room is being joined or created, and keeps the text on failure', async () => {
+    const ann = await signUp('ann');
     for (const [room, action] of [
       ['#zoo', 'Join #zoo'],
       ['#nowhere', 'Create it'],
@@ -59,8 +59,8 @@ describe.skipIf(file === null || !IS_DEEP)('finding and entering conversations (
         cluster.signal('n1', 'SIGCONT');
       }
       if (room === '#attic') break;
-      await saved(ann, 'hello').waitFor();
-      expect(await fieldOf(ann).inputValue()).toBe('and then');
+      await savedMessage(ann, 'hello').waitFor();
+      expect(await composerOf(ann).inputValue()).toBe('and then');
     }
     await ann.page.getByText('The room #attic already exists.').waitFor();
     await ann.page.locator('.refused', { hasText: 'hello' }).waitFor();
@@ -68,8 +68,8 @@ describe.skipIf(file === null || !IS_DEEP)('finding and entering conversations (
     expect(ann.problems).toEqual([]);
   });
 
-  it('rooms that a user can join are listed first, and an invitation can be declined', async () => {
-    const emil = await come('emil');
+  it('lists joinable rooms first, and lets the user decline an invitation', async () => {
+    const emil = await signUp('emil');
     await ben.ask('invite|#den|emil');
     const invitation = emil.page.locator('.invitations a');
     await invitation.waitFor();
@@ -82,8 +82,8 @@ describe.skipIf(file === null || !IS_DEEP)('finding and entering conversations (
     expect(JSON.stringify(await ben.ask('outsiders|#den'))).not.toContain('emil');
   });
 
-  it('a room keeps its name as typed, and several people are invited at once', async () => {
-    const fay = await come('fay');
+  it("keeps a new room's name as typed, and invites several users at once", async () => {
+    const fay = await signUp('fay');
     const { page } = fay;
     await button(fay, 'New room').click();
     await page.keyboard.type('Büro 2');
@@ -98,9 +98,9 @@ describe.skipIf(file === null || !IS_DEEP)('finding and entering conversations (
     for (const name of ['Ben Yılmaz', 'carla']) await button(fay, `Withdraw ${name}`).waitFor();
   });
 
-  it("an address with a room's display name opens that room", async () => {
+  it('opens a room from a URL with its display name', async () => {
     await ben.ask('create|#日本語|all|name=#nihongo');
-    const { page, problems } = await come('ivo');
+    const { page, problems } = await signUp('ivo');
     const goTo = (hash: string): Promise<string> => page.evaluate((to) => (location.hash = to), hash);
     await goTo('%23Küche');
     await page.getByText('#Küche does not exist').waitFor();
@@ -109,8 +109,8 @@ describe.skipIf(file === null || !IS_DEEP)('finding and entering conversations (
     expect(problems).toEqual([]);
   });
 
-  it('Ctrl+K returns to the previous conversation, finds others by name, and searches', async () => {
-    const gus = await come('gus');
+  it('returns to the previous conversation, finds others by name, and searches with Ctrl+K', async () => {
+    const gus = await signUp('gus');
     const { page } = gus;
     const go = async (typed: string): Promise<void> => {
       await page.keyboard.press('Control+k');
@@ -119,7 +119,7 @@ describe.skipIf(file === null || !IS_DEEP)('finding and entering conversations (
     await go('yilm');
     await page.keyboard.type('hi\n');
     await page.getByRole('region', { name: 'Conversation with Ben Yılmaz' }).waitFor();
-    await saved(gus, 'hi').waitFor();
+    await savedMessage(gus, 'hi').waitFor();
     await go('');
     await page.locator('[data-talk="#general"]').waitFor();
     for (const words of ['coffee', '"gas stove"']) await go(words);
@@ -135,8 +135,8 @@ describe.skipIf(file === null || !IS_DEEP)('finding and entering conversations (
     expect(gus.problems).toEqual([]);
   });
 
-  it('adding a person to a group conversation starts a larger one', async () => {
-    const hal = await come('hal');
+  it('starts a larger group conversation when a user is added to one', async () => {
+    const hal = await signUp('hal');
     const { page } = hal;
     await ben.ask('talk|hal,carla');
     await page.getByRole('link', { name: /^Ben Yılmaz and carla/ }).click();
@@ -147,15 +147,15 @@ describe.skipIf(file === null || !IS_DEEP)('finding and entering conversations (
     await button(hal, 'Remove dieter').waitFor();
     await page.keyboard.type('welcome\n');
     await page.getByRole('heading', { name: 'Ben Yılmaz, carla and dieter' }).waitFor();
-    await saved(hal, 'welcome').waitFor();
+    await savedMessage(hal, 'welcome').waitFor();
   });
 
-  it('replies in a row share a quote, and a deleted message leaves no line', async () => {
-    const ida = await come('ida');
+  it('shows one quote for consecutive replies, and leaves no row for a deleted message', async () => {
+    const ida = await signUp('ida');
     await ida.say('lunch?');
-    const id = await saved(ida, 'lunch?').getAttribute('data-id');
+    const id = await savedMessage(ida, 'lunch?').getAttribute('data-id');
     for (const text of ['yes', 'at twelve']) await ben.ask(`reply|${id}|${text}`);
-    await saved(ida, 'at twelve').waitFor();
+    await savedMessage(ida, 'at twelve').waitFor();
     expect(await ida.page.locator('.message .quote').count()).toBe(1);
     const first = ida.page.locator('.message', { has: ida.page.getByText('yes', { exact: true }) });
     const firstId = await first.getAttribute('data-id');
@@ -163,7 +163,7 @@ describe.skipIf(file === null || !IS_DEEP)('finding and entering conversations (
     await ida.page.locator(`[data-id="${firstId}"]`).waitFor({ state: 'detached' });
     await until(
       'the next reply has the quote',
-      async () => (await saved(ida, 'at twelve').locator('.quote').count()) === 1,
+      async () => (await savedMessage(ida, 'at twelve').locator('.quote').count()) === 1,
     );
   });
 });

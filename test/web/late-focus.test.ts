@@ -5,30 +5,34 @@ import { IS_DEEP } from '../support/random-runs.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { findChromium, startChromium } from './browsers/installed.ts';
 
-const file = findChromium();
+const chromium = findChromium();
 
-describe.runIf(IS_DEEP && file !== null)(
-  'a browser that is busy (left out where no Chromium is installed)',
+describe.runIf(IS_DEEP && chromium !== null)(
+  'sign-in form in a slow browser (skipped without Chromium)',
   () => {
     let cluster: RealCluster;
     let browser: Browser;
     beforeAll(async () => {
-      [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(file ?? '')]);
+      [cluster, browser] = await Promise.all([
+        RealCluster.raise({ nodes: 1 }),
+        startChromium(chromium ?? ''),
+      ]);
     });
     afterAll(async () => {
       await browser?.close();
       await cluster?.remove();
     });
 
-    it('leaves the focus where somebody types', async () => {
+    it('does not move the focus while the user is typing', async () => {
       const page = await browser.newPage();
-      // What a page does after it was drawn comes late.
+      // Delay short timers and animation frames by a second, so that effects run long after rendering.
       await page.addInitScript(() => {
-        const soon = setTimeout;
-        const late = (then: () => void, ms = 0): number => Number(soon(then, ms < 200 ? 1_000 : ms));
+        const realSetTimeout = setTimeout;
+        const late = (callback: () => void, ms = 0): number =>
+          Number(realSetTimeout(callback, ms < 200 ? 1_000 : ms));
         Object.assign(globalThis, {
           setTimeout: late,
-          requestAnimationFrame: (then: () => void) => late(then),
+          requestAnimationFrame: (callback: () => void) => late(callback),
         });
       });
       await page.goto(`http://${formatAddress(cluster.node('n1').http)}/`);

@@ -1,6 +1,8 @@
+/* Small media files for upload tests, built byte by byte. */
+
 import { crc32, deflateSync } from 'node:zlib';
 
-/** Twenty seconds of silence. */
+/** A WAV file with twenty seconds of silence. */
 export function silence(): Buffer {
   const rate = 8_000;
   const samples = Buffer.alloc(20 * rate, 0x80);
@@ -22,7 +24,7 @@ export function silence(): Buffer {
 
 export const LATITUDE = 'N 52 31 12';
 
-/** The same picture with what a telephone notes that is held upright: turned by a quarter, and taken at a latitude. */
+/** Adds the Exif data of a phone that is held upright to a JPEG: a rotation by 90°, and a GPS latitude. */
 export function asFromTelephone(jpeg: Buffer): Buffer {
   const tiff = Buffer.alloc(80);
   const entry = (at: number, tag: number, type: number, count: number): void => {

@@ -11,275 +11,282 @@ import { findChromium, startChromium } from './browsers/installed.ts';
 import { LATITUDE, asFromTelephone } from './media-bytes.ts';
 import { Person } from './person.ts';
 
-const file = findChromium();
+const chromium = findChromium();
 const AUTHORITY = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 const HOUR_MS = 3_600_000;
 const ZONE = 'Asia/Kolkata';
 
 const button = ({ page }: Person, name: string): Locator => page.getByRole('button', { name, exact: true });
 
-describe.skipIf(file === null || !IS_DEEP)('display names of rooms, and profiles, in Chromium', () => {
-  let cluster: RealCluster;
-  let browser: Browser;
-  let service: PushService;
-  let ben: LineClient;
-  beforeAll(async () => {
-    process.env['NODE_EXTRA_CA_CERTS'] = AUTHORITY;
-    service = await PushService.open();
-    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(file ?? '')]);
-    ben = await cluster.connect('n1');
-    for (const line of ['1|ben', 'profile|name|Ben Yılmaz']) await ben.ask(line);
-  });
-  afterEach(async () => {
-    await Promise.all(browser.contexts().map((context) => context.close()));
-  });
-  afterAll(async () => {
-    delete process.env['NODE_EXTRA_CA_CERTS'];
-    await browser?.close();
-    await cluster?.remove();
-    service?.close();
-  });
-
-  const come = async (name: string, options: BrowserContextOptions = {}): Promise<Person> => {
-    const person = await Person.come(cluster, 'n1', name, browser, options);
-    await person.createAccount();
-    await person.page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
-    return person;
-  };
-  const conclave = async (...args: readonly string[]): Promise<void> => {
-    const { code, stderr } = await Command.run([...args], cluster.folder);
-    expect(code, stderr).toBe(0);
-  };
-
-  it('a room is created, shown, linked and renamed with a name in any script', async () => {
-    const [ann, cleo] = [await come('ann'), await come('cleo')];
-    const { page } = ann;
-    await button(ann, 'New room').click();
-    await page.getByLabel('Name', { exact: true }).fill('a|invited');
-    await button(ann, 'Create').click();
-    await page.locator('.problem', { hasText: 'The character | is not allowed here.' }).waitFor();
-    await page.getByLabel('Name', { exact: true }).fill('日本語');
-    await page.locator('dialog input:invalid').fill('nihongo');
-    await button(ann, 'Create').click();
-    await page
-      .locator('[data-talk="#nihongo"]')
-      .getByRole('textbox', { name: 'Message to #日本語' })
-      .waitFor();
-    await page.getByRole('navigation').getByRole('link', { name: '日本語' }).waitFor();
-    await ann.say('/invite cleo');
-    await cleo.page.getByRole('link', { name: '#日本語 Invited by ann' }).click();
-    await cleo.page.getByText('ann invited you to #日本語.').waitFor();
-    await button(cleo, 'Join #日本語').click();
-
-    const field = cleo.page.getByRole('textbox', { name: 'Message to #日本語' });
-    await field.pressSequentially('see #日');
-    await cleo.page.getByRole('option', { name: '#日本語' }).click();
-    await field.press('Enter');
-    await page.locator('.message .text').getByRole('link', { name: '#日本語' }).waitFor();
-
-    await button(ann, 'About this room').click();
-    await page.getByRole('tab', { name: 'Settings' }).click();
-    await page.getByLabel('Name', { exact: true }).fill('<b>Büro</b>');
-    await button(ann, 'Rename').click();
-    await cleo.page.getByRole('heading', { name: '#<b>Büro</b>', exact: true }).waitFor();
-    await cleo.page.getByText('ann named the room #<b>Büro</b>').waitFor();
-    await page.getByLabel('Address, for links and IRC').fill('office');
-    await button(ann, 'Change').click();
-    const renamed = cleo.page.locator('[data-talk="#office"]');
-    await renamed.getByRole('heading', { name: '#<b>Büro</b>', exact: true }).waitFor();
-    expect([...ann.problems, ...cleo.problems]).toEqual([]);
-  });
-
-  it('/msg reaches the private room that was picked, and refuses a name that can mean two rooms', async () => {
-    const pia = await cluster.connect('n1');
-    for (const line of ['1|pia', 'create|#sales', 'create|#Sales Leads|invited|name=#leads'])
-      await pia.askAll(line);
-    const mia = await come('mia');
-    await pia.askAll('invite|#leads|mia');
-    for (const room of ['#sales', '#leads']) {
-      await mia.say(`/join ${room}`);
-      await mia.page.locator(`[data-talk="${room}"]`).getByRole('textbox').waitFor();
-    }
-    const field = mia.page.getByRole('textbox', { name: 'Message to #Sales Leads' });
-    await mia.say('/msg #Sales Leads is typed out');
-    await mia.page.getByRole('status').getByText('can mean #sales or #leads').waitFor();
-    await until('the command is back', async () => (await field.inputValue()).endsWith('is typed out'));
-    await field.clear();
-    await field.pressSequentially('/msg #Sales');
-    await mia.page.getByRole('option', { name: '#Sales Leads' }).click();
-    await field.pressSequentially('the bonus is cut');
-    await field.press('Enter');
-    const history = async (room: string): Promise<string> => (await pia.askAll(`history|${room}`)).join('\n');
-    await until('the message arrives', async () =>
-      /(?<!Leads )the bonus is cut/.test(await history('#leads')),
-    );
-    expect(await history('#sales')).not.toMatch(/bonus|typed out/);
-  });
-
-  it('people invited to a new private room read the messages sent before they accept', async () => {
-    const [nina, omar] = [await come('nina'), await come('omar')];
-    await button(nina, 'New room').click();
-    await nina.page.getByLabel('Name', { exact: true }).fill('plans');
-    await nina.page.getByLabel('Only people who were invited').check();
-    await button(nina, 'Create').click();
-    await nina.page.getByRole('textbox', { name: 'Message to #plans' }).waitFor();
-    await nina.say('/invite omar');
-    await omar.page.getByRole('link', { name: '#plans Invited by nina' }).click();
-    await nina.say('The first message');
-    await nina.page.locator('.message[data-id]', { hasText: 'The first message' }).waitFor();
-    await button(omar, 'Join #plans').click();
-    await omar.page.locator('.message', { hasText: 'The first message' }).waitFor();
-  });
-
-  it('a picture is cropped without its metadata, and others see it come and go', async () => {
-    const [dora, emil] = [await come('dora'), await come('emil')];
-    const { page } = dora;
-    await dora.say('Hello');
-    // The left half is red and the right half blue. The phone's note turns the left half to the top.
-    const photo = await page.evaluate(() => {
-      const canvas = Object.assign(document.createElement('canvas'), { width: 3_000, height: 1_500 });
-      const context = canvas.getContext('2d')!;
-      for (const [half, colour] of ['red', 'blue'].entries()) {
-        context.fillStyle = colour;
-        context.fillRect(1_500 * half, 0, 1_500, 1_500);
-      }
-      return canvas.toDataURL('image/jpeg').split(',')[1] ?? '';
+describe.skipIf(chromium === null || !IS_DEEP)(
+  'room display names and user profiles (needs Chromium)',
+  () => {
+    let cluster: RealCluster;
+    let browser: Browser;
+    let service: PushService;
+    let ben: LineClient;
+    beforeAll(async () => {
+      process.env['NODE_EXTRA_CA_CERTS'] = AUTHORITY;
+      service = await PushService.open();
+      [cluster, browser] = await Promise.all([
+        RealCluster.raise({ nodes: 1 }),
+        startChromium(chromium ?? ''),
+      ]);
+      ben = await cluster.connect('n1');
+      for (const line of ['1|ben', 'profile|name|Ben Yılmaz']) await ben.ask(line);
     });
-    await dora.settings('You');
-    const choose = (buffer: Buffer): Promise<void> =>
-      page
-        .locator('dialog input[type=file]')
-        .setInputFiles({ name: 'me.jpg', mimeType: 'image/jpeg', buffer });
-    await choose(Buffer.from('not a picture'));
-    await page.getByText('This browser can’t read the file as a picture.').waitFor();
-    await choose(asFromTelephone(Buffer.from(photo, 'base64')));
-    for (let step = 0; step < 12; step += 1) await page.locator('.cropper canvas').press('ArrowUp');
-    await button(dora, 'Use this picture').click();
-
-    const avatar = emil.page.locator('.message', { hasText: 'Hello' }).locator('.avatar');
-    const shown = await avatar.locator('img.loaded').evaluate((image: HTMLImageElement) => {
-      const context = document.createElement('canvas').getContext('2d')!;
-      context.drawImage(image, 0, 0, 10, 10);
-      const [red = 0, , blue = 0] = context.getImageData(5, 2, 1, 1).data;
-      return { size: [image.naturalWidth, image.naturalHeight], isBlue: blue > red, address: image.src };
+    afterEach(async () => {
+      await Promise.all(browser.contexts().map((context) => context.close()));
     });
-    expect(shown).toMatchObject({ size: [320, 320], isBlue: true });
-    const stored = Buffer.from(await (await fetch(shown.address)).arrayBuffer());
-    expect([stored.includes(LATITUDE), stored.includes('Exif')]).toEqual([false, false]);
-    await page.getByRole('button', { name: /^Remove.*your picture$/ }).click();
-    await avatar.locator('img').waitFor({ state: 'detached' });
-    expect(await avatar.textContent()).toBe('D');
-    expect([...dora.problems, ...emil.problems]).toEqual([]);
-  });
+    afterAll(async () => {
+      delete process.env['NODE_EXTRA_CA_CERTS'];
+      await browser?.close();
+      await cluster?.remove();
+      service?.close();
+    });
 
-  it('a status keeps its end when it is reworded, and then disappears from an open page', async () => {
-    const fay = await come('fay');
-    const context = await browser.newContext();
-    await context.clock.install();
-    const gus = await Person.come(cluster, 'n1', 'gus', context);
-    await gus.createAccount();
-    await gus.page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
-    await gus.turnTo('fay');
-    await fay.settings('You');
-    const save = async (): Promise<string | undefined> => {
-      await button(fay, 'Save').click();
-      await fay.page.getByText('Saved.').waitFor();
-      return /until (\S+Z)/.exec((await ben.askAll('people|@fay')).join())?.[1];
+    const signUp = async (name: string, options: BrowserContextOptions = {}): Promise<Person> => {
+      const person = await Person.come(cluster, 'n1', name, browser, options);
+      await person.createAccount();
+      await person.page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
+      return person;
     };
-    await fay.page.getByLabel('Status', { exact: true }).fill('At lunch');
-    await fay.page.getByLabel('Clear status').selectOption('In 30 minutes');
-    const end = await save();
-    expect(end).toBeDefined();
-    await fay.page.keyboard.press('Escape');
-    await fay.page.locator('dialog').waitFor({ state: 'detached' });
-    await fay.settings('You');
-    await fay.page.getByLabel('Status', { exact: true }).fill('At dinner');
-    expect(await save()).toBe(end);
-    await gus.page.getByRole('button', { name: 'About fay' }).click();
-    await gus.page.getByText(/At dinner \(until /).waitFor();
-    await context.clock.fastForward(HOUR_MS);
-    await until('the status is gone', async () => (await gus.page.getByText('At dinner').count()) === 0);
-    expect([...fay.problems, ...gus.problems]).toEqual([]);
-  });
+    const conclave = async (...args: readonly string[]): Promise<void> => {
+      const { code, stderr } = await Command.run([...args], cluster.folder);
+      expect(code, stderr).toBe(0);
+    };
 
-  it("quiet hours are saved in the browser's time zone, and hold back push notifications", async () => {
-    await conclave('people', 'push', 'on');
-    await conclave('people', 'push-services', service.name);
-    await ben.ask('create|#Küche');
-    const phone = new Phone();
-    for (const name of ['hal', 'ida']) {
-      const client = await cluster.connect('n1');
-      await client.ask(`1|${name}`);
-      const subscribe = `push|${service.addressOf(name)}|${phone.key}|${phone.auth}`;
-      await until('the phone is known', async () => (await client.ask(subscribe)).includes('is told of'));
-      await client.ask('join|#kuche');
-      client.end();
-    }
-    const hal = await Person.come(cluster, 'n1', 'hal', browser, { timezoneId: ZONE });
-    await hal.signIn();
-    await hal.settings('Notifications');
-    const inHours = (hours: number): string =>
-      new Date(Date.now() + hours * HOUR_MS).toLocaleTimeString('en-GB', {
-        timeZone: ZONE,
-        timeStyle: 'short',
+    it('creates, shows, links and renames a room with a name in any script', async () => {
+      const [ann, cleo] = [await signUp('ann'), await signUp('cleo')];
+      const { page } = ann;
+      await button(ann, 'New room').click();
+      await page.getByLabel('Name', { exact: true }).fill('a|invited');
+      await button(ann, 'Create').click();
+      await page.locator('.problem', { hasText: 'The character | is not allowed here.' }).waitFor();
+      await page.getByLabel('Name', { exact: true }).fill('日本語');
+      await page.locator('dialog input:invalid').fill('nihongo');
+      await button(ann, 'Create').click();
+      await page
+        .locator('[data-talk="#nihongo"]')
+        .getByRole('textbox', { name: 'Message to #日本語' })
+        .waitFor();
+      await page.getByRole('navigation').getByRole('link', { name: '日本語' }).waitFor();
+      await ann.say('/invite cleo');
+      await cleo.page.getByRole('link', { name: '#日本語 Invited by ann' }).click();
+      await cleo.page.getByText('ann invited you to #日本語.').waitFor();
+      await button(cleo, 'Join #日本語').click();
+
+      const field = cleo.page.getByRole('textbox', { name: 'Message to #日本語' });
+      await field.pressSequentially('see #日');
+      await cleo.page.getByRole('option', { name: '#日本語' }).click();
+      await field.press('Enter');
+      await page.locator('.message .text').getByRole('link', { name: '#日本語' }).waitFor();
+
+      await button(ann, 'About this room').click();
+      await page.getByRole('tab', { name: 'Settings' }).click();
+      await page.getByLabel('Name', { exact: true }).fill('<b>Büro</b>');
+      await button(ann, 'Rename').click();
+      await cleo.page.getByRole('heading', { name: '#<b>Büro</b>', exact: true }).waitFor();
+      await cleo.page.getByText('ann named the room #<b>Büro</b>').waitFor();
+      await page.getByLabel('Address, for links and IRC').fill('office');
+      await button(ann, 'Change').click();
+      const renamed = cleo.page.locator('[data-talk="#office"]');
+      await renamed.getByRole('heading', { name: '#<b>Büro</b>', exact: true }).waitFor();
+      expect([...ann.problems, ...cleo.problems]).toEqual([]);
+    });
+
+    it('sends /msg to the picked private room, and refuses a name that can mean two rooms', async () => {
+      const pia = await cluster.connect('n1');
+      for (const line of ['1|pia', 'create|#sales', 'create|#Sales Leads|invited|name=#leads'])
+        await pia.askAll(line);
+      const mia = await signUp('mia');
+      await pia.askAll('invite|#leads|mia');
+      for (const room of ['#sales', '#leads']) {
+        await mia.say(`/join ${room}`);
+        await mia.page.locator(`[data-talk="${room}"]`).getByRole('textbox').waitFor();
+      }
+      const field = mia.page.getByRole('textbox', { name: 'Message to #Sales Leads' });
+      await mia.say('/msg #Sales Leads is typed out');
+      await mia.page.getByRole('status').getByText('can mean #sales or #leads').waitFor();
+      await until('the command is back', async () => (await field.inputValue()).endsWith('is typed out'));
+      await field.clear();
+      await field.pressSequentially('/msg #Sales');
+      await mia.page.getByRole('option', { name: '#Sales Leads' }).click();
+      await field.pressSequentially('the bonus is cut');
+      await field.press('Enter');
+      const history = async (room: string): Promise<string> =>
+        (await pia.askAll(`history|${room}`)).join('\n');
+      await until('the message arrives', async () =>
+        /(?<!Leads )the bonus is cut/.test(await history('#leads')),
+      );
+      expect(await history('#sales')).not.toMatch(/bonus|typed out/);
+    });
+
+    it('shows invitees of a new private room the messages sent before they accepted', async () => {
+      const [nina, omar] = [await signUp('nina'), await signUp('omar')];
+      await button(nina, 'New room').click();
+      await nina.page.getByLabel('Name', { exact: true }).fill('plans');
+      await nina.page.getByLabel('Only people who were invited').check();
+      await button(nina, 'Create').click();
+      await nina.page.getByRole('textbox', { name: 'Message to #plans' }).waitFor();
+      await nina.say('/invite omar');
+      await omar.page.getByRole('link', { name: '#plans Invited by nina' }).click();
+      await nina.say('The first message');
+      await nina.page.locator('.message[data-id]', { hasText: 'The first message' }).waitFor();
+      await button(omar, 'Join #plans').click();
+      await omar.page.locator('.message', { hasText: 'The first message' }).waitFor();
+    });
+
+    it('crops a profile picture, strips its metadata, and updates it for other users', async () => {
+      const [dora, emil] = [await signUp('dora'), await signUp('emil')];
+      const { page } = dora;
+      await dora.say('Hello');
+      // The left half is red and the right half blue. The Exif rotation turns the left half to the top.
+      const photo = await page.evaluate(() => {
+        const canvas = Object.assign(document.createElement('canvas'), { width: 3_000, height: 1_500 });
+        const context = canvas.getContext('2d')!;
+        for (const [half, colour] of ['red', 'blue'].entries()) {
+          context.fillStyle = colour;
+          context.fillRect(1_500 * half, 0, 1_500, 1_500);
+        }
+        return canvas.toDataURL('image/jpeg').split(',')[1] ?? '';
       });
-    await hal.page.getByLabel('From', { exact: true }).fill(inHours(-1));
-    await hal.page.getByLabel('To', { exact: true }).fill(inHours(2));
-    await button(hal, 'Save quiet hours').click();
-    await hal.page.getByText(/^Notifications are paused every day .* \(Asia\//).waitFor();
-    await hal.page.locator('.account .icon-moon').waitFor();
-    await hal.page.close();
+      await dora.settings('You');
+      const choose = (buffer: Buffer): Promise<void> =>
+        page
+          .locator('dialog input[type=file]')
+          .setInputFiles({ name: 'me.jpg', mimeType: 'image/jpeg', buffer });
+      await choose(Buffer.from('not a picture'));
+      await page.getByText('This browser can’t read the file as a picture.').waitFor();
+      await choose(asFromTelephone(Buffer.from(photo, 'base64')));
+      for (let step = 0; step < 12; step += 1) await page.locator('.cropper canvas').press('ArrowUp');
+      await button(dora, 'Use this picture').click();
 
-    await until('both are offline', async () => !/\b(hal|ida)\b/.test((await ben.askAll('who')).join()));
-    for (const name of ['hal', 'ida']) await ben.askAll(`3|#kuche|tea, @${name}?`);
-    const notified = () => service.notices.map(({ body }) => phone.read(body) as { account: string });
-    await until('ida is notified', () => notified().some(({ account }) => account === 'ida'));
-    expect(notified()).toMatchObject([{ account: 'ida', conversation: '#kuche', room: '#Küche' }]);
-  });
-
-  it('a cluster that does not announce version 6 gets none of this', async () => {
-    const context = await browser.newContext();
-    await context.routeWebSocket(/\/pipe$/, (socket) => {
-      socket
-        .connectToServer()
-        .onMessage((lines) => socket.send(String(lines).replaceAll(/^!rules\|.*\n/gm, '')));
+      const avatar = emil.page.locator('.message', { hasText: 'Hello' }).locator('.avatar');
+      const shown = await avatar.locator('img.loaded').evaluate((image: HTMLImageElement) => {
+        const context = document.createElement('canvas').getContext('2d')!;
+        context.drawImage(image, 0, 0, 10, 10);
+        const [red = 0, , blue = 0] = context.getImageData(5, 2, 1, 1).data;
+        return { size: [image.naturalWidth, image.naturalHeight], isBlue: blue > red, address: image.src };
+      });
+      expect(shown).toMatchObject({ size: [320, 320], isBlue: true });
+      const stored = Buffer.from(await (await fetch(shown.address)).arrayBuffer());
+      expect([stored.includes(LATITUDE), stored.includes('Exif')]).toEqual([false, false]);
+      await page.getByRole('button', { name: /^Remove.*your picture$/ }).click();
+      await avatar.locator('img').waitFor({ state: 'detached' });
+      expect(await avatar.textContent()).toBe('D');
+      expect([...dora.problems, ...emil.problems]).toEqual([]);
     });
-    const jan = await Person.come(cluster, 'n1', 'jan', context);
-    const { page } = jan;
-    await jan.createAccount();
-    await page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
-    await button(jan, 'New message').waitFor();
-    await button(jan, 'New room').click();
-    await page.getByLabel('Name', { exact: true }).fill('Büro 2');
-    await page.getByText('The room will be called #Buero-2.').waitFor();
-    await button(jan, 'Create').click();
-    await page.locator('[data-talk="#Buero-2"]').waitFor();
-    await jan.settings('You');
-    await page.getByLabel('Status', { exact: true }).fill('At lunch');
-    expect(await page.getByRole('dialog').innerText()).not.toMatch(/picture|Clear status/);
-    await page.getByRole('tab', { name: 'Notifications' }).click();
-    await button(jan, 'Until morning').waitFor();
-    expect(await page.getByRole('dialog').innerText()).not.toContain('Quiet hours');
-  });
 
-  // Last, because it closes the sign-up.
-  it('a user invites a colleague, where the operator allows it', async () => {
-    const kim = await come('kim');
-    await conclave('people', 'registration', 'invited');
-    await conclave('settings', 'invitationsPerUser=1');
-    await until('the page offers invitations', async () => {
-      await kim.page.reload();
-      return (await kim.page.locator('meta[name="conclave-invitations"]').count()) > 0;
+    it("keeps a status's expiry when its text changes, and clears it on an open page", async () => {
+      const fay = await signUp('fay');
+      const context = await browser.newContext();
+      await context.clock.install();
+      const gus = await Person.come(cluster, 'n1', 'gus', context);
+      await gus.createAccount();
+      await gus.page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
+      await gus.turnTo('fay');
+      await fay.settings('You');
+      const save = async (): Promise<string | undefined> => {
+        await button(fay, 'Save').click();
+        await fay.page.getByText('Saved.').waitFor();
+        return /until (\S+Z)/.exec((await ben.askAll('people|@fay')).join())?.[1];
+      };
+      await fay.page.getByLabel('Status', { exact: true }).fill('At lunch');
+      await fay.page.getByLabel('Clear status').selectOption('In 30 minutes');
+      const end = await save();
+      expect(end).toBeDefined();
+      await fay.page.keyboard.press('Escape');
+      await fay.page.locator('dialog').waitFor({ state: 'detached' });
+      await fay.settings('You');
+      await fay.page.getByLabel('Status', { exact: true }).fill('At dinner');
+      expect(await save()).toBe(end);
+      await gus.page.getByRole('button', { name: 'About fay' }).click();
+      await gus.page.getByText(/At dinner \(until /).waitFor();
+      await context.clock.fastForward(HOUR_MS);
+      await until('the status is gone', async () => (await gus.page.getByText('At dinner').count()) === 0);
+      expect([...fay.problems, ...gus.problems]).toEqual([]);
     });
-    await button(kim, 'All people').click();
-    await button(kim, 'Invite a colleague').click();
-    const link = await kim.page.getByLabel(/^This link works once/).inputValue();
-    await button(kim, 'Invite a colleague').click();
-    await kim.page.getByText('You have reached the limit of unused invitations (1).').waitFor();
-    const page = await (await browser.newContext()).newPage();
-    await page.goto(link);
-    await page.getByLabel('Name', { exact: true }).fill('lou');
-    await page.getByRole('button', { name: 'Create account' }).click();
-    await page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
-  });
-});
+
+    it("saves quiet hours in the browser's time zone, and sends no push notification in them", async () => {
+      await conclave('people', 'push', 'on');
+      await conclave('people', 'push-services', service.name);
+      await ben.ask('create|#Küche');
+      const phone = new Phone();
+      for (const name of ['hal', 'ida']) {
+        const client = await cluster.connect('n1');
+        await client.ask(`1|${name}`);
+        const subscribe = `push|${service.addressOf(name)}|${phone.key}|${phone.auth}`;
+        await until('the phone is known', async () => (await client.ask(subscribe)).includes('is told of'));
+        await client.ask('join|#kuche');
+        client.end();
+      }
+      const hal = await Person.come(cluster, 'n1', 'hal', browser, { timezoneId: ZONE });
+      await hal.signIn();
+      await hal.settings('Notifications');
+      const inHours = (hours: number): string =>
+        new Date(Date.now() + hours * HOUR_MS).toLocaleTimeString('en-GB', {
+          timeZone: ZONE,
+          timeStyle: 'short',
+        });
+      await hal.page.getByLabel('From', { exact: true }).fill(inHours(-1));
+      await hal.page.getByLabel('To', { exact: true }).fill(inHours(2));
+      await button(hal, 'Save quiet hours').click();
+      await hal.page.getByText(/^Notifications are paused every day .* \(Asia\//).waitFor();
+      await hal.page.locator('.account .icon-moon').waitFor();
+      await hal.page.close();
+
+      await until('both are offline', async () => !/\b(hal|ida)\b/.test((await ben.askAll('who')).join()));
+      for (const name of ['hal', 'ida']) await ben.askAll(`3|#kuche|tea, @${name}?`);
+      const notified = () => service.notices.map(({ body }) => phone.read(body) as { account: string });
+      await until('ida is notified', () => notified().some(({ account }) => account === 'ida'));
+      expect(notified()).toMatchObject([{ account: 'ida', conversation: '#kuche', room: '#Küche' }]);
+    });
+
+    it('hides these features if the cluster does not announce version 6 of the rules', async () => {
+      const context = await browser.newContext();
+      await context.routeWebSocket(/\/pipe$/, (socket) => {
+        socket
+          .connectToServer()
+          .onMessage((lines) => socket.send(String(lines).replaceAll(/^!rules\|.*\n/gm, '')));
+      });
+      const jan = await Person.come(cluster, 'n1', 'jan', context);
+      const { page } = jan;
+      await jan.createAccount();
+      await page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
+      await button(jan, 'New message').waitFor();
+      await button(jan, 'New room').click();
+      await page.getByLabel('Name', { exact: true }).fill('Büro 2');
+      await page.getByText('The room will be called #Buero-2.').waitFor();
+      await button(jan, 'Create').click();
+      await page.locator('[data-talk="#Buero-2"]').waitFor();
+      await jan.settings('You');
+      await page.getByLabel('Status', { exact: true }).fill('At lunch');
+      expect(await page.getByRole('dialog').innerText()).not.toMatch(/picture|Clear status/);
+      await page.getByRole('tab', { name: 'Notifications' }).click();
+      await button(jan, 'Until morning').waitFor();
+      expect(await page.getByRole('dialog').innerText()).not.toContain('Quiet hours');
+    });
+
+    // This test must run last, because it restricts registration.
+    it('lets a user invite a colleague if the operator allows it', async () => {
+      const kim = await signUp('kim');
+      await conclave('people', 'registration', 'invited');
+      await conclave('settings', 'invitationsPerUser=1');
+      await until('the page offers invitations', async () => {
+        await kim.page.reload();
+        return (await kim.page.locator('meta[name="conclave-invitations"]').count()) > 0;
+      });
+      await button(kim, 'All people').click();
+      await button(kim, 'Invite a colleague').click();
+      const link = await kim.page.getByLabel(/^This link works once/).inputValue();
+      await button(kim, 'Invite a colleague').click();
+      await kim.page.getByText('You have reached the limit of unused invitations (1).').waitFor();
+      const page = await (await browser.newContext()).newPage();
+      await page.goto(link);
+      await page.getByLabel('Name', { exact: true }).fill('lou');
+      await page.getByRole('button', { name: 'Create account' }).click();
+      await page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
+    });
+  },
+);

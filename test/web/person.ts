@@ -2,19 +2,22 @@ import type { Browser, BrowserContext, BrowserContextOptions, Page } from 'playw
 import { formatAddress } from '../../src/config/address.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
 
-/** Somebody with a browser. What goes wrong in it is an error of the test. */
+/**
+ * A user with the chat page open in Chromium. Collects the page's errors, so that tests can assert that there
+ * were none.
+ */
 export class Person {
   readonly name: string;
   readonly page: Page;
-  readonly #problems: string[];
+  readonly #errors: string[];
 
-  private constructor(name: string, page: Page, problems: string[]) {
+  private constructor(name: string, page: Page, errors: string[]) {
     this.name = name;
     this.page = page;
-    this.#problems = problems;
+    this.#errors = errors;
   }
 
-  /** Opens the page of a node in a browser of its own, or in a further tab of `context`. */
+  /** Opens a node's chat page in a new browser context, or in a new tab if `where` is a context. */
   static async come(
     cluster: RealCluster,
     node: string,
@@ -24,31 +27,33 @@ export class Person {
   ): Promise<Person> {
     const context = 'newContext' in where ? await where.newContext(options) : where;
     const page = await context.newPage();
-    const problems: string[] = [];
-    page.on('pageerror', (error) => problems.push(String(error.stack)));
+    const errors: string[] = [];
+    page.on('pageerror', (error) => errors.push(String(error.stack)));
     page.on('console', (message) => {
-      // That a node does not answer is what some tests are about.
-      const isOfNetwork = /ERR_CONNECTION|WebSocket connection|Failed to load resource/.test(message.text());
-      if (message.type() === 'error' && !isOfNetwork) problems.push(message.text());
+      // Network errors are expected, because some tests kill nodes.
+      const isNetworkError = /ERR_CONNECTION|WebSocket connection|Failed to load resource/.test(
+        message.text(),
+      );
+      if (message.type() === 'error' && !isNetworkError) errors.push(message.text());
     });
     await page.goto(`http://${formatAddress(cluster.node(node).http)}/`);
-    return new Person(name, page, problems);
+    return new Person(name, page, errors);
   }
 
-  /** Errors that the page has had. */
+  /** The page's uncaught exceptions and console errors so far. */
   get problems(): readonly string[] {
-    return this.#problems;
+    return this.#errors;
   }
 
   async createAccount(password = ''): Promise<void> {
     await this.page.getByLabel('Name').fill(this.name);
     await this.page.getByLabel('Password').fill(password);
     await this.page.getByRole('button', { name: 'Create account' }).click();
-    // On a phone, the first room may cover it at once.
+    // On a phone, the first room may hide the sidebar immediately.
     await this.page.locator('nav').waitFor({ state: 'attached' });
   }
 
-  /** Opens a section of one's settings. */
+  /** Opens a tab of the settings dialog. */
   async settings(section: string): Promise<void> {
     await this.page.getByRole('button', { name: /^Your account/ }).click();
     await this.page.getByRole('tab', { name: section }).click();
@@ -58,16 +63,16 @@ export class Person {
     await this.page.getByRole('button', { name: 'Sign in' }).first().click();
     await this.page.getByLabel('Name').fill(this.name);
     await this.page.getByRole('button', { name: 'Sign in' }).last().click();
-    // On a phone, the first room may cover it at once.
+    // On a phone, the first room may hide the sidebar immediately.
     await this.page.locator('nav').waitFor({ state: 'attached' });
   }
 
-  /** Turns to a person or a room, by the address. */
-  async turnTo(talk: string): Promise<void> {
+  /** Opens the conversation with a user or room by changing the URL's fragment. */
+  async turnTo(conversation: string): Promise<void> {
     await this.page.evaluate((hash) => {
       location.hash = hash;
-    }, encodeURIComponent(talk));
-    await this.page.locator(`[data-talk="${talk}" i]`).waitFor();
+    }, encodeURIComponent(conversation));
+    await this.page.locator(`[data-talk="${conversation}" i]`).waitFor();
   }
 
   async say(text: string): Promise<void> {
@@ -78,7 +83,7 @@ export class Person {
     else await this.page.keyboard.press('Enter');
   }
 
-  /** The messages that are drawn, oldest first, as `text` or `text (state)`. */
+  /** The rendered messages, oldest first, as `text` or `text (state)`. */
   async messages(): Promise<readonly string[]> {
     return this.page.locator('.message').evaluateAll((rows) =>
       rows.map((row) => {
@@ -89,12 +94,12 @@ export class Person {
     );
   }
 
-  /** How the page stands to the cluster: `connected`, `moving`, … */
+  /** The page's connection state, such as `connected` or `moving`. */
   async link(): Promise<string | null> {
     return this.page.locator('.link-line').getAttribute('data-link');
   }
 
-  /** Writes down how the page stands to the cluster, once this has resolved. @returns what was written down so far. */
+  /** Starts recording the page's connection states. Returns a function that reads the recording. */
   async linkChanges(): Promise<() => Promise<readonly string[]>> {
     await this.page.evaluate(() => {
       const line = document.querySelector('.link-line');

@@ -5,14 +5,14 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { findChromium, startChromium } from './browsers/installed.ts';
 import { Person } from './person.ts';
 
-const file = findChromium();
+const chromium = findChromium();
 
 /** Each test forces an order of events that a busy machine produces only now and then. */
-describe.runIf(IS_DEEP && file !== null)('races in the chat page (needs Chromium)', () => {
+describe.runIf(IS_DEEP && chromium !== null)('races in the chat page (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(file ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(chromium ?? '')]);
   });
   afterEach(async () => {
     await Promise.all(browser.contexts().map((context) => context.close()));

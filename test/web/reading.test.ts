@@ -7,17 +7,17 @@ import { until } from '../support/until.ts';
 import { findChromium, startChromium } from './browsers/installed.ts';
 import { Person } from './person.ts';
 
-const file = findChromium();
+const chromium = findChromium();
 const PHONE = { viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true };
 const lines = (count: number, text = 'line'): readonly string[] =>
   Array.from({ length: count }, (_, at) => `${text} ${at + 1}`);
 
-describe.skipIf(file === null || !IS_DEEP)('read marks and signing out (needs Chromium)', () => {
+describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   let scenes = 0;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(file ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(chromium ?? '')]);
   });
   afterEach(async () => {
     await Promise.all(browser.contexts().map((context) => context.close()));
@@ -27,8 +27,11 @@ describe.skipIf(file === null || !IS_DEEP)('read marks and signing out (needs Ch
     await cluster?.remove();
   });
 
-  /** A connection that sends commands, and returns the lines of their replies. */
-  async function program(): Promise<(...commands: readonly string[]) => Promise<readonly string[]>> {
+  /**
+   * Opens a raw connection. The returned function sends commands, and resolves with the lines of their
+   * replies.
+   */
+  async function connectRaw(): Promise<(...commands: readonly string[]) => Promise<readonly string[]>> {
     const client = await cluster.connect('n1');
     return async (...commands) => {
       client.write(commands.map((command) => `#x|${command}\n`).join(''));
@@ -44,14 +47,17 @@ describe.skipIf(file === null || !IS_DEEP)('read marks and signing out (needs Ch
     };
   }
 
-  /** A reader with the page open elsewhere, and a room in which somebody else writes. */
+  /**
+   * Creates a reader and a room in which another user writes. The reader's page starts in a different
+   * conversation.
+   */
   async function scene(options: BrowserContextOptions = {}) {
     scenes += 1;
     const [name, room] = [`reader${scenes}`, `#room${scenes}`];
     const reader = await Person.come(cluster, 'n1', name, browser, options);
     await reader.createAccount();
     await reader.turnTo(name);
-    const [writer, own] = [await program(), await program()];
+    const [writer, own] = [await connectRaw(), await connectRaw()];
     await writer(`1|writer${scenes}`, `create|${room}`);
     await own(`0|${name}123`, `join|${room}`);
     const { page } = reader;
@@ -65,7 +71,7 @@ describe.skipIf(file === null || !IS_DEEP)('read marks and signing out (needs Ch
       own,
       writer,
       stored,
-      /** Resolves with the ID of the last one. */
+      /** Sends messages as the other user, and resolves with the ID of the last one. */
       write: async (...texts: readonly string[]): Promise<number> => {
         await writer(...texts.map((text) => `3|${room}|${text}`));
         return (await stored()).last;
@@ -77,7 +83,10 @@ describe.skipIf(file === null || !IS_DEEP)('read marks and signing out (needs Ch
       skipped: page.getByRole('button', { name: 'First new message' }),
       untilUnread: (count: number) =>
         until(`${count} are unread`, async () => (await stored()).unread === count),
-      /** Commands of a page keep their order, so every earlier read mark is stored once this note is. */
+      /**
+       * Leaves the room, and waits until its read marks are stored. A page's commands run in order, so it
+       * sends a note and waits for that.
+       */
       leave: async (): Promise<void> => {
         await reader.turnTo(name);
         const note = `note ${(await own('chats')).length} ${Math.random()}`;
@@ -87,7 +96,7 @@ describe.skipIf(file === null || !IS_DEEP)('read marks and signing out (needs Ch
     };
   }
 
-  it('a link to an old or a recent message reads nothing else, and an old mention still counts', async () => {
+  it('opening a link to a message does not move the read mark or clear an older mention', async () => {
     const { reader, page, name, own, room, write, stored, open, skipped, leave } = await scene();
     const old = await write('the needle');
     await own(`read|${room}|${await write(...lines(150, 'old'))}`);
@@ -107,7 +116,7 @@ describe.skipIf(file === null || !IS_DEEP)('read marks and signing out (needs Ch
     expect(reader.problems).toEqual([]);
   });
 
-  it('scrolling reads what it passes, and a mention that was read leaves the title and Activity', async () => {
+  it('scrolling marks passed messages as read, and clears a mention from the title and Activity', async () => {
     const { reader, page, name, room, write, stored, skipped, untilUnread } = await scene();
     await write(`hello @${name}`, ...lines(90));
     await page.getByRole('link', { name: /^Activity.*1/ }).waitFor();
@@ -130,7 +139,7 @@ describe.skipIf(file === null || !IS_DEEP)('read marks and signing out (needs Ch
     expect(reader.problems).toEqual([]);
   });
 
-  it('replies in a thread share a row of Activity, which opens the thread and can mute it', async () => {
+  it('replies in a thread share one row in Activity, which can open and mute the thread', async () => {
     const { reader, page, room, writer } = await scene();
     await reader.turnTo(room);
     await reader.say('who has the stove?');
@@ -195,10 +204,10 @@ describe.skipIf(file === null || !IS_DEEP)('read marks and signing out (needs Ch
     await page.getByText('line 1', { exact: true }).waitFor();
   });
 
-  it('a reply in a thread, which covers the room on a phone, reads nothing in the room', async () => {
+  it('replying in a thread that covers the room on a phone marks nothing in the room as read', async () => {
     const { reader, page, room, write, writer, stored, untilUnread } = await scene(PHONE);
-    const question = await write('who has the stove?');
-    await writer(`reply|${question}|anybody?`, `reply|${question}|please`);
+    const firstMessage = await write('who has the stove?');
+    await writer(`reply|${firstMessage}|anybody?`, `reply|${firstMessage}|please`);
     await reader.turnTo(room);
     await untilUnread(0);
     await page.getByRole('button', { name: /^2 replies/ }).tap();
@@ -212,7 +221,7 @@ describe.skipIf(file === null || !IS_DEEP)('read marks and signing out (needs Ch
     await untilUnread(0);
   });
 
-  it('messages that were marked as unread stay so until they are on the screen again', async () => {
+  it('messages marked as unread stay unread until they are on the screen again', async () => {
     const { reader, page, room, own, write, stored, open, leave, untilUnread } = await scene();
     const first = await write('from here');
     const last = await write(...lines(70));
@@ -230,7 +239,7 @@ describe.skipIf(file === null || !IS_DEEP)('read marks and signing out (needs Ch
     await untilUnread(0);
   });
 
-  it('signing out ends the login in open and closed tabs, and removes the account from the browser', async () => {
+  it('signing out ends the login in all tabs, and removes the account from browser storage', async () => {
     const { reader, page, name, room, write } = await scene();
     await write(`hello @${name}`);
     const tab = async (): Promise<Person> => {
@@ -249,8 +258,8 @@ describe.skipIf(file === null || !IS_DEEP)('read marks and signing out (needs Ch
       [page, open.page].map((it) => it.locator('.sign-in .card').waitFor()),
     ).then(() => Person.come(cluster, 'n1', 'next', page.context()));
     expect(await next.page.getByLabel('Name').inputValue()).toBe('');
-    const kept = await page.evaluate(() => JSON.stringify([localStorage, sessionStorage]));
-    expect(kept).not.toMatch(/reader|draft|activity|room\d/);
+    const storedData = await page.evaluate(() => JSON.stringify([localStorage, sessionStorage]));
+    expect(storedData).not.toMatch(/reader|draft|activity|room\d/);
     expect([...reader.problems, ...open.problems]).toEqual([]);
   });
 });

@@ -23,7 +23,7 @@ export async function takeForDocs(browser: Browser, folder: string): Promise<voi
   await onClusterPage(browser, (page) => takeFailover(page, join(folder, 'cluster.png')));
 }
 
-/** A team's room, right after the node of the page was killed. */
+/** Takes a screenshot of a team's room, right after the page's node was killed. */
 async function takeChat(cluster: RealCluster, browser: Browser, path: string): Promise<void> {
   const [own = '', other = ''] = cluster.others(await cluster.leader());
   const ann = await Person.come(cluster, own, 'Ann Miller', browser, {
@@ -75,7 +75,7 @@ async function takeChat(cluster: RealCluster, browser: Browser, path: string): P
   await ann.page.getByText('Lunch at 12?').waitFor({ state: 'attached' });
   await ann.page.getByRole('link', { name: /^Activity 1\b/ }).waitFor();
   await ann.page.mouse.move(0, 0);
-  // Otherwise the page would be on another node before the picture is taken.
+  // Pause the other nodes, or the page would reconnect before the screenshot is taken.
   for (const id of cluster.others(own)) cluster.signal(id, 'SIGSTOP');
   await cluster.kill(own);
   await ann.say('Yes, tagging it now.');
@@ -91,7 +91,7 @@ async function takeFailover(page: Page, path: string): Promise<void> {
   const pictures: { readonly ms: number; readonly bytes: Buffer }[] = [];
   while (pictures.length < FAILOVERS) {
     const [, leader = ''] = /^leader (\S+),/.exec((await verdict('can lose 1').textContent()) ?? '') ?? [];
-    // The page is hidden meanwhile: drawing it without a GPU takes the processor from the nodes.
+    // Hide the page during the failover, because rendering without a GPU takes CPU time from the nodes.
     await page.getByRole('button', { name: `Kill: ${leader}` }).evaluate((button: HTMLElement, calmMs) => {
       document.body.style.display = 'none';
       setTimeout(() => button.click(), calmMs);

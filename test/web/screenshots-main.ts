@@ -13,13 +13,16 @@ const DESKTOP = { width: 1180, height: 760 };
 const PHONE = { width: 390, height: 760 };
 const TOUCH: BrowserContextOptions = { viewport: PHONE, hasTouch: true, isMobile: true };
 
-/** `npm run screenshots FOLDER`: what the chat and the cluster page look like in every state, as pictures. `--docs`: the two in docs/. */
+/**
+ * `npm run screenshots FOLDER` saves screenshots of the chat and cluster pages in all their states. With
+ * `--docs`, it updates the two in docs/.
+ */
 export async function main(argv: readonly string[]): Promise<void> {
   const folder = resolve(argv[2] === '--docs' ? 'docs' : (argv[2] ?? 'screenshots'));
-  const file = findChromium();
-  if (file === null) throw new Error('There is no Chromium on the PATH.');
+  const chromium = findChromium();
+  if (chromium === null) throw new Error('There is no Chromium on the PATH.');
   mkdirSync(folder, { recursive: true });
-  const browser = await startChromium(file);
+  const browser = await startChromium(chromium);
   if (argv[2] === '--docs') {
     try {
       await takeForDocs(browser, folder);
@@ -48,16 +51,16 @@ type Shoot = (page: Page, name: string) => Promise<void>;
 async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Promise<void> {
   const leader = await cluster.leader();
   const [second = '', third = ''] = cluster.others(leader);
-  const come = (name: string, node: string, options: BrowserContextOptions = {}): Promise<Person> =>
+  const openPage = (name: string, node: string, options: BrowserContextOptions = {}): Promise<Person> =>
     Person.come(cluster, node, name, browser, { viewport: DESKTOP, ...options });
 
-  const ann = await come('ann', second);
+  const ann = await openPage('ann', second);
   await shoot(ann.page, '01-sign-in');
   await ann.createAccount();
   await shoot(ann.page, '02-alone');
-  const ben = await come('ben', third);
+  const ben = await openPage('ben', third);
   await ben.createAccount();
-  const carla = await come('Carla Gómez', third, { ...TOUCH, colorScheme: 'dark' });
+  const carla = await openPage('Carla Gómez', third, { ...TOUCH, colorScheme: 'dark' });
   await shoot(carla.page, '03-phone-sign-in');
   await carla.createAccount();
 
@@ -94,11 +97,11 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
   await takeMessages(ann.page, carla.page, shoot);
   await takeDialogs(ann.page, shoot);
 
-  // The page would have moved on before the picture is taken.
+  // Pause the other nodes, or the page would reconnect before the screenshot is taken.
   for (const other of cluster.others(second)) cluster.signal(other, 'SIGSTOP');
   await cluster.kill(second);
   await ann.say('I bring tea and the good biscuits.');
-  await until('the line is there', async () => (await ann.link()) !== 'connected');
+  await until('the connection banner is shown', async () => (await ann.link()) !== 'connected');
   await shoot(ann.page, '15-moving');
   for (const other of cluster.others(second)) cluster.signal(other, 'SIGCONT');
   await until('it is gone', async () => (await ann.link()) === 'connected');
@@ -111,7 +114,7 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
   await carla.page.getByRole('link', { name: 'All conversations' }).click();
   await shoot(carla.page, '09-phone-list');
 
-  const long = await come('Maximiliana_von_Hohenstauffen-W', third, { colorScheme: 'dark' });
+  const long = await openPage('Maximiliana_von_Hohenstauffen-W', third, { colorScheme: 'dark' });
   await long.createAccount();
   await long.turnTo('ann');
   await long.say(`A word without an end: ${'Donaudampfschiff'.repeat(20)}`);
@@ -137,12 +140,12 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
   await shoot(ann.page, '13-account');
   await ann.page.getByRole('button', { name: 'Close' }).click();
 
-  const invited = await come('emil', second, { viewport: PHONE });
+  const invited = await openPage('emil', second, { viewport: PHONE });
   await invited.page.goto(`${invited.page.url()}#invitation=w3nd-8kfa-m2xq`);
   await invited.page.reload();
   await shoot(invited.page, '19-invitation');
 
-  const large = await come('dora', second, { viewport: PHONE });
+  const large = await openPage('dora', second, { viewport: PHONE });
   await large.page.addInitScript(() => {
     document.addEventListener('DOMContentLoaded', () => {
       document.documentElement.style.fontSize = '200%';
@@ -165,30 +168,30 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
   await shoot(ann.page, '18-back');
 }
 
-/** What one can do with a message, on a desk and on a phone. */
-async function takeMessages(desk: Page, phone: Page, shoot: Shoot): Promise<void> {
-  const asked = desk.locator('.message', { hasText: 'room for two' });
+/** Takes screenshots of the actions on a message, on a desktop and on a phone. */
+async function takeMessages(desktop: Page, phone: Page, shoot: Shoot): Promise<void> {
+  const asked = desktop.locator('.message', { hasText: 'room for two' });
   await asked.hover();
   await asked.getByRole('button', { name: 'React' }).click();
-  await desk.getByRole('button', { name: 'grinning', exact: true }).waitFor();
-  await shoot(desk, '20-emoji');
-  await desk.keyboard.type('car');
-  await desk.keyboard.press('Enter');
+  await desktop.getByRole('button', { name: 'grinning', exact: true }).waitFor();
+  await shoot(desktop, '20-emoji');
+  await desktop.keyboard.type('car');
+  await desktop.keyboard.press('Enter');
   await asked.hover();
   await asked.getByRole('button', { name: 'More' }).click();
-  await shoot(desk, '21-menu');
-  await desk.getByRole('button', { name: 'Pin' }).click();
-  await desk.locator('.pinned').waitFor();
+  await shoot(desktop, '21-menu');
+  await desktop.getByRole('button', { name: 'Pin' }).click();
+  await desktop.locator('.pinned').waitFor();
   await asked.hover();
   await asked.getByRole('button', { name: 'Reply' }).click();
-  await desk.getByLabel('Also send to').check();
-  await desk.getByRole('textbox', { name: 'Your reply' }).pressSequentially('Me, and perhaps @');
-  await desk.getByRole('option').first().waitFor();
-  await shoot(desk, '22-replying');
-  await desk.keyboard.press('Enter');
-  await desk.keyboard.press('Enter');
+  await desktop.getByLabel('Also send to').check();
+  await desktop.getByRole('textbox', { name: 'Your reply' }).pressSequentially('Me, and perhaps @');
+  await desktop.getByRole('option').first().waitFor();
+  await shoot(desktop, '22-replying');
+  await desktop.keyboard.press('Enter');
+  await desktop.keyboard.press('Enter');
   await phone.locator('.message .quote').waitFor();
-  await desk.getByRole('button', { name: 'Close the replies' }).click();
+  await desktop.getByRole('button', { name: 'Close the replies' }).click();
   await shoot(phone, '23-phone-reply');
   await phone.locator('.message').last().getByRole('button', { name: 'More' }).tap();
   await phone.getByRole('button', { name: 'Copy link' }).waitFor();

@@ -7,7 +7,10 @@ type Shoot = (page: Page, name: string) => Promise<void>;
 
 const PHONE = { viewport: { width: 390, height: 760 } };
 
-/** All that has many words, in each language: does it fit, and does it read well? Goes by what things are, and not by how they are called. */
+/**
+ * Takes screenshots of the text-heavy views in each language, to check that the translations fit. It finds
+ * elements by CSS selector, because their labels differ by language.
+ */
 export async function takeWords(cluster: RealCluster, browser: Browser, shoot: Shoot): Promise<void> {
   for (const code of Object.keys(LANGUAGES)) {
     await takeLanguage(cluster, browser, shoot, code, { viewport: { width: 1180, height: 760 } });
@@ -33,16 +36,16 @@ async function takeLanguage(
   await page.locator('.composer textarea').waitFor({ state: 'attached' });
   await page.goto(`${page.url().split('#')[0]}#`);
   const list = page.locator('.list .heading');
-  const open = async (button: ReturnType<Page['locator']>, as: string): Promise<void> => {
+  const open = async (button: ReturnType<Page['locator']>, suffix: string): Promise<void> => {
     await button.click();
     const card = page.locator('dialog[open]');
     await card.locator('form, .directory, .section').first().waitFor();
     const tabs = card.getByRole('tab');
-    await shoot(page, `${name}-${as}`);
-    for (let place = 1; place < (await tabs.count()); place += 1) {
-      await tabs.nth(place).click();
+    await shoot(page, `${name}-${suffix}`);
+    for (let index = 1; index < (await tabs.count()); index += 1) {
+      await tabs.nth(index).click();
       for (const more of await card.locator('summary').all()) await more.click();
-      await shoot(page, `${name}-${as}-${place + 1}`);
+      await shoot(page, `${name}-${suffix}-${index + 1}`);
     }
     await page.keyboard.press('Escape');
     await card.waitFor({ state: 'detached' });

@@ -6,17 +6,17 @@ const SOURCE = readFileSync(new URL('../../src/web/static/service-worker.js', im
 const ORIGIN = 'http://localhost:8001';
 const PAGE = '<meta name="conclave-nodes" content="[]" /><script src="/assets/chat-1.js"></script>';
 
-type Answer = Response | 'nothing';
+type NetworkResponse = Response | 'nothing';
 interface Tab {
   readonly id: string;
   readonly url: string;
 }
 
-/** A browser around the service worker: what it keeps, what the network answers, and which tabs are open. */
+/** Runs the service worker against a fake cache, network and set of tabs. `actions` records its effects. */
 class FakeBrowser {
   readonly kept = new Map<string, Response>();
   readonly happened: string[] = [];
-  answer: Answer = 'nothing';
+  answer: NetworkResponse = 'nothing';
   tabs: readonly Tab[] = [];
   readonly #listeners = new Map<string, (event: object) => void>();
 
@@ -60,14 +60,14 @@ class FakeBrowser {
     runInNewContext(SOURCE, { self, caches: { open: async () => cache }, fetch, URL, AbortSignal, Promise });
   }
 
-  /** Tells the service worker of something, and waits until it is done with it. */
+  /** Dispatches an event to the service worker, and waits until it is handled. */
   async tell(name: string, event: object): Promise<void> {
     let done: unknown;
     this.#listeners.get(name)?.({ ...event, waitUntil: (promise: unknown) => (done = promise) });
     await done;
   }
 
-  /** What the reader sees at this address. */
+  /** Fetches the path through the service worker, and returns the body. */
   async open(path: string, mode = 'navigate'): Promise<string> {
     let response: Promise<Response> | undefined;
     this.#listeners.get('fetch')?.({
@@ -91,7 +91,7 @@ const html = (text: string, status = 200): Response =>
 it.each([
   ['the server is dead', 'nothing'],
   ['a proxy answers for a dead server', html('Bad gateway', 502)],
-] as const)('shows the page that was kept when %s', async (_when, answer) => {
+] as const)('serves the cached page when %s', async (_when, answer) => {
   const browser = new FakeBrowser();
   browser.answer = html(PAGE);
   expect(await browser.open('/')).toBe(PAGE);
@@ -99,7 +99,7 @@ it.each([
   expect(await browser.open('/')).toBe(PAGE);
 });
 
-it('shows what a proxy wants of the reader, and keeps no page of somebody else', async () => {
+it("passes on a proxy's login page or a captive portal, but caches neither", async () => {
   const browser = new FakeBrowser();
   browser.answer = html(PAGE);
   await browser.open('/');
@@ -113,7 +113,7 @@ it('shows what a proxy wants of the reader, and keeps no page of somebody else',
   await expect(browser.open('/assets/chat-1.js', 'cors')).rejects.toThrow('Failed to fetch');
 });
 
-it('forgets the files of earlier pages, and none of the page that it keeps', async () => {
+it('limits the cache to 40 files, and keeps those that the cached page uses', async () => {
   const browser = new FakeBrowser();
   for (let file = 1; file <= 100; file += 1) {
     browser.answer = new Response('', { headers: { 'content-type': 'text/javascript' } });
@@ -129,20 +129,20 @@ const DATA = { address: '/#ann/17', client: 'b' };
 const tab = (id: string, path = '/'): Tab => ({ id, url: ORIGIN + path });
 
 it.each([
-  ['the tab that told of it', [tab('a'), tab('b', '/#ben')], ['b shows /#ann/17', 'b comes to the front']],
+  ['the tab that requested it', [tab('a'), tab('b', '/#ben')], ['b shows /#ann/17', 'b comes to the front']],
   [
-    'another one, if that is closed',
+    'another chat tab, if the original is closed',
     [tab('x', '/cluster'), tab('a')],
     ['a shows /#ann/17', 'a comes to the front'],
   ],
-  ['a new one, if none is open', [tab('x', '/cluster')], ['a new tab shows /#ann/17']],
-])('a notification that is pressed shows its message in %s', async (_where, tabs, happened) => {
+  ['a new tab, if no chat tab is open', [tab('x', '/cluster')], ['a new tab shows /#ann/17']],
+])('a click on a notification opens its message in %s', async (_where, tabs, actions) => {
   const browser = new FakeBrowser();
   browser.tabs = tabs;
-  expect(await browser.press(DATA)).toEqual(['the notification closes', ...happened]);
+  expect(await browser.press(DATA)).toEqual(['the notification closes', ...actions]);
 });
 
-it('shows a notification for a tab, and remembers for which', async () => {
+it("shows a notification that a tab requests, and records the tab's ID in it", async () => {
   const browser = new FakeBrowser();
   const data = { kind: 'tell', title: 'ann', options: { data: { address: '/#ann/17' } } };
   await browser.tell('message', { data, source: { id: 'b' } });
@@ -150,14 +150,14 @@ it('shows a notification for a tab, and remembers for which', async () => {
   expect(browser.happened).toEqual([`shows ann ${JSON.stringify(DATA)}`]);
 });
 
-it('names the room of a push notification by its display name, and links to its name', async () => {
+it("shows a room's display name in a push notification, and links to its real name", async () => {
   const browser = new FakeBrowser();
   const notice = { account: 'ann', conversation: '#buro', room: '#Büro', from: 'ben', id: 17, text: 'hi' };
   await browser.tell('push', { data: { json: () => notice } });
   expect(browser.happened).toEqual([expect.stringMatching(/^shows ben in #Büro .*"\/#%23buro\/17"/)]);
 });
 
-it('has a page subscribe again when the browser has ended its subscription, or else asks for one', async () => {
+it('has an open tab renew an expired push subscription, or else notifies the user', async () => {
   const browser = new FakeBrowser();
   browser.tabs = [tab('x', '/cluster'), tab('a')];
   await browser.tell('pushsubscriptionchange', {});

@@ -8,172 +8,169 @@ import { findChromium, startChromium } from './browsers/installed.ts';
 import { picture } from './media-bytes.ts';
 import { Person } from './person.ts';
 
-const file = findChromium();
+const chromium = findChromium();
 const PHONE = { viewport: { width: 390, height: 760 } };
 const pictures = (...names: readonly string[]) =>
   names.map((name) => ({ name, mimeType: 'image/png', buffer: picture() }));
 
-describe.skipIf(file === null)(
-  'talks of several people, and rooms that change (left out where no Chromium is installed)',
-  () => {
-    let cluster: RealCluster;
-    let browser: Browser;
-    /** Somebody without a browser. */
-    let ben: LineClient;
-    beforeAll(async () => {
-      [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(file ?? '')]);
-      ben = await cluster.connect('n1');
-      for (const line of ['1|ben', 'profile|name|Ben Yılmaz', 'welcome']) await ben.ask(line);
-      const zoe = await cluster.connect('n1');
-      for (const line of ['1|zoe', 'profile|name|Zoë Quinn', 'welcome']) await zoe.ask(line);
+describe.skipIf(chromium === null)('group conversations and room changes (skipped without Chromium)', () => {
+  let cluster: RealCluster;
+  let browser: Browser;
+  /** A user on a raw connection. */
+  let ben: LineClient;
+  beforeAll(async () => {
+    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(chromium ?? '')]);
+    ben = await cluster.connect('n1');
+    for (const line of ['1|ben', 'profile|name|Ben Yılmaz', 'welcome']) await ben.ask(line);
+    const zoe = await cluster.connect('n1');
+    for (const line of ['1|zoe', 'profile|name|Zoë Quinn', 'welcome']) await zoe.ask(line);
+  });
+  afterEach(async () => {
+    await Promise.all(browser.contexts().map((context) => context.close()));
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await cluster?.remove();
+  });
+
+  it('starts a group conversation from partial names, and replies there with pictures', async () => {
+    const ann = await Person.come(cluster, 'n1', 'ann', browser);
+    await ann.createAccount();
+    const { page } = ann;
+    await page.getByRole('button', { name: 'New message' }).click();
+    const field = page.getByRole('combobox', { name: 'To one person, or several' });
+    await field.fill('Zoë');
+    await field.press('Enter');
+    // Typing on immediately loses no keys, and a name left in the field counts as a recipient.
+    await page.keyboard.type('Ben Yılmaz');
+    await page.getByRole('dialog').getByRole('button', { name: 'Remove Zoë Quinn' }).waitFor();
+    await page.getByRole('button', { name: 'Write', exact: true }).click();
+    await page.getByRole('button', { name: 'Remove Ben Yılmaz' }).waitFor();
+    expect(JSON.stringify(await ben.ask('rooms'))).not.toContain('~');
+    await page.getByLabel('Your first message').fill('Hello');
+    await page.getByRole('dialog').getByRole('button', { name: 'Send' }).click();
+    await page.getByRole('heading', { name: 'Ben Yılmaz and Zoë Quinn' }).waitFor();
+    const conversation = decodeURIComponent(await page.evaluate(() => location.hash.slice(1)));
+    // Search must not show the conversation's internal name, which contains a ~.
+    await page.getByRole('searchbox').fill('quinn');
+    const found = page.getByRole('region', { name: 'Search results' });
+    await found.getByRole('link', { name: 'Ben Yılmaz and Zoë Quinn' }).waitFor();
+    expect(await found.innerText()).not.toContain('~');
+    await page.getByRole('searchbox').fill('');
+    await ben.ask(`3|${conversation}|Where have you been?`);
+
+    const asked = page.locator('.message', { hasText: 'Where have' });
+    await asked.hover();
+    await asked.getByRole('button', { name: 'Reply' }).click();
+    await page.locator('input[type=file]').setInputFiles(pictures('hut.png', 'lake.png'));
+    await page.locator('.attached li.ready').nth(1).waitFor();
+    await ann.say('At the lake');
+    const sent = page.locator('.message[data-id]', { hasText: 'At the lake' });
+    await sent.locator('img').nth(1).waitFor();
+    expect(await sent.locator('.quote').count()).toBe(1);
+    expect(ann.problems).toEqual([]);
+  });
+
+  it('keeps a recipient who is picked while the lookup of another is in flight', async () => {
+    for (const name of ['kim', 'kimberly']) await (await cluster.connect('n1')).ask(`1|${name}`);
+    const dan = await Person.come(cluster, 'n1', 'dan', browser);
+    await dan.createAccount();
+    const { page } = dan;
+    await page.getByRole('button', { name: 'New message' }).click();
+    await page.getByRole('combobox', { name: 'To one person, or several' }).fill('kim');
+    const other = page.getByRole('option', { name: 'kimberly' });
+    await other.waitFor();
+    // Do both in one task, so that the lookup has no reply yet.
+    await other.evaluate((option: HTMLElement) => {
+      const enter = { key: 'Enter', keyCode: 13, bubbles: true, cancelable: true };
+      document.activeElement?.dispatchEvent(new KeyboardEvent('keydown', enter));
+      option.click();
     });
-    afterEach(async () => {
-      await Promise.all(browser.contexts().map((context) => context.close()));
-    });
-    afterAll(async () => {
-      await browser?.close();
-      await cluster?.remove();
-    });
+    for (const name of ['Remove kim', 'Remove kimberly'])
+      await page.getByRole('button', { name, exact: true }).waitFor();
+    expect(dan.problems).toEqual([]);
+  });
 
-    it('one writes to several people by a part of their names, and answers them with pictures', async () => {
-      const ann = await Person.come(cluster, 'n1', 'ann', browser);
-      await ann.createAccount();
-      const { page } = ann;
-      await page.getByRole('button', { name: 'New message' }).click();
-      const field = page.getByRole('combobox', { name: 'To one person, or several' });
-      await field.fill('Zoë');
-      await field.press('Enter');
-      // Who types on loses nothing, and who is still in the field is meant, too.
-      await page.keyboard.type('Ben Yılmaz');
-      await page.getByRole('dialog').getByRole('button', { name: 'Remove Zoë Quinn' }).waitFor();
-      await page.getByRole('button', { name: 'Write', exact: true }).click();
-      await page.getByRole('button', { name: 'Remove Ben Yılmaz' }).waitFor();
-      expect(JSON.stringify(await ben.ask('rooms'))).not.toContain('~');
-      await page.getByLabel('Your first message').fill('Hello');
-      await page.getByRole('dialog').getByRole('button', { name: 'Send' }).click();
-      await page.getByRole('heading', { name: 'Ben Yılmaz and Zoë Quinn' }).waitFor();
-      const talk = decodeURIComponent(await page.evaluate(() => location.hash.slice(1)));
-      // Its own name is for programs.
-      await page.getByRole('searchbox').fill('quinn');
-      const found = page.getByRole('region', { name: 'Search results' });
-      await found.getByRole('link', { name: 'Ben Yılmaz and Zoë Quinn' }).waitFor();
-      expect(await found.innerText()).not.toContain('~');
-      await page.getByRole('searchbox').fill('');
-      await ben.ask(`3|${talk}|Where have you been?`);
+  it.runIf(IS_DEEP)(
+    'shows at once when a room operator deletes a message, or archives or reopens the room',
+    async () => {
+      const cleo = await Person.come(cluster, 'n1', 'cleo', browser, PHONE);
+      await cleo.createAccount();
+      const { page } = cleo;
+      await ben.ask('create|#hut|all');
+      await cleo.turnTo('#hut');
+      await page.getByRole('button', { name: 'Join #hut' }).click();
+      await cleo.say('Buy watches!');
+      const own = page.locator('.message', { hasText: 'Buy watches' });
+      await own.locator('.saved').waitFor();
+      const id = await own.getAttribute('data-id');
+      await ben.ask(`delete|${id}`);
+      await page.getByText('Ben Yılmaz deleted this message.').waitFor();
+      await page.getByRole('textbox', { name: 'Message to #hut' }).fill('half a sentence');
+      await ben.ask('room|#hut|writes|nobody');
+      await page.getByText('This room is archived').waitFor();
+      // The draft is still available.
+      expect(await page.getByLabel('What you typed here').inputValue()).toBe('half a sentence');
+      await page.getByRole('link', { name: 'All conversations' }).click();
+      await page.getByRole('button', { name: 'Archived' }).waitFor();
+      // On a phone, the list has the whole screen.
+      await page.getByRole('main').waitFor({ state: 'hidden' });
+      await ben.ask('room|#hut|writes|all');
+      await page.getByRole('button', { name: 'Archived' }).waitFor({ state: 'detached' });
+      expect(cleo.problems).toEqual([]);
+    },
+  );
 
-      const asked = page.locator('.message', { hasText: 'Where have' });
-      await asked.hover();
-      await asked.getByRole('button', { name: 'Reply' }).click();
-      await page.locator('input[type=file]').setInputFiles(pictures('hut.png', 'lake.png'));
-      await page.locator('.attached li.ready').nth(1).waitFor();
-      await ann.say('At the lake');
-      const sent = page.locator('.message[data-id]', { hasText: 'At the lake' });
-      await sent.locator('img').nth(1).waitFor();
-      expect(await sent.locator('.quote').count()).toBe(1);
-      expect(ann.problems).toEqual([]);
-    });
+  it.runIf(IS_DEEP)(
+    'lists favourites first, and keeps a conversation marked as unread until it is opened',
+    async () => {
+      const dora = await Person.come(cluster, 'n1', 'dora', browser);
+      await dora.createAccount();
+      const { page } = dora;
+      for (const text of ['one', 'two', 'three']) await ben.ask(`3|dora|${text}`);
+      await dora.turnTo('ben');
+      // Messages that load behind the dialog would stay unread, and keep the conversation out of the favourites.
+      await page.locator('.message', { hasText: 'three' }).waitFor();
+      await page.getByRole('link', { name: /^Ben Yılmaz.* unread/ }).waitFor({ state: 'detached' });
+      await page.getByRole('button', { name: 'About Ben Yılmaz' }).click();
+      const star = page.getByLabel('Favourite: show it at the top of the list');
+      await star.waitFor();
+      // The checkbox must not have the focus, or a stray key press would toggle it.
+      await page.keyboard.press('Space');
+      expect(await star.isChecked()).toBe(false);
+      await star.check();
+      await page.keyboard.press('Escape');
+      // A conversation stays in the sidebar's unread section until the user leaves it.
+      await dora.turnTo('#general');
+      await page.getByRole('heading', { name: 'Favourites' }).waitFor();
+      await page.getByRole('link', { name: /^Ben Yılmaz/ }).click();
+      const second = page.locator('.message', { hasText: 'two' });
+      await second.focus();
+      await page.keyboard.press('Enter');
+      await page.getByRole('button', { name: 'Mark as unread' }).click();
+      const entry = page.getByRole('link', { name: /^Ben Yılmaz.* 2 unread/ });
+      await entry.waitFor();
+      await page.locator('.day.unread + .message', { hasText: 'two' }).waitFor();
+      await dora.turnTo('#general');
+      await page.reload();
+      await entry.click();
+      await until('the New divider is above it', () =>
+        page
+          .locator('.day.unread + .message')
+          .innerText()
+          .then((text) => text.includes('two')),
+      );
+      await entry.waitFor({ state: 'detached' });
 
-    it('who is chosen while the cluster is asked about somebody else is written to, as well', async () => {
-      for (const name of ['kim', 'kimberly']) await (await cluster.connect('n1')).ask(`1|${name}`);
-      const dan = await Person.come(cluster, 'n1', 'dan', browser);
-      await dan.createAccount();
-      const { page } = dan;
-      await page.getByRole('button', { name: 'New message' }).click();
-      await page.getByRole('combobox', { name: 'To one person, or several' }).fill('kim');
-      const other = page.getByRole('option', { name: 'kimberly' });
-      await other.waitFor();
-      // At once, so that there is no answer yet.
-      await other.evaluate((option: HTMLElement) => {
-        const enter = { key: 'Enter', keyCode: 13, bubbles: true, cancelable: true };
-        document.activeElement?.dispatchEvent(new KeyboardEvent('keydown', enter));
-        option.click();
-      });
-      for (const name of ['Remove kim', 'Remove kimberly'])
-        await page.getByRole('button', { name, exact: true }).waitFor();
-      expect(dan.problems).toEqual([]);
-    });
-
-    it.runIf(IS_DEEP)(
-      'what an operator of a room deletes, archives and opens, others see at once',
-      async () => {
-        const cleo = await Person.come(cluster, 'n1', 'cleo', browser, PHONE);
-        await cleo.createAccount();
-        const { page } = cleo;
-        await ben.ask('create|#hut|all');
-        await cleo.turnTo('#hut');
-        await page.getByRole('button', { name: 'Join #hut' }).click();
-        await cleo.say('Buy watches!');
-        const own = page.locator('.message', { hasText: 'Buy watches' });
-        await own.locator('.saved').waitFor();
-        const id = await own.getAttribute('data-id');
-        await ben.ask(`delete|${id}`);
-        await page.getByText('Ben Yılmaz deleted this message.').waitFor();
-        await page.getByRole('textbox', { name: 'Message to #hut' }).fill('half a sentence');
-        await ben.ask('room|#hut|writes|nobody');
-        await page.getByText('This room is archived').waitFor();
-        // What was typed is not lost.
-        expect(await page.getByLabel('What you typed here').inputValue()).toBe('half a sentence');
-        await page.getByRole('link', { name: 'All conversations' }).click();
-        await page.getByRole('button', { name: 'Archived' }).waitFor();
-        // On a phone, the list has the whole screen.
-        await page.getByRole('main').waitFor({ state: 'hidden' });
-        await ben.ask('room|#hut|writes|all');
-        await page.getByRole('button', { name: 'Archived' }).waitFor({ state: 'detached' });
-        expect(cleo.problems).toEqual([]);
-      },
-    );
-
-    it.runIf(IS_DEEP)(
-      'favourites stand at the top, and what is marked as unread stays so until it is opened',
-      async () => {
-        const dora = await Person.come(cluster, 'n1', 'dora', browser);
-        await dora.createAccount();
-        const { page } = dora;
-        for (const text of ['one', 'two', 'three']) await ben.ask(`3|dora|${text}`);
-        await dora.turnTo('ben');
-        // Messages that load behind the dialog would stay unread, and keep the conversation out of the favourites.
-        await page.locator('.message', { hasText: 'three' }).waitFor();
-        await page.getByRole('link', { name: /^Ben Yılmaz.* unread/ }).waitFor({ state: 'detached' });
-        await page.getByRole('button', { name: 'About Ben Yılmaz' }).click();
-        const star = page.getByLabel('Favourite: show it at the top of the list');
-        await star.waitFor();
-        // Whoever types on changes nothing.
-        await page.keyboard.press('Space');
-        expect(await star.isChecked()).toBe(false);
-        await star.check();
-        await page.keyboard.press('Escape');
-        // What was new stays where it was until one leaves it.
-        await dora.turnTo('#general');
-        await page.getByRole('heading', { name: 'Favourites' }).waitFor();
-        await page.getByRole('link', { name: /^Ben Yılmaz/ }).click();
-        const second = page.locator('.message', { hasText: 'two' });
-        await second.focus();
-        await page.keyboard.press('Enter');
-        await page.getByRole('button', { name: 'Mark as unread' }).click();
-        const entry = page.getByRole('link', { name: /^Ben Yılmaz.* 2 unread/ });
-        await entry.waitFor();
-        await page.locator('.day.unread + .message', { hasText: 'two' }).waitFor();
-        await dora.turnTo('#general');
-        await page.reload();
-        await entry.click();
-        await until('the line New stands above it', () =>
-          page
-            .locator('.day.unread + .message')
-            .innerText()
-            .then((text) => text.includes('two')),
-        );
-        await entry.waitFor({ state: 'detached' });
-
-        await dora.turnTo('#general');
-        await ben.ask('3|dora|four');
-        const news = page.getByRole('link', { name: /^Ben Yılmaz.* 1 unread/ });
-        await news.waitFor();
-        await dora.settings('Notifications');
-        await page.getByRole('button', { name: 'Mark all messages as read' }).click();
-        await page.keyboard.press('Escape');
-        await news.waitFor({ state: 'detached' });
-        expect(dora.problems).toEqual([]);
-      },
-    );
-  },
-);
+      await dora.turnTo('#general');
+      await ben.ask('3|dora|four');
+      const news = page.getByRole('link', { name: /^Ben Yılmaz.* 1 unread/ });
+      await news.waitFor();
+      await dora.settings('Notifications');
+      await page.getByRole('button', { name: 'Mark all messages as read' }).click();
+      await page.keyboard.press('Escape');
+      await news.waitFor({ state: 'detached' });
+      expect(dora.problems).toEqual([]);
+    },
+  );
+});

@@ -7,15 +7,15 @@ import { until } from '../support/until.ts';
 import { findChromium, startChromium } from './browsers/installed.ts';
 import { Person } from './person.ts';
 
-const file = findChromium();
-const fieldOf = ({ page }: Person) => page.getByRole('textbox', { name: /^Message to/ });
-const saved = ({ page }: Person, text: string) => page.locator('.message[data-id]', { hasText: text });
+const chromium = findChromium();
+const composerOf = ({ page }: Person) => page.getByRole('textbox', { name: /^Message to/ });
+const savedMessage = ({ page }: Person, text: string) => page.locator('.message[data-id]', { hasText: text });
 
-describe.skipIf(file === null || !IS_DEEP)('writing on the chat page (needs Chromium)', () => {
+describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 2 }), startChromium(file ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 2 }), startChromium(chromium ?? '')]);
     const others = await cluster.connect('n1');
     for (const line of ['1|ben', '1|carla']) await others.ask(line);
   });
@@ -27,37 +27,37 @@ describe.skipIf(file === null || !IS_DEEP)('writing on the chat page (needs Chro
     await cluster?.remove();
   });
 
-  async function come(name: string): Promise<Person> {
+  async function signUp(name: string): Promise<Person> {
     const person = await Person.come(cluster, 'n1', name, browser);
     await person.createAccount();
     await person.turnTo('#general');
-    // It appears when all parts of the page are loaded.
+    // The link appears when the page has finished loading.
     await person.page.getByRole('link', { name: 'Activity' }).waitFor();
     return person;
   }
 
-  it('a draft that another tab has sent leaves the field', async () => {
-    const first = await come('ann');
-    await fieldOf(first).fill('only once');
+  it('clears a draft that another tab has sent', async () => {
+    const first = await signUp('ann');
+    await composerOf(first).fill('only once');
     const second = await Person.come(cluster, 'n1', 'ann', first.page.context());
-    await until('the draft is there', async () => (await fieldOf(second).inputValue()) === 'only once');
-    await fieldOf(second).press('Enter');
-    await until('the draft is gone', async () => (await fieldOf(first).inputValue()) === '');
+    await until('the draft is there', async () => (await composerOf(second).inputValue()) === 'only once');
+    await composerOf(second).press('Enter');
+    await until('the draft is gone', async () => (await composerOf(first).inputValue()) === '');
   });
 
-  it('a link to a message at another node opens in this page', async () => {
-    const dora = await come('dora');
+  it("opens a message link with another node's address in the same tab", async () => {
+    const dora = await signUp('dora');
     await dora.say('the plan');
-    const id = await saved(dora, 'the plan').getAttribute('data-id');
+    const id = await savedMessage(dora, 'the plan').getAttribute('data-id');
     await dora.turnTo('dora');
     await dora.say(`http://${formatAddress(cluster.node('n2').http)}/#/${id}`);
-    await saved(dora, 'http://').locator('.text a').click();
-    await saved(dora, 'the plan').waitFor();
+    await savedMessage(dora, 'http://').locator('.text a').click();
+    await savedMessage(dora, 'the plan').waitFor();
     expect(dora.page.context().pages()).toHaveLength(1);
   });
 
-  it('keys that are pressed while a group conversation is created are not lost', async () => {
-    const emil = await come('emil');
+  it('loses no keys that are pressed while a group conversation is being created', async () => {
+    const emil = await signUp('emil');
     const { page } = emil;
     await page.getByRole('button', { name: 'New message' }).click();
     for (const name of ['ben', 'carla']) {
@@ -70,17 +70,17 @@ describe.skipIf(file === null || !IS_DEEP)('writing on the chat page (needs Chro
     await page.keyboard.type('Hi you two\nshall we ');
     cluster.signal('n1', 'SIGCONT');
     await page.keyboard.type('meet at the station at seven tomorrow?', { delay: 20 });
-    await saved(emil, 'Hi you two').waitFor();
-    expect(await fieldOf(emil).inputValue()).toBe('shall we meet at the station at seven tomorrow?');
+    await savedMessage(emil, 'Hi you two').waitFor();
+    expect(await composerOf(emil).inputValue()).toBe('shall we meet at the station at seven tomorrow?');
     await emil.turnTo('#general');
-    expect(await fieldOf(emil).inputValue()).toBe('');
+    expect(await composerOf(emil).inputValue()).toBe('');
     expect(emil.problems).toEqual([]);
   });
 
-  it('@here mentions everyone, and a mention of an outsider offers an invitation', async () => {
-    const fay = await come('fay');
+  it('highlights @here, and offers to invite a mentioned non-member', async () => {
+    const fay = await signUp('fay');
     await fay.say('@here and `@channel`: ask @carla, not @nobody.');
-    await saved(fay, '@here and @channel').locator('mark', { hasText: '@here' }).waitFor();
+    await savedMessage(fay, '@here and @channel').locator('mark', { hasText: '@here' }).waitFor();
     const offer = fay.page.getByText('carla is not in this room');
     await offer.waitFor();
     await fay.page.getByRole('button', { name: 'Invite' }).click();
@@ -89,36 +89,36 @@ describe.skipIf(file === null || !IS_DEEP)('writing on the chat page (needs Chro
     await fay.page.getByText('You invited carla to').waitFor();
   });
 
-  it('slash commands run, and one that is unknown or refused stays in the field', async () => {
-    const jon = await come('jon');
+  it('runs slash commands, and keeps an unknown or refused one in the field', async () => {
+    const jon = await signUp('jon');
     const { page } = jon;
     await jon.say('/me waves');
-    await saved(jon, 'jon waves').waitFor();
+    await savedMessage(jon, 'jon waves').waitFor();
     await jon.say('/giphy cats');
     await page.getByRole('button', { name: 'Send as a message' }).click();
-    await saved(jon, '/giphy cats').waitFor();
+    await savedMessage(jon, '/giphy cats').waitFor();
     await jon.say('/join #nowhere');
     await page.getByRole('status').getByText('#nowhere').waitFor();
-    await until('the command is back', async () => (await fieldOf(jon).inputValue()) === '/join #nowhere');
+    await until('the command is back', async () => (await composerOf(jon).inputValue()) === '/join #nowhere');
     await jon.say('/msg @ben a secret');
     await page.getByRole('region', { name: 'Conversation with ben' }).getByText('a secret').waitFor();
     await jon.turnTo('#general');
     await jon.say('/search waves');
     await page.getByRole('navigation').getByText('* waves').waitFor();
-    expect(await saved(jon, 'a secret').count()).toBe(0);
+    expect(await savedMessage(jon, 'a secret').count()).toBe(0);
     expect(jon.problems).toEqual([]);
   });
 
-  it('@devs mentions the members of #devs, and a message can be forwarded and saved', async () => {
+  it('expands @devs to the members of #devs, and saves and forwards the message', async () => {
     const others = await cluster.connect('n1');
     for (const line of ['1|lea', 'create|#devs']) await others.ask(line);
-    const kim = await come('kim');
+    const kim = await signUp('kim');
     const { page } = kim;
     await kim.say('/join devs');
     await page.getByRole('region', { name: 'Conversation with #devs' }).getByText('2 members').waitFor();
     await kim.turnTo('#general');
     await kim.say('ready, @devs?');
-    const message = saved(kim, 'ready, #devs (@lea)?');
+    const message = savedMessage(kim, 'ready, #devs (@lea)?');
     await message.press('Enter');
     await page.getByRole('button', { name: 'Save to your notes' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
@@ -128,19 +128,19 @@ describe.skipIf(file === null || !IS_DEEP)('writing on the chat page (needs Chro
     await page.keyboard.press('Enter');
     await page.getByRole('region', { name: 'Conversation with #devs' }).locator('blockquote').waitFor();
     await kim.turnTo('kim');
-    await saved(kim, 'ready').locator('a[href^="#/"]').click();
+    await savedMessage(kim, 'ready').locator('a[href^="#/"]').click();
     await page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
     expect(kim.problems).toEqual([]);
   });
 
-  it('the chosen theme replaces that of the system, also after a reload', async () => {
-    const max = await come('max');
+  it("applies the chosen theme instead of the system's, also after a reload", async () => {
+    const max = await signUp('max');
     const background = () => max.page.evaluate(() => getComputedStyle(document.body).backgroundColor);
     const light = await background();
     await max.settings('You');
     await max.page.getByLabel('Theme').selectOption('dark');
     await max.page.reload();
-    await fieldOf(max).waitFor();
+    await composerOf(max).waitFor();
     expect(await background()).toBe('rgb(20, 22, 27)');
     await max.page.emulateMedia({ colorScheme: 'dark' });
     await max.settings('You');
@@ -148,19 +148,19 @@ describe.skipIf(file === null || !IS_DEEP)('writing on the chat page (needs Chro
     expect(await background()).toBe(light);
   });
 
-  it('a text that is too long can be sent as a file', async () => {
-    const gus = await come('gus');
-    await fieldOf(gus).fill('log line '.repeat(2_000));
+  it('offers to send an overlong text as a file', async () => {
+    const gus = await signUp('gus');
+    await composerOf(gus).fill('log line '.repeat(2_000));
     await gus.page.getByRole('button', { name: 'Attach it as a text file' }).click();
     await gus.page.getByText('message.txt').first().waitFor();
     await gus.say('the log');
-    await saved(gus, 'message.txt').waitFor();
+    await savedMessage(gus, 'message.txt').waitFor();
   });
 
-  it('an edit shows after the browser has translated the page', async () => {
-    const ida = await come('ida');
+  it('shows an edit after the browser has translated the page', async () => {
+    const ida = await signUp('ida');
     await ida.say('lunch at 12');
-    await saved(ida, 'lunch at 12').waitFor();
+    await savedMessage(ida, 'lunch at 12').waitFor();
     const translated = await ida.page.evaluate(() => {
       const walker = document.createTreeWalker(document.querySelector('#page') as Node, NodeFilter.SHOW_TEXT);
       const texts: Text[] = [];
@@ -172,9 +172,9 @@ describe.skipIf(file === null || !IS_DEEP)('writing on the chat page (needs Chro
     });
     expect(translated).toContain('lunch at 12');
     expect(translated).not.toContain('general');
-    await fieldOf(ida).press('ArrowUp');
+    await composerOf(ida).press('ArrowUp');
     await ida.say('lunch at 13');
-    await saved(ida, 'lunch at 13').waitFor();
-    expect(await saved(ida, 'lunch at 12').count()).toBe(0);
+    await savedMessage(ida, 'lunch at 13').waitFor();
+    expect(await savedMessage(ida, 'lunch at 12').count()).toBe(0);
   });
 });

@@ -8,7 +8,7 @@ import { until, within } from '../../support/until.ts';
 import type { Hands } from './hands.ts';
 import { KEYS, keyActions } from './keys.ts';
 
-/** Nothing is asked of anybody outside. */
+/** Turns off everything that would contact the internet. */
 const PREFERENCES = {
   'app.update.enabled': false,
   'browser.shell.checkDefaultBrowser': false,
@@ -22,14 +22,14 @@ const PREFERENCES = {
   'toolkit.telemetry.reportingpolicy.firstRun': false,
 };
 
-interface Answer {
+interface BidiResponse {
   readonly id?: number;
   readonly type: string;
   readonly result?: Readonly<Record<string, unknown>>;
   readonly message?: string;
 }
 
-/** Firefox as it is installed, driven by WebDriver BiDi, which it speaks itself. */
+/** Starts the installed Firefox, and drives it through its built-in WebDriver BiDi server. */
 export async function startFirefox(file: string): Promise<Hands> {
   const profile = mkdtempSync(join(tmpdir(), 'conclave-firefox-'));
   writeFileSync(
@@ -63,44 +63,44 @@ export async function startFirefox(file: string): Promise<Hands> {
         });
       }),
     );
-    return hands(await Remote.connect(address), end);
+    return createDriver(await BidiConnection.connect(address), end);
   } catch (error) {
     await end();
     throw error;
   }
 }
 
-/** Commands and their answers, by number. */
-class Remote {
+/** A WebDriver BiDi connection. It matches responses to commands by ID. */
+class BidiConnection {
   readonly #socket: WebSocket;
-  readonly #waiting = new Map<number, (answer: Answer) => void>();
-  #last = 0;
+  readonly #waiting = new Map<number, (answer: BidiResponse) => void>();
+  #lastId = 0;
 
   private constructor(socket: WebSocket) {
     this.#socket = socket;
     socket.on('message', (data: Buffer) => {
-      const answer = JSON.parse(data.toString('utf8')) as Answer;
+      const answer = JSON.parse(data.toString('utf8')) as BidiResponse;
       this.#waiting.get(answer.id ?? 0)?.(answer);
     });
   }
 
-  static async connect(address: string): Promise<Remote> {
+  static async connect(address: string): Promise<BidiConnection> {
     const socket = new WebSocket(address);
     await new Promise((resolve, reject) => {
       socket.once('open', resolve);
       socket.once('error', reject);
     });
-    const remote = new Remote(socket);
+    const remote = new BidiConnection(socket);
     await remote.ask('session.new', { capabilities: {} });
     return remote;
   }
 
   async ask(method: string, params: object): Promise<Readonly<Record<string, unknown>>> {
-    this.#last += 1;
-    const id = this.#last;
+    this.#lastId += 1;
+    const id = this.#lastId;
     const answer = await within(
       `Firefox responds to ${method}`,
-      new Promise<Answer>((resolve) => {
+      new Promise<BidiResponse>((resolve) => {
         this.#waiting.set(id, resolve);
         this.#socket.send(JSON.stringify({ id, method, params }));
       }),
@@ -111,14 +111,14 @@ class Remote {
   }
 }
 
-async function hands(remote: Remote, end: () => Promise<void>): Promise<Hands> {
+async function createDriver(remote: BidiConnection, end: () => Promise<void>): Promise<Hands> {
   const context = await until('there is a tab', async () => {
     const { contexts } = await remote.ask('browsingContext.getTree', {});
     return (contexts as readonly { readonly context: string }[])[0]?.context;
   });
   const call = async (code: string, argument: unknown): Promise<Readonly<Record<string, unknown>>> => {
     const { type, result, exceptionDetails } = await remote.ask('script.callFunction', {
-      // Values come and go as JSON: BiDi writes them in a form of its own.
+      // Pass values as JSON text, to avoid BiDi's own serialization format.
       functionDeclaration: `async (text) => JSON.stringify(await (${code})(JSON.parse(text)) ?? null)`,
       arguments: [{ type: 'string', value: JSON.stringify(argument) }],
       target: { context },

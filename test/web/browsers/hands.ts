@@ -1,17 +1,17 @@
 import type { Page } from 'playwright-core';
 import { until } from '../../support/until.ts';
 
-/** What a script can do in each of the browsers. */
+/** The actions that a test can perform in Chromium, Firefox and WebKit alike. */
 export interface Hands {
   open(url: string): Promise<void>;
-  /** Runs a function in the page. It can use nothing but its argument. */
+  /** Runs a function in the page. It is serialized, so it cannot use outer variables. */
   run<Argument, Result>(act: (argument: Argument) => Result, argument: Argument): Promise<Awaited<Result>>;
-  /** Clicks on the first element that this selector finds. */
+  /** Clicks the first element that matches the selector. */
   click(selector: string): Promise<void>;
-  /** Presses keys, wherever the focus is. */
+  /** Types into the focused element. */
   type(text: string): Promise<void>;
   press(key: 'Enter' | 'Escape' | 'ArrowUp'): Promise<void>;
-  /** Chooses a file in the field that this selector finds. */
+  /** Selects a file in the file input that matches the selector. */
   choose(selector: string, file: string): Promise<void>;
   close(): Promise<void>;
 }
@@ -26,10 +26,10 @@ export const playwrightHands = (page: Page): Hands => ({
   close: async () => page.context().browser()?.close(),
 });
 
-/** The end of a page's text, for errors. */
+/** How many characters from the end of the page's text an error shows. */
 const MAX_SHOWN = 2_000;
 
-/** Somebody at one of the browsers, who goes by what can be read. */
+/** A user of the chat page in any browser. Finds elements by their visible text. */
 export class Anyone {
   readonly hands: Hands;
 
@@ -44,10 +44,10 @@ export class Anyone {
         for (const old of document.querySelectorAll('[data-hand]')) old.removeAttribute('data-hand');
         const top = [...document.querySelectorAll('dialog[open]')].at(-1) ?? document;
         const found = [...top.querySelectorAll('button, a, summary')].find((one) => {
-          const says = (one.getAttribute('aria-label') ?? one.textContent ?? '')
+          const label = (one.getAttribute('aria-label') ?? one.textContent ?? '')
             .replaceAll(/\s+/g, ' ')
             .trim();
-          return says === wanted && one.getClientRects().length > 0 && !(one as HTMLButtonElement).disabled;
+          return label === wanted && one.getClientRects().length > 0 && !(one as HTMLButtonElement).disabled;
         });
         if (found === undefined) return false;
         found.setAttribute('data-hand', '');
@@ -75,7 +75,7 @@ export class Anyone {
     });
   }
 
-  /** Goes into the field with this label. */
+  /** Focuses the input with this label. */
   async enter(label: string): Promise<void> {
     await until(`there is a field ${label}`, () =>
       this.hands.run((wanted) => {
@@ -89,14 +89,14 @@ export class Anyone {
     );
   }
 
-  /** Opens a conversation, by the address. */
-  async turnTo(talk: string): Promise<void> {
+  /** Opens a conversation by changing the URL's fragment. */
+  async turnTo(conversation: string): Promise<void> {
     await this.hands.run((hash) => {
       location.hash = hash;
-    }, encodeURIComponent(talk));
+    }, encodeURIComponent(conversation));
   }
 
-  /** Waits until this can be read. In vain, the error has what stands there instead. */
+  /** Waits until the text is visible. On a timeout, the error shows the actual text. */
   async reads(text: string, where = 'body'): Promise<void> {
     const read = (): Promise<readonly string[]> =>
       this.hands.run(
@@ -113,7 +113,7 @@ export class Anyone {
     }
   }
 
-  /** Waits until the last message with this text says something else, too. */
+  /** Waits until the last message that contains `text` also contains `also`. */
   readsBeside(text: string, also: string): Promise<unknown> {
     return until(`${also} stands beside ${text}`, () =>
       this.hands.run(
@@ -126,7 +126,7 @@ export class Anyone {
     );
   }
 
-  /** What stands in the message field; null: it does not have the focus. */
+  /** The text in the composer, or null if the composer is not focused. */
   field(): Promise<string | null> {
     return this.hands.run(() => {
       const field = document.querySelector<HTMLTextAreaElement>('.composer textarea');
@@ -134,7 +134,7 @@ export class Anyone {
     }, null);
   }
 
-  /** Writes into the message field, which has the focus, and sends it. */
+  /** Types the text into the focused composer, sends it, and waits until it appears. */
   async say(text: string): Promise<void> {
     await until('the message field has the focus', async () => (await this.field()) !== null);
     await this.hands.type(text);
@@ -142,9 +142,9 @@ export class Anyone {
     await this.reads(text, '.message .text');
   }
 
-  /** Presses a tool of the last message with this text. */
+  /** Chooses an item from the menu of the last message with this text. */
   async useTool(text: string, tool: string): Promise<void> {
-    // The keyboard opens the menu in all browsers alike. Enter does nothing while the menu's code is still loading.
+    // Open the menu by keyboard, which works the same in all browsers. Retry until it is open.
     await until('the menu is open', async () => {
       const isOpen = await this.hands.run((wanted) => {
         if (document.querySelector('dialog.popup[open]') !== null) return true;

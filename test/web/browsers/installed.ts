@@ -12,28 +12,35 @@ const FLAGS = [
   '--disable-sync',
   '--no-sandbox',
 ];
-/** The browsers that are installed on this machine; null if there is none. */
+/** The path of the installed browser, or null if there is none. */
 export const findChromium = (): string | null =>
   findProgram('chromium', 'chromium-browser', 'google-chrome', 'chrome');
 
 export const findFirefox = (): string | null => findProgram('firefox-esr', 'firefox');
 
-/** A small browser that comes with the libraries of WebKitGTK, and needs a display. */
+/**
+ * Finds WebKitGTK's MiniBrowser, its WebDriver server and a virtual display. Returns null if one is missing.
+ */
 export function findWebKit(): WebKit | null {
   const [driver, display] = [findProgram('WebKitWebDriver'), findProgram('Xvfb')];
-  const browser = libraries()
+  const browser = libraryFolders()
     .map((folder) => join(folder, 'webkit2gtk-4.1/MiniBrowser'))
     .find(isProgram);
   return driver === null || display === null || browser === undefined ? null : { driver, display, browser };
 }
 
-/** It would end the process of the tests at any signal, also at one that a test only pretends. The browser ends without its process. */
+/**
+ * Playwright's signal handlers would end the test process, even on a signal that a test only simulates. The
+ * browser exits with its parent anyway.
+ */
 const SIGNALS = { handleSIGINT: false, handleSIGTERM: false, handleSIGHUP: false };
 
-/** The limit of `until`. On a busy machine, checking a password can take longer than Playwright's 30 s. */
+/**
+ * The same timeout as `until`. On a busy machine, checking a password can take longer than Playwright's 30 s.
+ */
 const TIMEOUT_MS = 120_000;
 
-/** Starts it without a window, with nothing remembered. */
+/** Starts a headless Chromium with an empty profile. */
 export async function startChromium(file: string): Promise<Browser> {
   const browser = await chromium.launch({ executablePath: file, args: FLAGS, ...SIGNALS });
   const newContext = browser.newContext.bind(browser);
@@ -50,8 +57,8 @@ function findProgram(...names: readonly string[]): string | null {
   return names.flatMap((name) => folders.map((folder) => join(folder, name))).find(isProgram) ?? null;
 }
 
-/** `/usr/lib`, and what is below it for this kind of machine, such as `/usr/lib/x86_64-linux-gnu`. */
-function libraries(): readonly string[] {
+/** `/usr/lib` and its subfolders for an architecture, such as `/usr/lib/x86_64-linux-gnu`. */
+function libraryFolders(): readonly string[] {
   try {
     const below = readdirSync('/usr/lib').filter((name) => name.endsWith('-linux-gnu'));
     return ['/usr/lib', ...below.map((name) => join('/usr/lib', name))];

@@ -1,7 +1,7 @@
-/** Keys without a letter (W3C WebDriver, "Keyboard actions"). */
+/** WebDriver's codes for special keys (W3C WebDriver, "Keyboard actions"). */
 export const KEYS = { Enter: '\uE007', Escape: '\uE00C', ArrowUp: '\uE013' } as const;
 
-/** What presses these keys one after the other. */
+/** The WebDriver actions that type this text, one key after the other. */
 export const keyActions = (text: string): readonly object[] => [
   {
     type: 'key',

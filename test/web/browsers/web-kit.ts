@@ -4,13 +4,13 @@ import { until, within } from '../../support/until.ts';
 import type { Hands } from './hands.ts';
 import { KEYS, keyActions } from './keys.ts';
 
-/** How WebDriver calls elements in JSON (W3C, "Elements"). */
+/** The JSON key of an element reference (W3C WebDriver, "Elements"). */
 const ELEMENT = 'element-6066-11e4-a52e-4f735466cecf';
-/** Where a distribution keeps WebKitGTK's own small browser. */
+/** The paths of the programs that are needed to run WebKitGTK's MiniBrowser. */
 export interface WebKit {
   readonly driver: string;
   readonly browser: string;
-  /** A display without a screen. */
+  /** Xvfb, the virtual display server. */
   readonly display: string;
 }
 
@@ -50,7 +50,7 @@ export class WebKitBrowser {
       const capabilities = {
         alwaysMatch: { 'webkitgtk:browserOptions': { binary: browser, args: ['--automation'] } },
       };
-      const { sessionId } = (await ask(`${address}/session`, { capabilities })) as {
+      const { sessionId } = (await request(`${address}/session`, { capabilities })) as {
         readonly sessionId: string;
       };
       return new WebKitBrowser([service, screen], `${address}/session/${sessionId}`);
@@ -61,26 +61,27 @@ export class WebKitBrowser {
   }
 
   get hands(): Hands {
-    const at = (path: string, body?: object): Promise<unknown> => ask(`${this.#session}/${path}`, body);
+    const command = (path: string, body?: object): Promise<unknown> =>
+      request(`${this.#session}/${path}`, body);
     const element = async (selector: string): Promise<string> => {
-      const found = await at('element', { using: 'css selector', value: selector });
+      const found = await command('element', { using: 'css selector', value: selector });
       return (found as Readonly<Record<string, string>>)[ELEMENT] ?? '';
     };
     const type = async (text: string): Promise<void> => {
-      await at('actions', { actions: keyActions(text) });
+      await command('actions', { actions: keyActions(text) });
     };
     return {
-      open: async (url) => void (await at('url', { url })),
+      open: async (url) => void (await command('url', { url })),
       run: async (act, argument) =>
-        (await at('execute/async', {
+        (await command('execute/async', {
           script: `const done = arguments[1]; Promise.resolve((${String(act)})(arguments[0])).then(done);`,
           args: [argument],
         })) as never,
-      click: async (selector) => void (await at(`element/${await element(selector)}/click`, {})),
+      click: async (selector) => void (await command(`element/${await element(selector)}/click`, {})),
       type,
       press: (key) => type(KEYS[key]),
       choose: async (selector, file) =>
-        void (await at(`element/${await element(selector)}/value`, { text: file })),
+        void (await command(`element/${await element(selector)}/value`, { text: file })),
       close: () => this.#end(),
     };
   }
@@ -91,7 +92,7 @@ export class WebKitBrowser {
   }
 }
 
-async function ask(url: string, body?: object): Promise<unknown> {
+async function request(url: string, body?: object): Promise<unknown> {
   const response = await fetch(url, body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) });
   const { value } = (await response.json()) as { readonly value: unknown };
   if (!response.ok) throw new Error(`${url}: ${JSON.stringify(value)}`);

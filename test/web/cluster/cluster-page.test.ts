@@ -12,11 +12,11 @@ import { findChromium, startChromium } from '../browsers/installed.ts';
 const chromium = findChromium();
 const TIMEOUT_MS = 120_000;
 
-/** Its configuration and folder: the processes are those of `conclave up`. */
+/** Provides only the configuration and the folder. `conclave up` starts the processes. */
 let cluster: RealCluster;
 let up: Command;
 let browser: Browser;
-/** The page that `up` serves, with its buttons. */
+/** The page that `conclave up` serves, with buttons that kill, pause and cut off nodes. */
 let page: Page;
 let problems: string[];
 
@@ -29,32 +29,35 @@ async function open(url: string): Promise<Page> {
   return opened;
 }
 
-/** Who leads, as a page says; undefined while it names nobody. */
+/** The leader that the page's heading names, or undefined if it names none. */
 async function leaderOn(shown: Page): Promise<string | undefined> {
   return /^leader (\S+),/.exec((await shown.locator('h1').textContent()) ?? '')?.[1];
 }
 
-const leader = (shown: Page, notThis = ''): Promise<string> =>
-  until(`the page names a leader other than "${notThis}"`, async () => {
-    const named = await leaderOn(shown);
-    return named === notThis ? undefined : named;
+const untilLeader = (shown: Page, excluded = ''): Promise<string> =>
+  until(`the page names a leader other than "${excluded}"`, async () => {
+    const shownLeader = await leaderOn(shown);
+    return shownLeader === excluded ? undefined : shownLeader;
   });
 
-const press = (word: string, node: string): Promise<void> =>
-  page.getByRole('button', { name: `${word}: ${node}` }).click();
+const press = (label: string, node: string): Promise<void> =>
+  page.getByRole('button', { name: `${label}: ${node}` }).click();
 
-const badge = (node: string, word: string): Promise<void> =>
-  page.getByRole('article', { name: node }).getByText(word, { exact: true }).waitFor();
+const untilBadge = (node: string, label: string): Promise<void> =>
+  page.getByRole('article', { name: node }).getByText(label, { exact: true }).waitFor();
 
-/** Whom all nodes follow, once the page has heard of it, too: on a busy machine leadership may move by itself. */
+/**
+ * Waits until all nodes and the page agree on the leader. On a busy machine, leadership may change at any
+ * time.
+ */
 const settledLeader = (): Promise<string> =>
   until('all nodes follow one leader, whom the page names', async () => {
     const statuses = await Promise.all(cluster.ids.map((id) => cluster.status(id)));
-    const named = await leaderOn(page);
-    return statuses.every((status) => status?.leader === named) && named;
+    const shownLeader = await leaderOn(page);
+    return statuses.every((status) => status?.leader === shownLeader) && shownLeader;
   });
 
-describe.skipIf(chromium === null)('the cluster page, in a browser', () => {
+describe.skipIf(chromium === null)('cluster page in Chromium', () => {
   beforeAll(async () => {
     problems = [];
     cluster = await RealCluster.prepare();
@@ -62,25 +65,25 @@ describe.skipIf(chromium === null)('the cluster page, in a browser', () => {
     browser = await startChromium(chromium ?? '');
     const [, link = ''] = await up.untilPrinted(/cluster page +(\S+)/);
     page = await open(link);
-    await leader(page);
+    await untilLeader(page);
   });
 
   afterAll(async () => {
     await browser.close();
-    // It lets go those that are paused, which could not end otherwise.
+    // On SIGINT, `up` resumes paused nodes, which could not exit otherwise.
     up.signal('SIGINT');
     await up.ended;
     await cluster.remove();
   });
 
-  it('kills the leader, names the next one, and tells how it came to lead; the button brings the dead one back', async () => {
+  it('kills the leader, shows the steps of the failover, and restarts the killed node', async () => {
     const old = await settledLeader();
     const pid = (await cluster.status(old))?.pid;
     await press('Kill', old);
-    const next = await leader(page, old);
+    const next = await untilLeader(page, old);
     expect(await cluster.status(old)).toBeUndefined();
     expect((await cluster.status(next))?.role).toBe('leader');
-    await badge(old, 'down');
+    await untilBadge(old, 'down');
     const card = page.getByRole('region', { name: 'Failovers' }).getByRole('article');
     await card.getByText(`${old} died, ${next} leads`).waitFor();
     await card.getByText(`${next} has the votes of a majority`).waitFor();
@@ -94,44 +97,47 @@ describe.skipIf(chromium === null)('the cluster page, in a browser', () => {
     await steps.close();
 
     await press('Bring back', old);
-    await badge(old, 'follower');
+    await untilBadge(old, 'follower');
     expect((await cluster.status(old))?.pid).not.toBe(pid);
   });
 
-  it.runIf(IS_DEEP)('pauses the leader: it says nothing more, and follows when it goes on', async () => {
-    const old = await settledLeader();
-    await press('Pause', old);
-    await badge(old, 'paused');
-    await leader(page, old);
-    expect(await cluster.status(old)).toBeUndefined();
-    await press('Resume', old);
-    await badge(old, 'follower');
-  });
+  it.runIf(IS_DEEP)(
+    'pauses the leader, which stops responding and is a follower after it resumes',
+    async () => {
+      const old = await settledLeader();
+      await press('Pause', old);
+      await untilBadge(old, 'paused');
+      await untilLeader(page, old);
+      expect(await cluster.status(old)).toBeUndefined();
+      await press('Resume', old);
+      await untilBadge(old, 'follower');
+    },
+  );
 
   it.runIf(IS_DEEP)(
-    'cuts the leader off: it lives, hears nobody, and its clients hear nothing until it is connected again',
+    'cuts off the leader, which steps down and replies to its clients only once reconnected',
     async () => {
       const old = await settledLeader();
       const client = await cluster.connect(old);
       await press('Cut off', old);
-      await badge(old, 'cut off');
-      const next = await leader(page, old);
+      await untilBadge(old, 'cut off');
+      const next = await untilLeader(page, old);
       await until(`${old} has given up leading`, async () => (await cluster.status(old))?.leader === null);
       expect((await cluster.status(next))?.leader).toBe(next);
       let answer: string | undefined;
       const asked = client.ask('2').then((line) => {
         answer = line;
       });
-      // Time enough for an answer: the other nodes give theirs.
+      // A round trip to another node gives the old leader enough time to reply.
       await (await cluster.connect(next)).ask('2');
       expect(answer).toBeUndefined();
       await press('Reconnect', old);
       await asked;
-      await badge(old, 'follower');
+      await untilBadge(old, 'follower');
     },
   );
 
-  it.runIf(IS_DEEP)('lives on when the node that served it dies, and names the new leader', async () => {
+  it.runIf(IS_DEEP)('keeps working and shows the new leader when the node that served it dies', async () => {
     const server = await settledLeader();
     const watching = await open(`http://${formatAddress(cluster.node(server).http)}/cluster`);
     expect(await watching.getByRole('button', { name: /Kill/ }).count()).toBe(0);
@@ -143,11 +149,11 @@ describe.skipIf(chromium === null)('the cluster page, in a browser', () => {
     });
     await watching.close();
     await press('Bring back', server);
-    await badge(server, 'follower');
+    await untilBadge(server, 'follower');
   });
 
   it.runIf(IS_DEEP)(
-    'has buttons only for whoever opened the link first; the next link is printed',
+    'shows buttons only to the first user of a link, and `up` prints a new link',
     async () => {
       const links = [...up.stdout.matchAll(/http:\/\/localhost:\d+\/cluster#\S+/g)].map(([link]) => link);
       expect(links).toHaveLength(2);
@@ -163,7 +169,7 @@ describe.skipIf(chromium === null)('the cluster page, in a browser', () => {
   );
 
   it.runIf(IS_DEEP).each(['light', 'dark'] as const)(
-    'has nothing serious for axe to find in the %s',
+    'has no serious axe accessibility violations in the %s theme',
     async (colorScheme) => {
       await page.emulateMedia({ colorScheme });
       await page.getByText('Show as a table').click();
@@ -176,7 +182,7 @@ describe.skipIf(chromium === null)('the cluster page, in a browser', () => {
     },
   );
 
-  it('has had no errors', () => {
+  it('threw no page errors during the tests above', () => {
     expect(problems).toEqual([]);
   });
 });

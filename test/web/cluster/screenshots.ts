@@ -7,11 +7,14 @@ const TIMEOUT_MS = 120_000;
 
 type Shoot = (page: Page, name: string) => Promise<void>;
 
-/** Takes the cluster page of `conclave up` through its states: healthy, a leader killed, no quorum, paused, cut off; narrow and dark. */
+/**
+ * Takes screenshots of the cluster page of `conclave up`: healthy, leader killed, no majority, paused, cut
+ * off, dark and narrow.
+ */
 export const takeClusterPage = (browser: Browser, shoot: Shoot): Promise<void> =>
   onClusterPage(browser, (page) => takeStates(page, shoot));
 
-/** Starts `conclave up`, and opens its page with the buttons. */
+/** Starts `conclave up`, and calls `use` with its cluster page, including the controls. */
 export async function onClusterPage(browser: Browser, use: (page: Page) => Promise<void>): Promise<void> {
   const cluster = await RealCluster.prepare();
   const up = new Command(['up'], cluster.folder);
@@ -30,24 +33,24 @@ export async function onClusterPage(browser: Browser, use: (page: Page) => Promi
 }
 
 async function takeStates(page: Page, shoot: Shoot): Promise<void> {
-  const says = (words: string): Promise<void> => page.locator('h1', { hasText: words }).waitFor();
+  const untilHeading = (words: string): Promise<void> => page.locator('h1', { hasText: words }).waitFor();
   const leader = async (): Promise<string> => {
-    await says('leader');
+    await untilHeading('leader');
     return /^leader (\S+),/.exec((await page.locator('h1').textContent()) ?? '')?.[1] ?? '';
   };
   const press = (word: string, node: string): Promise<void> =>
     page.getByRole('button', { name: `${word}: ${node}` }).click();
 
-  await says('can lose 1');
+  await untilHeading('can lose 1');
   await shoot(page, 'cluster-healthy');
   const first = await leader();
   await press('Kill', first);
   await shoot(page, 'cluster-electing');
-  await says("can't lose another node");
+  await untilHeading("can't lose another node");
   await shoot(page, 'cluster-one-down');
   const second = await leader();
   await press('Kill', second);
-  await says('1 of 3 nodes up, need 2');
+  await untilHeading('1 of 3 nodes up, need 2');
   await shoot(page, 'cluster-no-quorum');
   await press('Bring back', first);
   await press('Bring back', second);
@@ -55,14 +58,14 @@ async function takeStates(page: Page, shoot: Shoot): Promise<void> {
     ['Pause', 'Resume', 'cluster-paused'],
     ['Cut off', 'Reconnect', 'cluster-cut-off'],
   ] as const) {
-    await says('can lose 1');
+    await untilHeading('can lose 1');
     const node = await leader();
     await press(word, node);
-    await says("can't lose another node");
+    await untilHeading("can't lose another node");
     await shoot(page, name);
     await press(back, node);
   }
-  await says('can lose 1');
+  await untilHeading('can lose 1');
   await page.emulateMedia({ colorScheme: 'dark' });
   await shoot(page, 'cluster-dark');
   await page.setViewportSize({ width: 390, height: 844 });

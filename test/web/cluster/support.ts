@@ -7,21 +7,27 @@ import {
 } from '../../../src/web/cluster/model/cluster-view.ts';
 import type { Sample } from '../../../src/status/cluster-events.ts';
 
-/** What three nodes told when n1, which led term 4, was killed: recorded from a real cluster, up to the first commit of term 5. */
+/**
+ * The messages of three nodes of a real cluster, recorded while n1, the leader of term 4, was killed. They
+ * end with the first commit of term 5.
+ */
 export const FAILOVER = readFileSync(new URL('failover.ndjson', import.meta.url), 'utf8')
   .trimEnd()
   .split('\n')
   .map((line) => JSON.parse(line) as Exclude<PageMessage, { kind: 'controls' | 'link' }>);
 
-/** When it was all over, by the clocks of the nodes. */
+/** The time of the last recorded message, by the nodes' clocks. */
 export const OVER_MS = Math.max(...FAILOVER.map(({ atMs }) => atMs));
 
-/** What a page knows that has heard all this. @param heardAtMs of each message; when it was sent, if nothing else is said. */
+/**
+ * The page's view after it has received these messages.
+ * @param receivedAtMs the arrival time of a message. Defaults to the time at which it was sent.
+ */
 export const viewOf = (
   messages: readonly PageMessage[],
-  heardAtMs: (message: PageMessage) => number = (message) => ('atMs' in message ? message.atMs : OVER_MS),
+  receivedAtMs: (message: PageMessage) => number = (message) => ('atMs' in message ? message.atMs : OVER_MS),
 ): ClusterView =>
-  messages.reduce((view, message) => applyMessage(view, message, heardAtMs(message)), EMPTY_VIEW);
+  messages.reduce((view, message) => applyMessage(view, message, receivedAtMs(message)), EMPTY_VIEW);
 
 export function sampleWith(changes: Partial<Sample> & Pick<Sample, 'node'>): Sample {
   return {

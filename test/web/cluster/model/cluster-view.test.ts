@@ -2,12 +2,12 @@ import { expect, it } from 'vitest';
 import { applyMessage, type PageMessage } from '../../../../src/web/cluster/model/cluster-view.ts';
 import { FAILOVER, OVER_MS, sampleWith, viewOf } from '../support.ts';
 
-it('what a stream tells again after it was opened again is known already', () => {
+it('ignores events that a reopened stream repeats', () => {
   const once = viewOf(FAILOVER);
   expect(viewOf([...FAILOVER, ...FAILOVER]).events).toEqual(once.events);
 });
 
-it('puts what all nodes tell in the order in which it happened, whichever stream is read first', () => {
+it('sorts the events of all nodes by time, whichever stream is read first', () => {
   const times = viewOf(FAILOVER.toReversed().sort((a) => (a.kind === 'about' ? -1 : 1))).events.map(
     ({ atMs }) => atMs,
   );
@@ -15,18 +15,18 @@ it('puts what all nodes tell in the order in which it happened, whichever stream
   expect(times).toEqual([...times].sort((a, b) => a - b));
 });
 
-it('allows for a node whose clock is wrong', () => {
+it('corrects the order of events for a node whose clock is an hour ahead', () => {
   const HOUR_MS = 3_600_000;
-  const wrong = FAILOVER.map((message) =>
+  const skewed = FAILOVER.map((message) =>
     message.node === 'n2' ? { ...message, atMs: message.atMs + HOUR_MS } : message,
   );
-  const arrival = new Map(wrong.map((message, place) => [message, FAILOVER[place]?.atMs ?? 0]));
-  const { events } = viewOf(wrong, (message) => arrival.get(message as (typeof wrong)[number]) ?? 0);
-  const order = viewOf(FAILOVER).events.map(({ key }) => key);
-  expect(events.map(({ key }) => key)).toEqual(order);
+  const arrival = new Map(skewed.map((message, index) => [message, FAILOVER[index]?.atMs ?? 0]));
+  const { events } = viewOf(skewed, (message) => arrival.get(message as (typeof skewed)[number]) ?? 0);
+  const expectedKeys = viewOf(FAILOVER).events.map(({ key }) => key);
+  expect(events.map(({ key }) => key)).toEqual(expectedKeys);
 });
 
-it('forgets a node that was removed, and knows one that joined', () => {
+it('drops a removed node, and adds one that joined', () => {
   const view = viewOf(FAILOVER);
   const about = FAILOVER.find(({ kind }) => kind === 'about') as Extract<PageMessage, { kind: 'about' }>;
   const members = [
@@ -36,6 +36,6 @@ it('forgets a node that was removed, and knows one that joined', () => {
   const changed = applyMessage(view, { ...about, members }, OVER_MS);
   expect(changed.nodes.map(({ id }) => id)).toEqual(['n1', 'n2', 'n10']);
   expect(applyMessage(changed, sampleWith({ node: 'n3' }), OVER_MS)).toEqual(changed);
-  // Its stream is tried again and again.
+  // The page keeps retrying the removed node's stream.
   expect(applyMessage(changed, { kind: 'link', node: 'n3', state: 'closed' }, OVER_MS)).toEqual(changed);
 });

@@ -6,7 +6,7 @@ import { FAILOVER, viewOf } from '../support.ts';
 
 const { events } = viewOf(FAILOVER);
 
-it('a failover lasts from the last word of the old leader to the first commit of the new one', () => {
+it("a failover lasts from the old leader's last message to the new leader's first commit", () => {
   const [failover, ...others] = failoversIn(events);
   expect(others).toEqual([]);
   expect(failover).toMatchObject({
@@ -19,7 +19,7 @@ it('a failover lasts from the last word of the old leader to the first commit of
   expect(Math.round((failover?.recoveredMs ?? 0) - (failover?.lastHeardMs ?? 0))).toBe(245);
 });
 
-it('tells its steps in the words of the paper, in their order, each once', () => {
+it("stepsOf lists each step of a failover once, in order, in the Raft paper's terms", () => {
   const [failover] = failoversIn(events);
   expect(stepsOf(failover!).map(({ text }) => text)).toEqual([
     'n1, the leader of term 4, sends its last message',
@@ -32,16 +32,16 @@ it('tells its steps in the words of the paper, in their order, each once', () =>
   ]);
 });
 
-it('where nobody read the streams at that moment, it begins with the broken connection', () => {
-  const unread = events.map((event) =>
+it("a failover starts at the broken connection if the leader's last message is unknown", () => {
+  const withoutLastHeard = events.map((event) =>
     event.what.kind === 'role' ? { ...event, what: { ...event.what, leaderHeardAtMs: null } } : event,
   );
-  const [failover] = failoversIn(unread);
+  const [failover] = failoversIn(withoutLastHeard);
   expect(failover?.startsWith).toBe('broken-connection');
   expect(stepsOf(failover!)[0]?.text).toBe('the connections to n1, the leader of term 4, break');
 });
 
-it('an outage that nobody watched lasts from the death of the leader, though who leads then was started at its end', () => {
+it("an outage counts from the leader's death, even if the next leader started much later", () => {
   const OUTAGE_MS = 15_000;
   const diedAtMs = FAILOVER.findLast(({ kind, node }) => kind === 'happened' && node === 'n1')!.atMs + 4_000;
   const before = FAILOVER.filter(({ kind, atMs }) => kind === 'about' || atMs < diedAtMs);
@@ -77,7 +77,7 @@ it('an outage that nobody watched lasts from the death of the leader, though who
   expect(Math.round(failover!.recoveredMs! - failover!.lastHeardMs)).toBe(OUTAGE_MS + 88);
 });
 
-it('says who led when, and that the last one still does', () => {
+it("leaderTermsIn lists each leader's term, and leaves the current one open-ended", () => {
   const [first, second, ...others] = leaderTermsIn(events);
   expect(others).toEqual([]);
   expect([first?.leader, first?.term, second?.leader, second?.term]).toEqual(['n1', 4, 'n2', 5]);
@@ -85,6 +85,6 @@ it('says who led when, and that the last one still does', () => {
   expect(second?.toMs).toBeNull();
 });
 
-it('the first election of a cluster is no failover', () => {
+it('the first election of a cluster is not a failover', () => {
   expect(failoversIn(events.filter(({ what }) => !('term' in what) || what.term <= 4))).toEqual([]);
 });

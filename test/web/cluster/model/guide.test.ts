@@ -6,8 +6,8 @@ import { FAILOVER, OVER_MS, sampleWith, viewOf } from '../support.ts';
 
 const ABOUT = FAILOVER.filter(({ kind }) => kind === 'about');
 
-/** How the page stands when the nodes are like this, and n2 leads if it runs, else n3. */
-function stand(...states: readonly ProcessState[]) {
+/** The page's view and verdict when n1, n2 and n3 are in these states. n2 leads if it runs, otherwise n3. */
+function pageWith(...states: readonly ProcessState[]) {
   const leader = states[1] === 'running' ? 'n2' : 'n3';
   const ids = ['n1', 'n2', 'n3'];
   const pidOf = (id: string): number =>
@@ -15,25 +15,25 @@ function stand(...states: readonly ProcessState[]) {
   const view = viewOf([
     ...ABOUT,
     ...ids.map((node) => sampleWith({ node, leader, role: node === leader ? 'leader' : 'follower' })),
-    { kind: 'controls', nodes: ids.map((id, place) => ({ id, pid: pidOf(id), state: states[place]! })) },
+    { kind: 'controls', nodes: ids.map((id, index) => ({ id, pid: pidOf(id), state: states[index]! })) },
   ]);
   return { view, verdict: summarizeHealth(view, null, OVER_MS) };
 }
 
-it('leads a learner from the first kill to a whole cluster', () => {
+it('the guide steps through killing, cutting off and restoring nodes', () => {
   const steps = [
-    stand('running', 'running', 'running'),
-    stand('running', 'ended', 'running'),
-    stand('running', 'ended', 'cut-off'),
-    stand('running', 'ended', 'running'),
-    stand('running', 'running', 'running'),
+    pageWith('running', 'running', 'running'),
+    pageWith('running', 'ended', 'running'),
+    pageWith('running', 'ended', 'cut-off'),
+    pageWith('running', 'ended', 'running'),
+    pageWith('running', 'running', 'running'),
   ];
   let stage: GuideStage = 'kill';
-  const said = steps.map(({ view, verdict }) => {
+  const texts = steps.map(({ view, verdict }) => {
     stage = stageAfter(stage, view, verdict);
     return guideText(stage, view, verdict);
   });
-  expect(said.map((text) => text?.slice(0, 32))).toEqual([
+  expect(texts.map((text) => text?.slice(0, 32))).toEqual([
     'First step: kill n2, the leader.',
     'Now cut off n3, the new leader. ',
     'Now bring one back. With 2 of 3 ',
@@ -42,7 +42,7 @@ it('leads a learner from the first kill to a whole cluster', () => {
   ]);
 });
 
-it('has no advice where there are no buttons: that is somebody’s chat', () => {
-  const { view, verdict } = stand('running', 'running', 'running');
+it('the guide is hidden on a page without controls, which shows a production cluster', () => {
+  const { view, verdict } = pageWith('running', 'running', 'running');
   expect(guideText('kill', { ...view, controls: null }, verdict)).toBeNull();
 });

@@ -4,7 +4,7 @@ import { sampleWith } from '../support.ts';
 
 const BEGAN_MS = 1_000_000;
 
-it('shows the rate of the leader, and a gap where nobody led', () => {
+it("History shows the leader's rate and commit time, with a gap while there was no leader", () => {
   const history = new History();
   const meters = { overMs: 100, commands: 50, committed: 5, commitMs: { median: 2, most: 9 }, syncMs: null };
   for (let ms = 0; ms < 3_000; ms += 100) {
@@ -19,7 +19,7 @@ it('shows the rate of the leader, and a gap where nobody led', () => {
   expect(slowestCommitMs).toEqual([9, 9, null, null, 9, 9]);
 });
 
-it('a new leader that has heard nothing of a follower yet does not take it for an empty one', () => {
+it("History takes a follower's lag from its own sample until a new leader has reached it", () => {
   const history = new History();
   history.add(sampleWith({ node: 'n3', lastIndex: 990 }), BEGAN_MS);
   const peers = [
@@ -35,7 +35,7 @@ it('a new leader that has heard nothing of a follower yet does not take it for a
   ]);
 });
 
-it('remembers five minutes', () => {
+it('History keeps only the last five minutes', () => {
   const history = new History();
   for (let ms = 0; ms < 600_000; ms += 500) history.add(sampleWith({ node: 'n2', role: 'leader' }), ms);
   expect(history.columns(600_000).seconds).toHaveLength(600);
