@@ -15,27 +15,30 @@ interface JsonSchema {
   readonly properties?: Readonly<Record<string, JsonSchema>>;
 }
 
-/** A node that joins takes over the settings of the cluster, and one of 0.3.0 refuses keys that it does not know. */
-const KNOWN_THEN = JSON.parse(readFileSync(fromRoot('test/config/keys-of-0.3.0.json'), 'utf8')) as Readonly<
-  Record<string, readonly string[]>
->;
+/**
+ * The keys that release 0.3.0 knows, by group. A joining node copies the cluster's settings, and a 0.3.0 node
+ * rejects unknown keys, so newer keys must have no default.
+ */
+const KEYS_OF_0_3_0 = JSON.parse(
+  readFileSync(fromRoot('test/config/keys-of-0.3.0.json'), 'utf8'),
+) as Readonly<Record<string, readonly string[]>>;
 
 describe('cluster.schema.json', () => {
-  it('is what `node bin/conclave.js schema` prints', () => {
+  it('matches the output of `node bin/conclave.js schema`', () => {
     const written = JSON.parse(readFileSync(fromRoot('cluster.schema.json'), 'utf8'));
     const how =
       'node bin/conclave.js schema > cluster.schema.json && npx prettier --write cluster.schema.json';
     expect(written, `write it again: ${how}`).toEqual(clusterJsonSchema());
   });
 
-  it('describes every key, gives those of 0.3.0 a default and later ones none, and refuses all others', () => {
+  it('describes every key, has no defaults for keys newer than 0.3.0, and rejects unknown keys', () => {
     const root = clusterJsonSchema() as JsonSchema;
     for (const [key, schema] of Object.entries(root.properties ?? {})) {
       expect(schema.description, key).toBeTruthy();
       if (key !== 'nodes' && key !== '$schema') expect(schema.default, key).toBeDefined();
       for (const [inner, field] of Object.entries(schema.properties ?? {})) {
         expect(field.description, `${key}.${inner}`).toBeTruthy();
-        const wasKnown = KNOWN_THEN[key]?.includes(inner) === true;
+        const wasKnown = KEYS_OF_0_3_0[key]?.includes(inner) === true;
         const rule = wasKnown ? 'keeps its default' : 'is optional() and has no default()';
         expect(field.default !== undefined, `${key}.${inner} ${rule}`).toBe(wasKnown);
       }
@@ -45,12 +48,12 @@ describe('cluster.schema.json', () => {
   });
 });
 
-describe('the examples', () => {
-  it('are the five nodes and the three machines', () => {
+describe('example configurations', () => {
+  it('are five-nodes and three-machines', () => {
     expect(examples).toEqual(['five-nodes.config.json', 'three-machines.config.json']);
   });
 
-  it.each(examples)('%s can be used, and points at the schema', (name) => {
+  it.each(examples)('%s is valid and refers to the schema', (name) => {
     const path = fromRoot(`examples/${name}`);
     const raw = JSON.parse(readFileSync(path, 'utf8')) as Record<string, unknown>;
     expect(ClusterFileSchema.safeParse(raw).success).toBe(true);

@@ -1,4 +1,4 @@
-/** A sound configuration, as JSON, to be bent by tests. */
+/** Returns the JSON of a valid three-node configuration, which tests may modify. */
 export function soundFile(): Record<string, unknown> & { nodes: Record<string, unknown>[] } {
   return {
     dataDir: './data',

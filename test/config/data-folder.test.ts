@@ -4,29 +4,29 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { findDataFolder } from '../../src/config/folders.ts';
 
-let from: string;
+let baseFolder: string;
 
 beforeEach(() => {
-  from = mkdtempSync(join(tmpdir(), 'conclave-folder-'));
+  baseFolder = mkdtempSync(join(tmpdir(), 'conclave-folder-'));
 });
 
-afterEach(() => rmSync(from, { recursive: true }));
+afterEach(() => rmSync(baseFolder, { recursive: true }));
 
-describe('the folder that a path of the configuration means', () => {
-  it.each(['~/chat', '$HOME/chat', '${HOME}/chat'])('%s lies in the home folder', (written) => {
-    expect(findDataFolder(written, from)).toEqual({
+describe('findDataFolder', () => {
+  it.each(['~/chat', '$HOME/chat', '${HOME}/chat'])('expands %s to the home folder', (written) => {
+    expect(findDataFolder(written, baseFolder)).toEqual({
       kind: 'folder',
       path: join(homedir(), 'chat'),
       notice: null,
     });
   });
 
-  it('is one literally named ~ that holds nodes, and this is said', () => {
-    const literal = join(from, '~/chat');
+  it('uses a folder literally named ~ if it holds node data, and returns a notice', () => {
+    const literal = join(baseFolder, '~/chat');
     mkdirSync(join(literal, 'n1'), { recursive: true });
-    expect(findDataFolder('~/chat', from)).toMatchObject({ path: join(homedir(), 'chat') });
+    expect(findDataFolder('~/chat', baseFolder)).toMatchObject({ path: join(homedir(), 'chat') });
     writeFileSync(join(literal, 'n1/identity.json'), '{}');
-    expect(findDataFolder('~/chat', from)).toEqual({
+    expect(findDataFolder('~/chat', baseFolder)).toEqual({
       kind: 'folder',
       path: literal,
       notice: `Using the data that an earlier release stored in ${literal}. To use the home folder, stop all nodes and move the data to ${join(homedir(), 'chat')}.`,
@@ -34,22 +34,22 @@ describe('the folder that a path of the configuration means', () => {
   });
 
   it.each(['/srv/$DATA/chat', '${DATA}', '~ann/chat'])(
-    '%s means nothing as long as there is no such folder',
+    'rejects %s if no folder has that literal name',
     (written) => {
-      expect(findDataFolder(written, from)).toMatchObject({
+      expect(findDataFolder(written, baseFolder)).toMatchObject({
         kind: 'unclear',
         why: expect.stringContaining('is not expanded') as string,
       });
     },
   );
 
-  it('may have a name that a shell would replace, if it is there', () => {
-    mkdirSync(join(from, '$DATA'));
-    expect(findDataFolder('$DATA', from)).toMatchObject({ path: join(from, '$DATA') });
+  it('accepts a name like a shell variable if that folder exists', () => {
+    mkdirSync(join(baseFolder, '$DATA'));
+    expect(findDataFolder('$DATA', baseFolder)).toMatchObject({ path: join(baseFolder, '$DATA') });
   });
 
-  it('cannot be found by a path that is not UTF-8', () => {
-    expect(findDataFolder('B\uFFFDro', from)).toMatchObject({ kind: 'unclear' });
-    expect(findDataFolder('a~b', from)).toMatchObject({ path: join(from, 'a~b') });
+  it('rejects a path that is not valid UTF-8, but accepts a ~ inside a name', () => {
+    expect(findDataFolder('B\uFFFDro', baseFolder)).toMatchObject({ kind: 'unclear' });
+    expect(findDataFolder('a~b', baseFolder)).toMatchObject({ path: join(baseFolder, 'a~b') });
   });
 });

@@ -1,3 +1,7 @@
+/*
+ * A node that joins a cluster has no configuration file. It saves the cluster's settings in its data folder.
+ */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,10 +17,10 @@ import { nodeId } from '../../src/base/ordered-log.ts';
 
 let dataDir: string;
 const n4 = nodeId('n4');
-const at = (port: number) => ({ host: '127.0.0.1', port });
+const localAddress = (port: number) => ({ host: '127.0.0.1', port });
 const nodes = [
-  { id: nodeId('n1'), peer: at(7001), client: at(6661), http: at(8001) },
-  { id: n4, peer: at(7004), client: at(6664), http: { host: '::1', port: 8004 } },
+  { id: nodeId('n1'), peer: localAddress(7001), client: localAddress(6661), http: localAddress(8001) },
+  { id: n4, peer: localAddress(7004), client: localAddress(6664), http: { host: '::1', port: 8004 } },
 ];
 
 beforeEach(() => {
@@ -25,17 +29,17 @@ beforeEach(() => {
 
 afterEach(() => rmSync(dataDir, { recursive: true }));
 
-describe('what a node that joined keeps', () => {
-  it('is its configuration from then on', () => {
+describe('saveJoined and loadJoined', () => {
+  it('round-trips the nodes and settings of a joined node', () => {
     const settings = SettingsSchema.parse({ timings: { tickMs: 5 }, openAccounts: 'everywhere' });
-    const kept = saveJoined({ dataDir, self: n4, nodes, settings });
-    expect(kept).toMatchObject({ nodes, origin: 'joined', dataDir, openAccounts: 'everywhere' });
-    expect(kept.timings.tickMs).toBe(5);
-    expect(loadJoined(dataDir, n4)).toEqual(kept);
-    expect(settingsOf(kept)).toEqual(settings);
+    const saved = saveJoined({ dataDir, self: n4, nodes, settings });
+    expect(saved).toMatchObject({ nodes, origin: 'joined', dataDir, openAccounts: 'everywhere' });
+    expect(saved.timings.tickMs).toBe(5);
+    expect(loadJoined(dataDir, n4)).toEqual(saved);
+    expect(settingsOf(saved)).toEqual(settings);
   });
 
-  it('is nothing before it joined', () => {
+  it('returns null before the node has joined', () => {
     expect(loadJoined(dataDir, n4)).toBeNull();
   });
 
@@ -43,7 +47,7 @@ describe('what a node that joined keeps', () => {
     ['{', 'is not valid JSON'],
     ['{"nodes": []}', 'nodes in'],
     ['{"nodes": [{"id":"n4","peer":"x","client":"a:1","http":"a:2"}]}', 'nodes[0].peer in'],
-  ])('and somebody spoiled (%s) is explained', (text, why) => {
+  ])('reports the corrupt file %s and leaves it unchanged', (text, why) => {
     saveJoined({ dataDir, self: n4, nodes, settings: SettingsSchema.parse({}) });
     const file = joinedFilePath(dataDir, n4);
     writeFileSync(file, text);

@@ -1,3 +1,8 @@
+/*
+ * A node saves the last valid configuration in its data folder, so that a later typo in the file does not
+ * stop it from restarting.
+ */
+
 import { cpSync, mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,16 +27,19 @@ beforeEach(() => {
 
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-const textWith = (dataDir: string): string =>
+const configText = (dataDir: string): string =>
   JSON.stringify({ ...soundFile(), dataDir, openAccounts: 'nowhere', secretFile: './s.json' }, null, 2);
-const VALID = textWith('./my chat/store');
+const VALID = configText('./my chat/store');
 
-/** Leaves what a node leaves that has run with this text. */
-function ranWith(text: string, node = 'n1'): string {
-  const own = join(resolveConfig(text, file).dataDir, node);
-  mkdirSync(own, { recursive: true });
-  saveSettings({ file, folder: own, text });
-  return own;
+/**
+ * Creates the data folder and saved settings of a node that ran with this configuration text. Returns the
+ * folder.
+ */
+function simulateEarlierRun(text: string, node = 'n1'): string {
+  const nodeFolder = join(resolveConfig(text, file).dataDir, node);
+  mkdirSync(nodeFolder, { recursive: true });
+  saveSettings({ file, folder: nodeFolder, text });
+  return nodeFolder;
 }
 
 function startWith(text: string, node = 'n1') {
@@ -58,24 +66,24 @@ const TYPOS: readonly (readonly [string, string, string])[] = [
   ['a second dataDir', '"nowhere",', '"nowhere", "dataDir": "./data",'],
 ];
 
-describe('a node that has run before', () => {
+describe('fallback to the last valid configuration', () => {
   it.each(TYPOS)('starts with its last valid settings despite %s', (_, right, wrong) => {
-    ranWith(VALID);
+    simulateEarlierRun(VALID);
     expect(startWith(VALID.replace(right, wrong))).toEqual({
       ...resolveConfig(VALID, file),
       fault: expect.stringContaining(file),
     });
   });
 
-  it.each(['', '{', '{ "dataDir": 5 }'])('finds the default folder when the file is %j', (text) => {
-    ranWith(textWith('./data'));
+  it.each(['', '{', '{ "dataDir": 5 }'])('finds the default data folder when the file is %j', (text) => {
+    simulateEarlierRun(configText('./data'));
     expect(startWith(text).dataDir).toBe(join(folder, 'data'));
   });
 
-  it('finds the folder that --data names', () => {
-    const own = join(folder, 'elsewhere/n1');
-    mkdirSync(own, { recursive: true });
-    saveSettings({ file, folder: own, text: VALID });
+  it('finds the data folder given with --data', () => {
+    const nodeFolder = join(folder, 'elsewhere/n1');
+    mkdirSync(nodeFolder, { recursive: true });
+    saveSettings({ file, folder: nodeFolder, text: VALID });
     writeFileSync(file, '{');
     expect(configToRun({ config: file, data: 'elsewhere' }, folder, 'n1')).toMatchObject({
       dataDir: join(folder, 'elsewhere'),
@@ -83,31 +91,31 @@ describe('a node that has run before', () => {
     });
   });
 
-  it('uses the folder that it used last, if the file names two', () => {
-    utimesSync(savedSettingsFile(ranWith(textWith('./old'))), 1, 1);
-    ranWith(VALID);
+  it('picks the most recently used data folder if the file names two', () => {
+    utimesSync(savedSettingsFile(simulateEarlierRun(configText('./old'))), 1, 1);
+    simulateEarlierRun(VALID);
     expect(startWith(VALID.replace('{', '{ "dataDir": "./old",')).dataDir).toContain('store');
   });
 
-  it('never starts from an abandoned folder while the file names another', () => {
-    ranWith(textWith('./data'));
-    const text = `// "dataDir": "./data"\n${textWith('/not/mounted').replace('"nowhere"', '1')}`;
+  it('does not start from an abandoned data folder if the file names another', () => {
+    simulateEarlierRun(configText('./data'));
+    const text = `// "dataDir": "./data"\n${configText('/not/mounted').replace('"nowhere"', '1')}`;
     expect(() => startWith(text)).toThrow('openAccounts');
   });
 
-  it('never starts from a copy of its folder', () => {
-    cpSync(ranWith(VALID), join(folder, 'data/n1'), { recursive: true });
+  it('does not start from a copy of its data folder', () => {
+    cpSync(simulateEarlierRun(VALID), join(folder, 'data/n1'), { recursive: true });
     expect(() => startWith('')).toThrow('is empty');
   });
 
   it('never uses the settings of another file or node', () => {
-    ranWith(VALID);
+    simulateEarlierRun(VALID);
     expect(() => startWith(`${VALID}x`, 'n2')).toThrow('not valid JSON');
     file = join(folder, 'other.json');
     expect(() => startWith(`${VALID}x`)).toThrow('not valid JSON');
   });
 
-  it('uses the last value of a repeated key if it ran under a release that saved no settings', () => {
+  it('uses the last value of a repeated key if an older release saved no settings', () => {
     const text = VALID.replace('{', '{ "openAccounts": "everywhere",');
     expect(() => startWith(text)).toThrow('appears twice');
     mkdirSync(join(folder, 'my chat/store/n1'), { recursive: true });
@@ -118,33 +126,30 @@ describe('a node that has run before', () => {
     });
   });
 
-  it('notices when a misspelled dataDir would give it an empty folder', () => {
-    const own = ranWith(VALID);
-    expect(abandonedFolder(resolveConfig(textWith('./my chat/stoer'), file), 'n1')).toBe(own);
+  it('detects that a misspelled dataDir would abandon the existing data folder', () => {
+    const nodeFolder = simulateEarlierRun(VALID);
+    expect(abandonedFolder(resolveConfig(configText('./my chat/stoer'), file), 'n1')).toBe(nodeFolder);
     expect(abandonedFolder(resolveConfig(VALID, file), 'n1')).toBeNull();
   });
 });
 
-it.each(TYPOS)('a node that has never run refuses %s', (_, right, wrong) => {
+it.each(TYPOS)('refuses to start a new node whose file has %s', (_, right, wrong) => {
   expect(() => startWith(VALID.replace(right, wrong))).toThrow(file);
 });
 
-it('a repeated key is named with its path and both lines', () => {
+it('reports a repeated key with its path and both line numbers', () => {
   writeFileSync(file, '{ "nodes": [{ "id": "n1" },\n{ "id": "n2",\n"id": "n3" }] }');
   expect(() => loadConfig(file)).toThrow(`nodes[1].id in ${file}: appears twice (lines 2 and 3).`);
 });
 
-it('a misspelled key in joined.json is an error, not a default', () => {
+it('rejects a misspelled key in joined.json instead of using the default', () => {
   const text = JSON.stringify({ nodes: soundFile().nodes, openAcounts: 'nowhere' });
   expect(() => resolveJoined(text, file, folder)).toThrow('did you mean "openAccounts"');
 });
 
-it.each(TYPOS)(
-  'commands find the nodes and the secret without saved settings despite %s',
-  (_, right, wrong) => {
-    writeFileSync(file, VALID.replace(right, wrong));
-    const faults: unknown[] = [];
-    const { nodes, secretFile } = loadLeniently(file, (fault) => faults.push(fault));
-    expect([nodes.length, secretFile, faults.length]).toEqual([3, join(folder, 's.json'), 1]);
-  },
-);
+it.each(TYPOS)('loadLeniently finds the nodes and the secret file despite %s', (_, right, wrong) => {
+  writeFileSync(file, VALID.replace(right, wrong));
+  const faults: unknown[] = [];
+  const { nodes, secretFile } = loadLeniently(file, (fault) => faults.push(fault));
+  expect([nodes.length, secretFile, faults.length]).toEqual([3, join(folder, 's.json'), 1]);
+});

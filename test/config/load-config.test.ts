@@ -17,8 +17,8 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-describe('a configuration that is read', () => {
-  it('has its addresses taken apart, IPv6 too', () => {
+describe('loading a configuration', () => {
+  it('parses addresses into host and port, including IPv6', () => {
     const file = soundFile();
     file.nodes = [{ id: 'n1', peer: '[::1]:7001', client: 'chat.example:0', http: '[fe80::1]:0' }];
     expect(resolveConfig(JSON.stringify(file), '/x/c.json').nodes).toEqual([
@@ -31,7 +31,7 @@ describe('a configuration that is read', () => {
     ]);
   });
 
-  it('keeps the data of a node in a folder of its name, beside the file if the path is relative', () => {
+  it('resolves a relative dataDir against the file, with one subfolder for each node', () => {
     const config = resolveConfig(JSON.stringify(soundFile()), '/x/y/c.json');
     expect(config.dataDir).toBe('/x/y/data');
     expect(nodeDataDir(config, nodeId('n2'))).toBe('/x/y/data/n2');
@@ -45,7 +45,7 @@ describe('a configuration that is read', () => {
     expect(config.dataDir).toBe('/var/lib/conclave');
   });
 
-  it('has every default, also beside a key of the same group', () => {
+  it('fills in defaults, also in a group that is partly set', () => {
     const config = resolveConfig(JSON.stringify({ ...soundFile(), timings: { tickMs: 5 } }), '/x/c.json');
     expect(config.timings).toMatchObject({
       tickMs: 5,
@@ -61,21 +61,21 @@ describe('a configuration that is read', () => {
     });
   });
 
-  it.each([1, 2, 3, 4, 5, 6, 7])('may name %i nodes: so many may belong to a living cluster', (count) => {
-    const nodes = Array.from({ length: count }, (_, place) => ({
-      id: `n${place + 1}`,
-      peer: `192.0.2.${place + 1}:7001`,
-      client: `192.0.2.${place + 1}:6666`,
-      http: `192.0.2.${place + 1}:8001`,
+  it.each([1, 2, 3, 4, 5, 6, 7])('accepts %i nodes', (count) => {
+    const nodes = Array.from({ length: count }, (_, index) => ({
+      id: `n${index + 1}`,
+      peer: `192.0.2.${index + 1}:7001`,
+      client: `192.0.2.${index + 1}:6666`,
+      http: `192.0.2.${index + 1}:8001`,
     }));
     expect(resolveConfig(JSON.stringify({ nodes }), '/x/c.json').nodes).toHaveLength(count);
   });
 
-  it('may begin with a byte order mark', () => {
+  it('accepts a byte order mark', () => {
     expect(resolveConfig(`\uFEFF${JSON.stringify(soundFile())}`, '/x/c.json').nodes).toHaveLength(3);
   });
 
-  it('may have comments, Windows line ends, and a comma behind the last entry', () => {
+  it('accepts comments, CRLF line endings and trailing commas', () => {
     const listed = JSON.stringify(soundFile().nodes).replace(/]$/, ',]');
     const text = ['{ // ours', '  "dataDir": "./data", /* beside this */', `  "nodes": ${listed},`, '}', ''];
     const { dataDir, nodes } = resolveConfig(text.join('\r\n'), '/x/c.json');
@@ -84,30 +84,30 @@ describe('a configuration that is read', () => {
 
   it.each<[string, (text: string) => Buffer]>([
     ['UTF-16, as PowerShell writes it', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
-    ['UTF-16 without a mark', (text) => Buffer.from(text, 'utf16le')],
+    ['UTF-16 without a BOM', (text) => Buffer.from(text, 'utf16le')],
     ['UTF-16 with the high byte first', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16()],
-    ['UTF-8 with a mark', (text) => Buffer.from(`\uFEFF${text}`)],
-  ])('may be saved as %s', (_, save) => {
+    ['UTF-8 with a BOM', (text) => Buffer.from(`\uFEFF${text}`)],
+  ])('reads a file encoded as %s', (_, save) => {
     const file = join(folder, 'c.json');
     writeFileSync(file, save(JSON.stringify({ ...soundFile(), dataDir: './Büro' })));
     expect(loadConfig(file).dataDir).toBe(join(folder, 'Büro'));
   });
 
-  it('may use one port on several machines', () => {
+  it('accepts the same port on different hosts', () => {
     const file = soundFile();
-    for (const [place, node] of file.nodes.entries()) node['client'] = `192.0.2.${place + 1}:6666`;
+    for (const [index, node] of file.nodes.entries()) node['client'] = `192.0.2.${index + 1}:6666`;
     expect(resolveConfig(JSON.stringify(file), '/x/c.json').nodes).toHaveLength(3);
   });
 });
 
-describe('the file that is meant', () => {
-  it('is the one that is given, seen from the current folder', () => {
+describe('configFilePath', () => {
+  it('prefers an explicit path, resolved against the current folder', () => {
     expect(configFilePath('../other.json', folder, { CONCLAVE_CONFIG: 'x.json' })).toBe(
       join(tmpdir(), 'other.json'),
     );
   });
 
-  it('is else the one that CONCLAVE_CONFIG names, also beside a cluster.config.json', () => {
+  it('prefers CONCLAVE_CONFIG to cluster.config.json, unless the variable is empty', () => {
     writeFileSync(join(folder, 'cluster.config.json'), '{}');
     expect(configFilePath(undefined, folder, { CONCLAVE_CONFIG: 'x.json' })).toBe(join(folder, 'x.json'));
     expect(configFilePath(undefined, folder, { CONCLAVE_CONFIG: '' })).toBe(
@@ -115,13 +115,13 @@ describe('the file that is meant', () => {
     );
   });
 
-  it('is cluster.config.json of the current folder, if there is one', () => {
+  it('uses cluster.config.json in the current folder if it exists', () => {
     const file = join(folder, 'cluster.config.json');
     writeFileSync(file, JSON.stringify(soundFile()));
     expect(configFilePath(undefined, folder)).toBe(file);
   });
 
-  it('is else the one that comes with the program: three nodes on this machine', () => {
+  it('falls back to the bundled configuration of three local nodes', () => {
     const config = loadConfig(configFilePath(undefined, folder));
     expect(config.nodes.map((node) => [node.id, node.client.port])).toEqual([
       ['n1', 6666],

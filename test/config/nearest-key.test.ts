@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { nearestKey } from '../../src/config/check-cluster.ts';
 
-describe('the key that was probably meant', () => {
+describe('nearestKey', () => {
   it.each([
     ['hartbeatMs', 'heartbeatMs'],
     ['heartbeatMS', 'heartbeatMs'],
@@ -10,7 +10,7 @@ describe('the key that was probably meant', () => {
     ['ids', 'id'],
     ['zz', undefined],
     ['somethingElse', undefined],
-  ])('%s: %s', (typed, meant) => {
-    expect(nearestKey(typed, ['tickMs', 'heartbeatMs', 'electionTimeoutMs', 'id'])).toBe(meant);
+  ])('for the typo %s suggests %s', (typed, suggestion) => {
+    expect(nearestKey(typed, ['tickMs', 'heartbeatMs', 'electionTimeoutMs', 'id'])).toBe(suggestion);
   });
 });

@@ -1,3 +1,8 @@
+/*
+ * Shared settings are stored in the replicated log and override the configuration file of each node. A
+ * cluster migrates them from one node's file, once. The `strangers` group holds the abuse limits.
+ */
+
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { parseChanges } from '../../src/cli/admin/settings.ts';
@@ -15,7 +20,8 @@ import {
 import { publicUrls } from '../../src/transport/http/http-gate.ts';
 import { Typed } from '../chat/conversations/typed.ts';
 
-function configWith(more: object, ...urls: readonly (string | undefined)[]) {
+/** Returns a two-node configuration with the given extra keys and public URLs. */
+function configWith(extraKeys: object, ...urls: readonly (string | undefined)[]) {
   const nodes = [1, 2].map((n) => ({
     id: `n${n}`,
     peer: `192.0.2.${n}:7001`,
@@ -23,7 +29,7 @@ function configWith(more: object, ...urls: readonly (string | undefined)[]) {
     http: `192.0.2.${n}:8001`,
     publicUrl: urls[n - 1],
   }));
-  return resolveConfig(JSON.stringify({ nodes, ...more }), '/x/cluster.config.json');
+  return resolveConfig(JSON.stringify({ nodes, ...extraKeys }), '/x/cluster.config.json');
 }
 
 const errorOf = (change: string): string | null =>
@@ -46,11 +52,11 @@ it.each([
   ['limits.connections=0', 'from 1 to 1000000'],
   ['limits.connections=1O0', 'must be a whole number'],
   [`strangers.httpProxies=${Array.from({ length: 500 }, () => '10.0.0.5').join()}`, 'is longer than'],
-])('refuses %.50s', (change, advice) => {
+])('rejects the change %.50s with advice', (change, advice) => {
   expect(errorOf(change)).toContain(advice);
 });
 
-it('reads numbers, lists and resets, and refuses a name that is given twice', () => {
+it('parses numbers, lists and resets, and rejects a name that is given twice', () => {
   const changes = ['limits.connections=5', 'strangers.httpProxies=::1, 10.0.0.0/8', 'publicUrl='];
   expect(changes.map(errorOf)).toEqual([null, null, null]);
   expect(Object.values(parseChanges(changes))).toEqual([5, ['::1', '10.0.0.0/8'], null]);
@@ -58,9 +64,9 @@ it('reads numbers, lists and resets, and refuses a name that is given twice', ()
   expect(() => parseChanges(['openAccounts=nowhere', 'openAccounts='])).toThrow('given twice');
 });
 
-it('gives a node the same settings after the move, whatever its own file says', () => {
-  const more = { openAccounts: 'nowhere', strangers: { wrongPasswords: 9 }, limits: { lineBytes: 999 } };
-  const file = configWith(more, undefined, 'https://b.example');
+it('gives a node the migrated settings regardless of its own file', () => {
+  const extraKeys = { openAccounts: 'nowhere', strangers: { wrongPasswords: 9 }, limits: { lineBytes: 999 } };
+  const file = configWith(extraKeys, undefined, 'https://b.example');
   const other = configWith({ limits: { connections: 5 } }, 'https://a.example');
   const { nodes, openAccounts, strangers, limits } = file;
   expect(withShared(other, sharedIn(file))).toEqual(
@@ -68,7 +74,7 @@ it('gives a node the same settings after the move, whatever its own file says', 
   );
 });
 
-it('gives the public URL to members that the file lacks, unless they have their own', () => {
+it('gives the shared public URL to every member without its own, even one not in the file', () => {
   const shared = { publicUrl: 'https://a.example', 'n2.publicUrl': 'https://b.example' };
   expect(Object.fromEntries(publicUrls(withShared(configWith({}), shared), [{ id: 'n4' }]))).toEqual({
     n1: 'https://a.example',
@@ -83,7 +89,7 @@ it('skips stored values that this release does not accept', () => {
   });
 });
 
-it('reports a default in the file only if it is written there and overridden', () => {
+it('reports a default value as ignored only if the file sets it and it is overridden', () => {
   const shared = { openAccounts: 'nowhere', 'limits.connections': 5, publicUrl: 'https://a.example' };
   expect(ignoredIn(configWith({ openAccounts: 'loopback', limits: { lineBytes: 8_192 } }), shared)).toEqual([
     { name: 'openAccounts', inFile: 'loopback', inForce: 'nowhere' },
@@ -101,7 +107,7 @@ it('lets the file of a restored cluster override the backup, and keeps the other
   });
 });
 
-it('lists each value of a backup that the file replaces, including defaults and URLs of single nodes', () => {
+it('lists each backup value that the file replaces, including defaults and per-node URLs', () => {
   const stored = { 'n1.publicUrl': 'https://old.example', openAccounts: 'nowhere', 'limits.connections': 5 };
   const url = 'https://new.example';
   const file = { openAccounts: 'loopback', limits: { connections: 5 }, strangers: { wrongPasswords: 7 } };
@@ -114,7 +120,7 @@ it('lists each value of a backup that the file replaces, including defaults and 
 });
 
 it.each(['http://[::1]:8001', 'https://a$b.example', "https://a'b.example", 'https://a&b.example'])(
-  'prints a settings command in which a shell leaves %s unchanged',
+  'quotes %s for the shell in a printed settings command',
   (url) => {
     expect(settingError('publicUrl', url)).toBeNull();
     const words = execFileSync('sh', ['-c', `echo ${settingsArguments([['publicUrl', url]])}`]);
@@ -122,19 +128,21 @@ it.each(['http://[::1]:8001', 'https://a$b.example', "https://a'b.example", 'htt
   },
 );
 
-it('applies only the first move, and no order beyond the limits', () => {
-  const talk = new Typed().upgraded();
-  const order = (values: Record<string, string | null>): string =>
-    talk.order({
+it('applies only the first migration, and rejects changes that exceed the size limits', () => {
+  const typed = new Typed().upgraded();
+  const changeSettings = (values: Record<string, string | null>): string =>
+    typed.order({
       kind: 'settings',
       values: Object.entries(values).map(([name, value]) => ({ name, value })),
     });
-  order({ movedFrom: '"n1"', a: '1', b: '1' });
-  order({ a: '2', b: null });
-  order({ movedFrom: '"n2"', a: '3' });
-  expect(order({ c: 'x'.repeat(4_096) })).toBe('unreadable');
-  expect(order(Object.fromEntries(Array.from({ length: 63 }, (_, at) => [at, '1'])))).toBe('unreadable');
-  const { machine } = talk.chat;
+  changeSettings({ movedFrom: '"n1"', a: '1', b: '1' });
+  changeSettings({ a: '2', b: null });
+  changeSettings({ movedFrom: '"n2"', a: '3' });
+  expect(changeSettings({ c: 'x'.repeat(4_096) })).toBe('unreadable');
+  expect(changeSettings(Object.fromEntries(Array.from({ length: 63 }, (_, at) => [at, '1'])))).toBe(
+    'unreadable',
+  );
+  const { machine } = typed.chat;
   expect(Object.fromEntries(machine.people()?.sharedSettings ?? [])).toEqual({ movedFrom: '"n1"', a: '2' });
   expect(machine.recomputeHash()).toBe(machine.stateHash());
 });
