@@ -1,3 +1,8 @@
+/*
+ * `BackupNotes` records in the data folder when the last backup was taken (`lastAt`) and when recording began
+ * (`since`).
+ */
+
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,25 +18,25 @@ beforeEach(() => {
 
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-/** What a node reads that is started on the folder now. */
-async function readAgain(): Promise<{ readonly since: string; readonly lastAt: string | null }> {
+/** Loads the notes from disk, as a restarted node would. */
+async function reload(): Promise<{ readonly since: string; readonly lastAt: string | null }> {
   const notes = new BackupNotes(folder);
   await notes.close();
   return { since: notes.since, lastAt: notes.lastAt };
 }
 
-describe('the notes of a node on its backups', () => {
-  it('are there after a restart, and say since when they are complete', async () => {
+describe('BackupNotes', () => {
+  it('keeps the last backup time and the start of recording across a restart', async () => {
     const notes = new BackupNotes(folder);
     expect(notes.lastAt).toBeNull();
     notes.add();
     await notes.close();
     expect(notes.lastAt).not.toBeNull();
-    expect(await readAgain()).toEqual({ since: notes.since, lastAt: notes.lastAt });
+    expect(await reload()).toEqual({ since: notes.since, lastAt: notes.lastAt });
   });
 
-  it('are not taken for a loss by a node that looks after its data folder', async () => {
-    const { since } = await readAgain();
+  it('does not trigger the data folder check for lost files', async () => {
+    const { since } = await reload();
     const raft = await openRaftFolder({
       path: folder,
       nodeId: 'n1',
@@ -46,18 +51,18 @@ describe('the notes of a node on its backups', () => {
     await notes.close();
     raft.tend();
     await raft.close();
-    expect(await readAgain()).toEqual({ since, lastAt: notes.lastAt });
+    expect(await reload()).toEqual({ since, lastAt: notes.lastAt });
   });
 
-  it('begin anew if they are spoiled', async () => {
+  it('starts empty if its file is corrupt', async () => {
     mkdirSync(join(folder, 'notes'));
     writeFileSync(join(folder, 'notes/backups.json'), '{"since":"yesterday"}');
-    expect((await readAgain()).lastAt).toBeNull();
+    expect((await reload()).lastAt).toBeNull();
   });
 
-  it('make no data folder where there is none', async () => {
+  it('does not create a missing data folder', async () => {
     rmSync(folder, { recursive: true });
-    expect((await readAgain()).lastAt).toBeNull();
+    expect((await reload()).lastAt).toBeNull();
     expect(() => readdirSync(folder)).toThrow('ENOENT');
   });
 });

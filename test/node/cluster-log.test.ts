@@ -1,3 +1,8 @@
+/*
+ * `MembershipMonitor` compares the configuration file with the cluster state in the Raft log, and logs
+ * warnings.
+ */
+
 import { pino } from 'pino';
 import { describe, expect, it } from 'vitest';
 import type { ClusterConfig } from '../../src/config/cluster-config.ts';
@@ -6,26 +11,26 @@ import { MembershipMonitor, type MembershipMonitorParts } from '../../src/node/m
 import { chatLimits } from '../../src/node/settings/settings.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 
-interface Told {
-  readonly news: MembershipMonitor;
+interface MonitorFixture {
+  readonly monitor: MembershipMonitor;
   readonly warnings: readonly string[];
   readonly config: ClusterConfig;
 }
 
-/** The news of n1, whose file names so many nodes. */
-function newsOf(
+/** Creates the monitor of n1, whose configuration file lists `count` nodes, and collects its warnings. */
+function createMonitor(
   count: number,
-  log: Pick<MembershipMonitorParts, 'members' | 'isCurrent'> & Partial<MembershipMonitorParts>,
-): Told {
-  const nodes = Array.from({ length: count }, (_, place) => ({
-    id: `n${place + 1}`,
-    peer: `192.0.2.${place + 1}:7001`,
-    client: `192.0.2.${place + 1}:6666`,
-    http: `192.0.2.${place + 1}:8001`,
+  overrides: Pick<MembershipMonitorParts, 'members' | 'isCurrent'> & Partial<MembershipMonitorParts>,
+): MonitorFixture {
+  const nodes = Array.from({ length: count }, (_, index) => ({
+    id: `n${index + 1}`,
+    peer: `192.0.2.${index + 1}:7001`,
+    client: `192.0.2.${index + 1}:6666`,
+    http: `192.0.2.${index + 1}:8001`,
   }));
   const warnings: string[] = [];
   const config = resolveConfig(JSON.stringify({ nodes }), '/srv/cluster.config.json');
-  const news = new MembershipMonitor({
+  const monitor = new MembershipMonitor({
     config,
     limits: () => chatLimits(config, 0),
     self: nodeId('n1'),
@@ -36,81 +41,81 @@ function newsOf(
     reportedAddresses: () => [],
     isRemoved: () => false,
     notifyClients: () => undefined,
-    ...log,
+    ...overrides,
   });
-  return { news, warnings, config };
+  return { monitor, warnings, config };
 }
 
-function warningsAtFounding(count: number, by: string): readonly string[] {
-  const { news, warnings } = newsOf(count, { members: () => [], isCurrent: () => true });
-  news.onEvent({ kind: 'cluster-founded', clusterId: 'c', by: nodeId(by) });
+function warningsAtBootstrap(count: number, bootstrapNode: string): readonly string[] {
+  const { monitor, warnings } = createMonitor(count, { members: () => [], isCurrent: () => true });
+  monitor.onEvent({ kind: 'cluster-founded', clusterId: 'c', by: nodeId(bootstrapNode) });
   return warnings;
 }
 
-describe('a file that differs from the log', () => {
-  it('is told of only when the log is known to be up to date: an old one may name those of long ago', () => {
+describe('MembershipMonitor with an outdated node list in the file', () => {
+  it('warns only once the log is up to date, because an old log may list former members', () => {
     let isCurrent = false;
     const members = [{ id: nodeId('n1'), peer: '192.0.2.1:7001', client: '', http: '' }];
-    const { news, warnings } = newsOf(2, { members: () => members, isCurrent: () => isCurrent });
-    news.check();
-    expect([news.disagreement, warnings]).toEqual([null, []]);
+    const { monitor, warnings } = createMonitor(2, { members: () => members, isCurrent: () => isCurrent });
+    monitor.check();
+    expect([monitor.disagreement, warnings]).toEqual([null, []]);
     isCurrent = true;
-    news.check();
-    expect(news.disagreement).toContain('remove n2');
-    expect(warnings).toEqual([news.disagreement]);
+    monitor.check();
+    expect(monitor.disagreement).toContain('remove n2');
+    expect(warnings).toEqual([monitor.disagreement]);
   });
 });
 
-describe('a limit of the chat that was changed in the file', () => {
-  it('is told of, once, with what holds: the cluster keeps the one with which it was founded', () => {
+describe('MembershipMonitor with a chat limit changed in the file', () => {
+  it('warns once that the limit from bootstrap still applies', () => {
     const members = [1, 2, 3].map((n) => ({ id: nodeId(`n${n}`), peer: '', client: '', http: '' }));
-    const { config } = newsOf(3, { members: () => members, isCurrent: () => true });
+    const { config } = createMonitor(3, { members: () => members, isCurrent: () => true });
     const limits = () => ({ ...chatLimits(config, 0), accounts: 2 });
-    const { news, warnings } = newsOf(3, { members: () => members, isCurrent: () => true, limits });
-    news.check();
-    news.check();
-    expect(news.ignoredLimits).toBe(
+    const { monitor, warnings } = createMonitor(3, { members: () => members, isCurrent: () => true, limits });
+    monitor.check();
+    monitor.check();
+    expect(monitor.ignoredLimits).toBe(
       '/srv/cluster.config.json changes limits that were fixed when the cluster was created: limits.accounts is 2, not 200000',
     );
-    expect(warnings).toEqual([news.ignoredLimits]);
+    expect(warnings).toEqual([monitor.ignoredLimits]);
   });
 
-  it('is nothing to tell of once operators change that limit by a command', () => {
-    const { config } = newsOf(1, { members: () => [], isCurrent: () => true });
-    const news = (changes: object) => {
+  it('does not warn about a limit that operators can change with a command', () => {
+    const { config } = createMonitor(1, { members: () => [], isCurrent: () => true });
+    const ignoredLimitsWith = (changes: object) => {
       const limits = () => ({ ...chatLimits(config, 0), ...changes });
       const parts = { members: () => [], isCurrent: () => true, limits, canLimit: () => true };
-      const told = newsOf(1, parts).news;
-      told.check();
-      return told.ignoredLimits;
+      const limitMonitor = createMonitor(1, parts).monitor;
+      limitMonitor.check();
+      return limitMonitor.ignoredLimits;
     };
-    expect(news({ accounts: 2 })).toBeNull();
-    expect(news({ clientsPerAccount: 2 })).toContain('limits.clientsPerAccount is 2');
+    expect(ignoredLimitsWith({ accounts: 2 })).toBeNull();
+    expect(ignoredLimitsWith({ clientsPerAccount: 2 })).toContain('limits.clientsPerAccount is 2');
   });
 });
 
-describe('founding a cluster of an even number of nodes', () => {
-  it('is advised against by the node that founds it, and done', () => {
-    expect(warningsAtFounding(4, 'n1')).toEqual([
+describe('MembershipMonitor at bootstrap', () => {
+  it('warns about an even number of nodes on the node that bootstraps', () => {
+    expect(warningsAtBootstrap(4, 'n1')).toEqual([
       'a cluster of 4 tolerates no more failures than one of 3. Add or remove a node (npx --no conclave members --help)',
     ]);
   });
 
-  it('is told by nobody else, and not of an odd number', () => {
-    expect(warningsAtFounding(4, 'n2')).toEqual([]);
-    expect(warningsAtFounding(3, 'n1')).toEqual([]);
+  it('does not warn on other nodes, or about an odd number of nodes', () => {
+    expect(warningsAtBootstrap(4, 'n2')).toEqual([]);
+    expect(warningsAtBootstrap(3, 'n1')).toEqual([]);
   });
 });
 
-describe('a node that was removed', () => {
-  it('says so in its log, once, also if only the others know of it', () => {
+describe('MembershipMonitor on a removed node', () => {
+  it('warns once about the removal, even if its own log is behind', () => {
     let isRemoved = false;
-    const log = { members: () => [], isCurrent: () => false, isRemoved: () => isRemoved };
-    const { news, warnings } = newsOf(3, log);
-    news.warnIfRemoved();
+    const overrides = { members: () => [], isCurrent: () => false, isRemoved: () => isRemoved };
+    const { monitor, warnings } = createMonitor(3, overrides);
+    monitor.warnIfRemoved();
     isRemoved = true;
-    news.warnIfRemoved();
-    news.check();
+    monitor.warnIfRemoved();
+    monitor.check();
     expect(warnings).toEqual([
       'n1 is no longer in the cluster. Stop it, then delete its data folder when you no longer need it',
     ]);

@@ -1,3 +1,8 @@
+/*
+ * `CommonClock` timestamps messages. It combines the local clock with readings of the other nodes' clocks, so
+ * that one wrong clock does no harm.
+ */
+
 import { beforeEach, describe, expect, it } from 'vitest';
 import { CommonClock, clockWarnings } from '../../src/node/clocks.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
@@ -6,7 +11,7 @@ const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];
 const DAY_MS = 86_400_000;
 const NOON = Date.UTC(2027, 4, 1, 12);
 
-/** How long the test has lasted, and by how much the clock of n1 is ahead of noon then. */
+/** Time since the test began at `NOON`. The wall clock of n1 is `aheadMs` ahead of the true time. */
 let passedMs: number;
 let aheadMs: number;
 let lastSentMs: number;
@@ -16,19 +21,19 @@ beforeEach(() => {
   passedMs = 0;
   aheadMs = 0;
   lastSentMs = 0;
-  const own = { wallMs: () => NOON + passedMs + aheadMs, monotonicMs: () => 5_000 + passedMs };
-  clock = new CommonClock(n1, own, () => lastSentMs);
+  const localClock = { wallMs: () => NOON + passedMs + aheadMs, monotonicMs: () => 5_000 + passedMs };
+  clock = new CommonClock(n1, localClock, () => lastSentMs);
 });
 
-describe('the time by which messages are dated', () => {
-  it('is that of the own clock while no other is known, also when that is set', () => {
+describe('CommonClock', () => {
+  it('follows the local clock, even if it jumps, while no other clock is known', () => {
     expect(clock.nowMs()).toBe(NOON);
     aheadMs = DAY_MS;
     passedMs = 1_000;
     expect(clock.nowMs()).toBe(NOON + DAY_MS + 1_000);
   });
 
-  it('is not that of one wrong clock among three, be it the own one', () => {
+  it('ignores one wrong clock of three, even the local one', () => {
     aheadMs = 400 * DAY_MS;
     clock.recordReading(n2, NOON - 20, 'greeting');
     clock.recordReading(n3, NOON + 10, 'greeting');
@@ -36,7 +41,7 @@ describe('the time by which messages are dated', () => {
     expect(clock.errors).toEqual([{ node: n1, aheadMs: 400 * DAY_MS - 10 }]);
   });
 
-  it('goes on when the others are gone', () => {
+  it('keeps advancing when no more readings arrive', () => {
     aheadMs = -400 * DAY_MS;
     clock.recordReading(n2, NOON, 'greeting');
     clock.recordReading(n3, NOON, 'greeting');
@@ -44,7 +49,7 @@ describe('the time by which messages are dated', () => {
     expect(clock.nowMs()).toBe(NOON + DAY_MS);
   });
 
-  it('is the earlier one of two clocks, but not earlier than what has been sent', () => {
+  it('uses the earlier of two clocks, unless that is before the last message', () => {
     aheadMs = DAY_MS;
     clock.recordReading(n2, NOON, 'greeting');
     expect(clock.nowMs()).toBe(NOON);
@@ -53,7 +58,7 @@ describe('the time by which messages are dated', () => {
     expect(clock.nowMs()).toBe(NOON + DAY_MS + 1_000);
   });
 
-  it('does not fall behind the last message, unless that was dated by a clock that was far wrong', () => {
+  it('does not fall behind the last message, unless its timestamp is far in the future', () => {
     lastSentMs = NOON + 700;
     expect(clock.nowMs()).toBe(NOON + 700);
     passedMs = 1_000;
@@ -62,18 +67,18 @@ describe('the time by which messages are dated', () => {
     expect(clock.nowMs()).toBe(NOON + 1_000);
   });
 
-  it('does not believe a clock to be slow because its word was slow', () => {
+  it('reports a clock as slow only after repeated readings, not after one delayed reading', () => {
     clock.recordReading(n2, NOON, 'greeting');
     clock.recordReading(n3, NOON, 'greeting');
     clock.recordReading(n2, NOON - 9_000, 'receipt');
     expect(clock.errors).toEqual([]);
-    for (let words = 0; words < 8; words += 1) clock.recordReading(n2, NOON - 9_000, 'receipt');
+    for (let readings = 0; readings < 8; readings += 1) clock.recordReading(n2, NOON - 9_000, 'receipt');
     expect(clock.errors).toEqual([{ node: n2, aheadMs: -9_000 }]);
   });
 });
 
-describe('a wrong clock', () => {
-  it('is told with the name of its node and the difference', () => {
+describe('clockWarnings', () => {
+  it('names the node and the offset of a wrong clock', () => {
     const [three] = clockWarnings([{ node: n2, aheadMs: 400 * DAY_MS }], 3);
     expect(three).toBe(
       "the clock of n2 is 400 days ahead. Correct it. Messages are timestamped by the other nodes' clocks",

@@ -13,56 +13,59 @@ const config = { file: '/x/c.json', nodes: [node(1), node(2), node(3)] } as cons
 const n1 = nodeId('n1');
 const members = config.nodes.map(memberAddresses);
 
-const told = (
+/** Returns the warning of n1 if its configuration differs from the members in the log, or null. */
+const warningFor = (
   members: readonly MemberAddresses[],
-  places: readonly MemberAddresses[] = members,
+  reportedAddresses: readonly MemberAddresses[] = members,
   origin: 'file' | 'joined' = 'file',
-) => disagreementWith({ ...config, origin }, n1, members, places);
+) => disagreementWith({ ...config, origin }, n1, members, reportedAddresses);
 
-describe('a configuration', () => {
-  it('agrees with a log that names the same nodes, and with one that names none yet', () => {
-    expect(told(members)).toBeNull();
-    expect(told([])).toBeNull();
+describe('disagreementWith', () => {
+  it('returns null if the log lists the same nodes, or none yet', () => {
+    expect(warningFor(members)).toBeNull();
+    expect(warningFor([])).toBeNull();
   });
 
-  it('that is out of date is told with every correction', () => {
+  it('lists every correction for an outdated file', () => {
     const changed = [
       ...members.slice(0, 1),
       { ...memberAddresses(node(2)), client: '127.0.0.1:9999' },
       memberAddresses(node(4)),
     ];
-    expect(told(changed)).toBe(
+    expect(warningFor(changed)).toBe(
       '/x/c.json is out of date: add n4 (127.0.0.1:7004); remove n3; n2.client is 127.0.0.1:9999, not 127.0.0.1:6662. Not urgent: the node works without this change. To move n2 to the addresses in the file instead, restart that node.',
     );
   });
 
-  it('of a node that was removed is not spoken of: the node itself is what is to be looked at', () => {
-    expect(told(members.slice(1))).toBeNull();
+  it('returns null on a node that was removed', () => {
+    expect(warningFor(members.slice(1))).toBeNull();
   });
 
-  it('is believed of a node that is not connected, whatever the log says: each node says itself where it is', () => {
+  it('compares addresses only for nodes that have reported them', () => {
     const old = [members[0]!, ...[2, 3].map((number) => memberAddresses(node(number, '192.0.2.9')))];
-    expect(told(old, [])).toBeNull();
-    expect(told(old, old.slice(2))).toContain('out of date: n3.peer is 192.0.2.9:7003, not 127.0.0.1:7003;');
+    expect(warningFor(old, [])).toBeNull();
+    expect(warningFor(old, old.slice(2))).toContain(
+      'out of date: n3.peer is 192.0.2.9:7003, not 127.0.0.1:7003;',
+    );
   });
 
-  it('says nothing of addresses that nobody knows', () => {
-    expect(told(members.map((member) => ({ ...member, client: '', http: '' })))).toBeNull();
+  it('ignores unknown addresses', () => {
+    expect(warningFor(members.map((member) => ({ ...member, client: '', http: '' })))).toBeNull();
   });
 
-  it('that a node kept when it joined is out of date by nature', () => {
-    expect(told(members.slice(0, 2), undefined, 'joined')).toBeNull();
+  it('returns null for the saved configuration of a joined node', () => {
+    expect(warningFor(members.slice(0, 2), undefined, 'joined')).toBeNull();
   });
 });
 
-describe('where a node is reached', () => {
-  it('is its own host where it listens on all of them, and unknown where it takes any port', () => {
-    const wide = {
+describe('memberAddresses', () => {
+  it('uses the peer host for a wildcard host, and an empty address for port 0', () => {
+    const wildcardNode = {
       ...node(1, '192.0.2.11'),
       client: { host: '0.0.0.0', port: 6666 },
       http: { host: '::', port: 0 },
     };
-    expect(memberAddresses(wide)).toEqual({
+    expect(memberAddresses(wildcardNode)).toEqual({
       id: 'n1',
       peer: '192.0.2.11:7001',
       client: '192.0.2.11:6666',

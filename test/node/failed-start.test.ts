@@ -34,7 +34,7 @@ async function start() {
   return startNode({ config, nodeId: n1, logger: pino({ level: 'silent' }), release: THIS_RELEASE });
 }
 
-it('a node whose disk fails while it is put together says so, and does nothing afterwards', async () => {
+it('startNode rejects on a disk write error during startup, and throws nothing afterwards', async () => {
   const node = await start();
   const snapshotUrl = `http://127.0.0.1:${node.addresses.http.port}/snapshot`;
   await until('there is a snapshot', async () => {
@@ -44,19 +44,19 @@ it('a node whose disk fails while it is put together says so, and does nothing a
   await node.stop();
   const disk = new NodeDisk(join(folder, 'n1'));
   const { check: _, ...identity } = JSON.parse(readFileSync(join(folder, 'n1/identity.json'), 'utf8'));
-  // It has to note who votes, and cannot.
+  // Force a write of the voters to identity.json, and block that write with a folder at its temporary path.
   writeIdentity(disk, { ...identity, voters: [] });
   await disk.close();
   mkdirSync(join(folder, `n1/identity.json${TEMP_SUFFIX}/in-the-way`), { recursive: true });
 
   const thrown: unknown[] = [];
-  const note = (error: unknown): void => void thrown.push(error);
-  process.on('uncaughtExceptionMonitor', note);
+  const recordError = (error: unknown): void => void thrown.push(error);
+  process.on('uncaughtExceptionMonitor', recordError);
   try {
     await expect(start()).rejects.toThrow('cannot write');
     for (let turns = 0; turns < 10; turns += 1) await aTurn();
   } finally {
-    process.off('uncaughtExceptionMonitor', note);
+    process.off('uncaughtExceptionMonitor', recordError);
   }
   expect(thrown).toEqual([]);
 });

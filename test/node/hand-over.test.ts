@@ -4,7 +4,10 @@ import { handOver, type HandoverSource } from '../../src/node/replication.ts';
 const LONG_MS = 60_000;
 const never = new Promise<never>(() => undefined);
 
-/** A leader of which each attempt to hand over ends like this. */
+/**
+ * A fake leader whose leadership transfers have these outcomes, in order. `asked` collects the outcomes of
+ * the attempts made.
+ */
 function leader(...attempts: readonly ('taken-over' | 'given-up' | 'none-to-ask' | 'no-answer')[]) {
   const asked: string[] = [];
   const node: HandoverSource = {
@@ -21,26 +24,26 @@ function leader(...attempts: readonly ('taken-over' | 'given-up' | 'none-to-ask'
   return { node, asked };
 }
 
-describe('a leader that leaves', () => {
-  it('tries another node when one does not take over', async () => {
+describe('handOver', () => {
+  it('retries until another node takes over leadership', async () => {
     const { node, asked } = leader('given-up', 'given-up', 'taken-over');
     await handOver(node, LONG_MS);
     expect(asked).toEqual(['given-up', 'given-up', 'taken-over']);
   });
 
-  it('does not wait if there is nobody to ask', async () => {
+  it('stops when there is no node to transfer to', async () => {
     const { node, asked } = leader('given-up', 'none-to-ask');
     await handOver(node, LONG_MS);
     expect(asked).toEqual(['given-up', 'none-to-ask']);
   });
 
-  it('does not wait for ever', async () => {
+  it('gives up after the timeout', async () => {
     const { node, asked } = leader('given-up', 'no-answer');
     await handOver(node, 1);
     expect(asked.length).toBeLessThanOrEqual(2);
   });
 
-  it('asks nobody if it does not lead', async () => {
+  it('starts no transfer if the node is not the leader', async () => {
     const { node, asked } = leader('taken-over');
     await node.transfer();
     await handOver(node, LONG_MS);

@@ -7,8 +7,8 @@ import { Endpoint } from '../transport/peers/link-harness.ts';
 
 vi.mock('node:dns/promises', () => ({ lookup: vi.fn() }));
 
-/** What the system says of each name; of others that there is none. */
-const names: Record<string, readonly string[]> = {
+/** The records of the mocked DNS lookup. Other names are not found. */
+const dnsRecords: Record<string, readonly string[]> = {
   oslo: ['127.0.1.1'],
   lima: ['192.0.2.12'],
   alias: ['127.0.0.2'],
@@ -18,7 +18,7 @@ const names: Record<string, readonly string[]> = {
 
 beforeEach(() => {
   vi.mocked(lookup).mockImplementation(((name: string) => {
-    const addresses = names[name];
+    const addresses = dnsRecords[name];
     if (addresses === undefined) return Promise.reject(new Error('ENOTFOUND'));
     return Promise.resolve(addresses.map((address) => ({ address, family: 4 })));
   }) as never);
@@ -26,38 +26,38 @@ beforeEach(() => {
 
 const hostsOf = async (host: string, ...others: string[]) => (await hostsToListenOn(host, others)).hosts;
 
-describe('where a node listens', () => {
-  it('is the very address that it was given', async () => {
+describe('hostsToListenOn', () => {
+  it('returns an IP address unchanged', async () => {
     expect(await hostsOf('127.0.0.1', 'lima')).toEqual(['127.0.0.1']);
     expect(await hostsOf('0.0.0.0', 'lima')).toEqual(['0.0.0.0']);
   });
 
-  it('is every address that its name has here', async () => {
+  it('returns every local address of a host name', async () => {
     expect(await hostsOf('localhost', 'lima')).toEqual(['127.0.0.1', '127.0.0.3']);
   });
 
-  it('is everywhere if its name is a loopback address and another node is on another machine', async () => {
+  it('listens on all interfaces if its name resolves to loopback and a peer is remote', async () => {
     expect(await hostsOf('oslo', 'alias', 'lima')).toEqual([expect.stringMatching(/^(::|0\.0\.0\.0)$/)]);
     expect(await hostsOf('oslo', 'unknown')).toEqual([expect.stringMatching(/^(::|0\.0\.0\.0)$/)]);
     expect((await hostsToListenOn('oslo', ['lima'])).notice).toContain('oslo resolves to 127.0.1.1 here');
   });
 
-  it('is loopback if all nodes are there', async () => {
+  it('stays on loopback if all nodes are on loopback', async () => {
     expect(await hostsOf('oslo', 'alias', 'oslo')).toEqual(['127.0.1.1']);
     expect(await hostsOf('oslo')).toEqual(['127.0.1.1']);
   });
 
-  it('is left to the system if the name says nothing of this machine', async () => {
+  it('returns the name unchanged if it resolves to no local address', async () => {
     expect(await hostsOf('unknown', 'lima')).toEqual(['unknown']);
     expect(await hostsOf('outside', 'lima')).toEqual(['outside']);
   });
 });
 
-describe('a peer port at several addresses', () => {
-  it('has one number, and answers at each', async () => {
-    const end = new Endpoint('n1');
+describe('peer listener on several addresses', () => {
+  it('accepts connections on the same port at each address', async () => {
+    const endpoint = new Endpoint('n1');
     const listenHosts = ['127.0.0.1', '127.0.0.2'];
-    const { port } = await end.open({}, { listenHosts, self: nodeId('n1') });
+    const { port } = await endpoint.open({}, { listenHosts, self: nodeId('n1') });
     for (const host of listenHosts)
       await new Promise<void>((resolve, reject) => {
         const socket = connect({ host, port }, () => {
@@ -65,6 +65,6 @@ describe('a peer port at several addresses', () => {
           resolve();
         }).on('error', reject);
       });
-    await end.close();
+    await endpoint.close();
   });
 });

@@ -6,7 +6,7 @@ import { TestMailServer } from '../support/mail-server.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
 import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
 
-test('who gets mail at an address hears there that it goes to another one', () => {
+test('notifies the old email address when an account changes to a different one', () => {
   const chat = new PipeHarness({}, {}, NEXT_RULES);
   const { nodeCommands } = chat.n1.service;
   const node = new LoginsAndMail({
@@ -17,27 +17,27 @@ test('who gets mail at an address hears there that it goes to another one', () =
     site: () => 'https://chat.example.com',
     submit: (body, done) => nodeCommands.submit(body, done),
   });
-  const letters: Email[] = [];
-  node.accountMail.send = (letter) => {
-    letters.push(letter);
+  const emails: Email[] = [];
+  node.accountMail.send = (email) => {
+    emails.push(email);
     return 'sent';
   };
   chat.person('ann');
   const account = chat.cluster.machine.people()!.byName('ann')!.account;
-  const gives = (mail: string): void => {
+  const setAddress = (mail: string): void => {
     node.submitLinkCommand({ kind: 'set-mail', account, mail }, () => undefined);
     chat.settle();
   };
-  gives('ann@example.com');
-  gives('Ann@example.com');
-  expect(letters).toEqual([]);
-  gives('thief@example.com');
-  expect(letters).toMatchObject([
+  setAddress('ann@example.com');
+  setAddress('Ann@example.com');
+  expect(emails).toEqual([]);
+  setAddress('thief@example.com');
+  expect(emails).toMatchObject([
     { to: 'Ann@example.com', text: expect.stringMatching(/^Email for ann now goes to a different/) },
   ]);
 });
 
-test('a reminder is in the log before the mail server confirms it', async () => {
+test('records a reminder email in the log before the mail server confirms it', async () => {
   const server = await TestMailServer.open();
   server.confirms = false;
   const chat = new PipeHarness({}, {}, NEXT_RULES);

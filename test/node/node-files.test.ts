@@ -21,16 +21,16 @@ describe('NodeFiles', () => {
       isCurrent: () => true,
       site: () => null,
     });
-    const chosen = 'a'.repeat(32);
-    const ticketId = (): string => files.importTicket(chosen, 1)?.slice(0, 32) ?? '';
+    const requestedId = 'a'.repeat(32);
+    const issuedFileId = (): string => files.importTicket(requestedId, 1)?.slice(0, 32) ?? '';
     try {
-      expect(ticketId()).toBe(chosen);
+      expect(issuedFileId()).toBe(requestedId);
       const used: string[] = [];
-      for (let undone = 0; undone < 2; undone++) {
-        used.push(ticketId());
-        removed.push(ticketId());
-        expect(used).not.toContain(ticketId());
-        expect(ticketId()).toBe(ticketId());
+      for (let undoCount = 0; undoCount < 2; undoCount++) {
+        used.push(issuedFileId());
+        removed.push(issuedFileId());
+        expect(used).not.toContain(issuedFileId());
+        expect(issuedFileId()).toBe(issuedFileId());
       }
     } finally {
       await files.close();

@@ -1,3 +1,7 @@
+/*
+ * A node whose hashing threads are busy sends password hashing jobs to peers that have offered their threads.
+ */
+
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -40,7 +44,7 @@ class TwoNodes {
     return nodes;
   }
 
-  /** Takes the only thread for the rest of this turn. */
+  /** Keeps the node's only thread busy for the rest of this event loop turn. */
   occupy(): this {
     this.pool.run(CHEAP_JOB, false, () => undefined);
     return this;
@@ -61,7 +65,7 @@ class TwoNodes {
   }
 }
 
-/** A hash of no known password. */
+/** A well-formed password hash that matches none of the passwords in these tests. */
 const stored = (cost = 'ln=15,r=8,p=3'): string => `$scrypt$${cost}$${'A'.repeat(22)}$${'A'.repeat(43)}`;
 
 describe('hashing passwords on other nodes', () => {
@@ -75,7 +79,7 @@ describe('hashing passwords on other nodes', () => {
     expect([first.delegated, second.delegated]).toEqual([1, 1]);
   });
 
-  it('checks only the first guess at an account there', async () => {
+  it('delegates only the first password guess for an account', async () => {
     const nodes = await TwoNodes.withOffer();
     const guesses = [nodes.occupy().check('a', stored()), nodes.check('b', stored())];
     expect(await Promise.all(guesses)).toEqual([WRONG, WRONG]);
@@ -83,7 +87,7 @@ describe('hashing passwords on other nodes', () => {
     expect(nodes.delegated).toBe(1);
   });
 
-  it('sends no hash with other parameters', async () => {
+  it('does not delegate a hash with non-default scrypt parameters', async () => {
     const nodes = await TwoNodes.withOffer();
     expect(await nodes.occupy().check('a', stored('ln=4,r=8,p=3'))).toEqual(WRONG);
     expect(nodes.sent).toEqual(['{}']);
@@ -112,7 +116,7 @@ describe('hashing passwords on other nodes', () => {
     expect(nodes.sent).toEqual(['{}', '{}']);
   });
 
-  it('declines jobs while its own clients need the threads, and jobs of another cost', async () => {
+  it('declines a job if its threads are busy with its own clients, or the cost differs', async () => {
     const pool = new ScryptPool(1);
     const request = (cost: object): string => JSON.stringify({ job: { password: 'a', salt: 'AAAA', cost } });
     expect(await hashForPeer(pool, request({ ...SCRYPT_COST, p: 99 }))).toBe('{"threads":1}');
@@ -122,8 +126,11 @@ describe('hashing passwords on other nodes', () => {
   });
 });
 
-describe('a confidential request', () => {
-  /** A node without a secret. `received`: how its connections began. */
+describe('confidential peer request', () => {
+  /**
+   * Starts the peer server of a node without a cluster secret. `received` collects the raw bytes that reach
+   * it.
+   */
   async function plainNode(): Promise<{ readonly address: string; readonly received: string[] }> {
     const peerServer = new PeerFilesServer({} as FileStore, () => 'cluster');
     peerServer.confidentialHandlers.set('/echo', async (body) => body);
@@ -158,8 +165,8 @@ describe('a confidential request', () => {
   });
 });
 
-describe.runIf(IS_DEEP)('a cluster with a secret', () => {
-  it('hashes the passwords of one busy node on the others', async () => {
+describe.runIf(IS_DEEP)('password hashing in a real cluster with a secret', () => {
+  it('spreads the hashing of one busy node to the others', async () => {
     const cluster = await RealCluster.raise({ secret: newSecret(), timings: { commandTimeoutMs: 120_000 } });
     onTestFinished(() => cluster.remove());
     const hashesForPeers = async (id: string): Promise<number> => {

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import { sharedClock } from '../../src/node/clocks.ts';
 
-it('two processes that began at different times agree to a fraction of a millisecond', () => {
+it('sharedClock agrees within a fraction of a millisecond across process start times', () => {
   let trueMs = 1_000_000.3;
-  const clocks = [123.45, 98_765.4].map((began) =>
+  const clocks = [123.45, 98_765.4].map((startMs) =>
     sharedClock(
       () => Math.floor(trueMs),
-      () => trueMs - began,
+      () => trueMs - startMs,
     ),
   );
   for (let n = 0; n < 100; n += 1) {
@@ -18,7 +18,7 @@ it('two processes that began at different times agree to a fraction of a millise
   expect(Math.abs(one - trueMs)).toBeLessThan(0.1);
 });
 
-it('never goes back, even if the wall clock does', () => {
+it('sharedClock never goes back, even if the wall clock does', () => {
   let wall = 5_000;
   let monotonic = 0;
   const nowMs = sharedClock(

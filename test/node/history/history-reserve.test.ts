@@ -7,7 +7,7 @@ import { checkReserve } from '../../../src/node/history/node-history.ts';
 
 const MIB = 2 ** 20;
 
-it('the history file stops growing before it takes the space of the log and the next snapshot', async () => {
+it('checkReserve stops the history file from growing into the space reserved for the log', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-reserve-'));
   let freeMiB = 130;
   const file = new UnnamedFile(join(folder, 'history'), (toBytes) => checkReserve(toBytes, freeMiB * MIB));

@@ -10,7 +10,10 @@ import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 const MINUTE_MS = 60_000;
 const SETTINGS = raftSettings(resolveConfig(JSON.stringify(soundFile()), '/x/c.json'));
 
-/** A node of a quiet chat. Its state machine forgets every command, so a text on its disk is one that was deleted. */
+/**
+ * A single node of an idle chat, on a simulated disk. Its state machine keeps no commands, so any text on its
+ * disk counts as deleted text.
+ */
 class QuietNode {
   readonly disk: SimDisk;
   readonly one: LoneNode;
@@ -30,12 +33,12 @@ class QuietNode {
     });
     this.one = new LoneNode(folder, SETTINGS, new Memory(0));
     this.#purge = new LogPurge({ store: folder.store, node: this.one.node, jitter: 0.99 });
-    while (!this.one.takesCommands) this.#work();
+    while (!this.one.takesCommands) this.#runTurns();
   }
 
   write(text: string): void {
     this.one.submit(Buffer.from(text));
-    this.#work();
+    this.#runTurns();
   }
 
   pass(hours: number): void {
@@ -45,7 +48,7 @@ class QuietNode {
       this.#nowMs += 10 * MINUTE_MS
     ) {
       this.#purge.poll(this.#nowMs);
-      this.#work();
+      this.#runTurns();
     }
   }
 
@@ -53,7 +56,7 @@ class QuietNode {
     return this.disk.list().some((name) => Buffer.from(this.disk.readFile(name)).includes(text));
   }
 
-  #work(): void {
+  #runTurns(): void {
     for (let turn = 0; turn < 8; turn++) {
       this.one.node.tick();
       this.one.turn();
@@ -62,8 +65,8 @@ class QuietNode {
   }
 }
 
-describe('deleted text in the log of a quiet chat', () => {
-  it('is gone three hours after a start, and then within four days', () => {
+describe('LogPurge in an idle chat', () => {
+  it('erases deleted text within three hours of a start, and later within four days', () => {
     const node = new QuietNode();
     node.write('first secret');
     expect(node.holds('first secret')).toBe(true);
@@ -76,7 +79,7 @@ describe('deleted text in the log of a quiet chat', () => {
     expect(node.holds('second secret')).toBe(false);
   });
 
-  it('is gone although a snapshot already covers it, and the node starts again', () => {
+  it('erases text that a snapshot already covers, and the node can restart afterwards', () => {
     const node = new QuietNode();
     node.write('a secret');
     node.one.node.administer({ kind: 'take-snapshot' }, () => undefined);

@@ -1,3 +1,5 @@
+/* Tests the operator command that purges the messages of an account. Its stored kind is `unsay`. */
+
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { clientKey, conversationIndex, messageId } from '../../../src/chat/ids.ts';
@@ -11,16 +13,16 @@ import { checkedLogin, delivered, n1, type Seat } from '../../chat/harness.ts';
 import { copyOf } from '../../chat/snapshot/carry.ts';
 import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
 
-type Unsay = Extract<Order, { readonly kind: 'unsay' }>;
+type PurgeCommand = Extract<Order, { readonly kind: 'unsay' }>;
 const START_MS = 1_700_000_000_000;
 const NODE: Seat = { node: n1, number: 0 };
 
-/** Spammer writes in #hall, where ann and bob are, and to whom they like. */
-class Flooded extends PeopleByName {
-  /** Commands with which the node removed something. */
+/** A chat in which ann, bob and spammer are members of #hall. */
+class SpammedChat extends PeopleByName {
+  /** How many removal commands the node has submitted. */
   removals = 0;
-  /** The node dies behind so many of them. */
-  dies = Infinity;
+  /** Simulates a crash: after this many removal commands, further ones end in doubt. */
+  crashAfter = Infinity;
 
   constructor(version = NEXT) {
     super(['ann', 'bob', 'spammer'], {
@@ -36,14 +38,14 @@ class Flooded extends PeopleByName {
     return this.views.last;
   }
 
-  /** Leaves, so that messages to them stay in their mailbox. */
-  away(name: string): void {
+  /** Logs the user out, so that their messages stay in their mailbox. */
+  logOut(name: string): void {
     this.do(name, { kind: 'logout' });
   }
 
-  /** What an operator's order comes to at a node. */
-  async unsay(order: Partial<Unsay> = {}) {
-    const tell = (body: CommandBody): ChatResult => this.chat.do(NODE, body);
+  /** Runs the purge of spammer's messages, checks the state's consistency, and returns the outcome. */
+  async purge(overrides: Partial<PurgeCommand> = {}) {
+    const applyAsNode = (body: CommandBody): ChatResult => this.chat.do(NODE, body);
     const outcome = await purgeMessages(
       {
         machine: this.chat.machine,
@@ -51,17 +53,18 @@ class Flooded extends PeopleByName {
         isCurrentWithin: () => Promise.resolve(true),
         service: {
           nodeCommands: {
-            operate: (by, order, done) => done('done', tell({ kind: 'operate', by, order })),
+            operate: (operator, operatorCommand, done) =>
+              done('done', applyAsNode({ kind: 'operate', by: operator, order: operatorCommand })),
             submit: (body, done) => {
-              if (this.removals === this.dies) return done('in-doubt');
+              if (this.removals === this.crashAfter) return done('in-doubt');
               this.removals += 1;
-              done('done', tell(body));
+              done('done', applyAsNode(body));
             },
           },
         },
       },
       'root',
-      { kind: 'unsay', name: 'spammer', room: '', sinceMs: 0, found: 0, ...order },
+      { kind: 'unsay', name: 'spammer', room: '', sinceMs: 0, found: 0, ...overrides },
     );
     const { machine } = this.chat;
     expect(machine.recomputeHash()).toBe(machine.stateHash());
@@ -70,7 +73,7 @@ class Flooded extends PeopleByName {
     return outcome;
   }
 
-  /** What ann reads: `spammer: hi`. */
+  /** The conversation as `name` sees it, in lines such as `spammer: hi`. */
   read(name: string, conversation = '#hall'): readonly string[] {
     return this.history(name, conversation).map(({ from, kind, text }) =>
       kind === 'text' ? `${from}: ${text}` : kind === 'clearing' ? `${from} ${text}` : kind,
@@ -78,15 +81,15 @@ class Flooded extends PeopleByName {
   }
 }
 
-describe('what an account said', () => {
-  it('goes everywhere, without a trace but for one line in each conversation, and others keep theirs', async () => {
-    const chat = new Flooded();
+describe('purgeMessages', () => {
+  it("replaces the account's messages with one notice in each conversation, and keeps others", async () => {
+    const chat = new SpammedChat();
     const first = chat.say('spammer', '#hall', 'buy');
     chat.say('ann', '#hall', 'no');
     chat.say('spammer', '#hall', 'buy this');
     const last = chat.say('spammer', 'ann', 'buy, ann');
     chat.do('ann', delivered(1));
-    expect(await chat.unsay()).toMatchObject(['done', { subject: 'spammer', count: 3 }]);
+    expect(await chat.purge()).toMatchObject(['done', { subject: 'spammer', count: 3 }]);
     expect(chat.read('ann')).toEqual([
       'joined',
       'joined',
@@ -100,11 +103,11 @@ describe('what an account said', () => {
     expect(clearingIn(chat.history('ann').at(-1)!)).toEqual({ name: 'spammer', first, last });
   });
 
-  it('goes from rooms that the account has left, and is noted in the journal once, with the total', async () => {
-    const chat = new Flooded();
+  it('purges rooms that the account has left, and writes one audit entry with the total', async () => {
+    const chat = new SpammedChat();
     for (let i = 0; i < 2_500; i += 1) chat.say('spammer', '#hall', 'buy');
     chat.do('ann', { kind: 'remove', room: '#hall', name: 'spammer' });
-    expect(await chat.unsay()).toMatchObject(['done', { count: 2_500 }]);
+    expect(await chat.purge()).toMatchObject(['done', { count: 2_500 }]);
     expect(chat.removals).toBe(25);
     expect(chat.read('ann').filter((it) => it.includes('removed what'))).toHaveLength(1);
     expect(chat.chat.machine.people()?.auditLog).toMatchObject([
@@ -112,45 +115,45 @@ describe('what an account said', () => {
     ]);
   });
 
-  it('that nobody has received goes as if it had not been sent', async () => {
-    const chat = new Flooded();
-    chat.away('bob');
+  it('removes an undelivered message without leaving a notice', async () => {
+    const chat = new SpammedChat();
+    chat.logOut('bob');
     chat.say('spammer', 'bob', 'buy');
-    await chat.unsay();
+    await chat.purge();
     expect(chat.views.chats(chat.account('bob')).map(({ name }) => name)).toEqual(['#hall']);
     expect(chat.chat.machine.people()?.byName('bob')?.kept).toBe(0);
   });
 
-  it('is said to be gone where a device may show it already, though it was not received', async () => {
-    const chat = new Flooded();
-    chat.away('bob');
+  it('leaves a notice for an unacknowledged message that a device may already show', async () => {
+    const chat = new SpammedChat();
+    chat.logOut('bob');
     const phone = chat.chat.seat();
     chat.chat.do(phone, { kind: 'hello-device', client: clientKey('phone'), floor: 1 });
     chat.chat.ask(phone, 1, checkedLogin(chat.chat, 'bob123', true));
     chat.say('spammer', 'bob', 'buy');
-    await chat.unsay();
+    await chat.purge();
     expect(chat.read('bob', 'spammer')).toEqual([expect.stringMatching(/^an operator removed what spammer/)]);
   });
 
-  it('loses its text while it is on its way to somebody, and goes when they have it', async () => {
-    const chat = new Flooded();
+  it('blanks a message in flight, and removes it once it is delivered', async () => {
+    const chat = new SpammedChat();
     chat.say('spammer', 'ann', 'buy');
     expect(chat.chat.textsInFlight(chat.seat('ann'))).toEqual(['buy']);
-    await chat.unsay();
+    await chat.purge();
     expect(chat.chat.textsInFlight(chat.seat('ann'))).toEqual(['']);
     chat.do('ann', delivered(1));
-    await chat.unsay();
+    await chat.purge();
     expect(chat.read('ann', 'spammer')).not.toContain('deleted');
   });
 
-  it('takes its reactions, pins and edits along, and an answer to it goes on to read well', async () => {
-    const chat = new Flooded();
+  it('removes reactions, pins and edits of a message, but keeps replies to it', async () => {
+    const chat = new SpammedChat();
     const id = messageId(chat.say('spammer', '#hall', 'buy'));
     chat.do('spammer', { kind: 'edit', message: id, text: 'buy now' });
     chat.do('ann', { kind: 'pin', message: id });
     chat.do('ann', { kind: 'react', message: id, emoji: '👍' });
     chat.do('ann', { kind: 'reply', message: id, text: 'never' });
-    await chat.unsay();
+    await chat.purge();
     expect(chat.read('bob')).toEqual([
       'joined',
       'joined',
@@ -160,21 +163,21 @@ describe('what an account said', () => {
     expect(chat.views.pins(chat.account('ann'), '#hall')).toEqual([]);
   });
 
-  it('is said to be gone also to those who block the account', async () => {
-    const chat = new Flooded();
+  it('shows the notice to users who block the account', async () => {
+    const chat = new SpammedChat();
     chat.do('bob', { kind: 'block', name: 'spammer' });
     chat.say('spammer', '#hall', 'buy');
-    await chat.unsay();
+    await chat.purge();
     expect(chat.read('bob').at(-1)).toMatch(/^an operator removed what spammer wrote/);
   });
 
-  it('goes from one room, or since a time, if the order says so', async () => {
-    const chat = new Flooded();
+  it('can be limited to one room and a start time', async () => {
+    const chat = new SpammedChat();
     chat.say('spammer', 'ann', 'hello');
     chat.say('spammer', '#hall', 'hello');
     chat.chat.pass(3_600_000);
     chat.say('spammer', '#hall', 'buy');
-    expect(await chat.unsay({ room: '#hall', sinceMs: START_MS + 60_000 })).toMatchObject([
+    expect(await chat.purge({ room: '#hall', sinceMs: START_MS + 60_000 })).toMatchObject([
       'done',
       { count: 1 },
     ]);
@@ -183,23 +186,23 @@ describe('what an account said', () => {
   });
 });
 
-describe('an order that was interrupted', () => {
-  it('comes to the same when it is given again, and its line names all that is gone', async () => {
-    const whole = new Flooded();
-    const broken = new Flooded();
-    for (const chat of [whole, broken])
+describe('purge removal commands', () => {
+  it('reach the same result when an interrupted purge is repeated', async () => {
+    const uninterrupted = new SpammedChat();
+    const interrupted = new SpammedChat();
+    for (const chat of [uninterrupted, interrupted])
       for (let i = 0; i < 2_500; i += 1) chat.say('spammer', '#hall', `buy ${i}`);
-    await whole.unsay();
-    broken.dies = 2;
-    expect(await broken.unsay()).toEqual(['in-doubt']);
-    expect(broken.read('ann').length).toBeGreaterThan(400);
-    broken.dies = Infinity;
-    await broken.unsay();
-    expect(broken.read('ann')).toEqual(whole.read('ann'));
+    await uninterrupted.purge();
+    interrupted.crashAfter = 2;
+    expect(await interrupted.purge()).toEqual(['in-doubt']);
+    expect(interrupted.read('ann').length).toBeGreaterThan(400);
+    interrupted.crashAfter = Infinity;
+    await interrupted.purge();
+    expect(interrupted.read('ann')).toEqual(uninterrupted.read('ann'));
   });
 
-  it('removes nothing that is not that account’s, whatever a node names', () => {
-    const chat = new Flooded();
+  it('never remove a message of another account, even if they list it', () => {
+    const chat = new SpammedChat();
     const id = messageId(chat.say('ann', '#hall', 'mine'));
     const [command] = commandsFor(
       chat.account('spammer'),
@@ -211,22 +214,24 @@ describe('an order that was interrupted', () => {
   });
 });
 
-it('an order may name any time that a log can hold', () => {
-  const chat = new Flooded();
-  const order = {
+it('accepts a purge with the largest possible start time', () => {
+  const chat = new SpammedChat();
+  const operatorCommand = {
     kind: 'unsay',
     name: 'spammer',
     room: '',
     sinceMs: Number.MAX_SAFE_INTEGER,
     found: 1,
   } as const;
-  expect(chat.chat.do(NODE, { kind: 'operate', by: 'root', order })).toMatchObject({ kind: 'ordered' });
+  expect(chat.chat.do(NODE, { kind: 'operate', by: 'root', order: operatorCommand })).toMatchObject({
+    kind: 'ordered',
+  });
 });
 
-it('an order about nobody, or no room, is refused, and one that finds nothing is not noted', async () => {
-  const chat = new Flooded();
-  expect(await chat.unsay({ name: 'nobody' })).toMatchObject(['done', { why: 'no-person' }]);
-  expect(await chat.unsay({ room: '#nowhere' })).toMatchObject(['done', { why: 'no-room' }]);
-  expect(await chat.unsay()).toMatchObject(['done', { kind: 'ordered', count: 0 }]);
+it('rejects a purge of an unknown user or room, and does not audit an empty purge', async () => {
+  const chat = new SpammedChat();
+  expect(await chat.purge({ name: 'nobody' })).toMatchObject(['done', { why: 'no-person' }]);
+  expect(await chat.purge({ room: '#nowhere' })).toMatchObject(['done', { why: 'no-room' }]);
+  expect(await chat.purge()).toMatchObject(['done', { kind: 'ordered', count: 0 }]);
   expect(chat.chat.machine.people()?.auditLog).toEqual([]);
 });

@@ -1,3 +1,5 @@
+/* `ClusterEvents` is the stream of Raft events and periodic samples that a node sends to the cluster page. */
+
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ClusterEvents } from '../../../src/node/monitoring/event-stream.ts';
 import { PROGRAM } from '../../../src/raft/driver/versions.ts';
@@ -46,23 +48,23 @@ function streamOf(lab: LabNode): ClusterEvents {
   return stream;
 }
 
-interface Reading {
+interface Subscription {
   readonly messages: readonly StreamMessage[];
   end(): void;
 }
 
-function read(lab: LabNode): Reading {
+function subscribe(lab: LabNode): Subscription {
   const messages: StreamMessage[] = [];
   const end = streams.get(lab)!.subscribe((json) => messages.push(JSON.parse(json) as StreamMessage));
   return { messages, end };
 }
 
-const happened = ({ messages }: Reading): readonly NodeEventDetails[] =>
+const eventsIn = ({ messages }: Subscription): readonly NodeEventDetails[] =>
   messages
     .filter((message): message is NodeEventMessage => message.kind === 'happened')
     .map(({ what }) => what);
 
-const lastSample = ({ messages }: Reading): Sample =>
+const lastSample = ({ messages }: Subscription): Sample =>
   messages.findLast((message): message is Sample => message.kind === 'sample')!;
 
 function elect(): LabNode {
@@ -70,49 +72,49 @@ function elect(): LabNode {
   return lab.leader!;
 }
 
-describe('what a node tells web pages', () => {
-  it('begins with who speaks and what happened before, so a page that comes late shows the last election too', () => {
+describe('ClusterEvents', () => {
+  it('sends a new subscriber the identity of the node and earlier events', () => {
     const leader = elect();
-    const reading = read(leader);
+    const subscription = subscribe(leader);
     const { term } = leader.node.core!;
-    expect(reading.messages[0]).toMatchObject({ kind: 'about', node: leader.id, version: '1.2.3' });
-    expect(happened(reading)).toContainEqual(
+    expect(subscription.messages[0]).toMatchObject({ kind: 'about', node: leader.id, version: '1.2.3' });
+    expect(eventsIn(subscription)).toContainEqual(
       expect.objectContaining({ kind: 'role', role: 'candidate', term }),
     );
-    expect(happened(reading)).toContainEqual({
+    expect(eventsIn(subscription)).toContainEqual({
       kind: 'vote',
       to: lab.nodes.find((node) => node !== leader)!.id,
       term,
       what: 'request-vote',
     });
-    expect(happened(reading)).toContainEqual(expect.objectContaining({ kind: 'first-commit', term }));
+    expect(eventsIn(subscription)).toContainEqual(expect.objectContaining({ kind: 'first-commit', term }));
   });
 
-  it('tells an election when it happens, and when the old leader was last heard', () => {
+  it('reports an election live, with the time of the last contact with the old leader', () => {
     const old = elect();
-    const reading = read(lab.nodes.find((node) => node !== old)!);
+    const subscription = subscribe(lab.nodes.find((node) => node !== old)!);
     lab.pass(5);
     const heardAtMs = Date.now();
     lab.kill(old);
     vi.setSystemTime(heardAtMs + 300);
-    const before = happened(reading).length;
+    const before = eventsIn(subscription).length;
     const leader = elect();
     expect(leader).not.toBe(old);
-    const news = happened(reading).slice(before);
-    expect(news.find(({ kind }) => kind === 'role')).toMatchObject({ leaderHeardAtMs: heardAtMs });
-    expect(news).toContainEqual(
+    const newEvents = eventsIn(subscription).slice(before);
+    expect(newEvents.find(({ kind }) => kind === 'role')).toMatchObject({ leaderHeardAtMs: heardAtMs });
+    expect(newEvents).toContainEqual(
       expect.objectContaining({ kind: 'role', leader: leader.id, term: leader.node.core!.term }),
     );
   });
 
-  it('samples how the node stands: its log, its timer, what it sent, and how fast it is', () => {
+  it('samples the log, timer, sent messages and commit latency of the node', () => {
     const leader = elect();
-    const reading = read(leader);
+    const subscription = subscribe(leader);
     for (const text of ['a', 'b', 'c']) lab.submit(leader, text);
     lab.settle();
     vi.advanceTimersByTime(SAMPLE_MS);
     const { core } = leader.node;
-    const sample = lastSample(reading);
+    const sample = lastSample(subscription);
     expect(sample).toMatchObject({
       role: 'leader',
       term: core!.term,
@@ -131,38 +133,38 @@ describe('what a node tells web pages', () => {
     ]);
 
     vi.advanceTimersByTime(SAMPLE_MS);
-    expect(lastSample(reading)).toMatchObject({
+    expect(lastSample(subscription)).toMatchObject({
       sent: [],
       meters: { commands: 0, committed: 0, commitMs: null },
     });
   });
 
-  it('never tells what was written', () => {
+  it('never includes the content of commands', () => {
     const leader = elect();
-    const reading = read(leader);
+    const subscription = subscribe(leader);
     lab.submit(leader, 'wayne: the password is 4711');
     lab.settle();
     vi.advanceTimersByTime(SAMPLE_MS);
-    expect(lastSample(reading).meters.commands).toBe(1);
-    expect(JSON.stringify(reading.messages)).not.toMatch(/wayne|password|4711/);
+    expect(lastSample(subscription).meters.commands).toBe(1);
+    expect(JSON.stringify(subscription.messages)).not.toMatch(/wayne|password|4711/);
   });
 
-  it('runs no timer while nobody reads', () => {
+  it('runs its timer only while there are subscribers', () => {
     const leader = elect();
     expect(vi.getTimerCount()).toBe(0);
-    const readings = [read(leader), read(leader)];
+    const subscriptions = [subscribe(leader), subscribe(leader)];
     expect(vi.getTimerCount()).toBe(1);
-    for (const reading of readings) reading.end();
+    for (const subscription of subscriptions) subscription.end();
     expect(vi.getTimerCount()).toBe(0);
   });
 
-  it('remembers a bounded number of events, and elections that come to nothing do not push the others out', () => {
+  it('bounds the stored events, and failed elections do not evict other events', () => {
     const leader = elect();
     for (const node of lab.nodes) if (node !== leader) lab.kill(node);
-    const before = happened(read(leader)).find(({ kind }) => kind === 'first-commit');
+    const before = eventsIn(subscribe(leader)).find(({ kind }) => kind === 'first-commit');
     lab.pass(20_000);
-    const reading = read(leader);
-    expect(reading.messages.length).toBeLessThan(600);
-    expect(happened(reading)).toContainEqual(before);
+    const subscription = subscribe(leader);
+    expect(subscription.messages.length).toBeLessThan(600);
+    expect(eventsIn(subscription)).toContainEqual(before);
   });
 });

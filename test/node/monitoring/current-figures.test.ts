@@ -14,8 +14,8 @@ function newFolder(): string {
   return folder;
 }
 
-describe('the figures in the status of a node', () => {
-  it('count the lines of a large chat again after a second, and no more often', () => {
+describe('refreshing of cached status figures', () => {
+  it('recounts the history lines of a large chat once a second, and no more often', () => {
     const chat = new Chat();
     chat.machine.behaviourChanged(6);
     const ann = chat.person('ann');
@@ -38,7 +38,7 @@ describe('the figures in the status of a node', () => {
     expect(history.status?.lines).toBe(2);
   });
 
-  it('measure the disk again after a second', async () => {
+  it('measures the disk again after a second', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     onTestFinished(() => void vi.useRealTimers());
     const watch = new DiskWatch(newFolder());

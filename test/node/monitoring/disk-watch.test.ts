@@ -13,38 +13,38 @@ import { until } from '../../support/until.ts';
 const MINUTE_MS = 60_000;
 const DAY_MS = 1_440 * MINUTE_MS;
 
-describe('the room on a disk', () => {
-  it('shrinks by what is gone since the first look, for a day', () => {
-    let looks: readonly DiskSample[] = [];
+describe('DiskWatch', () => {
+  it('reports the loss of free space over at most the last day, from a bounded list of samples', () => {
+    let samples: readonly DiskSample[] = [];
     let newest: DiskSample = { atMs: 0, freeBytes: 10_000, sizeBytes: 20_000 };
-    const untilMs = (endMs: number): void => {
+    const sampleUntil = (endMs: number): void => {
       for (
         ;
         newest.atMs < endMs;
         newest = { ...newest, atMs: newest.atMs + MINUTE_MS, freeBytes: newest.freeBytes - 1 }
       )
-        looks = withSample(looks, newest);
+        samples = withSample(samples, newest);
     };
-    untilMs(60 * MINUTE_MS);
-    expect(diskStatusOf(looks, newest)).toEqual({
+    sampleUntil(60 * MINUTE_MS);
+    expect(diskStatusOf(samples, newest)).toEqual({
       freeBytes: 9_940,
       sizeBytes: 20_000,
       shrunk: { bytes: 60, inMs: 60 * MINUTE_MS },
     });
-    untilMs(3 * DAY_MS);
-    const { shrunk } = diskStatusOf(looks, newest);
+    sampleUntil(3 * DAY_MS);
+    const { shrunk } = diskStatusOf(samples, newest);
     expect(shrunk.inMs / MINUTE_MS).toBe(shrunk.bytes);
     expect(Math.abs(shrunk.inMs - DAY_MS)).toBeLessThanOrEqual(10 * MINUTE_MS);
-    expect(looks.length).toBeLessThanOrEqual(145);
+    expect(samples.length).toBeLessThanOrEqual(145);
   });
 
-  it('is asked of the system, and so is the size of the folder', async () => {
+  it('reads the free space and the folder size from the file system', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'conclave-disk-'));
     writeFileSync(join(folder, 'log'), 'twelve bytes');
     const watch = new DiskWatch(folder);
     try {
-      const room = await until('the disk was looked at', () => watch.status ?? undefined);
-      expect(room.sizeBytes).toBeGreaterThan(room.freeBytes);
+      const status = await until('the disk was looked at', () => watch.status ?? undefined);
+      expect(status.sizeBytes).toBeGreaterThan(status.freeBytes);
       expect(await watch.folderBytes()).toBe(12);
     } finally {
       await watch.close();

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { EventLoopWatch } from '../../../src/node/monitoring/process-and-disk.ts';
 import { until } from '../../support/until.ts';
 
-it('a process that attended to nothing for a while knows it', async () => {
+it('EventLoopWatch detects a blocked event loop', async () => {
   const watch = new EventLoopWatch();
   watch.begin();
   await until('it has seen a pause', () => {
@@ -12,7 +12,7 @@ it('a process that attended to nothing for a while knows it', async () => {
   expect(Number.isInteger(watch.longestPauseMs)).toBe(true);
 });
 
-it('a process that stood still knows it from its timer', () => {
+it('EventLoopWatch records a pause that is passed to measure()', () => {
   const watch = new EventLoopWatch();
   watch.begin();
   watch.measure(700);

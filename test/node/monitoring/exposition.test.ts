@@ -9,13 +9,13 @@ import {
   type MetricInputs,
 } from '../../../src/node/monitoring/metrics.ts';
 
-const textOf = async (...definitions: readonly Definition[]): Promise<string> =>
+const render = async (...definitions: readonly Definition[]): Promise<string> =>
   (await renderMetrics(definitions, {} as MetricInputs)).text;
 
-describe('the answer to Prometheus', () => {
-  it('has a line for each value, with its help and its type', async () => {
+describe('renderMetrics', () => {
+  it('renders each metric with its HELP and TYPE lines', async () => {
     expect(
-      await textOf(
+      await render(
         gauge('a', 'One.', () => 1.5),
         counter('b_total', 'Two.', () => 2),
       ),
@@ -24,14 +24,14 @@ describe('the answer to Prometheus', () => {
     );
   });
 
-  it('leaves out what nobody knows', async () => {
-    expect((await textOf(gauge('a', 'One.', () => null))).trim()).toBe('');
+  it('omits a metric whose value is null', async () => {
+    expect((await render(gauge('a', 'One.', () => null))).trim()).toBe('');
   });
 
-  it('counts in a histogram whatever is not above a bound', async () => {
+  it('renders cumulative histogram buckets with inclusive bounds', async () => {
     const counts = new BucketCounts([1, 2]);
     for (const value of [0.5, 1, 2, 9]) counts.observe(value);
-    const text = await textOf({ kind: 'histogram', name: 'h', help: 'Some.', read: () => counts });
+    const text = await render({ kind: 'histogram', name: 'h', help: 'Some.', read: () => counts });
     expect(text.trim().split('\n').slice(1)).toEqual([
       '# TYPE h histogram',
       'h_bucket{le="1"} 2',
@@ -43,8 +43,8 @@ describe('the answer to Prometheus', () => {
   });
 });
 
-describe('the metrics', () => {
-  it('have names as Prometheus wants them', () => {
+describe('METRICS', () => {
+  it('has unique names that follow the Prometheus conventions', () => {
     for (const { name, kind, help } of METRICS) {
       expect(name).toMatch(/^(conclave|process|nodejs)_[a-z0-9_]+$/);
       expect(name.endsWith('_total'), name).toBe(kind === 'counter' || kind === 'labelled-counter');

@@ -23,6 +23,7 @@ const viewsWith = (changes: Partial<StatusParts['views']>): StatusParts['views']
     ...changes,
   }) as StatusParts['views'];
 
+/** Creates the status source of a healthy n1, with overrides for its Raft status and its other parts. */
 function source(
   snapshot: Partial<NodeSnapshot>,
   changes: Partial<StatusParts> = {},
@@ -34,7 +35,7 @@ function source(
     joining: false,
     forgotCluster: false,
   };
-  const whole = {
+  const fullSnapshot = {
     ...emptyStatus(self, '00', null, 1),
     clusterId: 'cd',
     members,
@@ -44,7 +45,7 @@ function source(
   };
   return statusSource({
     version: '1.2.3',
-    snapshot: () => whole,
+    snapshot: () => fullSnapshot,
     views: viewsWith({}),
     connections: () => 3,
     ircConnections: () => 1,
@@ -61,86 +62,89 @@ function source(
   });
 }
 
-const alarmsOf = (snapshot: Partial<NodeSnapshot>, changes: Partial<StatusParts> = {}): readonly string[] =>
-  source(snapshot, changes).status().alarms.slice(1);
+/** Returns the warnings (`alarms` in `/status`), without the fixture's own "look at this". */
+const warningsFor = (
+  snapshot: Partial<NodeSnapshot>,
+  changes: Partial<StatusParts> = {},
+): readonly string[] => source(snapshot, changes).status().alarms.slice(1);
 
-describe('what a node raises an alarm about', () => {
-  it('is, of its own, what its parts have raised', () => {
+describe('statusSource warnings', () => {
+  it('include those raised by other parts of the node', () => {
     expect(source({}).status().alarms).toEqual(['look at this']);
   });
 
-  it('is a full disk of another node, and that nothing can be written when most are full', () => {
-    expect(alarmsOf({ shortOfRoom: [n1] })).toEqual([]);
-    expect(alarmsOf({ shortOfRoom: [n3] })).toEqual(['the disk of n3 is full']);
-    expect(alarmsOf({ shortOfRoom: [n1, n3] })).toEqual([
+  it('report a full disk on another node, and read-only mode if a majority is full', () => {
+    expect(warningsFor({ shortOfRoom: [n1] })).toEqual([]);
+    expect(warningsFor({ shortOfRoom: [n3] })).toEqual(['the disk of n3 is full']);
+    expect(warningsFor({ shortOfRoom: [n1, n3] })).toEqual([
       'the disks of n1 and n3 are full. The cluster is read-only until a majority has free space',
     ]);
   });
 
-  it('is a snapshot that has rotted', () => {
-    expect(alarmsOf({ damagedSnapshotAt: 12 })[0]).toContain('the snapshot at index 12 is corrupt');
+  it('report a corrupt snapshot', () => {
+    expect(warningsFor({ damagedSnapshotAt: 12 })[0]).toContain('the snapshot at index 12 is corrupt');
   });
 
-  it('is a log that the disk does not give back', () => {
-    expect(alarmsOf({ unreadableLogAt: 12 })[0]).toContain('at or before index 12');
+  it('report an unreadable log', () => {
+    expect(warningsFor({ unreadableLogAt: 12 })[0]).toContain('at or before index 12');
   });
 
-  it('is a learner that does not keep up', () => {
-    expect(alarmsOf({ lagging: [n3] })[0]).toContain('n3 cannot become a voter yet');
+  it('report a lagging learner', () => {
+    expect(warningsFor({ lagging: [n3] })[0]).toContain('n3 cannot become a voter yet');
   });
 
-  it('is a name under which two processes run', () => {
-    expect(alarmsOf({ twins: ['two processes run as n3'] })).toEqual(['two processes run as n3']);
+  it('report two processes with the same node ID', () => {
+    expect(warningsFor({ twins: ['two processes run as n3'] })).toEqual(['two processes run as n3']);
   });
 
-  it('is what was set aside in its folder, until somebody removes it', () => {
+  it('report files that a repair set aside', () => {
     expect(
-      alarmsOf({}, { folder: { aside: () => ({ files: 2, bytes: 16_800_000 }), isGone: () => false } })[0],
+      warningsFor({}, { folder: { aside: () => ({ files: 2, bytes: 16_800_000 }), isGone: () => false } })[0],
     ).toContain('2 files that were set aside during a repair use 16.8 MB');
   });
 
-  it('is a pause after which all others have given it up', () => {
-    expect(alarmsOf({}, { watch: { longestPauseMs: 599 } })).toEqual([]);
-    expect(alarmsOf({}, { watch: { longestPauseMs: 600 } })[0]).toContain('froze for 600 ms');
+  it('report an event loop pause of two election timeouts or more', () => {
+    expect(warningsFor({}, { watch: { longestPauseMs: 599 } })).toEqual([]);
+    expect(warningsFor({}, { watch: { longestPauseMs: 600 } })[0]).toContain('froze for 600 ms');
   });
 
-  it('is that the memory is nearly used up, but not before there is a limit', () => {
+  it('report memory use from 90% of the limit, if there is a limit', () => {
     const room = (usedBytes: number, limitBytes: number): Partial<StatusParts> => ({
       views: viewsWith({ room: () => ({ usedBytes, limitBytes }) }),
     });
-    expect(alarmsOf({}, room(89, 100))).toEqual([]);
-    expect(alarmsOf({}, room(0, 0))).toEqual([]);
-    expect(alarmsOf({}, room(90, 100))[0]).toContain('the chat uses 90% of its memory limit');
+    expect(warningsFor({}, room(89, 100))).toEqual([]);
+    expect(warningsFor({}, room(0, 0))).toEqual([]);
+    expect(warningsFor({}, room(90, 100))[0]).toContain('the chat uses 90% of its memory limit');
     const versions = { writes: 5, behaviour: 5, highestReadable: 5 };
-    expect(alarmsOf({ versions }, room(95 * 2 ** 20, 100 * 2 ** 20))[0]).toMatch(
+    expect(warningsFor({ versions }, room(95 * 2 ** 20, 100 * 2 ** 20))[0]).toMatch(
       /To raise the limit of 100 MB: npx --no conclave limits memoryMB=150$/,
     );
   });
 
-  it('is that an operator has to decide on what reaches out of a restored chat', () => {
-    const since = (undecided: SuspendedFeatures): readonly string[] =>
-      alarmsOf({}, { views: viewsWith({ outside: () => ({ undecided }) as OutsideViews }) });
-    expect(since({ push: false, webhooks: 0 })).toEqual([]);
-    expect(since({ push: true, webhooks: 2 })).toEqual([
+  it('list the outbound features that are suspended after a restore', () => {
+    const afterRestore = (undecided: SuspendedFeatures): readonly string[] =>
+      warningsFor({}, { views: viewsWith({ outside: () => ({ undecided }) as OutsideViews }) });
+    expect(afterRestore({ push: false, webhooks: 0 })).toEqual([]);
+    expect(afterRestore({ push: true, webhooks: 2 })).toEqual([
       'this chat was restored from a backup. In case this is a rehearsal, push notifications are off and 2 webhooks are off. To decide, run npx --no conclave people push on (or off) and npx --no conclave people hooks on (or off)',
     ]);
-    expect(since({ push: false, webhooks: 1 })[0]).not.toContain('push');
-    expect(since({ push: false, webhooks: 1, login: true, mail: true })[0]).toContain(
+    expect(afterRestore({ push: false, webhooks: 1 })[0]).not.toContain('push');
+    expect(afterRestore({ push: false, webhooks: 1, login: true, mail: true })[0]).toContain(
       '1 webhook is off, single sign-on is off and email is off. To decide',
     );
   });
 
-  it('is that it was removed', () => {
-    expect(alarmsOf({ removed: true })[0]).toContain('n1 is no longer in the cluster');
+  it('report that the node was removed', () => {
+    expect(warningsFor({ removed: true })[0]).toContain('n1 is no longer in the cluster');
   });
 });
 
-describe('a node is ready', () => {
+describe('statusSource readiness', () => {
   it.each<[string, Partial<NodeSnapshot>, string]>([
-    ['while its cluster is not born', { clusterId: null, waitingFor: 'n3' }, 'waiting for n3'],
+    ['before bootstrap', { clusterId: null, waitingFor: 'n3' }, 'waiting for n3'],
     ['without a leader', { leader: null }, 'no leader is known'],
     [
-      'while it alone remembers',
+      'while only this node has the data',
       { leader: null, waitingFor: 'n2: n1 alone remembers' },
       'waiting for n2: n1 alone remembers',
     ],
@@ -150,18 +154,18 @@ describe('a node is ready', () => {
       'recovering: the others have not readmitted this node yet',
     ],
     ['while it catches up', { commitIndex: 9, appliedIndex: 7 }, 'catching up: 7 of 9 applied'],
-    ['before it is taken in', { incarnation: null }, 'not yet admitted by the cluster'],
-  ])('not %s, and says so', (_, snapshot, why) => {
+    ['before it is admitted', { incarnation: null }, 'not yet admitted by the cluster'],
+  ])('is false, with the reason, %s', (_, snapshot, why) => {
     expect(source(snapshot).ready()).toEqual({ ready: false, why });
   });
 
-  it('otherwise', () => {
+  it('is true for a healthy node', () => {
     expect(source({}).ready().ready).toBe(true);
   });
 });
 
-describe('a node whose folder knows of no cluster yet', () => {
-  it('is not said to vote: it may have been emptied', () => {
+describe('statusSource voting status', () => {
+  it('is "starting" without a cluster ID, because the data folder may have been wiped', () => {
     expect(source({ clusterId: null }).status().standing).toBe('starting');
     expect(source({ standing: 'recovering' }).status().standing).toBe('recovering');
     expect(source({}).status().standing).toBe('voting');

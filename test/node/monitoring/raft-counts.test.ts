@@ -3,7 +3,7 @@ import { RaftCounts } from '../../../src/node/monitoring/counts.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { term } from '../../../src/raft/core/ids.ts';
 
-it('an election counts once for each term, and so does a leader', () => {
+it('RaftCounts counts at most one election and one leader for each term', () => {
   const counts = new RaftCounts(() => 0);
   const n1 = nodeId('n1');
   const changed = { kind: 'role-changed', leader: null, reason: 'election-won' } as const;

@@ -1,21 +1,23 @@
+/* `SyncTimes` tracks how long the disk takes to sync. Its p99 is rounded up to a histogram bucket's bound. */
+
 import { describe, expect, it } from 'vitest';
 import { SyncTimes } from '../../../src/node/monitoring/counts.ts';
 
 const MINUTE_MS = 60_000;
 
-interface Syncs {
+interface Fixture {
   readonly times: SyncTimes;
-  readonly took: (ms: number, often: number) => void;
+  readonly record: (ms: number, count: number) => void;
   readonly pass: (ms: number) => void;
 }
 
-function syncs(): Syncs {
+function createFixture(): Fixture {
   let nowMs = 0;
   const times = new SyncTimes(() => nowMs);
   return {
     times,
-    took: (ms, often) => {
-      for (let i = 0; i < often; i += 1) times.record(ms);
+    record: (ms, count) => {
+      for (let i = 0; i < count; i += 1) times.record(ms);
     },
     pass: (ms) => {
       nowMs += ms;
@@ -23,35 +25,35 @@ function syncs(): Syncs {
   };
 }
 
-describe('the times that a disk takes', () => {
-  it('are judged by the slowest of a hundred', () => {
-    const { times, took } = syncs();
-    took(4, 990);
+describe('SyncTimes', () => {
+  it('reports the 99th percentile', () => {
+    const { times, record } = createFixture();
+    record(4, 990);
     expect(times.p99Ms).toBe(5);
-    took(300, 11);
+    record(300, 11);
     expect(times.p99Ms).toBe(500);
   });
 
-  it('say nothing while there are few', () => {
-    const { times, took } = syncs();
-    took(900, 99);
+  it('reports no percentile with fewer than 100 samples', () => {
+    const { times, record } = createFixture();
+    record(900, 99);
     expect(times.p99Ms).toBeNull();
   });
 
-  it('are forgotten after ten minutes, but not by the histogram', () => {
-    const { times, took, pass } = syncs();
-    took(900, 200);
+  it('drops samples from the percentile after ten minutes, but keeps them in the histogram', () => {
+    const { times, record, pass } = createFixture();
+    record(900, 200);
     pass(6 * MINUTE_MS);
     expect(times.p99Ms).toBe(1_000);
-    took(4, 200);
+    record(4, 200);
     pass(6 * MINUTE_MS);
     expect(times.p99Ms).toBe(5);
     expect(times.all.counts.reduce((sum, count) => sum + count)).toBe(400);
   });
 
-  it('count as often as they happen, above the last bound, too', () => {
-    const { times, took } = syncs();
-    took(60_000, 100);
+  it('counts samples above the highest bucket bound', () => {
+    const { times, record } = createFixture();
+    record(60_000, 100);
     expect(times.all.counts.at(-1)).toBe(100);
     expect(times.all.sum).toBe(6_000);
     expect(times.p99Ms).toBe(10_000);

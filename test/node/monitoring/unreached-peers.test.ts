@@ -4,7 +4,7 @@ import { UnreachedPeers } from '../../../src/node/monitoring/operator-log.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 
 const c = nodeId('c');
-const nowhere = 'cannot reach c at 127.0.0.1:27013 (nothing is listening there)';
+const UNREACHABLE_MESSAGE = 'cannot reach c at 127.0.0.1:27013 (nothing is listening there)';
 let lines: string[];
 let peers: UnreachedPeers;
 
@@ -18,26 +18,26 @@ beforeEach(() => {
 
 afterEach(() => void vi.useRealTimers());
 
-describe('a node that cannot be reached', () => {
-  it('is told of with every address and its answer, once it has lasted', () => {
+describe('UnreachedPeers', () => {
+  it('lists every failed address with its error after ten seconds, until the peer is reached', () => {
     expect(peers.list).toEqual([]);
     vi.advanceTimersByTime(10_000);
     peers.failed(c, 'c:7', 'does not answer');
-    expect(lines).toEqual([nowhere]);
-    expect(peers.list).toEqual([{ node: 'c', why: `${nowhere} or c:7 (does not answer)` }]);
+    expect(lines).toEqual([UNREACHABLE_MESSAGE]);
+    expect(peers.list).toEqual([{ node: 'c', why: `${UNREACHABLE_MESSAGE} or c:7 (does not answer)` }]);
     peers.reached(c);
     expect(peers.list).toEqual([]);
   });
 
-  it('and has connected itself, has another address in one of two configurations', () => {
+  it('suggests comparing configurations if the unreachable peer has connected to this node', () => {
     peers.onIncoming(c);
     vi.advanceTimersByTime(10_000);
     expect(lines).toEqual([
-      `${nowhere}, although c has connected to this node. Compare the peer address of c in both configurations`,
+      `${UNREACHABLE_MESSAGE}, although c has connected to this node. Compare the peer address of c in both configurations`,
     ]);
   });
 
-  it('is nothing to speak of if it comes soon', () => {
+  it('logs nothing if the peer is reached soon', () => {
     peers.reached(c);
     vi.advanceTimersByTime(10_000);
     expect(lines).toEqual([]);

@@ -1,3 +1,8 @@
+/*
+ * `SettingsFile` applies edits of the configuration file to a running node. The `strangers` group holds the
+ * abuse limits.
+ */
+
 import { pino } from 'pino';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { resolveConfig } from '../../../src/config/load-config.ts';
@@ -5,55 +10,58 @@ import { SettingsFile } from '../../../src/node/settings/settings-file.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 
 const FILE = '/x/cluster.config.json';
-const node = (n: number, more: object = {}) => ({
+const node = (n: number, extraKeys: object = {}) => ({
   id: `n${n}`,
   peer: `192.0.2.${n}:7001`,
   client: `192.0.2.${n}:6666`,
   http: `192.0.2.${n}:8001`,
-  ...more,
+  ...extraKeys,
 });
-const sound = (more: object = {}): object => ({ nodes: [node(1), node(2)], ...more });
+const validFile = (extraKeys: object = {}): object => ({ nodes: [node(1), node(2)], ...extraKeys });
 
-let said: string[];
-let alarm: string | null;
+let logLines: string[];
+let warning: string | null;
 let settings: SettingsFile;
-let told: string[];
+let changedKeys: string[];
 
 function start(file: object): void {
-  [said, alarm, told] = [[], null, []];
+  [logLines, warning, changedKeys] = [[], null, []];
   const level = 'log' in file ? (file.log as { level: string }).level : 'info';
-  const logger = pino({ level }, { write: (line) => said.push((JSON.parse(line) as { msg: string }).msg) });
+  const logger = pino(
+    { level },
+    { write: (line) => logLines.push((JSON.parse(line) as { msg: string }).msg) },
+  );
   settings = new SettingsFile(resolveConfig(JSON.stringify(file), FILE), nodeId('n1'), logger, {
-    file: (_: string, problem: string | null) => (alarm = problem),
+    file: (_: string, problem: string | null) => (warning = problem),
     restart: () => undefined,
     ignored: () => undefined,
   });
   void settings.close();
-  settings.whenChanged((changed) => told.push(...changed));
+  settings.whenChanged((changed) => changedKeys.push(...changed));
 }
 
 const write = (file: object | string): void =>
   settings.read(Buffer.from(typeof file === 'string' ? file : JSON.stringify(file)));
 
-beforeEach(() => start(sound()));
+beforeEach(() => start(validFile()));
 
-describe('a file that has changed', () => {
-  it('is in force at once, and the log has a line for each change, with the old value and the new one', () => {
+describe('SettingsFile live reload', () => {
+  it('applies changes at once, and logs the old and new value of each', () => {
     const { inForce } = settings;
     write(
-      sound({
+      validFile({
         nodes: [node(1, { publicUrl: 'https://chat.example.com' }), node(2)],
         openAccounts: 'nowhere',
         strangers: { commandsPerSecond: 20_000, httpProxies: ['10.0.0.6'] },
       }),
     );
-    expect(said).toEqual([
+    expect(logLines).toEqual([
       'openAccounts changed from "loopback" to "nowhere"',
       'strangers.commandsPerSecond changed from 10000 to 20000',
       'strangers.httpProxies was set to ["10.0.0.6"]',
       'n1.publicUrl was set to "https://chat.example.com"',
     ]);
-    expect(told).toEqual([
+    expect(changedKeys).toEqual([
       'openAccounts',
       'strangers.commandsPerSecond',
       'strangers.httpProxies',
@@ -61,45 +69,45 @@ describe('a file that has changed', () => {
     ]);
     expect(inForce.strangers.commandsPerSecond).toBe(20_000);
     expect(inForce.nodes[0]?.publicUrl).toBe('https://chat.example.com');
-    write(sound());
-    expect(said.at(-1)).toBe('n1.publicUrl was removed (it was "https://chat.example.com")');
+    write(validFile());
+    expect(logLines.at(-1)).toBe('n1.publicUrl was removed (it was "https://chat.example.com")');
     expect(inForce.openAccounts).toBe('loopback');
   });
 
-  it('says nothing if only its form is another', () => {
-    write(`// The same\n${JSON.stringify(sound(), null, 4)}`);
-    expect([said, told, settings.waiting]).toEqual([[], [], []]);
+  it('logs nothing if only formatting or comments change', () => {
+    write(`// The same\n${JSON.stringify(validFile(), null, 4)}`);
+    expect([logLines, changedKeys, settings.waiting]).toEqual([[], [], []]);
   });
 
-  it('changes nothing while there is a fault in it, and the alarm names it', () => {
-    write(sound({ openAccounts: 'nowhere', strangers: { commandsPerSecond: '20000' } }));
-    expect(alarm).toBe(
+  it('keeps the last valid settings and warns while the file is invalid', () => {
+    write(validFile({ openAccounts: 'nowhere', strangers: { commandsPerSecond: '20000' } }));
+    expect(warning).toBe(
       `strangers.commandsPerSecond in ${FILE}: must be a whole number from 1 to 10000000, without quotes, not "20000". The last valid settings are in use.`,
     );
-    expect([settings.inForce.openAccounts, said]).toEqual(['loopback', []]);
+    expect([settings.inForce.openAccounts, logLines]).toEqual(['loopback', []]);
     write('{');
-    expect(alarm).toContain('is not valid JSON');
+    expect(warning).toContain('is not valid JSON');
     write('');
-    expect(alarm).toContain('is empty');
-    write(sound({ nodes: [node(2)] }));
-    expect(alarm).toContain('does not list n1 any more');
-    write(sound({ openAccounts: 'nowhere' }));
-    expect([settings.inForce.openAccounts, alarm]).toEqual(['nowhere', null]);
+    expect(warning).toContain('is empty');
+    write(validFile({ nodes: [node(2)] }));
+    expect(warning).toContain('does not list n1 any more');
+    write(validFile({ openAccounts: 'nowhere' }));
+    expect([settings.inForce.openAccounts, warning]).toEqual(['nowhere', null]);
   });
 
-  it('may change how much is logged, and says so at the more talkative of both levels', () => {
-    write(sound({ log: { level: 'error' } }));
-    expect(said).toEqual(['log.level changed from "info" to "error"']);
-    write(sound({ log: { level: 'error' }, openAccounts: 'nowhere' }));
-    expect(said).toHaveLength(1);
-    write(sound({ log: { level: 'debug' }, openAccounts: 'nowhere' }));
-    expect(said.at(-1)).toBe('log.level changed from "error" to "debug"');
+  it('applies a new log level, and logs the change at the more verbose of the two', () => {
+    write(validFile({ log: { level: 'error' } }));
+    expect(logLines).toEqual(['log.level changed from "info" to "error"']);
+    write(validFile({ log: { level: 'error' }, openAccounts: 'nowhere' }));
+    expect(logLines).toHaveLength(1);
+    write(validFile({ log: { level: 'debug' }, openAccounts: 'nowhere' }));
+    expect(logLines.at(-1)).toBe('log.level changed from "error" to "debug"');
   });
 });
 
-describe('what can only change when the node starts', () => {
-  it('waits, and is told with both values: once in the log, and all the time in the status', () => {
-    const file = sound({
+describe('SettingsFile changes that need a restart', () => {
+  it('lists them as pending with both values, and logs each once', () => {
+    const file = validFile({
       nodes: [node(1, { https: 'chat.example.com:8443' }), node(2)],
       timings: { tickMs: 20 },
       limits: { appendBytes: 2_048, lineBytes: 1_024 },
@@ -114,38 +122,38 @@ describe('what can only change when the node starts', () => {
       { key: 'tls.keyFile', inForce: null, inFile: '"/x/key.pem"' },
       { key: 'n1.https', inForce: null, inFile: '"chat.example.com:8443"' },
     ]);
-    expect(said.filter((line) => line.endsWith('This takes effect at the next start'))).toHaveLength(5);
+    expect(logLines.filter((line) => line.endsWith('This takes effect at the next start'))).toHaveLength(5);
     expect(settings.inForce).toMatchObject({ timings: { tickMs: 10 }, limits: { lineBytes: 1_024 } });
-    write(sound());
+    write(validFile());
     expect(settings.waiting).toEqual([]);
   });
 
-  it('is a line that would not fit between the nodes yet', () => {
+  it('defers a lineBytes that exceeds the peer frame size in use', () => {
     const small = { peerFrameBytes: 1_048_576, lineBytes: 8_192 };
-    start(sound({ limits: small }));
-    write(sound({ limits: { peerFrameBytes: 67_108_864, lineBytes: 1_048_576 } }));
+    start(validFile({ limits: small }));
+    write(validFile({ limits: { peerFrameBytes: 67_108_864, lineBytes: 1_048_576 } }));
     expect(settings.inForce.limits).toMatchObject(small);
     expect(settings.waiting.map(({ key }) => key)).toEqual(['limits.lineBytes', 'limits.peerFrameBytes']);
   });
 
-  it('is where other nodes listen, as long as that of this one waits: nobody is sent where nobody listens yet', () => {
+  it('defers the HTTPS addresses of existing peers while its own is pending', () => {
     const https = (n: number) => ({ https: `chat${n}.example.com:8443` });
     const tls = { certFile: 'cert.pem', keyFile: 'key.pem' };
-    start(sound({ tls }));
-    write(sound({ tls, nodes: [node(1, https(1)), node(2, https(2)), node(3, https(3))] }));
+    start(validFile({ tls }));
+    write(validFile({ tls, nodes: [node(1, https(1)), node(2, https(2)), node(3, https(3))] }));
     expect(settings.inForce.nodes.map((it) => it.https?.host)).toEqual([
       undefined,
       undefined,
       'chat3.example.com',
     ]);
-    write(sound({ tls, nodes: [node(1), node(2, https(2))] }));
+    write(validFile({ tls, nodes: [node(1), node(2, https(2))] }));
     expect(settings.inForce.nodes.map((it) => it.https?.host)).toEqual([undefined, 'chat2.example.com']);
   });
 });
 
-it('a limit that is for new clusters is told of as such', () => {
-  write(sound({ limits: { historyDays: 30 } }));
-  expect(said).toEqual([
+it('logs that a changed chat limit applies only to new clusters', () => {
+  write(validFile({ limits: { historyDays: 30 } }));
+  expect(logLines).toEqual([
     `limits.historyDays changed from 36500 to 30 in ${FILE}. This applies only to new clusters, so nothing changed here`,
   ]);
 });

@@ -1,3 +1,8 @@
+/*
+ * Shared settings are stored in the Raft log and override the configuration file of each node. These tests
+ * run in order on one real three-node cluster, and each builds on the state that the previous one left.
+ */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -31,12 +36,12 @@ let ports: readonly number[];
 const running = new Map<string, RunningNode>();
 const warnings: string[] = [];
 
-function writeConfig(ofNodes: object, more: object): void {
+function writeConfig(nodeKeys: object, extraKeys: object): void {
   const nodes = IDS.map((id, at) => {
     const [peer, client, http] = ports.slice(3 * at).map((port) => `127.0.0.1:${port}`);
-    return { id, peer, client, http, ...ofNodes };
+    return { id, peer, client, http, ...nodeKeys };
   });
-  writeFileSync(config, JSON.stringify({ nodes, dataDir: folder, ...more }));
+  writeFileSync(config, JSON.stringify({ nodes, dataDir: folder, ...extraKeys }));
 }
 
 async function start(id: string, file = config): Promise<void> {
@@ -52,8 +57,8 @@ async function stopAll(): Promise<void> {
   running.clear();
 }
 
-/** Whether a node answers browsers under this host name. */
-const answersTo = (id: string, host: string): Promise<boolean> =>
+/** Whether a node accepts HTTP requests with this Host header. */
+const acceptsHost = (id: string, host: string): Promise<boolean> =>
   new Promise((resolve, reject) => {
     const { port } = running.get(id)!.addresses.http;
     request({ host: '127.0.0.1', port, path: '/healthz', headers: { host }, agent: false }, (reply) =>
@@ -63,12 +68,15 @@ const answersTo = (id: string, host: string): Promise<boolean> =>
       .end();
   });
 
-const allAnswerTo = (host: string): Promise<true> =>
+const untilAllAcceptHost = (host: string): Promise<true> =>
   until(`all nodes answer to ${host}`, async () =>
-    (await Promise.all(IDS.map((id) => answersTo(id, host)))).every(Boolean),
+    (await Promise.all(IDS.map((id) => acceptsHost(id, host)))).every(Boolean),
   );
 
-/** A busy machine may be in an election. Repeating a change is harmless. */
+/**
+ * Changes shared settings. Retries because a busy host may cause an election, and repeating a change is
+ * harmless.
+ */
 async function change(...changes: readonly string[]) {
   let answer = { code: '', message: '' };
   await until('the cluster answers', async () => {
@@ -78,7 +86,8 @@ async function change(...changes: readonly string[]) {
   return answer;
 }
 
-async function reports(isReady: (settings: Record<string, unknown>) => boolean) {
+/** Waits until the settings of every node satisfy `isReady`, and returns them. */
+async function waitForSettings(isReady: (settings: Record<string, unknown>) => boolean) {
   let all: Awaited<ReturnType<typeof settingsOfNodes>> = [];
   await until('all nodes report it', async () => {
     all = await settingsOfNodes(await queryCluster({ config }), null);
@@ -106,8 +115,8 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-it('moves the shared settings of the files into the log', async () => {
-  const all = await reports(({ shared }) => shared !== undefined);
+it('migrates the shared settings from the files into the log', async () => {
+  const all = await waitForSettings(({ shared }) => shared !== undefined);
   expect(all[0]?.settings).toMatchObject({
     shared: { publicUrl: 'https://old.example', 'strangers.httpProxies': ['10.0.0.5'] },
   });
@@ -117,27 +126,27 @@ it('moves the shared settings of the files into the log', async () => {
     expect.stringContaining('remove publicUrl and strangers.httpProxies from the files of n1, n2 and n3'),
   ]);
   expect(await warningsInStatus()).toEqual([]);
-  await allAnswerTo('old.example');
+  await untilAllAcceptHost('old.example');
 });
 
 it('applies a change on all nodes without a restart, and reports the files that it overrides', async () => {
   expect((await change('publicUrl=https://new.example')).message).toMatch(
     /^Set publicUrl to https:\/\/new\.example\.\nTo undo: .* settings publicUrl=https:/,
   );
-  await allAnswerTo('new.example');
-  expect(await answersTo('n2', 'old.example')).toBe(false);
+  await untilAllAcceptHost('new.example');
+  expect(await acceptsHost('n2', 'old.example')).toBe(false);
   expect(await warningsInStatus()).toEqual([]);
   const { toDo, known } = examine({
     ...(await queryCluster({ config })),
     config: null,
-    settings: await reports(() => true),
+    settings: await waitForSettings(() => true),
     nowMs: Date.now(),
   });
   expect(toDo.join()).not.toContain('publicUrl');
   expect(known).toContain(OUTDATED);
 });
 
-it('names the outdated keys on standard error when conclave settings lists or changes settings', async () => {
+it('lists outdated keys on stderr when `conclave settings` shows or changes settings', async () => {
   for (const changes of [[], ['publicUrl=https://new.example']]) {
     const { stdout, stderr } = await until('the cluster answers', async () => {
       const result = await Command.run(['settings', ...changes], folder);
@@ -148,16 +157,16 @@ it('names the outdated keys on standard error when conclave settings lists or ch
   }
 });
 
-it('changes nothing if one of several values is wrong', async () => {
+it('changes nothing if one of several values is invalid', async () => {
   expect(await change('openAccounts=nowhere', 'n9.publicUrl=https://a.example')).toEqual({
     code: 'bad-request',
     message: 'Unknown node n9 (nodes: n1, n2, n3).',
   });
-  const [first] = await reports(() => true);
+  const [first] = await waitForSettings(() => true);
   expect(first?.settings).not.toHaveProperty('shared.openAccounts');
 });
 
-it('still takes commands of operators under the strictest settings', async () => {
+it('still accepts operator commands under the strictest settings', async () => {
   const strictest = [
     'limits.connections=1',
     'limits.connectionsPerAddress=1',
@@ -168,20 +177,20 @@ it('still takes commands of operators under the strictest settings', async () =>
     'strangers.httpProxies=127.0.0.1,0.0.0.0/0',
   ];
   await change(...strictest, 'publicUrl=http://127.0.0.1', 'n1.publicUrl=https://strict.example');
-  await until('they are in force', () => answersTo('n1', 'strict.example'));
+  await until('they are in force', () => acceptsHost('n1', 'strict.example'));
   const reset = strictest.map((it) => it.replace(/=.*/, '='));
   expect((await change(...reset, 'publicUrl=https://new.example', 'n1.publicUrl=')).code).toBe('done');
-  await allAnswerTo('new.example');
+  await untilAllAcceptHost('new.example');
 });
 
-it('ignores an edit of the file, and says in the log and the status what to run', async () => {
+it('ignores an edit of the file, and shows the command to run in the log and the status', async () => {
   writeConfig({}, { openAccounts: 'everywhere' });
   await until('all nodes warn of this key alone', async () => {
     const all = await warningsInStatus();
     return all.length === IDS.length && all.every((it) => it.includes('settings openAccounts=everywhere'));
   });
   expect(warnings.join()).toContain('settings openAccounts=everywhere');
-  await allAnswerTo('new.example');
+  await untilAllAcceptHost('new.example');
 });
 
 it('logs that a key stays in force when it is removed from the file', async () => {
@@ -196,10 +205,10 @@ it('logs that a key stays in force when it is removed from the file', async () =
 it('starts with the last shared settings while there is no majority', async () => {
   await stopAll();
   await start('n3');
-  expect(await answersTo('n3', 'new.example')).toBe(true);
+  expect(await acceptsHost('n3', 'new.example')).toBe(true);
 });
 
-it('keeps the URL that each node of a new cluster has only in its own file', async () => {
+it("keeps per-node URLs that appear only in each node's own file at bootstrap", async () => {
   await stopAll();
   const fileOf = (id: string): string => join(folder, `${id}.config.json`);
   for (const id of IDS) {
@@ -211,8 +220,8 @@ it('keeps the URL that each node of a new cluster has only in its own file', asy
     writeFileSync(fileOf(id), JSON.stringify({ ...written, nodes }));
   }
   await Promise.all(IDS.map((id) => start(id, fileOf(id))));
-  for (const id of IDS) expect(await answersTo(id, `${id}.example`)).toBe(true);
-  await reports(({ shared }) => Object.keys(shared ?? {}).length === IDS.length);
-  for (const id of IDS) await allAnswerTo(`${id}.example`);
+  for (const id of IDS) expect(await acceptsHost(id, `${id}.example`)).toBe(true);
+  await waitForSettings(({ shared }) => Object.keys(shared ?? {}).length === IDS.length);
+  for (const id of IDS) await untilAllAcceptHost(`${id}.example`);
   expect(await warningsInStatus()).toEqual([]);
 });

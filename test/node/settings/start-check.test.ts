@@ -1,3 +1,5 @@
+/* When the configuration file changes, a running node checks whether it could start with the new file. */
+
 import { expect, it } from 'vitest';
 import { resolveConfig } from '../../../src/config/load-config.ts';
 import { limitsCommandHint } from '../../../src/node/settings/settings.ts';
@@ -7,10 +9,10 @@ import { nodeId } from '../../../src/base/ordered-log.ts';
 const NODE = { id: 'n1', peer: '127.0.0.1:7001', client: '127.0.0.1:6666', http: '127.0.0.1:8001' };
 const configWith = (changes: object) =>
   resolveConfig(JSON.stringify({ nodes: [NODE], ...changes }), '/nowhere/cluster.config.json');
-const alarmFor = (changes: object) => restartAlarm(configWith({}), configWith(changes), nodeId('n1'));
+const warningFor = (changes: object) => restartAlarm(configWith({}), configWith(changes), nodeId('n1'));
 
-it('a restart that only needs the ports of the node itself raises no alarm', async () => {
-  expect(await alarmFor({ timings: { tickMs: 20 } })).toBeNull();
+it('restartAlarm does not warn about ports that the node itself is using', async () => {
+  expect(await warningFor({ timings: { tickMs: 20 } })).toBeNull();
 });
 
 it.each([
@@ -26,14 +28,14 @@ it.each([
     'not an address of this machine',
   ],
   ['a data folder that does not exist', { dataDir: 'dta' }, 'move /nowhere/data/n1 to /nowhere/dta/n1'],
-])('a node advises against a restart with %s', async (_, changes, reason) => {
-  expect(await alarmFor(changes)).toMatch(new RegExp(`^do not restart this node yet.*${reason}`));
+])('restartAlarm advises against a restart with %s', async (_, changes, reason) => {
+  expect(await warningFor(changes)).toMatch(new RegExp(`^do not restart this node yet.*${reason}`));
 });
 
-it('a limit that was raised in the file before a restart is named with its command', () => {
+it('limitsCommandHint suggests the command for a limit that was raised in the file', () => {
   const raised = configWith({ limits: { accounts: 5_000 } });
   expect(limitsCommandHint(raised, raised.limits, { accounts: 2 })).toContain('limits accounts=5000');
   expect(limitsCommandHint(raised, raised.limits, { accounts: 8_000 })).toBeNull();
-  const usual = configWith({});
-  expect(limitsCommandHint(usual, usual.limits, { accounts: 2 })).toBeNull();
+  const defaults = configWith({});
+  expect(limitsCommandHint(defaults, defaults.limits, { accounts: 2 })).toBeNull();
 });

@@ -1,3 +1,8 @@
+/*
+ * Shared settings are stored in the cluster and override the configuration file. A stale value in the file is
+ * only logged, but a fresh edit that has no effect raises a warning.
+ */
+
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -26,7 +31,7 @@ function edit(wrongPasswords?: number, more?: object): void {
   settings.read(readFileSync(file));
 }
 
-/** Starts as a node does whose cluster stores this value. */
+/** Simulates the start of a node whose cluster stores this value for `wrongPasswords`. */
 function start(stored: number): void {
   logged = [];
   const logger = pino({}, { write: (line) => logged.push(JSON.parse(line)) });
@@ -55,7 +60,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
-function expectOneNote(): void {
+function expectOnlyOutdatedLogLine(): void {
   expect(alarms.list).toEqual([]);
   expect(logged.filter(({ level }) => level >= ERROR_LEVEL)).toEqual([]);
   expect(logged.map(({ msg }) => msg).filter((msg) => msg.includes(file))).toEqual([
@@ -63,24 +68,24 @@ function expectOneNote(): void {
   ]);
 }
 
-describe('a value in the file that conclave settings has superseded', () => {
+describe('a value in the file that `conclave settings` has superseded', () => {
   it('is logged once, without a warning in the status or a command that undoes the change', () => {
     settings.applyShared({ [NAME]: 4 });
     settings.applyShared({ [NAME]: 4, openAccounts: 'nowhere' });
     edit(7, { log: { level: 'debug' } });
-    expectOneNote();
+    expectOnlyOutdatedLogLine();
   });
 
   it('raises no warning after a restart', async () => {
     settings.applyShared({ [NAME]: 4 });
     await restart(4);
-    expectOneNote();
+    expectOnlyOutdatedLogLine();
   });
 
   it('raises no warning on a new node that has copied the file', async () => {
     rmSync(join(folder, 'data/n1/notes'), { recursive: true });
     await restart(4);
-    expectOneNote();
+    expectOnlyOutdatedLogLine();
   });
 
   it('raises no warning if the file spells out the default', () => {
@@ -88,7 +93,7 @@ describe('a value in the file that conclave settings has superseded', () => {
     settings.applyShared({ [NAME]: 5 });
     logged = [];
     settings.applyShared({ [NAME]: 4 });
-    expectOneNote();
+    expectOnlyOutdatedLogLine();
   });
 });
 
@@ -113,16 +118,16 @@ describe('an edit of a shared setting in the file', () => {
     expect(alarms.list).toEqual(warning);
   });
 
-  it('raises no more warning once conclave settings supersedes it', () => {
+  it('stops warning once `conclave settings` supersedes the edit', () => {
     edit(9);
     logged = [];
     settings.applyShared({ [NAME]: 4 });
-    expectOneNote();
+    expectOnlyOutdatedLogLine();
   });
 });
 
 describe('a misspelled dataDir', () => {
-  it('logs no advice to restart next to the warning against a restart', async () => {
+  it('logs only the warning against a restart, and no advice to restart', async () => {
     edit(7, { dataDir: 'dta' });
     await settings.close();
     expect(logged.map(({ msg }) => msg).filter((msg) => /restart this node/i.test(msg))).toEqual([
