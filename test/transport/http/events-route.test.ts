@@ -10,22 +10,22 @@ const OWN_PAGE = 'http://localhost:8002';
 
 let app: FastifyInstance;
 let port: number;
-let takers: Set<StreamListener>;
+let listeners: Set<StreamListener>;
 let requests: ClientRequest[];
 
 beforeEach(async () => {
-  takers = new Set();
+  listeners = new Set();
   requests = [];
   app = fastify({ forceCloseConnections: true });
-  // As the node's server does for pages of the cluster's nodes.
+  // Sets the CORS header, as the real server does for pages served by the cluster's nodes.
   app.addHook('onRequest', async ({ headers }, reply) => {
     if (headers.origin === OWN_PAGE) reply.header('access-control-allow-origin', OWN_PAGE);
   });
   addEventsRoute(app, {
-    subscribe: (take) => {
-      takers.add(take);
-      take('{"kind":"about"}', 'needed');
-      return () => takers.delete(take);
+    subscribe: (listener) => {
+      listeners.add(listener);
+      listener('{"kind":"about"}', 'needed');
+      return () => listeners.delete(listener);
     },
   });
   const url = await app.listen({ host: '127.0.0.1', port: 0 });
@@ -37,7 +37,7 @@ afterEach(async () => {
   await app.close();
 });
 
-async function read(headers: Readonly<Record<string, string>> = {}): Promise<IncomingMessage> {
+async function openStream(headers: Readonly<Record<string, string>> = {}): Promise<IncomingMessage> {
   const request = get({ host: '127.0.0.1', port, path: '/events', headers });
   request.on('error', () => {});
   requests.push(request);
@@ -46,33 +46,33 @@ async function read(headers: Readonly<Record<string, string>> = {}): Promise<Inc
 }
 
 describe('GET /events', () => {
-  it('tells what a reader must know first, then what happens, and forgets a reader that has gone', async () => {
-    const response = await read();
+  it('streams the initial message and later events, and unsubscribes on disconnect', async () => {
+    const response = await openStream();
     let text = '';
     response.on('data', (chunk: string) => {
       text += chunk;
     });
     expect(response.headers['content-type']).toBe('text/event-stream');
     await until('the first message is there', async () => text.includes('data: {"kind":"about"}\n\n'));
-    for (const take of takers) take('{"kind":"sample"}', 'replaceable');
+    for (const listener of listeners) listener('{"kind":"sample"}', 'replaceable');
     await until('the second one is there', async () => text.includes('data: {"kind":"sample"}\n\n'));
     requests[0]?.destroy();
-    await until('nobody reads any more', async () => takers.size === 0);
+    await until('nobody reads any more', async () => listeners.size === 0);
   });
 
-  it('may be read by pages of the nodes of this cluster, and by no others', async () => {
-    const own = await read({ origin: OWN_PAGE });
+  it("allows the origins of the cluster's nodes, and answers 403 to others", async () => {
+    const own = await openStream({ origin: OWN_PAGE });
     expect([own.statusCode, own.headers['access-control-allow-origin']]).toEqual([200, OWN_PAGE]);
-    const foreign = await read({ origin: 'http://evil.example' });
+    const foreign = await openStream({ origin: 'http://evil.example' });
     expect([foreign.statusCode, foreign.headers['access-control-allow-origin']]).toEqual([403, undefined]);
-    expect(takers.size).toBe(1);
+    expect(listeners.size).toBe(1);
   });
 
-  it('has room for 64 readers', async () => {
-    await Promise.all(Array.from({ length: 64 }, () => read()));
-    expect((await read()).statusCode).toBe(503);
+  it('answers 503 beyond 64 concurrent readers', async () => {
+    await Promise.all(Array.from({ length: 64 }, () => openStream()));
+    expect((await openStream()).statusCode).toBe(503);
     requests[0]?.destroy();
-    await until('one has gone', async () => takers.size === 63);
-    expect((await read()).statusCode).toBe(200);
+    await until('one has gone', async () => listeners.size === 63);
+    expect((await openStream()).statusCode).toBe(200);
   });
 });

@@ -21,10 +21,10 @@ import { adminSourceWith } from './admin/admin-source.ts';
 const KEY = 'a key';
 const ID = '568090a7a37d8a95b227c0304fface95';
 const MAX_BYTES = 1_000_000;
-/** An operator has banned this account since it got its ticket. */
+/** An account that was banned after it got its upload ticket. */
 const BANNED = 7;
 const self = nodeId('n1');
-const alone: FilePeers = {
+const noPeers: FilePeers = {
   send: () => Promise.reject(new Error('nobody')),
   holdsUnsent: () => Promise.reject(new Error('nobody')),
   fetch: () => Promise.reject(new Error('nobody')),
@@ -32,19 +32,19 @@ const alone: FilePeers = {
 const GIF = Buffer.from('GIF89a\u0001\0\u0001\0\0\0\0;', 'latin1');
 const HTML = Buffer.from('<html><script>alert(1)</script></html>');
 
-describe('files over HTTP', () => {
+describe('file routes', () => {
   let folder: string;
   let store: FileStore;
   let server: HttpServer;
   const sent = new Map<string, NamedFile>();
-  /** Other nodes know that they were sent, and this one does not yet. */
-  const late: NamedFile[] = [];
+  /** Files whose messages other nodes have applied, and this node has not applied yet. */
+  const notYetApplied: NamedFile[] = [];
 
-  const begin = async (leaveFree = 0): Promise<void> => {
+  const startServer = async (leaveFree = 0): Promise<void> => {
     store = new FileStore({
       self,
       folder: new FileFolder(join(folder, 'files'), leaveFree),
-      peers: alone,
+      peers: noPeers,
       named: () => ({
         find: (id) => sent.get(id) ?? null,
         all: () => sent.values(),
@@ -72,24 +72,33 @@ describe('files over HTTP', () => {
         views: () => views,
         mayUpload: (account) => account !== BANNED,
         untilCurrent: async () => {
-          for (const file of late.splice(0)) sent.set(file.id, file);
+          for (const file of notYetApplied.splice(0)) sent.set(file.id, file);
         },
       },
     });
-    // The store learns of its members with its first tick.
+    // The store learns the cluster's members on its first tick.
     await until(
       'a file can be stored',
-      async () => (await upload('probe', Buffer.from('x'), ticketOf('f'.repeat(32)))).ok,
+      async () => (await upload('probe', Buffer.from('x'), uploadTicketFor('f'.repeat(32)))).ok,
     );
   };
   const site = (): string => `http://127.0.0.1:${server.address.port}`;
-  const ticketOf = (id: string, untilMs = Date.now() + 60_000): string =>
+  const uploadTicketFor = (id: string, untilMs = Date.now() + 60_000): string =>
     writeTicket(KEY, { id, account: 1, untilMs });
-  const upload = (name: string, body: Buffer<ArrayBuffer>, ticket = ticketOf(ID)): Promise<Response> =>
-    fetch(`${site()}/files?${new URLSearchParams({ name, ticket }).toString()}`, { method: 'POST', body });
-  /** Uploads a file and has a message name it. */
+  const upload = (
+    name: string,
+    body: Buffer<ArrayBuffer>,
+    uploadTicket = uploadTicketFor(ID),
+  ): Promise<Response> =>
+    fetch(`${site()}/files?${new URLSearchParams({ name, ticket: uploadTicket }).toString()}`, {
+      method: 'POST',
+      body,
+    });
+  /** Uploads a file, marks it as attached to a message, and returns its URL. */
   const send = async (name: string, body: Buffer<ArrayBuffer>, id: string): Promise<string> => {
-    const file = (await (await upload(name, body, ticketOf(id))).json()) as NamedFile & { path: string };
+    const file = (await (await upload(name, body, uploadTicketFor(id))).json()) as NamedFile & {
+      path: string;
+    };
     sent.set(id, file);
     return site() + file.path;
   };
@@ -104,8 +113,8 @@ describe('files over HTTP', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('are shown by what is in them, whatever they are called', async () => {
-    await begin();
+  it("sets the content type from a file's bytes, not from its name", async () => {
+    await startServer();
     const picture = await fetch(await send('evil.html', GIF, 'a'.repeat(32)));
     expect([picture.headers.get('content-type'), picture.headers.get('content-disposition')]).toEqual([
       'image/gif',
@@ -120,8 +129,8 @@ describe('files over HTTP', () => {
     expect(page.headers.get('content-security-policy')).toContain('sandbox');
   });
 
-  it('are served in parts, once, and only under their own name', async () => {
-    await begin();
+  it('supports ranges, ETags and empty files, and answers 404 for a wrong file name', async () => {
+    await startServer();
     const url = await send('a b.txt', Buffer.from('0123456789'), 'c'.repeat(32));
     const part = await fetch(url, { headers: { range: 'bytes=2-4' } });
     expect([part.status, await part.text()]).toEqual([206, '234']);
@@ -132,8 +141,8 @@ describe('files over HTTP', () => {
     expect([empty.status, await empty.text()]).toEqual([200, '']);
   });
 
-  it('go on where a download broke off, as phones ask for it', async () => {
-    await begin();
+  it('resumes a download with conditional range requests', async () => {
+    await startServer();
     const url = await send('a.txt', Buffer.from('0123456789'), 'c'.repeat(32));
     const etag = (await fetch(url)).headers.get('etag') ?? '';
     const ask = async (headers: Record<string, string>): Promise<readonly [number, string]> => {
@@ -151,15 +160,15 @@ describe('files over HTTP', () => {
     ])
       expect([condition, await ask(condition)]).toEqual([condition, [206, '56789']]);
     expect((await ask({ 'if-match': '"other"' }))[0]).toBe(412);
-    // As many as fit into a request.
+    // As many ranges as fit into one request.
     expect(await ask({ range: `bytes=${'0-1,4-5,'.repeat(1_800)}0-1` })).toEqual([200, '0123456789']);
     for (const other of ['"other"', yesterday])
       expect(await ask({ 'if-range': other })).toEqual([200, '0123456789']);
     expect((await ask({ 'if-none-match': `W/${etag}` }))[0]).toBe(304);
   });
 
-  it('run no scripts when they are opened, and films and sound play', async () => {
-    await begin();
+  it('sandboxes every file, and allows the same origin only for playable video and audio', async () => {
+    await startServer();
     const url = await send('a', GIF, 'c'.repeat(32));
     const policyOf = async (type: string): Promise<string> => {
       sent.set('c'.repeat(32), { ...sent.get('c'.repeat(32))!, type });
@@ -172,21 +181,21 @@ describe('files over HTTP', () => {
       expect(await policyOf(type)).toMatch(/; sandbox$/);
   });
 
-  it('are found as soon as their message is somewhere else', async () => {
-    await begin();
+  it('catches up to serve a file whose message only other nodes have applied', async () => {
+    await startServer();
     const url = await send('a', GIF, ID);
-    late.push(...sent.values());
+    notYetApplied.push(...sent.values());
     sent.clear();
     const answers = await Promise.all([url, url, url].map((it) => fetch(it)));
     expect(answers.map(({ status }) => status)).toEqual([200, 200, 200]);
     expect((await fetch(url.replace(ID, 'b'.repeat(32)))).status).toBe(404);
   });
 
-  it('are refused without a ticket, beyond the limit, and under an ID that is taken', async () => {
-    await begin();
+  it('refuses an upload with an invalid ticket, a banned account, too many bytes or a used ID', async () => {
+    await startServer();
     expect((await upload('a', GIF, 'none')).status).toBe(401);
-    expect((await upload('a', GIF, ticketOf(ID, Date.now() - 1))).status).toBe(401);
-    expect((await upload('a', GIF, ticketOf(ID).replace('.1.', '.2.'))).status).toBe(401);
+    expect((await upload('a', GIF, uploadTicketFor(ID, Date.now() - 1))).status).toBe(401);
+    expect((await upload('a', GIF, uploadTicketFor(ID).replace('.1.', '.2.'))).status).toBe(401);
     const banned = writeTicket(KEY, { id: ID, account: BANNED, untilMs: Date.now() + 60_000 });
     expect((await upload('a', GIF, banned)).status).toBe(403);
     expect((await upload('a', Buffer.alloc(MAX_BYTES + 1))).status).toBe(413);
@@ -194,9 +203,9 @@ describe('files over HTTP', () => {
     expect((await upload('a', HTML)).status).toBe(409);
   });
 
-  it('are refused with a reason also when nobody has said how large they are', async () => {
-    await begin();
-    const request = httpRequest(`${site()}/files?name=a&ticket=${ticketOf(ID)}`, { method: 'POST' });
+  it('answers 413 with a reason to an oversized upload without Content-Length', async () => {
+    await startServer();
+    const request = httpRequest(`${site()}/files?name=a&ticket=${uploadTicketFor(ID)}`, { method: 'POST' });
     const answered = once(request, 'response') as Promise<[IncomingMessage]>;
     for (let sent = 0; sent < 1.9 * MAX_BYTES; sent += 50_000) request.write(Buffer.alloc(50_000));
     request.end();
@@ -204,14 +213,14 @@ describe('files over HTTP', () => {
     expect([answer.statusCode, await text(answer)]).toEqual([413, expect.stringContaining('at most')]);
   });
 
-  it('are unpacked when they come in a form, as with curl -F', async () => {
-    await begin();
+  it('stores the first file of a multipart form, as sent by curl -F', async () => {
+    await startServer();
     const form = new FormData();
     form.append('comment', 'nobody reads this');
     form.append('file', new Blob([GIF]), 'dot.gif');
     form.append('other', new Blob([HTML]), 'other.html');
     const post = (body: FormData | string, id: string, type?: string): Promise<Response> =>
-      fetch(`${site()}/files?ticket=${ticketOf(id)}`, {
+      fetch(`${site()}/files?ticket=${uploadTicketFor(id)}`, {
         method: 'POST',
         body,
         ...(type !== undefined && { headers: { 'content-type': type } }),
@@ -228,12 +237,12 @@ describe('files over HTTP', () => {
     expect((await post('x', 'b'.repeat(32), 'multipart/form-data')).status).toBe(400);
   });
 
-  it('leave nothing when the upload breaks off', async () => {
-    await begin();
+  it('removes the partial file of an interrupted upload', async () => {
+    await startServer();
     const id = 'e'.repeat(32);
     const socket = connect(server.address.port, '127.0.0.1');
     socket.write(
-      `POST /files?name=a&ticket=${ticketOf(id)} HTTP/1.1\r\nhost: localhost\r\ncontent-length: 1000\r\n\r\nbegun`,
+      `POST /files?name=a&ticket=${uploadTicketFor(id)} HTTP/1.1\r\nhost: localhost\r\ncontent-length: 1000\r\n\r\nbegun`,
     );
     const names = (): readonly string[] => readdirSync(join(folder, 'files'));
     await until('it has begun', () => names().some((name) => name.startsWith(id)));
@@ -241,12 +250,12 @@ describe('files over HTTP', () => {
     await until('nothing is left', () => !names().some((name) => name.startsWith(id)));
   });
 
-  it('are refused with a reason when the disk is full', async () => {
-    await begin();
+  it('rejects a new file with the code "full" if the disk is full', async () => {
+    await startServer();
     await server.close();
     await store.close();
     const full = new FileFolder(join(folder, 'files'), Number.MAX_SAFE_INTEGER);
     await expect(full.begin(ID)).rejects.toMatchObject({ code: 'full' });
-    await begin();
+    await startServer();
   });
 });

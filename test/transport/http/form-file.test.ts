@@ -11,7 +11,10 @@ const FRAME = [
   `\r\n--${BOUNDARY}--\r\n`,
 ] as const;
 
-/** The file in a form that comes in these pieces: its bytes, or why there are none. */
+/**
+ * Streams these chunks of a multipart form to `fileInForm`. Returns the bytes of the file, or the kind of
+ * failure.
+ */
 async function read(pieces: readonly Uint8Array[]): Promise<Buffer | 'no file' | 'broken'> {
   const stream = new PassThrough();
   const headers = { 'content-type': `multipart/form-data; boundary=${BOUNDARY}` };
@@ -29,29 +32,29 @@ async function read(pieces: readonly Uint8Array[]): Promise<Buffer | 'no file' |
   return Buffer.concat(parts);
 }
 
-/** Cuts bytes into pieces, as a network does. */
-const cut = (bytes: Buffer, size: number): readonly Buffer[] =>
-  Array.from({ length: Math.ceil(bytes.length / size) }, (_, place) =>
-    bytes.subarray(place * size, (place + 1) * size),
+/** Splits bytes into chunks of the given size. */
+const toChunks = (bytes: Buffer, size: number): readonly Buffer[] =>
+  Array.from({ length: Math.ceil(bytes.length / size) }, (_, index) =>
+    bytes.subarray(index * size, (index + 1) * size),
   );
 
-describe('a file in a form', () => {
+describe('fileInForm', () => {
   const bytes = fc
     .array(fc.oneof(fc.uint8Array(), fc.constantFrom('\r\n', '--', BOUNDARY, `\r\n--${BOUNDARY.slice(1)}`)))
     .map((parts) => Buffer.concat(parts.map((part) => Buffer.from(part))))
     .filter((it) => !it.includes(`--${BOUNDARY}`));
 
-  it('comes as it was sent, wherever the network cuts it', async () => {
+  it('returns the exact bytes of the file for any chunk size', async () => {
     await fc.assert(
       fc.asyncProperty(bytes, fc.integer({ min: 1, max: 300 }), async (content, size) => {
         const form = Buffer.concat([Buffer.from(FRAME[0]), content, Buffer.from(FRAME[1])]);
-        expect(await read(cut(form, size))).toEqual(content);
+        expect(await read(toChunks(form, size))).toEqual(content);
       }),
       { numRuns: randomRuns(1_000) },
     );
   });
 
-  it('is never taken for whole when the form ends too early, and no form ends the process', async () => {
+  it('never accepts a truncated form, and never crashes on a malformed one', async () => {
     const form = Buffer.from(FRAME.join('what was sent'));
     const end = form.length - '--\r\n'.length;
     for (let length = 0; length < end; length++)
@@ -76,7 +79,7 @@ describe('a file in a form', () => {
         fc.array(fc.oneof(line, fc.string()), { maxLength: 40 }),
         fc.integer({ min: 1, max: 300 }),
         async (lines, size) => {
-          expect(await read(cut(Buffer.from(lines.join('')), size))).toBeDefined();
+          expect(await read(toChunks(Buffer.from(lines.join('')), size))).toBeDefined();
         },
       ),
       { numRuns: randomRuns(3_000) },

@@ -54,7 +54,7 @@ describe('webhook mentions', () => {
     expect(await post(`text=${encodeURIComponent(text)}`)).toBe(posted);
   });
 
-  it('converts them in plain text, attachments and rich text', async () => {
+  it('converts mentions in plain text, attachments and rich text', async () => {
     expect(await post('db is down @channel')).toBe('db is down @all');
     expect(await post({ attachments: [{ pretext: '@channel' }] })).toBe('@all');
     const section = { type: 'rich_text_section', elements: [{ type: 'broadcast', range: 'here' }] };
@@ -71,12 +71,12 @@ describe('webhook mentions', () => {
     expect(await post({ text })).toBe(text);
   });
 
-  it('leaves the mention of an account with such a name unchanged', async () => {
+  it('leaves @channel unchanged if an account has that name', async () => {
     expect(await post({ text: '@Channel @here' }, JSON_TYPE, 'channel')).toBe('@Channel @all (here)');
   });
 });
 
-describe('webhook field channel', () => {
+describe('the `channel` field of a webhook post', () => {
   const bodiesFor = (channel: string): readonly (readonly [body: string, type: string])[] => {
     const json = JSON.stringify({ text: 'hi', channel });
     const encoded = encodeURIComponent(channel);
@@ -97,7 +97,7 @@ describe('webhook field channel', () => {
     ['{"channel": "@ben", "text": "a "quoted" word"}', JSON_TYPE],
     ['message=hi&channel=@ben', FORM],
     ['disk full&channel=%40ben', FORM],
-  ])('gets 400 if it names a user: %j', async (body, type) => {
+  ])('is rejected with 400 if it names a user: %j', async (body, type) => {
     expect(await post(body, type)).toMatch(/^400 .*direct message/);
   });
 
@@ -163,7 +163,7 @@ describe('webhook forms', () => {
     expect(await post('is R&D 95% full?&token=xoxb-1&host=a+b')).toBe('is R&D 95% full?&host=a+b');
   });
 
-  it('tells a field that is joined to JSON from one inside its text', async () => {
+  it('distinguishes a form field appended to JSON from the same text inside it', async () => {
     expect(await post('{"text":"a&channel=@ben&token=c"}')).toBe('a&channel=@ben&token=c');
     expect(await post('{"text":"/a?b=1"}&token=xoxb-1')).toBe('/a?b=1');
   });
@@ -212,7 +212,7 @@ describe('webhook encodings', () => {
     expect(await post(bytes, `text/plain; ${parameter.replace('no charset', 'a=b')}`)).toBe(text);
   });
 
-  it('removes terminal escape sequences, before the text is cut', async () => {
+  it('removes terminal escape sequences before it truncates the text', async () => {
     const text = '\x1b[1;31mFAILED\x1b(B\x1b[m\x1b[K \x1b]8;;file:///a\x1b\\a\x1b]8;;\x07\n'.repeat(800);
     const posted = 'FAILED a\n'.repeat(800).trim();
     expect(await post(text)).toBe(posted);
@@ -221,13 +221,13 @@ describe('webhook encodings', () => {
 });
 
 describe('webhook text in Slack’s format', () => {
-  it('keeps the first line of a code block, and hides a language', async () => {
+  it('moves the first line of code below the fence, unless it names a language', async () => {
     expect(await post({ text: '```FAILED\r\ntest_login```' })).toBe('```\nFAILED\ntest_login```');
     expect(await post({ text: '```json\n{}\n```' })).toBe('```json\n{}\n```');
     expect(await post('```nim\necho 1\n```')).toBe('```nim\necho 1\n```');
   });
 
-  it('keeps a link that only begins like another', async () => {
+  it('keeps a link that is a prefix of another link', async () => {
     const [one, twelve] = ['https://git.example/issues/1', 'https://git.example/issues/12'];
     expect(await post({ text: `<${one}|#1> and <${twelve}|#12>` })).toBe(`#1 and #12 ${one} ${twelve}`);
     expect(await post({ attachments: [{ title_link: one, text: `<${twelve}|#12>` }] })).toBe(

@@ -10,15 +10,18 @@ import { adminSourceWith } from './admin/admin-source.ts';
 const CODE = 'a-code-that-nobody-guesses';
 const POSTED: ChatResult = { kind: 'done', deed: 'noticed', subject: '#den', name: '', id: 0, wallTimeMs: 0 };
 
-/** A node with one webhook. `answer`: what comes of a text. */
-function node(answer: readonly [TaskOutcome, ChatResult?] = ['done', POSTED], found?: 'unavailable') {
+/**
+ * Builds a node with one webhook. `answer` is the outcome of every post. With `'unavailable'`, the node is
+ * out of date and cannot look up the code.
+ */
+function node(answer: readonly [TaskOutcome, ChatResult?] = ['done', POSTED], lookup?: 'unavailable') {
   const texts: unknown[] = [];
   const hooks: HookSource = {
     views: () => ({
-      hasHook: (key) => found === undefined && key === hookKeyOf(CODE),
+      hasHook: (key) => lookup === undefined && key === hookKeyOf(CODE),
       hasAccount: () => false,
     }),
-    isCurrentWithin: async () => found === undefined,
+    isCurrentWithin: async () => lookup === undefined,
     nodeCommands: {
       submit: (body, done) => {
         if (body.kind === 'post') texts.push(body.text);
@@ -40,14 +43,14 @@ function node(answer: readonly [TaskOutcome, ChatResult?] = ['done', POSTED], fo
 const FORM = { 'content-type': 'application/x-www-form-urlencoded' };
 
 describe('POST /hooks/CODE', () => {
-  it('answers ok as text/html, which Alertmanager and Grafana take for the only success', async () => {
+  it('answers "ok" as text/html, which Alertmanager and Grafana require for success', async () => {
     const { texts, post } = node();
     const reply = await post({ text: 'disk full' });
     expect([reply.statusCode, reply.body, reply.headers['content-type']]).toEqual([200, 'ok', 'text/html']);
     expect(texts).toEqual(['disk full']);
   });
 
-  it('takes a text of any type, under any name of the node', async () => {
+  it('accepts any content type and any Host header', async () => {
     const { texts, post } = node();
     await post('by curl', { ...FORM, host: 'chat.internal' });
     await post('by a script', { 'content-type': 'text/plain' });
@@ -55,7 +58,7 @@ describe('POST /hooks/CODE', () => {
     expect(texts).toEqual(['by curl', 'by a script', 'by something']);
   });
 
-  it('takes JSON that no parser takes, whatever it is called', async () => {
+  it('accepts malformed JSON and plain text sent as application/json', async () => {
     const { texts, post } = node();
     const json = { 'content-type': 'application/json' };
     await post('{"text": "no backup:\ndisk full"}', json);
@@ -64,7 +67,7 @@ describe('POST /hooks/CODE', () => {
     expect(texts).toEqual(['no backup:\ndisk full', 'no backup tonight', 'no backup']);
   });
 
-  it('reads no post of a webhook that posts far too much', async () => {
+  it('answers 503 without submitting when a webhook far exceeds its rate limit', async () => {
     const { texts, post } = node();
     const replies = await Promise.all(Array.from({ length: 150 }, () => post('x', FORM)));
     expect(texts).toHaveLength(120);
@@ -75,13 +78,13 @@ describe('POST /hooks/CODE', () => {
     ]);
   });
 
-  it('takes 256 KiB and no more', async () => {
+  it('accepts a body of 256 KiB, and answers 413 above that', async () => {
     const { post } = node();
     expect((await post('x'.repeat(256 * 1_024), FORM)).statusCode).toBe(200);
     expect((await post('x'.repeat(256 * 1_024 + 1), FORM)).statusCode).toBe(413);
   });
 
-  it('says that there was no text', async () => {
+  it('answers 400 to a body without text', async () => {
     const reply = await node().post({});
     expect([reply.statusCode, reply.body]).toEqual([
       400,
@@ -89,7 +92,7 @@ describe('POST /hooks/CODE', () => {
     ]);
   });
 
-  it('answers all wrong codes alike, and looks at few from one address', async () => {
+  it('answers the same 404 to all wrong codes, and throttles the address after 20', async () => {
     const { post, texts } = node();
     const codes = ['short', 'another-code-of-that-kind', ...Array.from({ length: 18 }, (_, i) => `code${i}`)];
     const replies = await Promise.all(codes.map((code) => post('x', FORM, code)));
@@ -102,20 +105,20 @@ describe('POST /hooks/CODE', () => {
   });
 
   it.each([
-    ['nobody knows what came of it', node(['in-doubt']), 503],
+    ['the outcome is unknown', node(['in-doubt']), 503],
     ['the node is cut off', node(['refused']), 503],
-    ['the node cannot know the code now', node(['done', POSTED], 'unavailable'), 503],
-    ['the webhook posts too much', node(['done', refused('hook-busy', '', 60)]), 503],
+    ['the node cannot look up the code', node(['done', POSTED], 'unavailable'), 503],
+    ['the webhook is rate limited', node(['done', refused('hook-busy', '', 60)]), 503],
     ['the chat is full', node(['done', { kind: 'full', what: 'messages', limit: 5 }]), 503],
-    ['the webhook has just ended', node(['done', refused('no-hook', '')]), 404],
-    ['an operator has closed the account', node(['done', refused('banned', 'too loud')]), 403],
-  ])('lets programs send again only where that helps: %s', async (_, { post }, status) => {
+    ['the webhook was just deleted', node(['done', refused('no-hook', '')]), 404],
+    ['the account is banned', node(['done', refused('banned', 'too loud')]), 403],
+  ])('advises a retry only for temporary failures: %s', async (_, { post }, status) => {
     const reply = await post('x', FORM);
     expect(reply.statusCode).toBe(status);
     expect(reply.body.endsWith(' Send it again.')).toBe(status === 503);
   });
 
-  it('does not open other routes to other types', async () => {
+  it('leaves other routes rejecting form bodies with 415', async () => {
     const { app } = node();
     const reply = await app.inject({ method: 'POST', url: '/transfer', payload: 'x', headers: FORM });
     expect(reply.statusCode).toBe(415);

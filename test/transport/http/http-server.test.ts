@@ -17,8 +17,8 @@ const address = { host: '192.0.2.11', port: 8001 };
 const appOf = (source: StatusSource): ReturnType<typeof buildHttpApp> =>
   buildHttpApp({ address, source, admin });
 
-describe('HTTP on a node', () => {
-  it('tells its status as it is now', async () => {
+describe('HTTP status routes and errors', () => {
+  it('serves the current status at /status', async () => {
     let term = 7;
     const app = appOf({ ...ready, status: () => statusWith({ term }) });
     expect((await app.inject('/status')).json()).toEqual(statusWith({ term: 7 }));
@@ -26,34 +26,38 @@ describe('HTTP on a node', () => {
     expect((await app.inject('/status')).json()).toEqual(statusWith({ term: 8 }));
   });
 
-  it('is healthy as long as it answers', async () => {
+  it('answers 200 at /healthz even if the node is not ready', async () => {
     const reply = await appOf({ ...ready, ready: () => ({ ready: false, why: 'waits for n3' }) }).inject(
       '/healthz',
     );
     expect([reply.statusCode, reply.json()]).toEqual([200, { alive: true }]);
   });
 
-  it('says that it is ready', async () => {
+  it('answers 200 at /readyz if the node is ready', async () => {
     const reply = await appOf(ready).inject('/readyz');
     expect([reply.statusCode, reply.json()]).toEqual([200, { ready: true, why: 'follows n2' }]);
   });
 
-  it('says why it is not ready, with status 503', async () => {
+  it('answers 503 with the reason at /readyz if the node is not ready', async () => {
     const reply = await appOf({ ...ready, ready: () => ({ ready: false, why: 'waits for n3' }) }).inject(
       '/readyz',
     );
     expect([reply.statusCode, reply.json()]).toEqual([503, { ready: false, why: 'waits for n3' }]);
   });
 
-  it('tells Prometheus where the members are, but only while it can know that', async () => {
-    const at = (id: string, http: string): MemberStatus => ({ ...memberOf(1), id, http });
-    const members = [at('n1', '192.0.2.11:8001'), at('n2', ''), at('n4', '192.0.2.14:8001')];
+  it('lists the members at /metrics/targets only while the node is ready', async () => {
+    const memberAt = (id: string, http: string): MemberStatus => ({ ...memberOf(1), id, http });
+    const members = [
+      memberAt('n1', '192.0.2.11:8001'),
+      memberAt('n2', ''),
+      memberAt('n4', '192.0.2.14:8001'),
+    ];
     const source = { ...ready, status: () => statusWith({ members }) };
     expect((await appOf(source).inject('/metrics/targets')).json()).toEqual([
       { targets: ['192.0.2.11:8001'], labels: { node: 'n1' } },
       { targets: ['192.0.2.14:8001'], labels: { node: 'n4' } },
     ]);
-    // Prometheus keeps the last list then. A node that was removed would name members of before.
+    // On 503, Prometheus keeps its last list. A removed node would serve an outdated one.
     const removed = { ...source, ready: () => ({ ready: false, why: 'no leader is known' }) };
     expect((await appOf(removed).inject('/metrics/targets')).statusCode).toBe(503);
   });
@@ -67,7 +71,7 @@ describe('HTTP on a node', () => {
     },
   );
 
-  it('answers in the same way to an address that cannot be read', async () => {
+  it('answers 400 in JSON for a malformed URL', async () => {
     const reply = await appOf(ready).inject('/%E0%A4%A');
     expect([reply.statusCode, reply.json()]).toEqual([
       400,
@@ -79,7 +83,7 @@ describe('HTTP on a node', () => {
     expect((await appOf(ready).inject({ method: 'POST', url: '/status' })).statusCode).toBe(404);
   });
 
-  it('keeps its own troubles to itself', async () => {
+  it('answers 500 without revealing the internal error', async () => {
     const app = appOf({
       ...ready,
       status: () => {
@@ -94,16 +98,16 @@ describe('HTTP on a node', () => {
   });
 });
 
-describe('the Host header, against rebound names', () => {
+describe('Host header check against DNS rebinding', () => {
   it.each(['localhost', 'LOCALHOST:8001', '127.0.0.1:8001', '[::1]:8001', '192.0.2.11', '192.0.2.11:9'])(
-    '%s is answered',
+    'accepts %s',
     async (host) => {
       expect((await appOf(ready).inject({ url: '/status', headers: { host } })).statusCode).toBe(200);
     },
   );
 
   it.each(['evil.example', 'localhost.evil.example', '127.0.0.1.evil.example:8001', '192.0.2.12', 'a:b:c'])(
-    '%j is refused with 421',
+    'answers 421 to %j',
     async (host) => {
       const reply = await appOf(ready).inject({ url: '/status', headers: { host } });
       expect(reply.statusCode).toBe(421);
@@ -118,11 +122,11 @@ describe('the Host header, against rebound names', () => {
   });
 });
 
-describe('a body that never comes to its end', () => {
+describe('request body timeout', () => {
   beforeEach(() => vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
   afterEach(() => vi.useRealTimers());
 
-  it('costs its sender the connection', async () => {
+  it('closes a connection whose body never completes', async () => {
     const app = appOf(ready);
     await app.listen({ host: '127.0.0.1', port: 0 });
     const { port } = app.server.address() as AddressInfo;
@@ -136,7 +140,7 @@ describe('a body that never comes to its end', () => {
     await app.close();
   });
 
-  it('is no matter for a request of `inject`, which has no connection', async () => {
+  it('does not throw for an injected request, which has no socket', async () => {
     const headers = { host: 'rebound.example' };
     const reply = await appOf(ready).inject({ method: 'POST', url: '/limits', headers, payload: { a: 1 } });
     expect(reply.statusCode).toBe(421);
@@ -144,7 +148,7 @@ describe('a body that never comes to its end', () => {
   });
 });
 
-describe('listening', () => {
+describe('startHttpServer', () => {
   const servers: HttpServer[] = [];
   const start = async (port: number): Promise<HttpServer> => {
     const server = await startHttpServer({
@@ -161,14 +165,14 @@ describe('listening', () => {
     for (const server of servers.splice(0)) await server.close();
   });
 
-  it('on port 0 says which port it got, and answers there', async () => {
+  it('reports the assigned port when given port 0, and serves on it', async () => {
     const { address } = await start(0);
     expect(address.port).toBeGreaterThan(0);
     const reply = await fetch(`http://127.0.0.1:${address.port}/readyz`);
     expect(reply.status).toBe(200);
   });
 
-  /** Sends a request as it stands here, and gives all that comes back. */
+  /** Starts a server, sends it these raw bytes, and returns the whole response. */
   const raw = async (request: string): Promise<string> => {
     const { port } = (await start(0)).address;
     const socket = connect(port, '127.0.0.1').setEncoding('latin1');
@@ -182,12 +186,12 @@ describe('listening', () => {
     'GET /healthz HTTP/1.0\r\n\r\n',
     'GET /readyz HTTP/1.0\r\nHost: balancer.example\r\n\r\n',
     'GET /readyz HTTP/1.1\r\nConnection: close\r\n\r\n',
-  ])('a monitor of the old kind is told of health: %j', async (request) => {
+  ])('answers health checks without a valid Host header: %j', async (request) => {
     expect(await raw(request)).toMatch(/^HTTP\/1\.1 200 /);
   });
 
   it.each(['GET /status HTTP/1.0\r\n\r\n', 'GET /settings HTTP/1.1\r\nConnection: close\r\n\r\n'])(
-    'and of nothing else: %j',
+    'answers 421 on other routes without a Host header: %j',
     async (request) => {
       expect(await raw(request)).toMatch(/^HTTP\/1\.1 421 /);
     },
@@ -196,7 +200,7 @@ describe('listening', () => {
   it.each([
     [15_000, 200],
     [17_000, 431],
-  ])('takes headers of 16 KiB, and no more: %s bytes', async (bytes, status) => {
+  ])('limits headers to 16 KiB: %s bytes', async (bytes, status) => {
     const filler = `X-Filler: ${'a'.repeat(bytes)}`;
     const answer = await raw(
       `GET /healthz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n${filler}\r\n\r\n`,
@@ -204,12 +208,12 @@ describe('listening', () => {
     expect(answer.slice(0, 12)).toBe(`HTTP/1.1 ${status}`);
   });
 
-  it('a connection that sends more than a hundred requests is closed', async () => {
+  it('closes a connection after 100 requests', async () => {
     const answers = await raw('GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n'.repeat(1_000));
     expect(answers.split('{"alive":true}')).toHaveLength(101);
   });
 
-  it('answers whoever comes when others hold as many connections as it takes: the oldest makes way', async () => {
+  it('closes the oldest connection to admit a new one at the connection limit', async () => {
     const { port } = (await start(0)).address;
     const held: Socket[] = [];
     for (let n = 0; n < 2; n += 1) {
@@ -225,7 +229,7 @@ describe('listening', () => {
     other!.destroy();
   });
 
-  it('on a port that is in use fails with one sentence', async () => {
+  it('fails with a clear message if the port is in use', async () => {
     const { port } = (await start(0)).address;
     const failure = await start(port).catch((error: unknown) => error);
     expect(failure).toBeInstanceOf(ListenError);

@@ -1,3 +1,5 @@
+/* Tests the routes for single sign-on (`/login`) and for links in emails (`/mail`). */
+
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Provider } from '../../../src/chat/state/login-and-mail.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
@@ -9,18 +11,18 @@ import { adminSourceWith } from './admin/admin-source.ts';
 import { statusWith } from './statuses.ts';
 
 const SITE = 'https://chat.example.com';
-const TAB = 'the code of a tab';
+const TAB_CODE = 'the code of a tab';
 
-let company: CompanyProvider;
+let identityProvider: CompanyProvider;
 beforeEach(async () => {
-  company = await CompanyProvider.open([`${SITE}/login/done`]);
+  identityProvider = await CompanyProvider.open([`${SITE}/login/done`]);
 });
-afterEach(() => company.close());
+afterEach(() => identityProvider.close());
 
-/** One of several nodes behind one name. */
-function node(provider: Partial<Provider> = {}, ended: TaskOutcome = 'done') {
-  const { issuer } = company;
-  const told: string[] = [];
+/** Builds one of several nodes that share a public URL. Commands from email links end with `outcome`. */
+function node(provider: Partial<Provider> = {}, outcome: TaskOutcome = 'done') {
+  const { issuer } = identityProvider;
+  const submitted: string[] = [];
   const logins = new SingleSignOn({
     provider: () => ({
       issuer,
@@ -33,7 +35,7 @@ function node(provider: Partial<Provider> = {}, ended: TaskOutcome = 'done') {
     }),
     key: () => 'a key of all nodes',
     site: () => SITE,
-    client: new ProviderClient(company.ca),
+    client: new ProviderClient(identityProvider.ca),
     nowMs: () => Date.now(),
   });
   const app = buildHttpApp({
@@ -42,8 +44,8 @@ function node(provider: Partial<Provider> = {}, ended: TaskOutcome = 'done') {
     admin: adminSourceWith(),
     logins,
     mail: {
-      resolveLink: (what, ticket) =>
-        ticket === 'good'
+      resolveLink: (what, loginTicket) =>
+        loginTicket === 'good'
           ? {
               question: `${what}?`,
               button: 'Yes <b>',
@@ -52,33 +54,38 @@ function node(provider: Partial<Provider> = {}, ended: TaskOutcome = 'done') {
             }
           : null,
       submitLinkCommand: (body, done) => {
-        told.push(body.kind);
-        done(ended);
+        submitted.push(body.kind);
+        done(outcome);
       },
     },
   });
-  return { told, logins, get: (url: string, cookie = '') => app.inject({ url, headers: { cookie } }), app };
+  return {
+    submitted,
+    logins,
+    get: (url: string, cookie = '') => app.inject({ url, headers: { cookie } }),
+    app,
+  };
 }
 
-test('a browser goes to the company, and comes back to the page through another node', async () => {
+test('redirects to the identity provider, and completes the sign-in once on any node', async () => {
   const [one, other] = [node(), node()];
-  const begun = await one.get(`/login?for=${hashOf(TAB)}`);
+  const begun = await one.get(`/login?for=${hashOf(TAB_CODE)}`);
   expect(begun.statusCode).toBe(302);
   const header = String(begun.headers['set-cookie']);
   expect(header).toMatch(
     /^conclave-login=[\w-]+; Path=\/login; Max-Age=600; HttpOnly; SameSite=Lax; Secure$/,
   );
-  const back = await new LoginBrowser(company.ca).visit(String(begun.headers.location), SITE);
-  const done = await other.get(back.slice(SITE.length), `theme=dark; ${header.split(';')[0]}`);
+  const callbackUrl = await new LoginBrowser(identityProvider.ca).visit(String(begun.headers.location), SITE);
+  const done = await other.get(callbackUrl.slice(SITE.length), `theme=dark; ${header.split(';')[0]}`);
   expect(done.statusCode).toBe(302);
-  const [, ticket = ''] = /^\/#entry=(.+)$/.exec(String(done.headers.location)) ?? [];
-  expect(other.logins.verifyTicket(ticket, TAB)).toMatchObject({ name: 'ann' });
+  const [, loginTicket = ''] = /^\/#entry=(.+)$/.exec(String(done.headers.location)) ?? [];
+  expect(other.logins.verifyTicket(loginTicket, TAB_CODE)).toMatchObject({ name: 'ann' });
   expect(done.headers['referrer-policy']).toBe('no-referrer');
-  const again = await one.get(back.slice(SITE.length), header.split(';')[0]);
+  const again = await one.get(callbackUrl.slice(SITE.length), header.split(';')[0]);
   expect([again.statusCode, again.headers.location]).toEqual([403, undefined]);
 });
 
-test('two tabs that began a sign-in both finish it', async () => {
+test('completes concurrent sign-ins from two tabs', async () => {
   const { get } = node();
   let cookie = '';
   const open = async (url: string): Promise<string> => {
@@ -87,26 +94,26 @@ test('two tabs that began a sign-in both finish it', async () => {
     return String(headers.location);
   };
   for (const url of [await open(`/login?for=${hashOf('one')}`), await open(`/login?for=${hashOf('two')}`)]) {
-    const back = await new LoginBrowser(company.ca).visit(url, SITE);
-    expect(await open(back.slice(SITE.length))).toMatch(/^\/#entry=/);
+    const callbackUrl = await new LoginBrowser(identityProvider.ca).visit(url, SITE);
+    expect(await open(callbackUrl.slice(SITE.length))).toMatch(/^\/#entry=/);
   }
   expect(cookie).toBe('conclave-login=');
 });
 
-test('who was refused there is told why, as text', async () => {
+test('shows a refused user the reason, with HTML escaped', async () => {
   const { get } = node({ only: 'groups=<b>chat' });
-  const begun = await get(`/login?for=${hashOf(TAB)}`);
-  const back = await new LoginBrowser(company.ca).visit(String(begun.headers.location), SITE);
-  const done = await get(back.slice(SITE.length), String(begun.headers['set-cookie']).split(';')[0]);
+  const begun = await get(`/login?for=${hashOf(TAB_CODE)}`);
+  const callbackUrl = await new LoginBrowser(identityProvider.ca).visit(String(begun.headers.location), SITE);
+  const done = await get(callbackUrl.slice(SITE.length), String(begun.headers['set-cookie']).split(';')[0]);
   expect(done.statusCode).toBe(403);
   expect(done.body).toContain('only admits users with groups=&lt;b&gt;chat');
   expect(done.headers['content-security-policy']).toContain("default-src 'none'");
 });
 
-test('while the company does not answer, people are told which ways are left', async () => {
+test('answers 503 with alternatives while the identity provider is down', async () => {
   const { get } = node();
-  company.close();
-  const reply = await get(`/login?for=${hashOf(TAB)}`);
+  identityProvider.close();
+  const reply = await get(`/login?for=${hashOf(TAB_CODE)}`);
   expect(reply.statusCode).toBe(503);
   expect(reply.body).toMatch(
     /Sign-in with Example &amp; Sons is unavailable.*ask an operator for a password/,
@@ -114,13 +121,13 @@ test('while the company does not answer, people are told which ways are left', a
 });
 
 test.each(['/login', '/login?for=x', `/login?for=${'x'.repeat(44)}`, '/login?for=a&for=b'])(
-  '%s does not begin a login',
+  'answers 400 to %s',
   async (url) => {
     expect((await node().get(url)).statusCode).toBe(400);
   },
 );
 
-test('nobody calls the company again and again through a node', async () => {
+test('rate-limits failed callbacks to /login/done', async () => {
   const { get } = node();
   const replies: number[] = [];
   for (let i = 0; i < 25; i += 1) replies.push((await get('/login/done?code=x&state=y')).statusCode);
@@ -128,37 +135,42 @@ test('nobody calls the company again and again through a node', async () => {
   expect(replies.at(-1)).toBe(429);
 });
 
-test('all people of an office, who come from one address, can sign in at the same time', async () => {
+test('allows many successful sign-ins from one address', async () => {
   const { get } = node();
   for (let i = 0; i < 15; i += 1) {
-    const begun = await get(`/login?for=${hashOf(TAB)}`);
-    const back = await new LoginBrowser(company.ca).visit(String(begun.headers.location), SITE);
-    const done = await get(back.slice(SITE.length), String(begun.headers['set-cookie']).split(';')[0]);
+    const begun = await get(`/login?for=${hashOf(TAB_CODE)}`);
+    const callbackUrl = await new LoginBrowser(identityProvider.ca).visit(
+      String(begun.headers.location),
+      SITE,
+    );
+    const done = await get(callbackUrl.slice(SITE.length), String(begun.headers['set-cookie']).split(';')[0]);
     expect(done.headers.location).toMatch(/^\/#entry=/);
   }
 });
 
-test('nobody fills the log of the nodes by saying yes again and again', async () => {
-  const { app, told } = node();
-  const says = async () => (await app.inject({ method: 'POST', url: '/mail/end?ticket=good' })).statusCode;
+test('rate-limits the commands submitted through an email link', async () => {
+  const { app, submitted } = node();
+  const confirm = async () => (await app.inject({ method: 'POST', url: '/mail/end?ticket=good' })).statusCode;
   const replies: number[] = [];
-  for (let i = 0; i < 20; i += 1) replies.push(await says());
-  expect(told).toHaveLength(10);
+  for (let i = 0; i < 20; i += 1) replies.push(await confirm());
+  expect(submitted).toHaveLength(10);
   expect(replies.at(-1)).toBe(429);
 });
 
 test.each(['confirm', 'end'])(
-  'a link to /mail/%s does something only when somebody says so',
+  '/mail/%s asks for confirmation on GET, and acts only on POST',
   async (what) => {
-    const { app, get, told } = node();
-    const asked = await get(`/mail/${what}?ticket=good`);
-    expect(asked.body).toContain(`<p>${what}?</p><form method="post"><button>Yes &lt;b&gt;</button></form>`);
-    expect(told).toEqual([]);
+    const { app, get, submitted } = node();
+    const confirmPage = await get(`/mail/${what}?ticket=good`);
+    expect(confirmPage.body).toContain(
+      `<p>${what}?</p><form method="post"><button>Yes &lt;b&gt;</button></form>`,
+    );
+    expect(submitted).toEqual([]);
     const form = { 'content-type': 'application/x-www-form-urlencoded' };
     const payload = 'List-Unsubscribe=One-Click';
     const post = (url: string, to = app) => to.inject({ method: 'POST', url, payload, headers: form });
     expect((await post(`/mail/${what}?ticket=good`)).body).toContain('<p>Done.</p>');
-    expect(told).toEqual(['mailed']);
+    expect(submitted).toEqual(['mailed']);
     expect((await post(`/mail/${what}?ticket=good`, node({}, 'refused').app)).statusCode).toBe(503);
     for (const url of [`/mail/${what}`, `/mail/${what}?ticket=bad`]) {
       expect((await get(url)).statusCode).toBe(404);
@@ -167,7 +179,7 @@ test.each(['confirm', 'end'])(
   },
 );
 
-test('a page to which a mail leads speaks the language of the browser', async () => {
+test('shows the page of an email link in the language of the browser', async () => {
   const { app } = node();
   const headers = { 'accept-language': 'fr-CH, fr;q=0.9' };
   const { body } = await app.inject({ url: '/mail/end?ticket=bad', headers });

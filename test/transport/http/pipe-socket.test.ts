@@ -1,3 +1,8 @@
+/*
+ * Tests the two WebSocket endpoints: `/pipe` (the chat's line protocol) and `/events` (the stream for the
+ * cluster page).
+ */
+
 import { EventEmitter, once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -13,7 +18,7 @@ import { serveChat, type ServedChat } from '../../support/served-chat.ts';
 let node: ServedChat;
 let server: Server;
 let port: number;
-/** Of the stream of events. */
+/** The number of subscribers to the event stream. */
 let readers = 0;
 
 beforeAll(async () => {
@@ -30,17 +35,17 @@ beforeAll(async () => {
     addresses: new ClientAddresses(),
   });
   const events = new EventSockets({
-    subscribe: (take) => {
-      take('{"kind":"about"}', 'needed');
+    subscribe: (listener) => {
+      listener('{"kind":"about"}', 'needed');
       readers += 1;
       return () => (readers -= 1);
     },
   });
-  const doors = new Map([
+  const handlers = new Map([
     ['/pipe', pipe],
     ['/events', events.open],
   ]);
-  openWebSockets(server, (request) => gate.webSocketRefusal(request), doors);
+  openWebSockets(server, (request) => gate.webSocketRefusal(request), handlers);
   await once(server.listen(0, '127.0.0.1'), 'listening');
   ({ port } = server.address() as AddressInfo);
 });
@@ -53,7 +58,7 @@ afterAll(async () => {
 const open = (headers: Record<string, string> = {}, path = '/pipe'): WebSocket =>
   new WebSocket(`ws://127.0.0.1:${port}${path}`, { headers });
 
-/** All that the node says until it closes. */
+/** Collects everything that the node sends until the socket closes. */
 const transcriptOf = async (socket: WebSocket): Promise<string> => {
   let text = '';
   socket.on('message', (data: Buffer, isBinary: boolean) => {
@@ -65,7 +70,7 @@ const transcriptOf = async (socket: WebSocket): Promise<string> => {
 };
 
 describe('the pipe protocol in a WebSocket', () => {
-  it('takes a message as one line or several, with or without the last newline', async () => {
+  it('accepts one or several lines in a message, with or without a final newline', async () => {
     const socket = open();
     const transcript = transcriptOf(socket);
     await once(socket, 'open');
@@ -84,7 +89,7 @@ describe('the pipe protocol in a WebSocket', () => {
     );
   });
 
-  it('carries out what was said before the other side closed', async () => {
+  it('runs commands that were sent just before the client closed', async () => {
     const socket = open();
     await once(socket, 'open');
     socket.send('1|left');
@@ -110,9 +115,9 @@ describe('the pipe protocol in a WebSocket', () => {
   });
 
   it.each([
-    ['a page of somebody else', { origin: 'http://example.com' }, '/pipe', 403],
+    ['a foreign origin', { origin: 'http://example.com' }, '/pipe', 403],
     ['a page of another server on this machine', { origin: 'http://127.0.0.1:1' }, '/pipe', 403],
-    ['a name that is not ours', { host: 'example.com' }, '/pipe', 421],
+    ['an unknown Host header', { host: 'example.com' }, '/pipe', 421],
     ['another path', {}, '/', 404],
   ])('refuses %s', async (_, headers, path, status) => {
     const socket = open(headers, path);
@@ -120,7 +125,7 @@ describe('the pipe protocol in a WebSocket', () => {
     expect(response.statusCode).toBe(status);
   });
 
-  it('ends a connection that sends an endless message', async () => {
+  it('closes the connection with 1009 on an oversized message', async () => {
     const socket = open();
     await once(socket, 'open');
     socket.send('x'.repeat(100_000));
@@ -128,7 +133,7 @@ describe('the pipe protocol in a WebSocket', () => {
   });
 });
 
-it('of what a browser says of its languages, a connection keeps one', () => {
+it('keeps only the first language of Accept-Language for a connection', () => {
   const accepted: { readonly languages?: string }[] = [];
   const handler = pipeSocketHandler({
     pipe: { accept: ({ listener }: { listener: object }) => accepted.push(listener) } as never,
@@ -140,7 +145,7 @@ it('of what a browser says of its languages, a connection keeps one', () => {
   expect(accepted[0]?.languages).toBe('de');
 });
 
-it('the events of a node are read in a WebSocket, too: more than six pages of a browser, and no more than 64', async () => {
+it('streams /events to 64 WebSockets, and closes further ones with 1013', async () => {
   const pages = Array.from({ length: 64 }, () => open({}, '/events'));
   const first = await Promise.all(pages.map((page) => once(page, 'message') as Promise<[Buffer]>));
   expect(first.map(([json]) => json.toString())).toEqual(pages.map(() => '{"kind":"about"}'));
@@ -149,12 +154,12 @@ it('the events of a node are read in a WebSocket, too: more than six pages of a 
   await until('nobody reads any more', async () => readers === 0);
 });
 
-it('a browser that reads slowly is not taken for gone, and one that has gone is', () => {
-  const signs = new LivenessCheck(20_000);
-  // 385 kB are on their way, at 8 kB a second. The ping waits behind them.
+it('LivenessCheck distinguishes a slow reader from a dead connection', () => {
+  const liveness = new LivenessCheck(20_000);
+  // 385 kB are in transit at 8 kB a second, and the ping is queued behind them.
   for (let turn = 0; turn < 3; turn += 1)
-    expect(signs.check({ bytesRead: 500, bytesWritten: 385_000 })).toBe('there');
-  signs.onPong(385_000);
-  expect(signs.check({ bytesRead: 510, bytesWritten: 385_010 })).toBe('there');
-  expect(signs.check({ bytesRead: 510, bytesWritten: 385_020 })).toBe('gone');
+    expect(liveness.check({ bytesRead: 500, bytesWritten: 385_000 })).toBe('there');
+  liveness.onPong(385_000);
+  expect(liveness.check({ bytesRead: 510, bytesWritten: 385_010 })).toBe('there');
+  expect(liveness.check({ bytesRead: 510, bytesWritten: 385_020 })).toBe('gone');
 });

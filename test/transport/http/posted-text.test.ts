@@ -11,7 +11,7 @@ async function textOf(body: unknown = '', type = ''): Promise<string> {
   return posted.kind === 'text' ? posted.text : '';
 }
 
-/** As Alertmanager's Slack receiver sends it with its own templates. */
+/** The body that Alertmanager's Slack receiver sends with its default templates. */
 const ALERTMANAGER = {
   channel: '#alerts',
   username: 'Alertmanager',
@@ -30,7 +30,7 @@ const ALERTMANAGER = {
   ],
 };
 
-/** As Grafana's contact point for Slack sends it, with a mention of the channel. */
+/** The body that Grafana's Slack contact point sends, with a mention of the channel. */
 const GRAFANA = {
   channel: '#alerts',
   username: 'Grafana',
@@ -50,7 +50,7 @@ const GRAFANA = {
   ],
 };
 
-/** As Gitea's Slack webhook sends a push. */
+/** The body that Gitea's Slack webhook sends for a push. */
 const GITEA = {
   channel: '#dev',
   text: '[<http://git.example/test/repo|test/repo>:<http://git.example/test/repo/src/branch/test|test>] <http://git.example/test/repo/compare/2020558fe2e3...2020558fe2e4|1 new commit> pushed by user1',
@@ -69,17 +69,17 @@ const GITEA = {
   ],
 };
 
-describe('what a program posts', () => {
+describe('postedText', () => {
   it.each([
     ['plain text', 'disk full', 'disk full'],
     ['JSON', { text: 'disk full' }, 'disk full'],
-    ['JSON that curl calls a form', '{"text": "disk full"}', 'disk full'],
+    ['JSON without a content type', '{"text": "disk full"}', 'disk full'],
     ['a form with a payload', `payload=${encodeURIComponent('{"text":"50 % + more"}')}`, '50 % + more'],
     ['text with a brace', '{disk} full', '{disk} full'],
     ['several lines', 'one\r\ntwo\n', 'one\ntwo'],
     ['nothing', '', ''],
     ['no body', undefined, ''],
-    ['JSON with another field than Slack reads', { alert: 'disk' }, 'disk'],
+    ['JSON with a non-Slack field', { alert: 'disk' }, 'disk'],
     ['JSON with settings only', { channel: '#ops', username: 'cron', icon_emoji: ':x:' }, ''],
     [
       'JSON with line breaks, as a script writes it',
@@ -87,11 +87,11 @@ describe('what a program posts', () => {
       'no backup:\n\tdisk full',
     ],
     [
-      'JSON with a path of Windows',
+      'JSON with a Windows path',
       String.raw`{"text": "C:\Users is \"full\""}`,
       String.raw`C:\Users is "full"`,
     ],
-    ['JSON behind a mark of PowerShell', '\ufeff{"text": "disk full"}', 'disk full'],
+    ['JSON with a byte order mark', '\ufeff{"text": "disk full"}', 'disk full'],
     ['JSON with a quote that is not escaped', '{"text": "disk "db1" full"}', '{"text": "disk "db1" full"}'],
     ['several messages in JSON', '[{"text": "one"}, {"text": "two"}]', 'one\ntwo'],
     ['a form with a token', 'token=x&payload=%7B%22text%22%3A%22disk%22%7D', 'disk'],
@@ -99,24 +99,24 @@ describe('what a program posts', () => {
     ['blocks', { blocks: [{ type: 'section', text: { type: 'mrkdwn', text: 'disk full' } }] }, 'disk full'],
     ['fields', { attachments: [{ title: 'Disk', fields: [{ title: 'db1', value: 97 }] }] }, 'Disk\ndb1: 97'],
     ['only a fallback', { attachments: [{ fallback: 'disk full' }] }, 'disk full'],
-  ])('is read from %s', async (_, body, text) => {
+  ])('extracts the text, if any, from %s', async (_, body, text) => {
     expect(await textOf(body)).toBe(text);
   });
 
-  it('is what people read of an alert by Alertmanager', async () => {
+  it('renders an Alertmanager alert', async () => {
     expect(await textOf(ALERTMANAGER)).toBe(
       '[FIRING:1] InstanceDown (n2:8002 conclave page) 🔴\nhttp://monitor:9093/#/alerts?receiver=chat',
     );
   });
 
-  it('is what people read of an alert by Grafana, and its mention of the channel is one of everybody', async () => {
+  it('renders a Grafana alert, and converts its channel mention to @all', async () => {
     expect(await textOf(GRAFANA)).toBe(
       '@all 🔴\n[FIRING:1] DiskFull (Ops db1)\n**Firing**\n\nValue: A=97\nLabels:\n - alertname = DiskFull\n' +
         'http://grafana:3000/alerting/grafana/abc/view?orgId=1',
     );
   });
 
-  it('is what people read of a push by Gitea, each line with its links', async () => {
+  it('renders a Gitea push, with the links after each line', async () => {
     const repository = 'http://git.example/test/repo';
     expect(await textOf(GITEA)).toBe(
       `[test/repo:test] 1 new commit pushed by user1 ${repository}/src/branch/test ${repository}/compare/2020558fe2e3...2020558fe2e4\n` +
@@ -124,7 +124,7 @@ describe('what a program posts', () => {
     );
   });
 
-  it.each(SLACK_BODIES)('is what people read of %s', async (_, body, text) => {
+  it.each(SLACK_BODIES)('renders the Slack payload of %s', async (_, body, text) => {
     expect(await textOf(body)).toBe(text);
     if (typeof body !== 'string') expect(await textOf(JSON.stringify(body), 'application/json')).toBe(text);
   });
@@ -137,17 +137,17 @@ describe('what a program posts', () => {
       '`*code*` https://a.example/?q=*all*',
       '```\n*code*\n```',
     ].map((text) => [text, text]),
-  ])("has Slack's bold as bold: %j", async (text, posted) => {
+  ])('converts Slack bold to Markdown in JSON, but not in plain text: %j', async (text, posted) => {
     expect(await textOf({ text })).toBe(posted);
     expect(await textOf(text)).toBe(text);
   });
 
-  it('keeps what only looks like a mark of Slack', async () => {
+  it('keeps angle brackets that are not Slack markup', async () => {
     const text = 'a < b, List<Item>, <b>bold</b>, <!DOCTYPE html>, <- here, 3 > 2 &copy; <# 1> <a@b>';
     expect(await textOf({ text })).toBe(text);
   });
 
-  it('names mail addresses, groups and times by their words', async () => {
+  it('renders email, group, date and phone links as their labels', async () => {
     expect(
       await textOf({
         text: '<mailto:ops@a.example|ops@a.example> <mailto:x@a.example|Ops> <!subteam^S1|@oncall> <!date^1700000000^{date}|yesterday> <tel:112>',
@@ -155,7 +155,7 @@ describe('what a program posts', () => {
     ).toBe('ops@a.example Ops @oncall yesterday 112 x@a.example');
   });
 
-  it('reads no more of a large message than a text can hold', () => {
+  it('stops reading a large message once the text is full', () => {
     let read = 0;
     const field = (): object => ({
       title: 'host',
@@ -178,15 +178,15 @@ describe('what a program posts', () => {
     }
   });
 
-  it('reads no more parts than Slack takes, however little they say', () => {
+  it('reads a bounded number of blocks, even if they are empty', () => {
     let read = 0;
-    const silent = (): object => ({
+    const emptyBlock = (): object => ({
       get type() {
         read += 1;
         return 'section';
       },
     });
-    const many = Array.from({ length: 20_000 }, silent);
+    const many = Array.from({ length: 20_000 }, emptyBlock);
     expect(webhookText([{ blocks: many, attachments: [{ blocks: many }] }], 8_000)).toBe('');
     expect(
       webhookText([{ blocks: [{ type: 'section', parts: many.map((it) => ({ elements: [it] })) }] }], 8_000),
@@ -210,13 +210,13 @@ describe('what a program posts', () => {
     expect(await textOf('payload=50%+of+d%C3%A9j%c3%a0%2&other=1')).toBe('50% of déjà%2');
   });
 
-  it('names people and rooms as Slack does', async () => {
+  it('converts Slack mentions of users and channels', async () => {
     expect(await textOf({ text: '<@ann> and <@U1|bob>: <#C1|ops>, <!here>, <https://a.example>' })).toBe(
       '@ann and @bob: ops, @all (here), https://a.example',
     );
   });
 
-  it('is cut after 8,000 bytes, and not within a character', async () => {
+  it('truncates the text to 8,000 bytes at a character boundary', async () => {
     for (const text of ['x'.repeat(9_000), `x${'é'.repeat(9_000)}`, '👍'.repeat(9_000)]) {
       const cut = await textOf(text);
       expect(Buffer.byteLength(cut)).toBeLessThanOrEqual(8_000);

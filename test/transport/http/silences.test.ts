@@ -1,3 +1,5 @@
+/* The HTTP server closes idle connections. A slow route must answer in time or keep its connection open. */
+
 import { createWriteStream, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,35 +21,35 @@ import { IS_DEEP } from '../../support/random-runs.ts';
 import { statusWith } from './statuses.ts';
 import { adminSourceWith } from './admin/admin-source.ts';
 
-/** A connection is closed that is silent for so long, unless its route says otherwise. */
+/** The server closes a connection that is idle for this long, unless its route extends the timeout. */
 const CLOSED_AFTER_MS = 10_000;
 
-/** How often the others were asked, and what came of the request. */
+/** For the current request: how often the route called on other nodes, and the response body. */
 const seen = { asked: 0, answer: '' };
-/** The webhook was made on another node. */
+/** Starts false, as if the webhook had been created on another node. */
 let isHookKnown = false;
-const never = (): void => void (seen.asked += 1);
+const neverAnswer = (): void => void (seen.asked += 1);
 
-/** A node that cannot reach the others: nothing that it asks them is ever answered. */
-const cutOff: HttpServerOptions = {
+/** A partitioned node, whose calls to the other nodes never complete. */
+const partitionedNode: HttpServerOptions = {
   address: { host: '127.0.0.1', port: 0 },
   source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
   admin: adminSourceWith({
-    administer: never,
+    administer: neverAnswer,
     conversationLimits: () => ({ rooms: 1 }) as never,
-    // Only the second half of a change may come to nothing.
+    // The worst case: the first half of the change succeeds late, and the second half hangs.
     limitConversations: (_limits, done) => void setTimeout(done, 7_900, 'done'),
     fileLimits: () => ({ file: 1, inAll: 1, ofSender: 1 }),
-    limitFiles: never,
+    limitFiles: neverAnswer,
     people: {
       views: () => ({ webhooks: [], last: 0, called: () => null }) as unknown as PeopleViews,
       conversations: () => null,
-      operate: never,
+      operate: neverAnswer,
     },
   }),
   hooks: {
     views: () => ({ hasHook: () => isHookKnown, hasAccount: () => false }),
-    // As long as that may take.
+    // Takes the longest time allowed.
     isCurrentWithin: (ms) =>
       new Promise((resolve) => {
         setTimeout(() => {
@@ -55,19 +57,21 @@ const cutOff: HttpServerOptions = {
           resolve(true);
         }, ms);
       }),
-    nodeCommands: { submit: never },
+    nodeCommands: { submit: neverAnswer },
   },
   files: { store: {} as FileStore, views: () => null },
   maxConnections: 64,
 };
 
-/** Requests come to their routes within these. */
+/** Runs enough event loop turns for a request to reach its route. */
 async function turns(): Promise<void> {
   for (let turn = 0; turn < 20; turn++) await new Promise(setImmediate);
 }
 
 const MEMBER = { id: 'n9', peer: '127.0.0.1:1', client: '127.0.0.1:2', http: '127.0.0.1:3' };
-/** What makes each of these routes ask the others. All else that changes something takes an empty body. */
+/**
+ * Request bodies that make these routes call on other nodes. All other writing routes accept an empty body.
+ */
 const BODIES: Readonly<Record<string, object>> = {
   'POST /members': MEMBER,
   'POST /members/:id/replace': MEMBER,
@@ -86,22 +90,22 @@ const BODIES: Readonly<Record<string, object>> = {
   'POST /welcome': { rooms: '' },
 };
 
-describe('a connection is not silent for longer than it may be', () => {
+describe('HTTP idle timeout', () => {
   afterEach(() => {
     vi.useRealTimers();
     vi.restoreAllMocks();
   });
 
-  it('on any route that waits for the other nodes', async () => {
-    const app = buildHttpApp(cutOff);
+  it('is never reached by a route that waits for unreachable nodes', async () => {
+    const app = buildHttpApp(partitionedNode);
     await app.ready();
     vi.spyOn(AdminGuard.prototype, 'lets').mockReturnValue(true);
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
     for (const { method, url } of routesOf(app)) {
       const name = `${method} ${url}`;
-      // Uploads have limits of their own. What removes many messages says meanwhile that it is at work.
+      // Uploads have their own timeouts, and a purge (`/unsay`) reports progress while it runs.
       if (method === 'GET' || method === 'HEAD' || url === '/files' || url.endsWith('/unsay')) continue;
-      // An import is refused at once here: this cluster has none of the rules for it.
+      // Imports are refused at once, because this cluster's version does not support them.
       if (url.startsWith('/import')) continue;
       // Restart permits and links to the replay involve no other node.
       if (url.endsWith('/restart') || url.startsWith('/replay')) continue;
@@ -111,7 +115,7 @@ describe('a connection is not silent for longer than it may be', () => {
         .inject({ method: method as 'POST', url: path, payload: BODIES[name] ?? {} })
         .then(({ body }) => (seen.answer = body));
       await turns();
-      // Passwords are hashed meanwhile, which takes real time. These two wait for something else first.
+      // Wait in real time for password hashing. The two excluded routes wait for a fake timer first.
       if (!['/hooks/:code', '/limits'].includes(url))
         while (seen.asked === 0 && seen.answer === '') await turns();
       for (let ms = 100; ms < CLOSED_AFTER_MS; ms += 100) {
@@ -122,49 +126,46 @@ describe('a connection is not silent for longer than it may be', () => {
     }
   });
 
-  // Really silent for longer than ten seconds.
-  it.runIf(IS_DEEP)(
-    'while a large chat is written, a file is fetched, or a mail server is silent',
-    async () => {
-      const folder = mkdtempSync(join(tmpdir(), 'conclave-silences-'));
-      const bytes = Buffer.from('the whole chat');
-      const snapshot = {
-        stored: { bytes: bytes.length },
-        read: (_offset: number, _bytes: number, done: (error: null, chunk: Buffer) => void) =>
-          done(null, bytes),
-        close: never,
-      } as unknown as SnapshotFile;
-      const file = { id: 'a'.repeat(32), name: 'a.txt', type: 'text/plain', bytes: 14, checksum: 'b' };
-      writeFileSync(join(folder, file.id), bytes);
-      const store = { path: folder, find: () => sleep(12_000, folder) } as unknown as FileStore;
-      const views = { find: () => file } as unknown as FileViews;
-      vi.spyOn(AdminGuard.prototype, 'lets').mockReturnValue(true);
-      const server = await startHttpServer({
-        ...cutOff,
-        admin: adminSourceWith({
-          administer: never,
-          limitConversations: never,
-          openBackup: () => sleep(12_000, snapshot),
-          checkExternalServices: () => sleep(12_000, ['no mail goes out']),
-        }),
-        files: { store, views: () => views },
-      });
-      try {
-        const at = `127.0.0.1:${server.address.port}`;
-        const saved = join(folder, 'saved');
-        const [backup, picture, checks] = await Promise.all([
-          // Less patient than the node is slow: it hears that the node is at work.
-          requestHttp(at, '/backup', { timeoutMs: 8_000, into: () => createWriteStream(saved) }),
-          fetch(`http://${at}/files/${file.id}/a.txt`),
-          requestHttp(at, '/checks', { timeoutMs: 30_000 }),
-        ]);
-        expect([backup.status, readFileSync(saved, 'utf8')]).toEqual([200, 'the whole chat']);
-        expect(checks.json()).toEqual({ wrong: ['no mail goes out'], notes: [] });
-        expect([picture.status, await picture.text()]).toEqual([200, 'the whole chat']);
-      } finally {
-        await server.close();
-        rmSync(folder, { recursive: true, force: true });
-      }
-    },
-  );
+  // Uses real delays of more than ten seconds.
+  it.runIf(IS_DEEP)('does not cut off a slow backup, file download or mail server check', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'conclave-silences-'));
+    const bytes = Buffer.from('the whole chat');
+    const snapshot = {
+      stored: { bytes: bytes.length },
+      read: (_offset: number, _bytes: number, done: (error: null, chunk: Buffer) => void) =>
+        done(null, bytes),
+      close: neverAnswer,
+    } as unknown as SnapshotFile;
+    const file = { id: 'a'.repeat(32), name: 'a.txt', type: 'text/plain', bytes: 14, checksum: 'b' };
+    writeFileSync(join(folder, file.id), bytes);
+    const store = { path: folder, find: () => sleep(12_000, folder) } as unknown as FileStore;
+    const views = { find: () => file } as unknown as FileViews;
+    vi.spyOn(AdminGuard.prototype, 'lets').mockReturnValue(true);
+    const server = await startHttpServer({
+      ...partitionedNode,
+      admin: adminSourceWith({
+        administer: neverAnswer,
+        limitConversations: neverAnswer,
+        openBackup: () => sleep(12_000, snapshot),
+        checkExternalServices: () => sleep(12_000, ['no mail goes out']),
+      }),
+      files: { store, views: () => views },
+    });
+    try {
+      const serverAddress = `127.0.0.1:${server.address.port}`;
+      const saved = join(folder, 'saved');
+      const [backup, picture, checks] = await Promise.all([
+        // The client's timeout is shorter than the delay, so this passes only if the node reports progress.
+        requestHttp(serverAddress, '/backup', { timeoutMs: 8_000, into: () => createWriteStream(saved) }),
+        fetch(`http://${serverAddress}/files/${file.id}/a.txt`),
+        requestHttp(serverAddress, '/checks', { timeoutMs: 30_000 }),
+      ]);
+      expect([backup.status, readFileSync(saved, 'utf8')]).toEqual([200, 'the whole chat']);
+      expect(checks.json()).toEqual({ wrong: ['no mail goes out'], notes: [] });
+      expect([picture.status, await picture.text()]).toEqual([200, 'the whole chat']);
+    } finally {
+      await server.close();
+      rmSync(folder, { recursive: true, force: true });
+    }
+  });
 });

@@ -1,4 +1,6 @@
-/** What people read in the chat of the messages that programs write for Slack, each in the form in which that program sends it. */
+/**
+ * Webhook bodies in Slack's format, as various tools send them, each with the text that the chat should show.
+ */
 export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, text: string])[] = [
   [
     'Alertmanager, with the template of the manual',
@@ -333,7 +335,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
     'host | load\ndb1 | 97 %\nLoad\nhttps://a.example/load.png\na rising curve\nThe talk\nhttps://a.example/talk\nsomebody talks\n# Title\n[here](https://a.example) & there',
   ],
   [
-    'a type of block that is newer than this program',
+    'a tool with unknown block types',
     {
       blocks: [
         { type: 'alert', level: 'error', text: { type: 'mrkdwn', text: 'disk full' } },
@@ -343,7 +345,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
     'disk full\ndb1\n97 %',
   ],
   [
-    'a program that only has buttons to press',
+    'a tool that sends only buttons',
     {
       blocks: [
         {
@@ -362,7 +364,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
     'Deploy to production?',
   ],
   [
-    'a program that does not write for Slack',
+    'a tool with its own JSON format',
     { title: 'db1', state: 'alerting', value: 97, ok: false },
     'title: db1\nstate: alerting\nvalue: 97',
   ],

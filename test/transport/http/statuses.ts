@@ -1,6 +1,6 @@
 import type { NodeStatus } from '../../../src/status/node-status.ts';
 
-/** A healthy follower's status, with whatever a test wants to be different. */
+/** The status of a healthy follower, with the given overrides. */
 export function statusWith(changes: Partial<NodeStatus>): NodeStatus {
   return {
     node: 'n1',

@@ -1,7 +1,12 @@
+/*
+ * `StreamReader` writes server-sent events to one client. It may drop `replaceable` messages (samples), but
+ * not `needed` ones.
+ */
+
 import { expect, it } from 'vitest';
 import { StreamReader } from '../../../src/transport/http/event-routes.ts';
 
-/** A socket whose other end reads only when told to. */
+/** A fake socket that buffers every write until the test clears `waiting`. */
 class Output {
   waiting: string[] = [];
   state: 'open' | 'destroyed' = 'open';
@@ -22,7 +27,7 @@ class Output {
 
 const JSON_TEXT = JSON.stringify('x'.repeat(1_000));
 
-it('a browser that reads gets everything, each as one event', () => {
+it('StreamReader writes each message as one server-sent event', () => {
   const output = new Output();
   const reader = new StreamReader(output);
   reader.take('{"a":1}', 'needed');
@@ -30,7 +35,7 @@ it('a browser that reads gets everything, each as one event', () => {
   expect(output.waiting).toEqual(['data: {"a":1}\n\n', 'data: {"b":2}\n\n']);
 });
 
-it('a silent one costs a bounded number of bytes: first it misses samples, then it is sent away', () => {
+it('StreamReader drops samples for a stalled client, then disconnects it to bound memory', () => {
   const output = new Output();
   const reader = new StreamReader(output);
   for (let n = 0; n < 10_000; n += 1) reader.take(JSON_TEXT, 'replaceable');
@@ -41,7 +46,7 @@ it('a silent one costs a bounded number of bytes: first it misses samples, then 
   expect(output.writableLength).toBeLessThan(300_000);
 });
 
-it('one that reads on after a while gets samples again', () => {
+it('StreamReader sends samples again once a stalled client catches up', () => {
   const output = new Output();
   const reader = new StreamReader(output);
   for (let n = 0; n < 100; n += 1) reader.take(JSON_TEXT, 'replaceable');

@@ -27,7 +27,7 @@ const appWith = (
   return app;
 };
 
-it('a page knows where the nodes are, and may talk to them alone', async () => {
+it('embeds the node URLs in the page, and allows only them in the CSP', async () => {
   const { headers, body } = await appWith().inject('/?from=mail');
   expect(body).toContain(
     'content="[{&#34;id&#34;:&#34;n1&#34;,&#34;url&#34;:&#34;http://10.0.0.1:8001&#34;}]"',
@@ -39,12 +39,12 @@ it('a page knows where the nodes are, and may talk to them alone', async () => {
   );
 });
 
-it('a page may talk to nodes at IPv6 addresses, of which a policy can only name the port', async () => {
+it('allows an IPv6 node in the CSP by its port, because a CSP cannot name the address', async () => {
   const { headers } = await appWith([{ id: 'n1', url: 'http://[::1]:8001' }]).inject('/');
   expect(headers['content-security-policy']).toContain("connect-src 'self' http://*:8001 ws://*:8001;");
 });
 
-it('a page that is open can ask where the nodes are now, and load a script that may talk to them', async () => {
+it('serves the current nodes at /nodes and in the CSP of /connections.js', async () => {
   const known = [...nodes];
   const app = appWith(known);
   const policy = async (): Promise<unknown> =>
@@ -57,12 +57,12 @@ it('a page that is open can ask where the nodes are now, and load a script that 
   );
 });
 
-it('a page knows who may create an account', async () => {
+it('embeds the registration mode in the page', async () => {
   const { body } = await appWith(nodes, 'invited').inject('/');
   expect(body).toContain('<meta name="conclave-registration" content="invited" />');
 });
 
-it('what a node is called ends no attribute', async () => {
+it('escapes node IDs in HTML attributes', async () => {
   const { body } = await appWith([{ id: '"><script>$&', url: 'http://10.0.0.1:8001' }]).inject('/');
   expect(body).not.toContain('<script>');
   expect(body).toContain('&#62;&#60;script&#62;$&#38;');
@@ -72,23 +72,26 @@ it.each([
   ['br, gzip', 'br', brotliDecompressSync],
   ['gzip;q=1, br;q=0', 'gzip', gunzipSync],
   [undefined, undefined, (bytes: Buffer) => bytes],
-])('files are compressed for whoever accepts %s, and kept for ever', async (accepted, encoding, plain) => {
-  const { headers, rawPayload } = await appWith().inject({
-    url: '/assets/a-1.js',
-    headers: accepted === undefined ? {} : { 'accept-encoding': accepted },
-  });
-  expect(headers['content-encoding']).toBe(encoding);
-  expect(headers['cache-control']).toContain('immutable');
-  expect(plain(rawPayload)).toEqual(script);
-});
+])(
+  'serves immutable assets in the best encoding for Accept-Encoding %s',
+  async (accepted, encoding, decompress) => {
+    const { headers, rawPayload } = await appWith().inject({
+      url: '/assets/a-1.js',
+      headers: accepted === undefined ? {} : { 'accept-encoding': accepted },
+    });
+    expect(headers['content-encoding']).toBe(encoding);
+    expect(headers['cache-control']).toContain('immutable');
+    expect(decompress(rawPayload)).toEqual(script);
+  },
+);
 
-it('nothing else can be fetched', async () => {
+it('answers 404 to unknown assets and path traversal', async () => {
   const app = appWith();
   for (const url of ['/assets/', '/assets/../package.json', '/assets/%2e%2e/package.json', '/a-1.js', '//'])
     expect((await app.inject(url)).statusCode, url).toBe(404);
 });
 
-it('only pages of the nodes count as ours', () => {
+it('isOriginOf accepts only the origins of the nodes', () => {
   const local = [{ id: 'n1', url: 'http://127.0.0.1:8001' }];
   expect(isOriginOf(local, 'http://localhost:8001')).toBe(true);
   expect(isOriginOf(local, 'http://127.0.0.1:8001')).toBe(true);
@@ -96,7 +99,7 @@ it('only pages of the nodes count as ours', () => {
     expect(isOriginOf(local, origin), origin).toBe(false);
 });
 
-it('the pages of the sources can be bundled, and refer to files that are there', async () => {
+it('bundles the pages from source, with every file that they refer to', async () => {
   const { pages, files } = await createSiteLoader()();
   expect([...pages.keys()]).toEqual(['/', '/cluster']);
   for (const html of pages.values())
@@ -104,7 +107,7 @@ it('the pages of the sources can be bundled, and refer to files that are there',
       expect([...files.keys()]).toContain(address);
 });
 
-it('scripts with a policy of their own bring along all that they need', async () => {
+it('bundles scripts that have their own CSP without imports', async () => {
   const { files } = await createSiteLoader()();
   for (const address of ['/connections.js', '/service-worker.js'])
     expect(String(files.get(address)), address).not.toMatch(/\b(import|from)\s*["'(]/);

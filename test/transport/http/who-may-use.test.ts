@@ -1,3 +1,7 @@
+/*
+ * Every HTTP route declares who may use it (`admits`): anyone, programs on the node's own host, or operators.
+ */
+
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -19,30 +23,39 @@ import { ProviderClient } from '../../../src/transport/sso/provider.ts';
 import { statusWith } from './statuses.ts';
 import { adminSourceWith } from './admin/admin-source.ts';
 
-const PAGE = readFileSync(new URL('../../../docs/http.md', import.meta.url), 'utf8');
-const FROM: Readonly<Record<string, Admits>> = {
+const HTTP_DOCS = readFileSync(new URL('../../../docs/http.md', import.meta.url), 'utf8');
+const ACCESS_BY_DOCS_LABEL: Readonly<Record<string, Admits>> = {
   anywhere: 'anyone',
   'own machine': 'own-machine',
   operators: 'operators',
 };
 
-/** Who may use each route, as the page for operators says: `GET /people/NAME`, or a path alone behind another one of its method. */
-function routesOnPage(): Readonly<Record<string, Admits | undefined>> {
-  const rows = PAGE.split('\n').filter((line) => line.startsWith('| `'));
+/**
+ * Parses the access level of each route from the table in docs/http.md. A row lists `GET /people/NAME`, and a
+ * bare path inherits the method before it.
+ */
+function documentedRoutes(): Readonly<Record<string, Admits | undefined>> {
+  const rows = HTTP_DOCS.split('\n').filter((line) => line.startsWith('| `'));
   return Object.fromEntries(
     rows.flatMap((row) => {
       const [, requests = '', , from = ''] = row.split('|').map((cell) => cell.trim());
       let method = '';
-      return Array.from(requests.matchAll(/`(?:([A-Z]+) )?([/*][^`?]*)/g), ([, named, path = '']) => {
-        method = named ?? method;
-        return [`${method} ${path}`, FROM[from]];
-      });
+      return Array.from(
+        requests.matchAll(/`(?:([A-Z]+) )?([/*][^`?]*)/g),
+        ([, explicitMethod, path = '']) => {
+          method = explicitMethod ?? method;
+          return [`${method} ${path}`, ACCESS_BY_DOCS_LABEL[from]];
+        },
+      );
     }),
   );
 }
 
-/** `/people/:name` as the page has it: `/people/NAME`. Both become `/people/:`. */
-const anyNames = <It>(routes: Readonly<Record<string, It>>): Readonly<Record<string, It>> =>
+/**
+ * Normalizes path parameters, so that `/people/:name` (code) and `/people/NAME` (docs) both become
+ * `/people/:`.
+ */
+const normalizeParams = <It>(routes: Readonly<Record<string, It>>): Readonly<Record<string, It>> =>
   Object.fromEntries(
     Object.entries(routes).map(([route, it]) => [
       route.replaceAll(/(?<=\/):?[A-Za-z]+(?=\/|$)/g, (part) => (/^:|^[A-Z]+$/.test(part) ? ':' : part)),
@@ -55,9 +68,9 @@ interface Caller {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-const SCRIPT: Caller = {};
-const STRANGER: Caller = { remoteAddress: '192.0.2.7' };
-/** Who is not to be taken for a program of the node's own machine, though the connection comes from there. */
+const LOCAL_PROGRAM: Caller = {};
+const REMOTE_CALLER: Caller = { remoteAddress: '192.0.2.7' };
+/** Callers that connect from loopback, but must not be trusted as local programs. */
 const DISGUISED: Readonly<Record<string, Caller>> = {
   'a page of the node': { headers: { origin: 'http://localhost:8001', 'sec-fetch-site': 'same-origin' } },
   'a page of another site': { headers: { origin: 'https://evil.example', 'sec-fetch-site': 'cross-site' } },
@@ -84,7 +97,7 @@ const DISGUISED: Readonly<Record<string, Caller>> = {
       ['x-appengine-user-ip', '203.0.113.2'],
       ['tailscale-user-login', 'ann@example.com'],
       ['x-varnish', '1'],
-      // As nginx sends with each request where WebSockets are to pass.
+      // nginx sends this with every request when it is set up to pass WebSockets.
       ['connection', 'upgrade'],
     ].map(([name = '', value = '']) => [`a proxy that sends ${name}`, { headers: { [name]: value } }]),
   ),
@@ -121,24 +134,25 @@ const options: HttpServerOptions = {
   maxConnections: 64,
 };
 
-const plain = buildHttpApp(options);
-await plain.ready();
-const routes = routesOf(plain).filter(({ method }) => method !== 'HEAD');
+const appWithoutSecret = buildHttpApp(options);
+await appWithoutSecret.ready();
+const routes = routesOf(appWithoutSecret).filter(({ method }) => method !== 'HEAD');
 const urlOf = ({ url }: Route): string =>
   url.replace(':id', 'n3').replace(':name', 'zoe').replace(':number', '1').replace(':room', 'den');
 
-/** Whether a caller gets through to a route; what it answers then is not asked here. */
+/** Whether the route gives the caller any response other than 403. */
 async function getsThrough(app: FastifyInstance, route: Route, caller: Caller): Promise<boolean> {
   const method = route.method as 'GET';
-  // A stream never ends: its head is enough.
+  // A streamed response never ends, so read only its headers.
   const reply = await app.inject({ method, url: urlOf(route), payloadAsStream: true, ...caller });
   reply.stream().destroy();
   return reply.statusCode !== 403;
 }
 
-async function openTo(app: FastifyInstance, caller: Caller): Promise<ReadonlySet<Admits>> {
+/** Returns the access levels whose routes admit the caller, and checks that all routes of a level agree. */
+async function accessLevelsFor(app: FastifyInstance, caller: Caller): Promise<ReadonlySet<Admits>> {
   const open = new Map<Admits, Set<boolean>>();
-  // The pages are made anew from their sources for each request.
+  // Skips `*`, which rebuilds the pages from source for each request, and the event stream.
   for (const route of routes.filter(({ url }) => url !== '*' && url !== '/events')) {
     const answers = open.get(route.admits) ?? new Set();
     open.set(route.admits, answers.add(await getsThrough(app, route, caller)));
@@ -147,67 +161,68 @@ async function openTo(app: FastifyInstance, caller: Caller): Promise<ReadonlySet
   return new Set([...open].filter(([, answers]) => answers.has(true)).map(([admits]) => admits));
 }
 
-it('docs/http.md has a row for each route, and says who may use it', () => {
+it('docs/http.md lists every route with its access level', () => {
   const served = Object.fromEntries(routes.map(({ method, url, admits }) => [`${method} ${url}`, admits]));
-  expect(anyNames(routesOnPage())).toEqual(anyNames(served));
+  expect(normalizeParams(documentedRoutes())).toEqual(normalizeParams(served));
 });
 
-it('no route can be added that does not say who may use it', () => {
+it('throws when a route is added without an access level', () => {
   expect(() => buildHttpApp(options).get('/new', () => 'anything')).toThrow('does not say who may use it');
 });
 
-describe('a cluster without a secret', () => {
-  it('takes from a program on the machine of the node what concerns nodes, and nothing about people', async () => {
-    expect([...(await openTo(plain, SCRIPT))]).toEqual(['anyone', 'own-machine']);
+describe('route access in a cluster without a secret', () => {
+  it('admits a local program to own-machine routes, but not to operator routes', async () => {
+    expect([...(await accessLevelsFor(appWithoutSecret, LOCAL_PROGRAM))]).toEqual(['anyone', 'own-machine']);
   });
 
-  it('tells others how it is, and no more', async () => {
-    expect([...(await openTo(plain, STRANGER))]).toEqual(['anyone']);
+  it('admits a remote caller only to public routes', async () => {
+    expect([...(await accessLevelsFor(appWithoutSecret, REMOTE_CALLER))]).toEqual(['anyone']);
   });
 
-  it.each(Object.entries(DISGUISED))('is not fooled by %s', async (_, caller) => {
-    expect([...(await openTo(plain, caller))]).toEqual(['anyone']);
+  it.each(Object.entries(DISGUISED))('admits %s only to public routes', async (_, caller) => {
+    expect([...(await accessLevelsFor(appWithoutSecret, caller))]).toEqual(['anyone']);
   });
 
-  it('takes nothing without a proof once people come by a public name', async () => {
+  it('admits a local program only to public routes once a public URL is set', async () => {
     const app = buildHttpApp({ ...options, proxies: { publicUrls: ['https://chat.example.com'] } });
-    expect([...(await openTo(app, SCRIPT))]).toEqual(['anyone']);
+    expect([...(await accessLevelsFor(app, LOCAL_PROGRAM))]).toEqual(['anyone']);
   });
 
-  it('tells the hash of all that was written to its operators only', async () => {
+  it('shows the state hash in /status only to a local program', async () => {
     const hashFor = async (caller: Caller) =>
-      (await plain.inject({ url: '/status', ...caller })).json().stateHash;
-    expect(await hashFor(SCRIPT)).toBe('abcd');
-    for (const caller of [STRANGER, ...Object.values(DISGUISED)]) expect(await hashFor(caller)).toBe('');
+      (await appWithoutSecret.inject({ url: '/status', ...caller })).json().stateHash;
+    expect(await hashFor(LOCAL_PROGRAM)).toBe('abcd');
+    for (const caller of [REMOTE_CALLER, ...Object.values(DISGUISED)]) expect(await hashFor(caller)).toBe('');
   });
 });
 
-it('a cluster with a secret takes nothing without a key, wherever it comes from', async () => {
+it('admits callers without a key only to public routes in a cluster with a secret', async () => {
   const app = buildHttpApp({ ...options, findOperator: () => null });
-  for (const caller of [SCRIPT, STRANGER]) expect([...(await openTo(app, caller))]).toEqual(['anyone']);
+  for (const caller of [LOCAL_PROGRAM, REMOTE_CALLER])
+    expect([...(await accessLevelsFor(app, caller))]).toEqual(['anyone']);
   expect((await app.inject('/status')).json().stateHash).toBe('');
 });
 
-it('no part of a node is shown by pages of other sites', async () => {
+it('refuses cross-site subresource requests on every route', async () => {
   const headers = { 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'no-cors', 'sec-fetch-dest': 'image' };
-  expect([...(await openTo(plain, { headers }))]).toEqual([]);
-  expect((await plain.inject({ url: '/events', headers })).statusCode).toBe(403);
+  expect([...(await accessLevelsFor(appWithoutSecret, { headers }))]).toEqual([]);
+  expect((await appWithoutSecret.inject({ url: '/events', headers })).statusCode).toBe(403);
 });
 
-describe('a node that listens', () => {
+describe('route access over real connections', () => {
   const secret = newSecret();
   let server: HttpServer;
   let proxied = 0;
-  let ordered = 0;
+  let adminRequestCount = 0;
 
   beforeAll(async () => {
     const findOperator = operatorFinder({ secrets: [secret], plainPeers: 'refused', operators: [] });
     const onProxied = (): number => (proxied += 1);
     const admin: HttpServerOptions['admin'] = {
       ...options.admin,
-      administer: (wish, done) => {
-        ordered += 1;
-        options.admin.administer(wish, done);
+      administer: (request, done) => {
+        adminRequestCount += 1;
+        options.admin.administer(request, done);
       },
     };
     server = await startHttpServer({ ...options, admin, findOperator, operatorsBy: 'folder', onProxied });
@@ -215,26 +230,33 @@ describe('a node that listens', () => {
 
   afterAll(() => server.close());
 
-  it('lets operators through everywhere who prove that they may read its folder', async () => {
+  it("admits an operator with the data folder's key to every restricted route", async () => {
     const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
     for (const route of routes.filter(({ admits }) => admits !== 'anyone')) {
       const method = route.method as 'GET';
-      const at = `127.0.0.1:${server.address.port}`;
-      const { status } = await requestHttp(at, urlOf(route), { method, timeoutMs: 10_000, credentials });
+      const serverAddress = `127.0.0.1:${server.address.port}`;
+      const { status } = await requestHttp(serverAddress, urlOf(route), {
+        method,
+        timeoutMs: 10_000,
+        credentials,
+      });
       expect([route.url, status]).not.toEqual([route.url, 403]);
     }
     expect(proxied).toBe(0);
   });
 
-  it.each(['.', '..'])('hears of somebody who is called %s', async (name) => {
+  it.each(['.', '..'])('routes the user name %s without normalizing the path', async (name) => {
     const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
-    const at = `127.0.0.1:${server.address.port}`;
-    const { status } = await requestHttp(at, `/people/${name}`, { timeoutMs: 10_000, credentials });
+    const serverAddress = `127.0.0.1:${server.address.port}`;
+    const { status } = await requestHttp(serverAddress, `/people/${name}`, {
+      timeoutMs: 10_000,
+      credentials,
+    });
     expect(status).toBe(409);
   });
 
-  it('does nothing for whom it has refused, though the rest of the request comes later', async () => {
-    const before = ordered;
+  it('does not run a refused request when its body arrives later', async () => {
+    const before = adminRequestCount;
     const socket = connect(server.address.port, '127.0.0.1').setEncoding('latin1');
     const page = 'Origin: https://evil.example\r\nContent-Type: application/json';
     socket.write(`POST /upgrade HTTP/1.1\r\nHost: localhost\r\n${page}\r\nContent-Length: 2\r\n\r\n`);
@@ -242,11 +264,11 @@ describe('a node that listens', () => {
     expect(answer).toMatch(/^HTTP\/1\.1 403 /);
     socket.write('{}');
     await once(socket, 'close');
-    expect(ordered).toBe(before);
+    expect(adminRequestCount).toBe(before);
   });
 
-  it('reads no further what somebody sends whom it has answered', async () => {
-    const mostBytes = 16 * 2 ** 20;
+  it('stops reading an endless body after it has responded', async () => {
+    const maxBytes = 16 * 2 ** 20;
     const piece = Buffer.alloc(64 * 1_024, 'a');
     const paths = [
       ...routes.filter(({ method }) => method !== 'GET').map((it) => `${it.method} ${urlOf(it)}`),
@@ -264,7 +286,7 @@ describe('a node that listens', () => {
       'POST /files HTTP/1.1\r\nHost: evil.example\r\nContent-Length: 99999999999\r\n\r\n',
       'GET /pipe HTTP/1.1\r\nHost: evil.example\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n',
     );
-    /** How much a node takes of what somebody sends without end, and the beginning of its answer. */
+    /** Sends an endless body. Returns the number of bytes sent and the start of the response. */
     const flood = async (head: string): Promise<readonly [number, string]> => {
       const socket = connect(server.address.port, '127.0.0.1').on('error', () => undefined);
       let answer = '';
@@ -272,7 +294,7 @@ describe('a node that listens', () => {
       const closed = new Promise((resolve) => socket.once('close', resolve));
       socket.write(head);
       let sent = 0;
-      while (!socket.destroyed && sent <= mostBytes) {
+      while (!socket.destroyed && sent <= maxBytes) {
         sent += piece.byteLength;
         if (!socket.write(piece))
           await Promise.race([new Promise((resolve) => socket.once('drain', resolve)), closed]);
@@ -286,12 +308,12 @@ describe('a node that listens', () => {
         heads.slice(first, first + 32).map(async (head) => {
           const [sent, answer] = await flood(head);
           expect([head, answer]).toEqual([head, expect.stringMatching(/^HTTP\/1\.1 [245]/)]);
-          expect([head, sent <= mostBytes]).toEqual([head, true]);
+          expect([head, sent <= maxBytes]).toEqual([head, true]);
         }),
       );
   });
 
-  it('takes nothing from nginx with proxy_pass alone, and tells its operator of the proxy', async () => {
+  it('refuses a request from nginx with only proxy_pass, and reports the proxy', async () => {
     const socket = connect(server.address.port, '127.0.0.1').setEncoding('latin1');
     let answer = '';
     socket.on('data', (piece: string) => (answer += piece));

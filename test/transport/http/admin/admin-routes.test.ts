@@ -12,24 +12,24 @@ import { adminSourceWith } from './admin-source.ts';
 
 const n4 = { id: 'n4', peer: '192.0.2.14:7001', client: '192.0.2.14:6666', http: '192.0.2.14:8001' };
 
-/** An address under which other machines reach this one, if it has any. */
-const outerAddress = Object.values(networkInterfaces())
+/** An IPv4 address of this host other than loopback, if it has one. */
+const externalAddress = Object.values(networkInterfaces())
   .flatMap((addresses) => addresses ?? [])
   .find(({ family, internal }) => family === 'IPv4' && !internal)?.address;
 
-/** A node that notes what it is asked, and gives one answer to everything. */
+/** A fake node that records every admin request and always gives the same answer. */
 function nodeThatAnswers(answer: AdminAnswer): {
-  readonly wishes: AdminWish[];
+  readonly adminRequests: AdminWish[];
   readonly options: HttpServerOptions;
   readonly app: ReturnType<typeof buildHttpApp>;
 } {
-  const wishes: AdminWish[] = [];
+  const adminRequests: AdminWish[] = [];
   const options: HttpServerOptions = {
     address: { host: '127.0.0.1', port: 0 },
     source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
     admin: adminSourceWith({
-      administer: (wish, done) => {
-        wishes.push(wish);
+      administer: (adminRequest, done) => {
+        adminRequests.push(adminRequest);
         done(answer);
       },
       httpAddressOf: (node) => (node === 'n2' ? '127.0.0.1:8002' : null),
@@ -37,12 +37,12 @@ function nodeThatAnswers(answer: AdminAnswer): {
     }),
     maxConnections: 8,
   };
-  return { wishes, options, app: buildHttpApp(options) };
+  return { adminRequests, options, app: buildHttpApp(options) };
 }
 
 const done: AdminAnswer = { kind: 'done', what: 'It is done.' };
 
-describe('commands over HTTP', () => {
+describe('admin routes', () => {
   it.each([
     ['POST', '/members', n4, { kind: 'add-member', member: { ...n4, folderId: null } }],
     [
@@ -62,14 +62,17 @@ describe('commands over HTTP', () => {
     ['POST', '/transfer', { to: 'n2' }, { kind: 'transfer', to: 'n2' }],
     ['POST', '/upgrade', undefined, { kind: 'raise-version' }],
     ['POST', '/snapshot', {}, { kind: 'take-snapshot' }],
-  ] as const)('%s %s is brought to the node, and its answer back', async (method, url, payload, wish) => {
-    const { app, wishes } = nodeThatAnswers(done);
-    const reply = await app.inject({ method, url, ...(payload === undefined ? {} : { payload }) });
-    expect([reply.statusCode, reply.json()]).toEqual([200, { code: 'done', message: 'It is done.' }]);
-    expect(wishes).toEqual([wish]);
-  });
+  ] as const)(
+    'passes %s %s to the node and returns its answer',
+    async (method, url, payload, adminRequest) => {
+      const { app, adminRequests } = nodeThatAnswers(done);
+      const reply = await app.inject({ method, url, ...(payload === undefined ? {} : { payload }) });
+      expect([reply.statusCode, reply.json()]).toEqual([200, { code: 'done', message: 'It is done.' }]);
+      expect(adminRequests).toEqual([adminRequest]);
+    },
+  );
 
-  it('that are refused say why, with status 409', async () => {
+  it('answers 409 with the reason if the node refuses', async () => {
     const { app } = nodeThatAnswers({ kind: 'refused', why: 'Another change is under way.' });
     const reply = await app.inject({ method: 'POST', url: '/members', payload: n4 });
     expect([reply.statusCode, reply.json()]).toEqual([
@@ -78,7 +81,7 @@ describe('commands over HTTP', () => {
     ]);
   });
 
-  it('to a follower are answered with who leads, and where', async () => {
+  it('redirects from a follower to the leader with 307', async () => {
     const { app } = nodeThatAnswers({ kind: 'not-leader', leader: 'n2' as never });
     const reply = await app.inject({ method: 'DELETE', url: '/members/n3' });
     expect(reply.statusCode).toBe(307);
@@ -86,12 +89,15 @@ describe('commands over HTTP', () => {
     expect(reply.json()).toMatchObject({ code: 'not-leader', leader: 'n2', http: '127.0.0.1:8002' });
   });
 
-  it.each([null, 'n3'])('while nobody can be asked (leader %s) are certainly not done', async (leader) => {
-    const { app } = nodeThatAnswers({ kind: 'not-leader', leader: leader as never });
-    const reply = await app.inject({ method: 'POST', url: '/upgrade' });
-    expect([reply.statusCode, reply.json().code]).toEqual([503, 'no-leader']);
-    expect(reply.json().message).toMatch(/^Nothing was done: /);
-  });
+  it.each([null, 'n3'])(
+    'answers 503 if the leader or its address is unknown (leader: %s)',
+    async (leader) => {
+      const { app } = nodeThatAnswers({ kind: 'not-leader', leader: leader as never });
+      const reply = await app.inject({ method: 'POST', url: '/upgrade' });
+      expect([reply.statusCode, reply.json().code]).toEqual([503, 'no-leader']);
+      expect(reply.json().message).toMatch(/^Nothing was done: /);
+    },
+  );
 
   it.each([
     ['/members', { id: 'n4' }, 'peer must be host:port'],
@@ -102,60 +108,60 @@ describe('commands over HTTP', () => {
     ['/members', [], 'expected object'],
     ['/members/n_3/replace', n4, 'must be the id of a node'],
     ['/transfer', { to: 7 }, 'to must be the id of a node'],
-  ])('%s with %j are not understood, and say where', async (url, payload, why) => {
-    const { app, wishes } = nodeThatAnswers(done);
+  ])('answers 400 with the validation error for %s with %j', async (url, payload, why) => {
+    const { app, adminRequests } = nodeThatAnswers(done);
     const reply = await app.inject({ method: 'POST', url, payload });
     expect([reply.statusCode, reply.json().code]).toEqual([400, 'bad-request']);
     expect(reply.json().message).toContain(why);
-    expect(wishes).toEqual([]);
+    expect(adminRequests).toEqual([]);
   });
 
   it.each(['192.0.2.7', '::ffff:10.0.0.1', 'fe80::1'])(
-    'from %s are not allowed: only from the same machine',
+    'answers 403 to the remote address %s',
     async (remoteAddress) => {
-      const { app, wishes } = nodeThatAnswers(done);
+      const { app, adminRequests } = nodeThatAnswers(done);
       const reply = await app.inject({ method: 'POST', url: '/members', payload: n4, remoteAddress });
       expect([reply.statusCode, reply.json().code]).toEqual([403, 'not-allowed']);
       expect(reply.json().message).toContain("only from the node's own machine");
-      expect(wishes).toEqual([]);
+      expect(adminRequests).toEqual([]);
     },
   );
 
-  it.runIf(outerAddress !== undefined)(
-    'from the same machine are taken where the node listens for others, and not on loopback',
+  it.runIf(externalAddress !== undefined)(
+    'accepts a request from its own host on an address other than loopback',
     async () => {
-      const { options, wishes } = nodeThatAnswers(done);
-      const server = await startHttpServer({ ...options, address: { host: outerAddress ?? '', port: 0 } });
+      const { options, adminRequests } = nodeThatAnswers(done);
+      const server = await startHttpServer({ ...options, address: { host: externalAddress ?? '', port: 0 } });
       try {
         const url = `http://${server.address.host}:${server.address.port}/upgrade`;
         expect(await (await fetch(url, { method: 'POST' })).json()).toMatchObject({ code: 'done' });
-        expect(wishes).toEqual([{ kind: 'raise-version' }]);
+        expect(adminRequests).toEqual([{ kind: 'raise-version' }]);
       } finally {
         await server.close();
       }
     },
   );
 
-  it('from a web page are not allowed, whatever machine the browser runs on', async () => {
-    const { app, wishes } = nodeThatAnswers(done);
+  it('answers 403 to a request from a web page, even on its own host', async () => {
+    const { app, adminRequests } = nodeThatAnswers(done);
     const headers = { origin: 'https://evil.example' };
     const reply = await app.inject({ method: 'POST', url: '/upgrade', headers });
     expect(reply.statusCode).toBe(403);
-    expect(wishes).toEqual([]);
+    expect(adminRequests).toEqual([]);
   });
 
-  it('settings are told to whoever joins', async () => {
+  it('serves the settings for joining nodes at /settings', async () => {
     const { app } = nodeThatAnswers(done);
     expect((await app.inject('/settings')).json()).toEqual({ openAccounts: 'loopback' });
   });
 });
 
-describe('loopback', () => {
-  it.each(['127.0.0.1', '127.9.9.9', '::1', '::ffff:127.0.0.1'])('is %s', (address) => {
+describe('isLoopback', () => {
+  it.each(['127.0.0.1', '127.9.9.9', '::1', '::ffff:127.0.0.1'])('accepts %s', (address) => {
     expect(isLoopback(address)).toBe(true);
   });
 
-  it.each(['128.0.0.1', '10.127.0.1', '::', '127.0.0.1.evil.example', ''])('is not %j', (address) => {
+  it.each(['128.0.0.1', '10.127.0.1', '::', '127.0.0.1.evil.example', ''])('rejects %j', (address) => {
     expect(isLoopback(address)).toBe(false);
   });
 });

@@ -2,12 +2,16 @@ import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
 import type { AdminSource } from '../../../../src/transport/http/admin/admin-answers.ts';
 
 const REFUSING: Partial<AdminSource> = {
-  administer: (_wish, done) => done({ kind: 'refused', why: 'Not here.' }),
+  administer: (_request, done) => done({ kind: 'refused', why: 'Not here.' }),
   conversationLimits: () => null,
   fileLimits: () => null,
   chatLimits: () => null,
   openBackup: async () => 'Nothing to save.',
-  people: { views: () => null, conversations: () => null, operate: (_by, _order, done) => done('refused') },
+  people: {
+    views: () => null,
+    conversations: () => null,
+    operate: (_operator, _command, done) => done('refused'),
+  },
   imports: {
     whole: () => new ChatMachine().whole(),
     isCurrentWithin: async () => true,
@@ -20,6 +24,9 @@ const REFUSING: Partial<AdminSource> = {
   settings: () => ({}),
 };
 
-/** A node that refuses whatever operators ask, with what a test wants to be different. What only one route needs, its tests give. */
+/**
+ * A stub `AdminSource` that refuses every request, with the given overrides. Members that only one route
+ * needs are left out, and its tests supply them.
+ */
 export const adminSourceWith = (changes: Partial<AdminSource> = {}): AdminSource =>
   ({ ...REFUSING, ...changes }) as AdminSource;

@@ -14,7 +14,7 @@ import { NEXT_RULES } from '../../../support/next-rules.ts';
 import { adminSourceWith } from './admin-source.ts';
 import { statusWith } from '../statuses.ts';
 
-it('an import hears what the cluster has only from a node that has all of it', async () => {
+it('GET /import answers 503 until the node is up to date', async () => {
   const secret = newSecret();
   let isCurrent = false;
   const { imports } = adminSourceWith();
@@ -26,12 +26,12 @@ it('an import hears what the cluster has only from a node that has all of it', a
     maxConnections: 8,
   });
   const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
-  const ask = () =>
+  const getImport = () =>
     requestHttp(`127.0.0.1:${server.address.port}`, '/import', { timeoutMs: 10_000, credentials });
-  const behind = await ask();
+  const behind = await getImport();
   expect([behind.status, behind.json()]).toMatchObject([503, { code: 'no-leader' }]);
   isCurrent = true;
-  const facts = await ask();
+  const facts = await getImport();
   expect([facts.status, facts.json()]).toMatchObject([200, { people: [], rooms: [] }]);
   await server.close();
 });
@@ -45,7 +45,7 @@ const BATCH = {
   opening: null,
 };
 
-it('a batch is validated in a later turn than it is parsed', async () => {
+it('POST /import validates a batch in a later event loop turn than it parses it', async () => {
   const app = fastify();
   const events: string[] = [];
   app.addHook('preHandler', (_request, _reply, done) => {
@@ -71,25 +71,22 @@ it.each([
   [5, '/import/revoke', { origin: 'slack C1', members: [], closes: true, archives: false }, 409],
   [6, '/import', { ...BATCH, displayName: 'Büro', isLate: true, comments: [0] }, 503],
   [6, '/import', { ...BATCH, displayName: 'ann-ben~17' }, 400],
-])(
-  'only what version %i of the rules can read reaches the log: %s %j',
-  async (version, path, body, status) => {
-    const secret = newSecret();
-    const machine = new ChatMachine({ rules: NEXT_RULES });
-    machine.behaviourChanged(version);
-    const { imports } = adminSourceWith();
-    const server = await startHttpServer({
-      address: { host: '127.0.0.1', port: 0 },
-      source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
-      admin: adminSourceWith({ imports: { ...imports, whole: () => machine.whole() } }),
-      findOperator: operatorFinder({ secrets: [secret], plainPeers: 'refused', operators: [] }),
-      maxConnections: 8,
-    });
-    const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
-    const options = { method: 'POST', body, timeoutMs: 10_000, credentials } as const;
-    const answer = await requestHttp(`127.0.0.1:${server.address.port}`, path, options);
-    await server.close();
-    // This node has no majority, so 503 means that it submitted the command.
-    expect(answer.status).toBe(status);
-  },
-);
+])('submits only imports that cluster version %i supports: %s %j', async (version, path, body, status) => {
+  const secret = newSecret();
+  const machine = new ChatMachine({ rules: NEXT_RULES });
+  machine.behaviourChanged(version);
+  const { imports } = adminSourceWith();
+  const server = await startHttpServer({
+    address: { host: '127.0.0.1', port: 0 },
+    source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
+    admin: adminSourceWith({ imports: { ...imports, whole: () => machine.whole() } }),
+    findOperator: operatorFinder({ secrets: [secret], plainPeers: 'refused', operators: [] }),
+    maxConnections: 8,
+  });
+  const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
+  const options = { method: 'POST', body, timeoutMs: 10_000, credentials } as const;
+  const answer = await requestHttp(`127.0.0.1:${server.address.port}`, path, options);
+  await server.close();
+  // This node has no majority, so 503 means that it submitted the command.
+  expect(answer.status).toBe(status);
+});

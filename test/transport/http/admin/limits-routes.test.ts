@@ -10,8 +10,11 @@ import { refused } from '../../../../src/chat/state/result.ts';
 import { LIMITS } from '../../../chat/harness.ts';
 import { adminSourceWith } from './admin-source.ts';
 
-/** A node whose cluster takes every change; null: it goes by rules that know no conversations. `more`: what else it can do. */
-function server(limits: ConversationLimits | null, more: Partial<AdminSource> = {}) {
+/**
+ * Builds the HTTP app of a node that accepts every change of limits. With `null`, the cluster's version
+ * predates conversations. `overrides` replaces parts of the admin source.
+ */
+function buildApp(limits: ConversationLimits | null, overrides: Partial<AdminSource> = {}) {
   let current = limits;
   let files = { file: 25 * 2 ** 20, inAll: 2 ** 30, ofSender: 2 ** 30 };
   const admin = adminSourceWith({
@@ -25,20 +28,21 @@ function server(limits: ConversationLimits | null, more: Partial<AdminSource> = 
       files = wanted;
       done('done');
     },
-    ...more,
+    ...overrides,
   });
   const address = { host: '127.0.0.1', port: 0 };
   return buildHttpApp({ address, source: {} as StatusSource, admin });
 }
 
-const ask = async (app: ReturnType<typeof server>, payload: object) => {
+/** Posts changes to `/limits`, and returns the status code and the message. */
+const postLimits = async (app: ReturnType<typeof buildApp>, payload: object) => {
   const reply = await app.inject({ method: 'POST', url: '/limits', payload, headers: { host: 'localhost' } });
   return [reply.statusCode, reply.json().message];
 };
 
-it('limits of conversations are shown and changed, each by its name', async () => {
-  const app = server(DEFAULT_CONVERSATION_LIMITS);
-  expect(await ask(app, { historyDays: 30 })).toEqual([200, 'Set historyDays to 30.']);
+it('/limits shows and changes conversation limits by name, and rejects invalid ones', async () => {
+  const app = buildApp(DEFAULT_CONVERSATION_LIMITS);
+  expect(await postLimits(app, { historyDays: 30 })).toEqual([200, 'Set historyDays to 30.']);
   const shown = await app.inject({ url: '/limits', headers: { host: 'localhost' } });
   expect(shown.json()).toEqual({
     ...DEFAULT_CONVERSATION_LIMITS,
@@ -47,20 +51,20 @@ it('limits of conversations are shown and changed, each by its name', async () =
     filesMB: 1_024,
     filesOfSenderMB: 1_024,
   });
-  expect(await ask(app, { historyDays: 0 })).toEqual([400, expect.stringContaining('historyDays')]);
-  expect(await ask(app, { days: 30 })).toEqual([400, expect.stringContaining('days')]);
+  expect(await postLimits(app, { historyDays: 0 })).toEqual([400, expect.stringContaining('historyDays')]);
+  expect(await postLimits(app, { days: 30 })).toEqual([400, expect.stringContaining('days')]);
 });
 
-it('there are none to change before the cluster is upgraded', async () => {
-  expect(await ask(server(null), { historyDays: 30 })).toEqual([
+it('/limits answers 409 before the cluster is upgraded', async () => {
+  expect(await postLimits(buildApp(null), { historyDays: 30 })).toEqual([
     409,
     expect.stringContaining('conclave upgrade'),
   ]);
 });
 
-it('limits of files are among them, in megabytes', async () => {
-  const app = server(DEFAULT_CONVERSATION_LIMITS);
-  expect(await ask(app, { fileMB: 50, historyDays: 30 })).toEqual([
+it('/limits shows and changes file limits in megabytes', async () => {
+  const app = buildApp(DEFAULT_CONVERSATION_LIMITS);
+  expect(await postLimits(app, { fileMB: 50, historyDays: 30 })).toEqual([
     200,
     'Set historyDays to 30, fileMB to 50.',
   ]);
@@ -68,58 +72,58 @@ it('limits of files are among them, in megabytes', async () => {
   expect(shown.json()).toMatchObject({ fileMB: 50, filesMB: 1_024, historyDays: 30 });
 });
 
-describe('limits of the whole chat', () => {
+describe('/limits for chat-wide limits', () => {
   const MEGABYTE = 2 ** 20;
   const chatLimits = () => ({ ...LIMITS, stateBytes: 700.5 * MEGABYTE });
 
-  it('are among them, and what the nodes cannot hold is refused before anything is changed', async () => {
-    const asked: number[] = [];
+  it('changes them, but changes nothing if a node lacks the memory', async () => {
+    const checkedMegabytes: number[] = [];
     const wanted: unknown[] = [];
-    const app = server(DEFAULT_CONVERSATION_LIMITS, {
+    const app = buildApp(DEFAULT_CONVERSATION_LIMITS, {
       chatLimits,
       limitChat: (changes, done) => {
         wanted.push(changes);
         done('done', { kind: 'noted' });
       },
       checkMemory: (bytes) => {
-        asked.push(bytes / MEGABYTE);
+        checkedMegabytes.push(bytes / MEGABYTE);
         return Promise.resolve(bytes > 900 * MEGABYTE ? 'n3 is too small' : null);
       },
     });
     const shown = await app.inject({ url: '/limits', headers: { host: 'localhost' } });
     expect(shown.json()).toMatchObject({ memoryMB: 700, storedMessages: 1_000, accounts: 100 });
-    expect(await ask(app, { memoryMB: 1_000, historyDays: 3 })).toEqual([
+    expect(await postLimits(app, { memoryMB: 1_000, historyDays: 3 })).toEqual([
       409,
       'Nothing was done: n3 is too small.',
     ]);
-    expect(await ask(app, { memoryMB: 800, accounts: 7 })).toEqual([
+    expect(await postLimits(app, { memoryMB: 800, accounts: 7 })).toEqual([
       200,
       'Set memoryMB to 800, accounts to 7.',
     ]);
-    // Nobody needs to be asked about less.
-    expect((await ask(app, { memoryMB: 600 }))[0]).toBe(200);
-    expect(asked).toEqual([1_000, 800]);
+    // Lowering the memory limit needs no check.
+    expect((await postLimits(app, { memoryMB: 600 }))[0]).toBe(200);
+    expect(checkedMegabytes).toEqual([1_000, 800]);
     expect(wanted).toEqual([
       { memoryMB: 800, storedMessages: null, accounts: 7, mailboxMessages: null },
       { memoryMB: 600, storedMessages: null, accounts: null, mailboxMessages: null },
     ]);
   });
 
-  it('are refused as a whole if one is in use', async () => {
-    const app = server(DEFAULT_CONVERSATION_LIMITS, {
+  it('refuses the whole request if one limit is below current use', async () => {
+    const app = buildApp(DEFAULT_CONVERSATION_LIMITS, {
       chatLimits,
       limitChat: (_changes, done) => done('done', refused('limit-in-use', 'accounts', 12)),
       limitConversations: () => expect.unreachable(),
     });
-    expect(await ask(app, { accounts: 7, historyDays: 3 })).toEqual([
+    expect(await postLimits(app, { accounts: 7, historyDays: 3 })).toEqual([
       409,
       'Nothing was done: accounts cannot be less than 12, which is in use.',
     ]);
   });
 
-  it('cannot be changed by the rules of earlier clusters, and the answer says why', async () => {
-    const app = server(DEFAULT_CONVERSATION_LIMITS, { chatLimits: () => null });
-    const [status, message] = await ask(app, { storedMessages: 7 });
+  it('answers 409 with the reason before cluster version 5', async () => {
+    const app = buildApp(DEFAULT_CONVERSATION_LIMITS, { chatLimits: () => null });
+    const [status, message] = await postLimits(app, { storedMessages: 7 });
     expect(status).toBe(409);
     expect(message).toMatch(
       /^Nothing was done: storedMessages cannot be changed until the cluster uses version 5/,
@@ -127,9 +131,9 @@ describe('limits of the whole chat', () => {
   });
 });
 
-it('a dry run counts what each limit deletes, lets other work run meanwhile, and changes nothing', async () => {
+it('a dry run counts the deletions of each limit, yields to other work, and changes nothing', async () => {
   let hasYielded = false;
-  const app = server(DEFAULT_CONVERSATION_LIMITS, {
+  const app = buildApp(DEFAULT_CONVERSATION_LIMITS, {
     *deletionsByLimit(name) {
       if (name !== 'historyLines') return;
       let hasRun = false;

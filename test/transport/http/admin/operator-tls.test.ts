@@ -1,3 +1,8 @@
+/*
+ * In a cluster with a secret, operators authenticate with TLS and a pre-shared key that is derived from the
+ * secret.
+ */
+
 import { connect } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -21,48 +26,48 @@ const anna: Operator = { name: 'anna', id: '0123456789abcdef', since: '2026-01-3
 
 let keys: ClusterKeys;
 let server: HttpServer;
-let noted: string[];
-let at: string;
+let loggedRequests: string[];
+let serverAddress: string;
 
 beforeEach(async () => {
   keys = { secrets: [secret], plainPeers: 'refused', operators: [anna] };
-  noted = [];
+  loggedRequests = [];
   server = await startHttpServer({
     address: { host: '127.0.0.1', port: 0 },
     source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
     admin: adminSourceWith({
-      administer: (_wish, done) => done({ kind: 'done', what: 'It is done.' }),
-      note: (operator, request) => noted.push(`${operator} ${request}`),
+      administer: (_request, done) => done({ kind: 'done', what: 'It is done.' }),
+      note: (operator, request) => loggedRequests.push(`${operator} ${request}`),
     }),
     findOperator: (identity) => operatorFinder(keys)(identity),
     maxConnections: 8,
   });
-  at = `127.0.0.1:${server.address.port}`;
+  serverAddress = `127.0.0.1:${server.address.port}`;
 });
 
 afterEach(() => server.close());
 
 const transfer = (key?: SharedKey) =>
-  requestHttp(at, '/transfer', {
+  requestHttp(serverAddress, '/transfer', {
     method: 'POST',
     body: {},
     timeoutMs: 10_000,
     ...(key === undefined ? {} : { credentials: credentialsFor([key], 'refused') }),
   });
 
-describe('a node of a cluster with a secret', () => {
-  it('takes commands from operators, and notes who they are', async () => {
+describe('operator authentication on a node', () => {
+  it('accepts commands with an operator key, and logs the operator', async () => {
     expect((await transfer(operatorKey(secret, anna))).status).toBe(200);
     expect((await transfer(holderKey(secret, 'root', 'oslo'))).status).toBe(200);
-    expect(noted).toEqual(['anna POST /transfer', 'root@oslo POST /transfer']);
+    expect(loggedRequests).toEqual(['anna POST /transfer', 'root@oslo POST /transfer']);
   });
 
-  it('refuses the same without a key, on its own machine too, and answers everything else', async () => {
+  it('refuses commands without a key, even from its own host, but serves /healthz', async () => {
     const refused = await transfer();
     expect(refused.status).toBe(403);
     expect(JSON.stringify(refused.json())).toContain('CONCLAVE_KEY');
-    expect((await requestHttp(at, '/healthz', { timeoutMs: 10_000 })).status).toBe(200);
-    expect(noted).toEqual([]);
+    expect((await requestHttp(serverAddress, '/healthz', { timeoutMs: 10_000 })).status).toBe(200);
+    expect(loggedRequests).toEqual([]);
   });
 
   it.each([
@@ -73,19 +78,19 @@ describe('a node of a cluster with a secret', () => {
       'that was revoked, though the name has a new one',
       () => operatorKey(secret, { ...anna, id: 'f'.repeat(16) }),
     ],
-  ])('tells nothing to whoever comes with a key %s', async (_, key) => {
+  ])('rejects a key %s', async (_, key) => {
     await expect(transfer(key())).rejects.toThrow("rejected this command's key");
-    expect(noted).toEqual([]);
+    expect(loggedRequests).toEqual([]);
   });
 
-  it('takes a key no longer that is revoked while its connection stands', async () => {
+  it('rejects a key that is revoked while the server runs', async () => {
     const find = operatorFinder(keys);
     expect(find(operatorKey(secret, anna).identity)?.name).toBe('anna');
     keys = { ...keys, operators: [] };
     await expect(transfer(operatorKey(secret, anna))).rejects.toThrow("rejected this command's key");
   });
 
-  it('is not fooled by TLS without a key, and closes whoever begins with nothing', async () => {
+  it('rejects TLS without a key, and closes idle connections at shutdown', async () => {
     const why = await new Promise<string>((resolve) => {
       connectTls({ host: '127.0.0.1', port: server.address.port, rejectUnauthorized: false })
         .on('secureConnect', () => resolve('let in'))
@@ -100,28 +105,28 @@ describe('a node of a cluster with a secret', () => {
   });
 });
 
-describe('a server that does not hold the key', () => {
-  it('learns nothing from an operator', async () => {
+describe('operator request to a server without the key', () => {
+  it('reveals neither the request nor the key', async () => {
     const { createServer } = await import('node:net');
-    const heard: Buffer[] = [];
+    const received: Buffer[] = [];
     const impostor = createServer((socket) => {
       socket
         .on('error', () => undefined)
         .on('data', (bytes: Buffer) => {
-          heard.push(bytes);
+          received.push(bytes);
           socket.end('HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{}');
         });
     });
     await new Promise<void>((resolve) => impostor.listen(0, '127.0.0.1', resolve));
     const { port } = impostor.address() as { port: number };
     const key = operatorKey(secret, anna);
-    const asked = requestHttp(`127.0.0.1:${port}`, '/transfer', {
+    const response = requestHttp(`127.0.0.1:${port}`, '/transfer', {
       method: 'POST',
       timeoutMs: 10_000,
       credentials: credentialsFor([key], 'refused'),
     });
-    await expect(asked).rejects.toThrow("rejected this command's key");
-    const all = Buffer.concat(heard);
+    await expect(response).rejects.toThrow("rejected this command's key");
+    const all = Buffer.concat(received);
     expect([all.includes('transfer'), all.includes(key.key)]).toEqual([false, false]);
     impostor.close();
   });

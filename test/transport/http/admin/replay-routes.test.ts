@@ -1,3 +1,7 @@
+/*
+ * `/replay` serves a replay of a recorded election. An operator creates a link with a token to grant access.
+ */
+
 import { fastify } from 'fastify';
 import { describe, expect, it } from 'vitest';
 import { addReplayRoutes } from '../../../../src/transport/http/admin/replay-routes.ts';
@@ -6,7 +10,7 @@ import { adminSourceWith } from './admin-source.ts';
 const TOKEN = 'a'.repeat(32);
 const HOUR_MS = 3_600_000;
 
-function node(replayPage = async () => '<p>the election') {
+function createApp(replayPage = async () => '<p>the election') {
   const app = fastify();
   const clock = { nowMs: 0 };
   const people = { ...adminSourceWith().people, page: () => 'https://chat.example.com' };
@@ -22,7 +26,7 @@ function node(replayPage = async () => '<p>the election') {
 
 describe('GET /replay', () => {
   it('exchanges a link for a cookie, and then serves the page', async () => {
-    const { app, register, open } = node();
+    const { app, register, open } = createApp();
     expect((await register(TOKEN)).json().message).toBe(`https://chat.example.com/replay?token=${TOKEN}`);
     expect((await app.inject(`/replay?token=${TOKEN}`)).headers).toMatchObject({
       location: '/replay',
@@ -31,9 +35,9 @@ describe('GET /replay', () => {
     expect((await open(TOKEN)).body).toBe('<p>the election');
   });
 
-  it('names the command to anyone without a valid token, and runs nothing', async () => {
+  it('answers 401 to a missing, wrong or expired token, without building the page', async () => {
     let runs = 0;
-    const { app, clock, register, open } = node(async () => String((runs += 1)));
+    const { app, clock, register, open } = createApp(async () => String((runs += 1)));
     await register(TOKEN);
     const replies = [
       await app.inject('/replay'),
@@ -47,8 +51,8 @@ describe('GET /replay', () => {
   });
 
   it('keeps the newest 32 tokens, and refuses a short one', async () => {
-    const { register, open } = node();
-    const tokens = Array.from({ length: 33 }, (_, place) => String(place).padStart(32, '0'));
+    const { register, open } = createApp();
+    const tokens = Array.from({ length: 33 }, (_, index) => String(index).padStart(32, '0'));
     for (const token of tokens) await register(token);
     expect([(await open(tokens[0]!)).statusCode, (await open(tokens[1]!)).statusCode]).toEqual([401, 200]);
     expect((await register('abc')).statusCode).toBe(400);
@@ -56,7 +60,7 @@ describe('GET /replay', () => {
 
   it('shows why there is no page, and tries again at the next request', async () => {
     const results = [() => Promise.reject(new Error('no election is recorded.')), async () => 'page'];
-    const { register, open } = node(() => results.shift()!());
+    const { register, open } = createApp(() => results.shift()!());
     await register(TOKEN);
     expect(await open(TOKEN)).toMatchObject({ statusCode: 503, body: 'no election is recorded.' });
     expect((await open(TOKEN)).body).toBe('page');
