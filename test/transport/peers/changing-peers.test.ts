@@ -1,3 +1,8 @@
+/*
+ * Tests `PeerLinks` over loopback TCP while peers join, move, restart and exit. In a line such as
+ * `connected n2 ab`, `ab` is the start of the peer's data folder ID.
+ */
+
 import { createServer, type Server, type Socket } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { formatAddress, type Address } from '../../../src/config/address.ts';
@@ -5,18 +10,18 @@ import { encodeFrames, encodeOpening } from '../../../src/transport/peers/protoc
 import { greetingOf } from './greetings.ts';
 import { Endpoint, Stranger } from './link-harness.ts';
 
-const ends: Endpoint[] = [];
+const endpoints: Endpoint[] = [];
 const servers: Server[] = [];
-const nobody: Address = { host: '127.0.0.1', port: 9 };
+const CLOSED_PORT: Address = { host: '127.0.0.1', port: 9 };
 
 afterEach(async () => {
-  for (const end of ends.splice(0)) await end.close();
+  for (const end of endpoints.splice(0)) await end.close();
   for (const server of servers.splice(0)) await new Promise((resolve) => server.close(resolve));
 });
 
 function endpoint(id: string): Endpoint {
   const end = new Endpoint(id);
-  ends.push(end);
+  endpoints.push(end);
   return end;
 }
 
@@ -29,8 +34,8 @@ function frame(text: string): Uint8Array {
   return encodeFrames([Buffer.from(text)]);
 }
 
-describe('peers that come and go', () => {
-  it('are dialled when they come, and hung up when they go', async () => {
+describe('PeerLinks with a changing peer list', () => {
+  it('dials an added peer, and disconnects a removed one', async () => {
     const [n1, n2] = [endpoint('n1'), endpoint('n2')];
     const at2 = await n2.open({});
     const at1 = await n1.open({});
@@ -48,10 +53,10 @@ describe('peers that come and go', () => {
     expect(n2.texts).toEqual(['hello']);
   });
 
-  it('keep their connection while the list changes around them', async () => {
+  it('keeps an existing connection when another peer is added', async () => {
     const [n1, n2, n3] = [endpoint('n1'), endpoint('n2'), endpoint('n3')];
-    const at2 = await n2.open({ n1: nobody });
-    const at3 = await n3.open({ n1: nobody });
+    const at2 = await n2.open({ n1: CLOSED_PORT });
+    const at3 = await n3.open({ n1: CLOSED_PORT });
     await n1.open({ n2: at2 });
     await n1.untilTold('connected n2 ab');
     n1.setPeers({ n3: at3, n2: at2 });
@@ -61,40 +66,44 @@ describe('peers that come and go', () => {
     expect(n1.told.filter((line) => line === 'connected n2 ab')).toHaveLength(1);
   });
 
-  it('are dialled at their new address when they have moved', async () => {
+  it('dials the new address of a peer that moved', async () => {
     const [n1, old, moved] = [endpoint('n1'), endpoint('n2'), endpoint('n2')];
-    await n1.open({ n2: await old.open({ n1: nobody }) });
+    await n1.open({ n2: await old.open({ n1: CLOSED_PORT }) });
     await n1.untilTold('connected n2 ab');
-    const at = await moved.open({ n1: nobody });
+    const at = await moved.open({ n1: CLOSED_PORT });
     n1.setPeers({ n2: at });
     await moved.untilTold('accepted n1 ab');
   });
 
-  it('are found at whichever place they really are, and one that is another node’s is no news', async () => {
+  it('tries every known address of a peer, and does not report one that belongs to another node', async () => {
     const [n1, n2, n3] = [endpoint('n1'), endpoint('n2'), endpoint('n3')];
-    const places = [nobody, await n3.open({ n1: nobody }), await n2.open({ n1: nobody })].map(formatAddress);
-    await n1.open({}, { peers: [{ id: n2.id, address: formatAddress(nobody), places }] });
+    const candidates = [
+      CLOSED_PORT,
+      await n3.open({ n1: CLOSED_PORT }),
+      await n2.open({ n1: CLOSED_PORT }),
+    ].map(formatAddress);
+    await n1.open({}, { peers: [{ id: n2.id, address: formatAddress(CLOSED_PORT), places: candidates }] });
     await n1.untilTold('connected n2 ab');
     expect(n1.events).toEqual([{ kind: 'connected', peer: 'n2' }]);
   });
 
-  it('are found where they say that they are, if nobody else knew', async () => {
+  it('dials the address that a peer advertises if the configured one is wrong', async () => {
     const [n1, n2] = [endpoint('n1'), endpoint('n2')];
-    const at1 = await n1.open({ n2: nobody });
+    const at1 = await n1.open({ n2: CLOSED_PORT });
     const at2 = await n2.open({});
     n2.address = formatAddress(at2);
     n2.setPeers({ n1: at1 });
     await n1.untilTold('connected n2 ab');
   });
 
-  it('are reached by a name, at any of its addresses', async () => {
+  it('reaches a peer by host name', async () => {
     const [n1, n2] = [endpoint('n1'), endpoint('n2')];
-    const { port } = await n2.open({ n1: nobody });
+    const { port } = await n2.open({ n1: CLOSED_PORT });
     await n1.open({ n2: { host: 'localhost', port } });
     await n1.untilTold('connected n2 ab');
   });
 
-  it('that are not in the list are answered where they say they listen, as long as they stay', async () => {
+  it('dials an unlisted peer back at its advertised address, also after it restarts', async () => {
     const [n1, n4] = [endpoint('n1'), endpoint('n4')];
     const at1 = await n1.open({});
     const at4 = await n4.open({});
@@ -113,17 +122,17 @@ describe('peers that come and go', () => {
     await n1.untilTold('connected n4 ab');
   });
 
-  it('that call themselves by our own name are refused', async () => {
+  it('refuses a peer with its own node ID', async () => {
     const twin = new Stranger(await endpoint('n1').open({}));
     twin.socket.write(opening('n1', 'n1'));
     expect((await twin.ended).toString()).toContain('every node needs its own id');
   });
 });
 
-describe('an earlier life of a peer', () => {
-  it('is never heard after a later one has come in, however late its bytes are read', async () => {
+describe('PeerLinks with a restarted peer', () => {
+  it('drops frames from the old connection once a newer one is accepted', async () => {
     const n2 = endpoint('n2');
-    const at = await n2.open({ n1: nobody });
+    const at = await n2.open({ n1: CLOSED_PORT });
     const older = new Stranger(at);
     older.socket.write(Buffer.concat([opening('n1', 'n2', 'aa'), frame('from the first life')]));
     await n2.until(() => n2.texts.length === 1);
@@ -142,9 +151,9 @@ describe('an earlier life of a peer', () => {
     newer.socket.destroy();
   });
 
-  it('is turned away if its greeting is read only after that of a later connection', async () => {
+  it('closes the old connection if its greeting arrives after that of a newer one', async () => {
     const n2 = endpoint('n2');
-    const at = await n2.open({ n1: nobody });
+    const at = await n2.open({ n1: CLOSED_PORT });
     const older = new Stranger(at);
     await new Promise((resolve) => older.socket.once('connect', resolve));
     const newer = new Stranger(at);
@@ -160,19 +169,19 @@ describe('an earlier life of a peer', () => {
   });
 });
 
-describe('a peer whose connection has ended', () => {
-  it('and whose address refuses a new one seems to be gone', async () => {
+describe('PeerLinks after a lost connection', () => {
+  it('reports the peer as gone if its port refuses a new connection', async () => {
     const [n1, n2] = [endpoint('n1'), endpoint('n2')];
-    await n1.open({ n2: await n2.open({ n1: nobody }) });
+    await n1.open({ n2: await n2.open({ n1: CLOSED_PORT }) });
     await n1.untilTold('connected n2 ab');
     await n2.close();
     await n1.untilTold('unreachable n2');
     expect(n1.events).toContainEqual({ kind: 'gone', peer: 'n2' });
   });
 
-  it('seems to be gone too if only the connection over which it came in had stood', async () => {
+  it('reports the peer as unreachable even if only the incoming connection existed', async () => {
     const n1 = endpoint('n1');
-    const at = await n1.open({ n2: nobody });
+    const at = await n1.open({ n2: CLOSED_PORT });
     const n2 = new Stranger(at);
     n2.socket.write(opening('n2', 'n1'));
     await n1.untilTold('accepted n2 ab');
@@ -180,7 +189,7 @@ describe('a peer whose connection has ended', () => {
     await n1.untilTold('unreachable n2');
   });
 
-  it('and that takes a new one was never gone', async () => {
+  it('does not report the peer as unreachable if it accepts a new connection', async () => {
     let resets = 0;
     const server = createServer((socket: Socket) => {
       socket.on('error', () => undefined);
@@ -200,18 +209,19 @@ describe('a peer whose connection has ended', () => {
   });
 });
 
-describe('the clocks of two nodes', () => {
-  it('are told at the greeting and from then on, also while neither sends anything', async () => {
-    const heard: string[] = [];
+describe('PeerLinks clock exchange', () => {
+  it("reports the peer's clock from the greeting and from receipts, even on an idle link", async () => {
+    const readings: string[] = [];
     const clocksOf = (id: string, wallMs: number) => ({
       ownMs: () => wallMs,
-      onPeerClock: (peer: string, ms: number, by: string) => heard.push(`${id}: ${peer} ${ms} ${by}`),
+      onPeerClock: (peer: string, ms: number, source: string) =>
+        readings.push(`${id}: ${peer} ${ms} ${source}`),
     });
     const timeouts = { openingMs: 3_000, unreadMs: 3_000, receiptMs: 400, clockMs: 5 };
     const [n1, n2] = [endpoint('n1'), endpoint('n2')];
-    const at = await n2.open({ n1: nobody }, { clocks: clocksOf('n2', 2_000), timeouts });
+    const at = await n2.open({ n1: CLOSED_PORT }, { clocks: clocksOf('n2', 2_000), timeouts });
     await n1.open({ n2: at }, { clocks: clocksOf('n1', 1_000), timeouts });
     const all = ['n1: n2 2000 greeting', 'n1: n2 2000 receipt', 'n2: n1 1000 greeting'];
-    await vi.waitUntil(() => all.every((line) => heard.includes(line)), { interval: 5 });
+    await vi.waitUntil(() => all.every((line) => readings.includes(line)), { interval: 5 });
   });
 });

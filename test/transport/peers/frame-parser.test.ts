@@ -5,18 +5,18 @@ import { FrameParser, encodeFrames, wireBytes, wirePieces } from '../../../src/t
 const limits = { firstFrameBytes: 64, frameBytes: 1_024 };
 const frameUpTo = (maxLength: number): fc.Arbitrary<Uint8Array> => fc.uint8Array({ minLength: 1, maxLength });
 
-/** Cuts bytes at the given places. */
+/** Splits the bytes at the given offsets. */
 function chunksOf(bytes: Uint8Array, cuts: readonly number[]): Uint8Array[] {
-  const places = [...new Set([0, ...cuts.map((cut) => cut % (bytes.length + 1)), bytes.length])].sort(
+  const offsets = [...new Set([0, ...cuts.map((cut) => cut % (bytes.length + 1)), bytes.length])].sort(
     (a, b) => a - b,
   );
-  return places.slice(1).map((end, index) => bytes.slice(places[index], end));
+  return offsets.slice(1).map((end, index) => bytes.slice(offsets[index], end));
 }
 
-const plain = (frames: readonly Uint8Array[]): number[][] => frames.map((frame) => [...frame]);
+const toArrays = (frames: readonly Uint8Array[]): number[][] => frames.map((frame) => [...frame]);
 
-describe('the frame parser', () => {
-  it('gives the same frames however the stream was cut', () => {
+describe('FrameParser', () => {
+  it('returns the same frames however the stream is split', () => {
     fc.assert(
       fc.property(frameUpTo(64), fc.array(frameUpTo(300)), fc.array(fc.nat()), (first, others, cuts) => {
         const frames = [first, ...others];
@@ -26,12 +26,12 @@ describe('the frame parser', () => {
           if (parsed.kind === 'broken') throw new Error(parsed.why);
           return parsed.frames;
         });
-        expect(plain(received)).toEqual(plain(frames));
+        expect(toArrays(received)).toEqual(toArrays(frames));
       }),
     );
   });
 
-  it('gives all frames of one chunk at once', () => {
+  it('returns all frames of a chunk at once', () => {
     const frames = [new Uint8Array([1]), new Uint8Array([2, 3]), new Uint8Array([4])];
     expect(new FrameParser(limits).push(encodeFrames(frames))).toEqual({
       kind: 'frames',
@@ -39,7 +39,7 @@ describe('the frame parser', () => {
     });
   });
 
-  it('never fails on rubbish, and never gives a frame above its limit', () => {
+  it('never throws on random bytes, and never returns an oversized frame', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 200 })), (chunks) => {
         const parser = new FrameParser(limits);
@@ -58,13 +58,13 @@ describe('the frame parser', () => {
     ['of one byte too many', [65, 0, 0, 0], 'a frame of 65 bytes, longer than 64'],
     ['of no bytes', [0, 0, 0, 0], 'an empty frame'],
     ['of a web browser', [...Buffer.from('GET / HTTP/1.1')], 'a frame of 542393671 bytes, longer than 64'],
-  ])('breaks at a first frame %s, and stays broken', (_, bytes, why) => {
+  ])('fails permanently on a first frame %s', (_, bytes, why) => {
     const parser = new FrameParser(limits);
     expect(parser.push(new Uint8Array(bytes))).toEqual({ kind: 'broken', why });
     expect(parser.push(encodeFrames([new Uint8Array([1])]))).toEqual({ kind: 'broken', why });
   });
 
-  it('lets only the first frame be short', () => {
+  it('applies the smaller size limit only to the first frame', () => {
     const parser = new FrameParser(limits);
     parser.push(encodeFrames([new Uint8Array(64)]));
     expect(parser.push(encodeFrames([new Uint8Array(1_024)]))).toMatchObject({ kind: 'frames' });
@@ -72,8 +72,8 @@ describe('the frame parser', () => {
   });
 });
 
-describe('frames on their way to the wire', () => {
-  it('are the same bytes in pieces as in one, and as many as was said', () => {
+describe('wirePieces', () => {
+  it('yields the same bytes as encodeFrames, with the length that wireBytes gives', () => {
     const frames = fc.array(
       fc.oneof(
         frameUpTo(100),
@@ -90,7 +90,7 @@ describe('frames on their way to the wire', () => {
     );
   });
 
-  it('are one piece if they are small, and not copied if they are large', () => {
+  it('merges small frames into one piece, and does not copy large ones', () => {
     const large = new Uint8Array(100_000);
     expect(wirePieces([new Uint8Array(10), new Uint8Array(20)])).toHaveLength(1);
     expect(wirePieces([large])[1]).toBe(large);

@@ -1,3 +1,5 @@
+/* A connection between nodes opens with a greeting or a refusal, encoded as JSON. */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
@@ -6,15 +8,15 @@ import { greetingOf } from './greetings.ts';
 
 const bytes = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
 
-describe('greetings on the wire', () => {
-  it.each([null, 'ff'.repeat(16)])('come back as they were, with the cluster %s', (clusterId) => {
+describe('encodeOpening and decodeOpening', () => {
+  it.each([null, 'ff'.repeat(16)])('round-trips a greeting with the cluster ID %s', (clusterId) => {
     const formerFolderIds = ['ee'.repeat(16)];
     const greeting = { ...greetingOf('n1', 'n2'), clusterId, formerFolderIds };
     const opening = { kind: 'greeting', greeting } as const;
     expect(decodeOpening(encodeOpening(opening))).toEqual(opening);
   });
 
-  it('of a later version may say more than we know', () => {
+  it('ignores unknown fields from a later version', () => {
     const greeting = greetingOf('n1', 'n2');
     expect(decodeOpening(bytes({ conclave: 'greeting', ...greeting, more: 1 }))).toEqual({
       kind: 'greeting',
@@ -22,7 +24,7 @@ describe('greetings on the wire', () => {
     });
   });
 
-  it('refusals come back as they were, but without a way to forge a line of a log', () => {
+  it('replaces control characters in a refusal, to prevent log injection', () => {
     expect(decodeOpening(encodeOpening({ kind: 'refusal', why: 'no\n\u001b[2J room' }))).toEqual({
       kind: 'refusal',
       why: 'no??[2J room',
@@ -30,19 +32,19 @@ describe('greetings on the wire', () => {
   });
 
   it.each([
-    ['no JSON', new Uint8Array([1, 2, 3])],
-    ['no UTF-8', new Uint8Array([0x22, 0xff, 0x22])],
+    ['invalid JSON', new Uint8Array([1, 2, 3])],
+    ['invalid UTF-8', new Uint8Array([0x22, 0xff, 0x22])],
     ['other JSON', bytes({ hello: 'world' })],
+    ['an invalid folder ID', bytes({ conclave: 'greeting', ...greetingOf('n1', 'n2'), folderId: '../..' })],
     [
-      'a folder that is no identity',
-      bytes({ conclave: 'greeting', ...greetingOf('n1', 'n2'), folderId: '../..' }),
+      'a greeting without versions',
+      bytes({ conclave: 'greeting', ...greetingOf('n1', 'n2'), versions: null }),
     ],
-    ['no versions', bytes({ conclave: 'greeting', ...greetingOf('n1', 'n2'), versions: null })],
-  ])('%s is no greeting', (_, frame) => {
+  ])('returns null for %s', (_, frame) => {
     expect(decodeOpening(frame)).toBeNull();
   });
 
-  it('no bytes make the reader fail', () => {
+  it('returns null for random bytes, without throwing', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (frame) => {
         expect(decodeOpening(frame)).toBeNull();
@@ -51,7 +53,7 @@ describe('greetings on the wire', () => {
   });
 });
 
-describe('a greeting is judged', () => {
+describe('checkGreeting', () => {
   const expected = {
     self: nodeId('n2'),
     from: nodeId('n1'),
@@ -59,11 +61,11 @@ describe('a greeting is judged', () => {
   };
   const greeting = { ...greetingOf('n1', 'n2'), versions: { lowest: 1, highest: 2 } };
 
-  it('and admitted if both mean each other and have a version in common', () => {
+  it('admits a greeting with the expected node IDs and a common version', () => {
     expect(checkGreeting(greeting, expected)).toEqual({ kind: 'admitted' });
   });
 
-  it('of somebody who came in, and is in no list, by others: only they know who belongs here', () => {
+  it('admits any sender on an incoming connection, because membership is checked elsewhere', () => {
     const guest = { ...greeting, from: nodeId('n9') };
     expect(checkGreeting(guest, { ...expected, from: null })).toEqual({ kind: 'admitted' });
   });
@@ -94,7 +96,7 @@ describe('a greeting is judged', () => {
       { ...greeting, versions: { lowest: 4, highest: 6 } },
       '"n1" speaks peer protocol 4 to 6 and "n2" 2 to 3; upgrade the older node',
     ],
-  ])('and refused if it is %s', (_, unfit, why) => {
-    expect(checkGreeting(unfit, expected)).toEqual({ kind: 'refused', why });
+  ])('refuses a greeting %s', (_, badGreeting, why) => {
+    expect(checkGreeting(badGreeting, expected)).toEqual({ kind: 'refused', why });
   });
 });

@@ -1,7 +1,7 @@
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { Greeting } from '../../../src/raft/driver/peers.ts';
 
-/** What a node of a living cluster says of itself. */
+/** The greeting that a node of an established cluster sends to a peer. */
 export function greetingOf(from: string, to: string): Greeting {
   return {
     versions: { lowest: 1, highest: 1 },

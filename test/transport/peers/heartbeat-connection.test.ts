@@ -1,3 +1,8 @@
+/*
+ * When the main connection to a peer has a backlog, urgent frames such as heartbeats use a second connection.
+ * In these tests, frames that start with `!` are urgent.
+ */
+
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
@@ -27,7 +32,7 @@ async function open(id: string, peers: Record<string, Address>, credentials = PL
   };
 }
 
-/** A server that returns the connections it has accepted. */
+/** Starts a TCP server. Returns its address and the list of connections that it accepts. */
 async function serve(accept: (socket: Socket) => void): Promise<{ at: Address; sockets: Socket[] }> {
   const sockets: Socket[] = [];
   const server = createServer((socket) => {
@@ -61,8 +66,11 @@ async function backlogged(credentials: readonly Credentials[] = PLAIN) {
   return { n1, n2, main, sockets: proxy.sockets, overtake };
 }
 
-/** Greets n2 as n1 by hand. `second` then opens a heartbeat connection that sends one frame and ends. */
-async function byHand(stalledMs?: number) {
+/**
+ * Plays n1 with raw sockets. `greet` opens a main connection to n2 and returns the heartbeat token. `second`
+ * opens a heartbeat connection, sends one frame and closes it.
+ */
+async function rawPeer(stalledMs?: number) {
   const { end: n2, at } = await open('n2', {}, PLAIN, stalledMs);
   const greet = async () => {
     const { socket } = new Stranger(at);
@@ -95,7 +103,7 @@ describe('the heartbeat connection', () => {
     expect(n2.texts.filter((text) => text.endsWith('first'))).toEqual(['first', '!first']);
   });
 
-  it('is dialled again when it breaks, and the listener is not told', async () => {
+  it('is redialled when it breaks, without notifying the listener', async () => {
     const { n1, n2, sockets, overtake } = await backlogged();
     await overtake('!before');
     sockets[1]!.destroy();
@@ -104,7 +112,7 @@ describe('the heartbeat connection', () => {
     expect(n2.events).toEqual([{ kind: 'accepted', peer: 'n1' }]);
   });
 
-  it('ends with the main connection', async () => {
+  it('closes with the main connection', async () => {
     const { main, sockets, overtake } = await backlogged();
     await overtake('!beat');
     main.destroy();
@@ -113,21 +121,21 @@ describe('the heartbeat connection', () => {
   });
 
   it('is ignored while the main connection delivers no bytes', async () => {
-    const { n2, greet, second } = await byHand(0);
+    const { n2, greet, second } = await rawPeer(0);
     await second(await greet(), '!beat');
     expect(n2.texts).toEqual([]);
     expect(n2.events).toEqual([{ kind: 'accepted', peer: 'n1' }]);
   });
 
   it('is refused with the token of a connection that was replaced', async () => {
-    const { n2, greet, second } = await byHand();
+    const { n2, greet, second } = await rawPeer();
     const [older, newer] = [await greet(), await greet()];
     await second(older, '!of an earlier process');
     await second(newer, '!of this process');
     expect(n2.texts).toEqual(['!of this process']);
   });
 
-  it('is not dialled to a release that sends no token', async () => {
+  it('is not opened to an older release that sends no token', async () => {
     let bytes = 0;
     const old = await serve((socket) => {
       socket.on('data', (chunk: Buffer) => (bytes += chunk.length));

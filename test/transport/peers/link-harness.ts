@@ -9,20 +9,26 @@ import {
 } from '../../../src/transport/peers/peer-links.ts';
 import { greetingOf } from './greetings.ts';
 
-/** One end of a network under test: remembers all that it is told, and lets a test wait for something of it. */
+/**
+ * One node's `PeerLinks` under test. Records every listener call and link event, and lets a test wait for
+ * them.
+ */
 export class Endpoint implements PeerNetworkListener {
   readonly id: NodeId;
+  /**
+   * One line for each listener call, such as `connected n2 ab`. `ab` is the start of the peer's folder ID.
+   */
   readonly told: string[] = [];
   readonly events: PeerLinkEvent[] = [];
   /** One array for each call of `received`. */
   readonly batches: string[][] = [];
   admission: ReturnType<PeerNetworkListener['admit']> = { kind: 'admitted' };
-  /** Where it says that it listens. */
+  /** The address that it advertises in its greeting. */
   address: string | null = null;
   links: PeerLinks | null = null;
   #waiters: (() => void)[] = [];
 
-  /** Of whom unfinished frames have arrived. */
+  /** The peers from which a partial frame has arrived. */
   readonly unfinished = new Set<NodeId>();
 
   constructor(id: string) {
@@ -82,19 +88,19 @@ export class Endpoint implements PeerNetworkListener {
     return this.batches.flat();
   }
 
-  /** Resolves when the condition holds; it is looked at whenever this end is told something. */
+  /** Resolves once the condition holds. It is checked after every listener call and link event. */
   until(condition: () => boolean): Promise<void> {
     return new Promise((resolve) => {
-      const look = (): void => {
+      const check = (): void => {
         if (condition()) resolve();
-        else this.#waiters.push(look);
+        else this.#waiters.push(check);
       };
-      look();
+      check();
     });
   }
 
-  untilTold(what: string): Promise<void> {
-    return this.until(() => this.told.includes(what));
+  untilTold(line: string): Promise<void> {
+    return this.until(() => this.told.includes(line));
   }
 
   untilEvent(kind: PeerLinkEvent['kind']): Promise<void> {
@@ -152,7 +158,7 @@ function peersOf(peers: Readonly<Record<string, Address>>): readonly PeerAddress
   }));
 }
 
-/** Somebody who is no node. */
+/** A raw TCP client. `ended` resolves with all received bytes when the connection closes. */
 export class Stranger {
   readonly socket: Socket;
   readonly ended: Promise<Buffer>;

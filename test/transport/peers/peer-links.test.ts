@@ -1,3 +1,8 @@
+/*
+ * Tests `PeerLinks`, the connections between nodes, over loopback TCP. In a line such as `connected n2 ab`,
+ * `ab` is the start of the peer's data folder ID.
+ */
+
 import { createServer, type Server, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Address } from '../../../src/config/address.ts';
@@ -7,12 +12,12 @@ import { ListenError } from '../../../src/transport/listen-error.ts';
 import { greetingOf } from './greetings.ts';
 import { Endpoint, Stranger } from './link-harness.ts';
 
-const ends: Endpoint[] = [];
+const endpoints: Endpoint[] = [];
 const servers: { readonly server: Server; readonly sockets: Set<Socket> }[] = [];
-const nobody: Address = { host: '127.0.0.1', port: 9 };
+const CLOSED_PORT: Address = { host: '127.0.0.1', port: 9 };
 
 afterEach(async () => {
-  for (const end of ends.splice(0)) await end.close();
+  for (const end of endpoints.splice(0)) await end.close();
   for (const { server, sockets } of servers.splice(0)) {
     for (const socket of sockets) socket.destroy();
     await new Promise((resolve) => server.close(resolve));
@@ -21,22 +26,22 @@ afterEach(async () => {
 
 function endpoint(id: string): Endpoint {
   const end = new Endpoint(id);
-  ends.push(end);
+  endpoints.push(end);
   return end;
 }
 
-/** Two ends, of which n1 dials n2; n2 knows n1 but cannot reach it. */
+/** Opens two endpoints, and n1 dials n2. n2 has a wrong address for n1, so it cannot dial back. */
 async function oneWay(
   changes: Partial<PeerLinksOptions> = {},
 ): Promise<{ n1: Endpoint; n2: Endpoint; at: Address }> {
   const n2 = endpoint('n2');
   const n1 = endpoint('n1');
-  const at = await n2.open({ n1: nobody }, changes);
+  const at = await n2.open({ n1: CLOSED_PORT }, changes);
   await n1.open({ n2: at }, changes);
   return { n1, n2, at };
 }
 
-/** A server at the address of a node that does whatever a test wants. */
+/** Starts a raw TCP server that stands in for a peer. `behave` handles each connection. */
 async function impostor(behave: (socket: Socket) => void): Promise<Address> {
   const sockets = new Set<Socket>();
   const server = createServer((socket) => {
@@ -49,8 +54,8 @@ async function impostor(behave: (socket: Socket) => void): Promise<Address> {
   return { host: '127.0.0.1', port: (server.address() as { port: number }).port };
 }
 
-describe('two nodes', () => {
-  it('greet each other and carry frames, in order, one call one batch', async () => {
+describe('PeerLinks between two nodes', () => {
+  it('delivers the frames of one send in order, as one batch', async () => {
     const { n1, n2 } = await oneWay();
     await n1.untilTold('connected n2 ab');
     n1.send('n2', 'a', 'b', 'c');
@@ -59,7 +64,7 @@ describe('two nodes', () => {
     expect(n2.events).toContainEqual({ kind: 'accepted', peer: 'n1' });
   });
 
-  it('carry frames far larger than a packet', async () => {
+  it('delivers frames far larger than a packet', async () => {
     const { n1, n2 } = await oneWay();
     await n1.untilTold('connected n2 ab');
     const large = 'x'.repeat(900_000);
@@ -68,7 +73,7 @@ describe('two nodes', () => {
     expect(n2.texts).toEqual([large, 'after']);
   });
 
-  it('lose what is sent while there is no connection, and hear of it no more', async () => {
+  it('drops frames sent before the connection is up, or to an unknown peer', async () => {
     const { n1, n2 } = await oneWay();
     n1.send('n2', 'too early');
     n1.send('n9', 'to nobody');
@@ -78,41 +83,41 @@ describe('two nodes', () => {
     expect(n2.texts).toEqual(['in time']);
   });
 
-  it('find each other again when one comes back at its old address', async () => {
+  it('reconnects when a peer restarts at the same address', async () => {
     const { n1, n2, at } = await oneWay();
     await n1.untilTold('connected n2 ab');
     await n2.close();
     await n1.until(() => n1.told.some((line) => line.startsWith('disconnected n2')));
     n1.told.length = 0;
     const again = endpoint('n2');
-    await again.open({ n1: nobody }, { listenOn: at });
+    await again.open({ n1: CLOSED_PORT }, { listenOn: at });
     await n1.untilTold('connected n2 ab');
     n1.send('n2', 'welcome back');
     await again.until(() => again.texts.length > 0);
     expect(again.texts).toEqual(['welcome back']);
   });
 
-  it('say once, not at every attempt, that the other is not there', async () => {
+  it('reports an unreachable peer once, not at every attempt', async () => {
     const n1 = endpoint('n1');
     const at = await impostor((socket) => socket.destroy());
-    await n1.open({ n2: nobody, n3: at });
+    await n1.open({ n2: CLOSED_PORT, n3: at });
     await n1.until(() => n1.events.length >= 2);
     const unreachable = n1.events.filter((event) => event.kind === 'unreachable').map((event) => event.peer);
     expect(new Set(unreachable).size).toBe(unreachable.length);
     expect(n1.told).toEqual([]);
   });
 
-  it('are told nothing more after they were closed', async () => {
+  it('does not call the listener after close', async () => {
     const { n1, n2 } = await oneWay();
     await n1.untilTold('connected n2 ab');
     await n1.close();
-    const told = n1.told.length;
+    const callCount = n1.told.length;
     await n2.close();
     n1.send('n2', 'x');
-    expect(n1.told).toHaveLength(told);
+    expect(n1.told).toHaveLength(callCount);
   });
 
-  it('a port in use is one clear sentence', async () => {
+  it('fails with a clear message if its port is in use', async () => {
     const { at } = await oneWay();
     const failure = await endpoint('n3')
       .open({}, { listenOn: at })
@@ -122,41 +127,41 @@ describe('two nodes', () => {
   });
 });
 
-describe('a refusal', () => {
-  it('reaches both logs when the one that was dialled refuses', async () => {
+describe('PeerLinks refusals', () => {
+  it('reports a refusal by the accepting node on both sides', async () => {
     const n2 = endpoint('n2');
     n2.admission = { kind: 'refused', why: 'its folder is foreign' };
     const n1 = endpoint('n1');
-    await n1.open({ n2: await n2.open({ n1: nobody }) });
+    await n1.open({ n2: await n2.open({ n1: CLOSED_PORT }) });
     await n1.untilEvent('refused-by');
     expect(n1.events).toContainEqual({ kind: 'refused-by', peer: 'n2', why: 'its folder is foreign' });
     expect(n2.events).toContainEqual({ kind: 'refused', peer: 'n1', why: 'its folder is foreign' });
     expect(n1.told).toEqual(['refused by n2: its folder is foreign']);
   });
 
-  it('by the one that dialled keeps the connection from carrying anything', async () => {
+  it('does not report a connection that the dialling node refuses as connected', async () => {
     const n1 = endpoint('n1');
     n1.admission = { kind: 'refused', why: 'another cluster' };
     const n2 = endpoint('n2');
-    await n1.open({ n2: await n2.open({ n1: nobody }) });
+    await n1.open({ n2: await n2.open({ n1: CLOSED_PORT }) });
     await n1.untilEvent('refused');
     expect(n1.told).toEqual([]);
   });
 
-  it('is thought over: who is admitted later gets its connection', async () => {
+  it('retries after a refusal, and connects once admitted', async () => {
     const n2 = endpoint('n2');
     n2.admission = { kind: 'refused', why: 'not yet' };
     const n1 = endpoint('n1');
-    await n1.open({ n2: await n2.open({ n1: nobody }) });
+    await n1.open({ n2: await n2.open({ n1: CLOSED_PORT }) });
     await n1.untilEvent('refused-by');
     n2.admission = { kind: 'admitted' };
     await n1.untilTold('connected n2 ab');
   });
 
-  it('meets a node that listens at the address of another', async () => {
+  it('refuses a connection meant for another node', async () => {
     const n3 = endpoint('n3');
     const n1 = endpoint('n1');
-    await n1.open({ n2: await n3.open({ n1: nobody }) });
+    await n1.open({ n2: await n3.open({ n1: CLOSED_PORT }) });
     await n1.untilEvent('refused-by');
     expect(n1.events).toContainEqual({
       kind: 'refused-by',
@@ -165,10 +170,10 @@ describe('a refusal', () => {
     });
   });
 
-  it('meets versions that have nothing in common', async () => {
+  it('refuses a peer with no common protocol version', async () => {
     const n2 = endpoint('n2');
     const n1 = endpoint('n1');
-    await n1.open({ n2: await n2.open({ n1: nobody }, { versions: { lowest: 2, highest: 4 } }) });
+    await n1.open({ n2: await n2.open({ n1: CLOSED_PORT }, { versions: { lowest: 2, highest: 4 } }) });
     await n1.untilEvent('refused-by');
     expect(n1.events).toContainEqual({
       kind: 'refused-by',
@@ -178,8 +183,8 @@ describe('a refusal', () => {
   });
 });
 
-describe('a stranger on the peer port', () => {
-  const closedWhy = (end: Endpoint): string[] =>
+describe('PeerLinks incoming connections', () => {
+  const closeReasons = (end: Endpoint): string[] =>
     end.events.flatMap((event) => (event.kind === 'closed-incoming' ? [event.why] : []));
 
   it.each([
@@ -200,18 +205,18 @@ describe('a stranger on the peer port', () => {
       Buffer.alloc(10_000_000, 0x5a),
       'sent a frame of 1515870810 bytes, longer than 4096',
     ],
-  ])('that is %s is closed without harm', async (_, bytes, why) => {
+  ])('closes the connection of %s, and keeps serving its peer', async (_, bytes, why) => {
     const { n1, n2, at } = await oneWay();
     await n1.untilTold('connected n2 ab');
-    const stranger = new Stranger(at);
-    stranger.socket.write(bytes);
-    expect((await stranger.ended).length).toBe(0);
-    expect(closedWhy(n2)).toEqual([why]);
+    const client = new Stranger(at);
+    client.socket.write(bytes);
+    expect((await client.ended).length).toBe(0);
+    expect(closeReasons(n2)).toEqual([why]);
     n1.send('n2', 'still here');
     await n2.until(() => n2.texts.length > 0);
   });
 
-  it('that sends a long frame is reported as arriving before the frame is whole', async () => {
+  it('reports a long frame as arriving before it is complete', async () => {
     const { n1, n2 } = await oneWay();
     await n1.untilTold('connected n2 ab');
     n1.send('n2', 'short');
@@ -222,41 +227,41 @@ describe('a stranger on the peer port', () => {
     expect([...n2.unfinished]).toEqual(['n1']);
   });
 
-  it('that says nothing is closed when its time is over', async () => {
+  it('closes a connection that sends no greeting in time', async () => {
     const timeouts = { openingMs: 20, unreadMs: 5_000, receiptMs: 500 };
     const n2 = endpoint('n2');
-    const stranger = new Stranger(await n2.open({ n1: nobody }, { timeouts }));
-    await stranger.ended;
-    expect(closedWhy(n2)).toEqual(['sent no greeting within 20 ms']);
+    const client = new Stranger(await n2.open({ n1: CLOSED_PORT }, { timeouts }));
+    await client.ended;
+    expect(closeReasons(n2)).toEqual(['sent no greeting within 20 ms']);
   });
 
-  it('that calls itself a node which is not admitted is told why not, and nothing of it is read', async () => {
+  it('sends the reason to a node that is not admitted, and ignores its frames', async () => {
     const n2 = endpoint('n2');
     n2.admission = { kind: 'refused', why: 'n9 is not a member of this cluster' };
-    const stranger = new Stranger(await n2.open({ n1: nobody }));
+    const client = new Stranger(await n2.open({ n1: CLOSED_PORT }));
     const greeting = encodeOpening({ kind: 'greeting', greeting: greetingOf('n9', 'n2') });
-    stranger.socket.write(encodeFrames([greeting, Buffer.from('a vote, say')]));
-    expect((await stranger.ended).toString()).toContain('is not a member of this cluster');
+    client.socket.write(encodeFrames([greeting, Buffer.from('a vote, say')]));
+    expect((await client.ended).toString()).toContain('is not a member of this cluster');
     expect(n2.texts).toEqual([]);
   });
 
-  it('cannot keep the others out by coming in great numbers', async () => {
+  it('accepts a peer during a flood of unauthenticated connections', async () => {
     const n2 = endpoint('n2');
-    const at = await n2.open({ n1: nobody });
+    const at = await n2.open({ n1: CLOSED_PORT });
     const crowd = Array.from({ length: 80 }, () => new Stranger(at));
-    await n2.until(() => closedWhy(n2).length >= 16);
-    expect(closedWhy(n2)).toContain('too many unauthenticated connections');
+    await n2.until(() => closeReasons(n2).length >= 16);
+    expect(closeReasons(n2)).toContain('too many unauthenticated connections');
     const n1 = endpoint('n1');
     await n1.open({ n2: at });
     await n1.untilTold('connected n2 ab');
-    for (const stranger of crowd) stranger.socket.destroy();
+    for (const client of crowd) client.socket.destroy();
   });
 });
 
-describe('a connection', () => {
-  it('of a peer replaces its older one', async () => {
+describe('PeerLinks connection handling', () => {
+  it('replaces the older connection of a peer with a newer one', async () => {
     const n2 = endpoint('n2');
-    const at = await n2.open({ n1: nobody });
+    const at = await n2.open({ n1: CLOSED_PORT });
     const opening = encodeFrames([encodeOpening({ kind: 'greeting', greeting: greetingOf('n1', 'n2') })]);
     const older = new Stranger(at);
     older.socket.write(opening);
@@ -269,14 +274,14 @@ describe('a connection', () => {
     newer.socket.destroy();
   });
 
-  it('to something that is no node is refused', async () => {
+  it('refuses a server that is not a node', async () => {
     const n1 = endpoint('n1');
     await n1.open({ n2: await impostor((socket) => socket.write('HTTP/1.1 400 Bad Request\r\n\r\n')) });
     await n1.untilEvent('refused');
     expect(n1.told).toEqual([]);
   });
 
-  it('is given up and dialled anew when the peer leaves what was sent to it unread', async () => {
+  it('redials when the peer stops reading', async () => {
     const timeouts = { openingMs: 3_000, unreadMs: 30, receiptMs: 5 };
     const at = await impostor((socket) => {
       socket.once('data', () => {
@@ -292,7 +297,7 @@ describe('a connection', () => {
     await n1.until(() => n1.told.filter((line) => line.startsWith('connected')).length === 2);
   });
 
-  it('is not given up for a stall of this very process, after which the peer’s receipt lies in the socket', async () => {
+  it("keeps the connection after a local stall if the peer's receipt is waiting in the socket", async () => {
     const timeouts = { openingMs: 3_000, unreadMs: 30, receiptMs: 5 };
     let stalled: () => void = () => undefined;
     const at = await impostor((socket) => {
@@ -319,7 +324,7 @@ describe('a connection', () => {
     expect(n1.told).toEqual(['connected n2 ab']);
   });
 
-  it('drops frames above its queue, says so once, and goes on with what was queued', async () => {
+  it('drops frames above the queue limit, reports it once, and still sends the queued ones', async () => {
     const frame = 'x'.repeat(1_000_000);
     let paused: Socket | undefined;
     let bytes = 0;

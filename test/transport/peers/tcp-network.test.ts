@@ -21,7 +21,7 @@ let replicas: RunningReplica<number>[];
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'conclave-tcp-'));
   const ports = await findFreePorts(3);
-  addresses = Object.fromEntries(ports.map((port, place) => [`n${place + 1}`, `127.0.0.1:${port}`]));
+  addresses = Object.fromEntries(ports.map((port, index) => [`n${index + 1}`, `127.0.0.1:${port}`]));
   replicas = [];
 });
 
@@ -56,8 +56,8 @@ const isListening = (address: string): Promise<boolean> =>
       .on('close', () => socket.destroy());
   });
 
-describe('the network of replicas over TCP', () => {
-  it('encrypts between nodes that are given a secret, and refuses one that is too short', async () => {
+describe('tcpNetwork', () => {
+  it('runs a cluster with a secret, refuses a plain client, and rejects a short secret', async () => {
     const secrets = ['a secret that is long enough for anybody'];
     const others = Object.keys(addresses);
     for (const id of others) {
@@ -68,18 +68,20 @@ describe('the network of replicas over TCP', () => {
       );
     }
     await within('all agree', replicas[0]!.propose(Buffer.from('hello')));
-    const stranger = connect(Number(addresses['n1']?.split(':')[1]), '127.0.0.1');
-    const answer = new Promise<string>((resolve) => stranger.on('data', (bytes) => resolve(String(bytes))));
-    stranger.write(Buffer.from([5, 0, 0, 0, 1, 2, 3, 4, 5]));
+    const plainClient = connect(Number(addresses['n1']?.split(':')[1]), '127.0.0.1');
+    const answer = new Promise<string>((resolve) =>
+      plainClient.on('data', (bytes) => resolve(String(bytes))),
+    );
+    plainClient.write(Buffer.from([5, 0, 0, 0, 1, 2, 3, 4, 5]));
     expect(await within('the stranger is refused', answer)).toContain('refusal');
-    stranger.destroy();
+    plainClient.destroy();
     expect(() => tcpNetwork(addresses, { secrets: ['short'] })).toThrow(ReplicaOptionsError);
   });
 
   it.each<[string, TcpNetworkOptions]>([
     ['has another secret', { secrets: ['b'.repeat(32)] }],
     ['has no secret', {}],
-  ])('tells a program whose node %s which option to give', async (_what, options) => {
+  ])('names the `secrets` option when a node %s', async (_what, options) => {
     await start('n1', ['n1', 'n2'], { secrets: ['a'.repeat(32)] });
     const outsider = await start('n2', ['n1', 'n2'], options);
     await until(
@@ -90,7 +92,7 @@ describe('the network of replicas over TCP', () => {
     expect(outsider.snapshot().waitingFor).not.toContain('cluster.secret.json');
   });
 
-  it('carries a cluster of three, which goes on when its leader is killed, and ends with each replica', async () => {
+  it("runs a three-node cluster that survives its leader, and frees the leader's port", async () => {
     const started = await Promise.all(Object.keys(addresses).map((id) => start(id)));
     const command = Uint8Array.of(1);
     expect(await within('all agree', started[0]!.propose(command))).toBe(1);
@@ -104,10 +106,10 @@ describe('the network of replicas over TCP', () => {
     expect(third!.snapshot().stateHash.slice(0, 2)).toBe('2-');
   });
 
-  it('still reaches a founder that is removed: a leader learns that its own removal is committed', async () => {
-    const founders = await Promise.all(['n1', 'n2'].map((id) => start(id, ['n1', 'n2'])));
-    await within('all agree', founders[0]!.propose(Uint8Array.of(1)));
-    const leader = founders.find((replica) => replica.snapshot().role === 'leader')!;
+  it('lets a bootstrap leader learn that its own removal is committed', async () => {
+    const initialReplicas = await Promise.all(['n1', 'n2'].map((id) => start(id, ['n1', 'n2'])));
+    await within('all agree', initialReplicas[0]!.propose(Uint8Array.of(1)));
+    const leader = initialReplicas.find((replica) => replica.snapshot().role === 'leader')!;
     await leader.addMember('n3', addresses['n3']);
     await start('n3', ['n1', 'n2', 'n3'], {}, true);
     await until('n3 votes', () => leader.snapshot().members.every(({ role }) => role === 'voter'));
@@ -115,7 +117,7 @@ describe('the network of replicas over TCP', () => {
     expect(leader.snapshot().removed).toBe(true);
   });
 
-  it('refuses to add a node at an address that nobody could dial', async () => {
+  it('refuses to add a member with an invalid address', async () => {
     const replica = await start('n1', ['n1']);
     await within('it leads', replica.propose(Uint8Array.of(1)));
     for (const address of ['nonsense', '10.0.0.9'])
@@ -123,7 +125,7 @@ describe('the network of replicas over TCP', () => {
     expect(replica.snapshot().members).toHaveLength(1);
   });
 
-  it('refuses a command that is too large for it, before anything waits behind that', async () => {
+  it('rejects an oversized command without blocking later ones', async () => {
     const [replica] = await Promise.all(['n1', 'n2'].map((id) => start(id, ['n1', 'n2'])));
     const command = new Uint8Array(128 * 1024 * 1024);
     await expect(replica!.propose(command, { signal: AbortSignal.timeout(5_000) })).rejects.toMatchObject({
@@ -133,7 +135,7 @@ describe('the network of replicas over TCP', () => {
     expect(await within('the next one is applied', replica!.propose(Uint8Array.of(1)))).toBe(1);
   });
 
-  it('says which address is taken already, and leaves the folder free', async () => {
+  it('reports an address in use, and releases the folder for another attempt', async () => {
     await start('n1', ['n1']);
     const taken = addresses['n1']!;
     addresses = { n2: taken };
@@ -141,7 +143,7 @@ describe('the network of replicas over TCP', () => {
     await expect(start('n2', ['n2'])).rejects.toThrow(`${taken} is already in use`);
   });
 
-  it('must know where this node itself is', async () => {
+  it('rejects a node whose own address is missing', async () => {
     await expect(start('n4', ['n4'])).rejects.toThrow('the address of n4 itself');
   });
 
@@ -149,9 +151,9 @@ describe('the network of replicas over TCP', () => {
     ['The address of n1 must be host:port, as in 10.0.0.1:7001, not "10.0.0.1"', { n1: '10.0.0.1' }],
     ['must have 1 to 64 visible ASCII characters, not "n 1"', { 'n 1': '10.0.0.1:7001' }],
     ['takes the addresses of the nodes by their names', ['10.0.0.1:7001']],
-  ])('refuses what is no address: %s', (says, wrong) => {
-    const making = () => tcpNetwork(wrong as Record<string, string>);
-    expect(making).toThrow(ReplicaOptionsError);
-    expect(making).toThrow(says);
+  ])('rejects invalid addresses with: %s', (message, wrong) => {
+    const create = () => tcpNetwork(wrong as Record<string, string>);
+    expect(create).toThrow(ReplicaOptionsError);
+    expect(create).toThrow(message);
   });
 });
