@@ -5,7 +5,13 @@ import { PushSender, newPushKey, publicKeyOf, pushTarget } from '../../src/trans
 import { isPublic } from '../../src/transport/public-addresses.ts';
 import { Browser, PushService } from '../support/push-service.ts';
 
-const RING = { account: 'bob', conversation: 'ann', from: 'ann', id: messageId(17), text: 'Grüße 👍' };
+const NOTIFICATION = {
+  account: 'bob',
+  conversation: 'ann',
+  from: 'ann',
+  id: messageId(17),
+  text: 'Grüße 👍',
+};
 const KEY = newPushKey();
 const phone = new Browser();
 
@@ -19,7 +25,7 @@ beforeEach(async () => {
 
 afterEach(() => service.close());
 
-const to = (address = service.addressOf('phone')) => ({
+const subscription = (address = service.addressOf('phone')) => ({
   account: accountIndex(1),
   address,
   key: phone.key,
@@ -28,11 +34,11 @@ const to = (address = service.addressOf('phone')) => ({
 });
 const rules = () => ({ key: KEY, contact: 'mailto:ops@example.org', services: [service.name] });
 
-describe('a notice', () => {
-  it('can be read by the browser that it is for, and is signed by the cluster', async () => {
-    expect(await sender.send(to(), RING, rules())).toEqual({ kind: 'sent' });
+describe('PushSender', () => {
+  it("encrypts a notification for its browser, and signs it with the cluster's VAPID key", async () => {
+    expect(await sender.send(subscription(), NOTIFICATION, rules())).toEqual({ kind: 'sent' });
     const [notice] = service.notices;
-    expect(phone.read(notice!.body)).toEqual(RING);
+    expect(phone.read(notice!.body)).toEqual(NOTIFICATION);
     expect(notice!.body.toString('latin1')).not.toContain('ann');
     expect(notice!.headers).toMatchObject({ 'content-encoding': 'aes128gcm', ttl: '86400', urgency: 'high' });
     const [, token = '', key] =
@@ -58,77 +64,88 @@ describe('a notice', () => {
     [403, { kind: 'lost' }],
     [301, { kind: 'lost' }],
     [503, { kind: 'later', afterMs: 60_000 }],
-  ])('is answered %i', async (status, outcome) => {
+  ])('maps the status %i to its outcome, without a second request', async (status, outcome) => {
     service.answers.push({ status, headers: { location: service.addressOf('elsewhere') } });
-    expect(await sender.send(to(), RING, rules())).toMatchObject(outcome);
+    expect(await sender.send(subscription(), NOTIFICATION, rules())).toMatchObject(outcome);
     expect(service.notices).toHaveLength(1);
   });
 
-  it('leaves a service alone for as long as it says', async () => {
+  it('sends nothing to a service until its Retry-After has passed', async () => {
     service.answers.push({ status: 429, headers: { 'retry-after': '20' } });
-    expect(await sender.send(to(), RING, rules())).toEqual({ kind: 'later', afterMs: 20_000 });
-    expect(await sender.send(to(), RING, rules())).toMatchObject({ kind: 'later' });
+    expect(await sender.send(subscription(), NOTIFICATION, rules())).toEqual({
+      kind: 'later',
+      afterMs: 20_000,
+    });
+    expect(await sender.send(subscription(), NOTIFICATION, rules())).toMatchObject({ kind: 'later' });
     expect(service.notices).toHaveLength(1);
   });
 
-  it('is not held back for ever, whatever the service says', async () => {
+  it('caps Retry-After at one hour', async () => {
     service.answers.push({ status: 503, headers: { 'retry-after': '99999999' } });
-    expect(await sender.send(to(), RING, rules())).toEqual({ kind: 'later', afterMs: 3_600_000 });
+    expect(await sender.send(subscription(), NOTIFICATION, rules())).toEqual({
+      kind: 'later',
+      afterMs: 3_600_000,
+    });
   });
 
-  it('is signed anew when the clock was wrong before', async () => {
+  it('signs a new token after the clock is corrected', async () => {
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() - 24 * 3_600_000 });
-    await sender.send(to(), RING, rules());
+    await sender.send(subscription(), NOTIFICATION, rules());
     vi.useRealTimers();
-    await sender.send(to(), RING, rules());
-    const ends = service.notices.map(({ headers }) => {
+    await sender.send(subscription(), NOTIFICATION, rules());
+    const expiryTimes = service.notices.map(({ headers }) => {
       const claims = /^vapid t=[^.]+\.([^.]+)/.exec(String(headers['authorization']))?.[1] ?? '';
       return (JSON.parse(Buffer.from(claims, 'base64url').toString()) as { exp: number }).exp * 1_000;
     });
-    expect(ends.map((end) => end > Date.now())).toEqual([false, true]);
+    expect(expiryTimes.map((end) => end > Date.now())).toEqual([false, true]);
   });
 
-  it('is sent without its text if it is too large', async () => {
+  it('resends without the text after a 413', async () => {
     service.answers.push({ status: 413 });
-    expect(await sender.send(to(), RING, rules())).toEqual({ kind: 'sent' });
-    expect(phone.read(service.notices[1]!.body)).toEqual({ ...RING, text: '' });
+    expect(await sender.send(subscription(), NOTIFICATION, rules())).toEqual({ kind: 'sent' });
+    expect(phone.read(service.notices[1]!.body)).toEqual({ ...NOTIFICATION, text: '' });
   });
 
-  it('is retried if the service is unreachable, and the next one waits without trying', async () => {
-    const nobody = service.addressOf('phone');
+  it('asks for a retry if the service is unreachable, and defers the next send without trying', async () => {
+    const closedAddress = service.addressOf('phone');
     const known = rules();
     service.close();
-    expect(await sender.send(to(nobody), RING, known)).toEqual({
+    expect(await sender.send(subscription(closedAddress), NOTIFICATION, known)).toEqual({
       kind: 'later',
       afterMs: 60_000,
       why: expect.stringContaining('cannot be reached'),
     });
-    expect(await sender.send(to(nobody), RING, known)).toEqual({
+    expect(await sender.send(subscription(closedAddress), NOTIFICATION, known)).toEqual({
       kind: 'later',
       afterMs: expect.any(Number),
     });
   });
 
-  it('of a long message fits into what every service takes', async () => {
-    await sender.send(to(), { ...RING, text: '👍'.repeat(5_000) }, rules());
+  it('keeps the payload of a long message below 4,096 bytes', async () => {
+    await sender.send(subscription(), { ...NOTIFICATION, text: '👍'.repeat(5_000) }, rules());
     expect(service.notices[0]!.body.length).toBeLessThan(4_096);
   });
 
-  it.each(['👨‍👩‍👧‍👦', '🇩🇪', '"\u0301\u0301\u0301\u0301'])('is cut by bytes, between two of %s', async (one) => {
-    await sender.send(to(), { ...RING, text: one.repeat(500) }, rules());
-    const { body } = service.notices[0]!;
-    expect(body.length).toBeLessThanOrEqual(4_096);
-    const { text } = phone.read(body) as typeof RING;
-    expect(Buffer.byteLength(text)).toBeGreaterThan(2_000);
-    expect(text.replaceAll(one, '')).toBe('');
-  });
+  it.each(['👨‍👩‍👧‍👦', '🇩🇪', '"\u0301\u0301\u0301\u0301'])(
+    'truncates by bytes without splitting the grapheme %s',
+    async (grapheme) => {
+      await sender.send(subscription(), { ...NOTIFICATION, text: grapheme.repeat(500) }, rules());
+      const { body } = service.notices[0]!;
+      expect(body.length).toBeLessThanOrEqual(4_096);
+      const { text } = phone.read(body) as typeof NOTIFICATION;
+      expect(Buffer.byteLength(text)).toBeGreaterThan(2_000);
+      expect(text.replaceAll(grapheme, '')).toBe('');
+    },
+  );
 
-  it('for a browser whose key is none ends its subscription', async () => {
-    expect(await sender.send({ ...to(), key: 'B'.repeat(87) }, RING, rules())).toEqual({ kind: 'gone' });
+  it('reports a subscription with an invalid key as gone', async () => {
+    expect(await sender.send({ ...subscription(), key: 'B'.repeat(87) }, NOTIFICATION, rules())).toEqual({
+      kind: 'gone',
+    });
   });
 });
 
-describe('nodes call', () => {
+describe('allowed push targets', () => {
   it.each([
     'https://jmt17.google.com/fcm/send/x',
     'https://fcm.googleapis.com/fcm/send/abc',
@@ -136,7 +153,7 @@ describe('nodes call', () => {
     'https://web.push.apple.com/abc',
     'https://wns2-par02p.notify.windows.com/w/?token=abc',
     'https://push.example:8443/abc',
-  ])('%s', (address) => {
+  ])('pushTarget accepts %s', (address) => {
     expect(pushTarget(address, ['push.example:8443'])).not.toBe(null);
   });
 
@@ -149,14 +166,15 @@ describe('nodes call', () => {
     'https://push.example/abc',
     'https://127.0.0.1/abc',
     'no address',
-  ])('never %s', (address) => {
+  ])('pushTarget rejects %s', (address) => {
     expect(pushTarget(address, ['push.example:8443'])).toBe(null);
   });
 
-  it('only public addresses, unless an operator has named the service', () => {
-    const own = '0.0.0.0 10.1.2.3 100.64.0.1 127.0.0.1 169.254.169.254 172.31.0.1 192.168.1.1 224.0.0.1';
-    const own6 = ':: ::1 ::ffff:10.0.0.1 fe80::1 fd00::1 64:ff9b::a00:1 2002:a00:1::1 2001:db8::1';
-    for (const address of `${own} ${own6}`.split(' '))
+  it('isPublic rejects private and reserved IP addresses, and accepts public ones', () => {
+    const reservedV4 =
+      '0.0.0.0 10.1.2.3 100.64.0.1 127.0.0.1 169.254.169.254 172.31.0.1 192.168.1.1 224.0.0.1';
+    const reservedV6 = ':: ::1 ::ffff:10.0.0.1 fe80::1 fd00::1 64:ff9b::a00:1 2002:a00:1::1 2001:db8::1';
+    for (const address of `${reservedV4} ${reservedV6}`.split(' '))
       expect([address, isPublic(address)]).toEqual([address, false]);
     for (const address of ['142.250.1.95', '2a00:1450::1']) expect(isPublic(address)).toBe(true);
   });

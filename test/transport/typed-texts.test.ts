@@ -1,3 +1,8 @@
+/*
+ * Sends texts that are easy to mangle (markup, links, invisible characters) through each transport, and
+ * checks that they arrive exactly as typed.
+ */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { decodeDeviceText } from '../../src/chat/text/visible-text.ts';
 import { plainText } from '../../src/chat/text/markup.ts';
@@ -13,7 +18,7 @@ const [PLAIN, MARKED] = [
 ];
 const ALL = [...PLAIN, ...MARKED.map(([typed]) => typed)].filter((text) => !text.includes('\n'));
 
-describe('what people type comes out as they typed it', () => {
+describe('message text over the pipe protocol', () => {
   const chat = new PipeHarness();
   chat.pass(10);
   const ann = chat.person('ann');
@@ -24,7 +29,7 @@ describe('what people type comes out as they typed it', () => {
   bob.says('join|#hall');
   page.says('#3|join|#hall');
 
-  it.each(ALL)('%s', (text) => {
+  it.each(ALL)('is unchanged in delivery, history and search: %s', (text) => {
     bob.read();
     page.read();
     ann.says(`3|#hall|${text}`);
@@ -38,12 +43,12 @@ describe('what people type comes out as they typed it', () => {
       expect(bob.says(`search|${word}|#hall`).join('\n'), word).toContain(` ann: ${text}]`);
   });
 
-  it.each(PLAIN)('in notifications and previews: %s', (text) => {
+  it.each(PLAIN)('is unchanged in notifications and previews: %s', (text) => {
     expect(plainText(text)).toBe(text);
   });
 });
 
-describe('through IRC', () => {
+describe('message text over IRC', () => {
   let chat: IrcChat;
   let ann: IrcClient;
   let bob: LineClient;
@@ -55,9 +60,9 @@ describe('through IRC', () => {
   });
   afterAll(() => chat.stop());
 
-  it('it does so in both directions', async () => {
-    const some = ALL.filter((text, place) => IS_DEEP || HIDDEN_SIGNS.includes(text) || place % 12 === 0);
-    for (const text of some) {
+  it('is unchanged in both directions', async () => {
+    const sample = ALL.filter((text, index) => IS_DEEP || HIDDEN_SIGNS.includes(text) || index % 12 === 0);
+    for (const text of sample) {
       ann.say(`PRIVMSG bob :${text}`);
       expect(await bob.nextLine()).toBe(`ann: ${text}`);
       bob.send(`3|ann|${text}`);

@@ -1,3 +1,8 @@
+/*
+ * Tests the emails of accounts: address confirmation and password reset (`AccountMail`), and reminders of
+ * missed messages (`MissedMail`). `says` sends lines of the chat's protocol and returns the replies.
+ */
+
 import { setImmediate } from 'node:timers/promises';
 import { beforeEach, expect, test, vi } from 'vitest';
 import type { AccountIndex } from '../../../src/chat/ids.ts';
@@ -11,31 +16,31 @@ const SERVER = { server: 'smtp://mail.example.com:587', from: 'chat@example.com'
 const HOUR_MS = 3_600_000;
 
 let chat: PipeHarness;
-let letters: Email[];
+let emails: Email[];
 let accountMail: AccountMail;
 let nowMs: number;
-let isOff: boolean;
+let isMailOff: boolean;
 
-/** The service has it from the node, which has its views from the service. */
+/** The chat and `AccountMail` need each other, so the chat gets a proxy that forwards to it. */
 beforeEach(() => {
-  letters = [];
+  emails = [];
   nowMs = 1_769_860_800_000;
-  isOff = false;
-  const letterService = {
+  isMailOff = false;
+  const mailProxy = {
     confirm: (...all: Parameters<AccountMail['confirm']>) => accountMail.confirm(...all),
     requestPasswordReset: (...all: Parameters<AccountMail['requestPasswordReset']>) =>
       accountMail.requestPasswordReset(...all),
-    verifyResetTicket: (ticket: string) => accountMail.verifyResetTicket(ticket),
+    verifyResetTicket: (linkToken: string) => accountMail.verifyResetTicket(linkToken),
   };
   chat = new PipeHarness({ freeGuesses: Infinity }, {}, NEXT_RULES, undefined, undefined, {
-    accountMail: letterService,
+    accountMail: mailProxy,
   });
   accountMail = new AccountMail({
     views: chat.cluster.machine,
-    server: () => (isOff ? null : SERVER),
+    server: () => (isMailOff ? null : SERVER),
     key: () => 'a key of all nodes',
     site: () => SITE,
-    mailer: { send: async (_server, letter) => void letters.push(letter) },
+    mailer: { send: async (_server, email) => void emails.push(email) },
     nowMs: () => nowMs,
     warn: (why) => {
       throw new Error(why);
@@ -43,71 +48,71 @@ beforeEach(() => {
   });
 });
 
-const linkIn = (letter: Email | undefined, name: string): string =>
-  new RegExp(`${SITE}/#${name}=(\\S+)`).exec(letter?.text ?? '')?.[1] ?? '';
+const linkIn = (email: Email | undefined, name: string): string =>
+  new RegExp(`${SITE}/#${name}=(\\S+)`).exec(email?.text ?? '')?.[1] ?? '';
 
-/** Opens the last link, and says yes. */
-function saysYes(): void {
-  const ticket = /\/mail\/confirm\?ticket=(\S+)/.exec(letters.pop()?.text ?? '')?.[1] ?? '';
-  const found = accountMail.verifyAddressTicket(ticket);
+/** Confirms the address with the link in the last email. Throws if the link is invalid. */
+function confirmLastLink(): void {
+  const linkToken = /\/mail\/confirm\?ticket=(\S+)/.exec(emails.pop()?.text ?? '')?.[1] ?? '';
+  const found = accountMail.verifyAddressTicket(linkToken);
   if (found === null) throw new Error('the link is worth nothing');
   const { account, mail } = found;
   chat.n2.service.nodeCommands.submit({ kind: 'set-mail', account, mail }, () => undefined);
   chat.settle();
 }
 
-test('an address counts once its owner has opened what was mailed there', () => {
+test('sets an address only after its confirmation link is opened, within a day', () => {
   const ann = chat.connect();
   ann.says('1|ann|secret');
   expect(ann.says('mail|ann@example.com')).toEqual(['[open the link that was sent to ann@example.com]']);
-  expect(letters).toHaveLength(1);
-  expect(letters[0]).toMatchObject({ to: 'ann@example.com' });
+  expect(emails).toHaveLength(1);
+  expect(emails[0]).toMatchObject({ to: 'ann@example.com' });
   const withMail = () => chat.cluster.machine.people()?.withMail('ann@example.com')?.name;
   expect(withMail()).toBe(undefined);
-  const [letter] = letters;
-  saysYes();
+  const [email] = emails;
+  confirmLastLink();
   expect(withMail()).toBe('ann');
   nowMs += 24 * HOUR_MS;
-  letters.push(letter!);
-  expect(saysYes, 'a day later').toThrow('worth nothing');
+  emails.push(email!);
+  expect(confirmLastLink, 'a day later').toThrow('worth nothing');
   expect(ann.says('mail|')).toEqual(['[you get no mail any more]']);
   expect(withMail()).toBe(undefined);
   expect(chat.connect().says('mail|')).toEqual(['Please create or login your account first']);
 });
 
-test('a link that a thief has asked for is worth nothing once the password is changed', () => {
+test('invalidates a pending confirmation link when the password changes', () => {
   const ann = chat.connect();
   ann.says('1|ann|secret', 'mail|thief@example.com', 'password|secret|a new one');
-  expect(saysYes).toThrow('worth nothing');
+  expect(confirmLastLink).toThrow('worth nothing');
 });
 
-/** Ann has given her address, and has left. */
+/** Creates ann with a confirmed email address, and disconnects her. */
 function annWithMail(): void {
   const ann = chat.connect();
   ann.says('1|ann|secret', 'mail|ann@example.com');
-  saysYes();
+  confirmLastLink();
   ann.says('bye');
 }
 
-test('who has forgotten a password chooses another with a link, once, and without an operator', () => {
+test('resets a forgotten password with a single-use link', () => {
   annWithMail();
   const ann = chat.connect();
   const sent = 'belongs to an account with a password, a link to a new one was sent there]';
   expect(ann.says('mail|ANN@example.com')).toEqual([`[if ANN@example.com ${sent}`]);
-  expect(letters[0]?.to, 'as it was given').toBe('ann@example.com');
-  const [name, ticket = ''] = linkIn(letters[0], 'password').split('%7C');
+  expect(emails[0]?.to, 'as it was given').toBe('ann@example.com');
+  const [name, linkToken = ''] = linkIn(emails[0], 'password').split('%7C');
   expect(name).toBe('ann');
-  expect(ann.says(`0|ann123|${ticket}`), 'a page asks for the new one then').toEqual([
+  expect(ann.says(`0|ann123|${linkToken}`), 'a page asks for the new one then').toEqual([
     '[this password only lets you choose your own: 0|ann123|THIS PASSWORD|YOUR OWN]',
   ]);
-  expect(ann.says(`0|ann123|${ticket}|a new one`)).toEqual(['user : ann is now logged in']);
+  expect(ann.says(`0|ann123|${linkToken}|a new one`)).toEqual(['user : ann is now logged in']);
   expect(chat.connect().says('0|ann123|a new one')).toEqual(['user : ann is now logged in']);
-  expect(chat.connect().says(`0|ann123|${ticket}|another`)).toEqual([
+  expect(chat.connect().says(`0|ann123|${linkToken}|another`)).toEqual([
     '[this link was used, or is too old: ask for another one]',
   ]);
 });
 
-test('a program with an app password sets no address, as that would lead to a new password', () => {
+test('refuses to set an address in a session that uses an app password', () => {
   const code = 'a-code-that-nobody-can-guess';
   chat.connect().says('1|ann|secret', `app|bot|${code}`, 'bye');
   const bot = chat.connect();
@@ -115,10 +120,10 @@ test('a program with an app password sets no address, as that would lead to a ne
     'user : ann is now logged in',
     '[an app password only logs in: do this where you are logged in yourself, and not as bot]',
   ]);
-  expect(letters).toEqual([]);
+  expect(emails).toEqual([]);
 });
 
-test('who signs in with the company is told so, and gets no link to a password', () => {
+test('sends a single sign-on user sign-in instructions instead of a reset link', () => {
   annWithMail();
   const machine = chat.cluster.machine;
   const ann = machine.people()!.withMail('ann@example.com')!;
@@ -127,7 +132,7 @@ test('who signs in with the company is told so, and gets no link to a password',
     credentialById: (id: string) => machine.credentialById(id),
   };
   const parts = { server: () => SERVER, key: () => 'a key of all nodes', site: () => SITE };
-  const send = async (_server: unknown, letter: Email): Promise<void> => void letters.push(letter);
+  const send = async (_server: unknown, email: Email): Promise<void> => void emails.push(email);
   const other = new AccountMail({
     ...parts,
     views: views as never,
@@ -136,73 +141,75 @@ test('who signs in with the company is told so, and gets no link to a password',
     warn: () => undefined,
   });
   expect(other.requestPasswordReset('ann@example.com', 'here')).toBe('sent');
-  expect(letters.map(({ text }) => text)).toEqual([
+  expect(emails.map(({ text }) => text)).toEqual([
     `A password reset was requested for ann. You don’t need a password: open ${SITE} and click "Sign in with Example Ltd".`,
   ]);
 });
 
-test('who asks in a browser gets a letter in its language', () => {
+test('writes the reset email in the language of the browser', () => {
   annWithMail();
   expect(accountMail.requestPasswordReset('ann@example.com', 'here', 'de-AT,de;q=0.9,en;q=0.8')).toBe('sent');
-  expect(letters[0]).toMatchObject({
+  expect(emails[0]).toMatchObject({
     subject: 'Dein Chat-Passwort zurücksetzen',
     text: expect.stringMatching(/^Wähle innerhalb einer Stunde ein neues Passwort für ann:\n\nhttps:/),
   });
-  expect(linkIn(letters[0], 'password')).toMatch(/^ann%7C[\w.-]+$/);
+  expect(linkIn(emails[0], 'password')).toMatch(/^ann%7C[\w.-]+$/);
 });
 
-test('nobody learns by it who has an account', () => {
+test('does not reveal whether an address has an account', () => {
   annWithMail();
-  const stranger = chat.connect();
-  const known = stranger.says('mail|ann@example.com')[0]?.replace('ann@', 'x@');
-  expect(stranger.says('mail|x@example.com')).toEqual([known]);
-  expect(letters).toHaveLength(1);
+  const anonymous = chat.connect();
+  const known = anonymous.says('mail|ann@example.com')[0]?.replace('ann@', 'x@');
+  expect(anonymous.says('mail|x@example.com')).toEqual([known]);
+  expect(emails).toHaveLength(1);
 });
 
-test('somebody who wants the address of another is told so in a letter to that address alone', () => {
+test('reveals that an address is in use only in an email to that address', () => {
   annWithMail();
   const eve = chat.person('eve');
   expect(eve.says('mail|ann@example.com')).toEqual(['[open the link that was sent to ann@example.com]']);
-  expect(letters[0]?.text).toMatch(/eve wants .* the account ann already uses it/);
-  expect(letters[0]?.text).not.toContain('ticket=');
+  expect(emails[0]?.text).toMatch(/eve wants .* the account ann already uses it/);
+  expect(emails[0]?.text).not.toContain('ticket=');
 });
 
-test('no mail program makes a link of what people are called', () => {
+test('prevents mail clients from turning user names into links', () => {
   const eve = chat.person('visit.evil.example');
   eve.says('mail|ann@example.com');
-  expect(letters.pop()?.text).toMatch(/^visit\.\u2060evil\.\u2060example wants /);
+  expect(emails.pop()?.text).toMatch(/^visit\.\u2060evil\.\u2060example wants /);
 });
 
-test('nobody is flooded in the name of the chat', () => {
+test('limits confirmation emails to one address, across all requesting users', () => {
   const eve = chat.person('eve');
   for (let i = 0; i < 3; i += 1) eve.says('mail|ann@example.com');
   expect(eve.says('mail|ann@example.com')[0]).toContain('too many links');
-  expect(chat.person('bob').says('mail|Ann@example.com')[0], 'nor by many').toContain('too many links');
-  expect(letters).toHaveLength(3);
+  expect(chat.person('bob').says('mail|Ann@example.com')[0], 'also for another user').toContain(
+    'too many links',
+  );
+  expect(emails).toHaveLength(3);
 });
 
-test('many people of one office may have forgotten their passwords, and no stranger can mail everybody', () => {
-  const asks = (i: number): string | undefined => chat.connect().says(`mail|ann${i}@example.com`)[0];
-  for (let i = 0; i < 20; i += 1) expect(asks(i)).toContain('a link to a new one was sent there');
-  expect(asks(20)).toContain('too many links');
+test('allows 20 password reset requests from one client address, and refuses more', () => {
+  const requestReset = (i: number): string | undefined => chat.connect().says(`mail|ann${i}@example.com`)[0];
+  for (let i = 0; i < 20; i += 1) expect(requestReset(i)).toContain('a link to a new one was sent there');
+  expect(requestReset(20)).toContain('too many links');
 });
 
-test('without a mail server people are told so', () => {
-  isOff = true;
+test('replies that no email is sent if no mail server is configured', () => {
+  isMailOff = true;
   expect(chat.person('ann').says('mail|ann@example.com')[0]).toContain('this server sends no mail');
 });
 
 test.each(['mail', 'mail|ann', 'mail|@', `mail|${'a'.repeat(8_000)}@x`, 'mail|a@b c'])(
-  '%.20s is no address',
+  'rejects the invalid address in %.20s',
   (line) => {
     expect(chat.person('ann').says(line)[0]).toContain('mail takes your mail address');
   },
 );
 
-test('a letter waits for a mail server that is gone, and no longer than it makes sense', async () => {
+test('retries an email after temporary failures only, and classifies each failure', async () => {
   vi.useFakeTimers();
   try {
-    const [tried, said]: [(string | undefined)[], string[]] = [[], []];
+    const [attemptIds, warnings]: [(string | undefined)[], string[]] = [[], []];
     let error: Error | null = new Error('connect ECONNREFUSED');
     const outbox = new AccountMail({
       views: chat.cluster.machine,
@@ -211,32 +218,32 @@ test('a letter waits for a mail server that is gone, and no longer than it makes
       site: () => SITE,
       mailer: {
         send: async (_server, { id }) => {
-          tried.push(id);
+          attemptIds.push(id);
           if (error !== null) throw error;
         },
       },
       nowMs: () => nowMs,
-      warn: (why, letter) => said.push(`${letter}: ${why}`),
+      warn: (why, email) => warnings.push(`${email}: ${why}`),
     });
-    const letter = { to: 'ann@example.com', subject: 'Hi', text: 'Hi' };
-    outbox.send(letter);
+    const email = { to: 'ann@example.com', subject: 'Hi', text: 'Hi' };
+    outbox.send(email);
     await vi.advanceTimersByTimeAsync(HOUR_MS);
-    expect(tried).toHaveLength(3);
-    expect(new Set(tried).size, 'known by its name, if it did arrive').toBe(1);
-    expect(said).toEqual([
+    expect(attemptIds).toHaveLength(3);
+    expect(new Set(attemptIds).size, 'retries keep the message ID').toBe(1);
+    expect(warnings).toEqual([
       'waits: an email will be retried in 1 min: mail.example.com:587 reported: connect ECONNREFUSED',
       'waits: an email will be retried in 10 min: mail.example.com:587 reported: connect ECONNREFUSED',
       'lost: an email was not sent: mail.example.com:587 reported: connect ECONNREFUSED',
     ]);
     error = Object.assign(new Error('no such mailbox'), { responseCode: 550 });
-    outbox.send(letter);
+    outbox.send(email);
     await vi.advanceTimersByTimeAsync(HOUR_MS);
-    expect(tried, 'nothing helps').toHaveLength(4);
+    expect(attemptIds, 'a permanent refusal is not retried').toHaveLength(4);
     error = null;
-    for (let i = 0; i < 50; i += 1) outbox.send(letter);
-    expect(tried, 'a few at a time').toHaveLength(7);
+    for (let i = 0; i < 50; i += 1) outbox.send(email);
+    expect(attemptIds, 'a few at a time').toHaveLength(7);
     await vi.advanceTimersByTimeAsync(1);
-    expect(tried).toHaveLength(54);
+    expect(attemptIds).toHaveLength(54);
     const refused = (command: string) => Object.assign(new Error('no'), { responseCode: 550, command });
     for (const [why, outcome] of [
       [null, 'taken'],
@@ -247,7 +254,7 @@ test('a letter waits for a mail server that is gone, and no longer than it makes
       [Object.assign(new Error('no response'), { isTransmitted: true }), 'taken'],
     ] as const) {
       error = why;
-      expect(await outbox.sendOnce(letter)).toBe(outcome);
+      expect(await outbox.sendOnce(email)).toBe(outcome);
     }
   } finally {
     vi.useRealTimers();
@@ -257,7 +264,7 @@ test('a letter waits for a mail server that is gone, and no longer than it makes
 test.each([
   ['got no confirmation', { isTransmitted: true }],
   ['was refused by policy', { responseCode: 550, command: 'DATA', response: '550 5.4.5 Daily limit' }],
-])('a password link that %s is retried while it is valid', async (_, details) => {
+])('retries a reset link that %s, while the link is valid', async (_, details) => {
   annWithMail();
   vi.useFakeTimers();
   try {
@@ -280,25 +287,28 @@ test.each([
   }
 });
 
-test('an address with an international domain is used in Punycode', () => {
+test('converts an international domain to Punycode', () => {
   chat.person('ann').says('mail|info@Müller.de');
-  expect(letters).toMatchObject([{ to: 'info@xn--mller-kva.de' }]);
+  expect(emails).toMatchObject([{ to: 'info@xn--mller-kva.de' }]);
 });
 
-/** What the leader's node does each minute. `outcome` of each letter; `noted`: accounts whose mail the chat knows of. */
-function reminders(
+/**
+ * Starts the reminders of a new leader, and returns a function that advances time, polling each minute.
+ * `outcome` decides the result of each send. `recorded` collects the accounts that are recorded as emailed.
+ */
+function startReminders(
   outcome: (claim: () => Promise<boolean>) => Outcome | Promise<Outcome>,
-  noted: AccountIndex[] = [],
+  recorded: AccountIndex[] = [],
 ) {
   const missed = new MissedMail({
     views: chat.cluster.machine,
     recordMailed: (account, upTo, done) => {
-      noted.push(account);
+      recorded.push(account);
       chat.n2.service.nodeCommands.submit({ kind: 'mailed', account, upTo }, done);
       chat.settle();
     },
-    send: async (letter, claim) => {
-      letters.push(letter);
+    send: async (email, claim) => {
+      emails.push(email);
       return outcome(claim);
     },
     unsubscribeUrlOf: (account) => accountMail.unsubscribeUrlOf(account),
@@ -316,67 +326,70 @@ function reminders(
   };
 }
 
-test('a reminder waits for the mail server, also if the node ends meanwhile, and comes once', async () => {
+test('retries a reminder while the mail server is down, across leaders, and delivers it once', async () => {
   annWithMail();
   chat.person('bob').says('3|ann|hello');
   let outcome: Outcome = 'not-now';
-  const first = reminders(() => outcome);
+  const first = startReminders(() => outcome);
   await first(2 * HOUR_MS);
-  expect(letters, 'an hour of tries').toHaveLength(6);
-  expect(new Set(letters.map(({ id }) => id)).size, 'known by its name, if it did arrive').toBe(1);
-  const next = reminders(() => outcome);
+  expect(emails, 'an hour of tries').toHaveLength(6);
+  expect(new Set(emails.map(({ id }) => id)).size, 'retries keep the message ID').toBe(1);
+  const next = startReminders(() => outcome);
   outcome = 'taken';
-  letters = [];
+  emails = [];
   await next(3 * HOUR_MS);
-  expect(letters).toHaveLength(1);
+  expect(emails).toHaveLength(1);
   await first(2 * HOUR_MS);
-  expect(letters, 'another node knows of it').toHaveLength(1);
+  expect(emails, 'another node knows of it').toHaveLength(1);
 });
 
-test('a reminder is not repeated if its leader stops before the server confirms it', async () => {
+test('does not repeat a reminder if the leader stops before the mail server confirms it', async () => {
   annWithMail();
   chat.person('bob').says('3|ann|hello');
-  await reminders((claim) => claim().then(() => new Promise<never>(() => undefined)))(2 * HOUR_MS);
-  await reminders(() => 'taken')(3 * HOUR_MS);
-  expect(letters).toHaveLength(1);
+  await startReminders((claim) => claim().then(() => new Promise<never>(() => undefined)))(2 * HOUR_MS);
+  await startReminders(() => 'taken')(3 * HOUR_MS);
+  expect(emails).toHaveLength(1);
 });
 
-test('of two nodes that both believe they lead, one may send a reminder', async () => {
+test('lets only one of two competing leaders claim a reminder', async () => {
   annWithMail();
   chat.person('bob').says('3|ann|hello');
   const claims: (() => Promise<boolean>)[] = [];
-  const connects = (claim: () => Promise<boolean>) => new Promise<never>(() => void claims.push(claim));
-  await reminders(connects)(2 * HOUR_MS);
-  await reminders(connects)(2 * HOUR_MS);
+  const neverFinishes = (claim: () => Promise<boolean>) => new Promise<never>(() => void claims.push(claim));
+  await startReminders(neverFinishes)(2 * HOUR_MS);
+  await startReminders(neverFinishes)(2 * HOUR_MS);
   expect(await Promise.all(claims.map((claim) => claim()))).toEqual([true, false]);
 });
 
-test('a reminder whose text was rejected temporarily is retried until the server accepts it', async () => {
+test('retries a temporarily rejected reminder until the mail server accepts it', async () => {
   annWithMail();
   chat.person('bob').says('3|ann|hello');
   const claimed: boolean[] = [];
-  await reminders(async (claim) => (claimed.push(await claim()) < 3 ? 'not-now' : 'taken'))(4 * HOUR_MS);
+  await startReminders(async (claim) => (claimed.push(await claim()) < 3 ? 'not-now' : 'taken'))(4 * HOUR_MS);
   expect(claimed).toEqual([true, true, true]);
 });
 
-test('a reminder leaves out messages that the user marked as unread', async () => {
+test('omits messages that the user marked as unread from a reminder', async () => {
   annWithMail();
   const bob = chat.person('bob');
   bob.says('3|ann|hello', '3|ann|again');
   const { account } = chat.cluster.machine.people()!.byName('ann')!;
-  const bobs = () => chat.cluster.machine.conversations()!.chats(account)[0]!;
-  const { last } = bobs();
+  const chatWithBob = () => chat.cluster.machine.conversations()!.chats(account)[0]!;
+  const { last } = chatWithBob();
   chat.connect().says('0|ann123|secret', `read|bob|${last}`, `unread|${last - 1}`, 'bye');
-  const pass = reminders(() => 'taken');
+  const pass = startReminders(() => 'taken');
   await pass(2 * HOUR_MS);
-  expect(letters).toEqual([]);
+  expect(emails).toEqual([]);
   bob.says('3|ann|news');
   await pass(2 * HOUR_MS);
-  expect(letters).toMatchObject([{ text: expect.stringContaining('bob wrote to you once') }]);
-  expect(bobs().unread).toBe(3);
+  expect(emails).toMatchObject([{ text: expect.stringContaining('bob wrote to you once') }]);
+  expect(chatWithBob().unread).toBe(3);
 });
 
-/** ann is away, and bob has mentioned her in a comment on a message that she has read. */
+/**
+ * While ann is offline, bob mentions her in a comment on a message that she has read. Returns the ID of that
+ * comment.
+ */
 function mentionedInComment(): number {
   annWithMail();
   const bob = chat.person('bob');
@@ -389,13 +402,13 @@ function mentionedInComment(): number {
   return post + 2;
 }
 
-test('a reminder counts a mention in a comment, and no other comment', async () => {
+test('counts a comment in a reminder only if it mentions the user', async () => {
   mentionedInComment();
-  await reminders(() => 'taken')(2 * HOUR_MS);
-  expect(letters).toMatchObject([{ text: expect.stringContaining('- You were mentioned once in #open\n') }]);
+  await startReminders(() => 'taken')(2 * HOUR_MS);
+  expect(emails).toMatchObject([{ text: expect.stringContaining('- You were mentioned once in #open\n') }]);
 });
 
-test('a reminder leaves out @here, in the room and in comments, unless the message also names the user', async () => {
+test('omits @here from a reminder, unless the message also mentions the user by name', async () => {
   const post = mentionedInComment() - 2;
   chat
     .connect()
@@ -405,51 +418,51 @@ test('a reminder leaves out @here, in the room and in comments, unless the messa
       `comment|${post}|@all (here) cake`,
       '3|#open|@all (here) and @ann',
     );
-  await reminders(() => 'taken')(2 * HOUR_MS);
-  expect(letters).toMatchObject([{ text: expect.stringContaining('- You were mentioned twice in #open\n') }]);
+  await startReminders(() => 'taken')(2 * HOUR_MS);
+  expect(emails).toMatchObject([{ text: expect.stringContaining('- You were mentioned twice in #open\n') }]);
 });
 
 test.each(['activity-read|ID', 'activity-read|ID|only', 'read|#open|ID', 'notify|#open|none'])(
-  'a reminder leaves out a mention in a comment after %s',
+  'sends no reminder for a mention in a comment after %s',
   async (command) => {
     const id = mentionedInComment();
     chat.connect().says('0|ann123|secret', command.replace('ID', String(id)), 'bye');
-    await reminders(() => 'taken')(2 * HOUR_MS);
-    expect(letters).toEqual([]);
+    await startReminders(() => 'taken')(2 * HOUR_MS);
+    expect(emails).toEqual([]);
   },
 );
 
-test('who reads within the minute in which the mail comes, and goes again, is mailed what comes then', async () => {
+test('sends a new reminder if the user read and left within a minute of the last one', async () => {
   annWithMail();
   const bob = chat.person('bob');
   bob.says('3|ann|hello');
-  const pass = reminders(() => 'taken');
+  const pass = startReminders(() => 'taken');
   await pass(HOUR_MS + 60_000);
-  expect(letters).toHaveLength(1);
+  expect(emails).toHaveLength(1);
   chat.connect().says('0|ann123|secret', 'read|bob', 'bye');
   bob.says('3|ann|one more thing');
   await pass(2 * HOUR_MS);
-  expect(letters).toHaveLength(2);
+  expect(emails).toHaveLength(2);
 });
 
-test('an address that the mail server refuses is not tried again and again', async () => {
+test('does not retry a reminder to an address that the mail server refuses', async () => {
   annWithMail();
   chat.person('bob').says('3|ann|hello');
-  await reminders(() => 'refused')(4 * HOUR_MS);
-  expect(letters).toHaveLength(1);
+  await startReminders(() => 'refused')(4 * HOUR_MS);
+  expect(emails).toHaveLength(1);
 });
 
-test('a node that was frozen sends nothing that the next leader may have sent', async () => {
+test('sends no reminder right after a freeze, because another leader may have sent it', async () => {
   annWithMail();
   chat.person('bob').says('3|ann|hello');
-  const pass = reminders(() => 'taken');
+  const pass = startReminders(() => 'taken');
   await pass(60_000);
   nowMs += 2 * HOUR_MS;
   await pass(60_000);
-  expect(letters).toEqual([]);
+  expect(emails).toEqual([]);
 });
 
-test('who was away for an hour is mailed once what they missed: who, where and how much, and no text', async () => {
+test('sends one reminder after an hour, with senders, rooms and counts but no message text', async () => {
   annWithMail();
   const bob = chat.person('bob');
   bob.says('create|#open', 'create|#secret', 'room|#secret|entry|invited', 'invite|#secret|ann');
@@ -457,29 +470,29 @@ test('who was away for an hour is mailed once what they missed: who, where and h
   again.says('0|ann123|secret', 'join|#open', 'join|#secret', 'bye');
   bob.says('profile|name|https://evil.example/x', 'room|#open|display|Büro');
   const eve = chat.person('eve');
-  const [talk = ''] = /#[^\]]+/.exec(eve.says('profile|name|إيف', 'talk|ann,bob').join()) ?? [];
-  const noted: AccountIndex[] = [];
-  const pass = reminders(() => 'taken', noted);
+  const [groupName = ''] = /#[^\]]+/.exec(eve.says('profile|name|إيف', 'talk|ann,bob').join()) ?? [];
+  const recorded: AccountIndex[] = [];
+  const pass = startReminders(() => 'taken', recorded);
   await pass(2 * HOUR_MS);
-  expect(letters, 'nothing was missed').toEqual([]);
+  expect(emails, 'nothing was missed').toEqual([]);
   bob.says(
     '3|ann|a secret thing',
     '3|ann|and another',
     '3|#open|@ann look',
     '3|#secret|@ann look here',
     '3|#open|lunch?',
-    `3|${talk}|a thing for three`,
+    `3|${groupName}|a thing for three`,
   );
   await pass(HOUR_MS - 60_000);
-  expect(letters).toEqual([]);
+  expect(emails).toEqual([]);
   await pass(2 * 60_000);
-  expect(noted).toHaveLength(1);
-  const linkless = 'https:/\u2060/\u2060evil.\u2060example/\u2060x';
-  expect(letters[0]?.text).toContain(
-    `ann, while you were away:\n\n- ${linkless} and \u200eإيف\u200e wrote once in your group conversation\n- You were mentioned once in #Büro\n- ${linkless} wrote to you twice\n- and 1 more in other conversations\n`,
+  expect(recorded).toHaveLength(1);
+  const unlinkedName = 'https:/\u2060/\u2060evil.\u2060example/\u2060x';
+  expect(emails[0]?.text).toContain(
+    `ann, while you were away:\n\n- ${unlinkedName} and \u200eإيف\u200e wrote once in your group conversation\n- You were mentioned once in #Büro\n- ${unlinkedName} wrote to you twice\n- and 1 more in other conversations\n`,
   );
-  expect(letters[0]?.text).not.toMatch(/thing|look|lunch|secret/);
-  const ticket = new URL(letters[0]?.unsubscribeUrl ?? '').searchParams.get('ticket') ?? '';
-  expect(accountMail.verifyUnsubscribeTicket(ticket)).toBe(noted[0]);
-  expect(accountMail.verifyUnsubscribeTicket(`${ticket}x`)).toBe(null);
+  expect(emails[0]?.text).not.toMatch(/thing|look|lunch|secret/);
+  const linkToken = new URL(emails[0]?.unsubscribeUrl ?? '').searchParams.get('ticket') ?? '';
+  expect(accountMail.verifyUnsubscribeTicket(linkToken)).toBe(recorded[0]);
+  expect(accountMail.verifyUnsubscribeTicket(`${linkToken}x`)).toBe(null);
 });

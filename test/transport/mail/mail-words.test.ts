@@ -6,21 +6,21 @@ import { texts as es } from '../../../src/web/chat/i18n/es.ts';
 import { texts as fr } from '../../../src/web/chat/i18n/fr.ts';
 import { LANGUAGES } from '../../../src/web/chat/i18n/say.ts';
 
-const PAGE = { en, de, fr, es };
+const PAGE_TEXTS = { en, de, fr, es };
 
-test('mails speak the languages of the page, and call its button as the page does', () => {
+test('has every language of the chat page, and quotes its sign-in button exactly', () => {
   expect(Object.keys(MAIL_WORDS).toSorted()).toEqual(Object.keys(LANGUAGES).toSorted());
-  for (const code of Object.keys(PAGE) as (keyof typeof PAGE)[]) {
-    const button = PAGE[code].signInWith.replace('{name}', '{company}');
+  for (const code of Object.keys(PAGE_TEXTS) as (keyof typeof PAGE_TEXTS)[]) {
+    const button = PAGE_TEXTS[code].signInWith.replace('{name}', '{company}');
     expect(MAIL_WORDS[code].companyText).toContain(button);
   }
 });
 
-test('each language has a place for everything that a text says', () => {
-  const places = (text: string) => (text.match(/\{[a-z]+\}/g) ?? []).toSorted();
-  for (const words of Object.values(MAIL_WORDS))
-    for (const [name, text] of Object.entries(words))
-      expect(places(text), text).toEqual(places(MAIL_WORDS.en[name as keyof typeof words]));
+test('uses the same placeholders in every language', () => {
+  const placeholders = (text: string) => (text.match(/\{[a-z]+\}/g) ?? []).toSorted();
+  for (const texts of Object.values(MAIL_WORDS))
+    for (const [name, text] of Object.entries(texts))
+      expect(placeholders(text), text).toEqual(placeholders(MAIL_WORDS.en[name as keyof typeof texts]));
 });
 
 test.each([
@@ -32,10 +32,10 @@ test.each([
   [undefined, 'en'],
   ['__proto__,constructor', 'en'],
   [`${'x,'.repeat(10_000)}de`, 'en'],
-])('a browser that accepts %.40s reads %s', (accepted, language) => {
+])('languageFor maps Accept-Language %.40s to %s', (accepted, language) => {
   expect(languageFor(accepted)).toBe(language);
 });
 
-test('a name with braces is a name', () => {
+test('fillPlaceholders does not expand placeholders inside a value', () => {
   expect(fillPlaceholders('{name} and {owner}', { name: '{owner}', owner: 'ben' })).toBe('{owner} and ben');
 });

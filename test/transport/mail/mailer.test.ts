@@ -2,26 +2,26 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { Mailer, failureOf } from '../../../src/transport/mail/mailer.ts';
 import { TestMailServer } from '../../support/mail-server.ts';
 
-const open: TestMailServer[] = [];
+const openServers: TestMailServer[] = [];
 afterEach(() => {
-  for (const it of open.splice(0)) it.close();
+  for (const it of openServers.splice(0)) it.close();
 });
 
 async function serverWith(password: string | null = null): Promise<TestMailServer> {
   const server = await TestMailServer.open(password);
-  open.push(server);
+  openServers.push(server);
   return server;
 }
 
-const letter = { to: 'ann@example.com', subject: 'Grüße', text: 'Zoë wrote to you twice' };
+const email = { to: 'ann@example.com', subject: 'Grüße', text: 'Zoë wrote to you twice' };
 const from = 'chat@example.com';
 
-test('a letter reaches the server as it was written, over TLS', async () => {
+test('delivers an email over TLS, with login and unsubscribe headers', async () => {
   const server = await serverWith('hush');
-  const ends = 'https://chat.example.com/mail/end?ticket=x';
+  const unsubscribeUrl = 'https://chat.example.com/mail/end?ticket=x';
   await new Mailer(server.ca).send(
     { server: server.address, from, user: 'chat', password: 'hush' },
-    { ...letter, unsubscribeUrl: ends },
+    { ...email, unsubscribeUrl },
   );
   const [mail] = server.mails;
   expect(mail).toMatchObject({
@@ -29,34 +29,34 @@ test('a letter reaches the server as it was written, over TLS', async () => {
     to: ['ann@example.com'],
     user: 'chat',
     isSecure: true,
-    text: letter.text,
+    text: email.text,
   });
-  expect(mail?.headers.get('list-unsubscribe')).toBe(`<${ends}>`);
+  expect(mail?.headers.get('list-unsubscribe')).toBe(`<${unsubscribeUrl}>`);
   expect(mail?.headers.get('list-unsubscribe-post')).toBe('List-Unsubscribe=One-Click');
   expect(mail?.headers.get('auto-submitted')).toBe('auto-generated');
 });
 
-test('a server that wants no password gets none', async () => {
+test('delivers to a server that needs no password', async () => {
   const server = await serverWith();
-  await new Mailer(server.ca).send({ server: server.address, from, user: '', password: '' }, letter);
+  await new Mailer(server.ca).send({ server: server.address, from, user: '', password: '' }, email);
   expect(server.mails).toHaveLength(1);
 });
 
-test('a server that nobody vouches for gets nothing, and neither does one that refuses', async () => {
+test('fails on an untrusted certificate, a wrong password, a refusal or a closed server', async () => {
   const server = await serverWith('hush');
-  const at = { server: server.address, from, user: 'chat', password: 'hush' };
-  await expect(new Mailer().send(at, letter)).rejects.toThrow(/certificate/);
-  await expect(new Mailer(server.ca).send({ ...at, password: 'wrong' }, letter)).rejects.toThrow(
+  const settings = { server: server.address, from, user: 'chat', password: 'hush' };
+  await expect(new Mailer().send(settings, email)).rejects.toThrow(/certificate/);
+  await expect(new Mailer(server.ca).send({ ...settings, password: 'wrong' }, email)).rejects.toThrow(
     /Invalid login|wrong/,
   );
   server.refuses = 'no such mailbox';
-  await expect(new Mailer(server.ca).send(at, letter)).rejects.toThrow(/no such mailbox/);
+  await expect(new Mailer(server.ca).send(settings, email)).rejects.toThrow(/no such mailbox/);
   server.close();
-  await expect(new Mailer(server.ca).send(at, letter)).rejects.toThrow(/ECONNREFUSED/);
+  await expect(new Mailer(server.ca).send(settings, email)).rejects.toThrow(/ECONNREFUSED/);
   expect(server.mails).toEqual([]);
 });
 
-test('nothing in an address or a subject becomes another header', async () => {
+test('prevents header and SMTP command injection through the subject and body', async () => {
   const server = await serverWith();
   await new Mailer(server.ca).send(
     { server: server.address, from, user: '', password: '' },
@@ -68,11 +68,16 @@ test('nothing in an address or a subject becomes another header', async () => {
   expect(mail?.text).toBe('.\nQUIT\n.');
 });
 
-const without = ({ address }: TestMailServer) => ({ server: address, from, user: '', password: '' });
+const settingsWithoutLogin = ({ address }: TestMailServer) => ({
+  server: address,
+  from,
+  user: '',
+  password: '',
+});
 
-test('a server on the same machine that gets no password may have a self-signed certificate', async () => {
+test('accepts a self-signed certificate from a local server if no password is sent', async () => {
   const server = await serverWith();
-  await new Mailer().send(without(server), letter);
+  await new Mailer().send(settingsWithoutLogin(server), email);
   expect(server.mails).toMatchObject([{ isSecure: true }]);
 });
 
@@ -81,16 +86,16 @@ test.each([
   ['http://n1:8080', 'example.com'],
   ['https://192.0.2.1', 'example.com'],
   ['https://[2001:db8::1]', 'example.com'],
-])('a node at %s greets as %s', async (site, greeting) => {
+])('with the site %s, greets the server as %s', async (site, greeting) => {
   const server = await serverWith();
-  await new Mailer(server.ca, () => site).send(without(server), letter);
+  await new Mailer(server.ca, () => site).send(settingsWithoutLogin(server), email);
   expect(server.mails).toMatchObject([{ greeting }]);
 });
 
-test('one-click unsubscribe is offered only over HTTPS', async () => {
+test('offers one-click unsubscribe only for an HTTPS link', async () => {
   const server = await serverWith();
-  await new Mailer(server.ca).send(without(server), {
-    ...letter,
+  await new Mailer(server.ca).send(settingsWithoutLogin(server), {
+    ...email,
     unsubscribeUrl: 'http://chat.example.com/mail/end',
   });
   expect([...(server.mails[0]?.headers.keys() ?? [])].filter((it) => it.startsWith('list-'))).toEqual([
@@ -98,19 +103,21 @@ test('one-click unsubscribe is offered only over HTTPS', async () => {
   ]);
 });
 
-test('an email whose claim fails is not delivered', async () => {
+test('does not deliver an email if its claim callback returns false', async () => {
   const server = await serverWith();
-  const sending = new Mailer(server.ca).send(without(server), letter, { claim: async () => false });
+  const sending = new Mailer(server.ca).send(settingsWithoutLogin(server), email, {
+    claim: async () => false,
+  });
   expect(await sending.catch(failureOf)).toBe('temporary');
   expect(server.mails).toEqual([]);
 });
 
-test('a server has ten minutes to confirm an email, which is then in doubt', async () => {
+test('fails as in doubt if the server does not confirm within ten minutes', async () => {
   const server = await serverWith();
   server.confirms = false;
   const timers = vi.spyOn(globalThis, 'setTimeout');
   try {
-    const sending = new Mailer(server.ca).send(without(server), letter).catch(failureOf);
+    const sending = new Mailer(server.ca).send(settingsWithoutLogin(server), email).catch(failureOf);
     await expect.poll(() => server.mails, { timeout: 30_000 }).toHaveLength(1);
     timers.mock.calls.find(([, ms]) => ms === 600_000)?.[0]();
     expect(await sending).toBe('in-doubt');
@@ -146,7 +153,7 @@ test.each([
   ['final', 'DATA', '554 Message rejected: Message contains a virus.'],
   ['temporary', 'MAIL FROM', '550 5.1.1 Unknown'],
   ['temporary', 'AUTH PLAIN', '535 5.7.8 Wrong password'],
-])('a refusal is %s at %s with "%s"', (failure, command, response) => {
+])('failureOf returns %s for a refusal at %s with "%s"', (failure, command, response) => {
   const details = {
     command,
     response,

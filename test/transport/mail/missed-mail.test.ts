@@ -1,3 +1,5 @@
+/* `MissedMail` emails a reminder of unread messages to users who have been offline for an hour. */
+
 import { setImmediate } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
@@ -57,7 +59,7 @@ describe('MissedMail with quiet hours', () => {
     expect(claimed).toEqual([true, true]);
   });
 
-  it('counts a mention before many other messages, and a message before a deleted one', async () => {
+  it('counts a mention followed by many messages, and a message followed by a deleted one', async () => {
     const bob = chat.person('bob');
     bob.says('create|#open');
     chat.connect().says('0|ann123|secret', 'join|#open', 'profile|hours|11:00-14:00 UTC', 'bye');

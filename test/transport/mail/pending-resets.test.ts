@@ -1,3 +1,7 @@
+/*
+ * A node shares each pending password reset with its peers, so that another node sends the email if it fails.
+ */
+
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { RULES } from '../../../src/chat/versions.ts';
@@ -8,14 +12,14 @@ const SERVER = { server: 'smtp://mail.example.com:587', from: 'chat@example.com'
 const HOUR_MS = 3_600_000;
 
 let chat: PipeHarness;
-let letters: Email[];
+let emails: Email[];
 const IDS = ['n1', 'n2', 'n3'];
 let cannotSend: Set<string>;
 let dead: Set<string>;
 let nodes: Map<string, AccountMail>;
 
 beforeEach(() => {
-  letters = [];
+  emails = [];
   chat = new PipeHarness({}, {}, RULES);
   chat.person('ann');
   const { account } = chat.cluster.machine.people()!.byName('ann')!;
@@ -35,16 +39,16 @@ beforeEach(() => {
       nowMs: () => 0,
       warn: () => undefined,
       mailer: {
-        async send(_server, letter) {
+        async send(_server, email) {
           if (cannotSend.has(id) || dead.has(id)) throw new Error('connect ECONNREFUSED');
-          letters.push(letter);
+          emails.push(email);
         },
       },
       peers: {
         others: () => IDS.filter((it) => it !== id).map(nodeId),
         async send(to, _path, body) {
           if (dead.has(to)) throw new Error('connect ECONNREFUSED');
-          // A request travels more slowly than the note that ends it.
+          // Delay requests, so that the later message that ends a request overtakes it.
           if (body.includes('requested')) await new Promise((resolve) => setTimeout(resolve, 50));
           nodes.get(to)?.resets.receive(body);
         },
@@ -55,12 +59,13 @@ beforeEach(() => {
 afterEach(() => vi.useRealTimers());
 
 const request = () => nodes.get('n1')?.requestPasswordReset('ann@example.com', 'here', 'de');
+/** Lets two hours pass, and returns the ID of the node that sent each email. */
 async function senders(): Promise<readonly (string | undefined)[]> {
   await vi.advanceTimersByTimeAsync(2 * HOUR_MS);
-  return letters.map(({ text }) => /https:\/\/(n\d)/.exec(text)?.[1]);
+  return emails.map(({ text }) => /https:\/\/(n\d)/.exec(text)?.[1]);
 }
 
-test('a password link is sent once if nothing fails', async () => {
+test('sends a reset link once if nothing fails', async () => {
   request();
   expect(await senders()).toEqual(['n1']);
 });
@@ -68,19 +73,19 @@ test('a password link is sent once if nothing fails', async () => {
 test.each([
   [['n1'], 'n2'],
   [['n1', 'n2'], 'n3'],
-])('a password link is sent by another node, with its URL, after %j died', async (failed, sender) => {
+])("sends the reset link from another node, with that node's URL, if %j died", async (failed, sender) => {
   dead = new Set(failed);
   request();
   expect(await senders()).toEqual([sender]);
-  expect(letters[0]?.subject).toBe('Dein Chat-Passwort zurücksetzen');
-  expect(
-    nodes.get('n1')?.verifyResetTicket(/%7C(\S+)/.exec(letters[0]?.text ?? '')?.[1] ?? ''),
-  ).toMatchObject({
-    account: 1,
-  });
+  expect(emails[0]?.subject).toBe('Dein Chat-Passwort zurücksetzen');
+  expect(nodes.get('n1')?.verifyResetTicket(/%7C(\S+)/.exec(emails[0]?.text ?? '')?.[1] ?? '')).toMatchObject(
+    {
+      account: 1,
+    },
+  );
 });
 
-test('a password link is sent once after an outage of the mail server', async () => {
+test('sends a reset link once after an outage of the mail server', async () => {
   cannotSend = new Set(IDS);
   request();
   await vi.advanceTimersByTimeAsync(HOUR_MS / 4);
@@ -88,7 +93,7 @@ test('a password link is sent once after an outage of the mail server', async ()
   expect(await senders()).toHaveLength(1);
 });
 
-test('a password link is not sent to an account that was banned meanwhile, or for a damaged note', async () => {
+test('sends no reset link to an account banned meanwhile, and ignores malformed peer messages', async () => {
   dead.add('n1');
   request();
   chat.n1.service.nodeCommands.operate('root', { kind: 'ban', name: 'ann', note: '' }, () => undefined);
@@ -97,7 +102,7 @@ test('a password link is not sent to an account that was banned meanwhile, or fo
   expect(await senders()).toEqual([]);
 });
 
-test('a password link is not sent again after it was used, although the peers missed that it was sent', async () => {
+test('sends no reset link once the password was reset, even if the peers still hold the request', async () => {
   dead.add('n1');
   request();
   const reset = { kind: 'reset', name: 'ann', passwordHash: 'new', forMs: HOUR_MS } as const;
@@ -106,8 +111,8 @@ test('a password link is not sent again after it was used, although the peers mi
   expect(await senders()).toEqual([]);
 });
 
-test('a password link is sent for a node of an earlier release, which reports no credential version', async () => {
-  const asked = { id: crypto.randomUUID(), mail: 'ann@example.com' };
-  nodes.get('n2')?.resets.receive(JSON.stringify({ kind: 'requested', request: asked, afterMs: 0 }));
+test('accepts a request from an older release that has no credential version', async () => {
+  const olderRequest = { id: crypto.randomUUID(), mail: 'ann@example.com' };
+  nodes.get('n2')?.resets.receive(JSON.stringify({ kind: 'requested', request: olderRequest, afterMs: 0 }));
   expect(await senders()).toEqual(['n2']);
 });

@@ -1,3 +1,5 @@
+/* Tests single sign-on against the quirks of real OpenID Connect providers, which `OddProvider` imitates. */
+
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Provider } from '../../../src/chat/state/login-and-mail.ts';
 import { SingleSignOn, hashOf, type SignInRedirect } from '../../../src/transport/sso/single-sign-on.ts';
@@ -5,50 +7,53 @@ import { ProviderClient } from '../../../src/transport/sso/provider.ts';
 import { CLIENT, LoginBrowser, OddProvider } from '../../support/company-provider.ts';
 
 const SITE = 'https://chat.example.com';
-const TAB = 'the code of a tab';
+const TAB_CODE = 'the code of a tab';
 const MAIL = 'ann@example.com';
 
 let odd: OddProvider;
 let logged: string[];
-let laterMs: number;
+let nowMs: number;
 beforeEach(async () => {
   odd = await OddProvider.open();
   logged = [];
-  laterMs = 0;
+  nowMs = 0;
 });
 afterEach(() => odd.close());
 
-function node(more: Partial<Provider> = {}): SingleSignOn {
+function node(overrides: Partial<Provider> = {}): SingleSignOn {
   const settings = { name: 'Example', only: '', mail: 'verified', days: '30' } as const;
   return new SingleSignOn({
-    provider: () => ({ issuer: odd.issuer, ...CLIENT, ...settings, ...more }),
+    provider: () => ({ issuer: odd.issuer, ...CLIENT, ...settings, ...overrides }),
     key: () => 'a key of all nodes',
     site: () => SITE,
     client: new ProviderClient(odd.ca),
-    nowMs: () => laterMs,
+    nowMs: () => nowMs,
     warn: (text) => logged.push(text),
   });
 }
 
-const answerTo = async ({ url }: SignInRedirect): Promise<string> =>
+const callbackQuery = async ({ url }: SignInRedirect): Promise<string> =>
   new URL(await new LoginBrowser(odd.ca).visit(url, SITE)).search.slice(1);
 
-/** Does what the routes do. */
-async function signIn(at: SingleSignOn = node()) {
-  for (let begun = await at.begin(hashOf(TAB)); ;) {
-    const query = await answerTo(begun);
-    const again = await at.retry(query, begun.cookie);
-    if (again === null) return at.verifyTicket(await at.finish(query, begun.cookie), TAB);
+/**
+ * Runs a whole sign-in as the login routes do, including retries. Returns the verified login ticket's
+ * content.
+ */
+async function signIn(sso: SingleSignOn = node()) {
+  for (let begun = await sso.begin(hashOf(TAB_CODE)); ;) {
+    const query = await callbackQuery(begun);
+    const again = await sso.retry(query, begun.cookie);
+    if (again === null) return sso.verifyTicket(await sso.finish(query, begun.cookie), TAB_CODE);
     begun = again;
   }
 }
 
-describe('the issuer', () => {
+describe('the issuer URL', () => {
   test('may end in a slash, which the stored URL lacks', async () => {
     odd.path = '/application/o/chat/';
-    const at = node({ issuer: `${odd.issuer}/application/o/chat` });
-    await at.check();
-    expect(await signIn(at)).not.toBe(null);
+    const sso = node({ issuer: `${odd.issuer}/application/o/chat` });
+    await sso.check();
+    expect(await signIn(sso)).not.toBe(null);
   });
 
   test('is rejected and named if it differs in any other way', async () => {
@@ -63,10 +68,10 @@ test.each(['client_secret_basic', 'client_secret_post', 'unencoded_basic'] as co
     odd.metadata['token_endpoint_auth_methods_supported'] = ['client_secret_basic', 'client_secret_post'];
     odd.clientAuth = method;
     await node().check();
-    const at = node();
-    await signIn(at);
+    const sso = node();
+    await signIn(sso);
     odd.tokenRequests.length = 0;
-    await signIn(at);
+    await signIn(sso);
     expect(odd.tokenRequests).toEqual([method]);
   },
 );
@@ -103,29 +108,29 @@ describe('--only groups=chat', () => {
     [{ groups: [['chat']] }, 'groups=[["chat"]]'],
     [{ roles: ['chat'] }, 'no claim "groups" (claims: aud, email, exp, iat, iss, nonce, roles, sub)'],
     [{ _claim_names: { groups: 'src1' } }, 'no groups, because the user has too many'],
-  ])('refuses %j, and tells the user, the log, and doctor what was sent', async (claims, sent) => {
+  ])('refuses %j, and reports the claims to the user, the log and doctor', async (claims, sent) => {
     Object.assign(odd.claims, claims, { email: MAIL });
-    const at = node({ only: 'groups=chat' });
+    const sso = node({ only: 'groups=chat' });
     const why = `for ${MAIL} the provider sent ${sent}`;
-    await expect(signIn(at)).rejects.toThrow(why);
+    await expect(signIn(sso)).rejects.toThrow(why);
     expect(logged).toEqual([expect.stringContaining(why)]);
-    laterMs = 300_000;
-    expect(at.recentProblems()).toEqual([`5 min ago, ${logged[0]}`]);
-    laterMs = 86_400_000;
-    expect(at.recentProblems()).toEqual([]);
+    nowMs = 300_000;
+    expect(sso.recentProblems()).toEqual([`5 min ago, ${logged[0]}`]);
+    nowMs = 86_400_000;
+    expect(sso.recentProblems()).toEqual([]);
   });
 });
 
-test('an error text from the browser reaches the log short and without control characters', async () => {
-  const at = node();
-  const { url, cookie } = await at.begin(hashOf(TAB));
+test('truncates an error description and strips its control characters before logging it', async () => {
+  const sso = node();
+  const { url, cookie } = await sso.begin(hashOf(TAB_CODE));
   const state = new URL(url).searchParams.get('state') ?? '';
   const query = new URLSearchParams({
     state,
     error: 'x',
     error_description: `\u001b[2J\n${'a'.repeat(5_000)}`,
   });
-  await expect(at.finish(`${query}`, cookie)).rejects.toThrow('the provider reported');
+  await expect(sso.finish(`${query}`, cookie)).rejects.toThrow('the provider reported');
   expect(logged[0]).toMatch(/^[ -~]{100,800}$/);
 });
 
@@ -147,30 +152,30 @@ describe('an email address', () => {
   });
 });
 
-test('a name may come in parts, and a username as nickname', async () => {
+test('builds the display name from given and family name, and the username from nickname', async () => {
   Object.assign(odd.claims, { given_name: 'Anna', family_name: 'Müller', nickname: 'amu' });
   expect(await signIn()).toMatchObject({ name: 'amu', displayName: 'Anna Müller' });
 });
 
 test('sign-ins in several tabs finish in any order, and the cookie stays small', async () => {
-  const at = node();
+  const sso = node();
   const queries: string[] = [];
   let cookie = '';
   for (let tab = 0; tab < 6; tab += 1) {
-    const begun = await at.begin(hashOf(`tab ${tab}`), null, cookie);
-    queries.push(await answerTo(begun));
+    const begun = await sso.begin(hashOf(`tab ${tab}`), null, cookie);
+    queries.push(await callbackQuery(begun));
     ({ cookie } = begun);
   }
   expect(cookie.length).toBeLessThanOrEqual(2_400);
   for (const tab of [3, 5, 2, 4]) {
     const query = queries[tab] ?? '';
-    expect(at.verifyTicket(await at.finish(query, cookie), `tab ${tab}`)).not.toBe(null);
-    ({ cookie } = at.cookieWithout(query, cookie));
+    expect(sso.verifyTicket(await sso.finish(query, cookie), `tab ${tab}`)).not.toBe(null);
+    ({ cookie } = sso.cookieWithout(query, cookie));
   }
   expect(cookie).toBe('');
 });
 
-describe('the check of doctor', () => {
+describe('the provider check of `conclave doctor`', () => {
   test('reports an error that the provider sends to the redirect URI', async () => {
     odd.forbiddenScope = 'email';
     await expect(node().check()).rejects.toThrow('the provider reported: invalid_scope');
