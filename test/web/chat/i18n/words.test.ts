@@ -35,7 +35,7 @@ it.each(Object.entries(LANGUAGES))(
   },
 );
 
-const PAGE = join(import.meta.dirname, '../../../src/web/chat');
+const PAGE = join(import.meta.dirname, '../../../../src/web/chat');
 const source = readdirSync(PAGE, { recursive: true, encoding: 'utf8' })
   .filter((name) => /\.tsx?$/.test(name))
   .map((name) => readFileSync(join(PAGE, name), 'utf8'))
