@@ -6,13 +6,17 @@ import type { Listener } from './report/story.ts';
 import { run } from './run.ts';
 import { CALM } from './world/peer-mesh.ts';
 
-/** Clients go on for so long after the last fault is over. */
+/** How long clients keep sending after the last fault has ended. */
 const AFTERWARDS_MS = 500;
 
 const endMsOf = (fault: Fault): number =>
   fault.atMs + ('downMs' in fault ? fault.downMs : 'forMs' in fault ? fault.forMs : 0);
 
-/** Three nodes in calm weather, with snapshots all the time, and nothing but these faults. */
+/**
+ * A plan for three nodes with a reliable network, frequent snapshots, and only the given faults.
+ * `budget`: whether a minority of the disks (`within`) or more (`over`) may be destroyed.
+ * `spares`: the number of extra machines that may join.
+ */
 export function calmBut(seed: number, budget: Budget, faults: readonly Fault[], spares = 0): Plan {
   const drawn = drawPlan(seed, { nodes: 3, steps: null, budget });
   const { raft } = drawn.settings;
@@ -28,7 +32,7 @@ export function calmBut(seed: number, budget: Budget, faults: readonly Fault[], 
   };
 }
 
-/** Runs it, and returns what came of it; everything that must hold in any run held. */
+/** Runs the plan, asserts that no invariant was broken, and returns the run's event counters. */
 export function live(plan: Plan, listener: Listener | null = null) {
   const outcome = run(plan, listener);
   expect(outcome.failure, failureReport(outcome, 40)).toBeNull();

@@ -1,3 +1,5 @@
+/* A simulated run must depend only on its seed. The digest of a run is a checksum of all its events. */
+
 import { describe, expect, it } from 'vitest';
 import { drawPlan } from './faults/draw-plan.ts';
 import type { Told } from './report/story.ts';
@@ -5,53 +7,53 @@ import { run } from './run.ts';
 import { Dice } from './world/dice.ts';
 import { randomRuns } from '../support/random-runs.ts';
 
-const plan = (seed: number) => drawPlan(seed, { nodes: null, steps: 2_000, budget: null });
+const planForSeed = (seed: number) => drawPlan(seed, { nodes: null, steps: 2_000, budget: null });
 
-describe('a simulated run', () => {
-  it('is the same to the last byte whenever it is run, and whether or not somebody listens', () => {
+describe('simulator determinism', () => {
+  it('produces the same digest for the same seed, with or without a listener', () => {
     for (let seed = 1; seed <= randomRuns(4); seed += 1) {
-      const told: Told[] = [];
-      const [first, again, heard] = [
-        run(plan(seed)),
-        run(plan(seed)),
-        run(plan(seed), (it) => told.push(it)),
+      const events: Told[] = [];
+      const [first, again, withListener] = [
+        run(planForSeed(seed)),
+        run(planForSeed(seed)),
+        run(planForSeed(seed), (it) => events.push(it)),
       ];
       expect(again.digest).toBe(first.digest);
-      expect(heard.digest).toBe(first.digest);
+      expect(withListener.digest).toBe(first.digest);
       expect(again.events).toBe(first.events);
-      expect(told.length).toBeGreaterThan(1_000);
+      expect(events.length).toBeGreaterThan(1_000);
     }
   });
 
-  it('is another one with another seed', () => {
-    expect(run(plan(4)).digest).not.toBe(run(plan(5)).digest);
+  it('produces different digests for different seeds', () => {
+    expect(run(planForSeed(4)).digest).not.toBe(run(planForSeed(5)).digest);
   });
 });
 
-describe('chance by name', () => {
-  const draws = (dice: Dice, ...purpose: string[]): readonly number[] => {
-    const stream = dice.of(...purpose);
+describe('Dice (named random streams)', () => {
+  const firstFiveNumbers = (dice: Dice, ...streamName: string[]): readonly number[] => {
+    const stream = dice.of(...streamName);
     return Array.from({ length: 5 }, () => stream.below(1_000_000));
   };
 
-  it('draws the same for one purpose whatever else is drawn', () => {
+  it('gives a stream the same numbers regardless of draws from other streams', () => {
     const [dice, other] = [new Dice(7), new Dice(7)];
-    draws(other, 'something', 'else');
-    expect(draws(other, 'delay', 'n1')).toEqual(draws(dice, 'delay', 'n1'));
+    firstFiveNumbers(other, 'something', 'else');
+    expect(firstFiveNumbers(other, 'delay', 'n1')).toEqual(firstFiveNumbers(dice, 'delay', 'n1'));
   });
 
-  it('draws differently for every purpose and seed', () => {
+  it('gives different numbers for each stream name and seed', () => {
     const dice = new Dice(7);
     const all = [
-      draws(dice, 'delay', 'n1'),
-      draws(dice, 'delay', 'n2'),
-      draws(dice, 'loss', 'n1'),
-      draws(new Dice(8), 'delay', 'n1'),
+      firstFiveNumbers(dice, 'delay', 'n1'),
+      firstFiveNumbers(dice, 'delay', 'n2'),
+      firstFiveNumbers(dice, 'loss', 'n1'),
+      firstFiveNumbers(new Dice(8), 'delay', 'n1'),
     ];
     expect(new Set(all.flat()).size).toBe(20);
   });
 
-  it('spreads evenly', () => {
+  it('distributes numbers uniformly', () => {
     const stream = new Dice(1).of('spread');
     const buckets = Array.from({ length: 10 }, () => 0);
     for (let n = 0; n < 10_000; n += 1) buckets[stream.below(10)]! += 1;

@@ -2,8 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { randomRuns } from '../support/random-runs.ts';
 import { FileWorld } from './files/file-world.ts';
 
-describe('files, while nodes die, disks are lost or full, uploads break off and messages are deleted', () => {
-  it('are on a majority before they are sent, come back to every node, and leave nothing behind', () => {
+describe('file replication under crashes, lost or full disks, aborted uploads and deletions', () => {
+  it('stores a file on a majority before it is sent, copies it to all nodes and leaves no orphans', () => {
+    // `run` injects random faults for 400 steps, lets the cluster recover, and throws if a check fails.
     for (let seed = 1; seed <= randomRuns(400); seed++)
       expect(() => new FileWorld(seed).run(400), `seed ${seed}`).not.toThrow();
   });

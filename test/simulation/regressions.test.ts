@@ -7,12 +7,12 @@ import { run } from './run.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 
 const files = readdirSync(REGRESSIONS).filter((name) => name.endsWith('.json'));
-/** `npm test` replays a few of them. */
-const replayed = files.filter((_, place) => IS_DEEP || place % 24 === 0);
+/** `npm test` replays every 24th case; a deep run replays all of them. */
+const replayed = files.filter((_, index) => IS_DEEP || index % 24 === 0);
 
-/** Each file is a run in which something once broke. How and what, the file says. */
-describe('what the simulator once found', () => {
-  it('is kept in files that say what broke', () => {
+/** Each file holds the plan of a simulated run that once failed, and the invariant that it broke. */
+describe('stored regression cases', () => {
+  it('each have an invariant name and a seed', () => {
     expect(files.length).toBeGreaterThan(0);
     for (const file of files) {
       const { invariant, plan } = readRegression(join(REGRESSIONS, file));
@@ -21,7 +21,7 @@ describe('what the simulator once found', () => {
     }
   });
 
-  it.each(replayed)('does not happen again: %s', (file) => {
+  it.each(replayed)('replay without a failure: %s', (file) => {
     const outcome = run(readRegression(join(REGRESSIONS, file)).plan);
     expect(outcome.failure, failureReport(outcome, 40)).toBeNull();
   });

@@ -1,3 +1,8 @@
+/*
+ * What the simulator outputs about a run: HTML and NDJSON traces, and for a failed run a report, a minimal
+ * plan and a stored regression case. A plan lists all settings and faults of a run.
+ */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,23 +19,23 @@ import { run, type Outcome } from './run.ts';
 
 const FAILURE = { invariant: 'Election Safety', what: 'two leaders', stack: '' };
 
-function traced(): { plan: Plan; told: readonly Told[]; outcome: Outcome } {
-  const told: Told[] = [];
+function runWithTrace(): { plan: Plan; recorded: readonly Told[]; outcome: Outcome } {
+  const recorded: Told[] = [];
   const plan = drawPlan(5, { nodes: 3, steps: 3_000, budget: 'within' });
-  return { plan, told, outcome: run(plan, (it) => told.push(it)) };
+  return { plan, recorded, outcome: run(plan, (it) => recorded.push(it)) };
 }
 
-describe('a run that was traced', () => {
-  const { plan, told, outcome } = traced();
+describe('trace export of a simulated run', () => {
+  const { plan, recorded, outcome } = runWithTrace();
 
-  it('becomes a page with the picture in it and nothing from outside', () => {
-    const page = htmlTrace(plan, told, outcome);
+  it('htmlTrace embeds the diagram data and loads no external resources', () => {
+    const page = htmlTrace(plan, recorded, outcome);
     expect(page.includes('"stretches":[{'), 'the picture is in the page').toBe(true);
     expect(/(src|href)="(https?:)?\/\//.test(page), 'it loads nothing').toBe(false);
   });
 
-  it('becomes one JSON object an event, with what a specification needs to know', () => {
-    const events = ndjsonTrace(told)
+  it('ndjsonTrace writes one JSON object per event, with the node, its role and its log length', () => {
+    const events = ndjsonTrace(recorded)
       .trimEnd()
       .split('\n')
       .map((line) => JSON.parse(line) as Record<string, unknown>);
@@ -57,28 +62,28 @@ describe('a run that was traced', () => {
   });
 });
 
-describe('a run that failed', () => {
+describe('handling of a failed simulated run', () => {
   const plan = drawPlan(9, { nodes: 3, steps: null, budget: 'within' });
   const culprit = plan.faults[Math.floor(plan.faults.length / 2)]!;
   const [outcome] = [run(drawPlan(9, { nodes: 3, steps: 500, budget: 'within' }))];
-  /** Stands for a bug that needs one fault, whatever else happens. */
-  const rerun = (tried: Plan): Outcome => ({
+  /** A fake simulator, whose run fails exactly if the plan contains the `culprit` fault. */
+  const fakeRun = (candidate: Plan): Outcome => ({
     ...outcome,
-    plan: tried,
-    failure: tried.faults.some(({ atMs, kind }) => atMs === culprit.atMs && kind === culprit.kind)
+    plan: candidate,
+    failure: candidate.faults.some(({ atMs, kind }) => atMs === culprit.atMs && kind === culprit.kind)
       ? FAILURE
       : null,
   });
 
-  it('shrinks to the one fault that it needs', () => {
-    const smallest = shrink(rerun(plan), 500, rerun);
+  it('shrink reduces the plan to the one fault that causes the failure', () => {
+    const smallest = shrink(fakeRun(plan), 500, fakeRun);
     expect(smallest.plan.faults).toEqual([culprit]);
     expect(smallest.plan.people).toBe(0);
     expect(smallest.failure).toEqual(FAILURE);
   });
 
-  it('is told with its seed, what broke, its faults and its last events, and saved to be replayed', () => {
-    const failed = rerun(plan);
+  it('failureReport shows the seed and invariant, and saveRegression stores the plan', () => {
+    const failed = fakeRun(plan);
     const report = failureReport(failed, 10);
     expect(report).toContain('seed 9 broke: Election Safety');
     expect(report).toContain('npm run simulate -- --seed 9');
@@ -91,7 +96,7 @@ describe('a run that failed', () => {
     }
   });
 
-  it('says with which options it is drawn again', () => {
+  it('failureReport prints a replay command with all options of the plan', () => {
     const themed = drawPlan(9, { nodes: null, steps: 500, budget: null, theme: 'left behind' });
     const report = failureReport({ ...outcome, plan: themed, failure: FAILURE }, 10);
     expect(report).toContain(
@@ -102,10 +107,10 @@ describe('a run that failed', () => {
     ]);
   });
 
-  it('is replayed as its file says, whatever would be drawn today, and with what the file does not know of', () => {
+  it('readRegression keeps the stored values and fills in missing settings', () => {
     const folder = mkdtempSync(join(tmpdir(), 'conclave-regressions-'));
     try {
-      const path = saveRegression(rerun(plan), folder);
+      const path = saveRegression(fakeRun(plan), folder);
       const file = JSON.parse(readFileSync(path, 'utf8')) as Regression;
       const { windowCommands: _, ...submitter } = file.plan.settings.raft.submitter;
       const settings = { ...file.plan.settings, raft: { ...file.plan.settings.raft, submitter } };

@@ -1,3 +1,11 @@
+/*
+ * Specific fault scenarios on a simulated cluster. `planWithFaults` builds a run with a reliable network and
+ * only the listed faults. `runAndCheck` fails if the run breaks an invariant, such as losing an acknowledged
+ * write, and returns event counters. The budget `within` destroys at most a minority of the disks, and the
+ * cluster must recover. `over` may destroy more, and the cluster must then stop instead of giving wrong
+ * answers.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
@@ -7,8 +15,11 @@ import type { Fault } from './faults/plan.ts';
 
 const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];
 
-/** The power of all three fails at once. */
-const powerOfAll = (atMs: number, of: 'power' | 'power-and-batch'): Fault => ({
+/**
+ * All three nodes lose power at once. With `power-and-batch`, each disk also loses a batch that it had
+ * confirmed.
+ */
+const powerCutOnAllNodes = (atMs: number, of: 'power' | 'power-and-batch'): Fault => ({
   id: 1,
   atMs,
   kind: 'crash-all',
@@ -17,6 +28,7 @@ const powerOfAll = (atMs: number, of: 'power' | 'power-and-batch'): Fault => ({
   downMs: 50,
 });
 
+/** Damages a node's data folder: `wipe` empties it, and `cut-short` removes up to a third of the log. */
 const damage = (
   id: number,
   atMs: number,
@@ -33,9 +45,9 @@ const damage = (
 });
 const SEEDS = [1];
 
-describe('three nodes in calm weather', () => {
+describe('simulated three-node cluster', () => {
   it.runIf(IS_DEEP).each(SEEDS)(
-    'take one in again whose folder was emptied, while the log is compacted, seed %i',
+    'readmits a node with a wiped data folder by sending it a snapshot, seed %i',
     (seed) => {
       const counts = live(calmBut(seed, 'within', [damage(1, 500, n2, 'wipe', 300)]));
       expect(counts['readmitted']).toBe(1);
@@ -44,10 +56,10 @@ describe('three nodes in calm weather', () => {
   );
 
   it.runIf(IS_DEEP).each(SEEDS)(
-    'lose nothing acknowledged when one log is cut by a third, another lags, and the third is killed, seed %i',
+    'loses no acknowledged write when one log is truncated, one node lags and one crashes, seed %i',
     (seed) => {
-      const lags: Fault = { id: 1, atMs: 200, kind: 'slow-disk', node: n3, factor: 100, forMs: 1_000 };
-      const dies: Fault = {
+      const slowDisk: Fault = { id: 1, atMs: 200, kind: 'slow-disk', node: n3, factor: 100, forMs: 1_000 };
+      const crash: Fault = {
         id: 2,
         atMs: 620,
         kind: 'crash',
@@ -56,40 +68,40 @@ describe('three nodes in calm weather', () => {
         loss: { of: 'power', keep: 0 },
         downMs: 400,
       };
-      const counts = live(calmBut(seed, 'within', [lags, damage(3, 600, n2, 'cut-short'), dies]));
+      const counts = live(calmBut(seed, 'within', [slowDisk, damage(3, 600, n2, 'cut-short'), crash]));
       expect(counts['readmitted']).toBeLessThanOrEqual(1);
     },
   );
 
-  it('have no doubt of what they hold when the power of all fails in mid-batch', () => {
-    for (let place = 0; place < (IS_DEEP ? 3 : 1); place += 1) {
-      const cut = powerOfAll(300 + 10 * place, 'power');
-      expect(live(calmBut(place + 1, 'within', [cut]))).toMatchObject({ doubts: 0 });
+  it('finds no log suspect after all nodes lose power in the middle of a batch', () => {
+    for (let index = 0; index < (IS_DEEP ? 3 : 1); index += 1) {
+      const cut = powerCutOnAllNodes(300 + 10 * index, 'power');
+      expect(live(calmBut(index + 1, 'within', [cut]))).toMatchObject({ doubts: 0 });
     }
   });
 
-  it('wait when the disks of all have confirmed a batch that they have lost', () => {
-    for (let place = 0; place < (IS_DEEP ? 4 : 1); place += 1)
-      live(calmBut(place + 1, 'over', [powerOfAll(300 + 10 * place, 'power-and-batch')]));
+  it('stays safe when all disks lose a batch that they had confirmed', () => {
+    for (let index = 0; index < (IS_DEEP ? 4 : 1); index += 1)
+      live(calmBut(index + 1, 'over', [powerCutOnAllNodes(300 + 10 * index, 'power-and-batch')]));
   });
 
-  it.each(SEEDS)('wait, and say that one alone remembers, when two were emptied, seed %i', (seed) => {
+  it.each(SEEDS)('readmits no node when two of the three data folders are wiped, seed %i', (seed) => {
     const emptied = [damage(1, 500, n1, 'wipe'), damage(2, 505, n3, 'wipe')];
     const counts = live(calmBut(seed, 'over', emptied));
     expect(counts['readmitted']).toBe(0);
   });
 
   it.runIf(IS_DEEP).each(SEEDS)(
-    'keep their leader when connections are reset all the time, seed %i',
+    'keeps its leader while connections are reset every 10 ms, seed %i',
     (seed) => {
       const pairs = [
         [n1, n2],
         [n2, n3],
         [n3, n1],
       ] as const;
-      const resets = Array.from({ length: 180 }, (_, place): Fault => {
-        const [a, b] = pairs[place % 3]!;
-        return { id: place + 1, atMs: 100 + 10 * place, kind: 'reset-link', a, b };
+      const resets = Array.from({ length: 180 }, (_, index): Fault => {
+        const [a, b] = pairs[index % 3]!;
+        return { id: index + 1, atMs: 100 + 10 * index, kind: 'reset-link', a, b };
       });
       let leaders = 0;
       const counts = live(calmBut(seed, 'within', resets), ({ happening }) => {
@@ -100,47 +112,46 @@ describe('three nodes in calm weather', () => {
     },
   );
 
-  it.each(SEEDS)('elect another at once when the process of the leader dies, seed %i', (seed) => {
-    const dies: Fault = { id: 1, atMs: 700, kind: 'leader', suffers: 'crash', forMs: 500 };
-    const counts = live(calmBut(seed, 'within', [dies]));
+  it.each(SEEDS)("notices that the leader's process is gone before the election timeout, seed %i", (seed) => {
+    const crash: Fault = { id: 1, atMs: 700, kind: 'leader', suffers: 'crash', forMs: 500 };
+    const counts = live(calmBut(seed, 'within', [crash]));
+    // `hints` counts how often a node found the leader's process gone.
     expect(counts['hints']).toBeGreaterThan(0);
   });
 
-  it.runIf(IS_DEEP).each(SEEDS)(
-    'grow by one that catches up and votes, and lose one that led, seed %i',
-    (seed) => {
-      const changes = [
-        { id: 1, atMs: 300, kind: 'members', change: 'add', luck: seed },
-        { id: 2, atMs: 1_200, kind: 'members', change: 'remove-leader', luck: seed },
-      ] as const;
-      const counts = live(calmBut(seed, 'within', changes, 1));
-      expect(counts['promoted']).toBeGreaterThan(0);
-      expect(counts['removed']).toBeGreaterThan(0);
-    },
-  );
+  it.runIf(IS_DEEP).each(SEEDS)('promotes an added node to voter and removes the leader, seed %i', (seed) => {
+    const changes = [
+      { id: 1, atMs: 300, kind: 'members', change: 'add', luck: seed },
+      { id: 2, atMs: 1_200, kind: 'members', change: 'remove-leader', luck: seed },
+    ] as const;
+    const counts = live(calmBut(seed, 'within', changes, 1));
+    expect(counts['promoted']).toBeGreaterThan(0);
+    expect(counts['removed']).toBeGreaterThan(0);
+  });
 
   it.runIf(IS_DEEP)(
-    'wait for the one that a leader removed while nobody heard of it, and that led the others since',
+    'stays safe when a leader with an unreplicated removal returns after its successor crashed',
     () => {
       const nodes = [n1, n2, n3];
-      const pairs = nodes.flatMap((led) =>
-        nodes.filter((one) => one !== led).map((one) => [led, one] as const),
+      const pairs = nodes.flatMap((successor) =>
+        nodes.filter((one) => one !== successor).map((one) => [successor, one] as const),
       );
-      const committed = pairs.map(([led, damaged]) => {
-        const dies: Fault = {
+      const termCounts = pairs.map(([successor, damaged]) => {
+        const crash: Fault = {
           id: 4,
           atMs: 610,
           kind: 'crash',
-          node: led,
+          node: successor,
           moment: 'at-once',
           loss: { of: 'process', keep: 100 },
           downMs: 1_500,
         };
         const faults: readonly Fault[] = [
-          { id: 1, atMs: 500, kind: 'members', change: 'remove-once', luck: nodes.indexOf(led) },
-          // Back when all that the others have committed since is on a disk that forgets it, and on one that is away.
+          { id: 1, atMs: 500, kind: 'members', change: 'remove-once', luck: nodes.indexOf(successor) },
+          // The leader is isolated as it appends the removal. When it returns, the entries committed since
+          // then exist only on the crashed node and on the disk that lost them.
           { id: 3, atMs: 500, kind: 'leader', suffers: 'isolation', forMs: 120 },
-          dies,
+          crash,
           { id: 5, atMs: 610, kind: 'damage', node: damaged, how: 'unmarked', downMs: 1 },
         ];
         const plan = calmBut(1, 'within', faults);
@@ -148,13 +159,13 @@ describe('three nodes in calm weather', () => {
         const snapshots = { ...raft.snapshots, everyLogBytes: 1 << 20 };
         return live({ ...plan, settings: { ...plan.settings, raft: { ...raft, snapshots } } })['terms'] ?? 0;
       });
-      expect(Math.max(...committed)).toBeGreaterThan(1);
+      expect(Math.max(...termCounts)).toBeGreaterThan(1);
     },
   );
 
   it.each([
-    ['keep a leader whose backlog moves', false, 1],
-    ['replace a leader whose backlog has stalled', true, 2],
+    ['keeps a leader whose heartbeats overtake a long frame that is still arriving', false, 1],
+    ['replaces a leader whose connections stall behind a long frame', true, 2],
   ] as const)('%s', (_, stalls, expected) => {
     const backlog: Fault = { id: 1, atMs: 300, kind: 'backlog', node: 'leader', stalls, forMs: 500 };
     let leaders = 0;
@@ -164,13 +175,13 @@ describe('three nodes in calm weather', () => {
     expect(leaders).toBe(expected);
   });
 
-  it.each(SEEDS)('are upgraded one by one, and then write the next version, seed %i', (seed) => {
+  it.each(SEEDS)('raises the version on every node after a rolling upgrade, seed %i', (seed) => {
     const counts = live(calmBut(seed, 'within', [{ id: 1, atMs: 400, kind: 'roll', everyMs: 150 }]));
     expect(counts['raised']).toBeGreaterThanOrEqual(3);
   });
 
   it.each(SEEDS)(
-    'take nothing new while two disks are full, and go on when there is room, seed %i',
+    'reports low disk space while two disks are full, and recovers afterwards, seed %i',
     (seed) => {
       const full: Fault = { id: 1, atMs: 300, kind: 'full-disks', nodes: [n1, n2], forMs: 1_500 };
       const counts = live(calmBut(seed, 'within', [full]));
@@ -179,8 +190,8 @@ describe('three nodes in calm weather', () => {
   );
 });
 
-describe('five nodes', () => {
-  it.runIf(IS_DEEP).each([1, 2])('shrink to one voter and grow to five again, seed %i', (seed) => {
+describe('simulated five-node cluster', () => {
+  it.runIf(IS_DEEP).each([1, 2])('shrinks to one voter and grows back to five, seed %i', (seed) => {
     const drawn = drawPlan(seed, { nodes: null, steps: null, budget: 'within', theme: 'shrunk to one' });
     const counts = live({
       ...drawn,

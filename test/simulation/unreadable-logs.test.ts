@@ -1,3 +1,8 @@
+/*
+ * Simulated runs in which reads of log entries fail or hang. `runAndCheck` fails if a run breaks an invariant
+ * or the cluster does not recover.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
@@ -7,7 +12,7 @@ import type { Fault } from './faults/plan.ts';
 
 const [n1, n2, n3, n4] = [nodeId('n1'), nodeId('n2'), nodeId('n3'), nodeId('n4')];
 
-const down = (id: number, atMs: number, node: typeof n1, downMs: number): Fault => ({
+const crash = (id: number, atMs: number, node: typeof n1, downMs: number): Fault => ({
   id,
   atMs,
   kind: 'crash',
@@ -17,29 +22,32 @@ const down = (id: number, atMs: number, node: typeof n1, downMs: number): Fault 
   downMs,
 });
 
-describe.runIf(IS_DEEP)('a simulated cluster with unreadable logs', () => {
-  it.each([1, 2, 3, 4])('keeps every promise, seed %i', (seed) => {
+describe.runIf(IS_DEEP)('simulated cluster with unreadable logs', () => {
+  it.each([1, 2, 3, 4])('holds all invariants under random read faults, seed %i', (seed) => {
     live(drawPlan(seed, { nodes: null, steps: 6_000, budget: 'within', theme: 'unreadable logs' }));
   });
 
   it.each(['fail', 'hang'] as const)(
-    'replaces a leader whose reads %s while the majority needs them',
+    'replaces a leader whose log reads %s while the majority needs those entries',
     (how) => {
+      // n1 becomes the leader, and n2 and n3 fall behind. Once n4 is down, a majority needs one of them to
+      // catch up from n1's disk.
       const plan = calmBut(1, 'within', [
         ...nodeIds(5).map((node, n): Fault => ({ id: 10 + n, atMs: 100, kind: 'transfer', node, to: n1 })),
-        down(1, 200, n2, 200),
-        down(2, 200, n3, 200),
+        crash(1, 200, n2, 200),
+        crash(2, 200, n3, 200),
         { id: 3, atMs: 350, kind: 'stall-reads', node: n1, how, restarts: false, forMs: 400 },
-        down(4, 420, n4, 300),
+        crash(4, 420, n4, 300),
       ]);
       const { raft } = plan.settings;
       const snapshots = { ...raft.snapshots, everyLogBytes: 1_000_000_000 };
       const settings = { ...plan.settings, raft: { ...raft, snapshots, keptLogBytes: 0 } };
-      const stalled: string[] = [];
+      const stalledLeaders: string[] = [];
       live({ ...plan, nodes: 5, thinkMs: 8, settings }, ({ happening }) => {
-        if (happening.kind === 'role' && happening.reason === 'disk-stalled') stalled.push(happening.node);
+        if (happening.kind === 'role' && happening.reason === 'disk-stalled')
+          stalledLeaders.push(happening.node);
       });
-      expect(stalled).toEqual([n1]);
+      expect(stalledLeaders).toEqual([n1]);
     },
   );
 });

@@ -1,3 +1,9 @@
+/*
+ * `TraceChecker` checks a trace against Figure 2 of the Raft paper. It must accept the traces of real
+ * simulated runs, and reject them once they have been tampered with. README.md in this folder describes the
+ * trace format.
+ */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,22 +17,25 @@ import { TraceChecker } from '../../../src/raft/checker/figure-two.ts';
 import { TraceRejected, type TraceLine } from '../../../src/raft/checker/trace-file.ts';
 import { IS_DEEP, randomRuns } from '../../support/random-runs.ts';
 
-/** As `npm run simulate -- --seed N --trace F.ndjson` writes it. */
+/**
+ * Writes a trace as `npm run simulate -- --seed N --trace F.ndjson` does. The scope `paper` leaves out
+ * snapshots, membership changes and disk damage.
+ */
 function writeTrace(seed: number, path: string, scope: 'paper' | 'all' = 'paper'): void {
-  const told: Told[] = [];
+  const checkedLines: Told[] = [];
   const plan = drawPlan(seed, { nodes: null, steps: 6_000, budget: null, scope });
-  run(plan, (it) => told.push(it));
-  writeFileSync(path, ndjsonTrace(told));
+  run(plan, (it) => checkedLines.push(it));
+  writeFileSync(path, ndjsonTrace(checkedLines));
 }
 
-const linesOf = (text: string): readonly TraceLine[] =>
+const parseTrace = (text: string): readonly TraceLine[] =>
   text
     .trimEnd()
     .split('\n')
     .map((line) => JSON.parse(line) as TraceLine);
 
-/** The lines of one step stand together, and have its number. */
-function judge(lines: readonly TraceLine[]): void {
+/** Groups the lines by step number and checks each step. Throws `TraceRejected` if a step breaks a rule. */
+function checkTrace(lines: readonly TraceLine[]): void {
   const steps = new Map<number, { nid: string; cause: TraceLine; events: TraceLine[] }>();
   for (const line of lines) {
     const step = steps.get(line.step);
@@ -37,7 +46,7 @@ function judge(lines: readonly TraceLine[]): void {
   for (const step of steps.values()) checker.checkStep(step);
 }
 
-describe('the trace of a run, read by a stranger who knows Figure 2', () => {
+describe('TraceChecker on traces of simulated runs', () => {
   let folder = '';
   let lines: readonly TraceLine[] = [];
 
@@ -45,101 +54,103 @@ describe('the trace of a run, read by a stranger who knows Figure 2', () => {
     folder = mkdtempSync(join(tmpdir(), 'conclave-trace-'));
     const path = join(folder, 'run.ndjson');
     writeTrace(3, path);
-    lines = linesOf(readFileSync(path, 'utf8'));
+    lines = parseTrace(readFileSync(path, 'utf8'));
   });
 
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  /** The trace with one line of it told otherwise. */
-  const doctored = (
-    is: (line: TraceLine) => boolean,
+  /** The trace with its first matching line changed, or removed if `change` returns null. */
+  const withChangedLine = (
+    matches: (line: TraceLine) => boolean,
     change: (line: TraceLine) => TraceLine | null,
   ): readonly TraceLine[] => {
-    const place = lines.findIndex(is);
-    expect(place, 'there is such a line').toBeGreaterThanOrEqual(0);
-    const changed = change(lines[place]!);
-    return [...lines.slice(0, place), ...(changed === null ? [] : [changed]), ...lines.slice(place + 1)];
+    const index = lines.findIndex(matches);
+    expect(index, 'there is such a line').toBeGreaterThanOrEqual(0);
+    const changed = change(lines[index]!);
+    return [...lines.slice(0, index), ...(changed === null ? [] : [changed]), ...lines.slice(index + 1)];
   };
 
-  // With 2 and 21, a node whose disk is full takes part of what the leader sends.
-  it.each(IS_DEEP ? [1, 2, 3, 4, 21] : [1])('is allowed from beginning to end, seed %i', (seed) => {
+  // With seeds 2 and 21, a node whose disk is full accepts only part of what the leader sends.
+  it.each(IS_DEEP ? [1, 2, 3, 4, 21] : [1])('accepts a complete trace, seed %i', (seed) => {
     const path = join(folder, `${seed}.ndjson`);
     writeTrace(seed, path);
-    const names = new Set(linesOf(readFileSync(path, 'utf8')).map(({ name }) => name));
+    const names = new Set(parseTrace(readFileSync(path, 'utf8')).map(({ name }) => name));
     for (const name of ['InitState', 'BecomeLeader', 'Replicate', 'Append', 'Persist', 'Ready', 'Commit'])
       expect(names).toContain(name);
-    expect(() => judge(linesOf(readFileSync(path, 'utf8')))).not.toThrow();
+    expect(() => checkTrace(parseTrace(readFileSync(path, 'utf8')))).not.toThrow();
   });
 
   it.each(IS_DEEP ? [5, 6, 7, 8, 9] : [9])(
-    'is allowed with snapshots and membership changes, seed %i',
+    'accepts a trace with snapshots and membership changes, seed %i',
     (seed) => {
       const path = join(folder, `all-${seed}.ndjson`);
       writeTrace(seed, path, 'all');
-      expect(() => judge(linesOf(readFileSync(path, 'utf8')))).not.toThrow();
+      expect(() => checkTrace(parseTrace(readFileSync(path, 'utf8')))).not.toThrow();
     },
   );
 
-  it('is rejected if a vote is left out that made a leader', () => {
+  it('rejects a leader that was elected without a majority of votes', () => {
     const leader = lines.find(({ name }) => name === 'BecomeLeader')!;
-    const without = lines.map((line) =>
+    const tampered = lines.map((line) =>
       line.msg?.type === 'request-vote-response' && line.msg.to === leader.nid && line.step <= leader.step
         ? { ...line, msg: { ...line.msg, reject: true } }
         : line,
     );
-    expect(() => judge(without)).toThrow(/leads with 1 votes/);
+    expect(() => checkTrace(tampered)).toThrow(/leads with 1 votes/);
   });
 
-  it('is rejected if somebody receives what nobody sent', () => {
-    const isAnswer = ({ name, msg }: TraceLine): boolean =>
+  it('rejects a received message that was never sent', () => {
+    const isAcceptedAppend = ({ name, msg }: TraceLine): boolean =>
       name === 'ReceiveAppendEntriesResponse' && msg?.reject === false;
-    const invented = doctored(isAnswer, (line) => ({
+    const invented = withChangedLine(isAcceptedAppend, (line) => ({
       ...line,
       msg: { ...line.msg!, index: (line.msg?.index ?? 0) + 1 },
     }));
-    expect(() => judge(invented)).toThrow(/nobody has sent that/);
+    expect(() => checkTrace(invented)).toThrow(/nobody has sent that/);
   });
 
-  it('is rejected if entries are accepted before the disk has answered', () => {
-    const hasAppended = lines.find(({ name }) => name === 'Append')!;
+  it('rejects entries that are acknowledged before the disk has confirmed them', () => {
+    const firstAppend = lines.find(({ name }) => name === 'Append')!;
     const isReady = ({ name, nid, step }: TraceLine): boolean =>
-      name === 'Ready' && nid === hasAppended.nid && step > hasAppended.step;
-    expect(() => judge(doctored(isReady, (line) => ({ ...line, ticket: 0 })))).toThrow(TraceRejected);
+      name === 'Ready' && nid === firstAppend.nid && step > firstAppend.step;
+    expect(() => checkTrace(withChangedLine(isReady, (line) => ({ ...line, ticket: 0 })))).toThrow(
+      TraceRejected,
+    );
   });
 
-  it('is rejected if a read is served without a confirmation', () => {
-    const without = lines.map((line) =>
+  it('rejects a read that is served without confirmation by a majority', () => {
+    const tampered = lines.map((line) =>
       line.msg?.type === 'heartbeat-response' ? { ...line, msg: { ...line.msg, readSeq: 0 } } : line,
     );
-    expect(() => judge(without)).toThrow(/serves a read after 1 of/);
+    expect(() => checkTrace(tampered)).toThrow(/serves a read after 1 of/);
   });
 
-  it('is rejected if a node campaigns without pre-votes', () => {
-    const without = lines.map((line) =>
+  it('rejects a campaign without a majority of pre-votes', () => {
+    const tampered = lines.map((line) =>
       line.msg?.type === 'pre-vote-response' ? { ...line, msg: { ...line.msg, reject: true } } : line,
     );
-    expect(() => judge(without)).toThrow(/campaigns with 1 pre-votes/);
+    expect(() => checkTrace(tampered)).toThrow(/campaigns with 1 pre-votes/);
   });
 
-  it('is rejected if a node comes back with less than its disk had', () => {
+  it('rejects a restart with fewer entries than were durable', () => {
     const restart = lines.filter(({ name, terms }) => name === 'InitState' && (terms?.length ?? 0) > 2)[0]!;
-    const forgetful = doctored(
+    const withLostEntries = withChangedLine(
       (line) => line === restart,
       (line) => ({ ...line, log: 1, durable: 1, terms: line.terms!.slice(0, 1) }),
     );
-    expect(() => judge(forgetful)).toThrow(/another state than its disk can have had/);
+    expect(() => checkTrace(withLostEntries)).toThrow(/another state than its disk can have had/);
   });
 
-  it('is rejected if an entry is another one on the way into a log', () => {
-    const other = doctored(
+  it('rejects appended entries whose term was changed', () => {
+    const withWrongTerm = withChangedLine(
       ({ name, entries }) => name === 'Append' && (entries?.length ?? 0) > 0,
       (line) => ({ ...line, entries: line.entries!.map((entry) => ({ ...entry, term: entry.term + 1 })) }),
     );
-    expect(() => judge(other)).toThrow(TraceRejected);
+    expect(() => checkTrace(withWrongTerm)).toThrow(TraceRejected);
   });
 
-  it('is rejected if any line says anything else of its node', () => {
-    const others: readonly ((line: TraceLine) => TraceLine)[] = [
+  it('rejects any line with a wrong term, vote, commit index, role, log length or durable index', () => {
+    const corruptions: readonly ((line: TraceLine) => TraceLine)[] = [
       (line) => ({ ...line, state: { ...line.state, term: line.state.term + 1 } }),
       (line) => ({ ...line, state: { ...line.state, vote: line.state.vote === 'n1' ? 'n2' : 'n1' } }),
       (line) => ({ ...line, state: { ...line.state, commit: line.state.commit + 1 } }),
@@ -147,16 +158,20 @@ describe('the trace of a run, read by a stranger who knows Figure 2', () => {
       (line) => ({ ...line, log: line.log + 1 }),
       (line) => ({ ...line, durable: line.durable + 1 }),
     ];
-    // A stranger cannot know in which term, and with which vote, a node was when it was first seen.
+    // The checker takes a node's first state as given, so those lines are left unchanged.
     const firstSeen = new Set(
       lines[0]!.conf[0].map((id) => lines.find(({ name, nid }) => name === 'InitState' && nid === id)),
     );
-    const told = lines.filter((line) => line.name !== 'Crash' && !firstSeen.has(line));
+    const checkedLines = lines.filter((line) => line.name !== 'Crash' && !firstSeen.has(line));
     fc.assert(
-      fc.property(fc.nat({ max: told.length - 1 }), fc.nat({ max: others.length - 1 }), (place, kind) => {
-        const lie = doctored((line) => line === told[place], others[kind]!);
-        expect(() => judge(lie)).toThrow(TraceRejected);
-      }),
+      fc.property(
+        fc.nat({ max: checkedLines.length - 1 }),
+        fc.nat({ max: corruptions.length - 1 }),
+        (index, kind) => {
+          const corrupted = withChangedLine((line) => line === checkedLines[index], corruptions[kind]!);
+          expect(() => checkTrace(corrupted)).toThrow(TraceRejected);
+        },
+      ),
       { numRuns: randomRuns(60) },
     );
   });
