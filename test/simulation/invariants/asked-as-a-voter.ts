@@ -4,12 +4,12 @@ import type { Message } from '../../../src/raft/core/messages.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 import type { NodeRecord } from './node-record.ts';
 
-/** By node and who asks it: the term for which it must promise its vote. */
+/** By node and candidate, the term for which the node must grant its pre-vote. */
 const dueOf = new WeakMap<NodeRecord, Map<NodeId, number>>();
 
 /**
- * A node that is asked for its vote gives it, though it does not know itself for a voter: it may have become one by an entry that
- * it has not got yet, and without it there may be no majority (dissertation §4.2.1).
+ * A node grants its vote even if its own log does not list it as a voter. An entry that it lacks may have
+ * promoted it, and there may be no majority without it (dissertation §4.2.1).
  */
 export const votesWhenAsked: Invariant = {
   name: 'Who Is Asked Is A Voter',
@@ -33,13 +33,16 @@ export const votesWhenAsked: Invariant = {
   },
 };
 
-/** It follows nobody, vouches for its disk, and its log is not ahead: whether it votes, by its own log, is no reason. */
-function mustGrant(core: Raft, asked: Extract<Message, { kind: 'pre-vote' }>): boolean {
+/**
+ * Whether a non-voter must grant the pre-vote: it has no leader, its disk is trusted, and its log is not
+ * ahead.
+ */
+function mustGrant(core: Raft, request: Extract<Message, { kind: 'pre-vote' }>): boolean {
   const { lastTerm, lastIndex } = core.log;
   const isAhead =
-    lastTerm > asked.lastLogTerm || (lastTerm === asked.lastLogTerm && lastIndex > asked.lastLogIndex);
-  const followsNobody = core.leader === null;
+    lastTerm > request.lastLogTerm || (lastTerm === request.lastLogTerm && lastIndex > request.lastLogIndex);
+  const hasNoLeader = core.leader === null;
   return (
-    !core.isVoter && followsNobody && core.standing === 'voting' && asked.nextTerm > core.term && !isAhead
+    !core.isVoter && hasNoLeader && core.standing === 'voting' && request.nextTerm > core.term && !isAhead
   );
 }

@@ -1,6 +1,6 @@
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 
-/** Along the committed log cluster time never falls, whoever led. */
+/** Cluster time never decreases along the committed log, even across leaders. */
 export const clusterTimeNeverFalls: Invariant = {
   name: 'Cluster Time Never Falls',
   committed(history, index) {

@@ -1,6 +1,9 @@
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 
-/** A leader commits only entries of its own term by counting; those before them come with them (§5.4.2, Figure 8). */
+/**
+ * A leader commits by counting replicas only entries of its own term. Earlier ones commit with them (§5.4.2,
+ * Figure 8).
+ */
 export const commitRule: Invariant = {
   name: 'Only Its Own Term By Counting',
   stepped(_history, record, core) {

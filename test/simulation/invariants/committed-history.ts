@@ -2,11 +2,13 @@ import { BrokenInvariant, type Invariant } from './invariant.ts';
 import { sameBytes } from './same-bytes.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 
-/** State Machine Safety (Raft, Figure 3): what was committed at an index once stays so, for everybody and for ever. */
+/**
+ * State Machine Safety (Raft, Figure 3): an entry that was committed at an index never changes, on any node.
+ */
 export const committedHistoryIsImmutable: Invariant = {
   name: 'State Machine Safety',
   stepped(history, record, core) {
-    // What a snapshot stands for is compared where it is loaded.
+    // Entries covered by a snapshot are checked when the snapshot is loaded.
     const from = Math.max(record.commitIndex + 1, core.log.firstIndex);
     for (let index = from; index <= core.commitIndex; index += 1) {
       const known = history.committed[index - 1];

@@ -1,6 +1,6 @@
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 
-/** A node takes nothing for durable that its disk has not answered for. */
+/** A node treats an entry as durable only after its disk has confirmed it. */
 export const durableMarkNotPastIssued: Invariant = {
   name: 'Durable Mark',
   stepped(_history, record, core) {

@@ -3,7 +3,7 @@ import type { History } from './history.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 import { majorityOf, votersAt } from './quorum.ts';
 
-/** Whatever anybody takes for committed is on the disks of a majority at that moment, those of crashed nodes included. */
+/** When an entry is committed, it is on the disks of a majority, counting those of crashed nodes. */
 export const durableOnQuorum: Invariant = {
   name: 'Committed Is Durable On A Quorum',
   committed(history, index) {
@@ -20,7 +20,7 @@ export const durableOnQuorum: Invariant = {
   },
 };
 
-/** The voters of the membership that was in force where it was committed: at the leader, which is the first to know. */
+/** The voters in the membership of the node that first saw the commit, which is the leader. */
 function votersBehind(history: History, by: NodeId): readonly NodeId[] {
   const core = history.records.get(by)?.core ?? null;
   return core === null ? [...history.records.keys()] : votersAt(core);

@@ -4,32 +4,33 @@ import type { History } from './history.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 import type { NodeRecord } from './node-record.ts';
 
-/** How a log ends. */
+/** The term and index of a log's last entry. */
 interface LogEnd {
   readonly lastLogTerm: number;
   readonly lastLogIndex: number;
 }
 
-/** A question that has reached a voter: how the candidate's log ends at best, and the voter's own at least. */
-interface Question {
+/** Vote requests of one candidate to one voter: the candidate's newest log end, and the voter's oldest. */
+interface VoteRequests {
   theirs: LogEnd;
   ours: LogEnd;
-  /** Of the questions that have no answer yet, one may be old: how the candidate's log ended at worst. */
+  /** The candidate's oldest log end among the unanswered requests, since one of them may be stale. */
   unanswered: LogEnd | null;
 }
 
-const askedIn = new WeakMap<History, Map<string, Question>>();
+const requestsByRun = new WeakMap<History, Map<string, VoteRequests>>();
 
 /**
- * A vote, or the promise of one, goes only to a candidate whose log is at least as up-to-date as the voter's (§5.4.1). What
- * counts is the voter's log when it was asked: an answer that waits for the disk may leave when the log has grown.
+ * A vote or pre-vote goes only to a candidate whose log is at least as up-to-date as the voter's (§5.4.1).
+ * The voter's log at the time of the request counts, because it may grow while the response waits for the
+ * disk.
  */
 export const electionRestriction: Invariant = {
   name: 'Election Restriction',
   hears(history, record, from, message) {
     if (message.kind !== 'request-vote' && message.kind !== 'pre-vote') return;
-    let asked = askedIn.get(history);
-    if (asked === undefined) askedIn.set(history, (asked = new Map()));
+    let asked = requestsByRun.get(history);
+    if (asked === undefined) requestsByRun.set(history, (asked = new Map()));
     const { log } = record.core ?? {};
     const ours: LogEnd = { lastLogTerm: log?.lastTerm ?? 0, lastLogIndex: log?.lastIndex ?? 0 };
     const key = keyOf(record, from, message);
@@ -44,10 +45,10 @@ export const electionRestriction: Invariant = {
   },
   says(history, record, message, to) {
     if (message.kind !== 'pre-vote-response') return;
-    const question = askedIn.get(history)?.get(keyOf(record, to, message));
-    const theirs = question?.unanswered ?? null;
-    if (question === undefined || theirs === null) return;
-    question.unanswered = null;
+    const requests = requestsByRun.get(history)?.get(keyOf(record, to, message));
+    const theirs = requests?.unanswered ?? null;
+    if (requests === undefined || theirs === null) return;
+    requests.unanswered = null;
     if (mustGrant(record, message, theirs))
       throw new BrokenInvariant(
         this.name,
@@ -56,9 +57,9 @@ export const electionRestriction: Invariant = {
   },
   sent(history, record, to, message) {
     if (message.kind !== 'request-vote-response' && message.kind !== 'pre-vote-response') return;
-    const question = askedIn.get(history)?.get(keyOf(record, to, message));
-    if (question === undefined) return;
-    const { theirs, ours } = question;
+    const requests = requestsByRun.get(history)?.get(keyOf(record, to, message));
+    if (requests === undefined) return;
+    const { theirs, ours } = requests;
     if (message.granted && isBehind(theirs, ours))
       throw new BrokenInvariant(
         this.name,
@@ -67,20 +68,23 @@ export const electionRestriction: Invariant = {
   },
 };
 
-/** Nobody who has no leader, and is not ahead, may refuse: two such could wait for each other for ever. */
+/**
+ * A node without a leader whose log is not ahead must not refuse, or two such nodes could block each other
+ * forever.
+ */
 function mustGrant(
   { core, role, term }: NodeRecord,
   { granted, nextTerm }: Extract<Message, { kind: 'pre-vote-response' }>,
   theirs: LogEnd,
 ): boolean {
   if (granted || core === null || core.term !== term || nextTerm <= term) return false;
-  const had = role === 'pre-candidate' || role === 'candidate';
-  const has = core.role === 'pre-candidate' || core.role === 'candidate';
+  const wasCampaigning = role === 'pre-candidate' || role === 'candidate';
+  const isCampaigning = core.role === 'pre-candidate' || core.role === 'candidate';
   return (
-    // A disk in doubt is a reason of its own.
+    // A node with a suspect disk may refuse.
     core.standing === 'voting' &&
-    had &&
-    has &&
+    wasCampaigning &&
+    isCampaigning &&
     !isBehind(theirs, { lastLogTerm: core.log.lastTerm, lastLogIndex: core.log.lastIndex })
   );
 }

@@ -1,6 +1,6 @@
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 
-/** At most one leader a term, over all of history (Raft, Figure 3). */
+/** Each term has at most one leader, over the whole run (Raft, Figure 3). */
 export const electionSafety: Invariant = {
   name: 'Election Safety',
   stepped(history, record, core) {

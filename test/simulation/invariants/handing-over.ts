@@ -10,10 +10,13 @@ interface Transfer {
 
 const transferOf = new WeakMap<NodeRecord, Transfer>();
 
-/** Between two looks at the clock a node may be in the middle of a turn. */
+/** Tolerance, because a node may be in the middle of a turn when a tick arrives. */
 const SLACK_TICKS = 5;
 
-/** A leader that hands over takes no proposals meanwhile, and gives up when its successor does not take over (dissertation §3.10). */
+/**
+ * During a leadership transfer the leader accepts no proposals. It aborts if the target does not take over in
+ * time (dissertation §3.10).
+ */
 export const handingOver: Invariant = {
   name: 'A Leader Hands Over, Or Goes On',
   says(_history, { id, core }, message) {
@@ -34,7 +37,8 @@ export const handingOver: Invariant = {
       return;
     }
     const { lastIndex } = core.log;
-    // A turn is looked at as a whole: in one, a leader may give up after its time, append something, and ask the same node again.
+    // A turn is checked as a whole. Within one, a leader may time out, append, and start a new transfer to
+    // the same node.
     const isOver = before !== undefined && record.ticks - before.sinceTick >= limits.electionTicks;
     if (before?.term !== core.term || before.target !== target || (isOver && lastIndex > before.lastIndex)) {
       transferOf.set(record, { term: core.term, target, sinceTick: record.ticks, lastIndex });
@@ -45,13 +49,13 @@ export const handingOver: Invariant = {
         this.name,
         `${record.id} hands over to ${target}, and appends entry ${lastIndex} meanwhile`,
       );
-    const patience = limits.electionTicks + SLACK_TICKS;
-    // Whoever leaves tries again, until it has to go without.
+    const maxTicks = limits.electionTicks + SLACK_TICKS;
+    // A leader that is shutting down retries until it has to stop.
     const sinceTick = Math.max(before.sinceTick, record.askedToHandOverAtTick);
-    if (!record.isLeaving && record.ticks - sinceTick > patience)
+    if (!record.isLeaving && record.ticks - sinceTick > maxTicks)
       throw new BrokenInvariant(
         this.name,
-        `${record.id} has been handing over to ${target} for ${patience} ticks, and takes no proposals`,
+        `${record.id} has been handing over to ${target} for ${maxTicks} ticks, and takes no proposals`,
       );
   },
 };

@@ -2,41 +2,42 @@ import type { NodeId } from '../../../src/base/ordered-log.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 import type { NodeRecord } from './node-record.ts';
 
-/** By the ticks that a core has taken: when it last heard a leader. */
-interface Hearing {
+/** When a node last received a message from a leader, counted in the ticks of its core. */
+interface LeaderContact {
   readonly core: object | null;
   ticks: number;
   heardAt: number;
-  /** The leader that seems to be gone, as its process was told. */
+  /** The leader whose process the network has reported as gone. */
   hinted: NodeId | null;
 }
 
-const hearingOf = new WeakMap<NodeRecord, Hearing>();
+const contactOf = new WeakMap<NodeRecord, LeaderContact>();
 
 /**
- * Nobody stands for election, or promises a vote to somebody who does (dissertation §4.2.3), within an election timeout of the
- * leader's last word (§5.2), unless it was told since that the leader's process is gone: a connection that was merely reset deposes nobody.
+ * Within an election timeout of the leader's last message (§5.2), a node neither campaigns nor grants a
+ * pre-vote (dissertation §4.2.3), unless the leader's process was reported as gone. A mere connection reset
+ * must not depose a leader.
  */
 export const heardLeaderIsKept: Invariant = {
   name: 'A Leader That Is Heard Is Kept',
   takes(_history, record, input) {
-    const hearing = current(record);
-    if (input.kind === 'tick') hearing.ticks += 1;
+    const contact = current(record);
+    if (input.kind === 'tick') contact.ticks += 1;
     if (input.kind === 'leader-suspected') {
       if (!record.hintsOf.delete(input.leader))
         throw new BrokenInvariant(
           this.name,
           `${record.id} takes the process of ${input.leader} for gone, and nobody has told it so`,
         );
-      hearing.hinted = input.leader;
+      contact.hinted = input.leader;
     }
     if (input.kind !== 'receive') return;
     const { kind, term } = input.message;
-    // What it has done in this very turn counts, too: it may have begun a later term.
+    // Use the core's current term too, because it may have risen in this turn.
     const now = Math.max(record.term, record.core?.term ?? 0);
     if ((kind !== 'append-entries' && kind !== 'heartbeat') || term < now) return;
-    hearing.heardAt = hearing.ticks;
-    hearing.hinted = null;
+    contact.heardAt = contact.ticks;
+    contact.hinted = null;
   },
   says({ limits }, record, message, to) {
     const { ticks, heardAt, hinted } = current(record);
@@ -56,14 +57,14 @@ export const heardLeaderIsKept: Invariant = {
   },
 };
 
-function current(record: NodeRecord): Hearing {
-  const known = hearingOf.get(record);
+function current(record: NodeRecord): LeaderContact {
+  const known = contactOf.get(record);
   if (known !== undefined && known.core === record.core) return known;
-  // A process that has just begun has heard nobody.
+  // A new process has not heard from any leader.
   const isSame = known !== undefined && known.core === null && record.core !== null;
-  const hearing: Hearing = isSame
+  const contact: LeaderContact = isSame
     ? { ...known, core: record.core }
     : { core: record.core, ticks: 0, heardAt: -Infinity, hinted: null };
-  hearingOf.set(record, hearing);
-  return hearing;
+  contactOf.set(record, contact);
+  return contact;
 }

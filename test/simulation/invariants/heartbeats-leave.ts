@@ -5,7 +5,9 @@ import type { NodeRecord } from './node-record.ts';
 
 type Heartbeat = Extract<Message, { kind: 'heartbeat' }>;
 
-/** What a node's core has asked to be sent in the present turn, and what of it has left. */
+/**
+ * The heartbeats that a node's core requested in the current turn, and the peers to which messages were sent.
+ */
 interface Turn {
   isTick: boolean;
   readonly heartbeats: Map<NodeId, Heartbeat>;
@@ -16,8 +18,9 @@ interface Turn {
 const turnOf = new WeakMap<NodeRecord, Turn>();
 
 /**
- * A heartbeat that a tick asks for leaves in its turn: it is answered at once, by whoever lives. An append in its place is answered
- * by a disk, and a slow one would depose a healthy leader (dissertation §6.2).
+ * A heartbeat caused by a tick is sent in the same turn, because any live follower answers it at once. An
+ * append sent instead waits for the follower's disk, and a slow disk would depose a healthy leader
+ * (dissertation §6.2).
  */
 export const heartbeatsLeave: Invariant = {
   name: 'Heartbeats Wait For No Disk',

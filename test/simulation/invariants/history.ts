@@ -100,7 +100,7 @@ const INVARIANTS: readonly Invariant[] = [
   roomIsKept,
 ];
 
-/** Of a run's settings, those that the invariants measure by. */
+/** The settings of a run that the invariants check against. */
 export interface Limits {
   readonly electionTicks: number;
   readonly maxUncommittedBytes: number;
@@ -117,28 +117,28 @@ export interface Limits {
 
 export interface CommittedEntry {
   readonly entry: Entry;
-  /** The term of the node that was first seen to know of it: leaders of later terms must have it. */
+  /** The term of the node that first saw the commit. Leaders of later terms must have the entry. */
   readonly inTerm: number;
   readonly by: NodeId;
 }
 
-/** All that has been seen in a run, over all crashes, and the invariants that watch it. */
+/** Records everything observed in a run, across crashes, and calls the invariants on each event. */
 export class History {
   readonly records: ReadonlyMap<NodeId, NodeRecord>;
   readonly leaderOfTerm = new Map<number, NodeId>();
-  /** By index and term, the one entry that may stand there, and the term of the one before it. */
+  /** By index and term, the only entry allowed there, and the term of its predecessor. */
   readonly entries = new Map<number, Map<number, { readonly entry: Entry; readonly previousTerm: number }>>();
   readonly committed: CommittedEntry[] = [];
-  /** By server and term, whom it told that it has its vote. */
+  /** By server (node and folder ID) and term, the candidate that it voted for. */
   readonly votes = new Map<string, NodeId>();
-  /** The memberships that are committed, by their entries' places in the log. */
+  /** The committed memberships, with their log indexes. */
   readonly memberships: { readonly index: number; readonly members: readonly ClusterMember[] }[] = [];
   readonly limits: Limits;
-  /** How often the invariants looked. */
+  /** The number of steps that were checked. */
   steps = 0;
   readonly #onCommitted: (entry: Entry) => void;
 
-  /** `onCommitted`: an entry was seen to be committed for the first time; called in the order of the log. */
+  /** `onCommitted` is called once for each committed entry, in log order. */
   constructor(nodes: readonly NodeId[], limits: Limits, onCommitted: (entry: Entry) => void) {
     this.records = new Map(nodes.map((id) => [id, new NodeRecord(id)]));
     this.limits = limits;
@@ -169,18 +169,19 @@ export class History {
     this.record(node).madeDurable(batch, this.#prefix);
   }
 
-  /** A tick has come to a node, which will take it in its next turn. */
+  /** A node received a tick, which its core will process in the next turn. */
   ticked(node: NodeId, disk: DiskCondition): void {
     const record = this.record(node);
     record.disk = disk;
     for (const invariant of INVARIANTS) invariant.ticked?.(this, record);
   }
 
-  /** A node's core is about to take this. */
+  /** A node's core is about to process this input. */
   takes(node: NodeId, input: Input): void {
     const record = this.record(node);
     if (input.kind === 'tick') record.ticked();
-    // By somebody, or by a leader that is of no use to itself: it may ask again in the turn in which the core gave up.
+    // Requested by an operator or by a stalled leader itself, possibly in the turn in which the last transfer
+    // timed out.
     if (input.kind === 'transfer') record.askedToHandOverAtTick = record.ticks;
     if (input.kind === 'arriving') record.heardAtTick.set(input.from, record.ticks);
     if (input.kind === 'receive') {
@@ -190,11 +191,11 @@ export class History {
     for (const invariant of INVARIANTS) invariant.takes?.(this, record, input);
   }
 
-  /** A node's driver tells of something; of a message that its core has to send, among others. */
+  /** A node's driver emitted an event, such as a message that the core wants to send. */
   told(node: NodeId, event: RaftEvent): void {
     const record = this.record(node);
     for (const invariant of INVARIANTS) invariant.told?.(this, record, event);
-    // Now, and not when the turn is over: another membership may be in force by then.
+    // Record it now, because another membership may be in force by the end of the turn.
     if (event.kind === 'commit' && record.core !== null) this.noteCommitted(node, record.core);
     if (event.kind !== 'sent') return;
     record.answered(event.to, event.message);
@@ -206,7 +207,7 @@ export class History {
     for (const invariant of INVARIANTS) invariant.sent?.(this, record, to, message);
   }
 
-  /** A snapshot on its way, and the answers to it, are no business of the core. */
+  /** For frames that bypass the core: snapshot chunks and their acknowledgments. */
   frameSent(node: NodeId, to: NodeId, frame: Frame): void {
     const record = this.record(node);
     for (const invariant of INVARIANTS) invariant.frameSent?.(this, record, to, frame);
@@ -226,7 +227,9 @@ export class History {
     record.stepped(core);
   }
 
-  /** What this node knows to be committed joins the history. Also called while it applies, before its step is over. */
+  /**
+   * Records the entries that this node knows to be committed. Also called while it applies them, in mid-step.
+   */
   noteCommitted(node: NodeId, core: Raft): void {
     for (let index = this.committed.length + 1; index <= core.commitIndex; index += 1) {
       if (index <= core.log.baseIndex) throw this.#beyondCommitted(node, core.log.baseIndex);

@@ -1,6 +1,9 @@
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 
-/** base ≤ snapshot ≤ applied ≤ commit ≤ last, on every node. (What is applied is compared while it happens.) */
+/**
+ * base ≤ snapshot ≤ applied ≤ commit ≤ last, on every node. The checker compares the applied commands
+ * separately.
+ */
 export const indexesInOrder: Invariant = {
   name: 'Base ≤ Snapshot ≤ Applied ≤ Commit ≤ Last',
   stepped(_history, record, core) {

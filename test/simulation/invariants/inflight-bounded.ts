@@ -2,10 +2,10 @@ import { logIndex } from '../../../src/raft/core/ids.ts';
 import type { Raft } from '../../../src/raft/core/raft.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 
-/** Up to where each leader was seen to have sent to each follower. */
+/** By leader and follower, the next index as of the previous step. */
 const sentBy = new WeakMap<Raft, Map<string, number>>();
 
-/** No more than so many bytes are on their way to a follower, or one single entry. */
+/** At most `maxInflightBytes`, or a single entry, are in flight to a follower. */
 export const inflightIsBounded: Invariant = {
   name: 'Bytes On Their Way Are Bounded',
   stepped({ limits }, record, core) {

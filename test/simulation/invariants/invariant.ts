@@ -8,7 +8,10 @@ import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { History } from './history.ts';
 import type { NodeRecord } from './node-record.ts';
 
-/** A promise was broken in a run. `invariant` is its name in the literature. */
+/**
+ * Thrown when a run violates an invariant. `invariant` is its name, from the Raft literature where it has
+ * one.
+ */
 export class BrokenInvariant extends Error {
   override readonly name = 'BrokenInvariant';
   readonly invariant: string;
@@ -20,31 +23,31 @@ export class BrokenInvariant extends Error {
 }
 
 /**
- * One thing that must always hold. Each method is called at its moment, and looks only at what has changed by it. What
- * `record` tells is still of before, for it is brought up to date after all invariants have looked.
+ * A property that must always hold. Each hook is called on its event and checks only what that event changed.
+ * `record` still holds the previous state, because it is updated after all invariants have run.
  */
 export interface Invariant {
   readonly name: string;
   /** A process has recovered its log, and has done nothing yet. */
   started?(history: History, record: NodeRecord, recovered: RecoveredLog): void;
-  /** The driver asks for this to be made durable. */
+  /** The driver has asked the disk to make this batch durable. */
   issued?(history: History, record: NodeRecord, batch: LogBatch): void;
   sent?(history: History, record: NodeRecord, to: NodeId, message: Message): void;
-  /** A frame leaves a node, or comes to it: what the drivers say to each other. */
+  /** A driver sends or receives a frame. */
   frameSent?(history: History, record: NodeRecord, to: NodeId, frame: Frame): void;
   frameHeard?(history: History, record: NodeRecord, from: NodeId, frame: Frame): void;
-  /** A node's core is about to take a message. */
+  /** A node's core is about to process a message. */
   hears?(history: History, record: NodeRecord, from: NodeId, message: Message): void;
-  /** A node's core is about to take an input. */
+  /** A node's core is about to process an input. */
   takes?(history: History, record: NodeRecord, input: Input): void;
-  /** A node's driver tells of something. */
+  /** A node's driver emitted an event. */
   told?(history: History, record: NodeRecord, event: RaftEvent): void;
-  /** A node's core has a message to send. */
+  /** A node's core wants to send a message. `sent` follows when the message reaches the network. */
   says?(history: History, record: NodeRecord, message: Message, to: NodeId): void;
-  /** A tick has come to a node. */
+  /** A node received a tick. */
   ticked?(history: History, record: NodeRecord): void;
-  /** A node has taken one event. */
+  /** A node has processed one event. */
   stepped?(history: History, record: NodeRecord, core: Raft): void;
-  /** An entry is known to be committed, the first time that any node knows it. */
+  /** An entry was seen as committed for the first time, on any node. */
   committed?(history: History, index: number): void;
 }

@@ -3,7 +3,10 @@ import type { Raft } from '../../../src/raft/core/raft.ts';
 import type { CommittedEntry } from './history.ts';
 import type { NodeRecord } from './node-record.ts';
 
-/** A leader has every entry that was committed in an earlier term (Raft, Figure 3). With Log Matching, to look at the last of them is enough. */
+/**
+ * A leader has every entry that was committed in an earlier term (Raft, Figure 3). Given Log Matching,
+ * checking the last one is enough.
+ */
 export const leaderCompleteness: Invariant = {
   name: 'Leader Completeness',
   stepped(history, record, core) {
@@ -22,7 +25,7 @@ export const leaderCompleteness: Invariant = {
 };
 
 function check(name: string, { id }: NodeRecord, core: Raft, { entry, inTerm }: CommittedEntry): void {
-  // What its snapshot stands for it has: that snapshots tell the truth is another promise.
+  // Entries covered by its snapshot count as present. Another invariant checks snapshots.
   if (entry.index < core.log.baseIndex || core.log.termAt(entry.index) === entry.term) return;
   throw new BrokenInvariant(
     name,

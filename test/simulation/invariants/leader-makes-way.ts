@@ -1,10 +1,13 @@
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 import { majorityOf, votersAt } from './quorum.ts';
 
-/** Between two looks at the clock a node may be in the middle of a turn. */
+/** Tolerance, because a node may be in the middle of a turn when a tick arrives. */
 const SLACK_TICKS = 3;
 
-/** A leader that no majority speaks to steps down (check-quorum, dissertation §6.2), and so does one whose disk hangs. */
+/**
+ * A leader steps down if it loses contact with a majority (check-quorum, dissertation §6.2), or if its disk
+ * hangs.
+ */
 export const leaderMakesWay: Invariant = {
   name: 'A Leader Without Majority Or Disk Makes Way',
   ticked({ limits }, record) {
@@ -15,24 +18,25 @@ export const leaderMakesWay: Invariant = {
       record.aloneAtTick = ticks;
       return;
     }
-    const patience = limits.electionTicks + SLACK_TICKS;
-    if (ticks - record.leadsSinceTick > patience) {
+    const maxTicks = limits.electionTicks + SLACK_TICKS;
+    if (ticks - record.leadsSinceTick > maxTicks) {
       const heard = voters.filter(
-        (id) => id === record.id || ticks - (record.heardAtTick.get(id) ?? -Infinity) <= patience,
+        (id) => id === record.id || ticks - (record.heardAtTick.get(id) ?? -Infinity) <= maxTicks,
       ).length;
       if (heard < majorityOf(voters.length))
         throw new BrokenInvariant(
           this.name,
-          `${record.id} leads term ${core.term}, though in ${patience} ticks only ${heard} of ${voters.length} voters were heard, itself included`,
+          `${record.id} leads term ${core.term}, though in ${maxTicks} ticks only ${heard} of ${voters.length} voters were heard, itself included`,
         );
     }
-    const waits = ticks - (record.issuedAtTick[0] ?? ticks);
-    // With nobody else who votes it has nobody to make way for, however long its disk takes.
-    const isLate = waits > 2 * limits.electionTicks + SLACK_TICKS && ticks - record.aloneAtTick > SLACK_TICKS;
+    const diskWaitTicks = ticks - (record.issuedAtTick[0] ?? ticks);
+    // A sole voter has no possible successor, however long its disk takes.
+    const isLate =
+      diskWaitTicks > 2 * limits.electionTicks + SLACK_TICKS && ticks - record.aloneAtTick > SLACK_TICKS;
     if (isLate)
       throw new BrokenInvariant(
         this.name,
-        `${record.id} leads term ${core.term}, though its disk has not answered for ${waits} ticks`,
+        `${record.id} leads term ${core.term}, though its disk has not answered for ${diskWaitTicks} ticks`,
       );
   },
 };

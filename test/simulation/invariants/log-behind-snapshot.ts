@@ -2,26 +2,26 @@ import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { Raft } from '../../../src/raft/core/raft.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 
-/** By the process of a leader, and whom it sends to: where the snapshot that is on its way ends. */
-const onItsWay = new WeakMap<Raft, Map<NodeId, number>>();
+/** By leader process and follower, the last index of the snapshot being sent. */
+const snapshotsInFlight = new WeakMap<Raft, Map<NodeId, number>>();
 
 /**
- * What follows a snapshot that is on its way stays in the log: a follower that has taken it in can go on from there, and need not be
- * sent another one, and another one behind that.
+ * While a snapshot is being sent, the leader keeps the entries after it. The follower can then continue from
+ * the log instead of needing one snapshot after another.
  */
 export const logBehindSnapshot: Invariant = {
   name: 'What Follows A Snapshot On Its Way Stays',
   frameSent(_history, { core }, to, frame) {
     if (core === null || frame.kind !== 'snapshot-chunk') return;
-    let ends = onItsWay.get(core);
-    if (ends === undefined) onItsWay.set(core, (ends = new Map()));
+    let ends = snapshotsInFlight.get(core);
+    if (ends === undefined) snapshotsInFlight.set(core, (ends = new Map()));
     ends.set(to, Math.max(ends.get(to) ?? 0, frame.chunk.file.index));
   },
   takes(_history, { core }, input) {
-    if (core !== null && input.kind === 'snapshot-not-sent') onItsWay.get(core)?.delete(input.to);
+    if (core !== null && input.kind === 'snapshot-not-sent') snapshotsInFlight.get(core)?.delete(input.to);
   },
   stepped(_history, { id: leader }, core) {
-    const ends = onItsWay.get(core);
+    const ends = snapshotsInFlight.get(core);
     if (ends === undefined || ends.size === 0) return;
     const peers = new Map(core.role === 'leader' ? core.peers.map((peer) => [peer.id, peer]) : []);
     for (const [id, end] of ends) {

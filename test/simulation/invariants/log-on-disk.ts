@@ -1,6 +1,9 @@
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 
-/** Behind a snapshot stays no more log than the settings say. A leader may keep more, for those whom it sends a snapshot. */
+/**
+ * At most `trailingBytes` of log are kept before a snapshot. A leader may keep more while it sends a
+ * snapshot.
+ */
 export const logIsDropped: Invariant = {
   name: 'The Log Behind A Snapshot Is Dropped',
   takes({ limits }, { id, core }, input) {
@@ -15,7 +18,7 @@ export const logIsDropped: Invariant = {
   },
 };
 
-/** A disk that nobody has harmed gives back every entry that a follower lacks. */
+/** An undamaged disk returns every entry that a follower lacks. */
 export const logCanBeRead: Invariant = {
   name: 'What Is Durable Can Be Read',
   told(_history, record, event) {

@@ -9,7 +9,10 @@ interface Known {
 
 const knownOf = new WeakMap<NodeRecord, Known>();
 
-/** In one term of a leader, what it knows to be on a follower's disk never becomes less (Figure 2, matchIndex: "increases monotonically"). */
+/**
+ * Within a leader's term, a follower's match index never decreases (Figure 2, matchIndex: "increases
+ * monotonically").
+ */
 export const matchNeverFalls: Invariant = {
   name: 'Match Never Falls',
   stepped(_history, record, core) {
@@ -19,10 +22,10 @@ export const matchNeverFalls: Invariant = {
     }
     let known = knownOf.get(record);
     if (known?.term !== core.term) knownOf.set(record, (known = { term: core.term, match: new Map() }));
-    // With another folder it is another server.
+    // A node with a new folder counts as a different server.
     const serverOf = ({ id }: PeerProgress): string =>
       `${id}/${core.membership.members.find((member) => member.id === id)?.folderId}`;
-    // Of one that was removed, and taken in again later, nothing is known any more.
+    // Forget removed members, because they start from zero if they are added again.
     const members = core.peers.filter(({ leaving }) => !leaving);
     for (const server of known.match.keys())
       if (!members.some((peer) => serverOf(peer) === server)) known.match.delete(server);

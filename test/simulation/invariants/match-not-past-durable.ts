@@ -1,6 +1,6 @@
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 
-/** What a leader takes for matched is on that follower's disk. */
+/** Every entry up to a follower's match index is on that follower's disk. */
 export const matchNotPastDurable: Invariant = {
   name: 'Match ≤ Durable Log Of That Peer',
   stepped(history, record, core) {
@@ -11,7 +11,7 @@ export const matchNotPastDurable: Invariant = {
       const term = core.log.termAt(matchIndex);
       if (matchIndex < core.log.baseIndex) continue;
       if (peer.durable[matchIndex - 1]?.term === term) continue;
-      // A deposed leader that does not know it yet: the follower may have gone on with another.
+      // The leader was deposed and does not know it yet, so the follower may have followed another one.
       if ((peer.durableState?.term ?? 0) > core.term) continue;
       throw new BrokenInvariant(
         this.name,

@@ -2,9 +2,9 @@ import { BrokenInvariant, type Invariant } from './invariant.ts';
 import type { Membership } from '../../../src/raft/core/membership.ts';
 
 /**
- * Of two memberships that follow each other the majorities meet, for at most one voter comes or goes (dissertation §4.1): one with another folder is
- * another one. And the
- * later one was made by a leader that had committed an entry of its own term (the bug of 2015 in single-server changes).
+ * The majorities of consecutive memberships overlap, because at most one voter is added or removed
+ * (dissertation §4.1). A node with a new folder counts as a different voter. Also, the leader must first
+ * commit an entry of its own term (the 2015 bug in single-server changes).
  */
 export const membershipChanges: Invariant = {
   name: 'Consecutive Majorities Meet',
@@ -14,8 +14,11 @@ export const membershipChanges: Invariant = {
     const before = memberships.at(-2);
     if (after?.index !== index || before === undefined) return;
     const [now, then] = [serversOf(after), serversOf(before)];
-    const comeOrGo = [...now.filter((id) => !then.includes(id)), ...then.filter((id) => !now.includes(id))];
-    if (comeOrGo.length > 1)
+    const changedVoters = [
+      ...now.filter((id) => !then.includes(id)),
+      ...then.filter((id) => !now.includes(id)),
+    ];
+    if (changedVoters.length > 1)
       throw new BrokenInvariant(
         this.name,
         `entry ${index} makes ${now.join(' ')} of ${then.join(' ')} in one step`,

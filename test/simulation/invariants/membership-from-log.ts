@@ -5,21 +5,21 @@ import type { History } from './history.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 import type { NodeRecord } from './node-record.ts';
 
-/** The places of the `members` entries in a core's log, oldest first, and where that log began. */
-const placesOf = new WeakMap<Raft, { readonly base: number; readonly places: number[] }>();
+/** The indexes of the `members` entries in a core's log, oldest first, and the base index of that log. */
+const membershipIndexesOf = new WeakMap<Raft, { readonly base: number; readonly indexes: number[] }>();
 
 /**
- * The membership in force is the latest in the log, committed or not, or the snapshot's: a function of the two and of nothing
- * else (dissertation §4.1). And of all that are in a log, at most one is not committed: one change at a time.
+ * A node uses the latest membership in its log, committed or not, or else that of its snapshot (dissertation
+ * §4.1). At most one membership entry in a log is uncommitted.
  */
 export const membershipFromLog: Invariant = {
   name: 'The Latest Membership In The Log Is In Force',
   stepped(history, record, core) {
-    // A snapshot may have taken the place of a log, and nothing follows it yet.
-    const isSame = record.core === core && placesOf.get(core)?.base === record.base;
+    // A snapshot may have replaced the log without any entry being appended.
+    const isSame = record.core === core && membershipIndexesOf.get(core)?.base === record.base;
     if (record.changedFrom === 0 && isSame) return;
-    const places = placesIn(record, core);
-    const last = places.at(-1) ?? null;
+    const indexes = membershipIndexesIn(record, core);
+    const last = indexes.at(-1) ?? null;
     const payload =
       last === null
         ? payloadBelow(history, core.log.firstIndex)
@@ -32,24 +32,26 @@ export const membershipFromLog: Invariant = {
         this.name,
         `${record.id} goes by ${found}, and entry ${last} of its log says ${expected}`,
       );
-    const open = places.filter((index) => index > Math.max(history.committed.length, core.commitIndex));
-    if (open.length > 1)
+    const uncommitted = indexes.filter(
+      (index) => index > Math.max(history.committed.length, core.commitIndex),
+    );
+    if (uncommitted.length > 1)
       throw new BrokenInvariant(
         'One Change At A Time',
-        `the log of ${record.id} has changes of the membership at ${open.join(' and ')}, none of them committed`,
+        `the log of ${record.id} has changes of the membership at ${uncommitted.join(' and ')}, none of them committed`,
       );
   },
 };
 
-function placesIn({ changedFrom, base }: NodeRecord, core: Raft): readonly number[] {
+function membershipIndexesIn({ changedFrom, base }: NodeRecord, core: Raft): readonly number[] {
   const { firstIndex, lastIndex } = core.log;
-  const known = placesOf.get(core)?.places;
+  const known = membershipIndexesOf.get(core)?.indexes;
   const from = known === undefined || changedFrom === 0 ? firstIndex : Math.max(changedFrom, firstIndex);
-  const places = (known ?? []).filter((index) => index < from && index > base);
+  const indexes = (known ?? []).filter((index) => index < from && index > base);
   for (let index = from; index <= lastIndex; index += 1)
-    if (core.log.entryAt(index as Entry['index']).kind === 'members') places.push(index);
-  placesOf.set(core, { base, places });
-  return places;
+    if (core.log.entryAt(index as Entry['index']).kind === 'members') indexes.push(index);
+  membershipIndexesOf.set(core, { base, indexes });
+  return indexes;
 }
 
 function payloadBelow({ memberships, committed }: History, firstIndex: number): Uint8Array | null {

@@ -1,17 +1,18 @@
 import { logIndex } from '../../../src/raft/core/ids.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 
-/** Of one entry, and of what is committed between two looks at the memory. */
+/** Tolerance for one entry, and for what is committed between two checks. */
 const SLACK_BYTES = 4_096;
 
 /**
- * Of what is committed and on the disk, so much is in memory and no more, however slowly a node applies: some that may be sent again, and some that waits to be applied. What
- * the disk has not answered for stays, and is bounded by what may be on its way.
+ * Committed, durable entries use a bounded amount of memory, however slowly a node applies them. Entries that
+ * are not durable yet stay in memory, bounded by the in-flight limit.
  */
 export const memoryIsBounded: Invariant = {
   name: 'Memory Is Bounded',
   stepped({ limits }, record, core) {
-    // A process begins with all that was in its log. What is too much leaves with a turn, and only turns know more to be committed.
+    // A process starts with its whole log in memory and evicts during turns. So check only after the commit
+    // index moved.
     if (core !== record.core || core.commitIndex === record.commitIndex) return;
     const { log, commitIndex, durableIndex, bytesInMemory } = core;
     const settled = logIndex(Math.max(log.baseIndex, Math.min(commitIndex, durableIndex)));

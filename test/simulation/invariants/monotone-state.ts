@@ -1,7 +1,10 @@
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 import { isAlone } from './quorum.ts';
 
-/** Terms never fall, also across restarts as far as they were durable; the vote of a term never changes; the commit index never falls in one process. */
+/**
+ * Terms never decrease, nor do durable terms across restarts. The vote of a term never changes. The commit
+ * index never decreases within a process.
+ */
 export const monotoneState: Invariant = {
   name: 'Monotone State',
   started(history, record, { hardState, entries, base }) {

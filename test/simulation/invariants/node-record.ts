@@ -5,53 +5,53 @@ import type { Message } from '../../../src/raft/core/messages.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { LogBatch, RecoveredLog } from '../../../src/raft/storage/stores.ts';
 
-/** How far another has accepted entries, in the latest term in which it has, and with which folder. */
+/** A follower's match index in the latest term in which it acknowledged entries, and its folder ID. */
 interface Acceptance {
   readonly term: number;
   readonly matchIndex: number;
   readonly folderId: string | null;
 }
 
-/** What a disk was like when its node was last told that time passes. */
+/** The condition of a node's disk at its last tick. */
 export interface DiskCondition {
   readonly room: 'enough' | 'none';
-  /** Slow, or it hangs. */
+  /** `late`: the disk is slow or hangs. */
   readonly pace: 'usual' | 'late';
 }
 
-/** The first so many entries of the committed log, for what a snapshot stands for. */
+/** Returns the first `upTo` committed entries, which stand in for the contents of a snapshot. */
 export type CommittedPrefix = (upTo: number) => readonly Entry[];
 
 /**
- * What has been seen of one node, over all of its processes. Brought up to date after each step, in the time of what has changed.
- * What a node has dropped from its log stays known here: a snapshot stands for entries that are committed, and those are remembered.
+ * What the simulator has observed of one node, across all its processes. Updated incrementally after each
+ * step. Entries that the node compacted into a snapshot stay here, filled in from the committed log.
  */
 export class NodeRecord {
   readonly id: NodeId;
-  /** Of its present process, or the last one. */
+  /** The folder ID of its current or last process. */
   folderId: string | null = null;
-  /** The present process began as another server than the one before: nothing is expected of it. */
+  /** The current process has a new folder ID, so it need not remember anything. */
   isNewServer = false;
-  /** What the disk has answered for, in its log or in a snapshot: it must be there after any crash. */
+  /** The entries that the disk confirmed, in the log or a snapshot. They must survive any crash. */
   readonly durable: Entry[] = [];
   durableState: HardState | null = null;
-  /** From where the present process has asked its disk to cut the log, and has no answer; 0 if nowhere. */
+  /** The lowest index of a truncation that the disk has not confirmed yet; 0 if there is none. */
   truncating = 0;
-  /** What was durable has been destroyed behind the node's back: nothing is expected of it any more. */
+  /** A fault destroyed durable data, so the node is not expected to have it. */
   destroyed = false;
   /** The lowest entry that a fault has made unreadable for the present process. */
   unreadableFrom = Infinity;
-  /** What it had before that, and may have told others of. */
+  /** The durable entries before the damage, which the node may have acknowledged. */
   readonly hadBefore: Entry[] = [];
-  /** It was destroyed once more before it was well again: what it had then is not remembered. */
+  /** The disk was damaged again before the node recovered. Its entries at that time are not recorded. */
   isHitAgain = false;
-  /** Nothing of its log was left then, whatever lies in its place. */
+  /** The damage left nothing of its own log. */
   isEmptied = false;
-  /** When it was last asked to hand over. */
+  /** When a leadership transfer was last requested. */
   askedToHandOverAtTick = 0;
-  /** Its process is leaving in good order. */
+  /** Its process is shutting down gracefully. */
   isLeaving = false;
-  /** The core's log, as of the last step of the present process, with what comes before its base. */
+  /** The core's log as of its last step, including the entries before its base. */
   readonly log: Entry[] = [];
   base = 0;
   term = 0;
@@ -61,27 +61,27 @@ export class NodeRecord {
   snapshotIndex = 0;
   role: RoleName = 'follower';
   core: Raft | null = null;
-  /** The first index at which the step that is being looked at changed the log; 0 if none. */
+  /** The first index at which the current step changed the log; 0 if none. */
   changedFrom = 0;
-  /** Ticks that its cores have taken, in all its processes. */
+  /** Ticks processed, summed over all its processes. */
   ticks = 0;
   leadsSinceTick = 0;
-  /** When it last led a cluster in which nobody else votes. */
+  /** When it last led as the only voter. */
   aloneAtTick = -Infinity;
   readonly heardAtTick = new Map<NodeId, number>();
-  /** When each batch that the disk has not answered for was asked for. */
+  /** When each batch that the disk has not confirmed was issued. */
   readonly issuedAtTick: number[] = [];
   disk: DiskCondition = { room: 'enough', pace: 'usual' };
-  /** When last it was seen to wait for its disk. */
+  /** When it was last seen waiting for its disk. */
   diskBusyUntilTick = 0;
-  /** The highest term of a message that it cannot but heed. */
+  /** The highest term among the received messages that it must not ignore. */
   heardTerm = 0;
-  /** Who has asked for a pre-vote and has no answer, since when. */
+  /** The candidates whose pre-vote requests are unanswered, and since when. */
   readonly preVotesAsked = new Map<NodeId, number>();
   readonly acceptedBy = new Map<NodeId, Acceptance>();
-  /** With which folder each of the others was there that it hears: it may be gone by the time its messages are read. */
+  /** The folder ID with which each peer connected. The peer may be gone by the time its messages are read. */
   readonly speaking = new Map<NodeId, string>();
-  /** Whose processes the network has told it to be gone. */
+  /** The peers whose processes the network has reported to it as gone. */
   readonly hintsOf = new Set<NodeId>();
   #unanswered = 0;
 
@@ -89,7 +89,7 @@ export class NodeRecord {
     this.id = id;
   }
 
-  /** Which server it is. */
+  /** Its identity for Raft: the node ID and the folder ID. */
   get server(): string {
     return `${this.id}/${this.folderId}`;
   }
@@ -111,7 +111,7 @@ export class NodeRecord {
     this.heardTerm = 0;
     this.log.length = 0;
     this.base = 0;
-    // What was on the disk is where the new process goes on.
+    // The new process continues from the state on disk.
     this.term = hardState.term;
     this.votedFor = hardState.votedFor;
     this.commitIndex = 0;
@@ -128,20 +128,20 @@ export class NodeRecord {
     this.role = 'follower';
   }
 
-  /** What is on its disk is destroyed, all of it or some. */
+  /** Records that some or all of its durable data was destroyed. */
   loses(): void {
     if (this.destroyed) this.isHitAgain = true;
     else replace(this.hadBefore, 0, this.durable);
     this.destroyed = true;
   }
 
-  /** Its disk is what it was when it had these, and its node does not know better. */
+  /** Records that its disk was rolled back to these entries without the node noticing. */
   goesBackTo(entries: readonly Entry[]): void {
     this.loses();
     replace(this.durable, 0, entries);
   }
 
-  /** It is a member again by its new folder, and has all that is committed. */
+  /** Records that it is a member with its new folder, and has all committed entries. */
   isWellAgain(): void {
     this.destroyed = false;
     this.isHitAgain = false;
@@ -149,7 +149,7 @@ export class NodeRecord {
     this.hadBefore.length = 0;
   }
 
-  /** It is known to have acknowledged this entry, in this life of its folder or before. */
+  /** Whether this entry is durable here, or was before the disk was damaged. */
   has({ index, term }: Entry): boolean {
     return (
       this.durable[index - 1]?.term === term || (this.destroyed && this.hadBefore[index - 1]?.term === term)
@@ -168,7 +168,7 @@ export class NodeRecord {
     if (message.kind === 'pre-vote-response') this.preVotesAsked.delete(to);
   }
 
-  /** The core takes a tick, which may have waited behind what came before it. */
+  /** The core processes a tick, which may have been queued behind other input. */
   ticked(): void {
     this.ticks += 1;
     if (this.issuedAtTick.length > 0) this.diskBusyUntilTick = this.ticks;
@@ -193,7 +193,7 @@ export class NodeRecord {
     if (batch.hardState !== null) this.durableState = batch.hardState;
   }
 
-  /** A step is to be looked at. */
+  /** Called before the invariants check a step. */
   steps(core: Raft, committed: CommittedPrefix): void {
     const { baseIndex, baseTerm } = core.log;
     if (baseIndex > this.base) {
@@ -204,7 +204,7 @@ export class NodeRecord {
     this.changedFrom = this.#firstChanged(core);
   }
 
-  /** The step has been looked at. */
+  /** Called after the invariants have checked a step. */
   stepped(core: Raft): void {
     if (this.changedFrom > 0) {
       this.log.length = Math.min(this.log.length, this.changedFrom - 1);
@@ -229,7 +229,9 @@ export class NodeRecord {
     this.acceptedBy.set(from, { term, matchIndex: further, folderId });
   }
 
-  /** The first index at which the core's log is not what it was, or 0. Looks back from the end as far as entries may change: to what is committed. */
+  /**
+   * The first index at which the core's log changed, or 0. Searches back from the end to the commit index.
+   */
   #firstChanged(core: Raft): number {
     const { lastIndex, firstIndex } = core.log;
     let first = lastIndex < this.log.length ? lastIndex + 1 : 0;
@@ -241,7 +243,7 @@ export class NodeRecord {
   }
 }
 
-/** Commands that were applied leave the core's memory: then index and term have to do. */
+/** The bytes of applied commands leave the core's memory. Such entries are compared by index and term. */
 const isSame = (known: Entry | undefined, entry: Entry): boolean =>
   known === entry || (isStored(entry) && known?.index === entry.index && known.term === entry.term);
 

@@ -1,6 +1,9 @@
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 
-/** No message leaves a node before what it speaks of is on its disk: the term, the vote, the entries that it accepts (dissertation §3.8). */
+/**
+ * A node sends a message only after the term, vote and entries that it reports are durable (dissertation
+ * §3.8).
+ */
 export const nothingSaidBeforeDurable: Invariant = {
   name: 'Nothing Said Before Durable',
   sent(_history, record, to, message) {

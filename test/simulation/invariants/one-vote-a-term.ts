@@ -1,6 +1,9 @@
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 
-/** No server tells two candidates of one term that they have its vote, whatever crashes lie between (§5.2). Its own candidacy is a vote too. */
+/**
+ * A server votes for at most one candidate per term, across crashes (§5.2). Its own candidacy counts as a
+ * vote.
+ */
 export const oneVoteATerm: Invariant = {
   name: 'One Vote A Term',
   sent(history, record, to, message) {

@@ -4,8 +4,8 @@ import type { NodeRecord } from './node-record.ts';
 import { majorityOf, serversAt, type Voter } from './quorum.ts';
 
 /**
- * A commit by counting, counted again from what the followers said: a majority of the voters has accepted, each with the very folder that the
- * membership names. A node that came back with another one is another server.
+ * Recounts each commit from the followers' acknowledgments. A majority of the voters must have accepted the
+ * entry, each with the folder that the membership lists. A node with a new folder is a different server.
  */
 export const onlyMembersCount: Invariant = {
   name: 'Only Members Count',
@@ -22,7 +22,7 @@ export const onlyMembersCount: Invariant = {
   },
 };
 
-/** It led before this turn, too. */
+/** Whether it leads, and already led this term before the current turn. */
 const leads = (record: NodeRecord, core: Raft): boolean =>
   record.role === 'leader' && core.role === 'leader' && record.term === core.term;
 

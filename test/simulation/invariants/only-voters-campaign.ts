@@ -4,8 +4,8 @@ import type { NodeRecord } from './node-record.ts';
 import { votersAt, votersOf } from './quorum.ts';
 
 /**
- * A learner stands for nothing (dissertation §4.2.1). Whoever campaigns votes by the latest membership in its log, or by the one before
- * as long as the latest is not committed (§4.2.2).
+ * A learner never campaigns (dissertation §4.2.1). A candidate is a voter in the latest membership in its
+ * log, or in the previous one while the latest is uncommitted (§4.2.2).
  */
 export const onlyVotersCampaign: Invariant = {
   name: 'Only Voters Campaign',
@@ -13,7 +13,7 @@ export const onlyVotersCampaign: Invariant = {
     const { core } = record;
     if (event.kind !== 'role-changed' || core === null) return;
     if (event.role !== 'pre-candidate' && event.role !== 'candidate') return;
-    if (votersAt(core).includes(record.id) || votedBefore(record, core.commitIndex)) return;
+    if (votersAt(core).includes(record.id) || wasVoterBefore(record, core.commitIndex)) return;
     throw new BrokenInvariant(
       this.name,
       `${record.id} is ${event.role} in term ${core.term}, and votes neither by the latest membership in its log nor by the one before`,
@@ -21,8 +21,8 @@ export const onlyVotersCampaign: Invariant = {
   },
 };
 
-/** By the membership before the latest, which is not committed yet. */
-function votedBefore({ id, log }: NodeRecord, commitIndex: number): boolean {
+/** Whether the latest membership is uncommitted and the node is a voter in the previous one. */
+function wasVoterBefore({ id, log }: NodeRecord, commitIndex: number): boolean {
   const latest = log.findLast(({ kind }) => kind === 'members');
   if (latest === undefined || latest.index <= commitIndex) return false;
   const before = log.findLast(({ kind, index }) => kind === 'members' && index < latest.index);

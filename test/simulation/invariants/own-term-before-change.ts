@@ -2,8 +2,8 @@ import type { Entry } from '../../../src/raft/core/entry.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 
 /**
- * A leader appends a change of the membership only when it knows an entry of its own term to be committed (the bug of 2015 in
- * single-server changes): until then an earlier leader's change, which it has never heard of, may still be.
+ * A leader appends a membership change only after committing an entry of its own term (the 2015 bug in
+ * single-server changes). Until then, an earlier leader's change that it never saw could still be committed.
  */
 export const ownTermBeforeChange: Invariant = {
   name: 'No Change Before A Commit Of Its Term',
@@ -12,7 +12,7 @@ export const ownTermBeforeChange: Invariant = {
     if (!led || record.changedFrom === 0) return;
     for (let index = record.changedFrom; index <= core.log.lastIndex; index += 1) {
       if (core.log.entryAt(index as Entry['index']).kind !== 'members') continue;
-      // It may have been committed in this very step, before.
+      // The commit may have happened earlier in this same step.
       if (core.log.termAt(core.commitIndex) === core.term) continue;
       throw new BrokenInvariant(
         this.name,

@@ -1,6 +1,9 @@
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 
-/** A leader commits by counting only what is of its own term; what is older is committed with it (§5.4.2, Figure 8). */
+/**
+ * A leader commits by counting replicas only entries of its own term. Earlier ones commit with them (§5.4.2,
+ * Figure 8).
+ */
 export const ownTermByCounting: Invariant = {
   name: 'Only Its Own Term By Counting',
   stepped(_history, record, core) {

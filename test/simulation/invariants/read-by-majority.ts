@@ -3,26 +3,29 @@ import { BrokenInvariant, type Invariant } from './invariant.ts';
 import type { NodeRecord } from './node-record.ts';
 import { majorityOf, votersAt } from './quorum.ts';
 
-/** The read rounds of one leader's term, as its messages tell of them. */
+/** The read confirmation rounds of one leader's term, as seen in its messages. */
 interface Rounds {
   readonly term: number;
   newestSeq: number;
-  /** The newest round that each other has confirmed. */
+  /** The newest round that each peer has confirmed. */
   readonly confirmed: Map<NodeId, number>;
-  /** By who asks and its number, the newest round when it asked. */
+  /** By requester and request ID, the newest round when the request arrived. */
   readonly asked: Map<string, number>;
 }
 
 const roundsOf = new WeakMap<NodeRecord, Rounds>();
 
-/** A leader serves a read once a majority has followed it since the read was asked for: in a round that began later, and in this term (dissertation §6.4). */
+/**
+ * A leader serves a read only after a majority has confirmed a round of this term that began after the
+ * request (dissertation §6.4).
+ */
 export const readByMajority: Invariant = {
   name: 'A Read Is Confirmed By A Majority',
   hears(_history, record, from, message) {
     const rounds = current(record);
     if (rounds === null || message.term !== rounds.term) return;
     const key = message.kind === 'read-index-request' ? `${from}#${message.id}` : null;
-    // A question that comes twice was asked when it came first.
+    // For a duplicated request, the first arrival counts.
     if (key !== null && !rounds.asked.has(key)) rounds.asked.set(key, rounds.newestSeq);
     if (message.kind === 'heartbeat-response' && message.readSeq > (rounds.confirmed.get(from) ?? 0))
       rounds.confirmed.set(from, message.readSeq);

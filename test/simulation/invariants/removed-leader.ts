@@ -1,6 +1,8 @@
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 
-/** A leader that is no voter any more leads on until that is committed, and not a step longer (dissertation §4.2.2). */
+/**
+ * A leader that is no longer a voter steps down as soon as that change is committed (dissertation §4.2.2).
+ */
 export const removedLeaderStepsDown: Invariant = {
   name: 'A Removed Leader Steps Down',
   stepped(_history, record, core) {

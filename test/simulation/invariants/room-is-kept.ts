@@ -3,71 +3,73 @@ import { recordBytes } from '../../../src/raft/storage/records.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 import type { NodeRecord } from './node-record.ts';
 
-/** Ticks that a disk may take for what it has room for, when it neither hangs nor is slow. */
-const PATIENCE_TICKS = 25;
-/** After so many with room enough the next segment was reserved, and all of it is there again. */
+/** Ticks that a write may take on a disk that has space for it and is neither slow nor hung. */
+const MAX_WAIT_TICKS = 25;
+/**
+ * After this many ticks with free space, the next segment has been allocated and the reserve is whole again.
+ */
 const REFILLED_TICKS = 50;
-/** A term and vote with their standing; what drops or resets takes no more. */
+/** The size of a record with term, vote and voting status. Truncation and reset records are no larger. */
 const HARD_STATE_BYTES = recordBytes(24);
-/** Half of what is kept: commands are admitted by their own bytes, and a burst of them takes somewhat more. */
-const SURELY_KEPT = 1 / 8;
+/** Half of the reserve. Commands are admitted by payload size, so a burst of them takes somewhat more. */
+const GUARANTEED_RESERVE = 1 / 8;
 
-interface Essentials {
-  /** Votes, no-ops and whatever else is no command, since the disk was full. */
+interface ReserveUse {
+  /** Bytes of votes, no-ops and other records that are not commands, since the disk filled up. */
   bytes: number;
-  /** Where a membership is noted there may be no room either, and what comes behind waits with it. */
+  /** A membership is also written to another file, which may have no space either and blocks later writes. */
   hasMembers: boolean;
   ticksWithRoom: number;
-  /** The disk is full, and answers at once. */
+  /** Consecutive ticks in which the disk was full but responsive. */
   ticksFull: number;
 }
 
-const essentialsOf = new WeakMap<NodeRecord, Essentials>();
+const reserveUseOf = new WeakMap<NodeRecord, ReserveUse>();
 
 /**
- * On a full disk commands find no more room than leaves some for votes, no-ops and resets: of the last segment a quarter is theirs. Whoever
- * waits for its disk there, and has hardly written any of those, has let something else into it.
+ * On a full disk, a quarter of the last segment is reserved for votes, no-ops and resets. If a node waits for
+ * space although it wrote few of those, commands must have used the reserve.
  */
 export const roomIsKept: Invariant = {
   name: 'Room Is Kept For Votes',
   issued(_history, record, batch) {
-    const essentials = essentialsAt(record);
-    if (record.disk.room === 'enough' && essentials.bytes === 0) return;
-    essentials.bytes += bytesBesideCommands(batch);
-    if (batch.entries.some(({ kind }) => kind === 'members')) essentials.hasMembers = true;
+    const reserveUse = reserveUseAt(record);
+    if (record.disk.room === 'enough' && reserveUse.bytes === 0) return;
+    reserveUse.bytes += bytesBesideCommands(batch);
+    if (batch.entries.some(({ kind }) => kind === 'members')) reserveUse.hasMembers = true;
   },
   ticked({ limits }, record) {
-    const essentials = essentialsAt(record);
+    const reserveUse = reserveUseAt(record);
     const { room, pace } = record.disk;
     if (room === 'enough') {
-      essentials.ticksFull = 0;
-      essentials.ticksWithRoom += 1;
-      if (essentials.ticksWithRoom >= REFILLED_TICKS) Object.assign(essentials, nothingYet());
+      reserveUse.ticksFull = 0;
+      reserveUse.ticksWithRoom += 1;
+      if (reserveUse.ticksWithRoom >= REFILLED_TICKS) Object.assign(reserveUse, nothingYet());
       return;
     }
-    essentials.ticksWithRoom = 0;
-    essentials.ticksFull = pace === 'usual' ? essentials.ticksFull + 1 : 0;
-    // Where bursts are large against a segment, one of them may be let in and need more than is there.
+    reserveUse.ticksWithRoom = 0;
+    reserveUse.ticksFull = pace === 'usual' ? reserveUse.ticksFull + 1 : 0;
+    // If bursts are large compared with a segment, a single admitted burst may exceed the space.
     const burstBytes = Math.max(limits.maxInflightBytes, limits.maxUncommittedBytes);
-    if (essentials.hasMembers || burstBytes > limits.segmentBytes * SURELY_KEPT) return;
-    // A log that is new, or was cut, may have no segment to write to.
+    if (reserveUse.hasMembers || burstBytes > limits.segmentBytes * GUARANTEED_RESERVE) return;
+    // A new or truncated log may have no segment to write to.
     if (record.durableState === null || record.core?.standing !== 'voting') return;
-    const waits = Math.min(essentials.ticksFull, record.ticks - (record.issuedAtTick[0] ?? record.ticks));
-    if (waits <= PATIENCE_TICKS || essentials.bytes > limits.segmentBytes * SURELY_KEPT) return;
+    const waits = Math.min(reserveUse.ticksFull, record.ticks - (record.issuedAtTick[0] ?? record.ticks));
+    if (waits <= MAX_WAIT_TICKS || reserveUse.bytes > limits.segmentBytes * GUARANTEED_RESERVE) return;
     throw new BrokenInvariant(
       this.name,
-      `${record.id} has waited for its full disk for ${waits} ticks, and of what is kept there only ${essentials.bytes} bytes were needed for anything but commands`,
+      `${record.id} has waited for its full disk for ${waits} ticks, and of what is kept there only ${reserveUse.bytes} bytes were needed for anything but commands`,
     );
   },
 };
 
-function essentialsAt(record: NodeRecord): Essentials {
-  let essentials = essentialsOf.get(record);
-  if (essentials === undefined) essentialsOf.set(record, (essentials = nothingYet()));
-  return essentials;
+function reserveUseAt(record: NodeRecord): ReserveUse {
+  let reserveUse = reserveUseOf.get(record);
+  if (reserveUse === undefined) reserveUseOf.set(record, (reserveUse = nothingYet()));
+  return reserveUse;
 }
 
-const nothingYet = (): Essentials => ({ bytes: 0, hasMembers: false, ticksWithRoom: 0, ticksFull: 0 });
+const nothingYet = (): ReserveUse => ({ bytes: 0, hasMembers: false, ticksWithRoom: 0, ticksFull: 0 });
 
 function bytesBesideCommands({ entries, hardState, reset, truncateFrom }: LogBatch): number {
   const beside = entries.filter(({ kind }) => kind !== 'commands');

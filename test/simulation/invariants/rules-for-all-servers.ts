@@ -1,11 +1,12 @@
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 
-/** After the disk has nothing more to answer, so long may an answer take. */
+/** How long a response may take once the disk has no pending writes. */
 const SLACK_TICKS = 3;
 
 /**
- * A later term that is heard of is entered (Figure 2, rules for all servers), and whoever asks for a pre-vote is answered, also
- * if with a refusal: it may be behind and not know it. Requests for votes are the exception: one who hears a leader need not listen.
+ * A node adopts any later term that it sees (Figure 2, rules for all servers). Vote requests are the
+ * exception, because a node with a live leader may ignore them. Every pre-vote gets a response, even a
+ * refusal, because the candidate may be behind without knowing it.
  */
 export const rulesForAllServers: Invariant = {
   name: 'Rules For All Servers',

@@ -3,12 +3,12 @@ import { isStored, type Entry } from '../../../src/raft/core/entry.ts';
 
 const sums = new WeakMap<Entry, number>();
 
-/** Remembers what is in an entry: commands that were applied leave memory, and their node uses it again. */
+/** Stores the entry's checksum now, because a node reuses the memory of applied commands. */
 export function remember(entry: Entry): void {
   if (!sums.has(entry) && !isStored(entry)) sums.set(entry, crc32(entry.bytes));
 }
 
-/** Whether two entries hold the same. One that had left memory before it was ever seen may hold anything. */
+/** Whether two entries have the same bytes. An entry that left memory before it was seen matches anything. */
 export function sameBytes(a: Entry, b: Entry): boolean {
   if (a === b) return true;
   remember(a);

@@ -3,27 +3,31 @@ import type { SnapshotFileId } from '../../../src/raft/storage/stores.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 import type { NodeRecord } from './node-record.ts';
 
-/** What one node sends to another, and how far that one said it has come. */
+/** A snapshot transfer, and the progress that the follower has reported. */
 interface Sending {
   readonly term: number;
   readonly file: SnapshotFileId;
   received: number;
-  /** Since when it has been sent nothing of what it wants first. */
+  /** When the follower was last sent the chunk that it needs next. */
   sinceTick: number;
-  /** Chunks in a row that came too far ahead of it, or too late. */
+  /** Consecutive chunks that were too far ahead or too late. */
   amiss: number;
 }
 
-/** By the process of the sender, and whom it sends to. */
+/** By sending process and follower. */
 const sendingOf = new WeakMap<object, Map<NodeId, Sending>>();
 
-/** One may be on its way from the disk when a follower says that it begins anew, and another in the hands of the network. */
+/**
+ * When a follower restarts a transfer, one chunk may still be coming from the disk and another be in the
+ * network.
+ */
 const TOLERATED = 3;
 const SLACK_TICKS = 5;
 
 /**
- * A snapshot goes on from where the follower says that it stands, and no more of it is on its way than fits into the window: also when
- * the follower has lost what it had, and stands at the beginning again (InstallSnapshot RPC, Figure 13, rules 2 to 4).
+ * A snapshot transfer continues from the offset that the follower reports, and stays within the window. That
+ * also holds when the follower lost its progress and starts over (InstallSnapshot RPC, Figure 13, rules 2 to
+ * 4).
  */
 export const snapshotGoesOn: Invariant = {
   name: 'A Snapshot Goes On Where The Follower Stands',
@@ -62,6 +66,6 @@ function sendings({ core }: NodeRecord): Map<NodeId, Sending> | null {
   return all;
 }
 
-/** Compared here, and not by the product's own function. */
+/** Deliberately independent of the product's own comparison. */
 const isSame = (a: SnapshotFileId, b: SnapshotFileId): boolean =>
   a.index === b.index && a.term === b.term && a.bytes === b.bytes && a.checksum === b.checksum;

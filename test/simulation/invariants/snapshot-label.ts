@@ -2,18 +2,21 @@ import type { SnapshotMeta } from '../../../src/raft/core/snapshot-meta.ts';
 import type { History } from './history.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 
-/** A snapshot's label says what it stands for: index, term and cluster time of a committed entry, and the membership as of it (Figure 12; dissertation §5.1). */
+/**
+ * A snapshot's metadata matches the index, term and cluster time of a committed entry, and the membership at
+ * that entry (Figure 12; dissertation §5.1).
+ */
 export const snapshotLabel: Invariant = {
   name: 'A Snapshot Says What It Stands For',
   takes(history, { id }, input) {
     if (input.kind !== 'snapshot-taken' && input.kind !== 'snapshot-received') return;
-    const why = whatIsWrong(history, input.meta);
+    const why = findMismatch(history, input.meta);
     if (why !== null)
       throw new BrokenInvariant(this.name, `${id}, ${input.kind} at ${input.meta.index}: ${why}`);
   },
 };
 
-function whatIsWrong(
+function findMismatch(
   { committed, memberships }: History,
   { index, term, clusterTimeMs, members }: SnapshotMeta,
 ): string | null {

@@ -4,8 +4,8 @@ import { BrokenInvariant, type Invariant } from './invariant.ts';
 import type { NodeRecord } from './node-record.ts';
 
 /**
- * A leader takes commands only as far as they fit into the bound with all that is uncommitted already; one batch it takes, however
- * small the bound. What comes in one turn counts too: the windows of all nodes may come at once.
+ * A leader accepts commands only while its uncommitted bytes stay within the limit, but always at least one
+ * batch. Batches of the same turn add up, because all nodes may submit at once.
  */
 export const uncommittedIsBounded: Invariant = {
   name: 'Uncommitted Is Bounded',
@@ -31,7 +31,7 @@ function uncommittedBefore({ log, commitIndex }: NodeRecord): number {
   return bytes;
 }
 
-/** Memberships, and what a leader says in its own name, are never refused for lack of room. */
+/** Only commands count. Membership changes and the leader's own entries are never refused for their size. */
 function newCommands({ log }: NodeRecord, core: Raft): readonly Entry[] {
   const entries: Entry[] = [];
   for (let index = log.length + 1; index <= core.log.lastIndex; index += 1)
