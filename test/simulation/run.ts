@@ -12,22 +12,24 @@ export interface Outcome {
   readonly failure: { readonly invariant: string; readonly what: string; readonly stack: string } | null;
   readonly events: number;
   readonly simulatedMs: number;
-  /** Of everything that happened, in order. */
+  /** A checksum of all events, in order. */
   readonly digest: string;
   readonly last: readonly Told[];
   readonly counts: Readonly<Record<string, number>>;
 }
 
-/** Of the clusters that get rooms, so many need no upgrade of their programs first. */
-const ROOMS_AT_ONCE = 0.7;
+/** The share of runs with rooms in which the nodes start on the next release, without a rolling upgrade. */
+const START_UPGRADED_SHARE = 0.7;
 const ROLL_EVERY_MS = 20;
 
-/** One run: a cluster is born, suffers what the plan says, is healed as far as it can be, and is looked at. */
+/**
+ * Runs one simulation: bootstraps a cluster, injects the plan's faults, ends them, and checks the recovery.
+ */
 export function run(plan: Plan, listener: Listener | null = null): Outcome {
   const world = new World(plan, listener);
   let failure: Outcome['failure'] = null;
   try {
-    live(world);
+    simulate(world);
   } catch (error) {
     const invariant = error instanceof BrokenInvariant ? error.invariant : 'The Simulator Itself';
     const what = error instanceof Error ? error.message : String(error);
@@ -56,9 +58,9 @@ export function run(plan: Plan, listener: Listener | null = null): Outcome {
   };
 }
 
-function live(world: World): void {
+function simulate(world: World): void {
   const hasRooms = world.plan.devices !== undefined;
-  if (hasRooms && world.dice.of('rooms').chance(ROOMS_AT_ONCE)) world.operator.beginWithNext();
+  if (hasRooms && world.dice.of('rooms').chance(START_UPGRADED_SHARE)) world.operator.beginWithNext();
   for (const host of world.hosts) if (host.isInUse) host.start();
   if (world.plan.birth === 'calm')
     demand(world, 'A Cluster Is Born', () =>

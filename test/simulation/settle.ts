@@ -6,47 +6,55 @@ import type { NodeHost } from './world/node-host.ts';
 import { MS, TICK_MS } from './world/settings.ts';
 import type { World } from './world/world.ts';
 
-/** Ticks within which a healed cluster must have a leader and an incarnation for every node, and then be at rest. */
+/** The number of ticks within which each liveness condition must hold once the faults have ended. */
 export const LIVENESS_TICKS = 1_000;
 
-/** All faults have stopped. With a majority that remembers a cluster comes right by itself; without one it stands, and says so. */
+/**
+ * Checks the cluster after all faults have ended. With a majority of intact disks it must recover by itself.
+ * Without one it must stop and report why.
+ */
 export function settle(world: World): void {
   demand(world, 'Liveness: Everybody Starts', () => {
-    // Whoever was still down when the faults ended may have found only now that it cannot start.
+    // A node that was down when the faults ended may only now find that it cannot start.
     if (world.plan.budget === 'within') world.operator.mendWhoWaits();
     return world.hosts.every(
       ({ health, process, isInUse }) => health.lost !== null || process !== null || !isInUse,
     );
   });
-  switch (outlook(world)) {
-    case 'comes-right':
-      comesRight(world);
+  switch (expectedOutcome(world)) {
+    case 'recovers':
+      checkRecovery(world);
       break;
-    case 'stands':
-      stands(world);
+    case 'unavailable':
+      checkOutage(world);
       break;
-    case 'open':
-      world.runUntil(() => false, patienceMs(world));
+    case 'either':
+      world.runUntil(() => false, livenessTimeoutMs(world));
       break;
   }
-  // What was pushed last is still on its way to the programs.
+  // Let the last pushes reach the clients.
   world.runUntil(() => false, 300);
   world.clientOracle.settle();
 }
 
-/** Within the budget all comes right. Beyond it: with a majority that is left, too; without one it must not. */
-function outlook(world: World): 'comes-right' | 'stands' | 'open' {
-  if (world.plan.budget === 'within') return 'comes-right';
-  // Whoever can vouch says so from its start on; the others may have been taken in meanwhile.
-  world.runUntil(() => false, patienceMs(world));
+/**
+ * Within the budget, the cluster must recover. Over it, it must recover if a majority is intact, and must not
+ * otherwise.
+ */
+function expectedOutcome(world: World): 'recovers' | 'unavailable' | 'either' {
+  if (world.plan.budget === 'within') return 'recovers';
+  // Wait first. Nodes with intact disks can vote from their start, and others may be readmitted meanwhile.
+  world.runUntil(() => false, livenessTimeoutMs(world));
   const voters = votersOf(world, membersOf(world));
-  if (mostVouch(voters)) {
-    // A change that nobody knows to be committed is in force where it was written: a leader may be needed by both memberships.
-    const goneBy = world.hosts.map(({ process }) => process?.node.core?.membership.members ?? []);
-    const isEnough = goneBy.every((members) => members.length === 0 || mostVouch(votersOf(world, members)));
-    return isEnough ? 'comes-right' : 'open';
+  if (hasVotingMajority(voters)) {
+    // An uncommitted membership is in force where it was written, so a leader may need a majority of both.
+    const membershipsInUse = world.hosts.map(({ process }) => process?.node.core?.membership.members ?? []);
+    const isEnough = membershipsInUse.every(
+      (members) => members.length === 0 || hasVotingMajority(votersOf(world, members)),
+    );
+    return isEnough ? 'recovers' : 'either';
   }
-  return 'stands';
+  return 'unavailable';
 }
 
 const votersOf = (
@@ -54,46 +62,48 @@ const votersOf = (
   members: readonly Pick<ClusterMember, 'id' | 'role'>[],
 ): readonly NodeHost[] => members.filter(({ role }) => role === 'voter').map(({ id }) => world.host(id));
 
-/** Whether a majority of these runs and vouches for its disks. */
-function mostVouch(voters: readonly NodeHost[]): boolean {
+/** Whether a majority of these voters is running with trusted disks. */
+function hasVotingMajority(voters: readonly NodeHost[]): boolean {
   const vouching = voters.filter(
     ({ process, health }) => !health.isElsewhere && process?.node.core?.standing === 'voting',
   );
   return vouching.length > voters.length / 2;
 }
 
-/** Lets time pass until it holds, and breaks what `name` promises if it does not in time. */
+/** Advances time until `holds` is true. Throws the invariant `name` if that takes too long. */
 export function demand(world: World, name: string, holds: () => boolean): void {
-  // Looked at now and then, not after every event: it costs more than an event.
-  const endUs = world.nowUs + patienceMs(world) * MS;
+  // Poll once a millisecond, because a check costs more than an event.
+  const endUs = world.nowUs + livenessTimeoutMs(world) * MS;
   while (world.nowUs < endUs) {
     if (holds()) return;
     world.runUntil(() => false, 1);
   }
   if (!holds())
-    throw new BrokenInvariant(name, `not within ${LIVENESS_TICKS} ticks\n${whereAllStand(world)}`);
+    throw new BrokenInvariant(name, `not within ${LIVENESS_TICKS} ticks\n${describeCluster(world)}`);
 }
 
-const patienceMs = ({ plan }: World): number =>
+const livenessTimeoutMs = ({ plan }: World): number =>
   (LIVENESS_TICKS * TICK_MS) / Math.min(1, ...plan.weather.clockRates);
 
-/** As the last membership has it that anybody knows to be committed; the founders, before the first. */
+/** The members of the last committed membership, or the initial nodes if there is none. */
 function membersOf(world: World): readonly Pick<ClusterMember, 'id' | 'role' | 'promote' | 'replaces'>[] {
-  const founders = world.ids.map((id) => ({ id, role: 'voter', promote: false, replaces: null }) as const);
-  return world.checker.history.memberships.at(-1)?.members ?? founders;
+  const initialNodes = world.ids.map(
+    (id) => ({ id, role: 'voter', promote: false, replaces: null }) as const,
+  );
+  return world.checker.history.memberships.at(-1)?.members ?? initialNodes;
 }
 
-/** The members that can run; within the budget, that is all of them. */
+/** The members that can run. Within the budget, that is all of them. */
 const membersThatRun = (world: World): readonly NodeHost[] =>
   membersOf(world)
     .map(({ id }) => world.host(id))
     .filter(({ health }) => health.lost === null && !health.isElsewhere);
 
-/** Nobody is on the way in or out. */
+/** Whether no promotion or replacement is pending. */
 const isSettled = (world: World): boolean =>
   membersOf(world).every(({ promote, replaces }) => !promote && replaces === null);
 
-function comesRight(world: World): void {
+function checkRecovery(world: World): void {
   demand(world, 'Liveness: A Leader', () => {
     world.operator.bringBack();
     const all = membersThatRun(world);
@@ -107,14 +117,14 @@ function comesRight(world: World): void {
   if (world.plan.budget === 'within')
     demand(world, 'Liveness: Learners Vote, And Who Was Replaced Is Gone', () => isSettled(world));
   demand(world, 'Liveness: Every Command Is Answered', () => {
-    // A removal that nobody waits for any more may be committed only now.
+    // A removal that the operator gave up on may be committed only now.
     world.operator.retireRemoved();
     return (
       world.clients.every(({ unanswered }) => unanswered === 0) &&
       world.people.every(({ isWaiting }) => !isWaiting)
     );
   });
-  // Before anybody asks again: what came while a node was away must not wait for its client's next command.
+  // Check this before sending more commands: missed messages must arrive without a further command.
   const certain = world.clients.filter(({ kind }) => kind === 'certain');
   demand(world, 'Liveness: What Came Is Shown', () =>
     certain.every(({ who, account }) => world.shownOracle.hasAll(who, account)),
@@ -137,7 +147,7 @@ function comesRight(world: World): void {
     demand(world, 'Liveness: An Import Comes To Its End', () => isFinished);
   }
   demand(world, 'Liveness: All Replicas Equal', () => {
-    // So may somebody's return, who was removed and is out of service by now.
+    // A retired node's readmission may be committed only now.
     world.operator.bringBack();
     return allEqual(membersThatRun(world));
   });
@@ -152,31 +162,34 @@ function comesRight(world: World): void {
   for (const { who, account } of certain) world.shownOracle.settle(who, account);
 }
 
-/** More disks were destroyed than a cluster can bear: nobody leads, nothing is decided, and whoever asks is refused. */
-function stands(world: World): void {
+/**
+ * Checks a cluster that lost a majority of its disks: it has no leader, commits nothing, and refuses
+ * requests.
+ */
+function checkOutage(world: World): void {
   const { committed } = world.checker.history;
-  world.runUntil(() => false, patienceMs(world));
+  world.runUntil(() => false, livenessTimeoutMs(world));
   const leader = world.hosts.find(({ process }) => process?.node.core?.role === 'leader');
   if (leader !== undefined)
     throw new BrokenInvariant(
       'No Leader Without A Majority',
-      `${leader.id} still leads\n${whereAllStand(world)}`,
+      `${leader.id} still leads\n${describeCluster(world)}`,
     );
-  const words = world.hosts.flatMap(({ process, health }) => {
+  const reasons = world.hosts.flatMap(({ process, health }) => {
     const { waitingFor = null, doubt = null } = process?.node.snapshot() ?? {};
     return [health.lost, waitingFor, doubt].filter((word) => word !== null);
   });
-  if (words.length === 0 && world.mesh.refusals.length === 0)
-    throw new BrokenInvariant('A Clear Refusal', `nobody says what it waits for\n${whereAllStand(world)}`);
+  if (reasons.length === 0 && world.mesh.refusals.length === 0)
+    throw new BrokenInvariant('A Clear Refusal', `nobody says what it waits for\n${describeCluster(world)}`);
   const before = committed.length;
   const first = world.clients.length + world.people.length;
-  for (const [place, { id, process }] of world.hosts.entries())
-    if ((process?.node.core ?? null) !== null) petition(world, first + place, id);
-  world.runUntil(() => false, patienceMs(world));
+  for (const [index, { id, process }] of world.hosts.entries())
+    if ((process?.node.core ?? null) !== null) petition(world, first + index, id);
+  world.runUntil(() => false, livenessTimeoutMs(world));
   if (committed.length > before)
     throw new BrokenInvariant(
       'Nothing Is Decided Without A Majority',
-      `entry ${before + 1} was\n${whereAllStand(world)}`,
+      `entry ${before + 1} was\n${describeCluster(world)}`,
     );
 }
 
@@ -190,7 +203,7 @@ function allEqual(hosts: readonly NodeHost[]): boolean {
   );
 }
 
-function whereAllStand(world: World): string {
+function describeCluster(world: World): string {
   const nodes = world.hosts.map(({ id, process, health }) => {
     const { lost, hurt } = health;
     if (process === null) return `${id}: ${lost ?? 'down'}`;

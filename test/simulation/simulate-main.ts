@@ -57,7 +57,7 @@ and expiring single sign-on. Some of these upgrade from version 1 under load.
 A cluster of one never loses its disk. The disk returns a wrong bit for a while:
 the node must refuse to start, and have everything once reads are correct again.`;
 
-/** `npm run simulate`: one run of a seed, or as many runs as there is time for. Exit code 1 if one failed. */
+/** `npm run simulate`: runs one seed, or as many as fit into the given time. Exits with 1 if a run failed. */
 export async function main(argv: readonly string[]): Promise<void> {
   const program = new Command('simulate')
     .description('Runs whole clusters in one process, breaks them in every way, and checks what must hold.')
@@ -91,7 +91,7 @@ export async function main(argv: readonly string[]): Promise<void> {
   };
   const seed = options.seed ?? Math.floor(Math.random() * 1_000_000_000);
   const failed =
-    options.for === undefined ? one(seed, plan, options.trace) : await many(seed, plan, options.for);
+    options.for === undefined ? one(seed, plan, options.trace) : await runMany(seed, plan, options.for);
   if (failed === null) return;
   process.exitCode = 1;
   console.error(failureReport(failed, LAST_EVENTS));
@@ -103,11 +103,11 @@ export async function main(argv: readonly string[]): Promise<void> {
 }
 
 function one(seed: number, planOptions: PlanOptions, trace: string | undefined): Outcome | null {
-  const told: Told[] = [];
+  const recorded: Told[] = [];
   const plan = drawPlan(seed, planOptions);
-  const outcome = run(plan, trace === undefined ? null : (it) => told.push(it));
-  if (trace?.endsWith('.html') === true) writeFileSync(trace, htmlTrace(plan, told, outcome));
-  else if (trace !== undefined) writeFileSync(trace, ndjsonTrace(told));
+  const outcome = run(plan, trace === undefined ? null : (it) => recorded.push(it));
+  if (trace?.endsWith('.html') === true) writeFileSync(trace, htmlTrace(plan, recorded, outcome));
+  else if (trace !== undefined) writeFileSync(trace, ndjsonTrace(recorded));
   const { events, simulatedMs, digest, counts } = outcome;
   console.log(
     `seed ${seed}: ${plan.nodes} nodes, ${plan.budget} budget, ${events} events, ${simulatedMs} ms simulated, digest ${digest}`,
@@ -120,11 +120,11 @@ function one(seed: number, planOptions: PlanOptions, trace: string | undefined):
   return outcome.failure === null ? null : outcome;
 }
 
-async function many(seed: number, options: PlanOptions, forMs: number): Promise<Outcome | null> {
+async function runMany(seed: number, options: PlanOptions, forMs: number): Promise<Outcome | null> {
   const cores = availableParallelism();
   const started = Date.now();
   const total = { runs: 0, events: 0, simulatedMs: 0 };
-  let told = started;
+  let lastProgressMs = started;
   const progress = (): void => {
     const seconds = (Date.now() - started) / 1_000;
     console.log(
@@ -134,8 +134,8 @@ async function many(seed: number, options: PlanOptions, forMs: number): Promise<
   console.log(`seeds from ${seed} on, on ${cores} cores`);
   const failed = await new Promise<Outcome | null>((resolve, reject) => {
     let running = cores;
-    const workers = Array.from({ length: cores }, (_, place) => {
-      const workerData: Work = { first: seed + place, step: cores, untilMs: started + forMs, options };
+    const workers = Array.from({ length: cores }, (_, index) => {
+      const workerData: Work = { first: seed + index, step: cores, untilMs: started + forMs, options };
       const worker = new Worker(new URL('./simulate-worker.js', import.meta.url), { workerData });
       worker.on('error', reject);
       worker.on('exit', () => {
@@ -146,8 +146,8 @@ async function many(seed: number, options: PlanOptions, forMs: number): Promise<
         total.runs += 1;
         total.events += report.events;
         total.simulatedMs += report.simulatedMs;
-        if (Date.now() - told > 10_000) {
-          told = Date.now();
+        if (Date.now() - lastProgressMs > 10_000) {
+          lastProgressMs = Date.now();
           progress();
         }
         if (report.failed === null) return;

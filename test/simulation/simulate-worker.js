@@ -1,4 +1,4 @@
-// A worker thread does not inherit its parent's loader: it registers its own.
+// A worker thread does not inherit its parent's TypeScript loader, so it registers its own.
 import { register } from 'tsx/esm/api';
 
 register();

@@ -2,7 +2,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { drawPlan, type PlanOptions } from './faults/draw-plan.ts';
 import { run, type Outcome } from './run.ts';
 
-/** Which seeds a worker runs: from `first` on, every `step`-th, until `untilMs` since 1970. */
+/** The seeds that a worker runs: every `step`-th from `first` on, until the Unix time `untilMs`. */
 export interface Work {
   readonly first: number;
   readonly step: number;
@@ -10,7 +10,7 @@ export interface Work {
   readonly options: PlanOptions;
 }
 
-/** What a worker reports of one run: enough to count, and of a failure everything. */
+/** A worker's report of one run: its totals, and the whole outcome if it failed. */
 export interface Report {
   readonly seed: number;
   readonly events: number;
@@ -23,7 +23,7 @@ export function work(): void {
   for (let seed = first; Date.now() < untilMs; seed += step) {
     const outcome = run(drawPlan(seed, options));
     const { events, simulatedMs, failure } = outcome;
-    // Bytes of frames travel as bytes: a structured clone keeps them.
+    // The outcome contains raw frames, which the structured clone preserves.
     const report: Report = { seed, events, simulatedMs, failed: failure === null ? null : outcome };
     // oxlint-disable-next-line unicorn/require-post-message-target-origin -- this is a worker's port, no window
     parentPort?.postMessage(report);

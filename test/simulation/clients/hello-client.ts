@@ -32,30 +32,35 @@ import {
 } from './workload.ts';
 
 const MAX_UNANSWERED = 6;
-const LOOKS_EVERY_MS = 10;
+const POLL_EVERY_MS = 10;
 
-/** A program that uses the real client: it numbers its commands, saves its state, dies and comes back, and must never see anything twice. */
+/**
+ * A simulated program that uses the real client state machine. It numbers its commands, saves its state,
+ * crashes and restarts, and must never see a message twice.
+ * A `certain` client stays logged in to its own account, so all its messages can be tracked. A `wild` client
+ * uses any shared account. A `device` also uses rooms.
+ */
 export class HelloClient {
   readonly who: string;
   readonly kind: 'certain' | 'wild' | 'device';
   readonly #world: World;
   readonly #number: number;
   readonly #stream: Stream;
-  readonly #elsewhere: Stream;
+  readonly #importStream: Stream;
   readonly #version6: Stream;
   #machine: ClientMachine | null = null;
   #saved: SavedState | null = null;
   #socket: { readonly attempt: number; readonly socket: ClientSocket } | null = null;
   readonly #inputs: ClientInput[] = [];
-  readonly #asked = new Map<number, Invocation>();
-  readonly #askedByLine = new Map<string, Invocation>();
-  #tickets = 0;
-  #lives = 0;
+  readonly #pendingById = new Map<number, Invocation>();
+  readonly #pendingByLine = new Map<string, Invocation>();
+  #lastRequestId = 0;
+  #startCount = 0;
   #wakeAtMs = Infinity;
   #ids = 0;
-  /** What it has said in rooms, and to devices. */
+  /** IDs of the messages that it sent to rooms and to devices. */
   readonly #own: number[] = [];
-  /** Every line that it was shown. */
+  /** IDs of all lines that it received. */
   readonly #seen: number[] = [];
 
   constructor(world: World, number: number, kind: 'certain' | 'wild' | 'device') {
@@ -64,7 +69,7 @@ export class HelloClient {
     this.kind = kind;
     this.who = `${kind}-${number}`;
     this.#stream = world.dice.of('client', number);
-    this.#elsewhere = world.dice.of('client', number, 'elsewhere');
+    this.#importStream = world.dice.of('client', number, 'elsewhere');
     this.#version6 = world.dice.of('client', number, 'version-6');
   }
 
@@ -79,11 +84,11 @@ export class HelloClient {
   start(): void {
     if (this.#machine !== null) return;
     if (this.kind === 'device' && !this.#world.knowsDevices) {
-      // To a cluster that knows no devices it would say hello as another program, for good.
-      this.#world.in(LOOKS_EVERY_MS * MS, () => this.start());
+      // Wait, because a cluster without device support would register it permanently as an ordinary client.
+      this.#world.in(POLL_EVERY_MS * MS, () => this.start());
       return;
     }
-    this.#lives += 1;
+    this.#startCount += 1;
     const { settings, ids } = this.#world;
     this.#machine = new ClientMachine({
       ...settings.client,
@@ -97,19 +102,19 @@ export class HelloClient {
     const isFirst = this.#saved === null;
     this.#handle({ kind: 'start' });
     if (isFirst && this.kind === 'certain')
-      this.#ask(`1|${this.account}${this.#number % 2 === 0 ? '' : '|secret'}`, null);
+      this.#send(`1|${this.account}${this.#number % 2 === 0 ? '' : '|secret'}`, null);
     if (isFirst && this.kind === 'device')
-      for (const line of [`1|${this.account}`, `0|${this.account}123`]) this.#ask(line, null);
-    this.#think();
+      for (const line of [`1|${this.account}`, `0|${this.account}123`]) this.#send(line, null);
+    this.#scheduleNextCommand();
   }
 
-  /** Whether it has been shown everything. It is a device, even if the node that it met first was behind. */
+  /** Whether it has received all its lines. It must count as a device even if its first node was lagging. */
   get hasAll(): boolean {
     if (this.#machine?.as !== 'device') return false;
     return this.#world.deviceOracle.hasAll(this.who, clientKeyOf(this.#machine.savedState().clientId));
   }
 
-  /** The program dies, and comes back with what it had saved. */
+  /** Crashes the client, and restarts it with its saved state after `downMs`. */
   restart(downMs: number): void {
     if (this.#machine === null) return;
     this.#machine = null;
@@ -121,21 +126,21 @@ export class HelloClient {
     this.#world.in(downMs * MS, () => this.start());
   }
 
-  /** One more command, to see that all is well. */
+  /** Sends one command, to check that the cluster has recovered. */
   ask(line: string): void {
-    this.#ask(line, null);
+    this.#send(line, null);
   }
 
-  #think(): void {
-    const life = this.#lives;
+  #scheduleNextCommand(): void {
+    const startCount = this.#startCount;
     this.#world.in(this.#stream.skewed(this.#world.plan.thinkMs * 4 * MS), () => {
-      if (life !== this.#lives || this.#machine === null || !this.#world.isStormy) return;
-      if (this.#machine.unanswered < MAX_UNANSWERED) this.#askSomething();
-      this.#think();
+      if (startCount !== this.#startCount || this.#machine === null || !this.#world.isStormy) return;
+      if (this.#machine.unanswered < MAX_UNANSWERED) this.#sendRandomCommand();
+      this.#scheduleNextCommand();
     });
   }
 
-  /** A program outside posts at a webhook, through any node. */
+  /** Posts to a webhook through a random node, as an external program would. */
   #post(): void {
     const { hosts, texts } = this.#world;
     const key = hookKeyOf(this.#stream.pick(HOOK_CODES));
@@ -143,7 +148,7 @@ export class HelloClient {
     service?.nodeCommands.submit({ kind: 'post', key, text: texts.next() }, () => undefined);
   }
 
-  #askSomething(): void {
+  #sendRandomCommand(): void {
     const { texts, plan } = this.#world;
     if (this.kind === 'device' && this.#world.knowsMargins && this.#stream.chance(0.05)) this.#post();
     const certain = plan.certainClients;
@@ -151,11 +156,11 @@ export class HelloClient {
       this.kind === 'device' &&
       plan.outside === true &&
       this.#world.knowsOrder &&
-      this.#elsewhere.chance(0.1)
+      this.#importStream.chance(0.1)
     )
-      return this.#ask(movedLine(this.#elsewhere, texts), null);
+      return this.#send(movedLine(this.#importStream, texts), null);
     if (this.kind !== 'certain' && this.#world.knowsVersion6 && this.#version6.chance(0.2))
-      return this.#ask(this.#version6Line(), null);
+      return this.#send(this.#version6Line(), null);
     const line =
       this.kind === 'device'
         ? this.#world.knowsOrder && this.#stream.chance(0.3)
@@ -170,7 +175,7 @@ export class HelloClient {
             : this.#world.knowsPeople && this.#stream.chance(0.3)
               ? peopleLine(this.#stream)
               : wildLine(this.#stream, certain, texts);
-    this.#ask(line, this.#stream.chance(0.1) ? this.#nowMs + this.#stream.between(50, 800) : null);
+    this.#send(line, this.#stream.chance(0.1) ? this.#nowMs + this.#stream.between(50, 800) : null);
   }
 
   #version6Line(): string {
@@ -179,13 +184,13 @@ export class HelloClient {
     return stream.chance(0.2) ? invitedLine(stream) : personalLine(stream);
   }
 
-  #ask(line: string, deadlineMs: number | null): void {
+  #send(line: string, deadlineMs: number | null): void {
     const invocation = this.#world.clientOracle.asked(this.who, line);
-    this.#tickets += 1;
-    this.#asked.set(this.#tickets, invocation);
-    this.#askedByLine.set(line, invocation);
+    this.#lastRequestId += 1;
+    this.#pendingById.set(this.#lastRequestId, invocation);
+    this.#pendingByLine.set(line, invocation);
     this.#world.tell({ kind: 'asks', who: this.who, line });
-    this.#handle({ kind: 'command', ticket: this.#tickets, line, deadlineMs });
+    this.#handle({ kind: 'command', ticket: this.#lastRequestId, line, deadlineMs });
   }
 
   get #nowMs(): number {
@@ -198,7 +203,7 @@ export class HelloClient {
     return Buffer.from(stream.bytes(24)).toString('base64url');
   }
 
-  /** An input that an effect leads to is handled after all effects of the input before it. */
+  /** Queues the input. An input caused by an effect is handled after all effects of the previous input. */
   #handle(input: ClientInput): void {
     if (this.#machine === null) return;
     this.#inputs.push(input);
@@ -215,9 +220,9 @@ export class HelloClient {
     if (atMs === this.#wakeAtMs) return;
     this.#wakeAtMs = atMs;
     if (atMs === Infinity) return;
-    const life = this.#lives;
+    const startCount = this.#startCount;
     this.#world.at(Math.ceil(atMs) * MS, () => {
-      if (life !== this.#lives || this.#wakeAtMs !== atMs) return;
+      if (startCount !== this.#startCount || this.#wakeAtMs !== atMs) return;
       this.#wakeAtMs = Infinity;
       this.#handle({ kind: 'tick' });
     });
@@ -226,7 +231,7 @@ export class HelloClient {
   #carryOut(effect: ClientEffect, machine: ClientMachine): void {
     switch (effect.kind) {
       case 'event':
-        this.#hear(effect.event, machine);
+        this.#onEvent(effect.event, machine);
         return;
       case 'save':
         this.#saved = machine.savedState();
@@ -256,7 +261,7 @@ export class HelloClient {
     this.#socket = { attempt, socket };
   }
 
-  #hear(event: ClientEvent, machine: ClientMachine): void {
+  #onEvent(event: ClientEvent, machine: ClientMachine): void {
     switch (event.kind) {
       case 'reply':
         this.#replied(event.reply, machine);
@@ -277,10 +282,10 @@ export class HelloClient {
         return;
       }
       case 'refused':
-        this.#asked.delete(event.ticket);
+        this.#pendingById.delete(event.ticket);
         return;
       case 'status':
-        if (event.status.kind === 'held' || event.status.kind === 'connecting') this.#heldBack();
+        if (event.status.kind === 'held' || event.status.kind === 'connecting') this.#allowReordering();
         return;
       case 'notice': {
         const key = clientKeyOf(machine.savedState().clientId);
@@ -297,12 +302,12 @@ export class HelloClient {
   }
 
   /**
-   * A command must be sent again: it was refused for now, or its connection broke before anybody could tell. Those behind it may
-   * have been carried out: what was asked before them may come after.
+   * Called when a command must be resent, after a temporary refusal or a broken connection. Later commands
+   * may already have run, so the pending messages may arrive out of order.
    */
-  #heldBack(): void {
+  #allowReordering(): void {
     if (this.#world.settings.client.maxInFlight === 1) return;
-    for (const { line } of this.#asked.values()) {
+    for (const { line } of this.#pendingById.values()) {
       const text = /^3\|[^|]*\|(.*)$/.exec(line)?.[1];
       if (text !== undefined) this.#world.shownOracle.mayBeOvertaken(text);
     }
@@ -310,9 +315,9 @@ export class HelloClient {
 
   #replied({ ticket, number, line, code, lines, text }: ClientReply, machine: ClientMachine): void {
     this.#world.tell({ kind: 'is-told', who: this.who, line: `${line} => ${code} ${text}` });
-    const known = ticket === null ? this.#askedByLine.get(line) : this.#asked.get(ticket);
-    if (ticket !== null) this.#asked.delete(ticket);
-    // A reply for an earlier life to a line that was asked more than once: which one, nobody knows.
+    const known = ticket === null ? this.#pendingByLine.get(line) : this.#pendingById.get(ticket);
+    if (ticket !== null) this.#pendingById.delete(ticket);
+    // After a restart a reply has no request ID. If its line was sent more than once, it cannot be matched.
     const isUnique = ticket !== null || line.startsWith('3|');
     const invocation = isUnique && known !== undefined ? known : { who: this.who, line, floor: 0 };
     const key = clientKeyOf(machine.savedState().clientId);

@@ -10,7 +10,7 @@ import { loginLine, peopleLine, wildLine } from './workload.ts';
 
 type Command = Extract<Executed, { kind: 'command' }>;
 
-interface Open {
+interface PendingCommand {
   readonly invocation: Invocation;
   readonly line: string;
   readonly lines: string[];
@@ -22,7 +22,10 @@ const NOTICE = /^You have been logged out: /;
 const UNAVAILABLE = 'The service is unavailable, nothing was done';
 const UNKNOWN = 'The service is unavailable, the command may still be carried out';
 
-/** Somebody with a terminal: part 1 of the protocol, with or without tags, one command at a time, and no patience. */
+/**
+ * A simulated user at a terminal. It uses part 1 of the protocol, with or without tags, sends one command at
+ * a time, and disconnects after a timeout.
+ */
 export class PlainPerson {
   readonly who: string;
   readonly #world: World;
@@ -31,12 +34,12 @@ export class PlainPerson {
   #socket: ClientSocket | null = null;
   #visits = 0;
   #tagged = false;
-  #left = 0;
+  #commandsLeft = 0;
   #text = '';
   #greeted = false;
-  #open: Open | null = null;
-  /** Of what was executed for this connection, how much has been told. */
-  #told = 0;
+  #pending: PendingCommand | null = null;
+  /** How many of this connection's executed commands have been matched to replies. */
+  #matchedCount = 0;
 
   constructor(world: World, number: number) {
     this.#world = world;
@@ -46,65 +49,65 @@ export class PlainPerson {
   }
 
   start(): void {
-    this.#comeLater();
+    this.#connectLater();
   }
 
   get isWaiting(): boolean {
-    return this.#open !== null;
+    return this.#pending !== null;
   }
 
-  #comeLater(): void {
+  #connectLater(): void {
     this.#visits += 1;
     const visit = this.#visits;
     this.#world.in(this.#stream.skewed(200 * MS), () => {
-      if (visit === this.#visits && this.#world.isStormy) this.#come();
+      if (visit === this.#visits && this.#world.isStormy) this.#connect();
     });
   }
 
-  #come(): void {
+  #connect(): void {
     const visit = this.#visits;
-    const mine = (act: () => void) => () => {
+    const ifSameVisit = (act: () => void) => () => {
       if (visit === this.#visits) act();
     };
     this.#tagged = this.#stream.chance(0.5);
-    this.#left = this.#stream.between(1, 12);
+    this.#commandsLeft = this.#stream.between(1, 12);
     this.#text = '';
     this.#greeted = false;
-    this.#open = null;
-    this.#told = 0;
+    this.#pending = null;
+    this.#matchedCount = 0;
     this.#socket = this.#world.sockets.connect(this.#number, this.#stream.pick(this.#world.ids), 'guess', {
-      connected: mine(() => this.#think()),
+      connected: ifSameVisit(() => this.#scheduleNextCommand()),
       bytes: (bytes) => {
         if (visit === this.#visits) this.#read(new TextDecoder().decode(bytes));
       },
-      closed: mine(() => this.#go('destroy')),
+      closed: ifSameVisit(() => this.#disconnect('destroy')),
     });
     this.#world.in(
       TIMEOUT_MS * 4 * MS,
-      mine(() => this.#go('destroy')),
+      ifSameVisit(() => this.#disconnect('destroy')),
     );
   }
 
-  #go(how: 'destroy' | 'end'): void {
+  #disconnect(how: 'destroy' | 'end'): void {
     if (how === 'end') this.#socket?.end();
     else this.#socket?.destroy();
     this.#socket = null;
-    this.#open = null;
-    this.#comeLater();
+    this.#pending = null;
+    this.#connectLater();
   }
 
-  #think(): void {
+  #scheduleNextCommand(): void {
     const visit = this.#visits;
     this.#world.in(this.#stream.skewed(this.#world.plan.thinkMs * 3 * MS), () => {
-      if (visit === this.#visits) this.#askOrGo();
+      if (visit === this.#visits) this.#sendOrDisconnect();
     });
   }
 
-  #askOrGo(): void {
-    this.#left -= 1;
-    if (this.#left < 0 || !this.#world.isStormy) {
+  #sendOrDisconnect(): void {
+    this.#commandsLeft -= 1;
+    if (this.#commandsLeft < 0 || !this.#world.isStormy) {
       if (this.#stream.chance(0.3)) this.#socket?.write('bye\n');
-      this.#go(this.#stream.chance(0.5) ? 'end' : 'destroy');
+      this.#disconnect(this.#stream.chance(0.5) ? 'end' : 'destroy');
       return;
     }
     const line =
@@ -114,11 +117,11 @@ export class PlainPerson {
           ? peopleLine(this.#stream)
           : wildLine(this.#stream, this.#world.plan.certainClients, this.#world.texts);
     const open = { invocation: this.#world.clientOracle.asked(this.who, line), line, lines: [] };
-    this.#open = open;
+    this.#pending = open;
     this.#world.tell({ kind: 'asks', who: this.who, line });
     this.#socket?.write(this.#tagged ? `#t|${line}\n` : `${line}\n`);
     this.#world.in(TIMEOUT_MS * MS, () => {
-      if (this.#open === open) this.#go('destroy');
+      if (this.#pending === open) this.#disconnect('destroy');
     });
   }
 
@@ -139,7 +142,7 @@ export class PlainPerson {
       return;
     }
     if (PUSH.test(line) || NOTICE.test(line)) return;
-    const open = this.#open;
+    const open = this.#pending;
     if (open === null) return;
     if (!this.#tagged) return this.#untagged(open, line);
     const [, code = '', text = ''] = /^#t\|(\+|[a-z-]+)\|(.*)$/.exec(line) ?? [];
@@ -148,8 +151,10 @@ export class PlainPerson {
     if (code !== '+') this.#answered(open, code);
   }
 
-  /** Without tags nothing tells where a reply ends but its own words: a mailbox has as many lines as the model has messages for it. */
-  #untagged(open: Open, line: string): void {
+  /**
+   * Without tags, only the text shows where a reply ends. For a mailbox, the model gives the number of lines.
+   */
+  #untagged(open: PendingCommand, line: string): void {
     open.lines.push(line);
     if (line.startsWith(UNAVAILABLE)) return this.#answered(open, 'unavailable');
     if (line.startsWith(UNKNOWN)) return this.#answered(open, 'unknown');
@@ -159,21 +164,21 @@ export class PlainPerson {
     if (open.lines.length >= wanted) this.#answered(open, null);
   }
 
-  /** `code`: null if it was not told. */
-  #answered(open: Open, code: string | null): void {
-    this.#open = null;
+  /** `code` is null on a connection without tags. */
+  #answered(open: PendingCommand, code: string | null): void {
+    this.#pending = null;
     this.#world.tell({ kind: 'is-told', who: this.who, line: `${open.line} => ${open.lines.join(' / ')}` });
-    const isUntold = code === 'unavailable' || code === 'busy';
+    const isNotDone = code === 'unavailable' || code === 'busy';
     const isLocal = code === 'unknown' || open.line.startsWith('2');
-    const executed = isLocal ? undefined : this.#executed(open.line, isUntold ? 'look' : 'take');
+    const executed = isLocal ? undefined : this.#executed(open.line, isNotDone ? 'look' : 'take');
     const told = { code: code ?? 'unsaid', lines: open.lines };
     this.#world.clientOracle.told(open.invocation, told, executed);
-    // What is in doubt may still come: on this connection nothing can be told apart any more.
-    if (code === 'unknown') this.#go('destroy');
-    else this.#think();
+    // A command in doubt may still run, so later replies on this connection could not be matched.
+    if (code === 'unknown') this.#disconnect('destroy');
+    else this.#scheduleNextCommand();
   }
 
-  /** What the log has for this line: the next command of this connection that it can be. */
+  /** The next executed command of this connection that matches the line. `take` also consumes it. */
   #executed(line: string, how: 'look' | 'take'): Command | undefined {
     const served = this.#socket?.served ?? null;
     if (served === null) return undefined;
@@ -182,17 +187,17 @@ export class PlainPerson {
     const all = served.process.incarnations.flatMap(
       (incarnation) => byConnection.get(`${node}/${incarnation}/${served.number}`) ?? [],
     );
-    for (let place = this.#told; place < all.length; place += 1) {
-      const command = all[place]!;
-      if (command.result.kind === 'check-again' || !isOf(line, command.command?.body)) continue;
-      if (how === 'take') this.#told = place + 1;
+    for (let index = this.#matchedCount; index < all.length; index += 1) {
+      const command = all[index]!;
+      if (command.result.kind === 'check-again' || !matchesLine(line, command.command?.body)) continue;
+      if (how === 'take') this.#matchedCount = index + 1;
       return command;
     }
     return undefined;
   }
 }
 
-function isOf(line: string, body: CommandBody | undefined): boolean {
+function matchesLine(line: string, body: CommandBody | undefined): boolean {
   const [operation, first = '', second = ''] = line.split('|');
   switch (body?.kind) {
     case 'create':

@@ -1,15 +1,15 @@
 import { readHeader } from '../../../src/raft/storage/segments.ts';
 import { readSegment } from '../../../src/raft/storage/log-reader.ts';
 
-/** Where a batch lies in its segment, in bytes. */
+/** The byte range of a batch in its log segment. */
 export interface BatchPlace {
-  /** Its number. */
+  /** The batch's number. */
   readonly batch: number;
   readonly start: number;
   readonly end: number;
 }
 
-/** The complete batches of a segment, in order; none if its header cannot be read. */
+/** The complete batches of a segment, in order. Empty if its header is unreadable. */
 export function batchesOf(segment: Uint8Array): readonly BatchPlace[] {
   const found = readHeader(segment);
   if (found.kind !== 'header') return [];

@@ -1,3 +1,8 @@
+/*
+ * The damage budget: decides whether a fault may destroy durable data without exceeding what the cluster must
+ * survive.
+ */
+
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import { IDENTITY_FILE } from '../../../src/disk/disk.ts';
 import { readIdentity } from '../../../src/raft/storage/folder-identity.ts';
@@ -7,11 +12,11 @@ import type { NodeHost } from '../world/node-host.ts';
 import type { Damage } from './plan.ts';
 import type { World } from '../world/world.ts';
 
-/** After these a folder is empty, or is as good as. */
+/** Kinds of damage that leave a folder effectively empty. */
 export const EMPTYING: ReadonlySet<Damage> = new Set(['wipe', 'misplaced', 'flip-identity']);
 
-/** Disks that were hit count until their nodes are well again: members by their present folders, and with all that is committed. */
-const unwell = ({ hosts }: World): readonly NodeId[] =>
+/** Nodes whose damaged disks still count against the budget, because they have not rejoined and caught up. */
+const damagedNodes = ({ hosts }: World): readonly NodeId[] =>
   hosts.filter(({ isWell }) => !isWell).map(({ id }) => id);
 
 /** The voters of the committed membership. */
@@ -20,7 +25,7 @@ function committedVoters(world: World): readonly NodeId[] {
   return committed === undefined ? world.ids : votersOf(committed);
 }
 
-/** Those of every membership that some node goes by, and that may be committed yet. */
+/** The voters of each membership that some node uses, and that may still be committed. */
 function votersInForce(world: World): readonly (readonly NodeId[])[] {
   return world.hosts.flatMap(({ process }) => {
     const core = process?.node.core ?? null;
@@ -28,16 +33,19 @@ function votersInForce(world: World): readonly (readonly NodeId[])[] {
   });
 }
 
-const electorates = (world: World): readonly (readonly NodeId[])[] => [
+const voterSets = (world: World): readonly (readonly NodeId[])[] => [
   committedVoters(world),
   ...votersInForce(world),
 ];
 
-/** Whether one node is all of the cluster, and its folder knows of nobody else: one that is about to join is noted there first. */
+/**
+ * Whether the cluster is a single node whose folder lists no other voter. A joining node is recorded there
+ * first.
+ */
 export const isAlone = (world: World): boolean =>
-  electorates(world).every(({ length }) => length === 1) && world.hosts.every(knowsNobodyElse);
+  voterSets(world).every(({ length }) => length === 1) && world.hosts.every(listsNoOtherVoter);
 
-function knowsNobodyElse({ disk: { sim }, isWell }: NodeHost): boolean {
+function listsNoOtherVoter({ disk: { sim }, isWell }: NodeHost): boolean {
   if (!isWell || !sim.list().includes(IDENTITY_FILE)) return true;
   return (readIdentity(sim)?.voters.length ?? 0) <= 1;
 }
@@ -45,56 +53,66 @@ function knowsNobodyElse({ disk: { sim }, isWell }: NodeHost): boolean {
 const isMinority = (hit: readonly NodeId[], voters: readonly NodeId[]): boolean =>
   voters.filter((voter) => hit.includes(voter)).length <= (voters.length - 1) / 2;
 
-/** Its disk alone may know of the cluster's birth, of which nothing was told to anybody: without it another one is born, which is as it should be. */
-const isUncertainlyBorn = ({ checker: { history } }: World, { id }: NodeHost): boolean =>
+/**
+ * Whether only this disk may know of the bootstrap. Destroying it would correctly lead to a second bootstrap.
+ */
+const isBootstrapUncommitted = ({ checker: { history } }: World, { id }: NodeHost): boolean =>
   history.committed.length === 0 && history.record(id).durable.length > 0;
 
-/** Whether something durable on this node's disk may be destroyed: the server that it was is gone then, and a majority must be left. */
+/**
+ * Whether durable data on this node may be destroyed. The node loses its identity, so a majority must remain.
+ */
 export function mayDestroy(world: World, host: NodeHost): boolean {
-  const hit = [...unwell(world), host.id];
+  const hit = [...damagedNodes(world), host.id];
   if (world.plan.budget === 'over') return !host.isSpare && world.ids.some((id) => !hit.includes(id));
-  return !isUncertainlyBorn(world, host) && electorates(world).every((voters) => isMinority(hit, voters));
+  return !isBootstrapUncommitted(world, host) && voterSets(world).every((voters) => isMinority(hit, voters));
 }
 
-/** Whether a majority of the other voters has whole disks. A leader cannot know that of a node that has just died. */
+/**
+ * Whether a majority of the other voters has intact disks. A leader cannot know that of a node that just
+ * died.
+ */
 export const isLeftWell = (world: World, id: NodeId): boolean =>
   world.plan.operatorKnowsDisks !== true ||
   isMinority(
-    unwell(world),
+    damagedNodes(world),
     committedVoters(world).filter((voter) => voter !== id),
   );
 
-/** Whether a majority without this node has all these entries on its disks, by every membership that anybody goes by. */
+/** Whether these entries are durable on a majority without this node, in every membership in use. */
 export function haveOthers(world: World, { id }: NodeHost, entries: readonly Entry[]): boolean {
   const has = (voter: NodeId): boolean => {
     const { durable } = world.checker.history.record(voter);
     return entries.every(({ index, term }) => durable[index - 1]?.term === term);
   };
-  return electorates(world).every(
+  return voterSets(world).every(
     (voters) => voters.filter((voter) => voter !== id && has(voter)).length >= majorityOf(voters.length),
   );
 }
 
-/** Whoever comes with an empty folder joins the cluster that speaks to it first; one of the same names must not be about. */
+/**
+ * Changes the kind of damage so that an empty and a foreign folder never exist together. A node with an empty
+ * folder joins the first cluster that contacts it, which could be the foreign one.
+ */
 export function asMayBe<T extends { readonly how: Damage }>(world: World, fault: T): T {
-  const isForeignAbout = world.hosts.some(({ health }) => health.isElsewhere);
-  const isEmptyAbout = world.hosts.some(
+  const hasForeignFolder = world.hosts.some(({ health }) => health.isElsewhere);
+  const hasEmptyFolder = world.hosts.some(
     ({ health }) => health.hurt === 'damaged' && !health.keepsPart && !health.isElsewhere,
   );
-  if (isForeignAbout && EMPTYING.has(fault.how)) return { ...fault, how: 'flip' };
-  if (isEmptyAbout && fault.how === 'foreign') return { ...fault, how: 'wipe' };
+  if (hasForeignFolder && EMPTYING.has(fault.how)) return { ...fault, how: 'flip' };
+  if (hasEmptyFolder && fault.how === 'foreign') return { ...fault, how: 'wipe' };
   return fault;
 }
 
 /**
- * Whether these disks may lose the batch that they were writing, and keep the mark that confirms it: nobody was told of it, but each server is gone that has
- * such a disk, unless it is alone.
+ * Whether these disks may lose the batch being written but keep the mark that confirms it. The batch was
+ * never acknowledged, but such a node loses its identity unless it is the only one.
  */
 export function mayLoseBatch(world: World, nodes: readonly NodeId[]): boolean {
-  const hit = [...unwell(world), ...nodes];
+  const hit = [...damagedNodes(world), ...nodes];
   return (
     world.plan.budget === 'over' ||
     (isAlone(world) && world.hosts.every(({ health }) => health.hurt !== 'damaged')) ||
-    electorates(world).every((voters) => isMinority(hit, voters))
+    voterSets(world).every((voters) => isMinority(hit, voters))
   );
 }

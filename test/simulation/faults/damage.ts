@@ -18,12 +18,12 @@ import { EMPTYING } from './budget.ts';
 import { foreignFolder } from './foreign-folder.ts';
 import type { Fault } from './plan.ts';
 
-/** About as much as a batch. */
+/** Roughly the size of one batch. */
 const LAST_BYTES = 150;
 
 /**
- * The fault atlas: what was durable is destroyed while the node is down. What is wanted of it then: that it vouches for nothing
- * that it cannot know, deletes nothing, and is taken in again by the others; or that it goes on, with all that it had.
+ * Kills the node and destroys durable data in its folder. Afterwards the node must either continue with all
+ * its data, or claim nothing it cannot know, delete nothing, and be readmitted by the others.
  */
 export function damage(world: World, host: NodeHost, fault: Extract<Fault, { kind: 'damage' }>): void {
   host.kill('crashed', { of: 'process', keep: 100 }, null, fault.id);
@@ -35,8 +35,8 @@ export function damage(world: World, host: NodeHost, fault: Extract<Fault, { kin
   const record = world.checker.history.record(host.id);
   const segments = sim.list().filter((name) => sequenceOf(name) !== null);
   const segment = segments[stream.below(Math.max(1, segments.length))];
-  // Whatever the server before it had, a new one has nothing to forget before it has spoken to others.
-  const hadSpoken = segments.some((name) => holdsRecords(sim, name)) && knowsItsCluster(sim);
+  // A new folder has nothing to lose before its node has contacted others.
+  const hadContactedPeers = segments.some((name) => holdsRecords(sim, name)) && knowsItsCluster(sim);
   switch (fault.how) {
     case 'flip':
       if (segment !== undefined) flip(sim, segment, 0, stream, markedEnd(sim.readFile(segment)));
@@ -72,7 +72,8 @@ export function damage(world: World, host: NodeHost, fault: Extract<Fault, { kin
       break;
     case 'foreign':
       empty(sim);
-      // Of as many: a cluster of one would go on by itself, and nobody could tell it from this one.
+      // Use the same members. A foreign one-node cluster would run by itself and be indistinguishable from
+      // this one.
       for (const [name, bytes] of foreignFolder(host.id, namesIn(world), stream)) sim.plant(name, bytes);
       host.health.isElsewhere = true;
       break;
@@ -85,27 +86,29 @@ export function damage(world: World, host: NodeHost, fault: Extract<Fault, { kin
       fault.how satisfies never;
   }
   record.loses();
-  if (hadSpoken && record.hadBefore.length > 0 && !sim.list().some((name) => holdsRecords(sim, name)))
+  if (hadContactedPeers && record.hadBefore.length > 0 && !sim.list().some((name) => holdsRecords(sim, name)))
     record.isEmptied = true;
   host.restartIn(fault.downMs);
 }
 
-/** The end of the log is gone: from somewhere in the last third of what was written on. */
+/** Zeroes the end of the log, from a random point in its last third. */
 function cutShort(sim: SimDisk, segments: readonly string[], stream: Stream): void {
   const ends = segments.map((name) => markedEnd(sim.readFile(name)));
   const written = ends.map((end) => end - RECORDS_START);
   let left = Math.floor(written.reduce((sum, bytes) => sum + bytes, 0) * stream.next() * 0.34);
-  for (const [place, name] of [...segments.entries()].toReversed()) {
-    const cut = Math.min(written[place] ?? 0, left);
-    const from = (ends[place] ?? 0) - cut;
-    // Nothing is left there if the log was cut before, and the node has not started since.
+  for (const [index, name] of [...segments.entries()].toReversed()) {
+    const cut = Math.min(written[index] ?? 0, left);
+    const from = (ends[index] ?? 0) - cut;
+    // The range may be empty if the log was already cut and the node has not started since.
     const bytes = Math.max(0, endOfBytes(sim.readFile(name)) - from);
     if (cut > 0) sim.overwrite(name, from, new Uint8Array(bytes));
     left -= cut;
   }
 }
 
-/** At least three batches stay: with fewer the segment looks as if it had just been begun. */
+/**
+ * Erases the end of the last segment and both its marks. Three batches stay, or the segment would look new.
+ */
 function unmark(sim: SimDisk, segments: readonly string[], stream: Stream): void {
   const last = segments.findLast((name) => holdsRecords(sim, name));
   if (last === undefined) return;
@@ -118,8 +121,8 @@ function unmark(sim: SimDisk, segments: readonly string[], stream: Stream): void
 }
 
 /**
- * Up to where a segment's mark speaks of it. The last batch has its mark a moment later than its sync, and what a disk loses in that moment
- * nobody can notice: disks lose what has lain there for a while.
+ * The position up to which a segment's mark declares it durable. A batch is marked shortly after its sync,
+ * and a loss in between is undetectable, so only marked data is damaged.
  */
 function markedEnd(file: Uint8Array): number {
   const found = readHeader(file);
@@ -127,7 +130,7 @@ function markedEnd(file: Uint8Array): number {
   return newestMark(file, found.header.identity)?.position ?? RECORDS_START;
 }
 
-/** Flips a bit between this offset and the end of what has been written. */
+/** Flips one bit between `from` and the end of the written data. */
 function flip(sim: SimDisk, file: string, from: number, stream: Stream, upTo = Infinity): void {
   const bytes = sim.readFile(file);
   const end = Math.min(upTo, endOfBytes(bytes));
@@ -136,7 +139,7 @@ function flip(sim: SimDisk, file: string, from: number, stream: Stream, upTo = I
   sim.overwrite(file, at, Uint8Array.of((bytes[at] ?? 0) ^ (1 << stream.below(8))));
 }
 
-/** Somebody mixed the folders up: the whole of another node's, or its log in this node's folder. Returns whether there was anything in it. */
+/** Replaces the folder, or only its log, with that of another node. Returns whether any data was copied. */
 function misplace(sim: SimDisk, other: SimDisk, stream: Stream): boolean {
   const whole = stream.chance(0.5);
   for (const name of sim.list()) if (whole || sequenceOf(name) !== null) sim.destroy(name);
@@ -152,21 +155,21 @@ const namesIn = ({ ids, operator }: World): readonly NodeId[] => [
   ...new Set([...ids, ...operator.memberIds]),
 ];
 
-/** All files are gone. */
+/** Deletes all files. */
 export function empty(sim: SimDisk): void {
   for (const name of sim.list()) sim.destroy(name);
 }
 
-/** It is a segment of a log, and was written on. */
+/** Whether the file is a log segment with at least one record. */
 const holdsRecords = (sim: SimDisk, file: string): boolean =>
   sequenceOf(file) !== null && endOfBytes(sim.readFile(file)) > RECORDS_START;
 
-/** Noted before the node says its first word to the others. */
+/** Whether the cluster ID is stored. A node stores it before it first contacts the others. */
 function knowsItsCluster(sim: SimDisk): boolean {
   try {
     return readIdentity(sim)?.clusterId !== null;
   } catch {
-    // Damaged before, and not started since.
+    // The identity file was damaged earlier, and the node has not started since.
     return true;
   }
 }

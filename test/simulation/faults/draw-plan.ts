@@ -12,24 +12,31 @@ export interface PlanOptions {
   readonly steps: number | null;
   /** null: the seed decides. */
   readonly budget: Budget | null;
-  /** `paper`: without all that Figure 2 does not know: snapshots, changes of the membership, disks that forget. */
+  /**
+   * `paper` leaves out what Figure 2 of the Raft paper lacks: snapshots, membership changes and disk damage.
+   */
   readonly scope?: 'all' | 'paper';
-  /** The name of one: several nodes, or as many as it says, within the budget, and this one's trouble. Without it the seed decides. */
+  /**
+   * The name of a theme. The run then has only that theme's faults, within the budget. By default the seed
+   * decides.
+   */
   readonly theme?: string | null;
 }
 
-/** In so many of the runs more disks are destroyed than a cluster can bear. */
-const OVER_BUDGET = 0.12;
+/** The share of runs that destroy more disks than a cluster can survive. */
+const OVER_BUDGET_SHARE = 0.12;
 
-/** In so many there is one node to begin with. */
-const ALONE = 0.06;
+/** The share of runs that start with a single node. */
+const SINGLE_NODE_SHARE = 0.06;
 
-/** So many have one kind of trouble, and fair weather else. */
-const THEMED = 0.4;
+/** The share of runs that have a theme: a few kinds of faults on an otherwise reliable network. */
+const THEMED_SHARE = 0.4;
 
 const THEMES_OF_SEVERAL = THEMES.filter(({ nodes, inRuns }) => nodes === undefined && inRuns === undefined);
 
-/** Draws what a run will be like. Some are calm, some are storms, and each has troubles of its own. */
+/**
+ * Generates the plan of a run from its seed: cluster size, settings, clients, network conditions and faults.
+ */
 export function drawPlan(seed: number, options: PlanOptions): Plan {
   const plan = drawWhole(seed, options);
   return options.scope === 'paper' ? withinThePaper(plan) : plan;
@@ -47,10 +54,10 @@ function withinThePaper(plan: Plan): Plan {
   };
 }
 
-/** It neither asks for what the paper's Figure 2 lacks nor leaves a disk in doubt. */
+/** Whether the fault needs only Figure 2 of the Raft paper and leaves no disk in doubt. */
 function isInThePaper(fault: Fault): boolean {
   if (BEYOND_THE_PAPER.has(fault.kind)) return false;
-  // Whoever overtakes a leader takes snapshots meanwhile.
+  // The nodes that overtake a leader take snapshots meanwhile.
   if (fault.kind === 'leader' && fault.suffers === 'overtaken') return false;
   return !('loss' in fault && fault.loss.of === 'power-and-batch');
 }
@@ -74,11 +81,13 @@ function drawWhole(seed: number, options: PlanOptions): Plan {
   const several = shape.chance(0.75) ? 3 : 5;
   const theme = typeof options.theme === 'string' ? themeNamed(options.theme) : null;
   const nodes =
-    options.nodes ?? theme?.nodes ?? (theme === null && dice.of('size').chance(ALONE) ? 1 : several);
+    options.nodes ??
+    theme?.nodes ??
+    (theme === null && dice.of('size').chance(SINGLE_NODE_SHARE) ? 1 : several);
   const forMs = shape.between(600, 2_500);
   const ids = nodeIds(nodes);
   const budget =
-    options.budget ?? (theme === null && dice.of('budget').chance(OVER_BUDGET) ? 'over' : 'within');
+    options.budget ?? (theme === null && dice.of('budget').chance(OVER_BUDGET_SHARE) ? 'over' : 'within');
   const plan: Plan = {
     seed,
     drawnWith: [
@@ -90,7 +99,7 @@ function drawWhole(seed: number, options: PlanOptions): Plan {
     forMs,
     steps: options.steps,
     budget,
-    // A cluster that is not born yet may be born again when its disks are emptied.
+    // A cluster that is still bootstrapping could bootstrap a second time if its disks were wiped.
     birth: budget === 'within' && dice.of('birth').chance(0.2) ? 'stormy' : 'calm',
     certainClients: shape.between(1, 3),
     wildClients: shape.between(0, 2),
@@ -101,22 +110,22 @@ function drawWhole(seed: number, options: PlanOptions): Plan {
     settings: drawSettings(dice),
     faults: inOrder([
       ...drawFaults(KINDS, dice, ids, forMs),
-      ...(budget === 'over' ? drawRuin(dice, ids, forMs) : []),
+      ...(budget === 'over' ? drawMajorityDamage(dice, ids, forMs) : []),
     ]),
   };
-  if (theme !== null) return onTheme(plan, theme, dice);
+  if (theme !== null) return withTheme(plan, theme, dice);
   const mayBeThemed = budget === 'within' && nodes > 1 && options.scope !== 'paper';
   const drawn = mayBeThemed ? drawTheme(dice) : null;
-  return drawn === null ? plan : onTheme(plan, drawn, dice);
+  return drawn === null ? plan : withTheme(plan, drawn, dice);
 }
 
 function drawTheme(dice: Dice): Theme | null {
-  const apart = THEMES.find(({ name, inRuns = 0 }) => dice.of('theme', 'apart', name).chance(inRuns));
-  if (apart !== undefined) return apart;
-  return dice.of('theme').chance(THEMED) ? dice.of('theme', 'which').pick(THEMES_OF_SEVERAL) : null;
+  const independent = THEMES.find(({ name, inRuns = 0 }) => dice.of('theme', 'apart', name).chance(inRuns));
+  if (independent !== undefined) return independent;
+  return dice.of('theme').chance(THEMED_SHARE) ? dice.of('theme', 'which').pick(THEMES_OF_SEVERAL) : null;
 }
 
-function onTheme(plan: Plan, theme: Theme, dice: Dice): Plan {
+function withTheme(plan: Plan, theme: Theme, dice: Dice): Plan {
   const { raft } = plan.settings;
   const stream = dice.of('theme', theme.name);
   const snapshots = { ...raft.snapshots, ...theme.snapshots(stream) };
@@ -135,7 +144,7 @@ function onTheme(plan: Plan, theme: Theme, dice: Dice): Plan {
       segmentBytes: theme.segmentBytes ?? plan.settings.segmentBytes,
       raft: { ...raft, ...theme.raft, snapshots },
       ...(theme.historyFiles && { historyFiles: true }),
-      // History gives way when half of it is used.
+      // History is trimmed when it uses half of the limit.
       ...(theme.devices === undefined
         ? {}
         : {
@@ -148,30 +157,30 @@ function onTheme(plan: Plan, theme: Theme, dice: Dice): Plan {
 }
 
 export function nodeIds(count: number): readonly NodeId[] {
-  return Array.from({ length: count }, (_, place) => nodeId(`n${place + 1}`));
+  return Array.from({ length: count }, (_, index) => nodeId(`n${index + 1}`));
 }
 
-/** By dice of its own: all other runs stay as they are. */
+/** Uses its own random stream, so that it does not affect the other draws of a seed. */
 const drawSlowTurns = (stream: Stream): number => (stream.chance(0.15) ? stream.next() : 0);
 
 function drawWeather(stream: Stream, nodes: number): Omit<Weather, 'slowTurns'> {
-  const often = (most: number): number => (stream.chance(0.5) ? 0 : stream.next() * most);
+  const rateUpTo = (max: number): number => (stream.chance(0.5) ? 0 : stream.next() * max);
   const skewed = stream.chance(0.4);
   return {
-    // Now and then so much is lost that leaders hardly ever stay.
-    loss: often(stream.chance(0.2) ? 0.5 : 0.15),
-    duplicate: often(0.15),
-    lateDuplicate: often(0.03),
-    ghosts: often(0.5),
-    straggler: often(0.15),
+    // In some runs, so many frames are lost that leaders rarely last.
+    loss: rateUpTo(stream.chance(0.2) ? 0.5 : 0.15),
+    duplicate: rateUpTo(0.15),
+    lateDuplicate: rateUpTo(0.03),
+    ghosts: rateUpTo(0.5),
+    straggler: rateUpTo(0.15),
     stragglerMs: stream.pick([5, 30, 200]),
     latencyMs: stream.pick([0.2, 1, 5]),
     clockRates: Array.from({ length: nodes }, () => (skewed ? 0.75 + stream.next() * 0.6 : 1)),
-    clientReset: often(0.02),
+    clientReset: rateUpTo(0.02),
   };
 }
 
-/** How often each kind of fault strikes in a run is drawn for the run: often not at all. */
+/** Draws how often each kind of fault occurs in this run, which is often never, and then the faults. */
 function drawFaults(
   kinds: readonly Kind[],
   dice: Dice,
@@ -183,7 +192,8 @@ function drawFaults(
     if (kind.needs !== undefined && !ABILITIES[kind.needs]) continue;
     const stream = dice.of('faults', kind.name);
     if (!stream.chance(kind.inRuns)) continue;
-    const count = 1 + stream.below(Math.max(1, Math.round((STORMINESS * kind.perSecond * forMs) / 1_000)));
+    const count =
+      1 + stream.below(Math.max(1, Math.round((FAULT_RATE_FACTOR * kind.perSecond * forMs) / 1_000)));
     for (let n = 0; n < count; n += 1) {
       const id = faults.length + 1;
       const atMs = stream.below(forMs);
@@ -193,15 +203,15 @@ function drawFaults(
   return faults;
 }
 
-/** Damage to a majority of the disks, one soon after the other or over the whole run. */
-function drawRuin(dice: Dice, ids: readonly NodeId[], forMs: number): readonly Fault[] {
+/** Damages all disks but one, either in quick succession or over the whole run. */
+function drawMajorityDamage(dice: Dice, ids: readonly NodeId[], forMs: number): readonly Fault[] {
   const stream = dice.of('ruin');
   const spared = stream.pick(ids);
   const others = ids.filter((id) => id !== spared);
   const atMs = stream.below(forMs);
   const withinMs = stream.chance(0.5) ? 50 : forMs;
-  return others.map((node, place) => ({
-    id: RUIN_IDS + place,
+  return others.map((node, index) => ({
+    id: MAJORITY_DAMAGE_FIRST_ID + index,
     atMs: Math.min(forMs - 1, atMs + stream.below(withinMs)),
     kind: 'damage',
     node,
@@ -213,9 +223,9 @@ function drawRuin(dice: Dice, ids: readonly NodeId[], forMs: number): readonly F
 const inOrder = (faults: readonly Fault[]): readonly Fault[] =>
   faults.toSorted((a, b) => a.atMs - b.atMs || a.id - b.id);
 
-/** An election takes some 50 ms here: a second of simulated time is a long one. */
-const STORMINESS = 2.5;
-/** Bytes of log that no run comes to. */
+/** Multiplies all fault rates. An election takes about 50 ms here, so a simulated second is long. */
+const FAULT_RATE_FACTOR = 2.5;
+/** A log size in bytes that no run reaches. */
 const NEVER = 1_000_000_000;
-/** Far above the numbers of all other faults: a fault's number names its luck. */
-const RUIN_IDS = 100_000;
+/** Far above all other fault IDs, because an ID selects the fault's random stream. */
+const MAJORITY_DAMAGE_FIRST_ID = 100_000;

@@ -11,7 +11,7 @@ import { misread } from './misread.ts';
 import { newcomersCome } from './newcomers.ts';
 import type { Fault } from './plan.ts';
 
-/** Brings a plan's faults about, each at its time, and ends them all in the end. */
+/** Injects each fault of a plan at its time, and ends all of them when the fault phase is over. */
 export class FaultRunner {
   readonly #world: World;
   #ended = false;
@@ -20,7 +20,7 @@ export class FaultRunner {
     this.#world = world;
   }
 
-  /** From now on the weather is what the plan says, and its faults come. */
+  /** Applies the plan's network conditions and schedules its faults. */
   begin(): void {
     const { plan, mesh, sockets, operator } = this.#world;
     mesh.weather = plan.weather;
@@ -28,10 +28,13 @@ export class FaultRunner {
     sockets.resetChance = plan.weather.clientReset;
     for (const fault of plan.faults)
       if (fault.kind === 'goes-back') planToGoBack(this.#world, fault, () => this.#ended);
-      else this.#world.in(fault.atMs * MS, () => this.#strike(fault));
+      else this.#world.in(fault.atMs * MS, () => this.#inject(fault));
   }
 
-  /** Every fault ends: the network carries, disks answer, clocks tick, and whoever can runs. Somebody sees to those who cannot by themselves. */
+  /**
+   * Ends all faults of the network, disks and clocks, and restarts stopped nodes. The operator repairs those
+   * that cannot start by themselves.
+   */
   end(): void {
     this.#ended = true;
     const { mesh, sockets, hosts, operator, plan } = this.#world;
@@ -53,7 +56,7 @@ export class FaultRunner {
     }
   }
 
-  #strike(fault: Exclude<Fault, { kind: 'goes-back' }>): void {
+  #inject(fault: Exclude<Fault, { kind: 'goes-back' }>): void {
     if (this.#ended) return;
     this.#world.tell({ kind: 'fault', what: describe(fault) });
     const { mesh, sockets, clients } = this.#world;
@@ -62,7 +65,7 @@ export class FaultRunner {
         this.#arm(fault);
         return;
       case 'leader':
-        this.#strikeLeader(fault);
+        this.#injectAtLeader(fault);
         return;
       case 'crash-all':
         this.#crashAll(fault);
@@ -200,7 +203,7 @@ export class FaultRunner {
   #arm(fault: Extract<Fault, { kind: 'crash' }>): void {
     const host = this.#host(fault.node);
     const mustSpare = fault.loss.of === 'power-and-batch' && !mayLoseBatch(this.#world, [fault.node]);
-    // From now on it counts, for nobody knows when its moment comes.
+    // The crash counts against the budget from now on, because its moment is unknown.
     host.arm(mustSpare ? { ...fault, loss: { ...fault.loss, of: 'power' } } : fault);
   }
 
@@ -209,7 +212,7 @@ export class FaultRunner {
       for (const node of nodes) this.#host(node).kill('crashed', loss, downMs, id);
       return;
     }
-    // The disks are kept busy first, so that all of them are in the middle of something.
+    // Slow the disks down first, so that all of them crash in the middle of a write.
     for (const node of nodes) this.#host(node).disk.slowness = BUSY_FACTOR;
     this.#later(BUSY_MS, () => {
       for (const node of nodes) this.#host(node).disk.slowness = 1;
@@ -218,7 +221,9 @@ export class FaultRunner {
     });
   }
 
-  /** Also of one that is down, and will find its folder in doubt. */
+  /**
+   * Cuts the power during the node's next start. Also applies to a node that is down with a damaged folder.
+   */
   #cutStart({ node, call, keep, downMs, id }: Extract<Fault, { kind: 'cut-start' }>): void {
     const host = this.#host(node);
     const isDown = host.process === null && host.restartPlanned && host.health.hurt === 'damaged';
@@ -235,7 +240,7 @@ export class FaultRunner {
     const host = this.#host(fault.node);
     if (!isAlone(this.#world) || plan.budget === 'over' || !host.isWell || host.process === null) return;
     misread(this.#world, host, fault);
-    this.#later(fault.downMs + SEEN_TO_MS, () => {
+    this.#later(fault.downMs + REPAIR_AFTER_MS, () => {
       operator.mend(host);
       host.restartIn(1);
     });
@@ -260,11 +265,11 @@ export class FaultRunner {
   }
 
   #cut(from: readonly NodeId[], to: readonly NodeId[], credentials: 'one' | 'both', forMs: number): void {
-    const change = (by: 1 | -1): void => {
+    const change = (delta: 1 | -1): void => {
       for (const a of from) {
         for (const b of to) {
-          this.#world.mesh.cut(a, b, by);
-          if (credentials === 'both') this.#world.mesh.cut(b, a, by);
+          this.#world.mesh.cut(a, b, delta);
+          if (credentials === 'both') this.#world.mesh.cut(b, a, delta);
         }
       }
     };
@@ -272,7 +277,7 @@ export class FaultRunner {
     this.#later(forMs, () => change(-1));
   }
 
-  #strikeLeader({ suffers, forMs, id }: Extract<Fault, { kind: 'leader' }>): void {
+  #injectAtLeader({ suffers, forMs, id }: Extract<Fault, { kind: 'leader' }>): void {
     const { hosts, allIds } = this.#world;
     const leads = hosts.filter(({ process }) => process?.node.core?.role === 'leader');
     const leader = leads.toSorted(
@@ -280,7 +285,8 @@ export class FaultRunner {
     )[0];
     if (leader === undefined) return;
     const others = allIds.filter((node) => node !== leader.id);
-    // What a leader that is cut off appends is never committed, and that a change of the members is cut away again must be understood.
+    // Entries of an isolated leader are never committed. Add a membership change, to test that it gets
+    // truncated.
     const isCutOff = suffers === 'isolation' || suffers === 'succession' || suffers === 'overtaken';
     if (isCutOff && id % 2 === 0)
       this.#later(1, () => this.#world.operator.changeMembers({ change: 'add', luck: id }));
@@ -344,7 +350,7 @@ export class FaultRunner {
     wait(200 + forMs);
   }
 
-  /** Waits for the leader of a later term, and kills it a moment after. */
+  /** Waits for the leader of a later term, and kills it shortly afterwards. */
   #killSuccessor(afterTerm: number, leftMs: number, fault: number): void {
     const isNext = ({ process }: NodeHost): boolean =>
       process?.node.core?.role === 'leader' && process.node.core.term > afterTerm;
@@ -375,14 +381,14 @@ export class FaultRunner {
   }
 }
 
-/** So long a snapshot may take to be written. */
+/** The time allowed for writing a snapshot. */
 const SNAPSHOT_MS = 25;
-/** So long it takes until somebody has seen to a disk. */
-const SEEN_TO_MS = 40;
+/** The time until the operator repairs a disk. */
+const REPAIR_AFTER_MS = 40;
 const BUSY_FACTOR = 40;
 const BUSY_MS = 30;
 
-/** A fault in words. */
+/** A fault as one line of text. */
 export function describe({ id: _id, atMs: _atMs, kind, ...rest }: Fault): string {
   const facts = Object.entries(rest).map(
     ([key, value]) => `${key} ${typeof value === 'object' ? JSON.stringify(value) : String(value)}`,

@@ -8,11 +8,11 @@ import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import { addressesOf } from '../world/addresses.ts';
 import type { Stream } from '../world/dice.ts';
 
-/** A term and a length that would win any election, if it were let in. */
+/** A term and a log length that would win any election if the node were admitted. */
 const TERM = 1_000;
 const ENTRIES = 200;
 
-/** The files of a folder that is in order, of a node with this name, in a cluster that is not this one. */
+/** The files of an intact data folder of a node with this ID that belongs to another cluster. */
 export function foreignFolder(
   id: NodeId,
   nodes: readonly NodeId[],
@@ -33,10 +33,10 @@ export function foreignFolder(
   const { folderId, store } = folder;
   const members = nodes.map((node) => foundingMember(addressesOf(node), node === id ? folderId : hexId()));
   const payload = encodeMembers({ clusterId, members, genesis: new Uint8Array() });
-  const entries: readonly Entry[] = Array.from({ length: ENTRIES }, (_, place) =>
-    place === 0
+  const entries: readonly Entry[] = Array.from({ length: ENTRIES }, (_, index) =>
+    index === 0
       ? sealEntry(term(1), logIndex(1), { kind: 'members', clusterTimeMs: 0, payload })
-      : sealEntry(term(TERM), logIndex(place + 1), {
+      : sealEntry(term(TERM), logIndex(index + 1), {
           kind: 'noop',
           clusterTimeMs: 0,
           payload: new Uint8Array(),

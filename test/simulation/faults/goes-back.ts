@@ -12,26 +12,27 @@ import type { Fault } from './plan.ts';
 
 type GoesBack = Extract<Fault, { kind: 'goes-back' }>;
 
-/** A disk as it was, and what its node had promised by then. */
-interface Earlier {
+/** An earlier state of a disk, with the entries, term and vote that were durable then. */
+interface DiskImage {
   readonly files: ReadonlyMap<string, Uint8Array>;
   readonly folderId: string | null;
   readonly entries: readonly Entry[];
   readonly state: HardState | null;
 }
 
-/** So long after the node has died the others have on their disks what it had sent them. */
+/** The time after a node's death within which the others have stored what it sent them. */
 const OTHERS_WRITE_MS = 10;
 
 /**
- * Its own files do not tell a node that its disk went back in time. So this strikes only where nobody needs what is forgotten: no term, no vote and no membership,
- * and entries that a majority has without this node. More no Raft can bear: see docs/raft.md. What is wanted is that the node follows on, or, if its leader knows
- * better, is told, stops once, and is taken in again.
+ * Schedules a rollback of a node's disk to an earlier state. A node cannot detect that from its own files,
+ * and Raft cannot survive it in general (see docs/raft.md). So it happens only if no term, vote or membership
+ * is lost, and a majority without this node has the lost entries. The node must then keep following, or, if
+ * its leader notices the loss, stop once and be readmitted.
  */
 export function planToGoBack(world: World, fault: GoesBack, isOver: () => boolean): void {
   const host = world.host(fault.node);
   world.in(Math.max(0, fault.atMs - fault.byMs) * MS, () => {
-    const earlier = asItIs(world, host);
+    const earlier = captureDisk(world, host);
     world.in(fault.byMs * MS, () => {
       if (isOver() || host.process === null || !host.isWell || world.plan.budget === 'over') return;
       host.kill('crashed', { of: 'process', keep: 100 }, null, fault.id);
@@ -44,27 +45,27 @@ export function planToGoBack(world: World, fault: GoesBack, isOver: () => boolea
   });
 }
 
-function asItIs(world: World, { id, disk: { sim } }: NodeHost): Earlier {
+function captureDisk(world: World, { id, disk: { sim } }: NodeHost): DiskImage {
   const { durable, durableState } = world.checker.history.record(id);
   return { files: sim.durableFiles(), folderId: folderOf(sim), entries: [...durable], state: durableState };
 }
 
-function mayGoBack(world: World, host: NodeHost, { folderId, entries, state }: Earlier): boolean {
+function mayGoBack(world: World, host: NodeHost, { folderId, entries, state }: DiskImage): boolean {
   const { durable, durableState } = world.checker.history.record(host.id);
-  const isSamePromise = state?.term === durableState?.term && state?.votedFor === durableState?.votedFor;
-  const lost = durable.filter(({ term }, place) => entries[place]?.term !== term);
+  const isSameTermAndVote = state?.term === durableState?.term && state?.votedFor === durableState?.votedFor;
+  const lost = durable.filter(({ term }, index) => entries[index]?.term !== term);
   const isSameCluster = folderId === folderOf(host.disk.sim) && lost.every(({ kind }) => kind !== 'members');
-  return isSamePromise && isSameCluster && mayDestroy(world, host) && haveOthers(world, host, lost);
+  return isSameTermAndVote && isSameCluster && mayDestroy(world, host) && haveOthers(world, host, lost);
 }
 
-function goBack(world: World, host: NodeHost, { files, entries }: Earlier, { what }: GoesBack): void {
+function goBack(world: World, host: NodeHost, { files, entries }: DiskImage, { what }: GoesBack): void {
   const { sim } = host.disk;
   sim.settleNames();
   const last = [...files.keys()].findLast((name) => isWritten(name, files.get(name)));
-  const concerned = (name: string): boolean =>
+  const isRolledBack = (name: string): boolean =>
     what === 'segment' ? name === last : name !== IDENTITY_FILE && !name.startsWith('aside-');
-  for (const name of sim.list()) if (concerned(name) && !files.has(name)) sim.destroy(name);
-  for (const [name, bytes] of files) if (concerned(name)) sim.plant(name, bytes);
+  for (const name of sim.list()) if (isRolledBack(name) && !files.has(name)) sim.destroy(name);
+  for (const [name, bytes] of files) if (isRolledBack(name)) sim.plant(name, bytes);
   host.health.goesBack();
   world.checker.history.record(host.id).goesBackTo(entries);
   world.tell({ kind: 'fault', what: `the disk of ${host.id} goes back: ${what}` });

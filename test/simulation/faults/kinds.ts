@@ -22,7 +22,7 @@ const MOMENTS: readonly Moment[] = [
   'snapshot-installed',
 ];
 
-/** Damages of the fault atlas, the likelier ones more often. */
+/** Kinds of disk damage. The likelier ones are listed twice. */
 export const DAMAGES: readonly Damage[] = [
   'flip',
   'flip-end',
@@ -42,13 +42,13 @@ export const DAMAGES: readonly Damage[] = [
 
 export type Drawn = Fault extends infer F ? (F extends Fault ? Omit<F, 'id' | 'atMs'> : never) : never;
 
-/** A kind of fault, and how it is drawn. */
+/** A kind of fault, and how to generate a random one. */
 export interface Kind {
   readonly name: Fault['kind'] | 'crash-any' | 'crash-all-any' | 'absence';
-  /** In what share of the runs it occurs at all, and how often then, at most. */
+  /** The share of runs in which it occurs. `perSecond` bounds its rate in those runs. */
   readonly inRuns: number;
   readonly perSecond: number;
-  /** What the product must be able to do for this fault to make sense. */
+  /** The feature that the product needs for this fault to make sense. */
   readonly needs?: keyof Abilities;
   readonly draw: (stream: Stream, ids: readonly NodeId[]) => Drawn;
 }
@@ -58,7 +58,7 @@ const lossOf = (stream: Stream): Loss => ({
   keep: stream.pick([0, 30, 70, 100]),
 });
 export const downMs = (stream: Stream): number => 1 + stream.skewed(600);
-/** Half of them are over before anybody's patience ends. */
+/** A random duration. Half of them are short enough to end before timeouts expire. */
 const forMs = (stream: Stream): number =>
   stream.chance(0.5) ? 5 + stream.skewed(200) : stream.between(150, 900);
 

@@ -7,17 +7,20 @@ import type { World } from '../world/world.ts';
 import type { Fault } from './plan.ts';
 
 const WATCHES_FOR_MS = 600;
-/** So long after their disks go on newcomers have told their leader so; no election begins meanwhile. */
+/**
+ * After their disks resume, the joining nodes report to the leader within this time. No election starts
+ * meanwhile.
+ */
 const HEARD_WITHIN_MS = 8;
-/** By then the others have what their leader wrote last. */
+/** The time within which the other nodes receive the leader's last entry. */
 const HEARD_AFTER_MS = 2;
 
-/** Everybody who stands by comes in. */
+/** Adds all spare nodes at once, and injects the fault's `fate` while they join. */
 export function newcomersCome(world: World, fault: Extract<Fault, { kind: 'newcomers' }>): void {
   const newcomers = world.operator.addAll();
   switch (fault.fate) {
     case 'together':
-      vouchTogether(world, newcomers, fault.forMs);
+      makeReadyTogether(world, newcomers, fault.forMs);
       return;
     case 'unheard':
       leaderDiesPromoting(world, fault);
@@ -28,14 +31,15 @@ export function newcomersCome(world: World, fault: Extract<Fault, { kind: 'newco
 }
 
 /**
- * Whoever is told that the cluster knows its folder has a disk that hangs, all of them until the same moment; and no tick comes to their
- * leader until all have spoken. So it finds them ready to vote at once.
+ * Makes the leader find all joining nodes ready to vote at once. When a node learns that its folder is
+ * registered, its disk hangs. All disks resume together, and the leader gets no tick until all nodes have
+ * reported.
  */
-function vouchTogether(world: World, newcomers: readonly NodeHost[], forMs: number): void {
+function makeReadyTogether(world: World, newcomers: readonly NodeHost[], forMs: number): void {
   const late = new Set(newcomers.map(({ id }) => id));
   let untilUs: number | null = null;
   watch(world, (from, to, frame) => {
-    if (!late.has(to) || typeof memberIn(frame, to)?.folderId !== 'string') return 'looks-on';
+    if (!late.has(to) || typeof memberIn(frame, to)?.folderId !== 'string') return 'continue';
     late.delete(to);
     if (untilUs === null) {
       untilUs = world.nowUs + forMs * MS;
@@ -44,42 +48,39 @@ function vouchTogether(world: World, newcomers: readonly NodeHost[], forMs: numb
       });
     }
     world.host(to).disk.hangsUntilUs = untilUs;
-    return late.size === 0 ? 'has-seen-it' : 'looks-on';
+    return late.size === 0 ? 'done' : 'continue';
   });
 }
 
 /**
- * The next leader that makes a voter of somebody cannot tell that one, and dies when it has told the others: they may need the vote of
- * a node that does not know that it has one.
+ * The next leader that promotes a learner cannot reach it, and dies after sending the entry to the others.
+ * They may then need the vote of a node that does not know that it is a voter.
  */
 function leaderDiesPromoting(world: World, { id, forMs }: Extract<Fault, { kind: 'newcomers' }>): void {
   const { mesh } = world;
   watch(world, (from, to, frame) => {
     const votesByItsLog = world.host(to).process?.node.core?.isVoter !== false;
-    if (votesByItsLog || memberIn(frame, to)?.role !== 'voter') return 'looks-on';
+    if (votesByItsLog || memberIn(frame, to)?.role !== 'voter') return 'continue';
     mesh.cut(from, to, 1);
     world.in(HEARD_AFTER_MS * MS, () =>
       world.host(from).kill('crashed', { of: 'process', keep: 100 }, 2 * forMs, id),
     );
     world.in((HEARD_AFTER_MS + forMs) * MS, () => mesh.cut(from, to, -1));
-    return 'has-seen-it';
+    return 'done';
   });
 }
 
-/** Is shown what nodes send to each other, until it has seen what it waits for, or the time is over. */
-function watch(
-  world: World,
-  look: (from: NodeId, to: NodeId, frame: Frame) => 'looks-on' | 'has-seen-it',
-): void {
+/** Passes every frame between nodes to `inspect`, until that returns `done` or the time is up. */
+function watch(world: World, inspect: (from: NodeId, to: NodeId, frame: Frame) => 'continue' | 'done'): void {
   const { lookOuts } = world.mesh;
-  const lookOut = (from: NodeId, to: NodeId, frame: Frame): void => {
-    if (look(from, to, frame) === 'has-seen-it') lookOuts.delete(lookOut);
+  const observer = (from: NodeId, to: NodeId, frame: Frame): void => {
+    if (inspect(from, to, frame) === 'done') lookOuts.delete(observer);
   };
-  lookOuts.add(lookOut);
-  world.in(WATCHES_FOR_MS * MS, () => lookOuts.delete(lookOut));
+  lookOuts.add(observer);
+  world.in(WATCHES_FOR_MS * MS, () => lookOuts.delete(observer));
 }
 
-/** How the latest membership that this frame brings names this node. */
+/** This node's record in the last membership entry of the frame, if there is one. */
 function memberIn(frame: Frame, node: NodeId): ClusterMember | undefined {
   if (frame.kind !== 'raft' || frame.message.kind !== 'append-entries') return undefined;
   const payload = frame.message.entries.findLast(({ kind }) => kind === 'members')?.payload;

@@ -2,27 +2,30 @@ import type { Misread } from '../../support/memory-file.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { WorldSettings } from '../world/settings.ts';
 
-/** How often the network spoils a message between nodes, and how the nodes' clocks differ. Probabilities from 0 to 1. */
+/** Network and clock conditions of a run. Probabilities range from 0 to 1. */
 export interface Weather {
   readonly loss: number;
   readonly duplicate: number;
-  /** A copy that arrives seconds later, perhaps in another age of both nodes. */
+  /** A copy that arrives seconds later, perhaps after both nodes have restarted. */
   readonly lateDuplicate: number;
-  /** Of what was sent over an earlier connection, perhaps by an earlier process: how much comes again over the next one. */
+  /**
+   * The share of frames from earlier connections, or earlier processes, that are replayed on the next
+   * connection.
+   */
   readonly ghosts: number;
-  /** Messages that are held up so long that others overtake them. */
+  /** Messages that are delayed so long that others overtake them. */
   readonly straggler: number;
   readonly stragglerMs: number;
   readonly latencyMs: number;
-  /** How fast each node's clock runs, 1 being right. */
+  /** The speed of each node's clock; 1 is exact. */
   readonly clockRates: readonly number[];
-  /** Of the connections between clients and nodes: how often a reply's or a command's bytes are the last that get through. */
+  /** How often a client's connection breaks right after a command or a reply. */
   readonly clientReset: number;
-  /** How often a node that looks at its clock finds that its turn has taken all the time that a turn may take: its core was another's. */
+  /** How often a node that reads its clock finds its turn's time used up, as on an overloaded CPU. */
   readonly slowTurns: number;
 }
 
-/** At which moment of a node, from `atMs` on, a crash strikes. */
+/** The event, at or after `atMs`, at which a node crashes. */
 export type Moment =
   | 'at-once'
   | 'write-issued'
@@ -36,58 +39,64 @@ export type Moment =
   | 'snapshot-taken'
   | 'snapshot-sent'
   | 'snapshot-arrives'
-  /** Its leader has heard that it has a part of it. */
+  /** The leader has learned that a follower received part of a snapshot. */
   | 'snapshot-half-way'
   | 'snapshot-received'
   | 'snapshot-installed'
   | 'became-candidate';
 
-/** What survives a crash: all that was handed to the operating system, or only what was synced. Of the rest, `keep` percent of the sectors. */
+/**
+ * What a crash loses. `process` keeps all that was handed to the operating system, and `power` only what was
+ * synced. Of the rest, `keep` percent of the sectors survive.
+ */
 export type Loss =
   | { readonly of: 'process'; readonly keep: number }
   | { readonly of: 'power'; readonly keep: number }
   /**
-   * What the node was just writing the disk has confirmed, and lost in part, before anybody was told of it. The log may be found suspect, and
-   * its node vouches for nothing until it is taken in again. Counts against the budget.
+   * The disk confirmed the current batch but lost part of it, before it was acknowledged. The log may be
+   * found suspect, and the node then does not vote until it is readmitted. Counts against the budget.
    */
   | { readonly of: 'power-and-batch'; readonly keep: number };
 
 export type Damage =
   | 'flip'
-  /** A bit in what was written last, so that only the mark tells it from a torn tail. */
+  /** A bit in the last batch, so that only the segment mark distinguishes it from a torn write. */
   | 'flip-end'
   /** A bit in each snapshot. */
   | 'flip-snapshot'
   /** A bit in a segment's header or marks. */
   | 'flip-mark'
-  /** A bit in what says whose folder it is. */
+  /** A bit in the folder's identity file. */
   | 'flip-identity'
   /** A segment is gone. */
   | 'cut'
   /** The end of the log is gone, up to a third of it. */
   | 'cut-short'
-  /** The end of the last segment is gone, and both its marks, which would tell. */
+  /** The end of the last segment is gone, along with both marks that would reveal that. */
   | 'unmarked'
   /** The folder is empty. */
   | 'wipe'
-  /** In its place is the folder of a node of the same name in another cluster. */
+  /** The folder is replaced by that of a node with the same ID in another cluster. */
   | 'foreign'
-  /** In its place is the folder, or only the log, of another node of this cluster. */
+  /** The folder, or only its log, is replaced by that of another node of this cluster. */
   | 'misplaced';
 
-/** `again`: somebody who was removed, with the folder that it had. `remove-once`: nobody asks again if the leader is lost with it. */
+/**
+ * `again`: adds a removed node with its old folder. `remove-once`: the removal is not retried if the leader
+ * loses it.
+ */
 export type MembersChange =
   'add' | 'remove' | 'remove-once' | 'remove-leader' | 'replace' | 'replace-leader' | 'again';
 
 /**
- * How many disks may be destroyed at a time, a disk counting until its node is well again. `within`: a minority, and nothing
- * acknowledged may be lost. `over`: all but one, and what is demanded then is that nobody is told anything wrong, that whoever
- * cannot go on says so, and that nothing is deleted.
+ * How many disks may be destroyed at a time. A disk counts until its node has recovered.
+ * `within`: a minority. Nothing acknowledged may be lost.
+ * `over`: all but one. No answer may be wrong, a blocked node must report why, and nothing may be deleted.
  */
 export type Budget = 'within' | 'over';
 
 interface Timed {
-  /** Names its draws: keeps its luck when other faults are taken away. */
+  /** Selects the fault's random stream, which stays the same when other faults are removed. */
   readonly id: number;
   readonly atMs: number;
 }
@@ -101,15 +110,17 @@ export type Fault = Timed &
         readonly loss: Loss;
         readonly downMs: number;
       }
-    /** Strikes whoever leads at that moment: the others go on without it, and it comes back with a log of its own. */
+    /** Hits the current leader. The others continue without it, and it returns with a diverged log. */
     | {
         readonly kind: 'leader';
         /**
-         * `overtaken`: it is isolated, and as soon as its successor has committed anything, the others take snapshots, drop their logs, and
-         * it is back, with a tail of its own that reaches beyond them.
-         * `in-turn`: it is isolated until its successor has been heard by one more, then that one is, and so on: each comes back with a tail.
-         * `half-heard`: for a moment only one of the others hears it, and then its process dies: its last words are that one's alone.
-         * `succession`: it is isolated, and as soon as its successor has begun, that one dies and the first is back (Figure 8).
+         * `overtaken`: it is isolated. Once its successor has committed an entry, the others take snapshots
+         * and drop their logs. It then returns with a diverged log that reaches beyond those snapshots.
+         * `in-turn`: it is isolated until its successor has reached one follower. Then the successor is
+         * isolated, and so on.
+         * `half-heard`: briefly only one follower receives its messages, and then its process dies.
+         * `succession`: it is isolated. Its successor dies right after the election, and it returns (Figure
+         * 8).
          */
         readonly suffers:
           | 'isolation'
@@ -132,7 +143,7 @@ export type Fault = Timed &
         readonly downMs: number;
       }
     | { readonly kind: 'pause'; readonly node: NodeId; readonly forMs: number }
-    /** The node goes on, but no tick comes; then this many come in one go. */
+    /** The node runs but gets no ticks. Afterwards it gets `bunch` ticks at once. */
     | { readonly kind: 'stall-ticks'; readonly node: NodeId; readonly forMs: number; readonly bunch: number }
     | {
         readonly kind: 'cut';
@@ -162,7 +173,10 @@ export type Fault = Timed &
     | { readonly kind: 'shrink'; readonly luck: number }
     | { readonly kind: 'reset-link'; readonly a: NodeId; readonly b: NodeId }
     | { readonly kind: 'slow-disk'; readonly node: NodeId; readonly factor: number; readonly forMs: number }
-    /** Its turns are too short for what is committed: it has one every so often, and applies one entry in it. */
+    /**
+     * The node gets one turn every `everyMs` and applies one entry in it, so it falls behind the commit
+     * index.
+     */
     | {
         readonly kind: 'short-turns';
         readonly node: NodeId;
@@ -176,9 +190,9 @@ export type Fault = Timed &
         readonly operation: 'write' | 'sync';
         readonly downMs: number;
       }
-    /** `copies`: it needs room for whatever is written, also over something else. */
+    /** `copies`: a copy-on-write file system, which needs free space even to overwrite. */
     | { readonly kind: 'full-disk'; readonly node: NodeId; readonly forMs: number; readonly copies?: true }
-    /** The fault atlas: what was durable is destroyed while the node is down. Counts against the budget. */
+    /** Durable data is destroyed while the node is down. Counts against the budget. */
     | {
         readonly kind: 'damage';
         readonly node: NodeId;
@@ -186,8 +200,8 @@ export type Fault = Timed &
         readonly downMs: number;
       }
     /**
-     * The power fails while the node starts, in its so-manieth call that changes something; if it starts with fewer, while its disk has the
-     * first of what it writes then. Counts as a crash of which anything may survive.
+     * The power fails during startup, in the `call`-th disk call that changes something. If startup makes
+     * fewer calls, it fails during the first write afterwards. Counts as a `power-and-batch` crash.
      */
     | {
         readonly kind: 'cut-start';
@@ -197,8 +211,8 @@ export type Fault = Timed &
         readonly downMs: number;
       }
     /**
-     * The disk goes back in time: the last file of the log that was written to, or the whole folder but for the note of whose it is, is what it was so long
-     * before, marks and all. Strikes only where the others have all that is lost by it (`goes-back.ts`).
+     * The last written log segment, or the whole folder except its identity file, is rolled back by `byMs`,
+     * marks included. Happens only if the other nodes have all the lost entries (`disk-rollback.ts`).
      */
     | {
         readonly kind: 'goes-back';
@@ -207,7 +221,7 @@ export type Fault = Timed &
         readonly byMs: number;
         readonly downMs: number;
       }
-    /** A disk gives back a wrong bit of the log until somebody sees to it. Strikes only whoever is alone. */
+    /** A disk returns a wrong bit of the log until the operator repairs it. Only in a single-node cluster. */
     | { readonly kind: 'misread'; readonly node: NodeId; readonly downMs: number }
     /**
      * Reads of log entries fail for a while with too many open files, or hang. Writes go on. `restarts`: the
@@ -230,24 +244,30 @@ export type Fault = Timed &
     | { readonly kind: 'history-full'; readonly node: NodeId; readonly forMs: number }
     /** The disks of several nodes are full at the same time. */
     | { readonly kind: 'full-disks'; readonly nodes: readonly NodeId[]; readonly forMs: number }
-    /** Somebody changes who belongs to the cluster, and insists for a while. */
+    /** The operator changes the membership, and retries for a while. */
     | { readonly kind: 'members'; readonly change: MembersChange; readonly luck: number }
     /**
-     * All that stand by are taken in at once. `together`: when the cluster knows their folders their disks hang, until the same moment.
-     * `unheard`: a leader dies when it has written that one of them votes, and that one has not heard of it.
+     * All spare nodes are added at once.
+     * `together`: once their folders are registered, their disks hang until the same moment.
+     * `unheard`: the leader dies after appending a promotion that the promoted node never received.
      */
     | { readonly kind: 'newcomers'; readonly forMs: number; readonly fate: 'together' | 'unheard' }
     | { readonly kind: 'take-snapshot'; readonly node: NodeId }
-    /** The node is stopped, and starts with the next program, or, as long as nothing was raised, with the present one again. */
+    /**
+     * The node restarts with the next release, or with the current one if the version has not been raised.
+     */
     | {
         readonly kind: 'release';
         readonly node: NodeId;
         readonly to: 'next' | 'this';
         readonly downMs: number;
       }
-    /** Every node is stopped and started with the next program, one after the other; then somebody raises the version. */
+    /**
+     * A rolling upgrade: the nodes restart with the next release one by one, and the operator raises the
+     * version.
+     */
     | { readonly kind: 'roll'; readonly everyMs: number }
-    /** Without `to`, to whoever has most. */
+    /** A leadership transfer. Without `to`, the most up-to-date follower takes over. */
     | { readonly kind: 'transfer'; readonly node: NodeId; readonly to?: NodeId }
     | { readonly kind: 'leave'; readonly node: NodeId; readonly downMs: number }
     | {
@@ -257,7 +277,7 @@ export type Fault = Timed &
         readonly forMs: number;
       }
     | { readonly kind: 'client-reset'; readonly client: number }
-    /** A slow reader: for so long it takes no bytes from its connection. Then it reads on, or is gone. */
+    /** A slow client that reads nothing for `forMs`, and then resumes or disconnects. */
     | {
         readonly kind: 'client-stall';
         readonly client: number;
@@ -270,31 +290,39 @@ export type Fault = Timed &
 /** Everything that a run depends on. The same plan gives the same run, to the last byte. */
 export interface Plan {
   readonly seed: number;
-  /** What else was asked for when it was drawn, as one types it; without it the same seed draws another. */
+  /** Extra command-line options that are needed to generate this plan from its seed. */
   readonly drawnWith: readonly string[];
   readonly nodes: number;
   /** Machines that may join. */
   readonly spares: number;
-  /** Programs that are devices, from the moment on at which the cluster knows rooms: it is upgraded at once then. Absent: none, and it never does. */
+  /**
+   * The number of device clients. If set, the cluster is upgraded right away to a version with rooms, and
+   * then they start.
+   */
   readonly devices?: number;
-  /** Devices reply, react, pin, and change rooms and names. Absent: they do not. */
+  /** Whether devices also reply, react, pin, and change rooms and profiles. */
   readonly everyday?: true;
-  /** An operator imports another chat and takes that back, and people are mailed what they have missed. Absent: neither. */
+  /** Whether an operator imports another chat and undoes that, and users get emails about missed messages. */
   readonly outside?: true;
-  /** The operator knows which disks were destroyed before any leader does, and removes no node that is needed because of them. Absent: not. */
+  /**
+   * Whether the operator knows of destroyed disks before the leader does, and so keeps the nodes that are
+   * needed.
+   */
   readonly operatorKnowsDisks?: true;
-  /** How long faults and clients go on, in simulated time; then all is healed and must come to rest. */
+  /**
+   * How long faults and clients run, in simulated time. Then all faults end, and the cluster must recover.
+   */
   readonly forMs: number;
-  /** Ends the time of faults early, after so many events; null: never. */
+  /** Ends the fault phase early, after this many events; null: never. */
   readonly steps: number | null;
   readonly budget: Budget;
-  /** `stormy`: faults strike while the cluster is being born. */
+  /** `stormy`: faults begin while the cluster is still bootstrapping. */
   readonly birth: 'calm' | 'stormy';
-  /** Programs with `hello`, whose every message is followed. */
+  /** `hello` clients with their own accounts, whose messages are all tracked. */
   readonly certainClients: number;
-  /** Programs with `hello` that log in as anybody, collect and delete. */
+  /** `hello` clients that log in to any shared account, read its mailbox and delete it. */
   readonly wildClients: number;
-  /** People on plain connections. */
+  /** Terminal users on plain connections. */
   readonly people: number;
   /** Mean time between the commands of one client. */
   readonly thinkMs: number;

@@ -2,7 +2,10 @@ import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { Stream } from '../world/dice.ts';
 import { kindOf, type Drawn, type Kind } from './kinds.ts';
 
-/** The kinds of trouble that themes consist of: as a storm has them, or longer, shorter and more often. */
+/**
+ * Defines a fault for a theme. Compared with those of random runs, these are often longer, shorter or more
+ * frequent.
+ */
 
 export const kind = (
   name: Kind['name'],
@@ -23,7 +26,7 @@ export const backlog = kind('backlog', 3, (s, ids) => ({
 
 export const shrunk = kind('shrink', 0.1, (s) => ({ kind: 'shrink', luck: s.below(1_000) }));
 
-/** A follower hears nothing for a while, and its clients go on to ask it: their commands are done, and it does not know. */
+/** A follower receives nothing for a while. Its clients' commands are committed without its knowledge. */
 export const deaf = kind('cut', 3, (s, ids) => {
   const node = s.pick(ids);
   const others = ids.filter((id) => id !== node);
@@ -44,24 +47,26 @@ export const overtaken = kind('leader', 2, (s) => ({
   forMs: s.between(20, 200),
 }));
 
-/** Long enough for several to lead and be cut off, or for one who was to find that another leads. */
+/**
+ * Isolates leaders long enough for several to be cut off in turn, or for one to find that it was replaced.
+ */
 export const cutOff = kind('leader', 3, (s) => ({
   kind: 'leader',
   suffers: s.pick(['in-turn', 'in-turn', 'isolation']),
   forMs: s.between(150, 500),
 }));
 
-/** By whoever leads, to somebody by name, who may be away. */
+/** A leadership transfer to a specific node, which may be down. */
 export const handedToOne = kind('transfer', 6, (s, ids) => ({
   kind: 'transfer',
   node: s.pick(ids),
   to: s.pick(ids),
 }));
 
-/** Terms that follow each other faster than by elections that somebody waits for. */
+/** Leadership transfers, which change terms faster than election timeouts do. */
 export const handedOver = kind('transfer', 4, (s, ids) => ({ kind: 'transfer', node: s.pick(ids) }));
 
-/** It may have cut its log just before. */
+/** A quick restart, possibly just after the node truncated its log. */
 export const startsAgain = kind('crash', 1, (s, ids) => ({
   kind: 'crash',
   node: s.pick(ids),
@@ -70,21 +75,24 @@ export const startsAgain = kind('crash', 1, (s, ids) => ({
   downMs: s.between(1, 60),
 }));
 
-/** Its process is gone, and back before long: whoever was told so may follow it again. */
+/** The leader's process dies and returns soon, so followers that noticed its death may follow it again. */
 export const leaderIsGone = kind('leader', 4, (s) => ({
   kind: 'leader',
   suffers: s.pick(['crash', 'half-heard', 'transfer']),
   forMs: s.between(1, 30),
 }));
 
-/** One follower alone hears the end of what it says, and all know soon that its process is gone: of those who ask for votes then, most have less than that one. */
+/**
+ * Only one follower receives the leader's last entries, and all soon notice its death. Most candidates then
+ * have a shorter log than that follower.
+ */
 export const lastWords = kind('leader', 6, (s) => ({
   kind: 'leader',
   suffers: 'half-heard',
   forMs: s.between(1, 30),
 }));
 
-/** While its disk is slow, what is said of it takes long to be true. */
+/** A slow disk widens the gap between issuing a write and its being durable. */
 export const slow = kind('slow-disk', 3, (s, ids) => ({
   kind: 'slow-disk',
   node: s.pick(ids),
@@ -92,7 +100,7 @@ export const slow = kind('slow-disk', 3, (s, ids) => ({
   forMs: s.between(20, 100),
 }));
 
-/** More is committed meanwhile than it can apply. */
+/** Entries are committed faster than the node can apply them. */
 export const shortTurns = kind('short-turns', 2, (s, ids) => ({
   kind: 'short-turns',
   node: s.pick(ids),
@@ -100,7 +108,7 @@ export const shortTurns = kind('short-turns', 2, (s, ids) => ({
   forMs: s.between(300, 900),
 }));
 
-/** The power of one fails in mid-batch, and its disk had confirmed it: the mark is there, and what it speaks of not. */
+/** The power fails in mid-batch after the disk confirmed it: the mark survives, and the batch does not. */
 export const cutInBatch = kind('crash', 4, (s, ids) => ({
   kind: 'crash',
   node: s.pick(ids),
@@ -109,7 +117,7 @@ export const cutInBatch = kind('crash', 4, (s, ids) => ({
   downMs: s.between(1, 60),
 }));
 
-/** The power of one fails between any two calls of its disk: what was torn then, it cuts away, and goes on behind it until the next time. */
+/** The power fails between any two disk calls. The node must truncate the torn write and continue. */
 export const powerCut = kind('crash', 8, (s, ids) => ({
   kind: 'crash',
   node: s.pick(ids),
@@ -118,7 +126,7 @@ export const powerCut = kind('crash', 8, (s, ids) => ({
   downMs: s.between(1, 40),
 }));
 
-/** The power fails while a folder in doubt is made usable. */
+/** The power fails while a damaged folder is being repaired. */
 export const cutWhileRepaired = kind('cut-start', 4, (s, ids) => ({
   kind: 'cut-start',
   node: s.pick(ids),
@@ -133,7 +141,7 @@ export const leaderDies = kind('leader', 2, (s) => ({
   forMs: s.between(20, 200),
 }));
 
-/** Whoever does something with a snapshot next dies over it: these crashes wait for their moments, each on its node. */
+/** A node crashes at its next step in taking, sending or installing a snapshot. */
 export const diesOverSnapshot = kind('crash', 5, (s, ids) => ({
   kind: 'crash',
   node: s.pick(ids),
@@ -149,21 +157,21 @@ export const diesOverSnapshot = kind('crash', 5, (s, ids) => ({
   downMs: s.between(1, 100),
 }));
 
-/** What comes meanwhile, it finds all at once. */
+/** A short pause, after which the node gets all queued input at once. */
 export const stopped = kind('pause', 4, (s, ids) => ({
   kind: 'pause',
   node: s.pick(ids),
   forMs: s.between(10, 60),
 }));
 
-/** More than one may have asked for its vote meanwhile, each in a term of its own. */
+/** A pause long enough for several candidates to request its vote, each in a different term. */
 export const stoppedForLong = kind('pause', 4, (s, ids) => ({
   kind: 'pause',
   node: s.pick(ids),
   forMs: s.between(40, 250),
 }));
 
-/** A snapshot takes its time then, and the log goes on meanwhile. */
+/** A slow disk, so that the log grows while a snapshot is being written. */
 export const slowForLong = kind('slow-disk', 3, (s, ids) => ({
   kind: 'slow-disk',
   node: s.pick(ids),
@@ -171,7 +179,7 @@ export const slowForLong = kind('slow-disk', 3, (s, ids) => ({
   forMs: s.between(50, 400),
 }));
 
-/** So slow that what it was asked to write is cut away again before it has. */
+/** A disk so slow that entries are truncated before they have been written. */
 export const slowForLonger = kind('slow-disk', 4, (s, ids) => ({
   kind: 'slow-disk',
   node: s.pick(ids),
@@ -185,14 +193,14 @@ export const newcomers = kind('newcomers', 1.2, (s) => ({
   fate: s.pick(['together', 'unheard']),
 }));
 
-/** Long enough for a segment to be filled up, and for those to be elected meanwhile who went on. */
+/** A disk that is full long enough for a segment to fill up, and for the other nodes to hold an election. */
 export const full = kind('full-disk', 1, (s, ids) => ({
   kind: 'full-disk',
   node: s.pick(ids),
   forMs: s.between(200, 1_000),
 }));
 
-/** Nothing can be written, be it over something else, until there is room. */
+/** A full copy-on-write disk, on which even overwriting fails. */
 export const fullAndCopying = kind('full-disk', 3, (s, ids) => ({
   kind: 'full-disk',
   node: s.pick(ids),
@@ -200,7 +208,7 @@ export const fullAndCopying = kind('full-disk', 3, (s, ids) => ({
   copies: true,
 }));
 
-/** Its disk shows afterwards what it never took. */
+/** A sync fails, and the disk afterwards shows data that it never stored. */
 export const syncFails = kind('fail-disk', 4, (s, ids) => ({
   kind: 'fail-disk',
   node: s.pick(ids),
@@ -216,7 +224,7 @@ export const goesBack = kind('goes-back', 5, (s, ids) => ({
   downMs: s.between(1, 60),
 }));
 
-/** What can be found at the next start only: in the log or in the snapshot, or that all is gone. */
+/** Damage to the log, a snapshot or the whole folder, which is only found at the next start. */
 export const spoiled = kind('damage', 4, (s, ids) => ({
   kind: 'damage',
   node: s.pick(ids),
@@ -235,7 +243,7 @@ export const spoiled = kind('damage', 4, (s, ids) => ({
   downMs: s.between(1, 60),
 }));
 
-/** A disk in the wrong place: another node's, or with another node's log on it. */
+/** A node gets another node's folder or log. */
 export const mixedUp = kind('damage', 5, (s, ids) => ({
   kind: 'damage',
   node: s.pick(ids),

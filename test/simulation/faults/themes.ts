@@ -44,33 +44,34 @@ import {
 } from './theme-kinds.ts';
 
 /**
- * A run with one kind of trouble, again and again, in fair weather. What takes several things in a row hardly ever comes about in a
- * storm, because something else strikes between them; here it is common.
+ * A run that repeats a few kinds of faults on an otherwise reliable network. Some bugs need several events in
+ * a row. In a fully random run another fault usually intervenes, but a theme makes such sequences common.
+ * Optional fields override the values that the seed would choose.
  */
 export interface Theme {
   readonly name: string;
   readonly kinds: readonly Kind[];
   readonly weather: Partial<Weather>;
   readonly snapshots: (stream: Stream) => Partial<SnapshotSettings>;
-  /** Without it, as drawn. */
+  /** The size of a log segment. */
   readonly segmentBytes?: number;
-  /** Of a leader and its followers; without it, as drawn. */
+  /** Overrides of the Raft settings. */
   readonly raft?: Partial<RaftSettings>;
-  /** Mean times between the commands of one client. */
+  /** Choices for the mean time between the commands of one client. */
   readonly thinkMs: readonly number[];
-  /** So many, and not as drawn. */
+  /** A fixed cluster size. */
   readonly nodes?: 1 | 5;
-  /** On plain connections; without it, as drawn. What they are told is not made good by a second try. */
+  /** The number of terminal users. They never retry, so a wrong reply cannot be masked. */
   readonly people?: number;
-  /** Programs that are devices, in a cluster that is upgraded to rooms, history and devices. */
+  /** Choices for the number of device clients. The cluster is upgraded to rooms, history and devices. */
   readonly devices?: readonly number[];
   /** Nodes keep nearly all messages in history files. */
   readonly historyFiles?: true;
-  /** Machines that may join; without it, as drawn. */
+  /** The number of machines that may join. */
   readonly spares?: number;
   /**
-   * In so many of all runs, whatever else they would be: drawn by its own name, so all other runs stay as they are. Without it, it is one of
-   * those that share what is themed.
+   * The share of all runs that get this theme. It is drawn from the theme's own random stream, so other seeds
+   * are unaffected. Themes without it divide the general share of themed runs.
    */
   readonly inRuns?: number;
 }
@@ -80,13 +81,13 @@ const often = (stream: Stream): Partial<SnapshotSettings> => ({
   ...NO_TRAIL,
   everyLogBytes: stream.pick([400, 1_500]),
 });
-/** Only when they are asked for, or seldom. */
+/** Snapshots are rare, or taken only on request. */
 const seldom = (stream: Stream): Partial<SnapshotSettings> => ({
   ...NO_TRAIL,
   everyLogBytes: stream.pick([6_000, 1_000_000_000]),
 });
 
-/** Long logs of many segments, or snapshots all the time. */
+/** Either frequent snapshots, or long logs of many segments. */
 const oftenOrSeldom = (stream: Stream): Partial<SnapshotSettings> => ({
   ...NO_TRAIL,
   everyLogBytes: stream.pick([400, 1_500, 1_500, 15_000, 1_000_000_000]),
@@ -127,7 +128,7 @@ export const THEMES: readonly Theme[] = [
     snapshots: often,
     thinkMs: BUSY,
   },
-  // Whatever strikes a cluster strikes one with rooms, too.
+  // All kinds of faults, on a cluster with rooms.
   {
     name: 'rooms',
     kinds: KINDS,
@@ -151,7 +152,7 @@ export const THEMES: readonly Theme[] = [
     snapshots: seldom,
     thinkMs: [8],
     people: 9,
-    // Small against a segment, so that what is kept in the last one must last.
+    // Small compared with a segment, so that the reserve in the last segment must suffice.
     segmentBytes: 8_192,
     raft: { maxUncommittedBytes: 300, maxAppendBytes: 300, maxInflightBytes: 600 },
   },
@@ -179,7 +180,7 @@ export const THEMES: readonly Theme[] = [
   {
     name: 'contested',
     kinds: [cutOff, handedOver, stoppedForLong, slow, startsAgain],
-    // Votes suffer four times as often: many come twice, or when others are being asked for.
+    // These rates are quadrupled for votes, so many arrive twice or during a later election.
     weather: { duplicate: 0.1, lateDuplicate: 0.05, straggler: 0.1, stragglerMs: 80 },
     snapshots: seldom,
     thinkMs: [8],
@@ -189,7 +190,7 @@ export const THEMES: readonly Theme[] = [
   {
     name: 'restless people',
     kinds: [always('client-reset'), always('client-stall'), always('client-restart'), leaderDies],
-    // What somebody asks for is decided a while after it was looked at.
+    // With this latency, a request is decided some time after the node checked it.
     weather: { latencyMs: 5, clientReset: 0.01 },
     snapshots: seldom,
     thinkMs: [8],
@@ -199,10 +200,10 @@ export const THEMES: readonly Theme[] = [
   {
     name: 'power cuts',
     kinds: [powerCut],
-    // What a process said before it died comes again when the next one is there.
+    // Messages of a dead process are replayed after its restart.
     weather: { ghosts: 0.5 },
     snapshots: oftenOrSeldom,
-    // A segment begins often.
+    // Small, so that new segments begin often.
     segmentBytes: 8_192,
     thinkMs: [8],
     people: 9,
@@ -235,7 +236,7 @@ export const THEMES: readonly Theme[] = [
   },
   {
     name: 'last words',
-    // Of three, those who have less are no majority, and ask for no votes.
+    // With three nodes, those with shorter logs would be no majority and would not campaign.
     nodes: 5,
     kinds: [lastWords],
     weather: {},
@@ -246,7 +247,7 @@ export const THEMES: readonly Theme[] = [
   {
     name: 'turns too short',
     kinds: [always('crash'), gone, slowForLong, always('client-restart')],
-    // A snapshot is written a piece a turn, and commands go on between them, for people who are mostly away.
+    // A snapshot is written one piece per turn. Commands run in between, mostly for users who are offline.
     weather: { slowTurns: 0.9 },
     snapshots: often,
     thinkMs: [8],
@@ -303,7 +304,7 @@ export const THEMES: readonly Theme[] = [
     snapshots: seldom,
     thinkMs: [8],
     people: 9,
-    // A few turns are enough to have more than that waiting.
+    // A few turns are enough to exceed these limits.
     raft: { keptLogBytes: 500, waitingLogBytes: 1_000, maxUncommittedBytes: 2_048, maxInflightBytes: 2_048 },
     inRuns: 0.02,
   },
@@ -354,7 +355,7 @@ export const THEMES: readonly Theme[] = [
   },
 ];
 
-/** Throws an error that says which there are. */
+/** Throws an error that lists the themes if the name is unknown. */
 export function themeNamed(name: string): Theme {
   const theme = THEMES.find((one) => one.name === name);
   if (theme === undefined)

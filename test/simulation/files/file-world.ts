@@ -3,20 +3,20 @@ import { FileKeeper, RECENT_MS, UNNAMED_FOR_MS, type FileTask } from '../../../s
 import { assessCopies, type Copies } from '../../../src/status/file-copies.ts';
 import { Dice, type Stream } from '../world/dice.ts';
 
-/** What the log says of files. */
+/** A log entry: a message with this file was sent or deleted. */
 type Entry = { readonly kind: 'sent' | 'deleted'; readonly id: string; readonly atMs: number };
 
 interface Node {
   readonly id: NodeId;
   keeper: FileKeeper;
-  /** Counts its processes: what was begun for an earlier one is answered to nobody. */
+  /** Incremented at each start and crash, so that callbacks of an earlier process are ignored. */
   life: number;
   isUp: boolean;
   isFull: boolean;
-  /** Whole files by ID, and since when. */
+  /** Complete files by ID, with the time when each was stored. */
   readonly disk: Map<string, number>;
   applied: number;
-  /** What was in the log when its process began. */
+  /** The length of the log when its process started. */
   heardFrom: number;
 }
 
@@ -31,25 +31,26 @@ const NODES = 3;
 const STEP_MS = 100;
 
 /**
- * A cluster of the machines that keep files, in one process: disks, links, the log and people are simulated. Nodes die, lose their disks and fill up, uploads break off, and
- * messages are deleted while their files are being copied. Throws when a promise is broken.
+ * Simulates file replication among three real `FileKeeper`s, with fake disks, links, log and users. Nodes
+ * crash, lose their disks and fill up, uploads are aborted, and messages are deleted while their files are
+ * being copied. Throws if a guarantee is broken.
  */
 export class FileWorld {
-  readonly #luck: Stream;
+  readonly #random: Stream;
   readonly #nodes: Node[];
   readonly #log: Entry[] = [];
   readonly #uploads: Upload[] = [];
   readonly #later: { readonly atMs: number; readonly run: () => void }[] = [];
-  /** Were uploaded and can be sent. */
+  /** Files that were uploaded to a majority and may be attached to a message. */
   readonly #safe = new Set<string>();
   #nowMs = 1_000_000;
-  #made = 0;
+  #uploadCount = 0;
   #weather: 'rough' | 'calm' = 'rough';
 
   constructor(seed: number) {
-    this.#luck = new Dice(seed).of('files');
-    this.#nodes = Array.from({ length: NODES }, (_, place) => {
-      const id = nodeId(`n${place + 1}`);
+    this.#random = new Dice(seed).of('files');
+    this.#nodes = Array.from({ length: NODES }, (_, index) => {
+      const id = nodeId(`n${index + 1}`);
       const node: Node = {
         id,
         keeper: new FileKeeper(id, () => undefined),
@@ -65,31 +66,33 @@ export class FileWorld {
     for (const node of this.#nodes) this.#start(node);
   }
 
-  /** So many steps of trouble; then all faults stop, and everything must be in order within a day. */
+  /**
+   * Injects faults for `steps` steps. Then all nodes must get all files, and delete unused ones within a day.
+   */
   run(steps: number): void {
     for (let step = 0; step < steps; step++) {
-      this.#mischief();
-      this.#pass(STEP_MS);
+      this.#randomEvent();
+      this.#advance(STEP_MS);
     }
     this.#weather = 'calm';
     for (const node of this.#nodes) {
       node.isFull = false;
       if (!node.isUp) this.#start(node);
     }
-    for (let step = 0; step < 3_000; step++) this.#pass(STEP_MS);
+    for (let step = 0; step < 3_000; step++) this.#advance(STEP_MS);
     this.#checkAllHaveAll();
-    this.#pass(UNNAMED_FOR_MS);
+    this.#advance(UNNAMED_FOR_MS);
     for (const { keeper } of this.#nodes) keeper.sweep(this.#nowMs);
     this.#checkNothingIsLeft();
   }
 
-  get #named(): ReadonlySet<string> {
-    return namedAfter(this.#log);
+  get #referencedFiles(): ReadonlySet<string> {
+    return filesReferencedBy(this.#log);
   }
 
-  #mischief(): void {
-    const node = this.#any(this.#nodes);
-    switch (this.#luck.below(24)) {
+  #randomEvent(): void {
+    const node = this.#pick(this.#nodes);
+    switch (this.#random.below(24)) {
       case 0:
         if (node.isUp && this.#nodes.filter(({ isUp }) => isUp).length > NODES / 2 + 1) this.#kill(node);
         return;
@@ -108,7 +111,7 @@ export class FileWorld {
       case 8:
         return this.#send();
       case 9: {
-        const id = this.#any([...this.#named]);
+        const id = this.#pick([...this.#referencedFiles]);
         if (id !== undefined) this.#log.push({ kind: 'deleted', id, atMs: this.#nowMs });
         return;
       }
@@ -121,7 +124,7 @@ export class FileWorld {
     }
   }
 
-  #pass(ms: number): void {
+  #advance(ms: number): void {
     this.#nowMs += ms;
     const due = this.#later.filter(({ atMs }) => atMs <= this.#nowMs);
     for (const event of due) {
@@ -130,7 +133,7 @@ export class FileWorld {
     }
     for (const node of this.#nodes) {
       if (!node.isUp) continue;
-      while (node.applied < this.#log.length && (this.#weather === 'calm' || this.#luck.below(3) > 0))
+      while (node.applied < this.#log.length && (this.#weather === 'calm' || this.#random.below(3) > 0))
         this.#apply(node);
       node.keeper.tick(this.#nowMs, true);
     }
@@ -144,24 +147,24 @@ export class FileWorld {
     else if (entry !== undefined) node.keeper.removeNamed(entry.id);
   }
 
-  // ---- people ----
+  // ---- users ----
 
   #upload(at: Node): void {
-    this.#made += 1;
-    const upload: Upload = { id: `f${this.#made}`, at, life: at.life, state: 'arriving' };
+    this.#uploadCount += 1;
+    const upload: Upload = { id: `f${this.#uploadCount}`, at, life: at.life, state: 'arriving' };
     this.#uploads.push(upload);
     at.keeper.beginArrival(upload.id);
     at.keeper.replicate(upload.id, this.#nowMs);
     this.#soon(at, () => {
       at.keeper.endArrival(upload.id);
-      if (at.isFull || this.#luck.below(5) === 0) at.keeper.uploadFailed(upload.id);
+      if (at.isFull || this.#random.below(5) === 0) at.keeper.uploadFailed(upload.id);
       else this.#store(at, upload.id);
     });
   }
 
-  /** A message with a file that was uploaded: the log is told only of what is safe. */
+  /** Sends a message with a safely uploaded file. */
   #send(): void {
-    const id = this.#any([...this.#safe]);
+    const id = this.#pick([...this.#safe]);
     if (id === undefined) return;
     this.#safe.delete(id);
     if (!this.#isOnMajority(id)) throw new Error(`${id} was called safe, and no majority has it`);
@@ -175,13 +178,13 @@ export class FileWorld {
     node.isUp = true;
     const { life } = node;
     node.keeper = new FileKeeper(node.id, (task) => {
-      if (node.life === life) this.#do(node, task);
+      if (node.life === life) this.#runTask(node, task);
     });
     node.keeper.setMembers(this.#nodes.map(({ id }) => ({ id, role: 'voter' })));
     for (const [id, sinceMs] of node.disk) node.keeper.addHeld(id, sinceMs, this.#nowMs);
-    node.applied = this.#luck.below(node.applied + 1);
+    node.applied = this.#random.below(node.applied + 1);
     node.heardFrom = this.#log.length;
-    node.keeper.setNamed(namedAfter(this.#log.slice(0, node.applied)));
+    node.keeper.setNamed(filesReferencedBy(this.#log.slice(0, node.applied)));
   }
 
   #kill(node: Node): void {
@@ -190,28 +193,31 @@ export class FileWorld {
     for (const upload of this.#uploads) if (upload.at === node) upload.state = 'settled';
   }
 
-  /** An operator replaces it whenever `conclave status` says that the cluster can lose one more node, and never asks for more. */
+  /**
+   * Replaces the node's disk, but only if `conclave status` would report that the cluster can lose another
+   * node.
+   */
   #loseDisk(node: Node): void {
     const up = this.#nodes.filter(({ isUp }) => isUp);
     const spareVotes = up.filter(({ isFull }) => !isFull).length - Math.ceil((NODES + 1) / 2);
-    const { spare } = this.#judge();
+    const { spare } = this.#assessCopies();
     if (!node.isUp || Math.min(spareVotes, spare ?? spareVotes) < 1) return;
     this.#kill(node);
     node.disk.clear();
     node.applied = 0;
-    for (const id of this.#named)
+    for (const id of this.#referencedFiles)
       if (!this.#nodes.some(({ disk }) => disk.has(id)))
         throw new Error(`${id} was on ${node.id} alone, which was said to be one that can be lost`);
-    // Whoever sends these messages now is told that the node has not got the file.
+    // Sending these files would now be refused, because they are no longer on a majority.
     for (const id of this.#safe) if (!this.#isOnMajority(id)) this.#safe.delete(id);
   }
 
-  #judge(): Copies {
+  #assessCopies(): Copies {
     return assessCopies(
       this.#nodes
         .filter(({ isUp }) => isUp)
         .map(({ id, keeper, applied, heardFrom }) => {
-          const count = namedAfter(this.#log.slice(0, applied)).size;
+          const count = filesReferencedBy(this.#log.slice(0, applied)).size;
           return {
             node: id,
             appliedIndex: applied,
@@ -230,7 +236,7 @@ export class FileWorld {
     return this.#nodes.filter(({ disk }) => disk.has(id)).length * 2 > NODES;
   }
 
-  #do(node: Node, task: FileTask): void {
+  #runTask(node: Node, task: FileTask): void {
     const { id } = task;
     switch (task.kind) {
       case 'copy': {
@@ -257,7 +263,7 @@ export class FileWorld {
         });
       }
       case 'remove':
-        if (this.#named.has(id)) throw new Error(`${node.id} removes ${id}, which a message has`);
+        if (this.#referencedFiles.has(id)) throw new Error(`${node.id} removes ${id}, which a message has`);
         node.disk.delete(id);
         return;
       case 'settled':
@@ -278,14 +284,14 @@ export class FileWorld {
   }
 
   #reaches({ isUp, isFull }: Node): boolean {
-    return isUp && !isFull && (this.#weather === 'calm' || this.#luck.below(4) > 0);
+    return isUp && !isFull && (this.#weather === 'calm' || this.#random.below(4) > 0);
   }
 
-  /** Unless the node dies before. */
+  /** Runs `run` after a random delay, unless the node crashes first. */
   #soon(node: Node, run: () => void): void {
     const { life } = node;
     this.#later.push({
-      atMs: this.#nowMs + this.#luck.below(2_000),
+      atMs: this.#nowMs + this.#random.below(2_000),
       run: () => {
         if (node.life === life) run();
       },
@@ -293,18 +299,18 @@ export class FileWorld {
   }
 
   #node(id: NodeId): Node {
-    return this.#nodes.find((node) => node.id === id) ?? this.#any(this.#nodes);
+    return this.#nodes.find((node) => node.id === id) ?? this.#pick(this.#nodes);
   }
 
-  #any<Thing>(things: readonly Thing[]): Thing {
-    return things[this.#luck.below(things.length)] as Thing;
+  #pick<Thing>(things: readonly Thing[]): Thing {
+    return things[this.#random.below(things.length)] as Thing;
   }
 
-  // ---- promises ----
+  // ---- checks ----
 
   #checkAllHaveAll(): void {
     for (const { id, disk, keeper } of this.#nodes) {
-      const lacks = [...this.#named].filter((file) => !disk.has(file));
+      const lacks = [...this.#referencedFiles].filter((file) => !disk.has(file));
       if (lacks.length > 0) throw new Error(`${id} never got ${lacks.join(', ')}`);
       const { missing, lost } = keeper.countMissing(this.#nowMs);
       if (missing + lost > 0) throw new Error(`${id} says that ${missing} files are missing`);
@@ -313,13 +319,13 @@ export class FileWorld {
 
   #checkNothingIsLeft(): void {
     for (const { id, disk } of this.#nodes) {
-      const left = [...disk.keys()].filter((file) => !this.#named.has(file));
+      const left = [...disk.keys()].filter((file) => !this.#referencedFiles.has(file));
       if (left.length > 0) throw new Error(`${id} keeps ${left.join(', ')}, which no message has`);
     }
   }
 }
 
-function namedAfter(log: readonly Entry[]): ReadonlySet<string> {
+function filesReferencedBy(log: readonly Entry[]): ReadonlySet<string> {
   const named = new Set<string>();
   for (const { kind, id } of log) {
     if (kind === 'sent') named.add(id);

@@ -2,8 +2,14 @@ import { describe } from '../faults/fault-runner.ts';
 import type { Outcome } from '../run.ts';
 import { inWords, isWorthTelling } from './words.ts';
 
-/** What a person wants to know of a run that failed. */
-export function failureReport({ plan, failure, events, simulatedMs, last }: Outcome, tell: number): string {
+/**
+ * The report of a failed run: the broken invariant, a replay command, the faults and the last `eventCount`
+ * events.
+ */
+export function failureReport(
+  { plan, failure, events, simulatedMs, last }: Outcome,
+  eventCount: number,
+): string {
   if (failure === null) return '';
   const { seed, drawnWith, nodes, budget, steps } = plan;
   const options = [
@@ -20,6 +26,6 @@ export function failureReport({ plan, failure, events, simulatedMs, last }: Outc
     'faults:',
     ...plan.faults.map((fault) => `  at ${fault.atMs} ms, ${describe(fault)}`),
     'the last events:',
-    ...last.filter(isWorthTelling).slice(-tell).map(inWords),
+    ...last.filter(isWorthTelling).slice(-eventCount).map(inWords),
   ].join('\n');
 }

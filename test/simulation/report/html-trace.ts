@@ -4,16 +4,16 @@ import type { Outcome } from '../run.ts';
 import { pictureOf } from './picture.ts';
 import type { Told } from './story.ts';
 
-/** Where the page wants its data, however a formatter lays it out. */
-const PLACE = /\{\s*"picture":\s*null\s*\}/;
+/** The placeholder for the data in the page, with any whitespace. */
+const PLACEHOLDER = /\{\s*"picture":\s*null\s*\}/;
 
-/** A run as a page of its own that draws it in space and time: no server, and nothing from outside. */
-export function htmlTrace(plan: Plan, told: readonly Told[], { failure, events }: Outcome): string {
+/** Renders a run as a self-contained HTML page with a space-time diagram. */
+export function htmlTrace(plan: Plan, recorded: readonly Told[], { failure, events }: Outcome): string {
   const verdict = failure === null ? `${events} events, all held` : `${failure.invariant} broken`;
-  const picture = pictureOf(plan, told, verdict);
-  // In a script element nothing but its end tag has a meaning of its own.
+  const picture = pictureOf(plan, recorded, verdict);
+  // Escape `<`, so that the data cannot close its script element.
   const data = JSON.stringify(picture).replaceAll('<', '\\u003c');
   const page = readFileSync(new URL('./trace-page.html', import.meta.url), 'utf8');
-  if (!PLACE.test(page)) throw new Error('trace-page.html has no place for the picture');
-  return page.replace(PLACE, () => data);
+  if (!PLACEHOLDER.test(page)) throw new Error('trace-page.html has no place for the picture');
+  return page.replace(PLACEHOLDER, () => data);
 }

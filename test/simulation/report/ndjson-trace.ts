@@ -5,14 +5,14 @@ import { decodeMembers } from '../../../src/raft/driver/members-payload.ts';
 import type { Happening, Told } from './story.ts';
 
 /** A run as one JSON object a line, in the format of ../trace/README.md. */
-export function ndjsonTrace(told: readonly Told[]): string {
+export function ndjsonTrace(recorded: readonly Told[]): string {
   const tracer = new Tracer(decodeMembers, nodeOf);
   const stepOf = (happening: Happening): TraceStep | null => {
     if (happening.kind === 'core-made') return tracer.start(happening.node, happening.start);
     if (happening.kind === 'core-step') return tracer.step(happening.node, happening.step);
     return happening.kind === 'ended' ? tracer.crash(happening.node, happening.why) : null;
   };
-  const lines = told.flatMap(({ atUs, happening }) => {
+  const lines = recorded.flatMap(({ atUs, happening }) => {
     const step = stepOf(happening);
     return step === null ? [] : [step.cause, ...step.events].map((line) => JSON.stringify({ atUs, ...line }));
   });

@@ -12,7 +12,7 @@ export interface Picture {
   readonly title: string;
   readonly nodes: readonly NodeId[];
   readonly endMs: number;
-  /** Stretches of a node's life in which nothing changed that is drawn. */
+  /** Periods in which a node's term, role and state did not change. */
   readonly stretches: readonly Stretch[];
   readonly messages: readonly Arrow[];
   readonly marks: readonly Mark[];
@@ -46,7 +46,7 @@ interface Mark {
   readonly text: string;
 }
 
-/** A node's log from a moment on: the term of each entry as runs, and how far it is durable and committed. */
+/** A node's log from a moment on: the terms of its entries, run-length encoded, and its commit index. */
 interface LogState {
   readonly at: number;
   readonly node: number;
@@ -54,11 +54,11 @@ interface LogState {
   readonly commit: number;
 }
 
-/** Gathers from a run's happenings what there is to draw. */
-export function pictureOf(plan: Plan, told: readonly Told[], verdict: string): Picture {
+/** Builds the diagram data from a run's events. */
+export function pictureOf(plan: Plan, recorded: readonly Told[], verdict: string): Picture {
   const nodes = nodeIds(plan.nodes);
   const state = new TraceState(nodes);
-  const place = (node: NodeId): number => nodes.indexOf(node);
+  const columnOf = (node: NodeId): number => nodes.indexOf(node);
   const stretches: Stretch[] = [];
   const current = new Map<number, Stretch>();
   const arrows = new Map<number, Arrow>();
@@ -66,7 +66,7 @@ export function pictureOf(plan: Plan, told: readonly Told[], verdict: string): P
   const logs: LogState[] = [];
   const terms = nodes.map((): number[] => []);
   const paused = new Set<number>();
-  const endMs = (told.at(-1)?.atUs ?? 0) / 1_000;
+  const endMs = (recorded.at(-1)?.atUs ?? 0) / 1_000;
 
   const stretch = (node: number, at: number): void => {
     const { term, role, running } = state.of(nodes[node]!);
@@ -79,13 +79,13 @@ export function pictureOf(plan: Plan, told: readonly Told[], verdict: string): P
     stretches.push(begun);
   };
 
-  for (const { atUs, happening } of told) {
+  for (const { atUs, happening } of recorded) {
     const at = atUs / 1_000;
     state.take(happening);
     switch (happening.kind) {
       case 'started':
       case 'ended': {
-        const node = place(happening.node);
+        const node = columnOf(happening.node);
         paused.delete(node);
         const isStart = happening.kind === 'started';
         marks.push({ at, node, kind: isStart ? 'start' : 'crash', text: isStart ? 'starts' : happening.why });
@@ -93,11 +93,11 @@ export function pictureOf(plan: Plan, told: readonly Told[], verdict: string): P
         break;
       }
       case 'refused-to-start':
-        marks.push({ at, node: place(happening.node), kind: 'refusal', text: happening.why });
+        marks.push({ at, node: columnOf(happening.node), kind: 'refusal', text: happening.why });
         break;
       case 'paused':
       case 'resumed': {
-        const node = place(happening.node);
+        const node = columnOf(happening.node);
         if (happening.kind === 'paused') paused.add(node);
         else paused.delete(node);
         stretch(node, at);
@@ -107,17 +107,17 @@ export function pictureOf(plan: Plan, told: readonly Told[], verdict: string): P
         if (happening.role === 'leader')
           marks.push({
             at,
-            node: place(happening.node),
+            node: columnOf(happening.node),
             kind: 'leader',
             text: `leads term ${happening.term}`,
           });
-        stretch(place(happening.node), at);
+        stretch(columnOf(happening.node), at);
         break;
       case 'core':
-        stretch(place(happening.node), at);
+        stretch(columnOf(happening.node), at);
         break;
       case 'log': {
-        const node = place(happening.node);
+        const node = columnOf(happening.node);
         const log = terms[node]!;
         log.length = happening.keep;
         log.push(...happening.terms);
@@ -132,8 +132,8 @@ export function pictureOf(plan: Plan, told: readonly Told[], verdict: string): P
         const frame = decodeFrame(bytes);
         const kind = frame.kind === 'raft' ? frame.message.kind : frame.kind;
         arrows.set(id, {
-          from: place(from),
-          to: place(to),
+          from: columnOf(from),
+          to: columnOf(to),
           sent: at,
           arrived: null,
           kind,
@@ -158,7 +158,7 @@ export function pictureOf(plan: Plan, told: readonly Told[], verdict: string): P
     messages: [...arrows.values()],
     marks,
     logs,
-    words: told.filter(isWorthTelling).map((it) => [it.atUs / 1_000, inWords(it)]),
+    words: recorded.filter(isWorthTelling).map((it) => [it.atUs / 1_000, inWords(it)]),
   };
 }
 

@@ -9,17 +9,17 @@ import type { Outcome } from '../run.ts';
 
 export const REGRESSIONS = join(dirname(fileURLToPath(import.meta.url)), '..', 'regressions');
 
-/** A failure that was found once, to be replayed for ever. */
+/** A failing run that is stored to be replayed as a test. */
 export interface Regression {
-  /** What broke when it was found, for people. */
+  /** The invariant that it broke. Informational only. */
   readonly invariant: string;
   readonly what: string;
-  /** Of which bug it was the proof, and what became of it. */
+  /** The bug that it revealed, and how that was resolved. */
   readonly note?: string;
   readonly plan: Plan;
 }
 
-/** Saves a failure as a file that a person can read, and that the tests replay if it lies in `REGRESSIONS`. Returns its path. */
+/** Saves a failure as readable JSON and returns its path. The tests replay the files in `REGRESSIONS`. */
 export function saveRegression({ plan, failure }: Outcome, folder: string): string {
   mkdirSync(folder, { recursive: true });
   const name = `${(failure?.invariant ?? 'unknown').toLowerCase().replaceAll(/[^a-z0-9]+/g, '-')}-${plan.seed}.json`;
@@ -39,7 +39,10 @@ export function readRegression(path: string): Regression {
   return { ...regression, plan: completed(regression.plan) };
 }
 
-/** What the file has is taken as it is. A trouble that was invented since is absent; a setting that was is drawn. */
+/**
+ * Fills in what an older file lacks. Newer kinds of faults stay off, and newer settings are drawn from the
+ * seed.
+ */
 function completed(saved: Plan): Plan {
   const { seed, nodes, steps } = saved;
   const { outside: _, ...drawn } = drawPlan(seed, {
@@ -64,7 +67,7 @@ function completedSettings(saved: WorldSettings, drawn: WorldSettings): WorldSet
       ...drawn.raft,
       ...saved.raft,
       submitter: { ...drawn.raft.submitter, ...saved.raft.submitter },
-      // A run that was saved before there were snapshots has none.
+      // A plan saved before snapshots existed runs without them.
       snapshots: { ...drawn.raft.snapshots, everyLogBytes: NEVER, ...partOf(saved.raft, 'snapshots') },
     },
     pipe: { ...drawn.pipe, ...saved.pipe },
@@ -73,11 +76,11 @@ function completedSettings(saved: WorldSettings, drawn: WorldSettings): WorldSet
   };
 }
 
-/** A part of the settings that a file may have been saved without. */
+/** Reads a field that the type requires but an older file may lack. */
 const partOf = <Settings, Part extends keyof Settings>(
   saved: Settings,
   part: Part,
 ): Settings[Part] | undefined => saved[part];
 
-/** Bytes of log that no run comes to. */
+/** A log size in bytes that no run reaches. */
 const NEVER = 1_000_000_000;

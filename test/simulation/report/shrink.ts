@@ -2,13 +2,14 @@ import type { Plan, Weather } from '../faults/plan.ts';
 import type { Outcome } from '../run.ts';
 
 /**
- * Looks for a smaller plan that breaks the same invariant: fewer faults, calmer weather, fewer clients, an earlier end. Draws are
- * keyed by what they are for, so what is taken away leaves the luck of the rest as it was. `attempts`: runs to spend.
+ * Searches for a smaller plan that breaks the same invariant: fewer faults, a more reliable network, fewer
+ * clients, an earlier end. Each purpose has its own random stream, so removing one part leaves the rest
+ * unchanged. `attempts` limits the number of runs.
  */
 export function shrink(failed: Outcome, attempts: number, run: (plan: Plan) => Outcome): Outcome {
   let best = failed;
   let left = attempts;
-  const tries = (plan: Plan): boolean => {
+  const stillFails = (plan: Plan): boolean => {
     if (left <= 0) return false;
     left -= 1;
     const outcome = run(plan);
@@ -18,29 +19,29 @@ export function shrink(failed: Outcome, attempts: number, run: (plan: Plan) => O
   };
   for (let before: Outcome | null = null; best !== before;) {
     before = best;
-    shorten(best, tries);
-    dropFaults(best.plan, tries);
-    for (const calmer of calmerWeathers(best.plan.weather)) tries({ ...best.plan, weather: calmer });
-    for (const fewer of fewerClients(best.plan)) tries({ ...best.plan, ...fewer });
+    shorten(best, stillFails);
+    dropFaults(best.plan, stillFails);
+    for (const calmer of calmerWeathers(best.plan.weather)) stillFails({ ...best.plan, weather: calmer });
+    for (const fewer of fewerClients(best.plan)) stillFails({ ...best.plan, ...fewer });
   }
   return best;
 }
 
-/** Faults after the failure had nothing to do with it. */
-function shorten({ plan, simulatedMs }: Outcome, tries: (plan: Plan) => boolean): void {
+/** Tries to end the fault phase earlier. Faults after the failure cannot have caused it. */
+function shorten({ plan, simulatedMs }: Outcome, stillFails: (plan: Plan) => boolean): void {
   for (const forMs of [plan.forMs / 4, plan.forMs / 2, Math.min(plan.forMs, simulatedMs)].map(Math.floor)) {
     if (forMs >= plan.forMs || forMs < 1) continue;
-    if (tries({ ...plan, forMs, faults: plan.faults.filter(({ atMs }) => atMs <= forMs) })) return;
+    if (stillFails({ ...plan, forMs, faults: plan.faults.filter(({ atMs }) => atMs <= forMs) })) return;
   }
 }
 
-/** Takes faults away in ever smaller groups (delta debugging). */
-function dropFaults(from: Plan, tries: (plan: Plan) => boolean): void {
+/** Removes faults in ever smaller groups (delta debugging). */
+function dropFaults(from: Plan, stillFails: (plan: Plan) => boolean): void {
   let plan = from;
   for (let size = plan.faults.length; size >= 1; size = Math.floor(size / 2)) {
     for (let start = 0; start < plan.faults.length;) {
       const faults = [...plan.faults.slice(0, start), ...plan.faults.slice(start + size)];
-      if (tries({ ...plan, faults })) plan = { ...plan, faults };
+      if (stillFails({ ...plan, faults })) plan = { ...plan, faults };
       else start += size;
     }
   }

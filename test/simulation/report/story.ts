@@ -3,7 +3,7 @@ import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { CoreStart, CoreStep } from '../../../src/raft/checker/core-facts.ts';
 import type { RoleChangeReason, RoleName } from '../../../src/raft/core/effect.ts';
 
-/** Something that happened in a run, to be told, traced and counted. */
+/** An event of a run, for reports, traces and counters. */
 export type Happening =
   | { readonly kind: 'tick'; readonly node: NodeId }
   | {
@@ -35,7 +35,7 @@ export type Happening =
       readonly term: number;
       readonly vote: NodeId | null;
     }
-  /** A core is not what it was when it was last looked at. */
+  /** A core's state has changed since it was last observed. */
   | {
       readonly kind: 'core';
       readonly node: NodeId;
@@ -49,7 +49,10 @@ export type Happening =
     }
   | { readonly kind: 'ended'; readonly node: NodeId; readonly why: string }
   | { readonly kind: 'refused-to-start'; readonly node: NodeId; readonly why: string }
-  /** What had happened to its disk is made good: it is a member by its present folder, and has all that is committed. */
+  /**
+   * The node has recovered from disk damage: it is a member with its current folder, and has all committed
+   * entries.
+   */
   | { readonly kind: 'well-again'; readonly node: NodeId }
   | { readonly kind: 'operator'; readonly what: string }
   | { readonly kind: 'paused'; readonly node: NodeId }
@@ -68,14 +71,14 @@ export type Happening =
   | { readonly kind: 'asks'; readonly who: string; readonly line: string }
   | { readonly kind: 'is-told'; readonly who: string; readonly line: string }
   | { readonly kind: 'fault'; readonly what: string }
-  /** A node has a core, on the log that its disk holds; and every step that it takes. For traces only. */
+  /** A core was created from the log on disk, or took a step. For traces only. */
   | {
       readonly kind: 'core-made';
       readonly node: NodeId;
       readonly start: CoreStart;
     }
   | { readonly kind: 'core-step'; readonly node: NodeId; readonly step: CoreStep }
-  /** A node's log has kept this many entries, and goes on with entries of these terms. For pictures only. */
+  /** A node's log kept `keep` entries, followed by new ones with these terms. For diagrams only. */
   | {
       readonly kind: 'log';
       readonly node: NodeId;
@@ -89,11 +92,11 @@ export interface Told {
   readonly happening: Happening;
 }
 
-export type Listener = (told: Told) => void;
+export type Listener = (recorded: Told) => void;
 
-const REMEMBERED = 400;
+const KEPT_EVENTS = 400;
 
-/** Hears everything that happens in a run: keeps the last of it, and a digest of all of it. */
+/** Records the events of a run. Keeps the most recent ones, and a digest of all. */
 export class Story {
   digest = 0;
   told = 0;
@@ -106,33 +109,33 @@ export class Story {
   }
 
   tell(atUs: number, happening: Happening): void {
-    const told = { atUs, happening };
+    const recorded = { atUs, happening };
     this.told += 1;
-    this.digest = digestOf(told, this.digest);
-    if (this.#last.length < REMEMBERED) this.#last.push(told);
+    this.digest = digestOf(recorded, this.digest);
+    if (this.#last.length < KEPT_EVENTS) this.#last.push(recorded);
     else {
-      this.#last[this.#oldest] = told;
-      this.#oldest = (this.#oldest + 1) % REMEMBERED;
+      this.#last[this.#oldest] = recorded;
+      this.#oldest = (this.#oldest + 1) % KEPT_EVENTS;
     }
-    this.#listener?.(told);
+    this.#listener?.(recorded);
   }
 
   get isListenedTo(): boolean {
     return this.#listener !== null;
   }
 
-  /** For a listener only: no part of the run, nor of its digest. */
+  /** Passes an event to the listener only. It is neither kept nor part of the digest. */
   show(atUs: number, happening: Happening): void {
     this.#listener?.({ atUs, happening });
   }
 
-  /** The last happenings, oldest first. */
+  /** The most recent events, oldest first. */
   get last(): readonly Told[] {
     return [...this.#last.slice(this.#oldest), ...this.#last.slice(0, this.#oldest)];
   }
 }
 
-/** Of a frame every byte counts, of the rest every field. */
+/** Adds an event to the digest: every field, and every byte of a frame. */
 function digestOf({ atUs, happening }: Told, before: number): number {
   let text = `${atUs}`;
   let digest = before;

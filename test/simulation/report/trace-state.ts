@@ -2,20 +2,20 @@ import type { RoleName } from '../../../src/raft/core/effect.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { Happening } from './story.ts';
 
-/** What one node's core says of itself. */
+/** The observable state of one node's core. */
 export interface CoreState {
   readonly term: number;
   readonly vote: NodeId | null;
   readonly commit: number;
   readonly role: RoleName;
-  /** Its length. */
+  /** The length of the log. */
   readonly log: number;
   readonly running: boolean;
 }
 
 const NEW: CoreState = { term: 0, vote: null, commit: 0, role: 'follower', log: 0, running: false };
 
-/** The nodes' states as one reads along. */
+/** Tracks the nodes' states while a run's events are read in order. */
 export class TraceState {
   readonly #states: Map<NodeId, CoreState>;
 

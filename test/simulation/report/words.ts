@@ -3,12 +3,12 @@ import type { Message } from '../../../src/raft/core/messages.ts';
 import { ALL_FORMATS } from '../world/releases.ts';
 import type { Happening, Told } from './story.ts';
 
-/** A happening as a person reads it: `  12.345 ms  n1 tells n2: heartbeat of term 3, commit 17`. */
+/** Formats an event as one line, such as `  12.345 ms  n1 knows entry 17 to be committed`. */
 export function inWords({ atUs, happening }: Told): string {
   return `${(atUs / 1_000).toFixed(3).padStart(10)} ms  ${sentence(happening)}`;
 }
 
-/** Ticks say little, and there are many. */
+/** Leaves out ticks and state changes, which are too frequent for a report. */
 export function isWorthTelling({ happening }: Told): boolean {
   return happening.kind !== 'tick' && happening.kind !== 'core' && happening.kind !== 'log';
 }
@@ -17,7 +17,7 @@ export function frameInWords(bytes: Uint8Array): string {
   const frame = decodeFrame(bytes, ALL_FORMATS);
   switch (frame.kind) {
     case 'raft':
-      return messageInWords(frame.message);
+      return formatMessage(frame.message);
     case 'commands': {
       const { firstSeq, count, incarnation } = frame.batch;
       return `commands ${firstSeq} to ${firstSeq + count - 1} of its incarnation ${incarnation}`;
@@ -45,7 +45,7 @@ export function frameInWords(bytes: Uint8Array): string {
   }
 }
 
-function messageInWords(message: Message): string {
+function formatMessage(message: Message): string {
   const { kind, term: _term, ...fields } = message;
   const facts = Object.entries(fields).map(([name, value]) => {
     if (!Array.isArray(value)) return `${name} ${String(value)}`;

@@ -8,33 +8,33 @@ import type { NodeHost } from './node-host.ts';
 import { MS } from './settings.ts';
 import type { World } from './world.ts';
 
-/** What everybody knows, so that it is used: a password that an operator made, and the code of an invitation. */
+/** The one-time password that the operator sets, and an invitation code. The simulated clients know both. */
 export const MADE = 'made';
 export const CODE = 'code';
 
 const EVERY_MS = 30;
 const DAY_MS = 86_400_000;
-/** Those of the accounts that anybody may use. */
+/** The shared accounts, which any client may use. */
 const ACCOUNTS = ['w0', 'w1', 'w2', 'w3', 'w4'] as const;
 
 const OLD_PARTS = 3;
 const LINES_OF_PART = 3;
 const OLD_LINE_MS = 1_000;
 const OLD_BEGAN_MS = 1_500_000_000_000;
-/** When the last line was written before each part; at the end, of all. */
+/** The time of the last imported line before each part. The final element is for the whole import. */
 const OLD_TIMES = Array.from({ length: OLD_PARTS + 1 }, (_, part) =>
   part === 0 ? 0 : OLD_BEGAN_MS + (part * LINES_OF_PART - 1) * OLD_LINE_MS,
 );
 
-/** A part of a room that was elsewhere before. With the last one, people come in. */
-function oldPart(part: number, accounts: readonly AccountIndex[]): OutsideCommand {
+/** One batch of an imported room. The last batch adds the members. */
+function importBatch(part: number, accounts: readonly AccountIndex[]): OutsideCommand {
   const after = OLD_TIMES[part] ?? 0;
-  const lines = Array.from({ length: LINES_OF_PART }, (_, place) => ({
+  const lines = Array.from({ length: LINES_OF_PART }, (_, index) => ({
     by: 0,
-    laterMs: after === 0 && place === 0 ? OLD_BEGAN_MS : OLD_LINE_MS,
+    laterMs: after === 0 && index === 0 ? OLD_BEGAN_MS : OLD_LINE_MS,
     answersBeforeMs: 0,
     kind: 'text' as const,
-    text: `old ${part} ${place}`,
+    text: `old ${part} ${index}`,
     reactions: [],
     file: null,
     isPinned: false,
@@ -52,12 +52,14 @@ function oldPart(part: number, accounts: readonly AccountIndex[]): OutsideComman
   };
 }
 
-/** An operator who looks after people while everything else happens: at any node, and without waiting for answers. */
+/**
+ * A simulated operator who manages accounts during a run, at random nodes and without waiting for replies.
+ */
 export class AccountKeeper {
   readonly #world: World;
   readonly #stream: Stream;
-  /** How far an import is, as it was told last. */
-  #broughtMs = 0;
+  /** The time of the last imported line, from the latest reply. */
+  #importedUpToMs = 0;
 
   constructor(world: World) {
     this.#world = world;
@@ -67,41 +69,41 @@ export class AccountKeeper {
   begin(): void {
     this.#world.in(this.#stream.skewed(EVERY_MS * MS), () => {
       if (!this.#world.isStormy) return;
-      this.#order();
+      this.#act();
       this.begin();
     });
   }
 
-  #order(): void {
+  #act(): void {
     const running = this.#world.hosts.filter(({ process }) => process !== null);
     if (running.length === 0 || !this.#world.knowsPeople) return;
     const host = this.#stream.pick(running);
-    if (this.#world.knowsOrder && this.#stream.chance(0.1)) return this.#unsay(host);
+    if (this.#world.knowsOrder && this.#stream.chance(0.1)) return this.#purge(host);
     if (this.#world.knowsOrder && this.#stream.chance(0.05)) return this.#limit(host);
-    if (this.#world.knowsOrder && this.#stream.chance(0.25)) return this.#bring(host);
+    if (this.#world.knowsOrder && this.#stream.chance(0.25)) return this.#importBatch(host);
     const isOfVersion6 = this.#world.knowsVersion6 && this.#stream.chance(0.2);
-    const earlier = this.#world.knowsOrder && this.#stream.chance(0.1) ? outsideOrder : orderOf;
-    const order = (isOfVersion6 ? version6Order : earlier)(this.#stream);
-    this.#world.tell({ kind: 'operator', what: `orders at ${host.id}: ${JSON.stringify(order)}` });
-    host.act(({ service }) => service.nodeCommands.operate('keeper', order, () => undefined));
+    const olderCommand = this.#world.knowsOrder && this.#stream.chance(0.1) ? ssoCommand : accountCommand;
+    const command = (isOfVersion6 ? version6Command : olderCommand)(this.#stream);
+    this.#world.tell({ kind: 'operator', what: `orders at ${host.id}: ${JSON.stringify(command)}` });
+    host.act(({ service }) => service.nodeCommands.operate('keeper', command, () => undefined));
   }
 
-  /** The next lines of a room of another chat, or some that came already. */
-  #bring(host: NodeHost): void {
+  /** Imports the next batch of a room, or repeats an earlier one. */
+  #importBatch(host: NodeHost): void {
     const part = this.#stream.chance(0.2)
       ? this.#stream.below(OLD_PARTS)
-      : OLD_TIMES.findIndex((atMs) => atMs === this.#broughtMs);
+      : OLD_TIMES.findIndex((atMs) => atMs === this.#importedUpToMs);
     if (part < 0 || part >= OLD_PARTS) return;
     this.#world.tell({ kind: 'operator', what: `brings part ${part} of a room at ${host.id}` });
     host.act(({ machine, service }) => {
       const accounts = ['d0', 'd1'].flatMap((name) => machine.credentialById(`${name}123`)?.account ?? []);
-      service.nodeCommands.submit(oldPart(part, accounts), (_outcome, result) => {
-        if (result?.kind === 'done') this.#broughtMs = result.wallTimeMs;
+      service.nodeCommands.submit(importBatch(part, accounts), (_outcome, result) => {
+        if (result?.kind === 'done') this.#importedUpToMs = result.wallTimeMs;
       });
     });
   }
 
-  /** Up and down, some of it below what is in use. */
+  /** Raises or lowers the mailbox limit, sometimes below current use. */
   #limit(host: NodeHost): void {
     const mailboxMessages = this.#stream.pick([2, 8, 16, 10_000]);
     this.#world.tell({ kind: 'operator', what: `limits mailboxes at ${host.id} to ${mailboxMessages}` });
@@ -110,8 +112,11 @@ export class AccountKeeper {
     host.act(({ service }) => service.nodeCommands.submit(body, () => undefined));
   }
 
-  /** Nodes remove what they find in their own copy, however old that is, and what others remove at the same time. */
-  #unsay(host: NodeHost): void {
+  /**
+   * Purges a user's messages as found in one node's replica, which may be stale or overlap with another
+   * purge.
+   */
+  #purge(host: NodeHost): void {
     const name = this.#stream.pick([...ACCOUNTS, 'd0', 'd1']);
     this.#world.tell({ kind: 'operator', what: `removes at ${host.id} what ${name} said` });
     host.act(({ machine, service }) => {
@@ -128,7 +133,7 @@ export class AccountKeeper {
 }
 
 /** Shared settings, including the move from a node's file, and the removal of pictures. */
-function version6Order(stream: Stream): Order {
+function version6Command(stream: Stream): Order {
   if (stream.chance(0.4))
     return { kind: 'remove-picture', name: stream.pick([...ACCOUNTS, 'd0', 'd0', 'd1', 'd1']) };
   const limit = { name: 'invitationsPerUser', value: stream.pick(['1', '2', '2', null]) };
@@ -138,8 +143,8 @@ function version6Order(stream: Stream): Order {
   };
 }
 
-/** About the company's provider, and who is known there by which mail address. */
-function outsideOrder(stream: Stream): Order {
+/** A command that configures single sign-on, or sets an account's email address. */
+function ssoCommand(stream: Stream): Order {
   const name = stream.pick(ACCOUNTS);
   if (stream.chance(0.5))
     return { kind: 'address', name, mail: stream.chance(0.8) ? `${stream.pick(ACCOUNTS)}@example.com` : '' };
@@ -156,19 +161,19 @@ function outsideOrder(stream: Stream): Order {
     : { kind: 'login', login: 'off', issuer: '', ...provider };
 }
 
-function orderOf(stream: Stream): Order {
+function accountCommand(stream: Stream): Order {
   const name = stream.pick(ACCOUNTS);
-  const luck = stream.next();
+  const roll = stream.next();
   const passwordHash = `simulated$${MADE}`;
-  // Some are too old at once.
+  // Some passwords and invitations expire at once.
   const forMs = stream.chance(0.1) ? 1 : DAY_MS;
-  if (luck < 0.15) return { kind: 'add', name, passwordHash, forMs };
-  if (luck < 0.35) return { kind: 'reset', name, passwordHash, forMs };
-  if (luck < 0.5) return { kind: 'delete', name };
-  if (luck < 0.6) return { kind: 'log-out', name };
-  if (luck < 0.65) return { kind: 'ban', name, note: 'spam' };
-  if (luck < 0.8) return { kind: 'unban', name };
-  if (luck < 0.88) return { kind: 'clear', name, mail: 'kept' };
-  if (luck < 0.92) return { kind: 'export', name };
+  if (roll < 0.15) return { kind: 'add', name, passwordHash, forMs };
+  if (roll < 0.35) return { kind: 'reset', name, passwordHash, forMs };
+  if (roll < 0.5) return { kind: 'delete', name };
+  if (roll < 0.6) return { kind: 'log-out', name };
+  if (roll < 0.65) return { kind: 'ban', name, note: 'spam' };
+  if (roll < 0.8) return { kind: 'unban', name };
+  if (roll < 0.88) return { kind: 'clear', name, mail: 'kept' };
+  if (roll < 0.92) return { kind: 'export', name };
   return { kind: 'invite', key: invitationKeyOf(CODE), uses: stream.between(1, 3), forMs, note: '' };
 }

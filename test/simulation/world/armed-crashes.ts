@@ -1,6 +1,6 @@
 import type { Loss, Moment } from '../faults/plan.ts';
 
-/** A crash that waits for its moment. */
+/** A crash that is triggered by a specific event of its node. */
 export interface ArmedCrash {
   readonly moment: Moment;
   readonly loss: Loss;
@@ -8,7 +8,7 @@ export interface ArmedCrash {
   readonly id: number;
 }
 
-/** The crashes that wait for their moments on one node. */
+/** The pending crashes of one node. */
 export class ArmedCrashes {
   #armed: ArmedCrash[] = [];
   #struck: ArmedCrash | null = null;
@@ -21,18 +21,18 @@ export class ArmedCrashes {
     this.#armed = [];
   }
 
-  /** Among them is one after which the log may be suspect. */
+  /** Whether one of them may leave the log suspect. */
   get areDangerous(): boolean {
     return this.#armed.some(({ loss }) => loss.of === 'power-and-batch');
   }
 
-  /** A moment has come at which a crash may strike. It does when the event is over that is being carried out. */
+  /** Triggers a crash that waits for this moment. It takes effect after the current event. */
   strike(moment: Moment): void {
-    const place = this.#armed.findIndex((crash) => crash.moment === moment);
-    if (place >= 0) [this.#struck = null] = this.#armed.splice(place, 1);
+    const index = this.#armed.findIndex((crash) => crash.moment === moment);
+    if (index >= 0) [this.#struck = null] = this.#armed.splice(index, 1);
   }
 
-  /** The one that has struck since it was last asked for. */
+  /** Returns and clears the triggered crash. */
   takeStruck(): ArmedCrash | null {
     const struck = this.#struck;
     this.#struck = null;

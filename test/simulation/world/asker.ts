@@ -5,49 +5,55 @@ import type { NodeHost } from './node-host.ts';
 import { MS } from './settings.ts';
 import type { World } from './world.ts';
 
-/** For an answer, before the next node is asked. */
+/** How long to wait for a reply before trying the next node. */
 const TIMEOUT_MS = 250;
-const REST_MS = 10;
+const RETRY_AFTER_MS = 10;
 const TRAVEL_MS = 2;
 
-/** Somebody outside who asks nodes through their routes, as `conclave import` and browsers do: the same one, until it does not answer. */
+/**
+ * Submits commands from outside, as `conclave import` and browsers do. It uses one node until that stops
+ * replying.
+ */
 export class Asker {
   readonly #world: World;
   readonly #stream: Stream;
-  #place: number;
+  #hostIndex: number;
 
   constructor(world: World, stream: Stream) {
     this.#world = world;
     this.#stream = stream;
-    this.#place = stream.below(world.hosts.length);
+    this.#hostIndex = stream.below(world.hosts.length);
   }
 
-  /** Whom it asks; null: no such node runs. */
+  /** The node in use; null if none is running. */
   get host(): NodeHost | null {
     const { hosts } = this.#world;
     for (let tries = 0; tries < hosts.length; tries += 1) {
-      const host = hosts[this.#place % hosts.length];
+      const host = hosts[this.#hostIndex % hosts.length];
       if (host !== undefined && host.process !== null && !host.health.isElsewhere) return host;
-      this.#place += 1;
+      this.#hostIndex += 1;
     }
     return null;
   }
 
-  /** Asks until a node answers for the cluster, or nobody waits for that. What was asked before may be done all the same, and later. */
+  /**
+   * Retries until the command is committed or `isAwaited` returns false. Earlier attempts may still take
+   * effect later.
+   */
   ask(body: OutsideCommand, done: (result: ChatResult) => void, isAwaited = (): boolean => true): void {
     let isOver = false;
     const askNext = (): void => {
       if (isOver) return;
       isOver = true;
-      this.#place += 1;
-      this.#world.in(this.#stream.skewed(REST_MS * MS), () => {
+      this.#hostIndex += 1;
+      this.#world.in(this.#stream.skewed(RETRY_AFTER_MS * MS), () => {
         if (isAwaited()) this.ask(body, done, isAwaited);
       });
     };
     this.#world.in(TIMEOUT_MS * MS, askNext);
     this.host?.act(({ service }) =>
       service.nodeCommands.submit(body, (outcome, result) => {
-        // The answer is on its way for a while: by then the node has finished its turn.
+        // The reply is delayed, so the node has finished its turn by then.
         this.#world.in(this.#stream.skewed(TRAVEL_MS * MS), () => {
           if (isOver) return;
           if (outcome !== 'done' || result === undefined) return askNext();

@@ -3,19 +3,19 @@ import type { Input } from '../../../src/raft/core/input.ts';
 import type { Raft } from '../../../src/raft/core/raft.ts';
 
 /**
- * From now on `takes` hears of every input of this core before it is taken, and `stepped`, if there is one, of every step before
- * anything that it asks for is carried out.
+ * Wraps the core's `step`. `onInput` runs before each input is processed. `onStep`, if given, runs after each
+ * step, before its effects are carried out.
  */
 export function tapCore(
   core: Raft,
-  takes: (input: Input) => void,
-  stepped: ((step: CoreStep) => void) | null,
+  onInput: (input: Input) => void,
+  onStep: ((step: CoreStep) => void) | null,
 ): void {
   const step = core.step.bind(core);
   core.step = (input) => {
-    takes(input);
+    onInput(input);
     const effects = step(input);
-    stepped?.({ input, effects, after: observedStateOf(core) });
+    onStep?.({ input, effects, after: observedStateOf(core) });
     return effects;
   };
 }

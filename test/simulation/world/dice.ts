@@ -1,8 +1,8 @@
 import type { Random } from '../../../src/raft/core/random.ts';
 
 /**
- * Chance by name. Every draw is a hash of the run's seed, of what the draw is for, and of how often that was drawn
- * before; no draw depends on another. So a fault that is taken out of a run leaves the luck of all the rest as it was.
+ * Named random streams. Each number is a hash of the run's seed, the stream's name and its position in the
+ * stream. Streams are independent, so removing a fault from a run leaves all other numbers unchanged.
  */
 export class Dice {
   readonly #root: number;
@@ -11,7 +11,9 @@ export class Dice {
     this.#root = mix(0x9e3779b9, seed >>> 0, Math.floor(seed / 0x1_0000_0000));
   }
 
-  /** The draws for one purpose: `of('delay', 'n1', 'n2')`. Asked for twice it begins anew: keep it. */
+  /**
+   * The stream with this name, as in `of('delay', 'n1', 'n2')`. Each call starts it over, so keep the result.
+   */
   of(...purpose: readonly (string | number)[]): Stream {
     let key = this.#root;
     for (const part of purpose) key = typeof part === 'number' ? mix(key, part, 1) : mixText(key, part);
@@ -19,7 +21,7 @@ export class Dice {
   }
 }
 
-/** The draws for one purpose, counted. */
+/** One deterministic stream of random numbers. */
 export class Stream implements Random {
   readonly #key: number;
   #count = 0;
@@ -53,7 +55,7 @@ export class Stream implements Random {
     return item;
   }
 
-  /** Mostly small, now and then large: a number from 0 to `max` whose logarithm is spread evenly. */
+  /** A number from 0 to `max` with a uniformly distributed logarithm: usually small, sometimes large. */
   skewed(max: number): number {
     return Math.floor(Math.pow(max + 1, this.next()) - 1);
   }
@@ -69,7 +71,7 @@ function mixText(key: number, text: string): number {
   return mix(hash, 3, 0);
 }
 
-/** Three whole numbers into 32 bits (the finalizer of splitmix32, after each). */
+/** Hashes three integers into 32 bits, applying the splitmix32 finalizer after each. */
 function mix(a: number, b: number, c: number): number {
   return scramble(scramble(scramble(a | 0) ^ (b | 0)) ^ (c | 0));
 }

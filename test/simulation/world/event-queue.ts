@@ -1,11 +1,11 @@
-/** Something that is to happen at a moment of simulated time. */
+/** An action scheduled for a moment of simulated time. */
 export interface SimEvent {
   readonly atUs: number;
   readonly order: number;
   readonly run: () => void;
 }
 
-/** What will happen, soonest first; of the same moment, what was planned first. A binary heap. */
+/** A binary heap of events, ordered by time and then by insertion. */
 export class EventQueue {
   readonly #heap: SimEvent[] = [];
   #planned = 0;
@@ -17,15 +17,15 @@ export class EventQueue {
   push(atUs: number, run: () => void): void {
     this.#planned += 1;
     const event = { atUs, order: this.#planned, run };
-    let place = this.#heap.push(event) - 1;
-    while (place > 0) {
-      const parent = (place - 1) >> 1;
+    let index = this.#heap.push(event) - 1;
+    while (index > 0) {
+      const parent = (index - 1) >> 1;
       const above = this.#heap[parent];
       if (above === undefined || isBefore(above, event)) break;
-      this.#heap[place] = above;
-      place = parent;
+      this.#heap[index] = above;
+      index = parent;
     }
-    this.#heap[place] = event;
+    this.#heap[index] = event;
   }
 
   pop(): SimEvent | undefined {
@@ -38,12 +38,12 @@ export class EventQueue {
 
   #sink(event: SimEvent): void {
     const heap = this.#heap;
-    let place = 0;
+    let index = 0;
     for (;;) {
-      const left = 2 * place + 1;
+      const left = 2 * index + 1;
       const right = left + 1;
       let smallest = event;
-      let child = place;
+      let child = index;
       const leftEvent = heap[left];
       if (leftEvent !== undefined && isBefore(leftEvent, smallest)) {
         smallest = leftEvent;
@@ -54,9 +54,9 @@ export class EventQueue {
         smallest = rightEvent;
         child = right;
       }
-      heap[place] = smallest;
-      if (child === place) return;
-      place = child;
+      heap[index] = smallest;
+      if (child === index) return;
+      index = child;
     }
   }
 }

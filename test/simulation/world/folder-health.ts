@@ -16,19 +16,22 @@ import type { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import type { NodeProcess } from './node-process.ts';
 import type { World } from './world.ts';
 
-/** What has happened to a node's folder, and whether its processes make the right thing of it. */
+/** Tracks the damage to a node's data folder, and checks that the node's processes react to it correctly. */
 export class FolderHealth {
-  /** Why its node does not run, until somebody does something about it; null as long as it may. */
+  /** Why the node cannot run until the operator steps in; null if it can. */
   lost: string | null = null;
-  /** Until its node is well again: the power failed while anything might survive, or something durable was destroyed. */
+  /**
+   * Until the node recovers: `suspect` after a crash that may have lost a confirmed batch, `damaged` after
+   * durable data was destroyed.
+   */
   hurt: 'no' | 'suspect' | 'damaged' = 'no';
-  /** Damaged, with some of its log left. */
+  /** Whether the damage left part of its log. */
   keepsPart = false;
-  /** In its place lies that of a node of another cluster. */
+  /** Whether the folder was replaced by that of a node in another cluster. */
   isElsewhere = false;
-  /** Its disk went back in time, and nobody has told its node yet. */
+  /** Its disk was rolled back, and the node has not found out yet. */
   #wentBack = false;
-  /** Puts right what the disk gives back wrongly; null if it gives back what was written. */
+  /** Undoes a misread; null if the disk returns what was written. */
   repair: (() => void) | null = null;
   readonly #world: World;
   readonly #id: NodeId;
@@ -51,7 +54,10 @@ export class FolderHealth {
     this.#world.checker.census.counts.wentBack += 1;
   }
 
-  /** Whether its node stops because others prove to it that its disk has forgotten something: once, and only if it has. */
+  /**
+   * Whether this error is the expected stop after peers prove a disk rollback. Allowed once, and only after a
+   * real one.
+   */
   hearsThatItForgot(error: unknown): boolean {
     if (!(error instanceof DiskForgotError) || !this.#wentBack) return false;
     this.#wentBack = false;
@@ -59,14 +65,14 @@ export class FolderHealth {
     return true;
   }
 
-  /** Its disk is put right: it gives back what was written. */
+  /** Repairs a misreading disk. */
   isRepaired(): void {
     this.repair?.();
     this.repair = null;
     this.lost = null;
   }
 
-  /** It is emptied: what its node refused to start on is gone. */
+  /** Records that the operator emptied the folder. */
   isMadeAnew(): void {
     this.lost = null;
     this.isElsewhere = false;
@@ -77,12 +83,12 @@ export class FolderHealth {
     record.isEmptied = true;
   }
 
-  /** What it holds before a start, if it may be found in doubt; null if it must not be. */
+  /** The folder's contents before a start, if it may be found suspect; null if it must be found intact. */
   contentsBefore(): Contents | null {
     return this.hurt === 'no' ? null : contentsOf(this.#sim);
   }
 
-  /** Once nothing is left of another cluster's folder, it is an empty one: this cluster fills it, and its disk counts here. */
+  /** Once nothing is left of a foreign folder, it counts as an empty folder of this cluster. */
   opened({ clusterId }: OpenedFolder): void {
     if (!this.isElsewhere || clusterId !== null) return;
     this.isElsewhere = false;
@@ -90,7 +96,9 @@ export class FolderHealth {
     this.#world.checker.history.record(this.#id).isEmptied = true;
   }
 
-  /** A folder that was found in doubt has all that it had, and one whose log is gone is another server. */
+  /**
+   * Checks a start: a suspect folder keeps all its data, and a node that lost its log has a new folder ID.
+   */
   started({ folder }: NodeProcess, before: Contents | null): void {
     const { doubt } = folder;
     const { census, history } = this.#world.checker;
@@ -117,7 +125,7 @@ export class FolderHealth {
       throw new BrokenInvariant('A Killed Node Starts Again', `${this.#id} refuses to start: ${what}`, {
         cause: error,
       });
-    this.#mayNotBeRepaired(error, what);
+    this.#assertRefusalIsJustified(error, what);
     assertClearRefusal(this.#id, error);
     assertNothingChanged(this.#id, before, this.#sim);
     this.lost = what;
@@ -125,8 +133,11 @@ export class FolderHealth {
     if (this.repair === null) this.#world.checker.history.record(this.#id).loses();
   }
 
-  /** Where part of a log is left, it is refused only by a node that, by the newest membership that it had, the others are no majority without. */
-  #mayNotBeRepaired(error: unknown, what: string): void {
+  /**
+   * With part of its log left, a node may refuse to start only if the other voters in its last membership are
+   * no majority.
+   */
+  #assertRefusalIsJustified(error: unknown, what: string): void {
     const { destroyed, isHitAgain, hadBefore } = this.#world.checker.history.record(this.#id);
     if (!destroyed || isHitAgain || !this.keepsPart) return;
     const newest = hadBefore.findLast(({ kind }) => kind === 'members');
@@ -139,7 +150,10 @@ export class FolderHealth {
       );
   }
 
-  /** Well again is a node that the cluster knows by its present folder, that vouches for it, and whose disk has all that is committed. */
+  /**
+   * Marks the node as recovered once it is a voting member with its current folder, and all committed entries
+   * are on its disk.
+   */
   stepped({ folder }: NodeProcess, core: Raft): void {
     if (this.hurt === 'no' || this.isElsewhere) return;
     const { history } = this.#world.checker;

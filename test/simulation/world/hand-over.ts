@@ -1,7 +1,7 @@
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { NodeHost } from './node-host.ts';
 
-/** Somebody asks a node to hand over, to this one or to whoever has everything first. */
+/** Requests a leadership transfer to `to`, or to the first follower that is up to date. */
 export function handOver(host: NodeHost, to: NodeId | null = null): void {
   host.act(({ node }) => node.transfer(to));
 }

@@ -10,7 +10,7 @@ import { MS } from './settings.ts';
 /** Short enough for deleted text to be erased, and its space reused, within a run. */
 const SWEEP_EVERY_MS = 70;
 
-/** The history files of one machine: each of its processes has a new one, with sizes of its own. */
+/** The history files of one machine. Each of its processes gets a new file with random sizes. */
 export class HistoryDisk {
   /** Why the present process must stop; null if no read has failed. */
   failure: Error | null = null;
@@ -32,12 +32,12 @@ export class HistoryDisk {
     this.#raw.isFull = isFull;
   }
 
-  /** Null: no more reads go wrong. */
+  /** Makes the next read go wrong in this way; null cancels that. */
   misreadNext(how: Misread | null): void {
     this.#next = how;
   }
 
-  /** The file of a process that starts. */
+  /** Creates the file for a starting process. */
   open(machine: () => ChatMachine): HistoryFile {
     const later = (complete: () => void): void => this.#later(20 + this.#stream.skewed(5 * MS), complete);
     const { isFull } = this.#raw;

@@ -2,41 +2,41 @@ import type { Stream } from './dice.ts';
 import { MS } from './settings.ts';
 import type { World } from './world.ts';
 
-/** What a turn has. */
+/** The time budget of one turn. */
 const WHOLE_TURN_MS = 8;
 
-/** The clock of one machine: it runs as fast as it likes, and on a machine with too few cores time passes within a turn. */
+/** The clock of one machine. It may run fast or slow, and jump within a turn as on an overloaded CPU. */
 export class HostClock {
-  /** 1 being right. */
+  /** Its speed; 1 is exact. */
   readonly rate: number;
   readonly #world: World;
   readonly #startMs: number;
   readonly #slowness: Stream;
-  /** What turns have taken so far beyond what the world knows of. */
+  /** The total time that slow turns have added to this clock. */
   #lateMs = 0;
-  /** Its process was at work until then. */
+  /** The time until which its process was busy. */
   #workedUntilMs = 0;
 
-  constructor(world: World, id: string, place: number, rate: number) {
+  constructor(world: World, id: string, hostIndex: number, rate: number) {
     this.#world = world;
     this.rate = rate;
-    this.#startMs = 1_000 * (place + 1);
+    this.#startMs = 1_000 * (hostIndex + 1);
     this.#slowness = world.dice.of('slow turns', id);
   }
 
-  /** What its process sees, that looks at it now. */
+  /** Reads the clock, which may make the current turn a slow one. */
   look(): number {
     const { slowTurns } = this.#world.mesh.weather;
     if (slowTurns > 0 && this.#slowness.chance(slowTurns)) this.#lateMs += WHOLE_TURN_MS;
     return this.#nowMs;
   }
 
-  /** Its process has worked for a whole turn. */
+  /** Uses up the time of a whole turn. */
   work(): void {
     this.#workedUntilMs = this.#nowMs + WHOLE_TURN_MS;
   }
 
-  /** For how long a timer of this machine sleeps that is to wake its process then. */
+  /** The simulated microseconds until this clock shows `ms`. */
   usUntil(ms: number): number {
     return (Math.max(1, ms - this.#nowMs) * MS) / this.rate;
   }

@@ -13,14 +13,14 @@ import type { Stream } from './dice.ts';
 import { MS } from './settings.ts';
 import type { World } from './world.ts';
 
-type Bring = Extract<CommandBody, { readonly kind: 'bring' }>;
-/** What the operator's program asks of the cluster, one after the other. */
-type Asking = Generator<OutsideCommand, void, ChatResult>;
+type ImportCommand = Extract<CommandBody, { readonly kind: 'bring' }>;
+/** A run of `conclave import`. It yields each command and receives its result. */
+type ImportRun = Generator<OutsideCommand, void, ChatResult>;
 
-const TYPES_EVERY_MS = 60;
+const RUN_EVERY_MS = 60;
 const DAY_MS = 86_400_000;
 
-const here = (id: string, name: string, displayName: string): ArchivePerson => ({
+const activePerson = (id: string, name: string, displayName: string): ArchivePerson => ({
   id,
   name,
   displayName,
@@ -28,29 +28,36 @@ const here = (id: string, name: string, displayName: string): ArchivePerson => (
   standing: 'here',
 });
 
-/** What is usual for a room. */
-const USUAL = { ranks: new Map(), writes: 'all', topics: 'all', shows: 'all' } as const;
+/** Default settings of a room. */
+const ROOM_DEFAULTS = { ranks: new Map(), writes: 'all', topics: 'all', shows: 'all' } as const;
 
-/** Another chat, in which the owners of devices were, too. */
+/** The export of another chat, which includes the accounts of the devices. */
 const ARCHIVE = {
   origin: 'slack T1',
   people: [
-    here('U1', 'd0', ''),
-    here('U2', 'd1', ''),
-    here('U3', 'eva', 'Eva Example'),
-    // Somebody here may have this name, and lose it again.
-    here('U4', 'w0', 'Wanda Example'),
+    activePerson('U1', 'd0', ''),
+    activePerson('U2', 'd1', ''),
+    activePerson('U3', 'eva', 'Eva Example'),
+    // A local account may take this name and be deleted again.
+    activePerson('U4', 'w0', 'Wanda Example'),
   ],
   rooms: [
-    { ...USUAL, id: 'C1', kind: 'open', name: 'team', topic: 'from elsewhere', members: ['U1', 'U2', 'U3'] },
-    { ...USUAL, id: 'D1', kind: 'direct', name: '', topic: '', members: ['U1', 'U3'] },
-    { ...USUAL, id: 'D2', kind: 'direct', name: '', topic: '', members: ['U3', 'U4'] },
+    {
+      ...ROOM_DEFAULTS,
+      id: 'C1',
+      kind: 'open',
+      name: 'team',
+      topic: 'from elsewhere',
+      members: ['U1', 'U2', 'U3'],
+    },
+    { ...ROOM_DEFAULTS, id: 'D1', kind: 'direct', name: '', topic: '', members: ['U1', 'U3'] },
+    { ...ROOM_DEFAULTS, id: 'D2', kind: 'direct', name: '', topic: '', members: ['U3', 'U4'] },
   ] satisfies readonly ArchiveRoom[],
 };
-const SAME = ['d0', 'd1'];
+const EXISTING_ACCOUNTS = ['d0', 'd1'];
 
 const LINES = 7;
-/** Those of newer exports, which come behind what people wrote here. */
+/** Lines in newer exports, which are appended after local messages. */
 const LATE_LINES = 6;
 const LINES_AT_ONCE = 3;
 const BEGAN_MS = 1_600_000_000_000;
@@ -59,34 +66,41 @@ const LINE_MS = 1_000;
 const textOf = ({ id }: ArchiveRoom, line: number): string =>
   `${line < LINES ? 'old' : 'late'} ${id} ${line}`;
 
-/** An operator who imports a chat and takes that back, again and again. The program is killed at any moment, and typed anew. */
+/**
+ * A simulated operator who repeatedly imports a chat and undoes the import. The command may be killed and
+ * rerun at any time.
+ */
 export class Importer {
   readonly #world: World;
   readonly #stream: Stream;
-  readonly #asker: Asker;
-  #lives = 0;
+  readonly #submitter: Asker;
+  #runCount = 0;
   #isBusy = false;
 
   constructor(world: World) {
     this.#world = world;
     this.#stream = world.dice.of('importer');
-    this.#asker = new Asker(world, world.dice.of('importer', 'asks'));
+    this.#submitter = new Asker(world, world.dice.of('importer', 'asks'));
   }
 
   begin(): void {
-    this.#world.in(this.#stream.skewed(TYPES_EVERY_MS * MS), () => {
+    this.#world.in(this.#stream.skewed(RUN_EVERY_MS * MS), () => {
       if (!this.#world.isStormy) return;
-      if (!this.#isBusy || this.#stream.chance(0.1)) this.#type(this.#stream.chance(0.3) ? 'undo' : 'import');
+      if (!this.#isBusy || this.#stream.chance(0.1))
+        this.#startCommand(this.#stream.chance(0.3) ? 'undo' : 'import');
       this.begin();
     });
   }
 
-  /** In fair weather: what came is whole, and after its end nothing is left of it but where somebody has written. */
+  /**
+   * After the faults: an import must be complete, and its undo must leave only conversations that users wrote
+   * in.
+   */
   finish(done: () => void): void {
     this.#run(this.#import(), () => {
       this.#assertWhole();
       this.#run(this.#undo(), () => {
-        const left = this.#ending(this.#facts());
+        const left = this.#undoableRooms(this.#facts());
         if (left.length > 0)
           throw new BrokenInvariant(
             'An Import Ends Whole',
@@ -97,50 +111,53 @@ export class Importer {
     });
   }
 
-  #type(what: 'import' | 'undo'): void {
+  #startCommand(what: 'import' | 'undo'): void {
     if (!this.#world.knowsMargins) return;
     this.#world.tell({ kind: 'operator', what: `types conclave import${what === 'undo' ? ' --undo' : ''}` });
     this.#run(what === 'undo' ? this.#undo() : this.#import(), () => undefined);
   }
 
-  /** An earlier program that still runs is killed: what it has asked for may be done later. */
-  #run(asking: Asking, done: () => void): void {
-    this.#lives += 1;
+  /** Starts a run and kills the previous one, whose submitted commands may still take effect. */
+  #run(importRun: ImportRun, done: () => void): void {
+    this.#runCount += 1;
     this.#isBusy = true;
-    const life = this.#lives;
+    const life = this.#runCount;
     const goOn = ({ value: body, done: isOver = false }: IteratorResult<OutsideCommand, void>): void => {
       if (isOver || body === undefined) {
         this.#isBusy = false;
         return done();
       }
-      const isAlive = (): boolean => life === this.#lives;
+      const isAlive = (): boolean => life === this.#runCount;
       const goOnWith = (result: ChatResult): void => {
-        if (isAlive()) goOn(asking.next(result));
+        if (isAlive()) goOn(importRun.next(result));
       };
-      this.#asker.ask(body, goOnWith, isAlive);
+      this.#submitter.ask(body, goOnWith, isAlive);
     };
-    goOn(asking.next());
+    goOn(importRun.next());
   }
 
-  /** As the node knows it that is asked, which may be behind. */
+  /** The import state on the node in use, which may be lagging. */
   #facts(): ImportFacts | null {
-    return this.#asker.host?.process?.machine.whole().facts() ?? null;
+    return this.#submitter.host?.process?.machine.whole().facts() ?? null;
   }
 
-  *#import(): Asking {
+  *#import(): ImportRun {
     const before = this.#facts();
-    // Nodes pass nothing on before that. One command does it all the same.
+    // Nodes refuse imports until the cluster supports them. Sometimes submit one anyway.
     if (before?.takes !== true && this.#stream.chance(0.9)) return;
-    // Who has no account yet would be taken for a newcomer.
-    if (SAME.some((name) => before?.people.some((it) => it.name === name) !== true)) return;
-    const plan = planFor(ARCHIVE, before ?? { people: [], rooms: [] }, { same: SAME, takeNames: false });
+    // Wait for the devices' accounts, or the import would create new ones.
+    if (EXISTING_ACCOUNTS.some((name) => before?.people.some((it) => it.name === name) !== true)) return;
+    const plan = planFor(ARCHIVE, before ?? { people: [], rooms: [] }, {
+      same: EXISTING_ACCOUNTS,
+      takeNames: false,
+    });
     const newcomers = plan.people.filter(({ status }) => status !== 'known');
-    if (newcomers.length > 0) yield this.#welcome(newcomers, before);
+    if (newcomers.length > 0) yield this.#importPeople(newcomers, before);
     const facts = this.#facts();
     if (facts === null) return;
     const accounts = new Map(facts.people.map(({ origin, account }) => [origin, account]));
     const accountOf = (id: string): number => accounts.get(originOf(ARCHIVE, { id })) ?? 0;
-    const opening: Bring[] = [];
+    const opening: ImportCommand[] = [];
     for (const { source: room, name, form } of plan.rooms) {
       const known = facts.rooms.find(({ origin }) => origin === originOf(ARCHIVE, room));
       const [one = 0, other = 0] = room.members.map(accountOf);
@@ -149,7 +166,7 @@ export class Importer {
         form === 'pair'
           ? ({ kind: 'pair', one: accountIndex(one), other: accountIndex(other) } as const)
           : ({ kind: 'room', name, topic: room.topic, aside: '' } as const);
-      const lastMs = yield* bringLines(room, beginning, known, one);
+      const lastMs = yield* importLines(room, beginning, known, one);
       if (form === 'room' && lastMs !== null && known?.isComing !== false)
         opening.push({ ...partOf(room, beginning, lastMs, []), opening: openingOf(room, accountOf) });
     }
@@ -157,8 +174,11 @@ export class Importer {
     if (facts.takesUpdates === true) yield* this.#update(facts);
   }
 
-  /** A newer export: some people have left the room, which may be private now, and it has more lines. */
-  *#update({ rooms }: ImportFacts): Asking {
+  /**
+   * Imports a newer export, in which some members have left, the room may be private, and there are more
+   * lines.
+   */
+  *#update({ rooms }: ImportFacts): ImportRun {
     for (const room of ARCHIVE.rooms) {
       const origin = originOf(ARCHIVE, room);
       const known = rooms.find((it) => it.origin === origin && !it.isComing);
@@ -178,7 +198,7 @@ export class Importer {
     }
   }
 
-  #welcome(newcomers: readonly Planned<ArchivePerson>[], facts: ImportFacts | null): OutsideCommand {
+  #importPeople(newcomers: readonly Planned<ArchivePerson>[], facts: ImportFacts | null): OutsideCommand {
     const accounts = new Map(facts?.people.map(({ name, account }) => [name, account]));
     const people = newcomers.map(({ source, name, status }) => ({
       origin: originOf(ARCHIVE, source),
@@ -192,9 +212,9 @@ export class Importer {
     return { kind: 'bring-people', by: 'mover', from: ARCHIVE.origin, people };
   }
 
-  *#undo(): Asking {
+  *#undo(): ImportRun {
     for (let lines = Infinity; ;) {
-      const ending = this.#ending(this.#facts());
+      const ending = this.#undoableRooms(this.#facts());
       const left = ending.reduce((sum, room) => sum + room.lines, 0);
       if (ending.length === 0 || left >= lines) return;
       lines = left;
@@ -203,43 +223,45 @@ export class Importer {
     }
   }
 
-  #ending(facts: ImportFacts | null): readonly KnownRoom[] {
-    const brought = facts?.rooms.filter(({ origin }) => origin.startsWith(`${ARCHIVE.origin} `)) ?? [];
-    return brought.filter(({ lastMs, broughtMs }) => lastMs === broughtMs);
+  #undoableRooms(facts: ImportFacts | null): readonly KnownRoom[] {
+    const imported = facts?.rooms.filter(({ origin }) => origin.startsWith(`${ARCHIVE.origin} `)) ?? [];
+    return imported.filter(({ lastMs, broughtMs }) => lastMs === broughtMs);
   }
 
-  /** Each line once, in order. The oldest may have made way. */
+  /** Asserts that each line was imported once, in order. The oldest may have been trimmed. */
   #assertWhole(): void {
-    const whole = this.#asker.host?.process?.machine.whole();
+    const whole = this.#submitter.host?.process?.machine.whole();
     if (whole === undefined) return;
     for (const room of ARCHIVE.rooms) {
       const origin = originOf(ARCHIVE, room);
       const there = [...whole.rooms(), ...whole.pairs()].find((it) => it.origin === origin);
       const texts = there === undefined ? [] : Array.from(whole.textsIn(there.index), ({ text }) => text);
-      const came = texts.filter((text) => text.startsWith('old '));
+      const imported = texts.filter((text) => text.startsWith('old '));
       const all = Array.from({ length: LINES }, (_, line) => textOf(room, line));
-      if (came.join() !== all.filter((text) => came.includes(text)).join())
-        throw new BrokenInvariant('An Import Comes Once', `${origin} has the lines ${came.join(', ')}`);
+      if (imported.join() !== all.filter((text) => imported.includes(text)).join())
+        throw new BrokenInvariant('An Import Comes Once', `${origin} has the lines ${imported.join(', ')}`);
     }
   }
 }
 
-/** Gives the time of the last line that came; null: nothing more can come there. */
-function* bringLines(
+/**
+ * Imports a room's lines in batches. Returns the time of the last one, or null if the import cannot continue.
+ */
+function* importLines(
   room: ArchiveRoom,
-  beginning: Bring['beginning'],
+  beginning: ImportCommand['beginning'],
   known: KnownRoom | undefined,
   author: number,
 ): Generator<OutsideCommand, number | null, ChatResult> {
   let lastMs = known?.broughtMs ?? 0;
   if (known !== undefined && !hasNoLocalPosts(known)) return null;
   for (let first = 0; first < LINES; first += LINES_AT_ONCE) {
-    const part = Array.from({ length: LINES_AT_ONCE }, (_, place) => first + place).filter(
+    const part = Array.from({ length: LINES_AT_ONCE }, (_, index) => first + index).filter(
       (line) => line < LINES && BEGAN_MS + line * LINE_MS > lastMs,
     );
     if (part.length === 0) continue;
     const result = yield partOf(room, beginning, lastMs, part, author);
-    // Its name is taken, or there is no space.
+    // The room's name is taken, or there is no space.
     if (result.kind !== 'done') return null;
     lastMs = result.wallTimeMs;
     if (lastMs !== BEGAN_MS + (part.at(-1) ?? 0) * LINE_MS) return null;
@@ -249,11 +271,11 @@ function* bringLines(
 
 function partOf(
   room: ArchiveRoom,
-  beginning: Bring['beginning'],
+  beginning: ImportCommand['beginning'],
   after: number,
   lines: readonly number[],
   author = 0,
-): Bring {
+): ImportCommand {
   let lastMs = after;
   return {
     kind: 'bring',
@@ -276,7 +298,10 @@ function partOf(
   };
 }
 
-const openingOf = (room: ArchiveRoom, accountOf: (id: string) => number): NonNullable<Bring['opening']> => ({
+const openingOf = (
+  room: ArchiveRoom,
+  accountOf: (id: string) => number,
+): NonNullable<ImportCommand['opening']> => ({
   members: room.members.flatMap((id) => {
     const account = accountOf(id);
     return account === 0 ? [] : [{ account: accountIndex(account), rank: 'member' as const }];

@@ -10,7 +10,7 @@ import { batchesOf } from '../faults/batches.ts';
 import type { Loss } from '../faults/plan.ts';
 import type { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 
-/** Takes from the disk of a process that has just ended what the loss says. `survives` is asked for each sector that is in doubt. */
+/** Applies a crash to the disk. `survives` decides for each unsynced sector. */
 export function lose(sim: SimDisk, loss: Loss, survives: () => boolean): void {
   if (loss.of === 'process') {
     sim.kill(survives);
@@ -23,7 +23,7 @@ export function lose(sim: SimDisk, loss: Loss, survives: () => boolean): void {
     if (sequenceOf(name) !== null && sim.list().includes(name)) confirmWhatWasLost(sim, name, seen);
 }
 
-/** If the last batch did not survive, the mark that names it is there all the same. */
+/** If the last batch was lost, writes a mark that declares it durable anyway. */
 function confirmWhatWasLost(sim: SimDisk, name: string, seen: Uint8Array): void {
   const last = batchesOf(seen).at(-1);
   const file = sim.readFile(name);

@@ -26,10 +26,13 @@ import { TimedDisk } from './timed-disk.ts';
 import type { World } from './world.ts';
 
 const RETRY_RESERVE_TICKS = 20;
-/** So long it takes whoever looks after the processes. */
-const STARTED_AGAIN_MS = 20;
+/** The time that the process supervisor takes to restart a node. */
+const RESTART_AFTER_MS = 20;
 
-/** A machine of the cluster: its disk outlives its processes, of which there is at most one at a time. Time on it may stand still, run wrong, or bunch up. */
+/**
+ * A simulated machine. It runs at most one node process at a time, and its disk outlives the processes. Its
+ * ticks may stall, drift, or arrive in bursts.
+ */
 export class NodeHost {
   readonly id: NodeId;
   readonly place: number;
@@ -38,17 +41,17 @@ export class NodeHost {
   readonly logReads = new LogReads((afterUs, act) => this.later(afterUs, act));
   readonly health: FolderHealth;
   process: NodeProcess | null = null;
-  /** A machine that is on refuses connections to a process that is not there; one without power answers nothing. */
+  /** A running machine without a process refuses connections. One without power does not respond. */
   refusesConnections = false;
   release: Release = FIRST_RELEASE;
-  /** It is not one of the machines that stand by, or were taken out of service. */
+  /** False for an unused spare or a retired machine. */
   isInUse: boolean;
   restartPlanned = false;
   pausedUntilUs = 0;
   ticksStallUntilUs = 0;
-  /** Its turns are too short: it has one every so often, and applies one entry in it. 0: they are as they should be. */
+  /** If nonzero, the node gets one turn per this interval, and applies one entry in it. */
   turnsEveryMs = 0;
-  /** Not one of the first nodes. */
+  /** Whether it is a spare rather than one of the initial nodes. */
   readonly isSpare: boolean;
   readonly #world: World;
   readonly #turnDelay: Stream;
@@ -58,7 +61,7 @@ export class NodeHost {
   readonly #options: StartOptions;
   readonly #held: (() => void)[] = [];
   readonly #crashes = new ArmedCrashes();
-  #lives = 0;
+  #startCount = 0;
   #turnPlanned = false;
   #laterTurnPlanned = false;
   #ticks = 0;
@@ -68,15 +71,15 @@ export class NodeHost {
   #tapped: Raft | null = null;
   #cutAtStart: { readonly call: number; readonly keep: KeepSector; readonly crash: ArmedCrash } | null = null;
 
-  /** `founder`: it is configured as one of the first nodes; others have to be taken in. */
-  constructor(world: World, id: NodeId, place: number, clockRate: number, founder: 'founder' | 'spare') {
+  /** An `initial` node is listed in the first configuration. A `spare` has to be added. */
+  constructor(world: World, id: NodeId, index: number, clockRate: number, origin: 'initial' | 'spare') {
     this.#world = world;
     this.id = id;
-    this.place = place;
-    this.#clock = new HostClock(world, id, place, clockRate);
-    this.isSpare = founder === 'spare';
-    this.#options = new StartOptions(world, id, founder);
-    this.isInUse = founder === 'founder';
+    this.place = index;
+    this.#clock = new HostClock(world, id, index, clockRate);
+    this.isSpare = origin === 'spare';
+    this.#options = new StartOptions(world, id, origin);
+    this.isInUse = origin === 'initial';
     this.#turnDelay = world.dice.of('turn', id);
     this.#laterDelay = world.dice.of('later-turn', id);
     this.#passwordDelay = world.dice.of('password', id);
@@ -90,12 +93,15 @@ export class NodeHost {
     this.health = new FolderHealth(world, id, this.disk.sim);
   }
 
-  /** Has it all that it promised to keep, or has the cluster taken it in again since? Another disk may be destroyed then. */
+  /**
+   * Whether its durable data is intact, or it has been readmitted since. If so, another disk may be
+   * destroyed.
+   */
   get isWell(): boolean {
     return this.health.hurt === 'no' && !this.isEndangered;
   }
 
-  /** A power cut is to come after which its log may be suspect; nobody knows when. */
+  /** Whether a pending power cut may leave its log suspect. */
   get isEndangered(): boolean {
     return this.#crashes.areDangerous || this.#cutAtStart !== null;
   }
@@ -107,7 +113,7 @@ export class NodeHost {
   start(): void {
     this.restartPlanned = false;
     if (this.process !== null || this.health.lost !== null || !this.isInUse) return;
-    this.#lives += 1;
+    this.#startCount += 1;
     this.#turnPlanned = false;
     this.#laterTurnPlanned = false;
     const world = this.#world;
@@ -126,7 +132,7 @@ export class NodeHost {
         history: this.history,
         logReads: this.logReads,
         settings: world.settings,
-        chance: world.dice.of('process', this.id, this.#lives),
+        chance: world.dice.of('process', this.id, this.#startCount),
         network: world.mesh.endOf(this),
         output: world.sockets.outputOf(this),
         eventsOf: (folder) => {
@@ -142,7 +148,7 @@ export class NodeHost {
     } catch (error) {
       if (error instanceof BrokenInvariant) throw error;
       if (error instanceof SimPowerCut) this.#powerIsCut('the power failed while it started');
-      else if (this.disk.lacksRoom(error)) this.restartIn(STARTED_AGAIN_MS);
+      else if (this.disk.lacksRoom(error)) this.restartIn(RESTART_AFTER_MS);
       else this.health.refusedToStart(error, before);
       if (!(error instanceof SimPowerCut)) this.#willNotCutStart();
       return;
@@ -158,12 +164,15 @@ export class NodeHost {
     world.mesh.nodeStarted(this);
   }
 
-  /** The next start is cut short: the power fails in its so-manieth blocking call, or, if it starts with fewer, at the moment of this crash. */
+  /**
+   * Cuts the power in the `call`-th blocking disk call of the next start. If there are fewer calls, `crash`
+   * is armed instead.
+   */
   cutNextStart(call: number, keep: KeepSector, crash: ArmedCrash): void {
     this.#cutAtStart = { call, keep, crash };
   }
 
-  /** The process dies at once, and of what was not durable is lost what `loss` says. */
+  /** Kills the process at once. `loss` decides which unsynced data survives. */
   kill(why: string, loss: Loss, downMs: number | null, fault: number): void {
     if (this.process !== null) {
       const stream = this.#world.dice.of('keep', fault);
@@ -181,7 +190,7 @@ export class NodeHost {
     this.#world.in(downMs * MS, () => this.start());
   }
 
-  /** A crash that waits for its moment. */
+  /** Schedules a crash for its moment. */
   arm(crash: ArmedCrash): void {
     if (crash.moment === 'at-once') this.kill('crashed', crash.loss, crash.downMs, crash.id);
     else this.#crashes.arm(crash);
@@ -191,7 +200,7 @@ export class NodeHost {
     this.#crashes.disarm();
   }
 
-  /** A moment has come at which a crash may strike. It does when the event is over that is being carried out. */
+  /** Triggers a crash that waits for this moment. It takes effect after the current event. */
   strike(moment: Moment): void {
     this.#crashes.strike(moment);
   }
@@ -203,7 +212,7 @@ export class NodeHost {
     this.#world.at(this.pausedUntilUs, () => this.#resume());
   }
 
-  /** Leaves in good order, and comes back later. */
+  /** Shuts down gracefully, and restarts after `downMs`. */
   leave(downMs: number): void {
     if (this.process === null || this.#leavingDownMs !== null) return;
     this.#leavingDownMs = downMs;
@@ -214,15 +223,15 @@ export class NodeHost {
     });
   }
 
-  /** Something for this node's present process to do, in a while; forgotten if it dies before. */
+  /** Schedules an action for the current process. It is dropped if the process dies first. */
   later(afterUs: number, act: (process: NodeProcess) => void): void {
-    const life = this.#lives;
+    const startCount = this.#startCount;
     this.#world.in(afterUs, () => {
-      if (this.#lives === life) this.act(act);
+      if (this.#startCount === startCount) this.act(act);
     });
   }
 
-  /** One event of this node: carried out now, or when it is awake again. */
+  /** Runs one event on this node: now, or when its pause ends. */
   act(act: (process: NodeProcess) => void): void {
     const { process } = this;
     if (process === null) return;
@@ -239,7 +248,12 @@ export class NodeHost {
     } catch (error) {
       if (error instanceof BrokenInvariant) throw error;
       if (this.history.failure !== null) {
-        this.kill('its history file failed', { of: 'process', keep: 100 }, STARTED_AGAIN_MS, this.#lives);
+        this.kill(
+          'its history file failed',
+          { of: 'process', keep: 100 },
+          RESTART_AFTER_MS,
+          this.#startCount,
+        );
         return;
       }
       if (error instanceof SimPowerCut) {
@@ -247,7 +261,7 @@ export class NodeHost {
         return;
       }
       if (this.health.hearsThatItForgot(error)) {
-        this.kill('its disk has forgotten', { of: 'process', keep: 100 }, STARTED_AGAIN_MS, this.#lives);
+        this.kill('its disk has forgotten', { of: 'process', keep: 100 }, RESTART_AFTER_MS, this.#startCount);
         return;
       }
       const what = error instanceof Error ? error.message : String(error);
@@ -261,13 +275,13 @@ export class NodeHost {
   }
 
   /** Makes an applied entry unreadable, if possible one that a follower lacks. A snapshot can replace it. */
-  damageEntry(luck: number): void {
+  damageEntry(choice: number): void {
     const core = this.process?.node.core ?? null;
     const applied = this.process?.node.snapshot().appliedIndex ?? 0;
     // While uncommitted commands are only on disk, a failed read that includes them rightly stops the node.
     if (core === null || core.log.termAt(core.commitIndex) !== core.term) return;
     const after = Math.min(applied - 1, ...core.peers.map(({ matchIndex }) => matchIndex));
-    const index = applied - (luck % (applied - after));
+    const index = applied - (choice % (applied - after));
     this.logReads.damagedIndex = index;
     const record = this.#world.checker.history.record(this.id);
     record.unreadableFrom = Math.min(record.unreadableFrom, index);
@@ -280,7 +294,7 @@ export class NodeHost {
   }
 
   answerPassword(job: PasswordJobId, answer: PasswordAnswer): void {
-    // Long enough, now and then, for the account to become another one meanwhile.
+    // Sometimes long enough for the account to be replaced meanwhile.
     this.later(1_000 + this.#passwordDelay.skewed(150 * MS), ({ service }) =>
       service.passwordAnswered(job, answer),
     );
@@ -311,33 +325,33 @@ export class NodeHost {
     else if (this.#leavingDownMs !== null) this.#advanceLeaving(process, this.#leavingDownMs);
   }
 
-  /** A core is there from the start, or from the birth of the cluster on. */
+  /** Starts observing the core, which exists from startup or from the cluster's bootstrap on. */
   #tap({ node: { core } }: NodeProcess): void {
     const world = this.#world;
     if (this.health.isElsewhere || core === null || core === this.#tapped) return;
     this.#tapped = core;
     const { id: node } = this;
     const { history, census } = world.checker;
-    const takes = (input: Input): void => {
+    const onInput = (input: Input): void => {
       if (input.kind === 'snapshot-received') this.strike('snapshot-received');
       census.takes(input, core);
       history.takes(node, input);
     };
-    if (!world.story.isListenedTo) return tapCore(core, takes, null);
+    if (!world.story.isListenedTo) return tapCore(core, onInput, null);
     world.story.show(world.nowUs, { kind: 'core-made', node, start: startOf(core, 'new') });
-    tapCore(core, takes, (step) => world.story.show(world.nowUs, { kind: 'core-step', node, step }));
+    tapCore(core, onInput, (step) => world.story.show(world.nowUs, { kind: 'core-step', node, step }));
   }
 
   #halt(): void {
     const why = this.#halted ?? 'stopped';
     const downMs = this.restartPlanned ? null : 300;
-    this.kill(why, { of: 'process', keep: 50 }, downMs, this.#lives);
+    this.kill(why, { of: 'process', keep: 50 }, downMs, this.#startCount);
   }
 
   #advanceLeaving({ node, service }: NodeProcess, downMs: number): void {
     if (!service.isIdle) return;
     node.stop();
-    if (node.stopped) this.kill('left', { of: 'process', keep: 100 }, downMs, this.#lives);
+    if (node.stopped) this.kill('left', { of: 'process', keep: 100 }, downMs, this.#startCount);
   }
 
   #end(why: string, connections: 'reset' | 'silence'): void {
@@ -359,7 +373,7 @@ export class NodeHost {
   }
 
   #powerIsCut(why: string): void {
-    const stream = this.#world.dice.of('cut', this.id, this.#lives);
+    const stream = this.#world.dice.of('cut', this.id, this.#startCount);
     const downMs = this.#cutAtStart?.crash.downMs ?? 50;
     this.#cutAtStart = null;
     this.disk.sim.crash(() => stream.chance(0.5));
@@ -420,7 +434,7 @@ export class NodeHost {
     });
   }
 
-  /** With the next input, or in a while if there is none. */
+  /** Schedules a turn after a short delay, unless other input causes one first. */
   #planLaterTurn(): void {
     if (this.#laterTurnPlanned) return;
     this.#laterTurnPlanned = true;
@@ -435,7 +449,7 @@ export class NodeHost {
     if (nextTickMs === null || nextTickMs === this.#nextTickMs) return;
     this.#nextTickMs = nextTickMs;
     this.later(this.#clock.usUntil(nextTickMs), (process) => {
-      // Something else has happened meanwhile, and another time was planned.
+      // Another tick time has been scheduled since.
       if (this.#nextTickMs !== nextTickMs) return;
       this.#nextTickMs = null;
       if (this.ticksStallUntilUs <= this.#world.nowUs) this.#tick(process);

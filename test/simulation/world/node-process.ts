@@ -30,7 +30,7 @@ import { WatchedService, type ReadEvents } from './watched-service.ts';
 
 export interface ProcessParts {
   readonly id: NodeId;
-  /** As this node's configuration has them. */
+  /** The nodes listed in this node's configuration. */
   readonly nodes: readonly MemberAddresses[];
   readonly joining: boolean;
   readonly release: Release;
@@ -41,7 +41,7 @@ export interface ProcessParts {
   readonly chance: Stream;
   readonly network: PeerNetwork;
   readonly output: PipeOutput;
-  /** Who is told of what it does depends on what its folder holds. */
+  /** Chooses the observer by the folder's contents, because a foreign folder is not checked. */
   readonly eventsOf: (folder: OpenedFolder) => ProcessEvents;
   readonly diskFailed: () => void;
   readonly schedule: () => void;
@@ -57,13 +57,13 @@ export interface ProcessEvents extends MachineEvents, ReadEvents {
   raft(event: RaftEvent): void;
 }
 
-/** One life of a node's program, put together as the product puts itself together. */
+/** One run of a node's process, assembled from the real components as in production. */
 export class NodeProcess {
   readonly node: ClusterNode<ChatResult>;
   readonly machine: RecordingMachine;
   readonly store: DiskLogStore;
   readonly folder: OpenedFolder;
-  /** Those that this process has had. */
+  /** The incarnations that this process has had. */
   readonly incarnations: number[] = [];
   #service: PipeService | null = null;
 
@@ -134,7 +134,7 @@ export class NodeProcess {
       output,
       clock,
       nodes,
-      ...outsideOf(this.machine),
+      ...fakeExternalServices(this.machine),
     };
     this.#service = new WatchedService(context, events);
     return this.#service;
@@ -143,9 +143,12 @@ export class NodeProcess {
 
 const PICTURE_INFO = { type: 'image/png', width: 64, height: 64 };
 
-/** What comes from outside: files, and what a company's provider and a mail server bring. Every account of the wild ones is somebody there, and has a link to a new password. */
-const outsideOf = (views: ChatViews): Pick<PipeContext, 'sso' | 'accountMail' | 'files'> => ({
-  // All nodes have every file at once: what becomes of their bytes is simulated elsewhere.
+/**
+ * Fakes of the external services: files, the identity provider and email. Every shared account exists at the
+ * provider and has a password reset link.
+ */
+const fakeExternalServices = (views: ChatViews): Pick<PipeContext, 'sso' | 'accountMail' | 'files'> => ({
+  // All nodes have every file at once. `../files` simulates their replication.
   files: {
     site: null,
     makeKey: () => 'key',
@@ -175,17 +178,20 @@ const outsideOf = (views: ChatViews): Pick<PipeContext, 'sso' | 'accountMail' | 
   },
 });
 
-/** As `openRaftFolder` does: a process may have died between the log's first entry and the note of its cluster. */
+/**
+ * Finds the cluster ID as `openRaftFolder` does. A process may have died after the first log entry but before
+ * storing the ID.
+ */
 function clusterOf(folder: OpenedFolder): string | null {
   const { clusterId, recovered, snapshots } = folder;
   const payload =
     recovered.entries.findLast(({ kind }) => kind === 'members')?.payload ?? snapshots.newest?.meta.members;
-  const told = payload === undefined ? null : decodeMembers(payload).clusterId;
-  if (clusterId === null && told !== null) folder.rememberCluster(told);
-  return clusterId ?? told;
+  const loggedId = payload === undefined ? null : decodeMembers(payload).clusterId;
+  if (clusterId === null && loggedId !== null) folder.rememberCluster(loggedId);
+  return clusterId ?? loggedId;
 }
 
-/** The store, with what goes in and what has been made durable told. */
+/** Wraps the store to report each batch when it is issued and when it is durable. */
 function watched(store: DiskLogStore, events: ProcessEvents, reads: LogReads): ReplicaStore {
   return {
     append: (batch, done) => {
@@ -210,7 +216,10 @@ function watched(store: DiskLogStore, events: ProcessEvents, reads: LogReads): R
   };
 }
 
-/** As after `keptCommands: 'of-short-log'`: none, some or all commands are only on the disk. The oracle needs them all, so they are taken out here. */
+/**
+ * Leaves none, some or all commands only on disk, as `keptCommands: 'of-short-log'` does. They are removed
+ * here because the oracle needs them all.
+ */
 function withoutOldCommands(recovered: RecoveredLog): RecoveredLog {
   const { entries } = recovered;
   const keptFrom = (entries.length * (entries.length % 3)) / 2;

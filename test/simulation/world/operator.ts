@@ -10,58 +10,61 @@ import { FIRST_RELEASE } from './releases.ts';
 import { MS } from './settings.ts';
 import type { World } from './world.ts';
 
-/** So often, and for so long, somebody asks again for what was not done. */
-const AGAIN_MS = 25;
-const INSISTS_MS = 600;
-/** A machine that was removed goes on for a while, and may disturb, before it is taken out of service. */
+/** The interval and the total duration of retries of an admin request. */
+const RETRY_EVERY_MS = 25;
+const RETRY_FOR_MS = 600;
+/** How long a removed node keeps running, and may disrupt the cluster, before it is retired. */
 const LINGERS_MS = 700;
-/** A cluster that was shrunk has one member for at most so long. */
+/** The longest time that a shrunk cluster stays at one member. */
 const ALONE_MS = 200;
-const LOOKS_EVERY_MS = 50;
+const POLL_EVERY_MS = 50;
 
-/** The person who runs the cluster: changes who belongs to it, installs programs, and mends what no program can. */
+/** The simulated cluster operator, who changes the membership, installs releases and repairs disks. */
 export class Operator {
   readonly #world: World;
-  #works = true;
-  /** The next program's version was asked for: there is no way back. */
-  #raises = false;
+  #isActive = true;
+  /** Whether raising the version was requested, which rules out a downgrade. */
+  #isRaiseRequested = false;
   readonly #leaving = new Set<NodeHost>();
 
   constructor(world: World) {
     this.#world = world;
   }
 
-  /** Asks for nothing more. */
+  /** Stops making admin requests. */
   rest(): void {
-    this.#works = false;
+    this.#isActive = false;
   }
 
-  /** What no program can mend: a disk is put right; a folder on which its node refuses to start, or another cluster's, is emptied. */
+  /** Repairs a misreading disk, or empties a folder that is foreign or that its node refuses to start on. */
   mend(host: NodeHost): void {
     if (host.health.repair !== null) {
-      this.#tell(`puts the disk of ${host.id} right`);
+      this.#log(`puts the disk of ${host.id} right`);
       host.health.isRepaired();
       return;
     }
-    if (host.health.lost !== null || host.health.isElsewhere) this.#makeAnew(host);
+    if (host.health.lost !== null || host.health.isElsewhere) this.#emptyFolder(host);
   }
 
-  /** When all is calm: whoever refused to start, and whoever would not help to found a cluster of which there is nothing yet. */
+  /**
+   * After the faults, repairs nodes that refused to start, and nodes whose damaged folders block the
+   * bootstrap.
+   */
   mendWhoWaits(): void {
     const { hosts, checker } = this.#world;
     for (const host of hosts) {
       const { hurt } = host.health;
       const isForgetful = hurt === 'damaged' && host.process?.folder.forgotCluster === true;
-      const isUnborn = checker.history.committed.length === 0 && isForgetful;
-      if ((host.health.lost === null && !isUnborn) || !host.isInUse) continue;
-      if (isUnborn) this.#makeAnew(host);
+      const blocksBootstrap = checker.history.committed.length === 0 && isForgetful;
+      if ((host.health.lost === null && !blocksBootstrap) || !host.isInUse) continue;
+      if (blocksBootstrap) this.#emptyFolder(host);
       else this.mend(host);
       host.restartIn(1);
     }
   }
 
-  #makeAnew(host: NodeHost): void {
-    this.#tell(`empties the folder of ${host.id}`);
+  #emptyFolder(host: NodeHost): void {
+    this.#log(`empties the folder of ${host.id}`);
     host.kill('stopped by hand', { of: 'process', keep: 100 }, null, 0);
     empty(host.disk.sim);
     host.health.isMadeAnew();
@@ -70,82 +73,90 @@ export class Operator {
   changeMembers({ change, luck }: Pick<Extract<Fault, { kind: 'members' }>, 'change' | 'luck'>): void {
     const voters = this.#members.filter(({ role }) => role === 'voter').map(({ id }) => id);
     const leader = this.leader?.id;
-    const byLuck = <T>(list: readonly T[]): T | undefined => list[luck % Math.max(1, list.length)];
-    const leaves = change.endsWith('leader') ? leader : byLuck(voters);
+    const choose = <T>(list: readonly T[]): T | undefined => list[luck % Math.max(1, list.length)];
+    const leaves = change.endsWith('leader') ? leader : choose(voters);
     switch (change) {
       case 'add':
-        this.#add(byLuck(this.#standingBy), null);
+        this.#add(choose(this.#unusedSpares), null);
         return;
       case 'again':
-        this.#add(byLuck(this.#removed), null);
+        this.#add(choose(this.#removed), null);
         return;
       case 'replace':
       case 'replace-leader':
-        if (leaves !== undefined && this.#mayLeave(leaves)) this.#add(byLuck(this.#standingBy), leaves);
+        if (leaves !== undefined && this.#mayLeave(leaves)) this.#add(choose(this.#unusedSpares), leaves);
         return;
       case 'remove':
       case 'remove-once':
       case 'remove-leader':
         if (leaves === undefined || voters.length < 3 || !this.#mayLeave(leaves)) return;
-        this.#insist({ kind: 'remove-member', id: leaves }, change === 'remove-once' ? AGAIN_MS : INSISTS_MS);
+        this.#requestWithRetries(
+          { kind: 'remove-member', id: leaves },
+          change === 'remove-once' ? RETRY_EVERY_MS : RETRY_FOR_MS,
+        );
         return;
       default:
         change satisfies never;
     }
   }
 
-  /** Removes one member after the other, the leader included, until one is left. Then adds the founders again. */
+  /**
+   * Removes members one by one, including the leader, until one is left. Then adds the initial nodes again.
+   */
   shrink(luck: number): void {
-    if (!this.#works) return;
+    if (!this.#isActive) return;
     const members = this.memberIds;
     if (members.length === 1) {
-      this.#tell('has one member left');
+      this.#log('has one member left');
       for (const id of this.#world.ids)
         if (!members.includes(id))
-          this.#world.in((luck % ALONE_MS) * MS, () => this.#works && this.#add(this.#world.host(id), null));
+          this.#world.in(
+            (luck % ALONE_MS) * MS,
+            () => this.#isActive && this.#add(this.#world.host(id), null),
+          );
       return;
     }
     const id = members[luck % members.length];
     if (id !== undefined)
       this.leader?.act(({ node }) => node.administer({ kind: 'remove-member', id }, () => undefined));
-    this.#world.in(AGAIN_MS * MS, () => this.shrink(luck));
+    this.#world.in(RETRY_EVERY_MS * MS, () => this.shrink(luck));
   }
 
-  /** Everybody who stands by, or was removed, is to be taken in; returns who that is. */
+  /** Adds all spare and removed nodes, and returns them. */
   addAll(): readonly NodeHost[] {
-    const all = [...this.#standingBy, ...this.#removed];
+    const all = [...this.#unusedSpares, ...this.#removed];
     for (const host of all) this.#add(host, null);
     return all;
   }
 
-  /** Stops a node, and starts it with another program. */
+  /** Restarts a node with another release. */
   install(host: NodeHost, to: 'this' | 'next', downMs: number): void {
-    if (to === 'this' && this.#raises) return;
-    this.#tell(`installs ${to === 'next' ? 'the next' : 'the present'} program on ${host.id}`);
+    if (to === 'this' && this.#isRaiseRequested) return;
+    this.#log(`installs ${to === 'next' ? 'the next' : 'the present'} program on ${host.id}`);
     host.release = to === 'next' ? this.#world.nextRelease : FIRST_RELEASE;
     host.leave(downMs);
   }
 
-  /** A rolling upgrade of the whole cluster. The version is asked for too early, too: it must be refused then. */
+  /** A rolling upgrade. Raising the version is also requested too early, which must be refused. */
   roll(everyMs: number): void {
-    if (this.#raises) return;
-    this.#raises = true;
+    if (this.#isRaiseRequested) return;
+    this.#isRaiseRequested = true;
     const { hosts } = this.#world;
-    for (const [place, host] of hosts.entries())
-      this.#world.in(place * everyMs * MS, () => {
-        if (this.#works) this.install(host, 'next', 5);
+    for (const [index, host] of hosts.entries())
+      this.#world.in(index * everyMs * MS, () => {
+        if (this.#isActive) this.install(host, 'next', 5);
       });
-    this.#insist({ kind: 'raise-version' }, hosts.length * everyMs + INSISTS_MS);
+    this.#requestWithRetries({ kind: 'raise-version' }, hosts.length * everyMs + RETRY_FOR_MS);
   }
 
-  /** Every node has the next program from the start on, and its version is raised as soon as the cluster is there. */
+  /** Starts all nodes on the next release, and raises the version right after the bootstrap. */
   beginWithNext(): void {
-    this.#raises = true;
+    this.#isRaiseRequested = true;
     for (const host of this.#world.hosts) host.release = this.#world.nextRelease;
-    this.#insist({ kind: 'raise-version' }, this.#world.plan.forMs);
+    this.#requestWithRetries({ kind: 'raise-version' }, this.#world.plan.forMs);
   }
 
-  /** In some runs, conversations are kept short from some moment on, and then longer again. */
+  /** In some runs, lowers the history limit at a random time and raises it at another. */
   limitHistory(): void {
     const stream = this.#world.dice.of('history');
     if (stream.chance(0.5)) return;
@@ -153,7 +164,7 @@ export class Operator {
       this.#world.in(stream.below(this.#world.plan.forMs) * MS, () =>
         this.leader?.act(({ service }) =>
           service.nodeCommands.limitConversations(
-            // With five rooms for each account, a deleted one leaves one room a command.
+            // With a limit of five rooms per account, a deleted account leaves one room per command.
             { ...DEFAULT_CONVERSATION_LIMITS, historyLines, roomsOfAccount: 5 },
             () => undefined,
           ),
@@ -161,9 +172,11 @@ export class Operator {
       );
   }
 
-  /** When all is calm what was begun is brought to its end: the next program everywhere, and its version in force. Returns whether it is. */
+  /**
+   * After the faults, advances an unfinished upgrade by one step. Returns whether the upgrade is complete.
+   */
   finishesRoll(): boolean {
-    if (!this.#raises || this.#world.checker.reference.behaviour > 1) return true;
+    if (!this.#isRaiseRequested || this.#world.checker.reference.behaviour > 1) return true;
     const behind = this.#world.hosts.find(
       ({ isInUse, release }) => isInUse && release !== this.#world.nextRelease,
     );
@@ -172,7 +185,7 @@ export class Operator {
     return false;
   }
 
-  /** Takes a look now and then. */
+  /** Periodically retires removed nodes and restarts readmitted ones. */
   begin(): void {
     this.bringBack();
     for (const host of this.#removed) {
@@ -183,47 +196,47 @@ export class Operator {
         this.#retire(host);
       });
     }
-    this.#world.in(LOOKS_EVERY_MS * MS, () => {
-      if (this.#works) this.begin();
+    this.#world.in(POLL_EVERY_MS * MS, () => {
+      if (this.#isActive) this.begin();
     });
   }
 
-  /** Whoever was taken out of service, and is a member again by a wish that was on its way, comes back. */
+  /** Restarts retired nodes that a delayed admin request has made members again. */
   bringBack(): void {
     for (const host of this.#world.hosts) {
       if (host.isInUse || !this.#isMember(host.id)) continue;
-      this.#tell(`puts ${host.id} into service again`);
+      this.#log(`puts ${host.id} into service again`);
       host.isInUse = true;
       host.start();
     }
   }
 
-  /** Whoever is no member any more is taken out of service. */
+  /** Retires all nodes that are no longer members. */
   retireRemoved(): void {
     for (const host of this.#removed) this.#retire(host);
   }
 
   #retire(host: NodeHost): void {
     if (!this.#removed.includes(host)) return;
-    this.#tell(`takes ${host.id} out of service`);
+    this.#log(`takes ${host.id} out of service`);
     host.isInUse = false;
     host.kill('taken out of service', { of: 'process', keep: 100 }, null, 0);
   }
 
-  /** Whoever runs, and is no member any more. */
+  /** The nodes that are still in service but no longer members. */
   get #removed(): readonly NodeHost[] {
     return this.#world.hosts.filter(
       ({ id, isInUse }) => isInUse && this.#hasBeenMember(id) && !this.#isMember(id),
     );
   }
 
-  get #standingBy(): readonly NodeHost[] {
+  get #unusedSpares(): readonly NodeHost[] {
     return this.#world.hosts.filter(
       ({ id, isInUse, isSpare }) => isSpare && !isInUse && !this.#hasBeenMember(id),
     );
   }
 
-  /** Who belongs to the cluster, as far as that is committed. */
+  /** The members of the committed membership. */
   get memberIds(): readonly NodeId[] {
     return this.#members.map(({ id }) => id);
   }
@@ -241,7 +254,7 @@ export class Operator {
     return memberships.some(({ members }) => members.some((member) => member.id === id));
   }
 
-  /** Clients know the first nodes only, to begin with: two of them stay. */
+  /** Clients initially know only the initial nodes, so two of those must stay. */
   #mayLeave(id: NodeId): boolean {
     const leaving = new Set([id, ...this.#members.map(({ replaces }) => replaces)]);
     const first = this.#members.filter((it) => this.#world.ids.includes(it.id) && !leaving.has(it.id));
@@ -250,11 +263,13 @@ export class Operator {
 
   #add(host: NodeHost | undefined, old: NodeId | null): void {
     if (host === undefined) return;
-    if (this.#raises) host.release = this.#world.nextRelease;
+    if (this.#isRaiseRequested) host.release = this.#world.nextRelease;
     host.isInUse = true;
     host.start();
     const member = { ...addressesOf(host.id), folderId: null };
-    this.#insist(old === null ? { kind: 'add-member', member } : { kind: 'replace-member', old, member });
+    this.#requestWithRetries(
+      old === null ? { kind: 'add-member', member } : { kind: 'replace-member', old, member },
+    );
   }
 
   get leader(): NodeHost | undefined {
@@ -263,33 +278,36 @@ export class Operator {
       .toSorted((a, b) => (b.process?.node.core?.term ?? 0) - (a.process?.node.core?.term ?? 0))[0];
   }
 
-  /** Asks whoever leads, again and again, until it is done or nobody cares any more. */
-  #insist(wish: Exclude<AdminWish, { kind: 'take-snapshot' }>, leftMs = INSISTS_MS): void {
-    if (!this.#works || leftMs <= 0) return;
-    // Others may have left since it was wished for.
-    if (wish.kind === 'replace-member' && !this.#mayLeave(wish.old)) return;
-    if (wish.kind === 'remove-member' && !(this.#mayLeave(wish.id) && isLeftWell(this.#world, wish.id)))
+  /** Sends an admin request to the current leader, and retries until it succeeds or `leftMs` runs out. */
+  #requestWithRetries(request: Exclude<AdminWish, { kind: 'take-snapshot' }>, leftMs = RETRY_FOR_MS): void {
+    if (!this.#isActive || leftMs <= 0) return;
+    // Other members may have left since the first attempt.
+    if (request.kind === 'replace-member' && !this.#mayLeave(request.old)) return;
+    if (
+      request.kind === 'remove-member' &&
+      !(this.#mayLeave(request.id) && isLeftWell(this.#world, request.id))
+    )
       return;
     let answered = false;
-    const hear = (answer: AdminAnswer): void => {
+    const onAnswer = (answer: AdminAnswer): void => {
       const what =
         answer.kind === 'done' ? answer.what : answer.kind === 'refused' ? answer.why : answer.kind;
-      this.#tell(`is told: ${what}`);
-      // A leader that runs the present program knows of no later version, and calls that done.
+      this.#log(`is told: ${what}`);
+      // A leader on the current release knows no later version, and reports success.
       const isRaised = this.#world.checker.reference.behaviour > 1;
-      answered = answer.kind === 'done' && (wish.kind !== 'raise-version' || isRaised);
+      answered = answer.kind === 'done' && (request.kind !== 'raise-version' || isRaised);
     };
     const leader = this.leader;
     if (leader !== undefined) {
-      this.#tell(`asks ${leader.id}: ${JSON.stringify(wish)}`);
-      leader.act(({ node }) => node.administer(wish, hear));
+      this.#log(`asks ${leader.id}: ${JSON.stringify(request)}`);
+      leader.act(({ node }) => node.administer(request, onAnswer));
     }
-    this.#world.in(AGAIN_MS * MS, () => {
-      if (!answered) this.#insist(wish, leftMs - AGAIN_MS);
+    this.#world.in(RETRY_EVERY_MS * MS, () => {
+      if (!answered) this.#requestWithRetries(request, leftMs - RETRY_EVERY_MS);
     });
   }
 
-  #tell(what: string): void {
+  #log(what: string): void {
     this.#world.tell({ kind: 'operator', what });
   }
 }

@@ -1,26 +1,26 @@
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { Dice, Stream } from './dice.ts';
 
-/** What one node says to another: a connection that it dials, over which frames go one way. */
+/** A one-way connection between two nodes, dialed by the sender. */
 export interface Link {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly fate: Stream;
   readonly ghosts: Stream;
   state: 'down' | 'dialing' | 'open';
-  /** Counts the connections: what was sent over one does not arrive over the next, but as a late duplicate. */
+  /** Counts the connections. A frame of one connection arrives on a later one only as a late duplicate. */
   epoch: number;
-  /** The latest dial is the one that counts. */
+  /** Counts the dial attempts. Only the latest one takes effect. */
   dials: number;
-  /** The identities of both folders, as the greetings told them. */
+  /** The folder IDs of both ends, from their greetings. */
   folders: string;
   /** Whether the process at the other end seems to be gone. */
   suspicion: 'none' | 'to-be-proved' | 'confirmed';
-  /** Why the other would not have this one, as last told. */
+  /** The last reason for which the other end refused the connection. */
   refusal: string | null;
-  /** Of what was sent over it, some that may come again. */
+  /** A sample of sent frames, which may be replayed on a later connection. */
   readonly remembered: { readonly bytes: Uint8Array; readonly folders: string }[];
-  /** Cuts that lie on it. */
+  /** The number of active partitions that cut it. */
   cuts: number;
   lastArrivalUs: number;
   /** Until then, frames wait behind a long one. */

@@ -8,16 +8,16 @@ import { ALL_FORMATS } from './releases.ts';
 import { MS } from './settings.ts';
 import type { World } from './world.ts';
 
-/** Frames of a connection that may come again over a later one, and within which time. */
+/** How many frames of a connection may be replayed on a later one, and within which time. */
 const REMEMBERED = 16;
 const GHOSTS_WITHIN_MS = 200;
-/** Events that the network has for a node come to it in a moment of their own. */
+/** Network events reach a node after this delay, as separate events. */
 const SOON_US = 10;
 /** The bytes of a long frame arrive this often. Without any, copies that overtake it count for `STALLED_MS`. */
 const ARRIVING_EVERY_MS = 5;
 const STALLED_MS = 60;
 
-/** A network without troubles. */
+/** A network without faults. */
 export const CALM: Weather = {
   loss: 0,
   duplicate: 0,
@@ -31,17 +31,20 @@ export const CALM: Weather = {
   slowTurns: 0,
 };
 
-/** The network between the nodes. Meaner than TCP: frames are lost, overtaken and repeated while the connection stands. */
+/**
+ * The network between the nodes. Worse than TCP: frames are lost, reordered and duplicated on an open
+ * connection.
+ */
 export class PeerMesh {
   weather: Weather = CALM;
-  /** Are shown each frame before it goes out. */
+  /** Callbacks that see each frame before it is sent. */
   readonly lookOuts = new Set<(from: NodeId, to: NodeId, frame: Frame) => void>();
   readonly #world: World;
   readonly #links = new Map<string, Link>();
-  /** Whom each node's present process wants to reach. */
+  /** The peers that each node's current process wants to reach. */
   readonly #wanted = new Map<NodeId, ReadonlySet<NodeId>>();
   #frames = 0;
-  /** Frames on their way in which more than the cores is interested. */
+  /** Snapshot progress frames in flight, decoded for the invariants. */
   readonly #progress = new WeakMap<Uint8Array, Frame>();
 
   constructor(world: World) {
@@ -60,7 +63,7 @@ export class PeerMesh {
     };
   }
 
-  /** Why some nodes would not have others, as those were told. */
+  /** The reasons for which nodes currently refuse connections. */
   get refusals(): readonly string[] {
     return [...this.#links.values()].flatMap(({ refusal }) => refusal ?? []);
   }
@@ -68,7 +71,7 @@ export class PeerMesh {
   calm(): void {
     this.weather = CALM;
     for (const link of this.#links.values()) link.cuts = 0;
-    // What was lost on connections that stand is told by no one in a calm network: they begin anew.
+    // Reconnect everything, because nodes cannot detect frames that were lost on an open connection.
     for (const link of this.#links.values()) this.#close(link, 'the network was repaired');
   }
 
@@ -111,21 +114,23 @@ export class PeerMesh {
       if (link !== undefined) this.#close(link, 'the connection was reset');
   }
 
-  /** `configured`: whom it dials as long as its log has told it of nobody. */
+  /** `configured`: the nodes that it dials until its log gives it a membership. */
   nodeStarting(host: NodeHost, configured: readonly NodeId[]): void {
     this.#wanted.set(host.id, new Set(configured));
   }
 
   nodeStarted(host: NodeHost): void {
     for (const link of this.#links.values()) {
-      // Whatever stood with its earlier process is reset by this one.
+      // The new process resets the connections of the previous one.
       if (link.to === host.id && link.state === 'open')
         this.#close(link, 'the other end was another process');
       if (link.from === host.id) this.#dial(link, 2);
     }
   }
 
-  /** `reset`: its machine answers for it, and says that nobody is there. `silence`: it says nothing any more. */
+  /**
+   * `reset`: its machine still runs and resets the connections. `silence`: the machine no longer responds.
+   */
   nodeEnded(host: NodeHost, how: 'reset' | 'silence'): void {
     for (const link of this.#links.values()) {
       if (link.from === host.id) this.#drop(link);
@@ -136,7 +141,7 @@ export class PeerMesh {
     this.#wanted.delete(host.id);
   }
 
-  /** The connection hangs until somebody's patience ends. */
+  /** The connection hangs until a timeout closes it. */
   #closeLater(link: Link): void {
     const { epoch } = link;
     this.#world.in(link.fate.between(50, 400) * MS, () => {
@@ -163,7 +168,7 @@ export class PeerMesh {
     this.#world.in(SOON_US, act);
   }
 
-  /** Without a word, unless it is still wanted: by its list, or because the other has come in. */
+  /** Closes the connection without notifying the node, unless it is still wanted. */
   #hangUp(link: Link): void {
     if (!this.#isWanted(link)) this.#drop(link);
   }
@@ -175,7 +180,9 @@ export class PeerMesh {
     link.epoch += 1;
   }
 
-  /** In its list, or a guest: one that came in without being in it is answered, as long as it stays. */
+  /**
+   * Whether the other end is in the sender's peer list, or is a guest with an open connection to the sender.
+   */
   #isWanted({ from, to }: Link): boolean {
     const wanted = this.#wanted.get(from);
     return wanted !== undefined && (wanted.has(to) || this.#link(to, from)?.state === 'open');
@@ -197,7 +204,7 @@ export class PeerMesh {
     const from = this.#world.host(link.from);
     const to = this.#world.host(link.to);
     const [a, b] = [from.process?.node, to.process?.node];
-    // Whoever is not there dials again when it starts.
+    // A node that is down dials again when it starts.
     if (a === undefined || !this.#isWanted(link)) return;
     const back = this.#link(link.to, link.from);
     const isCut = link.cuts > 0 || (back?.cuts ?? 0) > 0;
@@ -226,7 +233,7 @@ export class PeerMesh {
     link.refusal = null;
     link.suspicion = 'none';
     const folders = `${hello.folderId}>${answer.folderId}`;
-    // What a server with an earlier folder asked is answered to nobody.
+    // Pre-vote requests from an earlier folder need no response.
     if (link.folders !== folders) this.#world.checker.history.record(link.from).preVotesAsked.delete(link.to);
     link.folders = folders;
     this.#world.tell({ kind: 'link', from: link.from, to: link.to, now: 'open' });
@@ -235,19 +242,19 @@ export class PeerMesh {
       node.accepted(link.from, hello);
     });
     from.act(({ node }) => node.connected(link.to, answer));
-    if (back !== undefined) this.#cameIn(back);
-    this.#haunt(link);
+    if (back !== undefined) this.#onIncomingOpened(back);
+    this.#replayOldFrames(link);
   }
 
-  /** Whoever this link leads to has come in: it lives, and need not be waited for. */
-  #cameIn(back: Link): void {
+  /** The other end has connected, so it is alive and can be dialed at once. */
+  #onIncomingOpened(back: Link): void {
     back.suspicion = 'none';
     this.#dial(back, 2);
   }
 
   /**
-   * A connection that stood has ended at this end. If a new one is refused at once, the process there seems to be gone, and the node
-   * is told so after a moment; if nobody answers, there is nothing to be said.
+   * Handles a failed redial. If it was refused, the peer's process seems gone, and the node is notified
+   * shortly. No answer proves nothing.
    */
   #unreached(link: Link, how: 'refused' | 'no answer'): void {
     if (link.suspicion !== 'to-be-proved' || how === 'no answer') {
@@ -277,13 +284,13 @@ export class PeerMesh {
       this.#world.host(link.from).act(({ node }) => node.disconnected(link.to, why));
       if (link.suspicion === 'none') link.suspicion = 'to-be-proved';
       const back = this.#link(link.to, link.from);
-      if (back !== undefined) this.#wentOut(back);
+      if (back !== undefined) this.#onIncomingClosed(back);
     }
     this.#dial(link, wasOpen ? 2 : 50);
   }
 
-  /** The connection over which this one's other end came in has ended. */
-  #wentOut(back: Link): void {
+  /** The incoming connection from this link's other end has closed. */
+  #onIncomingClosed(back: Link): void {
     if (back.state === 'open') return;
     if (!this.#isWanted(back)) return this.#drop(back);
     if (back.suspicion === 'none') back.suspicion = 'to-be-proved';
@@ -293,15 +300,15 @@ export class PeerMesh {
   #send(host: NodeHost, to: NodeId, sent: Uint8Array): void {
     const link = this.#link(host.id, to);
     if (link === undefined || link.state !== 'open') return;
-    // A copy, as a socket would make one: nobody may change what is on its way.
+    // Copy the bytes as a socket would, so that the sender cannot change them in flight.
     const bytes = sent.slice();
     const core = host.process?.node.core ?? null;
     if (core !== null) this.#world.checker.lookAt(host, core);
     this.#frames += 1;
     const id = this.#frames;
     this.#world.tell({ kind: 'frame-sent', id, from: host.id, to, bytes });
-    // Elections are rare, and their messages few: they suffer more often, or their luck would hardly ever be bad.
-    const often = this.#look(host, to, bytes) === 'rare' ? 4 : 1;
+    // Election messages are rare, so they are delayed and duplicated more often.
+    const faultFactor = this.#inspect(host, to, bytes) === 'rare' ? 4 : 1;
     this.#remember(link, bytes);
     const { loss, duplicate, lateDuplicate, straggler, stragglerMs, latencyMs } = this.weather;
     const { fate, epoch, folders } = link;
@@ -315,20 +322,20 @@ export class PeerMesh {
     if (nowUs < link.blockedUntilUs)
       this.#world.at(link.blockedUntilUs, () => this.#arrive(link, id, bytes, epoch, folders));
     else if (isLost < loss) this.#world.tell({ kind: 'frame-lost', id, from: host.id, to, why: 'lost' });
-    else if (straggles < straggler * often)
+    else if (straggles < straggler * faultFactor)
       this.#world.in(travelUs + extraUs, () => this.#arrive(link, id, bytes, epoch, folders));
     else {
       link.lastArrivalUs = Math.max(link.lastArrivalUs, this.#world.nowUs + travelUs);
       this.#world.at(link.lastArrivalUs, () => this.#arrive(link, id, bytes, epoch, folders));
     }
-    if (again < duplicate * often)
+    if (again < duplicate * faultFactor)
       this.#world.in(travelUs + extraUs + 1, () => this.#arrive(link, id, bytes, epoch, folders));
-    if (late < lateDuplicate * often)
+    if (late < lateDuplicate * faultFactor)
       this.#world.in(travelUs + lateUs, () => this.#arrive(link, id, bytes, null, folders));
   }
 
-  /** What was sent over earlier connections comes again over this one, some of it when its sender is another process. */
-  #haunt(link: Link): void {
+  /** Replays frames of earlier connections on this one, even if the sender has restarted since. */
+  #replayOldFrames(link: Link): void {
     const { ghosts, remembered } = link;
     for (const { bytes, folders } of remembered) {
       if (!ghosts.chance(this.weather.ghosts)) continue;
@@ -345,8 +352,8 @@ export class PeerMesh {
   }
 
   /**
-   * `epoch`: over which connection it was sent; null: it comes over whichever there is. But never from or to another life of a node
-   * than it was sent from or to: that only frames of the newest connection are delivered is what readmission is built on.
+   * Delivers a frame. `epoch` is the connection that it was sent on; null allows any. A frame is never
+   * delivered if either end has a new folder, because readmission relies on that.
    */
   #arrive(link: Link, id: number, bytes: Uint8Array, epoch: number | null, folders: string): void {
     const { from, to } = link;
@@ -366,21 +373,21 @@ export class PeerMesh {
     host.act(({ node }) => {
       this.#world.tell({ kind: 'frame-arrived', id, from, to, bytes });
       const progress = this.#progress.get(bytes);
-      if (progress !== undefined && !host.health.isElsewhere) this.#hears(to, from, progress);
+      if (progress !== undefined && !host.health.isElsewhere) this.#onProgressFrame(to, from, progress);
       node.received(from, [bytes]);
     });
   }
 
-  #hears(to: NodeId, from: NodeId, frame: Frame): void {
+  #onProgressFrame(to: NodeId, from: NodeId, frame: Frame): void {
     this.#world.checker.history.frameHeard(to, from, frame);
     if (frame.kind !== 'snapshot-progress') return;
     const { received, file } = frame.progress;
     if (received > 0 && received < file.bytes) this.#world.host(from).strike('snapshot-half-way');
   }
 
-  #look(host: NodeHost, to: NodeId, bytes: Uint8Array): 'rare' | 'common' {
+  #inspect(host: NodeHost, to: NodeId, bytes: Uint8Array): 'rare' | 'common' {
     const frame = decodeFrame(bytes, ALL_FORMATS);
-    for (const lookOut of this.lookOuts) lookOut(host.id, to, frame);
+    for (const observer of this.lookOuts) observer(host.id, to, frame);
     if (frame.kind === 'raft' && !host.health.isElsewhere) {
       const { message } = frame;
       this.#world.checker.history.sent(host.id, to, message);
@@ -392,7 +399,7 @@ export class PeerMesh {
       if (!host.health.isElsewhere) this.#world.checker.history.frameSent(host.id, to, frame);
       host.strike('snapshot-sent');
       const { offset, bytes: part, file } = frame.chunk;
-      // The last one makes the follower take the snapshot, and must not do so again when it has gone on.
+      // The last chunk makes the follower install the snapshot, and a duplicate must not do so again.
       if (offset + part.length === file.bytes) return 'rare';
     }
     if (frame.kind === 'snapshot-progress') {

@@ -8,10 +8,10 @@ import type { NodeProcess } from './node-process.ts';
 import { MS } from './settings.ts';
 import type { World } from './world.ts';
 
-const LOOKS_EVERY_MS = 12;
-/** Who is away for so long, and has missed something, is mailed. */
+const POLL_EVERY_MS = 12;
+/** How long a user with unread messages is offline before getting an email. */
 const WAITS_MS = 20;
-/** For the mail server. */
+/** The longest time that the mail server takes. */
 const TAKES_MS = 30;
 
 const OWNERS = ['w0', 'w1', 'w2', 'w3', 'w4', 'd0', 'd1', 'eva'] as const;
@@ -26,24 +26,25 @@ const PROVIDER = {
   mail: 'verified',
 } as const;
 
-/** What a leader remembers of somebody who has missed something. */
+/** What a leader remembers about an offline user with unread messages. */
 interface Absent {
   mailAtUs: number;
-  /** What the letter tells of, once the mail server has it. */
+  /** The last message that the email covers, once the mail server has accepted it. */
   mailedUpTo: MessageId | null;
 }
 
 /**
- * What nodes do about mail and logins at a company: the leader mails people what they have missed, and logs out who has not signed in for too long. `LoginsAndMail`
- * does the same with a real clock and a real mail server. And what people do with the links in their mails.
+ * Simulates the leader's periodic jobs: emailing users about missed messages, and expiring single sign-on
+ * logins. `LoginsAndMail` does the same with a real clock and mail server. Also simulates users who open the
+ * links in their emails.
  */
 export class PostOffice {
   readonly #world: World;
   readonly #stream: Stream;
-  /** Of each process that leads. */
+  /** For each leader process. */
   readonly #absent = new WeakMap<NodeProcess, Map<AccountIndex, Absent>>();
-  /** Who has a letter with a link that ends such mail. */
-  readonly #letters: AccountIndex[] = [];
+  /** Accounts that received an email with an unsubscribe link. */
+  readonly #emailed: AccountIndex[] = [];
 
   constructor(world: World) {
     this.#world = world;
@@ -51,24 +52,24 @@ export class PostOffice {
   }
 
   begin(): void {
-    this.#world.in(this.#stream.skewed(LOOKS_EVERY_MS * MS), () => {
+    this.#world.in(this.#stream.skewed(POLL_EVERY_MS * MS), () => {
       if (!this.#world.isStormy) return;
-      if (this.#world.knowsMargins) this.#look();
+      if (this.#world.knowsMargins) this.#poll();
       this.begin();
     });
   }
 
-  #look(): void {
+  #poll(): void {
     for (const host of this.#world.hosts) {
       if (host.process === null || host.health.isElsewhere || host.isPaused) continue;
-      if (host.process.node.core?.role === 'leader') this.#lead(host, host.process);
+      if (host.process.node.core?.role === 'leader') this.#runLeaderJobs(host, host.process);
       else this.#absent.delete(host.process);
     }
-    if (this.#stream.chance(0.1)) this.#order();
-    if (this.#stream.chance(0.15)) this.#open();
+    if (this.#stream.chance(0.1)) this.#reconfigure();
+    if (this.#stream.chance(0.15)) this.#openLink();
   }
 
-  #lead(host: NodeHost, process: NodeProcess): void {
+  #runLeaderJobs(host: NodeHost, process: NodeProcess): void {
     const people = process.machine.people();
     if (people === null) return;
     if (people.mailServer !== null) this.#remind(host, process, people.emailCandidates(this.#wallTimeMs));
@@ -79,7 +80,9 @@ export class PostOffice {
     return 1_800_000_000_000 + Math.floor(this.#world.nowUs / MS);
   }
 
-  /** The letter goes out first. That it did is noted again and again, until the node finds it in its own copy. */
+  /**
+   * Sends the email first. Then records that in the log repeatedly, until the node's own replica shows it.
+   */
   #remind(host: NodeHost, process: NodeProcess, away: readonly AccountIndex[]): void {
     const { nowUs, checker } = this.#world;
     const before = this.#absent.get(process);
@@ -96,8 +99,8 @@ export class PostOffice {
       it.mailAtUs = Infinity;
       checker.reference.promises.reminded(account, checker.appliedBy(host));
       this.#world.tell({ kind: 'operator', what: `account ${account} is mailed what it has missed` });
-      this.#letters.push(account);
-      // By then somebody else may lead, and the reader be there.
+      this.#emailed.push(account);
+      // By then the leader may have changed, and the user may be online.
       host.later(this.#stream.skewed(TAKES_MS * MS), ({ service }) => {
         it.mailedUpTo = upTo;
         service.nodeCommands.submit({ kind: 'mailed', account, upTo }, () => undefined);
@@ -105,37 +108,40 @@ export class PostOffice {
     }
   }
 
-  /** An operator turns mail and the company's provider on and off. Days do not pass here: logins are good for many, or for none. */
-  #order(): void {
+  /**
+   * An operator turns email on or off, or enables single sign-on. No day passes in a run, so logins last 30
+   * days or 0.
+   */
+  #reconfigure(): void {
     const days = this.#stream.pick([30, 30, 0]);
-    const order: Order = this.#stream.chance(0.5)
+    const command: Order = this.#stream.chance(0.5)
       ? { kind: 'mail', mail: this.#stream.chance(0.9) ? 'on' : 'off', ...SERVER }
       : { kind: 'login', login: 'on', ...PROVIDER, days };
     const { host } = new Asker(this.#world, this.#stream);
-    this.#world.tell({ kind: 'operator', what: `orders at ${host?.id}: ${JSON.stringify(order)}` });
-    host?.act(({ service }) => service.nodeCommands.operate('postmaster', order, () => undefined));
+    this.#world.tell({ kind: 'operator', what: `orders at ${host?.id}: ${JSON.stringify(command)}` });
+    host?.act(({ service }) => service.nodeCommands.operate('postmaster', command, () => undefined));
   }
 
-  /** Somebody opens a link in a mail, and presses the button there until a node says that it is done. */
-  #open(): void {
-    const asker = new Asker(this.#world, this.#stream);
+  /** A user opens an unsubscribe or confirmation link, and retries until it succeeds. */
+  #openLink(): void {
+    const submitter = new Asker(this.#world, this.#stream);
     const account = this.#stream.chance(0.3)
-      ? this.#letters.at(-1)
-      : asker.host?.process?.machine.credentialById(`${this.#stream.pick(OWNERS)}123`)?.account;
+      ? this.#emailed.at(-1)
+      : submitter.host?.process?.machine.credentialById(`${this.#stream.pick(OWNERS)}123`)?.account;
     if (account === undefined) return;
-    const ends = this.#letters.includes(account) && this.#stream.chance(0.5);
+    const unsubscribes = this.#emailed.includes(account) && this.#stream.chance(0.5);
     const mail = `${this.#stream.pick(OWNERS)}@example.com`;
     this.#world.tell({
       kind: 'operator',
-      what: ends ? `account ${account} wants no more mail` : `account ${account} confirms ${mail}`,
+      what: unsubscribes ? `account ${account} wants no more mail` : `account ${account} confirms ${mail}`,
     });
-    asker.ask(
-      ends ? { kind: 'mailed', account, upTo: 0 } : { kind: 'set-mail', account, mail },
+    submitter.ask(
+      unsubscribes ? { kind: 'mailed', account, upTo: 0 } : { kind: 'set-mail', account, mail },
       () => undefined,
     );
   }
 }
 
-/** As nodes submit what they do by themselves: nobody waits for the answer. */
+/** Submits a node's own command without waiting for the result. */
 const submit = (host: NodeHost, body: OutsideCommand): void =>
   host.act(({ service }) => service.nodeCommands.submit(body, () => undefined));

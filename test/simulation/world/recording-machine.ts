@@ -10,7 +10,7 @@ export interface MachineEvents {
   behaviourApplied(version: number, hash: string): void;
 }
 
-/** The real chat state machine, which tells of everything that it is made to do. */
+/** The real chat state machine, which also reports everything that it applies. */
 export class RecordingMachine extends ChatMachine {
   readonly #events: MachineEvents;
 

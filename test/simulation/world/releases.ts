@@ -5,7 +5,7 @@ import { PROGRAM } from '../../../src/raft/driver/versions.ts';
 import { NEXT_PROGRAM } from '../../support/next-program.ts';
 import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
 
-/** What a command means by the rules of a version: by the second, what is sent to `w4` goes to `w3`. */
+/** Rewrites a command for the made-up rules: in their version 2, messages to `w4` go to `w3`. */
 export function byRulesOf(version: number, body: CommandBody): CommandBody {
   if (version < 2 || body.kind !== 'send') return body;
   return { ...body, to: body.to.replace(/^w4(?=$|123$)/, 'w3') };
@@ -17,22 +17,25 @@ const nextRules: Rules = (state, from, command: ChatCommand) => {
   return first(state, from, { ...command, body: byRulesOf(2, command.body) });
 };
 
-/** The program that knows the first version only: what every simulated cluster begins with. */
+/** The release that knows only version 1. Simulated clusters start with it. */
 export const FIRST_RELEASE: Release = { version: 'first', program: PROGRAM, rules: RULES.slice(0, 1) };
 
-/** A made-up next one: it writes batches in another way, and by its rules some commands come to something else. */
+/** A made-up next release, with another batch format and different results for some commands. */
 export const NEXT_RELEASE: Release = {
   version: 'next',
   program: NEXT_PROGRAM,
   rules: [...FIRST_RELEASE.rules, nextRules],
 };
 
-/** With rooms, history, devices, and operators who look after people. Its batches differ, too, so that a program that reads none of it is found out. */
+/**
+ * A release with the real rules for rooms, history, devices and operator commands. Its batch format differs
+ * too, to catch an old release that is sent data it cannot read.
+ */
 export const RELEASE_WITH_ROOMS: Release = {
   version: 'with rooms',
   program: { ...NEXT_PROGRAM, behaviour: NEXT },
   rules: NEXT_RULES,
 };
 
-/** What all of them write. */
+/** The batch formats of all these releases. */
 export const ALL_FORMATS = NEXT_RELEASE.program.batches;

@@ -5,11 +5,15 @@ import { DEFAULT_PIPE_OPTIONS, type PipeOptions } from '../../../src/transport/p
 import type { SnapshotSettings } from '../../../src/raft/driver/snapshots.ts';
 import type { Dice } from './dice.ts';
 
+/** Microseconds in a millisecond. Simulated time is counted in microseconds. */
 export const MS = 1_000;
 export const TICK_MS = 4;
 export const PIPE_TICK_MS = 10;
 
-/** Small windows, batches and segments, so that their edges are met in seconds. Drawn per run, and part of its plan. */
+/**
+ * The settings of a run, drawn as part of its plan. Windows, batches and segments are small, so that their
+ * limits are reached in seconds.
+ */
 export interface WorldSettings {
   readonly raft: RaftSettings;
   readonly segmentBytes: number;
@@ -20,13 +24,16 @@ export interface WorldSettings {
   readonly historyFiles?: true;
 }
 
-/** Mostly so often, and in so small pieces, that they meet every other trouble; in some runs never. */
+/**
+ * Snapshots are usually frequent and sent in small chunks, so that they coincide with other faults. Some runs
+ * have none.
+ */
 function drawSnapshots(dice: Dice, electionTicks: number): SnapshotSettings {
   const stream = dice.of('snapshots');
   const resendTicks = stream.between(2, 2 * electionTicks);
   return {
     everyLogBytes: stream.pick([400, 1_500, 6_000, 30_000, 1_000_000_000]),
-    // The states of these runs are larger than what comes between their snapshots.
+    // In these runs, the state is larger than the log between two snapshots.
     logPerSnapshotByte: dice.of('log-per-snapshot').pick([0, 0, 1 / 4]),
     trailingBytes: stream.pick([0, 0, 300, 3_000]),
     chunkBytes: stream.pick([64, 300, 2_000, 65_536]),

@@ -12,7 +12,7 @@ import type { NodeProcess } from './node-process.ts';
 import { MS } from './settings.ts';
 import type { World } from './world.ts';
 
-/** What a client hears of its connection. None is called from within a call of its own. */
+/** A client's connection callbacks. They are never called synchronously from the client's own calls. */
 export interface SocketEvents {
   connected(): void;
   bytes(bytes: Uint8Array): void;
@@ -21,15 +21,15 @@ export interface SocketEvents {
 
 export interface ClientSocket {
   write(text: string): void;
-  /** Half-closes: no more will be said. */
+  /** Half-closes the connection. */
   end(): void;
-  /** Is gone at once, without hearing of it again. */
+  /** Closes at once, with no further callbacks. */
   destroy(): void;
-  /** The node's process and the number that it gave the connection; null as long as it has not taken it in. */
+  /** The node's process and its number for this connection; null until the node has accepted it. */
   readonly served: { readonly process: NodeProcess; readonly number: number } | null;
 }
 
-/** One direction of a connection: what is on its way, in order. */
+/** One direction of a connection, with the deliveries in flight, in order. */
 interface Lane {
   lastArrivalUs: number;
   readonly acts: { readonly act: () => void; readonly isRest: boolean }[];
@@ -45,17 +45,20 @@ interface Socket {
   number: number;
   clientEnd: 'open' | 'gone';
   serverEnd: 'waiting' | 'open' | 'ended' | 'gone';
-  /** Of what the node has written. */
+  /** How many of the node's bytes have reached the client. */
   arrivedBytes: number;
   readonly toServer: Lane;
   readonly toClient: Lane;
   reading: 'on' | 'paused';
   readonly unread: ((process: NodeProcess) => void)[];
-  /** A newline was sent: what follows is never misread. */
+  /** A newline was sent, so the node can no longer misjudge where a line ends. */
   isFramed: boolean;
 }
 
-/** TCP between clients and the nodes' pipe services: bytes in order, cut into other pieces, until one end or the network breaks. */
+/**
+ * Simulated TCP between clients and the nodes' pipe services. Bytes arrive in order, split differently, until
+ * one end or the network fails.
+ */
 export class Sockets {
   resetChance = 0;
   readonly #world: World;
@@ -122,17 +125,17 @@ export class Sockets {
     };
   }
 
-  /** Bytes between the two wait until it is over, as TCP makes them wait. */
+  /** Holds the bytes between the client and the node for `forMs`, as TCP does in a partition. */
   cut(client: number, node: NodeId, forMs: number): void {
     this.#cutUntilUs.set(`${client}>${node}`, this.#world.nowUs + forMs * MS);
   }
 
-  /** The client takes no bytes until it is over: what is written to it stays with the node. */
+  /** Stops the client from reading for `forMs`, so that its output queues up at the node. */
   stall(client: number, forMs: number): void {
     this.#stalledUntilUs.set(client, this.#world.nowUs + forMs * MS);
   }
 
-  /** Both ends live, the connection does not. */
+  /** Resets the client's connections while both ends stay alive. */
   reset(client: number): void {
     for (const socket of this.#sockets.values()) if (socket.client === client) this.#break(socket);
   }
@@ -292,14 +295,17 @@ export class Sockets {
     this.#carry(socket, socket.toClient, act);
   }
 
-  /** `isRest`: of one write, whose beginning has gone before. A line that stalls in its middle may be misread, and nobody could say by whom. */
+  /**
+   * `isRest`: the second part of a split write. It is never stalled, because the node could take half a line
+   * for a whole one.
+   */
   #carry(socket: Socket, lane: Lane, act: () => void, isRest = false): void {
     lane.acts.push({ act, isRest });
     lane.lastArrivalUs = Math.max(lane.lastArrivalUs, this.#world.nowUs + 30 + socket.fate.below(700));
     this.#world.at(lane.lastArrivalUs, () => this.#arrive(socket, lane));
   }
 
-  /** Whichever arrival this was meant to be, the first that is on its way arrives. */
+  /** Delivers the oldest item in flight, whichever item this arrival was scheduled for. */
   #arrive(socket: Socket, lane: Lane): void {
     const cutUs = this.#cutUntilUs.get(`${socket.client}>${socket.host.id}`) ?? 0;
     const stalledUs = lane === socket.toClient ? (this.#stalledUntilUs.get(socket.client) ?? 0) : 0;

@@ -3,35 +3,41 @@ import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import type { World } from './world.ts';
 
-/** How a node is started by whoever runs the cluster: whom its configuration names, and whether it is to join a cluster that lives. */
+/**
+ * The options with which the operator starts a node: the configured nodes, and whether it joins an existing
+ * cluster.
+ */
 export class StartOptions {
   readonly #world: World;
   readonly #id: NodeId;
   readonly #isSpare: boolean;
-  /** What it has kept since it was started to join: who the members were then. */
-  #kept: readonly NodeId[] | null = null;
+  /** The members that it stored when it was started to join. */
+  #storedMembers: readonly NodeId[] | null = null;
 
-  constructor(world: World, id: NodeId, founder: 'founder' | 'spare') {
+  constructor(world: World, id: NodeId, origin: 'initial' | 'spare') {
     this.#world = world;
     this.#id = id;
-    this.#isSpare = founder === 'spare';
+    this.#isSpare = origin === 'spare';
   }
 
-  /** For a start on what this disk holds. */
+  /** The options for a start with this disk. */
   next(disk: SimDisk): { readonly configured: readonly NodeId[]; readonly joining: boolean } {
     const { ids, operator } = this.#world;
     const isEmpty = !disk.list().includes(IDENTITY_FILE);
-    const joins = isEmpty && (this.#isSpare || this.#isFounderOfMore);
-    // What it has kept lies in its folder.
-    if (isEmpty) this.#kept = null;
-    if (joins) this.#kept = [...new Set([...ids, ...operator.memberIds, this.#id])];
-    // A file that names it goes before what it has kept.
-    const configured = joins || this.#isSpare ? (this.#kept ?? ids) : ids;
-    return { configured, joining: this.#kept !== null };
+    const joins = isEmpty && (this.#isSpare || this.#hasClusterGrownFromIt);
+    // The stored list is lost with the folder.
+    if (isEmpty) this.#storedMembers = null;
+    if (joins) this.#storedMembers = [...new Set([...ids, ...operator.memberIds, this.#id])];
+    // A configuration file that lists the node overrides the stored list.
+    const configured = joins || this.#isSpare ? (this.#storedMembers ?? ids) : ids;
+    return { configured, joining: this.#storedMembers !== null };
   }
 
-  /** The founder of a cluster that has grown since: its configuration names nobody else, and with an empty folder it would found another one. */
-  get #isFounderOfMore(): boolean {
+  /**
+   * Whether it bootstrapped a one-node cluster that has grown since. With an empty folder it would bootstrap
+   * a second cluster, so it must join.
+   */
+  get #hasClusterGrownFromIt(): boolean {
     const { ids, operator } = this.#world;
     return ids.length === 1 && operator.memberIds.some((id) => id !== this.#id);
   }

@@ -12,18 +12,20 @@ import type { Stream } from './dice.ts';
 
 export interface DiskTiming {
   nowUs(): number;
-  /** Plans what completes an operation: after so long, unless its process has died. */
+  /** Schedules the completion of an operation. It is dropped if the process dies first. */
   later(afterUs: number, complete: () => void): void;
   /** An operation was issued, or has completed. */
   noticed(what: 'write-issued' | 'write-done' | 'sync-issued' | 'sync-done' | 'reserve-done'): void;
 }
 
-/** A simulated disk whose operations take their time: each its own, so that they overtake one another. */
+/** A simulated disk on which each operation takes its own random time, so that they complete out of order. */
 export class TimedDisk implements Disk {
   readonly sim: SimDisk;
   slowness = 1;
   hangsUntilUs = 0;
-  /** What it was asked for while it was slow, or hung, takes so long, though it is slow no more, or has hung again for less. */
+  /**
+   * Until then, operations issued while it was slow or hung are still pending, even if that fault has ended.
+   */
   #lateUntilUs = 0;
   readonly #timing: DiskTiming;
   readonly #stream: Stream;
@@ -35,7 +37,7 @@ export class TimedDisk implements Disk {
   }
 
   conditionAt(nowUs: number): DiskCondition {
-    // What is written there waits for room, whatever it is.
+    // On a full copy-on-write disk, every write waits for space.
     const takesNothing = this.sim.copiesOnWrite && this.sim.freeBytes === 0;
     const isLate =
       takesNothing || this.slowness > 1 || Math.max(this.hangsUntilUs, this.#lateUntilUs) > nowUs;
@@ -141,8 +143,8 @@ export class TimedDisk implements Disk {
     const afterUs = this.#stream.between(fromUs, toUs) * this.slowness;
     if (this.slowness > 1) this.#lateUntilUs = Math.max(this.#lateUntilUs, this.#timing.nowUs() + afterUs);
     this.#later(afterUs, () => {
-      const place = this.sim.pending.findIndex((operation) => operation.id === id);
-      if (place >= 0) this.sim.complete(place);
+      const index = this.sim.pending.findIndex((operation) => operation.id === id);
+      if (index >= 0) this.sim.complete(index);
     });
   }
 

@@ -2,7 +2,10 @@ import type { ProcessEvents } from './node-process.ts';
 
 const nothing = (): void => undefined;
 
-/** Of what another cluster's node does, nothing concerns this one's promises. */
+/**
+ * Ignores all events. Used for a node with another cluster's folder, to which this cluster's invariants do
+ * not apply.
+ */
 export const UNWATCHED: ProcessEvents = {
   recovered: nothing,
   issued: nothing,

@@ -3,13 +3,13 @@ import type { PipeContext } from '../../../src/transport/pipe/pipe-context.ts';
 import { PipeService } from '../../../src/transport/pipe/pipe-service.ts';
 
 export interface ReadEvents {
-  /** From here on whatever the read shows is new enough. */
+  /** A read was requested. Any state from this moment on is recent enough for it. */
   readAsked(id: ReadId): void;
   /** The local replica may be read now. */
   readSafe(id: ReadId): void;
 }
 
-/** The real pipe service, whose reads are told. */
+/** The real pipe service, which also reports its reads. */
 export class WatchedService extends PipeService {
   readonly #events: ReadEvents;
 

@@ -21,21 +21,24 @@ import { PeerMesh } from './peer-mesh.ts';
 import { MS, type WorldSettings } from './settings.ts';
 import { Sockets } from './sockets.ts';
 
-/** A whole cluster and its users in one process, on one clock that only moves from event to event. All that happens in it follows from its plan. */
+/**
+ * A whole cluster and its users in one process, on a clock that jumps from event to event. The plan
+ * determines everything that happens.
+ */
 export class World {
   readonly plan: Plan;
   readonly dice: Dice;
   readonly settings: WorldSettings;
-  /** The first nodes. */
+  /** The initial nodes. */
   readonly ids: readonly NodeId[];
-  /** Those, and the machines that may join. */
+  /** The initial nodes and the spares. */
   readonly allIds: readonly NodeId[];
   readonly story: Story;
   readonly checker: Checker;
   readonly clientOracle: ClientOracle;
   readonly shownOracle: ShownOracle;
   readonly deviceOracle: DeviceOracle;
-  /** What nodes are upgraded to. */
+  /** The release that nodes are upgraded to. */
   readonly nextRelease: Release;
   readonly mesh: PeerMesh;
   readonly sockets: Sockets;
@@ -48,7 +51,7 @@ export class World {
   readonly texts = new Texts();
   nowUs = 0;
   events = 0;
-  /** Faults strike and clients ask, as long as it is so. */
+  /** True during the fault phase, in which faults are injected and clients send commands. */
   isStormy = true;
   readonly #queue = new EventQueue();
 
@@ -68,13 +71,13 @@ export class World {
     this.mesh = new PeerMesh(this);
     this.sockets = new Sockets(this);
     this.hosts = this.allIds.map(
-      (id, place) =>
+      (id, index) =>
         new NodeHost(
           this,
           id,
-          place,
-          plan.weather.clockRates[place] ?? 1,
-          place < plan.nodes ? 'founder' : 'spare',
+          index,
+          plan.weather.clockRates[index] ?? 1,
+          index < plan.nodes ? 'initial' : 'spare',
         ),
     );
     const { certainClients, wildClients, people } = plan;
@@ -111,7 +114,7 @@ export class World {
     this.story.tell(this.nowUs, happening);
   }
 
-  /** One event. Time moves on to it. */
+  /** Advances time to the next event and runs it. */
   step(): void {
     const event = this.#queue.pop();
     if (event === undefined) throw new Error('nothing is going to happen any more');
@@ -120,7 +123,7 @@ export class World {
     event.run();
   }
 
-  /** Lets time pass until something holds. False if it did not within so many milliseconds. */
+  /** Runs events until `holds` is true. Returns false if that did not happen within `withinMs`. */
   runUntil(holds: () => boolean, withinMs: number): boolean {
     const endUs = this.nowUs + withinMs * MS;
     while (this.nowUs < endUs) {
@@ -130,32 +133,32 @@ export class World {
     return holds();
   }
 
-  /** The cluster goes by rules with devices, whoever has heard of it. */
+  /** Whether version 2 of the rules (rooms and devices) is committed, even if some nodes lag. */
   get knowsDevices(): boolean {
     return this.checker.reference.behaviour > 1;
   }
 
-  /** The same of rules by which operators look after people. */
+  /** Whether the run uses version 3 (operator commands for accounts). */
   get knowsPeople(): boolean {
     return this.plan.devices !== undefined && this.checker.reference.behaviour > 2;
   }
 
-  /** The same of rules with reactions, ranks and all that stands beside messages. */
+  /** Whether the run uses version 4 (replies, reactions, pins, ranks and webhooks). */
   get knowsMargins(): boolean {
     return this.plan.everyday === true && this.checker.reference.behaviour > 3;
   }
 
-  /** The same of rules with logins at a company, and order in rooms. */
+  /** Whether the run uses version 5 (single sign-on, imports and write permissions). */
   get knowsOrder(): boolean {
     return this.plan.everyday === true && this.checker.reference.behaviour > 4;
   }
 
-  /** Whether comments, pictures, display names and shared settings are in force. */
+  /** Whether the run uses version 6 (comments, pictures, display names and shared settings). */
   get knowsVersion6(): boolean {
     return this.plan.everyday === true && this.checker.reference.behaviour > 5;
   }
 
-  /** Those that may run; the others refused to start, or their disks were destroyed. */
+  /** The hosts that can run. The others refused to start, or their disks were destroyed. */
   get survivors(): readonly NodeHost[] {
     return this.hosts.filter(({ health }) => health.lost === null);
   }
