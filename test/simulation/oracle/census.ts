@@ -2,7 +2,7 @@ import type { Raft } from '../../../src/raft/core/raft.ts';
 import type { Input } from '../../../src/raft/core/input.ts';
 import type { RaftEvent } from '../../../src/raft/driver/node-status.ts';
 
-/** How often what is rare has happened in a run: a fault that never strikes, or a cure that is never needed, shows here. */
+/** Counts rare events in a run, to reveal faults that never occur and recovery code that never runs. */
 export class Census {
   readonly counts = {
     snapshotsTaken: 0,
@@ -15,13 +15,15 @@ export class Census {
     raised: 0,
     hints: 0,
     short: 0,
-    /** Folders that were opened in doubt, and those that their nodes refused to start on. */
+    /**
+     * Folders that were found suspect at startup. `refusals` counts those on which the node refused to start.
+     */
     doubts: 0,
     refusals: 0,
-    /** Disks that went back in time, and nodes that were told so by others. */
+    /** Disks that were rolled back. `forgot` counts the nodes that learned of it from their peers. */
     wentBack: 0,
     forgot: 0,
-    /** Snapshots that came to a log that reaches beyond them, and is another one there. */
+    /** Snapshots received by a node whose log reaches beyond the snapshot but conflicts with it. */
     overConflicts: 0,
   };
 

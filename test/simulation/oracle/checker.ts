@@ -17,22 +17,25 @@ import { Census } from './census.ts';
 import { ReferenceLog, type Executed } from './reference-log.ts';
 import { sameResult } from './same-result.ts';
 
-/** What a core was when it was last looked at. */
+/** The state of a core when it was last observed. */
 type Seen = Readonly<Pick<Raft, 'term' | 'role'>> & {
   readonly vote: NodeId | null;
   readonly commit: number;
   readonly log: number;
 };
 
-/** Joins what happens on the nodes to what must hold: Raft's invariants, and the reference model that executes the same log. */
+/**
+ * Checks the events on the nodes against Raft's invariants, and against the reference model, which executes
+ * the same log.
+ */
 export class Checker {
   readonly history: History;
   readonly reference: ReferenceLog;
   readonly census = new Census();
   readonly #world: World;
-  /** How far each process has come in what the model executed. */
+  /** How many of the model's executed items each process has applied. */
   readonly #applied = new Map<NodeHost, number>();
-  /** By node and read, how much was known to be done when it was asked for. */
+  /** By node and read ID, how many items were known to be executed when the read was requested. */
   readonly #reads = new Map<string, number>();
   readonly #seen = new Map<NodeHost, Seen>();
   readonly #hashAt = new Map<number, { readonly hash: string; readonly node: string }>();
@@ -47,7 +50,7 @@ export class Checker {
     });
   }
 
-  /** How much of what was executed this node has applied. */
+  /** How many of the model's executed items this node has applied. */
   appliedBy(host: NodeHost): number {
     return this.#applied.get(host) ?? 0;
   }
@@ -86,7 +89,7 @@ export class Checker {
     };
   }
 
-  /** A node's state machine stands where its snapshot does: where everybody else stood who had applied as much. */
+  /** Checks that a node that installed a snapshot has the reference state for that index. */
   installed(host: NodeHost, index: number, hash: string): void {
     const ordinal = this.reference.ordinalAt(index);
     this.#applied.set(host, ordinal);
@@ -100,7 +103,7 @@ export class Checker {
       );
   }
 
-  /** A node has carried out one event. */
+  /** Checks a node after it has processed one event. */
   stepped(host: NodeHost, process: NodeProcess, core: Raft): void {
     const record = this.history.record(host.id);
     if (core.commitIndex > record.appliedIndex) this.#compareState(host, process);
@@ -116,7 +119,7 @@ export class Checker {
     this.#world.story.show(this.#world.nowUs, { kind: 'log', node, keep, terms, commit });
   }
 
-  /** Tells what has changed since the core was last looked at. */
+  /** Logs the changes in the core since it was last observed. */
   lookAt(host: NodeHost, core: Raft): void {
     const { term, votedFor: vote, commitIndex: commit, role } = core;
     const log = core.log.lastIndex;
@@ -136,7 +139,7 @@ export class Checker {
     host.strike('commit-advanced');
   }
 
-  /** What any client had been told of when the read was asked for is in what it shows. */
+  /** Checks that a read includes every command that was acknowledged before it was requested. */
   #readSafe(host: NodeHost, id: ReadId): void {
     const key = `${host.id}#${id}`;
     const floor = this.#reads.get(key) ?? 0;
@@ -149,7 +152,9 @@ export class Checker {
       );
   }
 
-  /** Equal applied index, equal state: that of the chat, and the version that is written. */
+  /**
+   * Checks that nodes at the same applied index have the same chat state and write the same format version.
+   */
   #compareState(host: NodeHost, process: NodeProcess): void {
     const { appliedIndex, stateHash, versions } = process.node.snapshot();
     const hash = `${stateHash}, written in version ${versions.writes}`;
@@ -173,7 +178,7 @@ export class Checker {
     if (!isSame)
       throw new BrokenInvariant(
         'Commands Are Applied Once, In Order',
-        `${host.id} applies a command of ${command.node} (incarnation ${command.incarnation}) of entry ${command.index}, where the log has ${wordsFor(expected)}`,
+        `${host.id} applies a command of ${command.node} (incarnation ${command.incarnation}) of entry ${command.index}, where the log has ${describeExecuted(expected)}`,
       );
     this.#world.tell({ kind: 'applied', node: host.id, ordinal: expected.ordinal, what: result.kind });
     if (!sameResult(expected.result, result))
@@ -194,12 +199,12 @@ export class Checker {
     if (!isSame)
       throw new BrokenInvariant(
         'Commands Are Applied Once, In Order',
-        `${host.id} begins incarnation ${change.incarnation} of ${change.node} with entry ${change.index}, where the log has ${wordsFor(expected)}`,
+        `${host.id} begins incarnation ${change.incarnation} of ${change.node} with entry ${change.index}, where the log has ${describeExecuted(expected)}`,
       );
     this.#compareHash(host, expected, hash);
   }
 
-  /** What is written is what every member's program reads. */
+  /** Checks that every member's release supports a newly committed version. */
   #assertReadByAll({ index, payload }: Entry): void {
     const { writes, behaviour } = decodeVersions(payload);
     const members = this.history.memberships.at(-1)?.members ?? [];
@@ -227,9 +232,9 @@ export class Checker {
   #next(host: NodeHost, what: string): Executed {
     const core = host.process?.node.core ?? null;
     if (core !== null) this.history.noteCommitted(host.id, core);
-    const place = this.#applied.get(host) ?? 0;
-    this.#applied.set(host, place + 1);
-    const expected = this.reference.executed[place];
+    const position = this.#applied.get(host) ?? 0;
+    this.#applied.set(host, position + 1);
+    const expected = this.reference.executed[position];
     if (expected === undefined)
       throw new BrokenInvariant(
         'Commands Are Applied Once, In Order',
@@ -247,13 +252,13 @@ export class Checker {
   }
 }
 
-function wordsFor(executed: Executed): string {
+function describeExecuted(executed: Executed): string {
   const { kind, index } = executed;
   if (executed.kind === 'behaviour') return `version ${executed.version} of the rules in entry ${index}`;
   return `${kind} of ${executed.node} (incarnation ${executed.incarnation}) of entry ${index}`;
 }
 
-/** On the disk votes are given to servers. */
+/** On disk, a vote names a node and its folder. This reduces it to the node ID. */
 function withNode<T extends { readonly hardState: HardState | null }>(written: T): T {
   const { hardState } = written;
   if (hardState === null || hardState.votedFor === null) return written;

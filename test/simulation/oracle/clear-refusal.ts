@@ -1,3 +1,8 @@
+/*
+ * Checks on a node that starts with a damaged data folder: it must delete nothing, and explain a refusal to
+ * start.
+ */
+
 import { BrokenInvariant } from '../invariants/invariant.ts';
 import {
   RECORDS_START,
@@ -9,14 +14,14 @@ import {
 } from '../../../src/raft/storage/segments.ts';
 import type { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 
-/** What a disk holds, by file: without the zeros at the end of what was reserved. */
+/** The contents of a disk by file name, without the trailing zeros of preallocated space. */
 export type Contents = ReadonlyMap<string, Uint8Array>;
 
 export function contentsOf(disk: SimDisk): Contents {
   return new Map(disk.list().map((name) => [name, withoutEnd(disk.readFile(name))]));
 }
 
-/** Whoever refuses to start says why, in an error that was meant. */
+/** Asserts that a refusal to start is a deliberate error with a code, and states that nothing was changed. */
 export function assertClearRefusal(id: string, error: unknown): void {
   const what = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
   const hasCode = error instanceof Error && 'code' in error && typeof error.code === 'string';
@@ -28,7 +33,7 @@ export function assertClearRefusal(id: string, error: unknown): void {
     );
 }
 
-/** Whoever refuses to start leaves everything as it found it. */
+/** Asserts that a node that refused to start left its disk unchanged. */
 export function assertNothingChanged(id: string, before: Contents, disk: SimDisk): void {
   const after = contentsOf(disk);
   const isSame =
@@ -37,25 +42,28 @@ export function assertNothingChanged(id: string, before: Contents, disk: SimDisk
     throw new BrokenInvariant('Nothing Is Deleted', `${id} refuses to start, and has changed its disk`);
 }
 
-/** Files that hold nothing that anybody was promised: a snapshot that was on its way, room that was reserved. */
-const OF_NO_ACCOUNT = /part|spare|identity\.json|\.tmp/;
+/** Files without acknowledged data, such as partial snapshots and preallocated segments. */
+const DISPOSABLE_FILES = /part|spare|identity\.json|\.tmp/;
 
-/** Whoever starts on a folder in doubt keeps all that is in it: under its name, or set aside. */
+/**
+ * Asserts that a node that started on a suspect folder kept all data, under the same name or in an `aside-`
+ * file.
+ */
 export function assertNothingDeleted(id: string, before: Contents, disk: SimDisk): void {
-  const goes = disk.pending.find(({ kind, file }) => kind === 'remove' && file.startsWith('aside-'));
-  if (goes !== undefined)
+  const removal = disk.pending.find(({ kind, file }) => kind === 'remove' && file.startsWith('aside-'));
+  if (removal !== undefined)
     throw new BrokenInvariant(
       'Nothing Is Deleted',
-      `${id} is about to delete ${goes.file}, which it has set aside`,
+      `${id} is about to delete ${removal.file}, which it has set aside`,
     );
   const after = [...contentsOf(disk)];
   for (const [name, bytes] of before) {
     const records = recordsOf(name, bytes);
-    if (OF_NO_ACCOUNT.test(name) || records.length === 0) continue;
-    const isKept = after.some(([place, kept]) => {
-      const isIt = place === name || (place.startsWith('aside-') && place.endsWith(name));
-      // What is kept in place may have been written on since.
-      return isIt && isEqual(behindMarks(name, kept).subarray(0, records.length), records);
+    if (DISPOSABLE_FILES.test(name) || records.length === 0) continue;
+    const isKept = after.some(([keptName, kept]) => {
+      const isSameFile = keptName === name || (keptName.startsWith('aside-') && keptName.endsWith(name));
+      // A file that was kept under its name may have been appended to since.
+      return isSameFile && isEqual(behindMarks(name, kept).subarray(0, records.length), records);
     });
     if (!isKept)
       throw new BrokenInvariant(
@@ -66,9 +74,8 @@ export function assertNothingDeleted(id: string, before: Contents, disk: SimDisk
 }
 
 /**
- * Of a segment of the log what comes after its marks, which are written again and again, up to where the newest says that its records
- * end: what is behind that was on its way when a write failed, and nobody was promised it. If a mark cannot be read, the newest may be
- * that one: then everything counts.
+ * The bytes of a file that must be kept. For a log segment, these are the records up to its newest mark;
+ * later ones were never acknowledged. If a mark is unreadable, it may be the newest, so all records count.
  */
 function recordsOf(name: string, bytes: Uint8Array): Uint8Array {
   if (sequenceOf(name) === null) return bytes;
@@ -82,7 +89,7 @@ function recordsOf(name: string, bytes: Uint8Array): Uint8Array {
 
 const SLOTS = [markOffset(0), markOffset(1)] as const;
 
-/** It holds a mark, or was never written. */
+/** Whether the slot holds a valid mark or was never written. */
 function isSoundSlot(bytes: Uint8Array, slot: number, identity: Uint8Array): boolean {
   const alone = new Uint8Array(RECORDS_START);
   const held = bytes.subarray(slot, Math.min(slot + SECTOR_BYTES, bytes.length));
@@ -90,7 +97,7 @@ function isSoundSlot(bytes: Uint8Array, slot: number, identity: Uint8Array): boo
   return held.every((byte) => byte === 0) || newestMark(alone, identity) !== null;
 }
 
-/** The same, to the end. */
+/** For a log segment, all bytes after its marks. For other files, all bytes. */
 const behindMarks = (name: string, bytes: Uint8Array): Uint8Array =>
   sequenceOf(name) === null ? bytes : bytes.subarray(Math.min(RECORDS_START, bytes.length));
 

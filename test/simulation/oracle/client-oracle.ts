@@ -12,25 +12,28 @@ type Command = Extract<Executed, { kind: 'command' }>;
 export interface Invocation {
   readonly who: string;
   readonly line: string;
-  /** How much had been executed of what anybody knew to be done when it was asked for: it comes later in the log. */
+  /**
+   * The highest ordinal acknowledged to any client when it was sent. The command must come later in the log.
+   */
   readonly floor: number;
 }
 
-/** What a client was told in the end. */
+/** The final reply that a client received. */
 export interface Answer {
   /** `unsaid` on a connection without tags. */
   readonly code: string;
-  /** All lines of the reply as part 1 of the protocol has them. */
+  /** All lines of the reply, in the format of part 1 of the protocol. */
   readonly lines: readonly string[];
 }
 
-/** What was certainly not done, and must not be found in the log at the end. */
+/** Reply codes that guarantee that the command never appears in the log. */
 const NOT_DONE: ReadonlySet<string> = new Set(['unavailable', 'busy']);
 const IN_DOUBT: ReadonlySet<string> = new Set(['unknown', 'expired', 'replaced', 'kept']);
 
 /**
- * Watches what clients ask and are told. The order of the log is the witness of linearizability: each reply equals the model's at
- * its place, places respect real time, and a read shows the state of one moment between its question and its answer.
+ * Checks the clients' requests and replies for linearizability, with the log as the witness. Each reply
+ * equals the model's at its log position, positions respect real time, and a read shows the state at some
+ * moment between its request and its reply.
  */
 export class ClientOracle {
   readonly #reference: ReferenceLog;
@@ -47,12 +50,12 @@ export class ClientOracle {
     return { who, line, floor: this.#known };
   }
 
-  /** The highest place in the log that some client has been told of. */
+  /** The highest ordinal that has been acknowledged to any client. */
   get known(): number {
     return this.#known;
   }
 
-  /** `executed`: what the log has for this command, if it is known which one it is. */
+  /** Checks a reply. `executed` is the matching command in the log, if it could be identified. */
   told(invocation: Invocation, { code, lines }: Answer, executed: Command | undefined): void {
     const { line } = invocation;
     if (NOT_DONE.has(code)) return this.#notDone(invocation, executed);
@@ -68,7 +71,7 @@ export class ClientOracle {
     if (line.startsWith('files|') && executed === undefined && lines.join().includes('was sent already'))
       return;
     this.counts.replies += 1;
-    if (executed === undefined && this.#wasShutOut(invocation, lines.join('\n'))) return;
+    if (executed === undefined && this.#wasRefusedLocally(invocation, lines.join('\n'))) return;
     if (executed === undefined)
       return this.#fail(
         invocation,
@@ -100,33 +103,35 @@ export class ClientOracle {
     this.counts.reads += 1;
     const pattern = invocation.line === '2' ? '' : invocation.line.slice(2);
     const { names } = this.#reference;
-    const told = lines.join('\n');
-    for (let place = names.length - 1; place >= 0; place -= 1) {
-      const version = names[place]!;
-      if (listReply(version.names, pattern) === told) return;
-      // Older versions had been replaced before the question was asked.
+    const reply = lines.join('\n');
+    for (let index = names.length - 1; index >= 0; index -= 1) {
+      const version = names[index]!;
+      if (listReply(version.names, pattern) === reply) return;
+      // Older versions had been replaced before the request was sent.
       if (version.ordinal <= invocation.floor) break;
     }
     this.#fail(
       invocation,
-      `was told "${told}": the names were never that between the question and the answer`,
+      `was told "${reply}": the names were never that between the question and the answer`,
     );
   }
 
-  /** A node refuses some requests by itself: the reason must have held at one moment between question and answer. */
-  #wasShutOut({ line, floor }: Invocation, told: string): boolean {
+  /**
+   * A node refuses some requests locally. The reason must have held at some moment between request and reply.
+   */
+  #wasRefusedLocally({ line, floor }: Invocation, reply: string): boolean {
     const { names, chat } = this.#reference;
     const atMs = chat?.state.talk?.atMs ?? 0;
-    for (let place = names.length - 1; place >= 0; place -= 1) {
-      const version = names[place]!;
+    for (let index = names.length - 1; index >= 0; index -= 1) {
+      const version = names[index]!;
       const refusal = refusalByNode(version, line, atMs);
-      if (refusal !== null && conversationReply(refusal).text === told) return true;
+      if (refusal !== null && conversationReply(refusal).text === reply) return true;
       if (version.ordinal <= floor) break;
     }
     return false;
   }
 
-  /** What the log has for it by now, if anything: even one that came to nothing was carried out. */
+  /** Checks a "not done" reply. Any matching command in the log contradicts it, even one without effect. */
   #notDone({ who, line }: Invocation, executed: Command | undefined): void {
     this.counts.notDone += 1;
     if (executed !== undefined)
@@ -138,7 +143,7 @@ export class ClientOracle {
     if (send !== undefined) this.#denied.push({ who, text: send, kind: 'send' });
   }
 
-  /** At the end, when nothing more can come: what was denied never happened, what was acknowledged did, and nothing happened twice. */
+  /** Final check: refused messages were never sent, acknowledged ones were, and none was sent twice. */
   settle(): void {
     for (const { who, text } of this.#denied) {
       if (this.#reference.sends.has(text))
@@ -164,7 +169,10 @@ export class ClientOracle {
   }
 }
 
-/** What a node refuses without asking the cluster, by the state from one moment on; null if it asks. `atMs`: the cluster's time by now. */
+/**
+ * The refusal that a node returns locally in this state, or null if it submits the command. `atMs` is the
+ * current cluster time.
+ */
 function refusalByNode(
   { registration, invitations, bans }: NamesFrom,
   line: string,

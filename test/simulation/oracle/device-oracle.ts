@@ -5,14 +5,15 @@ import { isShown, nameFor, readableBy } from './reference-reading.ts';
 import { wordingOf } from './reference-talk.ts';
 
 /**
- * Watches what devices are shown: every device of an account the same lines, each once, in the order of IDs, without holes, and only what
- * the account may read. What was let go of, or said in a room that it has left since, may be missing.
+ * Checks the lines pushed to devices. All devices of an account get the same lines, each once, in ID order,
+ * without gaps, and only those that the account may read. Lines that were trimmed, or are in a room that the
+ * account has left, may be missing.
  */
 export class DeviceOracle {
   readonly #reference: ReferenceLog;
-  /** By program, the last line that it was shown, and as which client. */
+  /** By simulated client, the last line that it received, and its client key at that time. */
   readonly #last = new Map<string, { readonly key: string; readonly id: number }>();
-  /** By device, the end of what it was told that was left out. */
+  /** By device, the last line ID of the gap that it was notified of. */
   readonly #gaps = new Map<string, number>();
   count = 0;
 
@@ -23,10 +24,10 @@ export class DeviceOracle {
   shown(who: string, key: string, line: ConversationLine): void {
     this.count += 1;
     const before = this.#last.get(who);
-    const last = before?.id ?? this.#talk?.beginnings.get(key) ?? 0;
+    const last = before?.id ?? this.#conversations?.beginnings.get(key) ?? 0;
     if (line.id <= last && before?.key !== key) {
-      // The cluster had forgotten it: it is a new device, which begins where any other would.
-      this.#mayBeShown(who, key, line);
+      // The cluster had forgotten this client, so it starts over as a new device.
+      this.#assertMayBeShown(who, key, line);
       return;
     }
     if (line.id <= last)
@@ -34,7 +35,7 @@ export class DeviceOracle {
         'Devices Are Shown Each Line Once, In Order',
         `${who} was shown line ${line.id} after line ${last}`,
       );
-    this.#mayBeShown(who, key, line);
+    this.#assertMayBeShown(who, key, line);
     const hole = this.#unseen(key, last).find(({ id }) => id < line.id);
     if (hole !== undefined)
       throw new BrokenInvariant(
@@ -44,12 +45,12 @@ export class DeviceOracle {
     this.#last.set(who, { key, id: line.id });
   }
 
-  /** The device was told that lines are left out. What nobody has received comes all the same. */
+  /** Records a gap notice. Undelivered messages within the gap must still arrive. */
   toldOfGap(key: string, upTo: number): void {
     this.#gaps.set(key, upTo);
   }
 
-  /** A page of history, or what a search has found. */
+  /** Checks a page of history, or a search result. */
   told(who: string, key: string, asked: string, lines: readonly string[]): void {
     const read = lines.map((line) => parseConversationLine(line));
     const ids = read.map((line) => line?.id ?? 0);
@@ -57,29 +58,29 @@ export class DeviceOracle {
     const isHistory = asked.startsWith('history|');
     for (const line of read) {
       if (line === undefined) throw new BrokenInvariant('History', `${who} was told no line of history`);
-      this.#mayBeShown(who, key, line);
+      this.#assertMayBeShown(who, key, line);
       if (!isHistory && !line.text.includes(conversation))
         throw new BrokenInvariant('Search', `${who} asked for ${asked}, and was told "${line.text}"`);
     }
-    const order = isHistory ? ids : ids.toReversed();
-    const [first = 0, last = 0] = [order[0], order.at(-1)];
+    const ascending = isHistory ? ids : ids.toReversed();
+    const [first = 0, last = 0] = [ascending[0], ascending.at(-1)];
     const missing = this.#readable(key, first).find(
       (it) => isHistory && it.id < last && it.conversation === conversation && !ids.includes(it.id),
     );
-    if (missing !== undefined || order.some((id, at) => id <= (order[at - 1] ?? 0)))
+    if (missing !== undefined || ascending.some((id, at) => id <= (ascending[at - 1] ?? 0)))
       throw new BrokenInvariant(
         'History Is Whole, In Order',
         `${who} asked for ${asked}, and was told lines ${ids.join(', ')}${missing === undefined ? '' : `, without line ${missing.id}`}`,
       );
   }
 
-  /** Whether the device has been shown everything that there is. */
+  /** Whether the device has received all its lines. */
   hasAll(who: string, key: string): boolean {
-    const last = this.#last.get(who)?.id ?? this.#talk?.beginnings.get(key);
+    const last = this.#last.get(who)?.id ?? this.#conversations?.beginnings.get(key);
     return last !== undefined && this.#unseen(key, last).length === 0;
   }
 
-  get #talk() {
+  get #conversations() {
     return this.#reference.chat?.state.talk ?? null;
   }
 
@@ -87,7 +88,7 @@ export class DeviceOracle {
     return [...(this.#reference.chat?.state.loginsOf(key) ?? [])][0];
   }
 
-  /** What the device must have been shown, above this line, or must be yet. */
+  /** The lines after this ID that the device must receive. */
   #unseen(key: string, above: number) {
     const gap = this.#gaps.get(key) ?? 0;
     const state = this.#reference.chat?.state;
@@ -97,7 +98,7 @@ export class DeviceOracle {
     return this.#readable(key, above).filter(({ id }) => id > gap || waits(id));
   }
 
-  /** What the device's account is shown now, above this line. */
+  /** The lines after this ID that are pushed to the device's account. */
   #readable(key: string, above: number) {
     const account = this.#accountOf(key);
     const state = this.#reference.chat?.state;
@@ -106,19 +107,24 @@ export class DeviceOracle {
     return readableBy(state, talk, account).filter(({ id }) => id > above && isShown(talk, account, id));
   }
 
-  #mayBeShown(who: string, key: string, { id, conversation, from, kind, text }: ConversationLine): void {
+  #assertMayBeShown(
+    who: string,
+    key: string,
+    { id, conversation, from, kind, text }: ConversationLine,
+  ): void {
     const account = this.#accountOf(key);
     const state = this.#reference.chat?.state;
     const message = state?.messages[id - 1];
-    const said = state?.talk?.ever.get(id);
-    const isSaid = said?.wordings.has(wordingOf({ kind, text })) ?? message?.text === text;
-    if (message === undefined || !isSaid || message.from !== from)
+    const original = state?.talk?.ever.get(id);
+    const wasSent = original?.wordings.has(wordingOf({ kind, text })) ?? message?.text === text;
+    if (message === undefined || !wasSent || message.from !== from)
       throw new BrokenInvariant('Nothing Is Invented', `${who} was shown line ${id} "${text}" from ${from}`);
-    const isTheirs = said === undefined ? message.account === account : said.readers.has(account ?? 0);
+    const isTheirs =
+      original === undefined ? message.account === account : original.readers.has(account ?? 0);
     const line = state?.talk?.lines.get(id);
-    const called =
+    const expectedName =
       line === undefined || state === undefined ? null : nameFor(state, account ?? 0, line.conversation);
-    if (!isTheirs || (called !== null && withoutNumber(called) !== withoutNumber(conversation)))
+    if (!isTheirs || (expectedName !== null && withoutNumber(expectedName) !== withoutNumber(conversation)))
       throw new BrokenInvariant(
         'Only What One May Read',
         `${who} was shown line ${id} of ${conversation}: "${text}", which its account could not read`,
@@ -126,5 +132,5 @@ export class DeviceOracle {
   }
 }
 
-/** Whoever it is with may be gone by now, and was there when the node answered. */
+/** Strips the suffix of a deleted account, which may still have existed when the node replied. */
 const withoutNumber = (conversation: string): string => conversation.replace(/~\d+$/, '');

@@ -1,26 +1,37 @@
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 
 /**
- * What the model carries out, by the version of the rules that began with it: all that sends or delivers messages, or changes who may read
- * them or who is logged in. A new command that does nothing of the kind needs no line here: it comes to what the machine says.
+ * The commands that the model executes, with the version of the rules that introduced each. These are all
+ * that send or deliver messages, or change who may read them or who is logged in. Other commands need no
+ * entry, because the model takes their results from the real state machine.
  */
-const SINCE = {
-  ...since(1, ['create', 'login', 'logout', 'delete', 'hello']),
-  ...since(1, ['send', 'collect', 'delivered', 'acknowledge']),
-  ...since(2, ['hello-device', 'clock', 'trim', 'configure', 'edit', 'erase', 'read', 'block', 'unblock']),
-  ...since(2, ['found', 'join', 'leave', 'topic', 'invite', 'remove', 'hand-on']),
-  ...since(3, ['change-password', 'choose-password', 'register', 'enter', 'operate']),
-  ...since(4, ['reply', 'notice', 'file', 'pin', 'unpin', 'hook', 'unhook', 'post']),
-  ...since(4, ['room', 'rank', 'welcome', 'attach']),
-  ...since(5, ['unread', 'unsay', 'limit-chat', 'talk', 'answer']),
-  ...since(5, ['app', 'unapp', 'log-in-app', 'vouch', 'renew-password']),
-  ...since(5, ['bring', 'bring-people', 'unbring', 'rest']),
-  ...since(6, ['comment', 'files', 'depart', 'revoke-imported']),
+const SINCE_VERSION = {
+  ...introducedIn(1, ['create', 'login', 'logout', 'delete', 'hello']),
+  ...introducedIn(1, ['send', 'collect', 'delivered', 'acknowledge']),
+  ...introducedIn(2, [
+    'hello-device',
+    'clock',
+    'trim',
+    'configure',
+    'edit',
+    'erase',
+    'read',
+    'block',
+    'unblock',
+  ]),
+  ...introducedIn(2, ['found', 'join', 'leave', 'topic', 'invite', 'remove', 'hand-on']),
+  ...introducedIn(3, ['change-password', 'choose-password', 'register', 'enter', 'operate']),
+  ...introducedIn(4, ['reply', 'notice', 'file', 'pin', 'unpin', 'hook', 'unhook', 'post']),
+  ...introducedIn(4, ['room', 'rank', 'welcome', 'attach']),
+  ...introducedIn(5, ['unread', 'unsay', 'limit-chat', 'talk', 'answer']),
+  ...introducedIn(5, ['app', 'unapp', 'log-in-app', 'vouch', 'renew-password']),
+  ...introducedIn(5, ['bring', 'bring-people', 'unbring', 'rest']),
+  ...introducedIn(6, ['comment', 'files', 'depart', 'revoke-imported']),
 };
-type Known = Extract<CommandBody, { readonly kind: keyof typeof SINCE }>;
+type Known = Extract<CommandBody, { readonly kind: keyof typeof SINCE_VERSION }>;
 
-/** What only nodes may submit. */
-const OF_NODES = [
+/** Commands that only nodes may submit. */
+const NODE_COMMANDS = [
   'operate',
   'post',
   'unsay',
@@ -32,29 +43,31 @@ const OF_NODES = [
   'rest',
   'depart',
 ] as const;
-export type OfNode = Extract<Known, { readonly kind: (typeof OF_NODES)[number] }>;
+export type OfNode = Extract<Known, { readonly kind: (typeof NODE_COMMANDS)[number] }>;
 
-function since<const Kind extends CommandBody['kind']>(version: number, kinds: readonly Kind[]) {
+function introducedIn<const Kind extends CommandBody['kind']>(version: number, kinds: readonly Kind[]) {
   return Object.fromEntries(kinds.map((kind) => [kind, version])) as Readonly<Record<Kind, number>>;
 }
 
-export const isKnown = (body: CommandBody): body is Known => Object.hasOwn(SINCE, body.kind);
+export const isKnown = (body: CommandBody): body is Known => Object.hasOwn(SINCE_VERSION, body.kind);
 
 export const isOfNode = (body: CommandBody): body is OfNode =>
-  (OF_NODES as readonly string[]).includes(body.kind);
+  (NODE_COMMANDS as readonly string[]).includes(body.kind);
 
-/** Whether the command, and every word in it, is one of this version of the rules. */
+/** Whether this version of the rules supports the command and all its values. */
 export const isReadBy = (version: number, body: Known): boolean =>
-  SINCE[body.kind] <= version && (version >= 5 || !isNewer(body)) && (version >= 6 || !isOfVersion6(body));
+  SINCE_VERSION[body.kind] <= version &&
+  (version >= 5 || !isOfVersion5(body)) &&
+  (version >= 6 || !isOfVersion6(body));
 
-/** Words and fields of version 6 in older commands. */
+/** Whether an older command uses a value or field from version 6. */
 const isOfVersion6 = (body: Known): boolean =>
   (body.kind === 'bring' && (body.isLate ?? body.displayName ?? body.comments) !== undefined) ||
   (body.kind === 'found' && body.displayName !== undefined) ||
   (body.kind === 'room' && body.setting === 'display');
 
-/** Words of version 5 in older commands. */
-const isNewer = (body: Known): boolean =>
+/** Whether an older command uses a value from version 5. */
+const isOfVersion5 = (body: Known): boolean =>
   (body.kind === 'room' && (body.setting === 'writes' || body.setting === 'topics')) ||
   (body.kind === 'rank' && body.rank === 'speaker') ||
   (body.kind === 'read' && body.seen);

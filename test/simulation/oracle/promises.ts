@@ -7,17 +7,17 @@ import { isOnline } from './reference-reading.ts';
 import type { ReferenceState } from './reference-state.ts';
 
 type Of<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
-/** What must hold when a command has come to this. */
-type Then = (result: ChatResult) => void;
+/** A check to run once the command's result is known. */
+type ResultCheck = (result: ChatResult) => void;
 
-const NOTHING: Then = () => undefined;
+const NO_CHECK: ResultCheck = () => undefined;
 
 /**
- * What people are promised of imports and mail, in their own words. It is looked at in the machine that applies the log with no faults around it: most of this the
- * second chat leaves to that machine, which does not notice its own mistakes.
+ * Checks the guarantees of imports and email on the fault-free state machine. The reference model takes most
+ * of these results from that machine, so comparing the two would not find mistakes.
  */
 export class Promises {
-  /** How often a run came to it. */
+  /** How often each case occurred in the run. */
   readonly counts = {
     peopleBrought: 0,
     importsEnded: 0,
@@ -28,65 +28,68 @@ export class Promises {
     letters: 0,
   };
   readonly #machine: ChatMachine;
-  /** Who was mailed what they missed, and has not been there since: where in the log that was noted. */
+  /**
+   * Accounts that were emailed about missed messages and have not been online since, with the ordinal of that
+   * record.
+   */
   readonly #mailed = new Map<number, number>();
-  /** Who wants no such mail any more, and where they said so. */
-  readonly #ended = new Map<number, number>();
+  /** Accounts that unsubscribed from these emails, with the ordinal of that command. */
+  readonly #unsubscribed = new Map<number, number>();
   #state: ReferenceState | null = null;
 
   constructor(machine: ChatMachine) {
     this.#machine = machine;
   }
 
-  /** To be called before the machine applies a command of a node. `ordinal`: its place in the log. */
-  before(body: CommandBody, ordinal: number): Then {
+  /** Call this before the machine applies a node's command. `ordinal` is its position in the log. */
+  before(body: CommandBody, ordinal: number): ResultCheck {
     switch (body.kind) {
       case 'bring-people':
         return (result) => {
           if (result.kind === 'ordered') this.counts.peopleBrought += result.count;
-          this.#nobodyTwice(body);
+          this.#assertNoDuplicateAccounts(body);
         };
       case 'bring':
-        return body.isLate === true ? this.#lateOnce(body) : NOTHING;
+        return body.isLate === true ? this.#checkLateLinesOnce(body) : NO_CHECK;
       case 'revoke-imported':
-        return this.#onlyTakesAway(body);
+        return this.#checkOnlyRemovesAccess(body);
       case 'unbring':
-        return this.#keepsWhatPeopleWrote();
+        return this.#checkKeepsLocalMessages();
       case 'rest':
         return (result) => {
           if (result.kind === 'ordered') this.counts.loggedOutByRest += result.count;
         };
       case 'set-mail':
-        return this.#ownAddress(body);
+        return this.#checkAddressIsUnique(body);
       case 'mailed':
-        return this.#oneLetter(body, ordinal);
+        return this.#checkEmailRecord(body, ordinal);
       case 'operate':
         return ({ kind }) => {
           if (body.order.kind !== 'address' || kind !== 'ordered') return;
           this.#hasNewAddress(this.#machine.people()?.byName(body.order.name)?.account ?? 0);
         };
       default:
-        return NOTHING;
+        return NO_CHECK;
     }
   }
 
-  /** After each command: whoever is there may be mailed again later. */
+  /** Call this after each command. An account that is online may be emailed again later. */
   look(state: ReferenceState): void {
     this.#state = state;
     for (const account of this.#mailed.keys()) if (isOnline(state, account)) this.#mailed.delete(account);
   }
 
-  /** A node mails somebody what they have missed. `applied`: how much of the log it knows. */
+  /** Checks an email about missed messages. `applied`: how much of the log the sending node has applied. */
   reminded(account: number, applied: number): void {
     this.counts.letters += 1;
     const isKnown = (at: number | undefined): boolean => at !== undefined && at <= applied;
-    if (isKnown(this.#ended.get(account)))
+    if (isKnown(this.#unsubscribed.get(account)))
       throw new BrokenInvariant('No More Mail', `account ${account} has ended it, and is mailed again`);
     if (isKnown(this.#mailed.get(account)))
       throw new BrokenInvariant('One Letter Until They Are There', `account ${account} gets another one`);
   }
 
-  #nobodyTwice({ people }: Of<'bring-people'>): void {
+  #assertNoDuplicateAccounts({ people }: Of<'bring-people'>): void {
     const names = Array.from(this.#machine.whole().people(), ({ displayName }) => displayName);
     const twice = people.find(
       ({ displayName }) => displayName !== '' && names.filter((it) => it === displayName).length > 1,
@@ -95,7 +98,7 @@ export class Promises {
       throw new BrokenInvariant('Nobody Is Brought Twice', `${twice.displayName} has two accounts`);
   }
 
-  #lateOnce({ origin }: Of<'bring'>): Then {
+  #checkLateLinesOnce({ origin }: Of<'bring'>): ResultCheck {
     const whole = this.#machine.whole();
     const late = (): readonly string[] =>
       [...whole.rooms(), ...whole.pairs()]
@@ -111,7 +114,7 @@ export class Promises {
     };
   }
 
-  #onlyTakesAway({ origin, members }: Of<'revoke-imported'>): Then {
+  #checkOnlyRemovesAccess({ origin, members }: Of<'revoke-imported'>): ResultCheck {
     const accessNow = () =>
       this.#machine
         .whole()
@@ -138,7 +141,7 @@ export class Promises {
     };
   }
 
-  #keepsWhatPeopleWrote(): Then {
+  #checkKeepsLocalMessages(): ResultCheck {
     const before = this.#written();
     return (result) => {
       if (result.kind === 'ordered') this.counts.importsEnded += result.count;
@@ -149,7 +152,7 @@ export class Promises {
     };
   }
 
-  /** What people can read and have written here: their texts are numbered, and those of an import are not. */
+  /** The readable texts written in this chat, as opposed to imported. They have the form `m123`. */
   #written(): readonly string[] {
     const whole = this.#machine.whole();
     const isThere = ({ account }: { readonly account: number }): boolean =>
@@ -162,7 +165,7 @@ export class Promises {
       .filter((text) => /^m\d+$/.test(text));
   }
 
-  #ownAddress({ account, mail }: Of<'set-mail'>): Then {
+  #checkAddressIsUnique({ account, mail }: Of<'set-mail'>): ResultCheck {
     const owner = this.#machine.people()?.withMail(mail) ?? null;
     return ({ kind }) => {
       if (kind !== 'ordered') return;
@@ -178,14 +181,14 @@ export class Promises {
 
   #hasNewAddress(account: number): void {
     this.#mailed.delete(account);
-    this.#ended.delete(account);
+    this.#unsubscribed.delete(account);
   }
 
-  #oneLetter({ account, upTo }: Of<'mailed'>, ordinal: number): Then {
+  #checkEmailRecord({ account, upTo }: Of<'mailed'>, ordinal: number): ResultCheck {
     const hasMail = (this.#machine.people()?.at(account)?.mail ?? '') !== '';
     const isThere = this.#state !== null && isOnline(this.#state, account);
     return ({ kind }) => {
-      if (upTo === 0 && hasMail && kind !== 'unreadable') this.#ended.set(account, ordinal);
+      if (upTo === 0 && hasMail && kind !== 'unreadable') this.#unsubscribed.set(account, ordinal);
       if (upTo === 0 || kind !== 'ordered') return;
       if (isThere)
         throw new BrokenInvariant(

@@ -29,8 +29,8 @@ import { ReferenceState, type RefAccount, type RefClient, type RefConnection } f
 import { ReferenceTalk } from './reference-talk.ts';
 import { say, takeOwn } from './reference-tell.ts';
 
-/** What only somebody who is logged in can do. */
-type OfAccount =
+/** Commands that require a login. */
+type AccountCommand =
   | Parameters<typeof changePassword>[3]
   | Parameters<typeof executeRanks>[3]
   | Parameters<typeof executeMargins>[3]
@@ -39,24 +39,25 @@ type OfAccount =
 
 type Of<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
 
-/** What nobody asks for does no work for history. */
-const BY_ITSELF: ReadonlySet<string> = new Set(['logout', 'delivered', 'hello', 'hello-device']);
+/** Commands that no user requests. They do not trigger history trimming. */
+const AUTOMATIC_COMMANDS: ReadonlySet<string> = new Set(['logout', 'delivered', 'hello', 'hello-device']);
 
 /**
- * What becomes of messages: who is sent which, in what order, and who may read them, as docs/protocol.md tells it and as simply as it can
- * be said. Slow, and with nothing in common with the real state machine but the commands and the words for results. Of everything else it
- * takes the word of a machine that has applied the same command.
+ * The reference model of the chat: who is sent which messages, in what order, and who may read them. It
+ * implements docs/protocol.md as simply as possible, and shares only the command and result types with the
+ * real state machine. For everything else, it takes the result of a real machine that applied the same
+ * command.
  */
 export class ReferenceChat {
   readonly state: ReferenceState;
-  /** What the machine says that the present command comes to. */
-  #said: ChatResult = { kind: 'noted' };
+  /** The real machine's result for the current command. */
+  #machineResult: ChatResult = { kind: 'noted' };
 
   constructor(limits: ChatLimits) {
     this.state = new ReferenceState(limits);
   }
 
-  /** A node's process begins or ends: its connections are over, in the order of their numbers. */
+  /** A node's process starts or ends, which closes its connections in numerical order. */
   endNode(node: string): void {
     const theirs = [...this.state.connections.values()].filter((it) => it.node === node);
     for (const connection of theirs.sort((a, b) => a.number - b.number))
@@ -64,12 +65,12 @@ export class ReferenceChat {
     this.state.talk?.nodeEnded(node);
   }
 
-  /** Version 2 of the rules: what is said from now on belongs to conversations. */
+  /** Version 2 of the rules: new messages belong to conversations. */
   beginTalk(limits: ConversationLimits): void {
     this.state.talk = new ReferenceTalk(this.state, limits);
   }
 
-  /** Version 3: how much room each may take, and what operators order. */
+  /** Version 3: per-user quotas and operator commands. */
   beginPeople(): void {
     const { state } = this;
     if (state.talk !== null) state.people = new ReferencePeople(state, state.talk);
@@ -84,71 +85,74 @@ export class ReferenceChat {
 
   /** Version 6: deleted accounts leave their rooms in steps. */
   beginDepartures(): void {
-    const { talk } = this.state;
-    if (talk !== null) talk.departing ??= new Map();
+    const { talk: conversations } = this.state;
+    if (conversations !== null) conversations.departing ??= new Map();
   }
 
-  /** Version 5: who writes in a room. */
+  /** Version 5: write permissions in rooms. */
   beginOrder(): void {
-    const { talk } = this.state;
-    if (talk !== null) talk.hasOrder = true;
+    const { talk: conversations } = this.state;
+    if (conversations !== null) conversations.hasOrder = true;
   }
 
-  /** `atMs`: by cluster time. `said`: what the command came to in a machine that had applied everything before it, too. */
-  apply(node: string, command: ChatCommand, atMs: number, said: ChatResult): ChatResult {
-    const { talk } = this.state;
+  /** `atMs` is the cluster time. `machineResult` comes from a real machine that applied the same log. */
+  apply(node: string, command: ChatCommand, atMs: number, machineResult: ChatResult): ChatResult {
+    const { talk: conversations } = this.state;
     const { connection, body } = command;
-    this.#said = said;
-    if (talk !== null) talk.atMs = atMs;
+    this.#machineResult = machineResult;
+    if (conversations !== null) conversations.atMs = atMs;
     if (isKnown(body)) {
       if (!isReadBy(this.#version, body)) return { kind: 'unreadable' };
-    } else if (connection === 0 || said.kind === 'unreadable') return said;
-    if (talk === null) return this.#take(node, command);
+    } else if (connection === 0 || machineResult.kind === 'unreadable') return machineResult;
+    if (conversations === null) return this.#applyToConnection(node, command);
     if (body.kind === 'clock' || body.kind === 'trim' || body.kind === 'configure')
-      return takeOwn(talk, node, connection, body);
+      return takeOwn(conversations, node, connection, body);
     if (isOfNode(body) && connection !== 0) return { kind: 'unreadable' };
-    const doesWork = !BY_ITSELF.has(body.kind) && talk.hasTooMuch;
+    const shouldTrim = !AUTOMATIC_COMMANDS.has(body.kind) && conversations.hasTooMuch;
     const before = this.state.messages.length;
-    const result = isOfNode(body) ? this.#takeOfNode(talk, body) : this.#take(node, command);
-    for (let id = before + 1; id <= this.state.messages.length; id += 1) noteReaders(this.state, talk, id);
-    // What is refused does no work for others, if a node gave it.
-    if (doesWork && (!isOfNode(body) || result.kind === 'done')) talk.trim();
+    const result = isOfNode(body)
+      ? this.#applyNodeCommand(conversations, body)
+      : this.#applyToConnection(node, command);
+    for (let id = before + 1; id <= this.state.messages.length; id += 1)
+      noteReaders(this.state, conversations, id);
+    // A refused node command does not trigger trimming.
+    if (shouldTrim && (!isOfNode(body) || result.kind === 'done')) conversations.trim();
     return result;
   }
 
-  #takeOfNode(talk: ReferenceTalk, body: OfNode): ChatResult {
+  #applyNodeCommand(conversations: ReferenceTalk, body: OfNode): ChatResult {
     const { state } = this;
-    const said = this.#said;
+    const machineResult = this.#machineResult;
     switch (body.kind) {
       case 'operate':
-        return operate(state, talk, body, said);
+        return operate(state, conversations, body, machineResult);
       case 'unsay':
-        return unsay(state, talk, body);
+        return unsay(state, conversations, body);
       case 'post':
-        return talk.hooks.post(body, said);
+        return conversations.hooks.post(body, machineResult);
       case 'limit-chat':
         return this.#limit(body);
       case 'bring':
-        return bring(state, talk, body, said);
+        return bring(state, conversations, body, machineResult);
       case 'bring-people':
         return bringPeople(state, body);
       case 'revoke-imported':
-        return revokeImported(state, talk, body, said);
+        return revokeImported(state, conversations, body, machineResult);
       case 'unbring':
-        return unbring(talk, body);
+        return unbring(conversations, body);
       case 'depart':
-        return depart(talk);
+        return depart(conversations);
       case 'rest':
-        return rest(state, said);
+        return rest(state, machineResult);
       default:
         return body satisfies never;
     }
   }
 
-  /** Whether it can be done is for the machine to say. */
+  /** Changes the limits if the real machine accepted the change. */
   #limit({ memoryMB, storedMessages, accounts, mailboxMessages }: Of<'limit-chat'>): ChatResult {
     const { limits } = this.state;
-    if (this.#said.kind === 'noted')
+    if (this.#machineResult.kind === 'noted')
       this.state.limits = {
         ...limits,
         stateBytes: memoryMB === null ? limits.stateBytes : memoryMB * 2 ** 20,
@@ -156,19 +160,19 @@ export class ReferenceChat {
         accounts: accounts ?? limits.accounts,
         mailboxMessages: mailboxMessages ?? limits.mailboxMessages,
       };
-    return this.#said;
+    return this.#machineResult;
   }
 
-  /** Of the rules. */
+  /** The version of the rules in force. */
   get #version(): number {
-    const { talk, people } = this.state;
-    if (talk === null) return 1;
+    const { talk: conversations, people } = this.state;
+    if (conversations === null) return 1;
     if (people === null) return 2;
-    if (talk.departing !== null) return 6;
-    return talk.hasOrder ? 5 : talk.hasMargins ? 4 : 3;
+    if (conversations.departing !== null) return 6;
+    return conversations.hasOrder ? 5 : conversations.hasMargins ? 4 : 3;
   }
 
-  #take(node: string, { connection: number, request, body }: ChatCommand): ChatResult {
+  #applyToConnection(node: string, { connection: number, request, body }: ChatCommand): ChatResult {
     const { state } = this;
     const connection = state.connections.get(`${node}/${number}`);
     switch (body.kind) {
@@ -187,7 +191,7 @@ export class ReferenceChat {
       default:
         break;
     }
-    switch (connection?.standing) {
+    switch (connection?.status) {
       case 'replaced':
         return { kind: 'replaced' };
       case 'forgotten':
@@ -204,7 +208,7 @@ export class ReferenceChat {
     const before = client.results.get(request.number);
     if (before !== undefined)
       return before.fingerprint === request.fingerprint
-        ? this.#asItReads(before.result as ChatResult, client.held.get(request.number)?.messages ?? [])
+        ? this.#refreshed(before.result as ChatResult, client.held.get(request.number)?.messages ?? [])
         : { kind: 'conflict' };
     const limit = state.limits.outstandingPerClient;
     if (request.number >= client.floor + limit) return { kind: 'too-many-outstanding', limit };
@@ -214,8 +218,8 @@ export class ReferenceChat {
     return result;
   }
 
-  /** What is held under a number may have been edited since it was collected, and is gone if its account is. */
-  #asItReads(result: ChatResult, held: readonly number[]): ChatResult {
+  /** Updates a remembered result: its messages may have been edited since, or deleted with their account. */
+  #refreshed(result: ChatResult, held: readonly number[]): ChatResult {
     return result.kind === 'collected' ? { ...result, messages: this.#mail(held) } : result;
   }
 
@@ -233,8 +237,8 @@ export class ReferenceChat {
     if (there?.isExpired === false && (there.received === null) === (as === 'hello-device'))
       return { kind: 'refused', why: 'other-kind-of-client', subject: '', limit: 0 };
     const known = state.connections.get(`${node}/${number}`);
-    if (known?.standing === 'replaced') return { kind: 'replaced' };
-    if (known?.standing === 'client' && known.client !== key) return { kind: 'conflict' };
+    if (known?.status === 'replaced') return { kind: 'replaced' };
+    if (known?.status === 'client' && known.client !== key) return { kind: 'conflict' };
     if (clientOf(state, known) === undefined) {
       const login = loginOf(state, known);
       if (login !== null) endSession(state, login);
@@ -242,7 +246,7 @@ export class ReferenceChat {
     const connection = connectionAt(state, node, number);
     let client = state.clients.get(key);
     if (client === undefined ? floor > 1 : client.isExpired) {
-      connection.standing = 'expired';
+      connection.status = 'expired';
       return { kind: 'expired' };
     }
     if (client === undefined) {
@@ -274,7 +278,7 @@ export class ReferenceChat {
     const from = client.connection;
     client.connection = null;
     leave(state, from, 'replaced');
-    to.standing = 'client';
+    to.status = 'client';
     to.client = client.key;
     client.connection = to.key;
     if (client.account !== null && client.received === null)
@@ -282,20 +286,20 @@ export class ReferenceChat {
   }
 
   #execute(node: string, number: number, body: CommandBody, request: number | null): ChatResult {
-    const { talk, connections } = this.state;
+    const { talk: conversations, connections } = this.state;
     const login = loginOf(this.state, connections.get(`${node}/${number}`));
     const result = this.#carryOut(node, number, body, request);
-    return talk?.hasMargins === true ? discreetly(talk, login, body, result) : result;
+    return conversations?.hasMargins === true ? discreetly(conversations, login, body, result) : result;
   }
 
-  /** Why the machine lets nobody in, or does not do what an operator forbids; null if it does. */
+  /** The real machine's refusal, such as for a ban or closed registration; null if it did not refuse. */
   get #refusal(): ChatResult | null {
-    return this.#said.kind === 'refused' ? this.#said : null;
+    return this.#machineResult.kind === 'refused' ? this.#machineResult : null;
   }
 
   #carryOut(node: string, number: number, body: CommandBody, request: number | null): ChatResult {
     const { state } = this;
-    if (!isKnown(body)) return this.#said;
+    if (!isKnown(body)) return this.#machineResult;
     if (isOfNode(body)) throw new Error(`nobody on a connection can ${body.kind}`);
     const here = state.connections.get(`${node}/${number}`);
     switch (body.kind) {
@@ -313,7 +317,7 @@ export class ReferenceChat {
       case 'choose-password':
       case 'enter': {
         const account = state.accountWithId(body.id);
-        if (account === undefined || this.#said.kind !== 'logged-in') return this.#said;
+        if (account === undefined || this.#machineResult.kind !== 'logged-in') return this.#machineResult;
         if (body.kind === 'choose-password') {
           if (judge(account, body.proof) !== 'proven') return { kind: 'check-again' };
           setPassword(account, body.passwordHash);
@@ -323,7 +327,7 @@ export class ReferenceChat {
       case 'log-in-app':
       case 'vouch':
       case 'renew-password':
-        return letIn(state, connectionAt(state, node, number), body, this.#said);
+        return letIn(state, connectionAt(state, node, number), body, this.#machineResult);
       case 'send':
         return state.talk === null
           ? this.#send(here, body.to, plainText(body.text), body.wallTimeMs)
@@ -351,41 +355,43 @@ export class ReferenceChat {
       case 'clock':
       case 'trim':
       case 'configure':
-      // A door of a node logs in with it, and the simulated clients have none.
+      // Only a node's gateways log in with this command, and the simulated clients use none.
       case 'attach':
         throw new Error(`the model cannot execute ${body.kind}`);
       default: {
         const login = loginOf(state, here);
-        const by = login === null ? undefined : state.accounts.get(login);
-        if (by === undefined || state.talk === null) return { kind: 'not-logged-in' };
-        return this.#ofAccount(state.talk, here, by, body);
+        const sender = login === null ? undefined : state.accounts.get(login);
+        if (sender === undefined || state.talk === null) return { kind: 'not-logged-in' };
+        return this.#executeAsAccount(state.talk, here, sender, body);
       }
     }
   }
 
-  #ofAccount(
-    talk: ReferenceTalk,
+  #executeAsAccount(
+    conversations: ReferenceTalk,
     here: RefConnection | undefined,
-    by: RefAccount,
-    body: OfAccount,
+    sender: RefAccount,
+    body: AccountCommand,
   ): ChatResult {
     const { state } = this;
-    const said = this.#said;
+    const machineResult = this.#machineResult;
     switch (body.kind) {
       case 'change-password':
-        return changePassword(state, here, by, body, said);
+        return changePassword(state, here, sender, body, machineResult);
       case 'room':
       case 'welcome':
       case 'talk':
-        return isFull(state, talk) ?? executeRanks(state, talk, by, body, said);
+        return (
+          isFull(state, conversations) ?? executeRanks(state, conversations, sender, body, machineResult)
+        );
       case 'rank':
-        return executeRanks(state, talk, by, body, said);
+        return executeRanks(state, conversations, sender, body, machineResult);
       case 'app':
       case 'unapp':
-        return changeApps(state, by, body, said);
+        return changeApps(state, sender, body, machineResult);
       case 'hook':
       case 'unhook':
-        return talk.hooks.change(by.name, body, said);
+        return conversations.hooks.change(sender.name, body, machineResult);
       case 'reply':
       case 'comment':
       case 'notice':
@@ -395,9 +401,9 @@ export class ReferenceChat {
       case 'unpin':
       case 'unread':
       case 'answer':
-        return executeMargins(state, talk, by, body, said);
+        return executeMargins(state, conversations, sender, body, machineResult);
       default:
-        return executeTalk(state, talk, by, body);
+        return executeTalk(state, conversations, sender, body);
     }
   }
 

@@ -14,15 +14,15 @@ interface RefHook {
 
 type Of<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
 
-/** Webhooks as far as they matter to messages: bots that post into rooms. Who may make them, and how much they post, is for the machine to say. */
+/** The model's webhooks: bots that post into rooms. The real machine decides permissions and rate limits. */
 export class ReferenceHooks {
   readonly #state: ReferenceState;
-  readonly #talk: ReferenceTalk;
+  readonly #conversations: ReferenceTalk;
   hooks: RefHook[] = [];
 
-  constructor(state: ReferenceState, talk: ReferenceTalk) {
+  constructor(state: ReferenceState, conversations: ReferenceTalk) {
     this.#state = state;
-    this.#talk = talk;
+    this.#conversations = conversations;
   }
 
   has(account: number): boolean {
@@ -33,41 +33,45 @@ export class ReferenceHooks {
     return this.hooks.filter((it) => it.room === room);
   }
 
-  /** Without a word: the room ends, or it was said already. */
+  /** Deletes the webhook without adding a line, because the room ends or the line was already added. */
   end({ bot }: RefHook): void {
-    for (const { places } of this.#talk.rooms) places.delete(bot.index);
+    for (const { places } of this.#conversations.rooms) places.delete(bot.index);
     this.#state.removeAccount(bot.index);
   }
 
-  /** The account is gone. */
+  /** Forgets the webhook of a deleted bot account. */
   forget(account: number): void {
     this.hooks = this.hooks.filter(({ bot }) => bot.index !== account);
   }
 
-  /** Somebody makes or ends one: a member of the room, or an operator of the cluster. */
+  /** Creates or deletes a webhook, for a room member or a cluster operator. */
   change(
-    by: string,
-    order: Pick<Of<'hook'>, 'kind' | 'room' | 'name' | 'key'> | Pick<Of<'unhook'>, 'kind' | 'room' | 'name'>,
-    said: ChatResult,
+    actorName: string,
+    command:
+      Pick<Of<'hook'>, 'kind' | 'room' | 'name' | 'key'> | Pick<Of<'unhook'>, 'kind' | 'room' | 'name'>,
+    machineResult: ChatResult,
   ): ChatResult {
-    const room = this.#talk.roomCalled(order.room);
-    if (room === undefined || (said.kind !== 'done' && said.kind !== 'ordered')) return said;
-    const called = `${order.name}-bot`;
-    const known = this.in(room).find(({ bot }) => bot.name.toLowerCase() === called.toLowerCase());
-    if (order.kind === 'unhook') {
-      if (known === undefined) return refused('no-hook', order.name);
-      const line = say(this.#talk, room, known.bot, 'left', by);
+    const room = this.#conversations.roomCalled(command.room);
+    if (room === undefined || (machineResult.kind !== 'done' && machineResult.kind !== 'ordered'))
+      return machineResult;
+    const botName = `${command.name}-bot`;
+    const known = this.in(room).find(({ bot }) => bot.name.toLowerCase() === botName.toLowerCase());
+    if (command.kind === 'unhook') {
+      if (known === undefined) return refused('no-hook', command.name);
+      const line = say(this.#conversations, room, known.bot, 'left', actorName);
       this.end(known);
-      return said.kind === 'done' ? done('hook-ended', room.name, known.bot.name, line) : said;
+      return machineResult.kind === 'done'
+        ? done('hook-ended', room.name, known.bot.name, line)
+        : machineResult;
     }
     if (known !== undefined) {
-      known.key = order.key;
-      return said;
+      known.key = command.key;
+      return machineResult;
     }
-    const bot = this.#state.addAccount(called, 'none');
-    const line = say(this.#talk, room, bot, 'joined', '');
+    const bot = this.#state.addAccount(botName, 'none');
+    const line = say(this.#conversations, room, bot, 'joined', '');
     const from = room.shows === 'all' ? room.opened : line.id;
-    const place = {
+    const membership = {
       kind: 'member',
       since: line.id,
       read: line.id,
@@ -76,20 +80,20 @@ export class ReferenceHooks {
       rank: 'member',
       speaks: false,
     } as const;
-    room.places.set(bot.index, { ...place });
-    this.hooks.push({ bot, room, key: order.key });
-    return said.kind === 'done' ? done('hook-made', room.name, called, line) : said;
+    room.places.set(bot.index, { ...membership });
+    this.hooks.push({ bot, room, key: command.key });
+    return machineResult.kind === 'done' ? done('hook-made', room.name, botName, line) : machineResult;
   }
 
-  post({ key, text }: Of<'post'>, said: ChatResult): ChatResult {
+  post({ key, text }: Of<'post'>, machineResult: ChatResult): ChatResult {
     const hook = this.hooks.find((it) => it.key === key);
     if (hook === undefined) return refused('no-hook', '');
-    if (said.kind !== 'done') return said;
+    if (machineResult.kind !== 'done') return machineResult;
     return done(
       'noticed',
       hook.room.name,
       '',
-      say(this.#talk, hook.room, hook.bot, 'notice', plainText(text)),
+      say(this.#conversations, hook.room, hook.bot, 'notice', plainText(text)),
     );
   }
 }

@@ -18,7 +18,7 @@ import { firstTextOf } from './reference-reply.ts';
 import { sameResult } from './same-result.ts';
 import { Version6Promises } from './version-6-promises.ts';
 
-/** One thing that the committed log makes every replica do, in order. */
+/** One item that every replica must apply, in log order. */
 export type Executed =
   | {
       readonly kind: 'command';
@@ -29,7 +29,7 @@ export type Executed =
       readonly seq: number;
       readonly command: ChatCommand | null;
       readonly result: ChatResult;
-      /** Of the state that every replica must be in now. */
+      /** The state hash that every replica must have afterwards. */
       readonly hash: string;
     }
   | {
@@ -40,7 +40,7 @@ export type Executed =
       readonly incarnation: number;
       readonly hash: string;
     }
-  /** From here on commands come to what another version of the rules says. */
+  /** A change of the version of the rules. */
   | {
       readonly kind: 'behaviour';
       readonly ordinal: number;
@@ -55,31 +55,31 @@ interface RefNodeSession {
   lastSeq: number;
 }
 
-/** The list of all names, and who may add to it, as they were from one moment of the log on. */
+/** The account names and the registration settings, from one position in the log on. */
 export interface NamesFrom {
   readonly ordinal: number;
   readonly names: readonly string[];
   readonly registration: string;
-  /** The invitations that can still be used, and until when. */
+  /** The usable invitations, with their expiry times. */
   readonly invitations: readonly { readonly key: string; readonly untilMs: number }[];
-  /** Why operators closed accounts, by the ID that anybody could use. */
+  /** Ban reasons, by account ID. */
   readonly bans: ReadonlyMap<string, string>;
 }
 
 /**
- * Executes the committed log, entry by entry, with two chats that must agree: the reference model, which shares no code with the rules,
- * and the real state machine with no faults around it, which was never restored from a snapshot. It drops what was submitted twice by its
- * own count, so that a replica that does not is found out.
+ * Executes the committed log on two chats that must agree: the reference model, and a real state machine that
+ * sees no faults and never loads a snapshot. It drops duplicate submissions independently, to catch a replica
+ * that does not.
  */
 export class ReferenceLog {
   readonly executed: Executed[] = [];
-  /** What was executed for a connection: by node, incarnation and number. */
+  /** Executed commands by node, incarnation and connection number. */
   readonly byConnection = new Map<string, Extract<Executed, { kind: 'command' }>[]>();
-  /** What was executed, and remembered, for a client's number. */
+  /** Executed commands with remembered results, by client key and request number. */
   readonly byNumber = new Map<string, Extract<Executed, { kind: 'command' }>>();
-  /** How often a message of this text was sent. */
+  /** How often each text was sent. */
   readonly sends = new Map<string, number>();
-  /** How often somebody was given this name, or was refused it. */
+  /** How often an account with each name was created. */
   readonly creations = new Map<string, number>();
   readonly names: NamesFrom[] = [
     { ordinal: 0, names: [], registration: 'open', invitations: [], bans: new Map() },
@@ -92,7 +92,10 @@ export class ReferenceLog {
   readonly #second: 'rooms' | 'made-up';
   readonly #machine: ChatMachine;
 
-  /** `second`: what the second version of the rules is in this run. */
+  /**
+   * `second`: whether version 2 of the rules is the real one with rooms, or a made-up one that tests
+   * upgrades.
+   */
   constructor(second: 'rooms' | 'made-up') {
     this.#second = second;
     this.#machine = new ChatMachine(second === 'rooms' ? RELEASE_WITH_ROOMS : NEXT_RELEASE);
@@ -131,7 +134,7 @@ export class ReferenceLog {
     return this.executed.length;
   }
 
-  /** How much had been executed when this entry and all before it had been. */
+  /** The number of items executed up to and including this entry. */
   ordinalAt(index: number): number {
     let low = 0;
     let high = this.executed.length;
@@ -215,27 +218,33 @@ export class ReferenceLog {
     });
   }
 
-  /** The machine and the model come to the same. */
+  /** Applies a command to the machine and the model, and checks that their results agree. */
   #apply(committed: CommittedCommand, command: ChatCommand | null): ChatResult {
     const { index, node, clusterTimeMs } = committed;
-    const then = command?.connection === 0 ? this.promises.before(command.body, this.ordinal + 1) : null;
-    const said = this.#machine.apply(committed);
-    const expected = this.#judge(node, command, clusterTimeMs, said);
-    then?.(said);
+    const checkResult =
+      command?.connection === 0 ? this.promises.before(command.body, this.ordinal + 1) : null;
+    const machineResult = this.#machine.apply(committed);
+    const expected = this.#applyToModel(node, command, clusterTimeMs, machineResult);
+    checkResult?.(machineResult);
     if (this.chat !== null) this.promises.look(this.chat.state);
-    if (command !== null && this.behaviour > 5) this.version6.after(command.body, said);
-    if (!sameResult(expected, said))
+    if (command !== null && this.behaviour > 5) this.version6.after(command.body, machineResult);
+    if (!sameResult(expected, machineResult))
       throw new BrokenInvariant(
         'Results Equal The Reference Model',
-        `entry ${index}: ${JSON.stringify(command?.body)} of ${node} came to ${JSON.stringify(said)}, and the model says ${JSON.stringify(expected)}`,
+        `entry ${index}: ${JSON.stringify(command?.body)} of ${node} came to ${JSON.stringify(machineResult)}, and the model says ${JSON.stringify(expected)}`,
       );
     return expected;
   }
 
-  #judge(node: string, command: ChatCommand | null, atMs: number, said: ChatResult): ChatResult {
+  #applyToModel(
+    node: string,
+    command: ChatCommand | null,
+    atMs: number,
+    machineResult: ChatResult,
+  ): ChatResult {
     if (command === null || this.chat === null) return { kind: 'unreadable' };
     const body = this.#second === 'rooms' ? command.body : byRulesOf(this.behaviour, command.body);
-    return this.chat.apply(node, { ...command, body }, atMs, said);
+    return this.chat.apply(node, { ...command, body }, atMs, machineResult);
   }
 
   #note(
@@ -252,15 +261,15 @@ export class ReferenceLog {
     if (request !== null && client !== undefined && isNew)
       this.byNumber.set(`${client}#${request.number}`, executed);
     if (!isNew) return;
-    const isSaid = result.kind === 'sent' || (result.kind === 'done' && SAYING.has(result.deed));
-    const text = isSaid ? firstTextOf(body) : undefined;
+    const isSent = result.kind === 'sent' || (result.kind === 'done' && SENDING_RESULTS.has(result.deed));
+    const text = isSent ? firstTextOf(body) : undefined;
     if (text !== undefined) count(this.sends, text);
     if (result.kind === 'created') count(this.creations, result.name);
     const names = this.chat?.state.names ?? [];
-    // A webhook brings a bot with it, and the bot goes with the room.
-    const areOthers = names.join() !== this.names.at(-1)?.names.join();
-    if (areOthers || result.kind === 'deleted' || result.kind === 'ordered' || body.kind === 'invitation')
-      this.names.push({ ordinal, names, ...whoMayEnter(this.#machine, names) });
+    // Names also change when a webhook's bot is created, or deleted with its room.
+    const namesChanged = names.join() !== this.names.at(-1)?.names.join();
+    if (namesChanged || result.kind === 'deleted' || result.kind === 'ordered' || body.kind === 'invitation')
+      this.names.push({ ordinal, names, ...accessState(this.#machine, names) });
   }
 
   #clientAt(node: string, connection: number): string | undefined {
@@ -291,8 +300,8 @@ export class ReferenceLog {
   }
 }
 
-/** What nodes know of who may come in, without asking the cluster. */
-function whoMayEnter(machine: ChatMachine, names: readonly string[]): Omit<NamesFrom, 'ordinal' | 'names'> {
+/** The state by which a node refuses registrations and logins locally. */
+function accessState(machine: ChatMachine, names: readonly string[]): Omit<NamesFrom, 'ordinal' | 'names'> {
   const people = machine.people();
   const bans = names.flatMap((name) => {
     const ban = people?.byName(name)?.ban ?? null;
@@ -305,8 +314,8 @@ function whoMayEnter(machine: ChatMachine, names: readonly string[]): Omit<Names
   };
 }
 
-/** What was done by commands that send a text. */
-const SAYING: ReadonlySet<string> = new Set(['said', 'replied', 'noticed']);
+/** The result words of commands that send a text. */
+const SENDING_RESULTS: ReadonlySet<string> = new Set(['said', 'replied', 'noticed']);
 
 function count(counts: Map<string, number>, key: string): void {
   counts.set(key, (counts.get(key) ?? 0) + 1);

@@ -8,52 +8,56 @@ import type { RefAccount, RefConnection, ReferenceState } from './reference-stat
 
 type Of<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
 
-/** What an operator stores of a password that serves once. */
-const SERVES_ONCE = 'simulated$made';
+/** The stored hash of a one-time password set by an operator. */
+const ONE_TIME_PASSWORD_HASH = 'simulated$made';
 
-/** Logins by something else than the account's password. Whether they are let in is for the machine to say; who is logged in then is not. */
+/**
+ * Logins by app password, single sign-on (`vouch`) or reset link. The real machine decides whether they
+ * succeed; the model tracks who is logged in.
+ */
 export function letIn(
   state: ReferenceState,
   here: RefConnection,
   body: Of<'log-in-app' | 'vouch' | 'renew-password'>,
-  said: ChatResult,
+  machineResult: ChatResult,
 ): ChatResult {
-  if (said.kind === 'created' && body.kind === 'vouch') {
-    const made = state.addAccount(said.name, NO_PASSWORD);
-    made.isOfCompany = true;
+  if (machineResult.kind === 'created' && body.kind === 'vouch') {
+    const made = state.addAccount(machineResult.name, NO_PASSWORD);
+    made.usesSso = true;
     logIn(state, here, made.index);
-    return said;
+    return machineResult;
   }
-  const account = said.kind === 'logged-in' ? state.accountCalled(said.name) : undefined;
-  if (account === undefined) return said;
+  const account = machineResult.kind === 'logged-in' ? state.accountCalled(machineResult.name) : undefined;
+  if (account === undefined) return machineResult;
   if (body.kind === 'log-in-app') {
     const [app = ''] = [...account.apps].find(([, key]) => key === body.key) ?? [];
     logIn(state, here, account.index, app);
-    return said;
+    return machineResult;
   }
-  if (body.kind === 'vouch') account.isOfCompany = true;
+  if (body.kind === 'vouch') account.usesSso = true;
   const { passwordHash } = account;
   if (body.kind === 'renew-password') setPassword(account, body.passwordHash);
-  // Nobody else comes in by what let anybody in, or was to be replaced.
-  else if (passwordHash === null || passwordHash === SERVES_ONCE) setPassword(account, NO_PASSWORD);
+  // An account without a password, or with a one-time password, no longer accepts password logins.
+  else if (passwordHash === null || passwordHash === ONE_TIME_PASSWORD_HASH)
+    setPassword(account, NO_PASSWORD);
   if (body.kind === 'renew-password' || passwordHash === null) logOut(state, account, here);
   logIn(state, here, account.index);
-  return said;
+  return machineResult;
 }
 
-/** Passwords of programs: whoever is logged in by one is logged out when it ends, and nobody else is. */
+/** Creates or revokes an app password. That logs out exactly the clients that used it. */
 export function changeApps(
   state: ReferenceState,
   account: RefAccount,
   body: Of<'app' | 'unapp'>,
-  said: ChatResult,
+  machineResult: ChatResult,
 ): ChatResult {
-  if (said.kind !== 'done') return said;
+  if (machineResult.kind !== 'done') return machineResult;
   const name = body.name.toLowerCase();
   if (body.kind === 'app') {
-    if (account.apps.get(name) === body.key) return said;
+    if (account.apps.get(name) === body.key) return machineResult;
     account.apps.set(name, body.key);
-    // What was typed before may have been this.
+    // Invalidates password checks in flight, which may have been for this password.
     account.credentialVersion += 1;
   } else account.apps.delete(name);
   const { session } = account;
@@ -61,21 +65,21 @@ export function changeApps(
     session?.kind === 'client' ? state.clients.get(session.key) : state.connections.get(session?.at ?? '');
   if (holder?.app === name) endSession(state, account.index);
   for (const device of devicesOf(state, account.index)) if (device.app === name) device.account = null;
-  return said;
+  return machineResult;
 }
 
 /**
- * Whoever has signed in at the company too long ago is logged out, and nobody else. Passwords of programs stay. No run is as long as a day: a login there is
- * too old if it is good for none.
+ * Logs out exactly the accounts whose single sign-on has expired; app passwords stay. No run lasts a day, so
+ * a login expires only if it is valid for 0 days.
  */
-export function rest(state: ReferenceState, said: ChatResult): ChatResult {
+export function rest(state: ReferenceState, machineResult: ChatResult): ChatResult {
   const { isOn, days } = state.provider;
   if (!isOn || days > 0) return { kind: 'ordered', subject: '', count: 0 };
-  for (const { index, isOfCompany } of state.accounts.values()) {
-    if (!isOfCompany) continue;
+  for (const { index, usesSso } of state.accounts.values()) {
+    if (!usesSso) continue;
     endSession(state, index);
     for (const device of devicesOf(state, index)) device.account = null;
   }
-  // Push notices count, too, and only the machine knows of these.
-  return said;
+  // The count includes push subscriptions, which only the real machine knows.
+  return machineResult;
 }

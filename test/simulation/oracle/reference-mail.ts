@@ -1,6 +1,9 @@
 import type { ReferenceState, RefAccount, RefClient, RefConnection, RefFlight } from './reference-state.ts';
 
-/** Where the model keeps messages: in a mailbox, on the way to a connection, held by a client's reply, or nowhere. */
+/**
+ * Sends all messages in the account's mailbox to a connection. In the model, an undelivered message is in a
+ * mailbox, in flight to a connection, or held by a client's reply.
+ */
 
 export function pushMailbox(state: ReferenceState, account: number, to: string, by: RefFlight['by']): void {
   const owner = state.accounts.get(account);
@@ -24,7 +27,7 @@ export function send(
   if (owner !== undefined) owner.outstanding += 1;
 }
 
-/** What is in flight and meant by `wanted` has arrived. */
+/** Marks the in-flight messages that match `wanted` as delivered. */
 export function arrive(
   state: ReferenceState,
   connection: RefConnection,
@@ -35,7 +38,9 @@ export function arrive(
   for (const { account, message } of arrived) forget(state, account, message);
 }
 
-/** What is in flight and meant by `wanted` goes back, mailbox by mailbox; to a program that is online it goes out again. */
+/**
+ * Returns the in-flight messages that match `wanted` to their mailboxes. An online client is sent them again.
+ */
 export function goBack(
   state: ReferenceState,
   connection: RefConnection,
@@ -55,9 +60,9 @@ export function putBack(state: ReferenceState, account: number, messages: readon
   const owner = state.accounts.get(account);
   if (owner === undefined) return;
   owner.outstanding -= messages.length;
-  // What a device has received meanwhile is no longer what nobody has.
+  // Messages that a device has received meanwhile count as delivered.
   const received = Math.max(...devicesOf(state, account).map((it) => it.received ?? 0), 0);
-  for (const message of messages) if (message <= received) done(state, message);
+  for (const message of messages) if (message <= received) markDelivered(state, message);
   const back = messages.filter((it) => it > received);
   owner.mailbox = [...owner.mailbox, ...back].sort((a, b) => a - b);
   if (owner.session?.kind !== 'client') return;
@@ -65,28 +70,28 @@ export function putBack(state: ReferenceState, account: number, messages: readon
   if (online !== null && state.connections.has(online)) pushMailbox(state, account, online, 'push');
 }
 
-/** A message that was deleted leaves the mailbox unread, if it is there. */
+/** Removes a deleted message from the mailbox, if it is there. */
 export function takeBack(state: ReferenceState, account: number, message: number): void {
   const owner = state.accounts.get(account);
   if (owner?.mailbox.includes(message) !== true) return;
   owner.mailbox = owner.mailbox.filter((it) => it !== message);
-  done(state, message);
+  markDelivered(state, message);
 }
 
-/** An outstanding message is done with. */
+/** Marks an outstanding message as delivered. */
 export function forget(state: ReferenceState, account: number, message: number): void {
   const owner = state.accounts.get(account);
   if (owner !== undefined) owner.outstanding -= 1;
-  done(state, message);
+  markDelivered(state, message);
 }
 
-/** Nobody waits for the message any more. */
-function done(state: ReferenceState, message: number): void {
+/** Removes the message from the undelivered ones. */
+function markDelivered(state: ReferenceState, message: number): void {
   state.stored.delete(message);
   state.talk?.received(message);
 }
 
-/** Everything for the account counts as read, wherever it is on its way. */
+/** Marks all messages for the account as delivered, wherever they are. */
 export function emptyFor(state: ReferenceState, account: number): void {
   for (const connection of state.connections.values())
     arrive(state, connection, (it) => it.account === account);
@@ -99,24 +104,27 @@ export function emptyFor(state: ReferenceState, account: number): void {
   const owner = state.accounts.get(account);
   const kept = owner?.mailbox ?? [];
   if (owner !== undefined) owner.mailbox = [];
-  for (const message of kept) done(state, message);
+  for (const message of kept) markDelivered(state, message);
 }
 
 /** Devices that are logged in as the account. */
 export const devicesOf = (state: ReferenceState, account: number): readonly RefClient[] =>
   [...state.clients.values()].filter((it) => it.account === account && it.received !== null);
 
-/** A device has received everything up to this message: it leaves the mailbox, too. */
+/** Records that a device received everything up to this message, and removes those from the mailbox. */
 export function receive(state: ReferenceState, device: RefClient, upTo: number): void {
   const owner = device.account === null ? undefined : state.accounts.get(device.account);
   if (owner === undefined || upTo <= (device.received ?? 0)) return;
   device.received = upTo;
   const received = owner.mailbox.filter((it) => it <= upTo);
   owner.mailbox = owner.mailbox.filter((it) => it > upTo);
-  for (const message of received) done(state, message);
+  for (const message of received) markDelivered(state, message);
 }
 
-/** A new message goes to where the account is logged in, or else into its mailbox. Says whether it is on its way. */
+/**
+ * Sends a new message to the account's connection, or else stores it in the mailbox. Returns whether it was
+ * sent.
+ */
 export function deliver(state: ReferenceState, { index, mailbox, session }: RefAccount, id: number): boolean {
   const at =
     session?.kind === 'connection'

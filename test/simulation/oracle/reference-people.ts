@@ -19,106 +19,114 @@ export const refused = (why: Refusal, subject: string, limit = 0): ChatResult =>
   limit,
 });
 
-/** How much room each may take, as the model keeps it from version 3 of the rules on. */
+/** The model's per-user quotas, from version 3 of the rules on. */
 export class ReferencePeople {
   readonly #state: ReferenceState;
-  readonly #talk: ReferenceTalk;
-  /** What was sent before counts for nobody. */
+  readonly #conversations: ReferenceTalk;
+  /** The first message ID that counts against a quota. */
   readonly countedFrom: number;
 
-  constructor(state: ReferenceState, talk: ReferenceTalk) {
+  constructor(state: ReferenceState, conversations: ReferenceTalk) {
     this.#state = state;
-    this.#talk = talk;
+    this.#conversations = conversations;
     this.countedFrom = state.messages.length + 1;
   }
 
-  /** Messages that nobody has read, of this sender, be it to this recipient. */
+  /** The number of undelivered messages from this sender, optionally only to this recipient. */
   unread(sender: number, recipient: number | null = null): number {
     return [...this.#state.stored].filter((id) => {
-      const isHis = id >= this.countedFrom && this.#talk.lines.get(id)?.sender === sender;
-      return isHis && (recipient === null || this.#state.messages[id - 1]?.account === recipient);
+      const isFromSender = id >= this.countedFrom && this.#conversations.lines.get(id)?.sender === sender;
+      return isFromSender && (recipient === null || this.#state.messages[id - 1]?.account === recipient);
     }).length;
   }
 
-  /** The less is left in a mailbox, or in all, the less one sender may have there: whoever has nothing there may always send. */
+  /**
+   * The refusal if the sender is over quota. The quota shrinks as the mailbox, or the whole store, fills up.
+   * A sender with no undelivered messages may always send.
+   */
   overShare(sender: RefAccount, recipient: RefAccount): ChatResult | null {
     const { limits, stored } = this.#state;
     const left = limits.mailboxMessages - recipient.mailbox.length - recipient.outstanding;
-    const his = this.unread(sender.index, recipient.index);
-    if (his > 0 && his >= (2 * left ** 2) / limits.mailboxMessages)
-      return refused('unread-by', recipient.name, his);
+    const fromSender = this.unread(sender.index, recipient.index);
+    if (fromSender > 0 && fromSender >= (2 * left ** 2) / limits.mailboxMessages)
+      return refused('unread-by', recipient.name, fromSender);
     const all = this.unread(sender.index);
     const room = limits.storedMessages - stored.size;
     return all > 0 && all >= room ** 2 / 4 / limits.storedMessages ? refused('unread-in-all', '', all) : null;
   }
 
-  /** The fewer there can still be, the fewer one may own. */
-  tooManyRooms(by: number, name: string): ChatResult | null {
-    const owned = this.#talk.rooms.filter(({ owner }) => owner === by).length;
-    const left = this.#talk.limits.rooms - this.#talk.rooms.filter(({ of }) => of === null).length;
-    return owned > 0 && owned >= left ** 2 / 4 / this.#talk.limits.rooms
+  /** The refusal if the account owns too many rooms. The quota shrinks as the room limit nears. */
+  tooManyRooms(account: number, name: string): ChatResult | null {
+    const owned = this.#conversations.rooms.filter(({ owner }) => owner === account).length;
+    const left =
+      this.#conversations.limits.rooms - this.#conversations.rooms.filter(({ of }) => of === null).length;
+    return owned > 0 && owned >= left ** 2 / 4 / this.#conversations.limits.rooms
       ? refused('rooms-owned', name, owned)
       : null;
   }
 }
 
-/** What an operator orders, as far as it matters to messages. Whether it can be done, and all the rest, is for the machine to say. */
+/**
+ * Applies an operator command as far as it affects messages. The real machine decides whether it succeeds.
+ */
 export function operate(
   state: ReferenceState,
-  talk: ReferenceTalk,
-  { by, order }: Of<'operate'>,
-  said: ChatResult,
+  conversations: ReferenceTalk,
+  { by, order: command }: Of<'operate'>,
+  machineResult: ChatResult,
 ): ChatResult {
-  if (said.kind !== 'ordered') return said;
-  if (order.kind === 'add') state.addAccount(order.name, order.passwordHash);
-  if (order.kind === 'login') {
-    const { days } = order.issuer === '' ? state.provider : order;
-    state.provider = { isOn: order.login === 'on', days };
+  if (machineResult.kind !== 'ordered') return machineResult;
+  if (command.kind === 'add') state.addAccount(command.name, command.passwordHash);
+  if (command.kind === 'login') {
+    const { days } = command.issuer === '' ? state.provider : command;
+    state.provider = { isOn: command.login === 'on', days };
   }
-  if (order.kind === 'hook' || order.kind === 'unhook') return talk.hooks.change(by, order, said);
-  const account = 'name' in order ? state.accountCalled(order.name) : undefined;
-  if (account === undefined) return said;
+  if (command.kind === 'hook' || command.kind === 'unhook')
+    return conversations.hooks.change(by, command, machineResult);
+  const account = 'name' in command ? state.accountCalled(command.name) : undefined;
+  if (account === undefined) return machineResult;
   const { index } = account;
-  switch (order.kind) {
+  switch (command.kind) {
     case 'reset':
-      setPassword(account, order.passwordHash);
+      setPassword(account, command.passwordHash);
       logOut(state, account, null);
-      return said;
+      return machineResult;
     case 'log-out':
     case 'ban':
       logOut(state, account, null);
-      return said;
+      return machineResult;
     case 'clear': {
-      const mail = order.mail === 'kept' ? account.mailbox.slice(0, MAX_CLEARED) : sentBy(state, talk, index);
-      for (const id of mail) remove(state, talk, id);
-      return { ...said, count: mail.length };
+      const mail =
+        command.mail === 'kept' ? account.mailbox.slice(0, MAX_CLEARED) : sentBy(state, conversations, index);
+      for (const id of mail) remove(state, conversations, id);
+      return { ...machineResult, count: mail.length };
     }
     case 'delete':
       logOut(state, account, null);
       emptyFor(state, index);
-      leaveAllRooms(talk, account);
+      leaveAllRooms(conversations, account);
       state.removeAccount(index);
-      endPairs(state, talk);
-      return said;
+      endPairs(state, conversations);
+      return machineResult;
     default:
-      return said;
+      return machineResult;
   }
 }
 
-/** In mailboxes, and not on its way. */
-function sentBy(state: ReferenceState, talk: ReferenceTalk, sender: number): readonly number[] {
+/** The sender's messages that wait in mailboxes, excluding those in flight. */
+function sentBy(state: ReferenceState, conversations: ReferenceTalk, sender: number): readonly number[] {
   const from = state.people?.countedFrom ?? 0;
   const mailboxes = [...state.accounts.values()].flatMap(({ mailbox }) => mailbox);
-  return mailboxes.filter((id) => id >= from && talk.lines.get(id)?.sender === sender);
+  return mailboxes.filter((id) => id >= from && conversations.lines.get(id)?.sender === sender);
 }
 
-function remove(state: ReferenceState, talk: ReferenceTalk, id: number): void {
+function remove(state: ReferenceState, conversations: ReferenceTalk, id: number): void {
   for (const account of state.accounts.values()) account.mailbox = account.mailbox.filter((it) => it !== id);
   state.stored.delete(id);
-  talk.remove(id);
+  conversations.remove(id);
 }
 
-const SAID: ReadonlySet<string> = new Set([
+const PURGEABLE_KINDS: ReadonlySet<string> = new Set([
   'text',
   'edited',
   'notice',
@@ -128,39 +136,39 @@ const SAID: ReadonlySet<string> = new Set([
   'topic',
 ]);
 
-/** A node removes what an account said. What is on its way to somebody only loses its text. */
+/** Purges an account's messages. A message in flight only loses its text. */
 export function unsay(
   state: ReferenceState,
-  talk: ReferenceTalk,
+  conversations: ReferenceTalk,
   { account, messages, ended }: Of<'unsay'>,
 ): ChatResult {
-  const by = state.accounts.get(account);
-  if (by === undefined) return { kind: 'ordered', subject: '', count: 0 };
+  const author = state.accounts.get(account);
+  if (author === undefined) return { kind: 'ordered', subject: '', count: 0 };
   const mailboxes = new Set([...state.accounts.values()].flatMap(({ mailbox }) => mailbox));
   const lines = [...new Set(messages)]
-    .flatMap((id) => talk.lines.get(id) ?? [])
-    .filter(({ sender, kind }) => sender === account && SAID.has(kind));
+    .flatMap((id) => conversations.lines.get(id) ?? [])
+    .filter(({ sender, kind }) => sender === account && PURGEABLE_KINDS.has(kind));
   const texts = lines.filter(({ kind }) => ['text', 'edited', 'notice'].includes(kind));
   const underway = texts.filter(({ id }) => state.stored.has(id) && !mailboxes.has(id));
   const received = lines.filter(({ id }) => !state.stored.has(id));
   for (const { conversation, first, last, isSeen } of ended) {
-    const where = talk.conversations[conversation - 1];
-    if (where?.standing !== 'living') continue;
-    // Nobody is in a room that an import still brings.
+    const where = conversations.conversations[conversation - 1];
+    if (where?.status !== 'living') continue;
+    // A room that is still being imported has no members.
     if (where.kind === 'room' && ![...where.places.values()].some(({ kind }) => kind === 'member')) continue;
     const others = where.kind === 'pair' ? [...where.people.keys()].filter((it) => it !== account) : [];
     const isWatched =
       where.kind === 'pair' && where.people.has(account) && isOnline(state, others[0] ?? account);
     if (!isSeen && !isWatched && ![...underway, ...received].some((it) => it.conversation === where))
       continue;
-    const text = `removed what ${by.name} wrote from ${first} to ${last}`;
-    talk.add(where, { kind: 'clearing', sender: 0, from: 'an operator', about: 0, text });
+    const text = `removed what ${author.name} wrote from ${first} to ${last}`;
+    conversations.add(where, { kind: 'clearing', sender: 0, from: 'an operator', about: 0, text });
   }
   for (const { id } of lines) if (state.stored.has(id)) state.removed.add(id);
-  for (const { id } of lines) if (mailboxes.has(id)) remove(state, talk, id);
-  for (const line of underway) talk.rewrite(line, 'deleted', '');
-  for (const { id } of received) talk.remove(id);
-  return { kind: 'ordered', subject: by.name, count: texts.length };
+  for (const { id } of lines) if (mailboxes.has(id)) remove(state, conversations, id);
+  for (const line of underway) conversations.rewrite(line, 'deleted', '');
+  for (const { id } of received) conversations.remove(id);
+  return { kind: 'ordered', subject: author.name, count: texts.length };
 }
 
 export function setPassword(account: RefAccount, passwordHash: string): void {
@@ -168,19 +176,21 @@ export function setPassword(account: RefAccount, passwordHash: string): void {
   account.credentialVersion += 1;
 }
 
-/** Ends all logins of the account but that of this connection, and the passwords of programs. */
-export function logOut(state: ReferenceState, account: RefAccount, but: RefConnection | null): void {
-  const mine = but === null ? undefined : clientOf(state, but);
+/** Ends all logins of the account except that of the connection `except`, and revokes its app passwords. */
+export function logOut(state: ReferenceState, account: RefAccount, except: RefConnection | null): void {
+  const mine = except === null ? undefined : clientOf(state, except);
   const { session } = account;
   const isMine =
     session !== null &&
-    (session.kind === 'client' ? session.key === mine?.key : session.at === but?.key && mine === undefined);
+    (session.kind === 'client'
+      ? session.key === mine?.key
+      : session.at === except?.key && mine === undefined);
   if (!isMine) endSession(state, account.index);
   account.apps.clear();
   for (const device of devicesOf(state, account.index)) if (device !== mine) device.account = null;
 }
 
-/** Is the password known to be the one that the account has now? */
+/** Whether the proof is a check against the account's current password, and with which outcome. */
 export function judge(account: RefAccount, proof: LoginProof): 'proven' | 'refused' | 'not-checked' {
   if (account.passwordHash === null) return 'proven';
   const isCurrent =
@@ -197,11 +207,11 @@ export function changePassword(
   here: RefConnection | undefined,
   account: RefAccount,
   { proof, passwordHash }: Of<'change-password'>,
-  said: ChatResult,
+  machineResult: ChatResult,
 ): ChatResult {
-  if (here === undefined || said.kind !== 'done') return said;
+  if (here === undefined || machineResult.kind !== 'done') return machineResult;
   if (judge(account, proof) !== 'proven') return { kind: 'check-again' };
   setPassword(account, passwordHash);
   logOut(state, account, here);
-  return said;
+  return machineResult;
 }

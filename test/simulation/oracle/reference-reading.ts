@@ -1,3 +1,5 @@
+/* What an account may read, in the reference model. */
+
 import type {
   ChatSummary,
   Line,
@@ -9,86 +11,101 @@ import type { ReferenceState } from './reference-state.ts';
 import { clientOf } from './reference-sessions.ts';
 import type { RefConversation, RefLine, RefPair, RefRoom, ReferenceTalk } from './reference-talk.ts';
 
-/** What an account may read, in the model. */
-
-/** What rings, what is at the top of a list, and how people call themselves, is for the machine to say. */
+/** The model leaves notification settings, stars and display names to the real machine. */
 type RefSummary = Omit<ChatSummary, 'notifications' | 'isStarred'>;
 type RefMember = Omit<MemberSummary, 'displayName'>;
 
 const isText = ({ kind }: RefLine): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
 
-/** Was the account blocking the sender when this was said in a room? */
+/** Whether the account was blocking the sender when this room line was written. */
 export const wasBlocked = (
-  talk: ReferenceTalk,
+  conversations: ReferenceTalk,
   account: number,
   { conversation, sender }: RefLine,
   id: number,
 ) =>
   conversation.kind === 'room' &&
-  talk.blocks
+  conversations.blocks
     .get(account)
     ?.some(({ who, after, upTo }) => who === sender && id > after && id <= (upTo ?? Infinity)) === true;
 
-/** Whoever left reads nothing; whom one has blocked says nothing in rooms either. `id`: of the line, or of the message that it is about. */
-function mayRead(talk: ReferenceTalk, account: number, line: RefLine, id: number = line.id): boolean {
+/**
+ * Only current members read a room, and lines of blocked senders are hidden. `id`: of the line, or of the
+ * message that it refers to.
+ */
+function mayRead(
+  conversations: ReferenceTalk,
+  account: number,
+  line: RefLine,
+  id: number = line.id,
+): boolean {
   const { conversation } = line;
-  if (conversation.standing !== 'living') return false;
+  if (conversation.status !== 'living') return false;
   if (conversation.kind === 'pair') return conversation.people.has(account);
-  const place = conversation.places.get(account);
-  if (place?.kind !== 'member' || wasBlocked(talk, account, line, id)) return false;
-  return id >= place.from;
+  const membership = conversation.places.get(account);
+  if (membership?.kind !== 'member' || wasBlocked(conversations, account, line, id)) return false;
+  return id >= membership.from;
 }
 
-/** What the account sees of a line; null: nothing. An edit or a deletion goes by the message that it is about. */
-function seenOf(talk: ReferenceTalk, account: number, line: RefLine): Pick<RefLine, 'kind' | 'text'> | null {
+/** What the account sees of a line; null: nothing. An edit or deletion is visible if its message is. */
+function seenOf(
+  conversations: ReferenceTalk,
+  account: number,
+  line: RefLine,
+): Pick<RefLine, 'kind' | 'text'> | null {
   const { kind, about } = line;
   const isOfOther = kind === 'edit' || kind === 'deletion';
-  if (!mayRead(talk, account, line, isOfOther ? about : line.id)) return null;
-  if (isText(line)) return isTakenBack(talk, account, line) ? { kind: 'deleted', text: '' } : line;
+  if (!mayRead(conversations, account, line, isOfOther ? about : line.id)) return null;
+  if (isText(line))
+    return isLastEditHidden(conversations, account, line) ? { kind: 'deleted', text: '' } : line;
   if (kind !== 'edit') return line;
-  const now = talk.lines.get(about);
+  const now = conversations.lines.get(about);
   if (now === undefined) return null;
-  if (wasBlocked(talk, account, line, line.id)) return { kind: 'deletion', text: '' };
-  return { kind, text: isTakenBack(talk, account, now) ? '' : now.text };
+  if (wasBlocked(conversations, account, line, line.id)) return { kind: 'deletion', text: '' };
+  return { kind, text: isLastEditHidden(conversations, account, now) ? '' : now.text };
 }
 
-/** Was the message last changed into one that is hidden from the account? */
-function isTakenBack(talk: ReferenceTalk, account: number, message: RefLine): boolean {
-  const edit = talk.lastEdits.get(message.id);
-  if (edit !== undefined) return wasBlocked(talk, account, message, edit);
-  const edits = [...talk.lines.values()].filter(({ kind, about }) => kind === 'edit' && about === message.id);
+/** Whether the message's last edit is hidden from the account, because its sender was blocked then. */
+function isLastEditHidden(conversations: ReferenceTalk, account: number, message: RefLine): boolean {
+  const edit = conversations.lastEdits.get(message.id);
+  if (edit !== undefined) return wasBlocked(conversations, account, message, edit);
+  const edits = [...conversations.lines.values()].filter(
+    ({ kind, about }) => kind === 'edit' && about === message.id,
+  );
   const last = edits.at(-1);
-  return last !== undefined && wasBlocked(talk, account, message, last.id);
+  return last !== undefined && wasBlocked(conversations, account, message, last.id);
 }
 
-/** By themselves, devices are shown nothing that came from elsewhere, and of a room that shows all what is said while they are in it. */
-export function isShown(talk: ReferenceTalk, account: number, id: number): boolean {
-  const conversation = talk.lines.get(id)?.conversation;
+/**
+ * Whether the line is pushed to the account's devices. Imported lines and lines from before joining are not.
+ */
+export function isShown(conversations: ReferenceTalk, account: number, id: number): boolean {
+  const conversation = conversations.lines.get(id)?.conversation;
   if (id < (conversation?.shownFrom ?? 0)) return false;
   if (conversation?.kind !== 'room') return true;
-  const place = conversation.places.get(account);
-  return place?.kind === 'member' && id >= place.since;
+  const membership = conversation.places.get(account);
+  return membership?.kind === 'member' && id >= membership.since;
 }
 
-/** Who can read a line now that it has been said. */
-export function noteReaders(state: ReferenceState, talk: ReferenceTalk, id: number): void {
-  const line = talk.lines.get(id);
+/** Records which accounts can read a new line. */
+export function noteReaders(state: ReferenceState, conversations: ReferenceTalk, id: number): void {
+  const line = conversations.lines.get(id);
   if (line === undefined) return;
   for (const account of state.accounts.keys())
-    if (seenOf(talk, account, line) !== null) talk.ever.get(id)?.readers.add(account);
+    if (seenOf(conversations, account, line) !== null) conversations.ever.get(id)?.readers.add(account);
 }
 
-/** The account can read more than before, of what was said earlier, too. */
-export function noteReader(talk: ReferenceTalk, account: number): void {
-  for (const line of talk.lines.values())
-    if (seenOf(talk, account, line) !== null) talk.ever.get(line.id)?.readers.add(account);
+/** Records all lines that the account can read now, after it gained access to earlier ones. */
+export function noteReader(conversations: ReferenceTalk, account: number): void {
+  for (const line of conversations.lines.values())
+    if (seenOf(conversations, account, line) !== null) conversations.ever.get(line.id)?.readers.add(account);
 }
 
-/** Whom the account talks to: itself, where it is alone. */
+/** The other participant of a direct conversation, or the account itself if it is the only one. */
 export const otherSide = ({ people }: RefPair, account: number) =>
   [...people].find(([it]) => it !== account) ?? [...people][0]!;
 
-/** What the account calls the conversation. */
+/** The name of the conversation as the account sees it. */
 export function nameFor(state: ReferenceState, account: number, conversation: RefConversation): string {
   if (conversation.kind === 'room') return conversation.name;
   const [other, { name }] = otherSide(conversation, account);
@@ -97,50 +114,54 @@ export function nameFor(state: ReferenceState, account: number, conversation: Re
 
 export function conversationCalled(
   state: ReferenceState,
-  talk: ReferenceTalk,
+  conversations: ReferenceTalk,
   account: number,
   name: string,
 ): RefConversation | 'no-room' | 'not-a-member' | 'no-person' | 'no-conversation' {
   if (name.startsWith('#')) {
-    const room = talk.roomCalled(name);
+    const room = conversations.roomCalled(name);
     if (room === undefined) return 'no-room';
     return room.places.get(account)?.kind === 'member' ? room : 'not-a-member';
   }
   const person = state.accountCalled(name);
-  if (person !== undefined) return talk.pairOf(account, person.index) ?? 'no-conversation';
-  const gone = talk.conversations.find(
+  if (person !== undefined) return conversations.pairOf(account, person.index) ?? 'no-conversation';
+  const gone = conversations.conversations.find(
     (it) =>
       it.kind === 'pair' &&
-      it.standing === 'living' &&
+      it.status === 'living' &&
       it.people.has(account) &&
       nameFor(state, account, it) === name,
   );
   return gone ?? 'no-person';
 }
 
-/** Whether a line is one of somebody else's for the account, or none at all, by versions 1 to 3 of the rules. */
-export const knowsOf = (talk: ReferenceTalk, account: number, line: RefLine): boolean =>
-  mayRead(talk, account, line) && (line.kind !== 'edit' || talk.lines.has(line.about));
+/** Whether versions 1 to 3 of the rules treat the line as existing for this account. */
+export const knowsOf = (conversations: ReferenceTalk, account: number, line: RefLine): boolean =>
+  mayRead(conversations, account, line) && (line.kind !== 'edit' || conversations.lines.has(line.about));
 
 const isMessage = ({ kind }: RefLine): boolean => ['text', 'edited', 'notice', 'deleted'].includes(kind);
 
 /** The message that a command is about, if the account sees it. */
-export function messageFor(talk: ReferenceTalk, account: number, id: number): RefLine | null {
-  const line = talk.lines.get(id);
-  return line !== undefined && isMessage(line) && mayRead(talk, account, line) ? line : null;
+export function messageFor(conversations: ReferenceTalk, account: number, id: number): RefLine | null {
+  const line = conversations.lines.get(id);
+  return line !== undefined && isMessage(line) && mayRead(conversations, account, line) ? line : null;
 }
 
-/** Everything that the account may read, in order: what nobody has received of the time before conversations, and lines. */
-export function readableBy(state: ReferenceState, talk: ReferenceTalk, account: number): readonly Line[] {
+/** Everything that the account may read, in order: undelivered messages from version 1, and then lines. */
+export function readableBy(
+  state: ReferenceState,
+  conversations: ReferenceTalk,
+  account: number,
+): readonly Line[] {
   const old = [...state.stored]
-    .filter((id) => id < talk.first && state.messages[id - 1]!.account === account)
+    .filter((id) => id < conversations.first && state.messages[id - 1]!.account === account)
     .sort((a, b) => a - b)
     .map((it): Line => {
       const { id, from, wallTimeMs, text } = state.messages[it - 1]!;
       return { id, conversation: from, from, wallTimeMs, kind: 'text', about: 0, text };
     });
-  const lines = [...talk.lines.values()].flatMap((line): Line[] => {
-    const seen = seenOf(talk, account, line);
+  const lines = [...conversations.lines.values()].flatMap((line): Line[] => {
+    const seen = seenOf(conversations, account, line);
     const { sender: _, conversation, ...rest } = line;
     const { kind, text } = seen ?? line;
     return seen === null
@@ -151,18 +172,22 @@ export function readableBy(state: ReferenceState, talk: ReferenceTalk, account: 
 }
 
 /** The account's conversations, the newest first. */
-export function chatsOf(state: ReferenceState, talk: ReferenceTalk, account: number): readonly RefSummary[] {
-  const chats = talk.conversations.flatMap((it): RefSummary[] => {
+export function chatsOf(
+  state: ReferenceState,
+  conversations: ReferenceTalk,
+  account: number,
+): readonly RefSummary[] {
+  const chats = conversations.conversations.flatMap((it): RefSummary[] => {
     const mark =
-      it.standing !== 'living'
+      it.status !== 'living'
         ? undefined
         : it.kind === 'pair'
           ? it.people.get(account)
           : it.places.get(account);
     if (mark === undefined || !('read' in mark)) return [];
-    const lines = talk.linesOf(it);
+    const lines = conversations.linesOf(it);
     const seen = lines.flatMap((line) => {
-      const as = seenOf(talk, account, line);
+      const as = seenOf(conversations, account, line);
       return as === null ? [] : [{ ...line, ...as, kind: as.kind }];
     });
     const last = seen.at(-1);
@@ -184,36 +209,40 @@ export function chatsOf(state: ReferenceState, talk: ReferenceTalk, account: num
         unread: unread.length,
         receivedUpTo: received?.id ?? 0,
         writes: it.kind === 'room' ? it.writes : 'all',
-        talk: talkersOf(state, it, account),
+        talk: otherParticipants(state, it, account),
       },
     ];
   });
   return chats.sort((a, b) => b.last - a.last || (a.name < b.name ? -1 : 1));
 }
 
-/** The others for whom a talk was begun. */
-const talkersOf = (state: ReferenceState, it: RefConversation, account: number): readonly string[] | null =>
+/** The other participants of a group conversation; null for other conversations. */
+const otherParticipants = (
+  state: ReferenceState,
+  it: RefConversation,
+  account: number,
+): readonly string[] | null =>
   it.kind === 'pair' || it.of === null
     ? null
     : it.of.flatMap((one) => (one === account ? [] : (state.accounts.get(one)?.name ?? []))).sort();
 
 export function roomsFor(
   state: ReferenceState,
-  talk: ReferenceTalk,
+  conversations: ReferenceTalk,
   account: number,
 ): readonly RoomSummary[] {
-  return talk.rooms
+  return conversations.rooms
     .filter((it) => it.entry === 'open' || roleIn(it, account) !== 'none')
     .map((it) => {
       const { name, entry, shows, topic, writes, topics } = it;
-      const place = it.places.get(account);
-      const speaks = place?.kind === 'member' && place.speaks;
-      const rights = { writes, topics, speaks, talk: talkersOf(state, it, account) };
+      const membership = it.places.get(account);
+      const speaks = membership?.kind === 'member' && membership.speaks;
+      const rights = { writes, topics, speaks, talk: otherParticipants(state, it, account) };
       const members = [...it.places.values()].filter(({ kind }) => kind === 'member').length;
       return {
         name,
         displayName: it.displayName || undefined,
-        invitedBy: place?.kind === 'invited' ? state.accounts.get(place.by ?? 0)?.name : undefined,
+        invitedBy: membership?.kind === 'invited' ? state.accounts.get(membership.by ?? 0)?.name : undefined,
         entry,
         shows,
         members,
@@ -232,27 +261,29 @@ function roleIn({ owner, places }: RefRoom, account: number): RoomSummary['role'
 }
 
 function rankIn({ owner, places }: RefRoom, account: number): RoomSummary['rank'] {
-  const place = places.get(account);
-  if (place?.kind === 'banned') return 'banned';
-  return place?.kind === 'member' && place.rank === 'operator' && owner !== account ? 'operator' : null;
+  const membership = places.get(account);
+  if (membership?.kind === 'banned') return 'banned';
+  return membership?.kind === 'member' && membership.rank === 'operator' && owner !== account
+    ? 'operator'
+    : null;
 }
 
 export function membersOf(state: ReferenceState, room: RefRoom): readonly RefMember[] {
-  return [...room.places].flatMap(([account, place]): RefMember[] => {
-    const { kind } = place;
+  return [...room.places].flatMap(([account, membership]): RefMember[] => {
+    const { kind } = membership;
     if (state.talk?.departing?.has(account) === true) return [];
     const { name } = state.accounts.get(account)!;
     const role = room.owner === account ? 'owner' : 'member';
     const isOperator = rankIn(room, account) === 'operator';
     return kind === 'member'
-      ? [{ name, role, isOperator, speaks: place.speaks, isOnline: isOnline(state, account) }]
+      ? [{ name, role, isOperator, speaks: membership.speaks, isOnline: isOnline(state, account) }]
       : [];
   });
 }
 
-/** Does a living connection belong to the account, be it a device's or another one? */
+/** Whether any open connection, of a device or not, is logged in to the account. */
 export function isOnline(state: ReferenceState, account: number): boolean {
   return [...state.connections.values()].some(
-    (it) => (it.standing === 'client' ? clientOf(state, it)?.account : it.account) === account,
+    (it) => (it.status === 'client' ? clientOf(state, it)?.account : it.account) === account,
   );
 }

@@ -7,7 +7,7 @@ export interface ReferenceReply {
   readonly lines: readonly string[];
 }
 
-/** A file is not named to the one who sends it. */
+/** The text as the reply quotes it, with a count of files instead of their links. */
 function textOf(body: ChatCommand['body']): string {
   const count = body.kind === 'files' ? body.parts.length : 0;
   const files = count === 0 ? 'a file' : `${count} ${count === 1 ? 'file' : 'files'}`;
@@ -20,7 +20,10 @@ export function firstTextOf(body: ChatCommand['body']): string | undefined {
   return first !== undefined && 'text' in first ? plainText(first.text) : undefined;
 }
 
-/** The reply to a command as docs/protocol.md has it, without tags and facts. Of the texts of this simulator only: all of them plain. */
+/**
+ * The reply to a command according to docs/protocol.md, without tags and extra fields. Handles only plain
+ * texts, as the simulator sends no others.
+ */
 export function referenceReply({ body }: ChatCommand, result: ChatResult): ReferenceReply | null {
   const one = (code: string, line: string): ReferenceReply => ({ code, lines: [line] });
   switch (result.kind) {
@@ -66,7 +69,7 @@ export function referenceReply({ body }: ChatCommand, result: ChatResult): Refer
     case 'mailbox-not-empty':
       return one('not-empty', 'Please check your mailbox before deleting your account!');
     default:
-      // What only the machinery hears, or what is told in words that are no contract.
+      // Internal results, and replies whose wording the protocol does not fix.
       return null;
   }
 }

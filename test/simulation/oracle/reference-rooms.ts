@@ -6,7 +6,7 @@ import { conversationCalled, knowsOf, messageFor, noteReader, otherSide } from '
 import { takeBack } from './reference-mail.ts';
 import type { RefLine, RefPlace, RefRoom, ReferenceTalk } from './reference-talk.ts';
 
-type Asked = Extract<
+type RoomCommand = Extract<
   CommandBody,
   {
     readonly kind:
@@ -32,76 +32,95 @@ const refused = (why: Refusal, subject: string, limit = 0): ChatResult => ({
   limit,
 });
 
-export const done = (deed: string, subject: string, name: string, line: RefLine | null): ChatResult => ({
+export const done = (action: string, subject: string, name: string, line: RefLine | null): ChatResult => ({
   kind: 'done',
-  deed,
+  deed: action,
   subject,
   name,
   id: line?.id ?? 0,
   wallTimeMs: line?.wallTimeMs ?? 0,
 });
 
-/** What somebody who is logged in asks for in rooms and of history, in the model. */
+/**
+ * The model's commands for rooms, edits, read marks and blocking. In the log, `found` creates a room and
+ * `hand-on` transfers its ownership.
+ */
 export function executeTalk(
   state: ReferenceState,
-  talk: ReferenceTalk,
-  by: RefAccount,
-  body: Asked,
+  conversations: ReferenceTalk,
+  sender: RefAccount,
+  body: RoomCommand,
 ): ChatResult {
-  const full = isFull(state, talk);
+  const full = isFull(state, conversations);
   switch (body.kind) {
     case 'found':
-      return full ?? found(state, talk, by, body);
+      return full ?? found(state, conversations, sender, body);
     case 'join':
-      return full ?? join(talk, by, body.room);
+      return full ?? join(conversations, sender, body.room);
     case 'leave': {
-      const room = !talk.hasMargins ? undefined : talk.roomCalled(body.room);
-      if (room?.places.get(by.index)?.kind === 'invited') {
-        room.places.delete(by.index);
+      const room = !conversations.hasMargins ? undefined : conversations.roomCalled(body.room);
+      if (room?.places.get(sender.index)?.kind === 'invited') {
+        room.places.delete(sender.index);
         return done('declined', room.name, '', null);
       }
-      return inRoom(talk, by, body.room, (room) =>
-        done('left', room.name, '', leaveRoom(talk, room, by, null, '')),
+      return inRoom(conversations, sender, body.room, (room) =>
+        done('left', room.name, '', leaveRoom(conversations, room, sender, null, '')),
       );
     }
     case 'topic':
       return (
         full ??
-        inRoom(talk, by, body.room, (room) => {
-          const isOperator = isOperatorOf(room, by.index);
+        inRoom(conversations, sender, body.room, (room) => {
+          const isOperator = isOperatorOf(room, sender.index);
           if (room.topics === 'operators' && !isOperator) return refused('not-an-operator', room.name);
-          const silence = isOperator ? null : silenced(room, by);
+          const silence = isOperator ? null : silenced(room, sender);
           if (silence !== null) return silence;
           room.topic = body.topic;
           return done(
             body.topic === '' ? 'topic-cleared' : 'topic-set',
             room.name,
             '',
-            say(talk, room, by, 'topic', body.topic),
+            say(conversations, room, sender, 'topic', body.topic),
           );
         })
       );
     case 'invite':
-      return full ?? inRoom(talk, by, body.room, (room) => invite(state, talk, room, by, body.name));
+      return (
+        full ??
+        inRoom(conversations, sender, body.room, (room) =>
+          invite(state, conversations, room, sender, body.name),
+        )
+      );
     case 'remove':
-      return (!talk.hasMargins ? ofOwner : ofOperator)(state, talk, by, body, (room, person) => {
-        const left = putOut(talk, room, by, person, { kind: 'barred' });
-        return done('removed', room.name, person.name, left);
-      });
+      return (!conversations.hasMargins ? asOwner : asRoomOperator)(
+        state,
+        conversations,
+        sender,
+        body,
+        (room, person) => {
+          const left = putOut(conversations, room, sender, person, { kind: 'barred' });
+          return done('removed', room.name, person.name, left);
+        },
+      );
     case 'hand-on':
-      return ofOwner(state, talk, by, body, (room, person) => {
+      return asOwner(state, conversations, sender, body, (room, person) => {
         room.owner = person.index;
-        return done('handed-on', room.name, person.name, say(talk, room, by, 'owner', person.name));
+        return done(
+          'handed-on',
+          room.name,
+          person.name,
+          say(conversations, room, sender, 'owner', person.name),
+        );
       });
     case 'edit':
-      return full ?? rewrite(state, talk, by, body.message, 'edited', body.text);
+      return full ?? rewrite(state, conversations, sender, body.message, 'edited', body.text);
     case 'erase':
-      return rewrite(state, talk, by, body.message, 'deleted', '');
+      return rewrite(state, conversations, sender, body.message, 'deleted', '');
     case 'read': {
-      const there = conversationCalled(state, talk, by.index, body.conversation);
+      const there = conversationCalled(state, conversations, sender.index, body.conversation);
       if (typeof there === 'string') return refused(there, body.conversation);
-      const last = talk.linesOf(there).at(-1)?.id ?? 0;
-      const mark = there.kind === 'pair' ? there.people.get(by.index) : there.places.get(by.index);
+      const last = conversations.linesOf(there).at(-1)?.id ?? 0;
+      const mark = there.kind === 'pair' ? there.people.get(sender.index) : there.places.get(sender.index);
       if (mark === undefined || !('read' in mark)) return refused('not-a-member', body.conversation);
       const upTo = Math.min(body.message, last);
       if (upTo > mark.read || body.seen) mark.unread = 0;
@@ -110,346 +129,417 @@ export function executeTalk(
     }
     case 'block':
     case 'unblock':
-      return block(state, talk, by, body);
+      return block(state, conversations, sender, body);
     default:
       return body satisfies never;
   }
 }
 
-/** Why nothing new can be said; null if it can. */
-export function isFull({ limits }: ReferenceState, talk: ReferenceTalk): ChatResult | null {
+/** The refusal if the message store is full; otherwise null. */
+export function isFull({ limits }: ReferenceState, conversations: ReferenceTalk): ChatResult | null {
   const limit = limits.storedMessages;
-  const most = talk.history > 0 ? (limit * 17) / 16 : limit;
-  return talk.stored >= most ? { kind: 'full', what: 'messages', limit } : null;
+  const maxCount = conversations.history > 0 ? (limit * 17) / 16 : limit;
+  return conversations.stored >= maxCount ? { kind: 'full', what: 'messages', limit } : null;
 }
 
-/** `3|#room|text` */
-export const sayInRoom = (talk: ReferenceTalk, by: RefAccount, name: string, text: string): ChatResult =>
+/** Sends a text to a room, as `3|#room|text` does. */
+export const sayInRoom = (
+  conversations: ReferenceTalk,
+  sender: RefAccount,
+  name: string,
+  text: string,
+): ChatResult =>
   inRoom(
-    talk,
-    by,
+    conversations,
+    sender,
     name,
-    (room) => silenced(room, by) ?? done('said', room.name, '', say(talk, room, by, 'text', text)),
+    (room) =>
+      silenced(room, sender) ?? done('said', room.name, '', say(conversations, room, sender, 'text', text)),
   );
 
-/** Why a member says nothing in the room; null if he may. */
+/** The refusal if this member may not write in the room; otherwise null. */
 export function silenced(room: RefRoom, { index }: RefAccount): ChatResult | null {
-  const place = room.places.get(index);
+  const membership = room.places.get(index);
   if (room.writes === 'nobody') return refused('nobody-writes', room.name);
-  const isHeard = isOperatorOf(room, index) || (place?.kind === 'member' && place.speaks);
+  const isHeard = isOperatorOf(room, index) || (membership?.kind === 'member' && membership.speaks);
   return room.writes === 'operators' && !isHeard ? refused('operators-write', room.name) : null;
 }
 
-export const isBlockedBy = (talk: ReferenceTalk, account: number, who: number): boolean =>
-  talk.blocks.get(account)?.some((it) => it.who === who && it.upTo === null) === true;
+export const isBlockedBy = (conversations: ReferenceTalk, account: number, who: number): boolean =>
+  conversations.blocks.get(account)?.some((it) => it.who === who && it.upTo === null) === true;
 
-/** The account is deleted: it leaves its rooms, and what it had with others who are gone ends. */
-export function leaveAllRooms(talk: ReferenceTalk, who: RefAccount): void {
-  const rooms = talk.rooms.filter(({ places }) => places.has(who.index));
-  const most = talk.departing === null ? Infinity : Math.min(100, Math.ceil(talk.limits.roomsOfAccount / 5));
-  for (const room of rooms.slice(0, most)) {
-    if (room.places.get(who.index)?.kind === 'member') leaveRoom(talk, room, who, null, '');
+/** Removes a deleted account from its rooms. From version 6 on, each command handles only some of them. */
+export function leaveAllRooms(conversations: ReferenceTalk, who: RefAccount): void {
+  const rooms = conversations.rooms.filter(({ places }) => places.has(who.index));
+  const maxCount =
+    conversations.departing === null
+      ? Infinity
+      : Math.min(100, Math.ceil(conversations.limits.roomsOfAccount / 5));
+  for (const room of rooms.slice(0, maxCount)) {
+    if (room.places.get(who.index)?.kind === 'member') leaveRoom(conversations, room, who, null, '');
     else room.places.delete(who.index);
   }
-  if (rooms.length > most) talk.departing?.set(who.index, who);
-  else talk.departing?.delete(who.index);
+  if (rooms.length > maxCount) conversations.departing?.set(who.index, who);
+  else conversations.departing?.delete(who.index);
 }
 
 /** The oldest deleted account that is still in rooms leaves some more. */
-export function depart(talk: ReferenceTalk): ChatResult {
-  const [first] = [...(talk.departing?.values() ?? [])].sort((a, b) => a.index - b.index);
-  if (first !== undefined) leaveAllRooms(talk, first);
+export function depart(conversations: ReferenceTalk): ChatResult {
+  const [first] = [...(conversations.departing?.values() ?? [])].sort((a, b) => a.index - b.index);
+  if (first !== undefined) leaveAllRooms(conversations, first);
   return { kind: 'noted' };
 }
 
-export function endPairs(state: ReferenceState, talk: ReferenceTalk): void {
-  for (const it of talk.conversations)
+export function endPairs(state: ReferenceState, conversations: ReferenceTalk): void {
+  for (const it of conversations.conversations)
     if (
       it.kind === 'pair' &&
-      it.standing === 'living' &&
+      it.status === 'living' &&
       ![...it.people.keys()].some((a) => state.accounts.has(a))
     )
-      talk.end(it);
+      conversations.end(it);
 }
 
-/** A webhook ends with the place of its bot, which is told nothing. */
+/** Removes a member from a room. For a bot, this deletes its webhook and sends no notice. */
 export function putOut(
-  talk: ReferenceTalk,
+  conversations: ReferenceTalk,
   room: RefRoom,
-  by: RefAccount,
+  sender: RefAccount,
   person: RefAccount,
-  place: RefPlace,
+  membership: RefPlace,
 ): RefLine {
-  const hook = talk.hooks.hooks.find(({ bot }) => bot === person);
+  const hook = conversations.hooks.hooks.find(({ bot }) => bot === person);
   if (hook !== undefined) {
-    const line = say(talk, room, person, 'left', by.name);
-    talk.hooks.end(hook);
+    const line = say(conversations, room, person, 'left', sender.name);
+    conversations.hooks.end(hook);
     return line;
   }
-  const left = leaveRoom(talk, room, person, place, by.name);
-  tellRemoved(talk, room, by, person);
+  const left = leaveRoom(conversations, room, person, membership, sender.name);
+  notifyRemoved(conversations, room, sender, person);
   return left;
 }
 
-function tellRemoved(talk: ReferenceTalk, room: RefRoom, by: RefAccount, person: RefAccount): void {
-  const pair = talk.pairOf(by.index, person.index) ?? talk.openPair(by.index, person.index);
-  talk.add(pair, { sender: by.index, from: by.name, kind: 'removal', about: 0, text: room.name });
+function notifyRemoved(
+  conversations: ReferenceTalk,
+  room: RefRoom,
+  sender: RefAccount,
+  person: RefAccount,
+): void {
+  const pair =
+    conversations.pairOf(sender.index, person.index) ?? conversations.openPair(sender.index, person.index);
+  conversations.add(pair, {
+    sender: sender.index,
+    from: sender.name,
+    kind: 'removal',
+    about: 0,
+    text: room.name,
+  });
 }
 
 const membersOf = (room: RefRoom) =>
-  [...room.places].flatMap(([account, place]) => (place.kind === 'member' ? [{ account, ...place }] : []));
+  [...room.places].flatMap(([account, membership]) =>
+    membership.kind === 'member' ? [{ account, ...membership }] : [],
+  );
 
 export function inRoom(
-  talk: ReferenceTalk,
-  by: RefAccount,
+  conversations: ReferenceTalk,
+  sender: RefAccount,
   name: string,
   then: (room: RefRoom) => ChatResult,
 ): ChatResult {
-  const room = talk.roomCalled(name);
+  const room = conversations.roomCalled(name);
   if (room === undefined) return refused('no-room', name);
-  return room.places.get(by.index)?.kind === 'member' ? then(room) : refused('not-a-member', room.name);
+  return room.places.get(sender.index)?.kind === 'member' ? then(room) : refused('not-a-member', room.name);
 }
 
 export const isOperatorOf = (room: RefRoom, account: number): boolean => {
-  const place = room.places.get(account);
-  return room.owner === account || (place?.kind === 'member' && place.rank === 'operator');
+  const membership = room.places.get(account);
+  return room.owner === account || (membership?.kind === 'member' && membership.rank === 'operator');
 };
 
-/** In a talk, nobody has more rights than others. */
+/** The refusal for a missing rank. A group conversation has no ranks, so its reason differs. */
 export const forOthers = (room: RefRoom, why: 'not-an-operator' | 'not-the-owner'): ChatResult =>
   refused(room.of === null ? why : 'talk-stays', room.name);
 
-/** Operators put out members, and the owner operators, too. */
-export function notToBePutOut(room: RefRoom, by: RefAccount, person: RefAccount): ChatResult | null {
-  if (!isOperatorOf(room, by.index)) return forOthers(room, 'not-an-operator');
+/**
+ * The refusal if `sender` may not remove this member. Room operators remove members, and only the owner
+ * removes operators.
+ */
+export function notToBePutOut(room: RefRoom, sender: RefAccount, person: RefAccount): ChatResult | null {
+  if (!isOperatorOf(room, sender.index)) return forOthers(room, 'not-an-operator');
   if (room.owner === person.index) return refused('owns-the-room', person.name);
-  return isOperatorOf(room, person.index) && room.owner !== by.index
+  return isOperatorOf(room, person.index) && room.owner !== sender.index
     ? refused('not-the-owner', room.name)
     : null;
 }
 
 /** From version 4 on, operators remove members, too. */
-const ofOperator: typeof ofOwner = (state, talk, by, { room: called, name }, then) =>
-  inRoom(talk, by, called, (room) => {
-    if (!isOperatorOf(room, by.index)) return forOthers(room, 'not-an-operator');
+const asRoomOperator: typeof asOwner = (state, conversations, sender, { room: called, name }, then) =>
+  inRoom(conversations, sender, called, (room) => {
+    if (!isOperatorOf(room, sender.index)) return forOthers(room, 'not-an-operator');
     const person = state.accountCalled(name);
     if (person === undefined) return refused('no-person', name);
     if (room.places.get(person.index)?.kind !== 'member') return refused('no-member', person.name);
-    return notToBePutOut(room, by, person) ?? then(room, person);
+    return notToBePutOut(room, sender, person) ?? then(room, person);
   });
 
-function ofOwner(
+function asOwner(
   state: ReferenceState,
-  talk: ReferenceTalk,
-  by: RefAccount,
+  conversations: ReferenceTalk,
+  sender: RefAccount,
   { room: called, name }: { readonly room: string; readonly name: string },
   then: (room: RefRoom, person: RefAccount) => ChatResult,
 ): ChatResult {
-  return inRoom(talk, by, called, (room) => {
-    if (room.owner !== by.index) return forOthers(room, 'not-the-owner');
+  return inRoom(conversations, sender, called, (room) => {
+    if (room.owner !== sender.index) return forOthers(room, 'not-the-owner');
     const person = state.accountCalled(name);
     if (person === undefined) return refused('no-person', name);
     if (room.places.get(person.index)?.kind !== 'member') return refused('no-member', person.name);
-    if (talk.hooks.has(person.index)) return refused('only-posts', person.name);
+    if (conversations.hooks.has(person.index)) return refused('only-posts', person.name);
     return then(room, person);
   });
 }
 
 export const say = (
-  talk: ReferenceTalk,
+  conversations: ReferenceTalk,
   room: RefRoom,
-  by: RefAccount,
+  sender: RefAccount,
   kind: string,
   text: string,
-): RefLine => talk.add(room, { sender: by.index, from: by.name, kind, about: 0, text });
+): RefLine => conversations.add(room, { sender: sender.index, from: sender.name, kind, about: 0, text });
 
-function tooManyRooms(talk: ReferenceTalk, by: RefAccount, name: string): ChatResult | null {
-  const limit = talk.limits.roomsOfAccount;
-  const his = talk.rooms.filter((it) => it.of === null && it.places.get(by.index)?.kind === 'member');
-  return his.length >= limit ? refused('too-many-rooms-of-yours', name, limit) : null;
+function tooManyRooms(conversations: ReferenceTalk, sender: RefAccount, name: string): ChatResult | null {
+  const limit = conversations.limits.roomsOfAccount;
+  const joinedRooms = conversations.rooms.filter(
+    (it) => it.of === null && it.places.get(sender.index)?.kind === 'member',
+  );
+  return joinedRooms.length >= limit ? refused('too-many-rooms-of-yours', name, limit) : null;
 }
 
 export function found(
   state: ReferenceState,
-  talk: ReferenceTalk,
-  by: RefAccount,
-  { room: wanted, entry, shows, displayName = '' }: Extract<Asked, { readonly kind: 'found' }>,
+  conversations: ReferenceTalk,
+  sender: RefAccount,
+  { room: wanted, entry, shows, displayName = '' }: Extract<RoomCommand, { readonly kind: 'found' }>,
 ): ChatResult {
   const isShown = displayName !== '';
-  if (isShown && talk.roomCalled(`#${displayName}`) !== undefined)
+  if (isShown && conversations.roomCalled(`#${displayName}`) !== undefined)
     return refused('room-taken', `#${displayName}`);
-  const isNumbered = isShown && talk.roomCalled(wanted) !== undefined;
-  const name = isNumbered ? `${wanted}-${talk.conversations.length + 1}` : wanted;
-  if (talk.roomCalled(name) !== undefined) return refused('room-taken', name);
-  const limit = talk.limits.rooms;
-  if (talk.rooms.filter((it) => it.of === null).length >= limit)
+  const isNumbered = isShown && conversations.roomCalled(wanted) !== undefined;
+  const name = isNumbered ? `${wanted}-${conversations.conversations.length + 1}` : wanted;
+  if (conversations.roomCalled(name) !== undefined) return refused('room-taken', name);
+  const limit = conversations.limits.rooms;
+  if (conversations.rooms.filter((it) => it.of === null).length >= limit)
     return refused('too-many-rooms', name, limit);
-  const crowded = tooManyRooms(talk, by, name);
+  const crowded = tooManyRooms(conversations, sender, name);
   if (crowded !== null) return crowded;
-  const owned = state.people?.tooManyRooms(by.index, name) ?? null;
+  const owned = state.people?.tooManyRooms(sender.index, name) ?? null;
   if (owned !== null) return owned;
-  const room = newRoom(talk, { name, entry, shows, owner: by.index, of: null });
+  const room = newRoom(conversations, { name, entry, shows, owner: sender.index, of: null });
   room.displayName = displayName;
-  return done(isShown ? 'founded-as' : 'founded', name, displayName, enter(talk, room, by));
+  return done(isShown ? 'founded-as' : 'founded', name, displayName, enter(conversations, room, sender));
 }
 
 export function newRoom(
-  talk: ReferenceTalk,
+  conversations: ReferenceTalk,
   it: Pick<RefRoom, 'name' | 'entry' | 'shows' | 'owner' | 'of'>,
 ): RefRoom {
-  const common = { kind: 'room', number: talk.conversations.length + 1, standing: 'living' } as const;
+  const common = {
+    kind: 'room',
+    number: conversations.conversations.length + 1,
+    status: 'living',
+  } as const;
   const rights = { opened: 0, topic: '', writes: 'all', topics: 'all' } as const;
-  const room: RefRoom = { ...common, ...rights, ...it, formerName: '', displayName: '', places: new Map() };
-  talk.conversations.push(room);
+  const room: RefRoom = {
+    ...common,
+    ...rights,
+    ...it,
+    formerName: '',
+    displayName: '',
+    places: new Map(),
+  };
+  conversations.conversations.push(room);
   return room;
 }
 
-export function enter(talk: ReferenceTalk, room: RefRoom, who: RefAccount): RefLine {
-  const line = say(talk, room, who, 'joined', '');
+export function enter(conversations: ReferenceTalk, room: RefRoom, who: RefAccount): RefLine {
+  const line = say(conversations, room, who, 'joined', '');
   const from = room.shows === 'all' ? room.opened : line.id;
-  const place = { since: line.id, read: line.id, unread: 0, from, rank: 'member', speaks: false } as const;
-  room.places.set(who.index, { kind: 'member', ...place });
-  noteReader(talk, who.index);
+  const membership = {
+    since: line.id,
+    read: line.id,
+    unread: 0,
+    from,
+    rank: 'member',
+    speaks: false,
+  } as const;
+  room.places.set(who.index, { kind: 'member', ...membership });
+  noteReader(conversations, who.index);
   return line;
 }
 
-function join(talk: ReferenceTalk, by: RefAccount, name: string): ChatResult {
-  const room = talk.roomCalled(name);
+function join(conversations: ReferenceTalk, sender: RefAccount, name: string): ChatResult {
+  const room = conversations.roomCalled(name);
   if (room === undefined) return refused('no-room', name);
-  const place = room.places.get(by.index)?.kind;
-  if (place === 'member') return done('joined', room.name, '', null);
-  if (place === 'banned') return refused('banned-from', room.name);
-  const isTalker = room.of?.includes(by.index) === true;
-  const isWelcome = place === 'invited' || (place === undefined && (room.entry === 'open' || isTalker));
+  const membership = room.places.get(sender.index)?.kind;
+  if (membership === 'member') return done('joined', room.name, '', null);
+  if (membership === 'banned') return refused('banned-from', room.name);
+  const isParticipant = room.of?.includes(sender.index) === true;
+  const isWelcome =
+    membership === 'invited' || (membership === undefined && (room.entry === 'open' || isParticipant));
   if (!isWelcome) return refused('not-invited', room.name);
-  const limit = talk.limits.roomMembers;
+  const limit = conversations.limits.roomMembers;
   if (room.of === null && membersOf(room).length >= limit) return refused('room-full', room.name, limit);
   return (
-    (room.of === null ? tooManyRooms(talk, by, room.name) : null) ??
-    done('joined', room.name, '', enter(talk, room, by))
+    (room.of === null ? tooManyRooms(conversations, sender, room.name) : null) ??
+    done('joined', room.name, '', enter(conversations, room, sender))
   );
 }
 
-/** His room goes to the operator who is there longest, or else the member, and ends with its last one. */
+/**
+ * An owner's room passes to the longest-serving room operator, or else member. A room ends with its last
+ * member.
+ */
 export function leaveRoom(
-  talk: ReferenceTalk,
+  conversations: ReferenceTalk,
   room: RefRoom,
   who: RefAccount,
-  place: RefPlace | null,
-  by: string,
+  membership: RefPlace | null,
+  removedBy: string,
 ): RefLine {
-  const line = say(talk, room, who, 'left', by);
-  if (place === null) room.places.delete(who.index);
-  else room.places.set(who.index, place);
-  const bots = talk.hooks.in(room);
+  const line = say(conversations, room, who, 'left', removedBy);
+  if (membership === null) room.places.delete(who.index);
+  else room.places.set(who.index, membership);
+  const bots = conversations.hooks.in(room);
   const byAge = membersOf(room)
     .filter(({ account }) => !bots.some(({ bot }) => bot.index === account))
     .sort((a, b) => a.since - b.since);
-  const users = byAge.filter(({ account }) => talk.departing?.has(account) !== true);
+  const users = byAge.filter(({ account }) => conversations.departing?.has(account) !== true);
   const heir = users.find(({ rank }) => rank === 'operator') ?? users[0] ?? byAge[0];
   if (heir === undefined) {
-    for (const hook of bots) if (hook.bot !== who) talk.hooks.end(hook);
-    talk.end(room);
+    for (const hook of bots) if (hook.bot !== who) conversations.hooks.end(hook);
+    conversations.end(room);
   } else if (room.owner === who.index) room.owner = heir.account;
   return line;
 }
 
 function invite(
   state: ReferenceState,
-  talk: ReferenceTalk,
+  conversations: ReferenceTalk,
   room: RefRoom,
-  by: RefAccount,
+  sender: RefAccount,
   name: string,
 ): ChatResult {
   if (room.of !== null) return refused('talk-stays', room.name);
   const person = state.accountCalled(name);
   if (person === undefined) return refused('no-person', name);
-  const place = room.places.get(person.index)?.kind;
-  if (place === 'member') return refused('member-already', person.name);
-  if (talk.hooks.has(person.index)) return refused('only-posts', person.name);
-  if (place === 'banned') return refused('banned-there', person.name);
-  if (isBlockedBy(talk, person.index, by.index)) return refused('blocked-by', person.name);
-  const limit = talk.limits.roomMembers;
-  if (place === undefined && room.places.size - membersOf(room).length >= limit)
+  const membership = room.places.get(person.index)?.kind;
+  if (membership === 'member') return refused('member-already', person.name);
+  if (conversations.hooks.has(person.index)) return refused('only-posts', person.name);
+  if (membership === 'banned') return refused('banned-there', person.name);
+  if (isBlockedBy(conversations, person.index, sender.index)) return refused('blocked-by', person.name);
+  const limit = conversations.limits.roomMembers;
+  if (membership === undefined && room.places.size - membersOf(room).length >= limit)
     return refused('room-full', room.name, limit);
-  room.places.set(person.index, { kind: 'invited', ...(talk.departing !== null && { by: by.index }) });
-  if (place === 'invited') return done('invited', room.name, person.name, null);
-  const pair = talk.pairOf(by.index, person.index) ?? talk.openPair(by.index, person.index);
-  const line = { sender: by.index, from: by.name, kind: 'invitation', about: 0, text: room.name };
-  return done('invited', room.name, person.name, talk.add(pair, line));
+  room.places.set(person.index, {
+    kind: 'invited',
+    ...(conversations.departing !== null && { by: sender.index }),
+  });
+  if (membership === 'invited') return done('invited', room.name, person.name, null);
+  const pair =
+    conversations.pairOf(sender.index, person.index) ?? conversations.openPair(sender.index, person.index);
+  const line = { sender: sender.index, from: sender.name, kind: 'invitation', about: 0, text: room.name };
+  return done('invited', room.name, person.name, conversations.add(pair, line));
 }
 
 function rewrite(
   state: ReferenceState,
-  talk: ReferenceTalk,
-  by: RefAccount,
+  conversations: ReferenceTalk,
+  sender: RefAccount,
   id: MessageId,
   as: 'edited' | 'deleted',
   text: string,
 ): ChatResult {
-  const old = talk.lines.get(id);
-  if (old === undefined || old.conversation.standing !== 'living') return refused('no-message', `${id}`);
+  const old = conversations.lines.get(id);
+  if (old === undefined || old.conversation.status !== 'living') return refused('no-message', `${id}`);
   const { conversation } = old;
-  if (talk.hasOrder && as === 'deleted' && conversation.kind === 'room' && old.sender !== by.index) {
-    const refusal = deletedByOperator(talk, by, old);
+  if (
+    conversations.hasOrder &&
+    as === 'deleted' &&
+    conversation.kind === 'room' &&
+    old.sender !== sender.index
+  ) {
+    const refusal = deleteAsRoomOperator(conversations, sender, old);
     if (refusal !== null) return refusal;
   }
-  const isKnown = talk.hasMargins ? messageFor(talk, by.index, id) !== null : knowsOf(talk, by.index, old);
-  if (old.sender !== by.index) return refused(isKnown ? 'not-your-message' : 'no-message', `${id}`);
+  const isKnown = conversations.hasMargins
+    ? messageFor(conversations, sender.index, id) !== null
+    : knowsOf(conversations, sender.index, old);
+  if (old.sender !== sender.index) return refused(isKnown ? 'not-your-message' : 'no-message', `${id}`);
   if (!['text', 'edited', 'notice'].includes(old.kind)) return refused('no-message', `${id}`);
-  if (conversation.kind === 'room' && conversation.places.get(by.index)?.kind !== 'member')
+  if (conversation.kind === 'room' && conversation.places.get(sender.index)?.kind !== 'member')
     return refused('not-a-member', conversation.name);
-  const silence = conversation.kind === 'room' && as === 'edited' ? silenced(conversation, by) : null;
+  const silence = conversation.kind === 'room' && as === 'edited' ? silenced(conversation, sender) : null;
   if (silence !== null) return silence;
   if (conversation.kind === 'pair' && as === 'edited') {
-    const [other, { name }] = otherSide(conversation, by.index);
-    if (isBlockedBy(talk, other, by.index)) return refused('blocked-by', name);
+    const [other, { name }] = otherSide(conversation, sender.index);
+    if (isBlockedBy(conversations, other, sender.index)) return refused('blocked-by', name);
   }
-  // A notice stays one.
-  talk.rewrite(old, as === 'edited' && old.kind === 'notice' ? 'notice' : as, text);
-  if (as === 'deleted') talk.lastEdits.delete(id);
-  else if (talk.hasMargins) talk.lastEdits.set(id, state.messages.length + 1);
+  // An edited notice stays a notice.
+  conversations.rewrite(old, as === 'edited' && old.kind === 'notice' ? 'notice' : as, text);
+  if (as === 'deleted') conversations.lastEdits.delete(id);
+  else if (conversations.hasMargins) conversations.lastEdits.set(id, state.messages.length + 1);
   const kind = as === 'edited' ? 'edit' : 'deletion';
-  const line = talk.add(conversation, { sender: by.index, from: by.name, kind, about: id, text: '' });
+  const line = conversations.add(conversation, {
+    sender: sender.index,
+    from: sender.name,
+    kind,
+    about: id,
+    text: '',
+  });
   if (conversation.kind === 'pair' && as === 'deleted')
-    takeBack(state, otherSide(conversation, by.index)[0], id);
-  if (as === 'deleted') talk.unpin(id);
+    takeBack(state, otherSide(conversation, sender.index)[0], id);
+  if (as === 'deleted') conversations.unpin(id);
   return done(as, `${id}`, '', line);
 }
 
-/** Operators of a room delete what others wrote there, whomever they block. Null: it is as for everybody else. */
-function deletedByOperator(talk: ReferenceTalk, by: RefAccount, old: RefLine): ChatResult | null {
+/** Room operators may delete messages of others, even of users they block. Null: the ordinary rules apply. */
+function deleteAsRoomOperator(
+  conversations: ReferenceTalk,
+  operator: RefAccount,
+  old: RefLine,
+): ChatResult | null {
   const { conversation: room, id, sender, from } = old;
-  const place = room.kind === 'room' ? room.places.get(by.index) : undefined;
-  if (room.kind !== 'room' || place?.kind !== 'member' || id < place.from) return null;
-  if (!isOperatorOf(room, by.index) || !['text', 'edited', 'notice', 'deleted'].includes(old.kind))
+  const membership = room.kind === 'room' ? room.places.get(operator.index) : undefined;
+  if (room.kind !== 'room' || membership?.kind !== 'member' || id < membership.from) return null;
+  if (!isOperatorOf(room, operator.index) || !['text', 'edited', 'notice', 'deleted'].includes(old.kind))
     return null;
   if (old.kind === 'deleted') return refused('deleted-message', `${id}`);
-  if (isOperatorOf(room, sender) && room.owner !== by.index) return refused('not-the-owner', room.name);
-  talk.rewrite(old, 'deleted', '');
-  talk.lastEdits.delete(id);
-  const line = talk.add(room, { sender, from, kind: 'deletion', about: id, text: by.name });
-  talk.unpin(id);
+  if (isOperatorOf(room, sender) && room.owner !== operator.index) return refused('not-the-owner', room.name);
+  conversations.rewrite(old, 'deleted', '');
+  conversations.lastEdits.delete(id);
+  const line = conversations.add(room, { sender, from, kind: 'deletion', about: id, text: operator.name });
+  conversations.unpin(id);
   return done('deleted', `${id}`, '', line);
 }
 
 function block(
   state: ReferenceState,
-  talk: ReferenceTalk,
-  by: RefAccount,
-  { kind, name }: Extract<Asked, { readonly kind: 'block' | 'unblock' }>,
+  conversations: ReferenceTalk,
+  sender: RefAccount,
+  { kind, name }: Extract<RoomCommand, { readonly kind: 'block' | 'unblock' }>,
 ): ChatResult {
   const person = state.accountCalled(name);
   if (person === undefined) return refused('no-person', name);
-  if (person === by) return refused('not-yourself', person.name);
+  if (person === sender) return refused('not-yourself', person.name);
   const now = state.messages.length;
-  // Who is gone counts no longer: nobody could name him to let him in again.
-  const before = (talk.blocks.get(by.index) ?? []).map((it) =>
+  // Blocks of deleted accounts end here, because such an account cannot be named in `unblock`.
+  const before = (conversations.blocks.get(sender.index) ?? []).map((it) =>
     it.upTo === null && !state.accounts.has(it.who) ? { ...it, upTo: now } : it,
   );
   const lasting = before.filter(({ upTo }) => upTo === null);
   const known = lasting.find(({ who }) => who === person.index);
-  const limit = talk.limits.blocked;
+  const limit = conversations.limits.blocked;
   if (kind === 'block' && known === undefined && lasting.length >= limit)
     return refused('too-many-blocked', person.name, limit);
   const ended = before.map((it) => (kind === 'unblock' && it === known ? { ...it, upTo: now } : it));
@@ -460,14 +550,15 @@ function block(
   const hiding = all.filter(
     ({ after, upTo }) =>
       upTo !== null &&
-      (upTo > Math.max(after, talk.forgottenTo) || talk.pins.some((id) => id > after && id <= upTo)),
+      (upTo > Math.max(after, conversations.forgottenTo) ||
+        conversations.pins.some((id) => id > after && id <= upTo)),
   );
-  const keepsAll = talk.departing !== null;
+  const keepsAll = conversations.departing !== null;
   const kept = all.filter(
     (it) => it.upTo === null || (keepsAll ? hiding : hiding.slice(-limit)).includes(it),
   );
   if (keepsAll && all.length > before.length && kept.length > 10 * limit)
     return refused('too-many-blocks', '', 10 * limit);
-  talk.blocks.set(by.index, kept);
+  conversations.blocks.set(sender.index, kept);
   return done(kind === 'block' ? 'blocked' : 'unblocked', person.name, '', null);
 }

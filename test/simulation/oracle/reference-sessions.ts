@@ -1,7 +1,9 @@
+/* The reference model's connections, clients and logins. */
+
 import type { ReferenceState, RefClient, RefConnection } from './reference-state.ts';
 import { goBack, pushMailbox, putBack } from './reference-mail.ts';
 
-/** Who is logged in where, in the model. */
+/** The connection with this number on this node, created if it is new. */
 
 export function connectionAt(state: ReferenceState, node: string, number: number): RefConnection {
   const key = `${node}/${number}`;
@@ -11,7 +13,7 @@ export function connectionAt(state: ReferenceState, node: string, number: number
     key,
     node,
     number,
-    standing: 'plain',
+    status: 'plain',
     client: null,
     account: null,
     app: '',
@@ -26,16 +28,14 @@ export function clientOf(
   state: ReferenceState,
   connection: RefConnection | undefined,
 ): RefClient | undefined {
-  return connection?.standing === 'client' && connection.client !== null
+  return connection?.status === 'client' && connection.client !== null
     ? state.clients.get(connection.client)
     : undefined;
 }
 
 export function loginOf(state: ReferenceState, connection: RefConnection | undefined): number | null {
   if (connection === undefined) return null;
-  return connection.standing === 'client'
-    ? (clientOf(state, connection)?.account ?? null)
-    : connection.account;
+  return connection.status === 'client' ? (clientOf(state, connection)?.account ?? null) : connection.account;
 }
 
 export function endSession(state: ReferenceState, account: number): void {
@@ -52,7 +52,7 @@ export function endSession(state: ReferenceState, account: number): void {
   goBack(state, connection, (it) => it.by === 'push');
 }
 
-/** Logs the connection, or the program that it is of, in. `app`: by the password of which program. */
+/** Logs in the connection, or its client if it has one. `app`: the name of the app password used, if any. */
 export function logIn(state: ReferenceState, connection: RefConnection, account: number, app = ''): void {
   const before = loginOf(state, connection);
   const client = clientOf(state, connection);
@@ -77,7 +77,7 @@ export function logIn(state: ReferenceState, connection: RefConnection, account:
   pushMailbox(state, account, connection.key, 'push');
 }
 
-/** A device ends nobody else's login, and begins before the oldest message that nobody has received. */
+/** A device ends no other login, and starts just before the account's oldest undelivered message. */
 function logInDevice(state: ReferenceState, client: RefClient, account: number): void {
   const comesBack = client.boundTo === account;
   client.account = null;
@@ -89,7 +89,7 @@ function logInDevice(state: ReferenceState, client: RefClient, account: number):
   state.talk?.beginnings.set(client.key, client.received);
 }
 
-/** The client is one of the account's from now on, for which another one may have to go. */
+/** Binds the client to the account, which may evict another of its clients. */
 function bind(state: ReferenceState, client: RefClient, account: number): void {
   if (client.boundTo !== account) {
     for (const { key } of makeRoom(state, (it) => it.boundTo === account, state.limits.clientsPerAccount)) {
@@ -116,7 +116,7 @@ export const newClient = (key: string): RefClient => ({
   held: new Map(),
 });
 
-/** Forgets the clients that are idle the longest, until one more has room. Gives them back. */
+/** Evicts the longest-idle clients until there is space for one more. Returns the evicted ones. */
 export function makeRoom(
   state: ReferenceState,
   among: (client: RefClient) => boolean,
@@ -141,11 +141,11 @@ function forgetClient(state: ReferenceState, client: RefClient): void {
   state.clients.delete(client.key);
 }
 
-/** The client is no longer at this connection. */
+/** Detaches a client from this connection. */
 export function leave(state: ReferenceState, at: string | null, as: 'replaced' | 'forgotten'): void {
   const connection = at === null ? undefined : state.connections.get(at);
   if (connection === undefined) return;
-  connection.standing = as;
+  connection.status = as;
   goBack(state, connection, (it) => it.by === 'push');
 }
 

@@ -3,7 +3,10 @@ import type { ChatResult, Message } from '../../../src/chat/state/result.ts';
 import type { ReferencePeople } from './reference-people.ts';
 import type { ReferenceTalk } from './reference-talk.ts';
 
-/** What the reference model keeps: plain objects in plain maps, nothing hashed, frozen or shared. */
+/**
+ * An account in the reference model. The model uses plain objects in plain maps: nothing is hashed, frozen or
+ * shared.
+ */
 
 export interface RefAccount {
   readonly index: number;
@@ -15,12 +18,12 @@ export interface RefAccount {
   /** In flight to connections, or held by clients' replies. */
   outstanding: number;
   session: RefSession | null;
-  /** Passwords of programs: what is stored of each, by its name in small letters. */
+  /** App password keys, by lowercase app name. */
   readonly apps: Map<string, string>;
-  /** Of which person of another chat it is; empty: an import has not said so. */
+  /** Its ID in the export that it was imported from; empty if none. */
   origin: string;
-  /** Its owner has signed in at the company's provider. */
-  isOfCompany: boolean;
+  /** Whether its owner has logged in by single sign-on. */
+  usesSso: boolean;
 }
 
 export type RefSession =
@@ -37,10 +40,10 @@ export interface RefConnection {
   readonly key: string;
   readonly node: string;
   readonly number: number;
-  standing: 'plain' | 'client' | 'replaced' | 'forgotten' | 'expired';
+  status: 'plain' | 'client' | 'replaced' | 'forgotten' | 'expired';
   client: string | null;
   account: number | null;
-  /** The program by whose password it is logged in; empty: another way. */
+  /** The name of the app password that it logged in with; empty if none. */
   app: string;
   lastOrdinal: number;
   flight: RefFlight[];
@@ -48,14 +51,14 @@ export interface RefConnection {
 
 export interface RefClient {
   readonly key: string;
-  /** Its account has forgotten it, and all that is known is that it was. */
+  /** The client was evicted from its account, and only its key is remembered. */
   readonly isExpired: boolean;
-  /** Of a device: it has received everything of its account up to this message. null: it is none. */
+  /** For a device, the message up to which it has received everything. Null for other clients. */
   received: number | null;
   floor: number;
   boundTo: number | null;
   account: number | null;
-  /** As of a connection. */
+  /** The name of the app password that it logged in with; empty if none. */
   app: string;
   connection: string | null;
   lastUse: number;
@@ -74,18 +77,21 @@ export class ReferenceState {
   readonly accounts = new Map<number, RefAccount>();
   readonly connections = new Map<string, RefConnection>();
   readonly clients = new Map<string, RefClient>();
-  /** Every message that ever was. */
+  /** Every message ever sent. */
   readonly messages: RefMessage[] = [];
-  /** Those that are not delivered yet. */
+  /** IDs of the undelivered messages. */
   readonly stored = new Set<number>();
-  /** Those that an operator removed before they were delivered: whoever was sent them may have them, and others never will. */
+  /**
+   * IDs of messages that an operator removed before delivery. A client may still receive one that was in
+   * flight.
+   */
   readonly removed = new Set<number>();
   readonly #logins = new Map<string, Set<number>>();
-  /** Rooms, history and devices, from the version of the rules on that has them. */
+  /** Rooms, history and devices; null before version 2 of the rules. */
   talk: ReferenceTalk | null = null;
-  /** Who may come in, and shares, from the version of the rules on that has them. */
+  /** Per-user quotas; null before version 3 of the rules. */
   people: ReferencePeople | null = null;
-  /** Whether people sign in at a company's provider, and for how many days that is good. */
+  /** Whether single sign-on is enabled, and for how many days a login is valid. */
   provider = { isOn: false, days: Infinity };
   accountsEver = 0;
   uses = 0;
@@ -94,7 +100,7 @@ export class ReferenceState {
     this.limits = limits;
   }
 
-  /** As whom a client was ever logged in. */
+  /** All accounts that a client was ever logged in to. */
   loginsOf(client: string): Set<number> {
     const known = this.#logins.get(client);
     if (known !== undefined) return known;
@@ -115,13 +121,13 @@ export class ReferenceState {
     return this.#find((name) => name === called.toLowerCase()) ?? this.accountWithId(called);
   }
 
-  /** Why nobody can have an account of this name; null if somebody can. */
+  /** The refusal if no account with this name can be created; otherwise null. */
   noAccount(name: string): ChatResult | null {
     if (this.accountCalled(name) !== undefined || this.accountCalled(`${name}123`) !== undefined)
       return { kind: 'name-taken', name };
     const limit = this.limits.accounts;
     if (this.accounts.size >= limit) return { kind: 'full', what: 'accounts', limit };
-    // From version 4 on, `@all` means everybody.
+    // From version 4 on, the name is reserved for the mention `@all`.
     return this.talk?.hasMargins === true && name.toLowerCase() === 'all'
       ? { kind: 'name-taken', name }
       : null;
@@ -140,7 +146,7 @@ export class ReferenceState {
       session: null,
       apps: new Map<string, string>(),
       origin: '',
-      isOfCompany: false,
+      usesSso: false,
     };
     this.accounts.set(index, account);
     return account;

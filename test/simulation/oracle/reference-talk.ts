@@ -1,9 +1,14 @@
+/*
+ * The reference model's conversations, history and clocks, from version 2 of the rules on. All lines are in
+ * one map.
+ */
+
 import type { ConversationLimits } from '../../../src/chat/state/conversation.ts';
 import type { MessageId } from '../../../src/chat/ids.ts';
 import { ReferenceHooks } from './reference-hooks.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
 
-/** Rooms, history and clocks as the model keeps them from version 2 of the rules on: all that was ever said, in one list. */
+/** One line of a conversation. `about` is the ID of the message that it replies to or changes, or 0. */
 
 export interface RefLine {
   readonly id: MessageId;
@@ -20,38 +25,38 @@ export type RefConversation = RefPair | RefRoom;
 
 interface Common {
   readonly number: number;
-  /** Where it came from; missing: it began here. */
+  /** Its ID in the export that it was imported from; absent if it was created here. */
   origin?: string;
-  /** Devices are shown nothing before this line: it came from elsewhere. */
+  /** Lines before this one were imported, and are not pushed to devices. */
   shownFrom?: number;
-  /** When the last line was written that came behind those of people here. */
+  /** The time of the last line that was imported after local messages. */
   lateMs?: number;
-  /** `ended`: nobody can read it, and what is left of its lines is let go. */
-  standing: 'living' | 'ended' | 'gone';
+  /** `ended`: it is unreadable, and its remaining lines are being trimmed. */
+  status: 'living' | 'ended' | 'gone';
 }
 
 export interface RefPair extends Common {
   readonly kind: 'pair';
-  /** By account; one, where somebody talks to himself. */
+  /** By account. Has a single entry if a user writes to themselves. */
   readonly people: Map<number, { readonly name: string; read: number; unread: number }>;
 }
 
 export interface RefRoom extends Common {
   readonly kind: 'room';
   name: string;
-  /** What it was called before; empty: nothing else. */
+  /** Its previous name; empty if none. */
   formerName: string;
   /** Without `#`; empty: none. */
   displayName: string;
   entry: 'open' | 'invited';
   shows: 'joining' | 'all';
-  /** From which message on newcomers read where it shows all. */
+  /** If `shows` is `all`, the first message that new members can read. */
   opened: number;
   owner: number;
   topic: string;
   writes: 'all' | 'operators' | 'nobody';
   topics: 'all' | 'operators';
-  /** For whom a talk was begun; null: it is none. */
+  /** The participants of a group conversation; null for a named room. */
   readonly of: readonly number[] | null;
   readonly places: Map<number, RefPlace>;
 }
@@ -61,12 +66,12 @@ export type RefPlace =
       readonly kind: 'member';
       readonly since: number;
       read: number;
-      /** From this message on, what others wrote is unread again; 0: `read` says it. */
+      /** The message from which on the member marked the room unread; 0: `read` applies. */
       unread: number;
-      /** The first message that they may read, which is settled when they join. */
+      /** The first message that the member may read, fixed on joining. */
       readonly from: number;
       rank: 'member' | 'operator';
-      /** Where only operators write, this one may, too. */
+      /** Whether the member may write in a room where only operators write. */
       speaks: boolean;
     }
   /** `by`: who sent the invitation, from version 6 of the rules on. */
@@ -79,12 +84,15 @@ export interface RefBlock {
   readonly upTo: number | null;
 }
 
-/** How much of the work one command does. Told here once more, because which lines are there decides what can be edited. */
-const AT_ONCE = { looks: 256, drops: 64, dropsAboveItsShare: 4, dropsOfALine: 2 };
+/**
+ * How much trimming one command does. Copied from the real rules, because it decides which lines can still be
+ * edited.
+ */
+const TRIM_LIMITS = { looks: 256, drops: 64, dropsAboveItsShare: 4, dropsOfALine: 2 };
 const HOUR_MS = 3_600_000;
 const CLOCK_TOLERANCE_MS = 5_000;
 
-/** Only A to Z have a lower case in names. */
+/** Names fold only the letters A to Z. */
 const folded = (name: string): string => name.replaceAll(/[A-Z]/g, (it) => it.toLowerCase());
 
 export type NewRefLine = Pick<RefLine, 'sender' | 'from' | 'kind' | 'about' | 'text'>;
@@ -99,30 +107,33 @@ export class ReferenceTalk {
   /** Messages before this one belong to no conversation. */
   readonly first: number;
   readonly conversations: RefConversation[] = [];
-  /** Lines that are kept, in order. */
+  /** The stored lines, in order. */
   readonly lines = new Map<number, RefLine>();
   readonly hooks: ReferenceHooks;
-  /** By account, whom it takes nothing from, and after which message up to which one; null: it lasts. */
+  /**
+   * By account, its blocks. Each covers the messages after `after` up to `upTo`, which is null while it
+   * lasts.
+   */
   readonly blocks = new Map<number, readonly RefBlock[]>();
-  /** From version 4 of the rules on. */
+  /** Whether version 4 of the rules is in force. */
   hasMargins = false;
-  /** From version 5 on. */
+  /** Whether version 5 of the rules is in force. */
   hasOrder = false;
   /** Deleted accounts that are still in rooms; null before version 6. */
   departing: Map<number, RefAccount> | null = null;
-  /** By message, the line that changed it last since then. */
+  /** By message, the line of its last edit. Kept from version 4 on. */
   readonly lastEdits = new Map<number, number>();
-  /** All pinned messages, the last one pinned last. */
+  /** All pinned messages, in the order of pinning. */
   readonly pins: number[] = [];
-  /** All that was ever said: how it has read, and who could read it when it was said. */
+  /** For every line ever written, all wordings that it has had, and the accounts that could read it. */
   readonly ever = new Map<number, { readonly wordings: Set<string>; readonly readers: Set<number> }>();
-  /** By device, from where on it has been shown everything since it logged in. */
+  /** By device, the line after which it must receive everything since its login. */
   readonly beginnings = new Map<string, number>();
   readonly #state: ReferenceState;
   readonly #clocks = new Map<string, number>();
   readonly #hours = new Map<number, number>();
   #forgottenTo: number;
-  /** The conversation from which on some may be too long. */
+  /** The number of the next conversation to check against the length limit; 0 if none. */
   #thinning = 0;
 
   constructor(state: ReferenceState, limits: ConversationLimits) {
@@ -133,13 +144,13 @@ export class ReferenceTalk {
     this.#forgottenTo = state.messages.length;
   }
 
-  /** Messages that are stored: waiting for somebody, or history, or both. */
+  /** The number of stored messages: undelivered, in history, or both. */
   get stored(): number {
     const older = [...this.#state.stored].filter((id) => !this.lines.has(id));
     return this.lines.size + older.length;
   }
 
-  /** Lines that nobody waits for. */
+  /** The number of stored lines that are not awaiting delivery. */
   get history(): number {
     return [...this.lines.keys()].filter((id) => !this.#state.stored.has(id)).length;
   }
@@ -149,10 +160,10 @@ export class ReferenceTalk {
   }
 
   get rooms(): readonly RefRoom[] {
-    return this.conversations.filter((it) => it.kind === 'room' && it.standing === 'living') as RefRoom[];
+    return this.conversations.filter((it) => it.kind === 'room' && it.status === 'living') as RefRoom[];
   }
 
-  /** The ID of what is said next. */
+  /** The ID of the next line. */
   get nextLine(): number {
     return this.#state.messages.length + 1;
   }
@@ -176,20 +187,20 @@ export class ReferenceTalk {
     return this.conversations.find(
       (it): it is RefPair =>
         it.kind === 'pair' &&
-        it.standing === 'living' &&
+        it.status === 'living' &&
         it.people.size === new Set([a, b]).size &&
         it.people.has(a) &&
         it.people.has(b),
     );
   }
 
-  /** The time of what is said now: later than what was said there before. */
+  /** The timestamp for a new line, which is always later than the conversation's previous one. */
   timeIn(conversation: RefConversation | undefined): number {
     const last = conversation === undefined ? undefined : this.linesOf(conversation).at(-1);
     return Math.max(this.atMs + this.offsetMs, (last?.wallTimeMs ?? 0) + 1);
   }
 
-  /** `waitsFor`: the account in whose mailbox it belongs; 0: nobody's. */
+  /** `waitsFor`: the account whose mailbox it belongs in; 0 for none. */
   add(
     conversation: RefConversation,
     line: NewRefLine,
@@ -208,18 +219,18 @@ export class ReferenceTalk {
       wordings.add(wordingOf({ kind: 'deletion', text: '' }));
     this.ever.set(id, { wordings, readers: new Set() });
     this.#hours.set(id, Math.floor(this.atMs / HOUR_MS));
-    this.#shorten(conversation, AT_ONCE.dropsOfALine);
+    this.#shorten(conversation, TRIM_LIMITS.dropsOfALine);
     return added;
   }
 
   rewrite(line: RefLine, kind: string, text: string): void {
     this.lines.set(line.id, { ...line, kind, text });
     this.ever.get(line.id)?.wordings.add(wordingOf({ kind, text }));
-    // Lines that tell of a change tell how the message reads now.
+    // Edit lines show the message's current text.
     for (const [id, { wordings }] of this.ever)
       if (this.lines.get(id)?.about === line.id) wordings.add(wordingOf({ kind: 'edit', text }));
     if (this.#isBlocked(line.sender)) {
-      // To who blocks the sender it looks deleted, and so do earlier changes of it.
+      // To users who block the sender, the message and its earlier edits look deleted.
       this.ever.get(line.id)?.wordings.add(wordingOf({ kind: 'deleted', text: '' }));
       for (const [id, { wordings }] of this.ever)
         if (this.lines.get(id)?.about === line.id) wordings.add(wordingOf({ kind: 'edit', text: '' }));
@@ -228,12 +239,12 @@ export class ReferenceTalk {
     this.#state.messages[line.id - 1] = { ...message, text };
   }
 
-  /** Does anybody take nothing from this account, or did? */
+  /** Whether any account blocks or has blocked this sender. */
   #isBlocked(sender: number): boolean {
     return [...this.blocks.values()].some((blocks) => blocks.some(({ who }) => who === sender));
   }
 
-  /** If nothing else kept the message, it goes. */
+  /** Unpins the message, and drops it if only the pin kept it. */
   unpin(id: number): void {
     if (!this.pins.includes(id)) return;
     this.pins.splice(this.pins.indexOf(id), 1);
@@ -246,7 +257,7 @@ export class ReferenceTalk {
     const pair: RefPair = {
       kind: 'pair',
       number: this.conversations.length + 1,
-      standing: 'living',
+      status: 'living',
       people: new Map([person(a), person(b)]),
     };
     this.conversations.push(pair);
@@ -255,29 +266,32 @@ export class ReferenceTalk {
 
   end(conversation: RefConversation): void {
     if (conversation.kind === 'room') conversation.places.clear();
-    conversation.standing = this.linesOf(conversation).length === 0 ? 'gone' : 'ended';
+    conversation.status = this.linesOf(conversation).length === 0 ? 'gone' : 'ended';
   }
 
-  /** The message is gone, as if it had not been sent. */
+  /** Removes the message as if it had never been sent. */
   remove(id: number): void {
     this.#drop(id);
   }
 
-  /** Nobody waits for the message any more. */
+  /** Marks the message as delivered, and drops it if it was due for trimming. */
   received(id: number): void {
     if (id <= this.#forgottenTo && !this.pins.includes(id)) this.#drop(id);
   }
 
-  /** What a node's clock shows. All go by the one in the middle. */
+  /** Records a node's wall clock. The cluster uses the median. */
   heardClock(node: string, wallTimeMs: number): void {
     const offset = wallTimeMs - this.atMs;
     const before = this.#clocks.get(node);
     if (before !== undefined && Math.abs(offset - before) <= CLOCK_TOLERANCE_MS) return;
     this.#clocks.set(node, offset);
-    this.#follow();
+    this.#useMedianClock();
   }
 
-  /** The same before something is said, whose time it counts for. Gives what takes it back, if nothing was. */
+  /**
+   * Records a node's wall clock before a message is sent. Returns a function that undoes this if the send
+   * fails.
+   */
   hearClockOf(node: string, wallTimeMs: number): () => void {
     const [before, offsetMs] = [this.#clocks.get(node), this.offsetMs];
     this.heardClock(node, wallTimeMs);
@@ -289,10 +303,10 @@ export class ReferenceTalk {
   }
 
   nodeEnded(node: string): void {
-    if (this.#clocks.delete(node)) this.#follow();
+    if (this.#clocks.delete(node)) this.#useMedianClock();
   }
 
-  #follow(): void {
+  #useMedianClock(): void {
     const offsets = [...this.#clocks.values()].sort((a, b) => a - b);
     this.offsetMs = offsets[Math.ceil(offsets.length / 2) - 1] ?? this.offsetMs;
   }
@@ -302,38 +316,42 @@ export class ReferenceTalk {
     this.limits = limits;
   }
 
-  /** Is there something to be let go of? */
+  /** Whether any lines are due for trimming. */
   get hasTooMuch(): boolean {
     const { length } = this.#state.messages;
     return (
       this.#thinning !== 0 ||
-      this.conversations.some((it) => it.standing === 'ended') ||
+      this.conversations.some((it) => it.status === 'ended') ||
       this.#forgottenTo < this.#expiredTo() ||
       (this.#forgottenTo < length && this.#isCrowded())
     );
   }
 
   trim(): void {
-    const ended = this.conversations.find((it) => it.standing === 'ended');
-    if (ended !== undefined) for (const { id } of this.linesOf(ended).slice(0, AT_ONCE.drops)) this.#drop(id);
+    const ended = this.conversations.find((it) => it.status === 'ended');
+    if (ended !== undefined)
+      for (const { id } of this.linesOf(ended).slice(0, TRIM_LIMITS.drops)) this.#drop(id);
     this.#thinOut();
-    this.#forget(this.#expiredTo(), AT_ONCE.drops);
+    this.#forget(this.#expiredTo(), TRIM_LIMITS.drops);
     if (!this.#isCrowded()) return;
-    const most = this.#isNearlyFull() ? AT_ONCE.drops : AT_ONCE.dropsAboveItsShare;
-    if (!this.#quieten(most)) this.#forget(this.#state.messages.length, most);
+    const maxDrops = this.#isNearlyFull() ? TRIM_LIMITS.drops : TRIM_LIMITS.dropsAboveItsShare;
+    if (!this.#trimBusiestConversation(maxDrops)) this.#forget(this.#state.messages.length, maxDrops);
   }
 
-  /** From version 3 of the rules on, where somebody spoke last, and more is kept than elsewhere, the oldest lines there go instead of the oldest of all. */
-  #quieten(most: number): boolean {
+  /**
+   * From version 3 on, if the conversation with the newest line is longer than average, its oldest lines are
+   * trimmed instead of the oldest overall. Returns whether any were.
+   */
+  #trimBusiestConversation(maxDrops: number): boolean {
     const last = this.lines.get(this.#state.messages.length);
     if (this.#state.people === null || last === undefined) return false;
-    const candidates = this.linesOf(last.conversation).slice(0, AT_ONCE.looks);
+    const candidates = this.linesOf(last.conversation).slice(0, TRIM_LIMITS.looks);
     let drops = 0;
     for (const { id } of candidates) {
       const history = [...this.lines.values()].filter((it) => !this.#state.stored.has(it.id));
       const conversations = new Set(history.map((it) => it.conversation));
       const here = history.filter((it) => it.conversation === last.conversation);
-      if (here.length <= history.length / conversations.size || drops === most || id === last.id) break;
+      if (here.length <= history.length / conversations.size || drops === maxDrops || id === last.id) break;
       if (this.#state.stored.has(id) || this.pins.includes(id)) continue;
       this.#drop(id);
       drops += 1;
@@ -341,7 +359,7 @@ export class ReferenceTalk {
     return drops > 0;
   }
 
-  /** History gives way where it takes more than half of what can be stored, and where little room is left. */
+  /** Whether history must shrink: it takes more than half of the store, or the store is nearly full. */
   #isCrowded(): boolean {
     const { history } = this;
     return history > 0 && (history > this.#state.limits.storedMessages / 2 || this.#isNearlyFull());
@@ -351,7 +369,7 @@ export class ReferenceTalk {
     return this.stored >= (this.#state.limits.storedMessages * 7) / 8;
   }
 
-  /** The last message whose days are over. */
+  /** The last message that is older than the retention period. */
   #expiredTo(): number {
     const oldest = Math.floor(this.atMs / HOUR_MS) - 24 * this.limits.historyDays;
     let upTo = this.#forgottenTo;
@@ -359,15 +377,15 @@ export class ReferenceTalk {
     return upTo;
   }
 
-  /** Lets go of the oldest. What somebody waits for stays until he has it. */
-  #forget(upTo: number, most: number): void {
+  /** Trims the oldest lines. An undelivered message stays until it is delivered. */
+  #forget(upTo: number, maxDrops: number): void {
     let [looks, drops] = [0, 0];
-    while (this.#forgottenTo < upTo && looks < AT_ONCE.looks) {
+    while (this.#forgottenTo < upTo && looks < TRIM_LIMITS.looks) {
       const id = this.#forgottenTo + 1;
       const waits = this.#state.stored.has(id);
       const isPinned = this.pins.includes(id);
       const isHistory = this.lines.has(id) && !waits && !isPinned;
-      if (isHistory && drops === most) return;
+      if (isHistory && drops === maxDrops) return;
       this.#forgottenTo = id;
       if (isHistory) {
         this.#drop(id);
@@ -378,31 +396,31 @@ export class ReferenceTalk {
   }
 
   #thinOut(): void {
-    for (let looks = 0; looks < AT_ONCE.looks && this.#thinning !== 0; looks++) {
+    for (let looks = 0; looks < TRIM_LIMITS.looks && this.#thinning !== 0; looks++) {
       const conversation = this.conversations[this.#thinning - 1];
-      if (conversation !== undefined && this.#shorten(conversation, AT_ONCE.drops) === 'longer') return;
+      if (conversation !== undefined && this.#shorten(conversation, TRIM_LIMITS.drops) === 'longer') return;
       this.#thinning = this.#thinning >= this.conversations.length ? 0 : this.#thinning + 1;
     }
   }
 
-  #shorten(conversation: RefConversation, most: number): 'longer' | 'short-enough' {
+  #shorten(conversation: RefConversation, maxDrops: number): 'longer' | 'short-enough' {
     const lines = this.linesOf(conversation).filter(({ id }) => !this.pins.includes(id));
     const tooMany = lines.slice(0, Math.max(0, lines.length - this.limits.historyLines));
     for (const [at, { id }] of tooMany.entries()) {
       if (this.#state.stored.has(id)) return 'short-enough';
-      if (at === most) return 'longer';
+      if (at === maxDrops) return 'longer';
       this.#drop(id);
     }
     return 'short-enough';
   }
 
-  /** A conversation of two ends with its last line. */
+  /** Drops a line. A direct conversation ends with its last line. */
   #drop(id: number): void {
     const conversation = this.lines.get(id)?.conversation;
     this.lines.delete(id);
     this.lastEdits.delete(id);
     if (this.pins.includes(id)) this.pins.splice(this.pins.indexOf(id), 1);
     if (conversation === undefined || this.linesOf(conversation).length > 0) return;
-    if (conversation.kind === 'pair' || conversation.standing === 'ended') conversation.standing = 'gone';
+    if (conversation.kind === 'pair' || conversation.status === 'ended') conversation.status = 'gone';
   }
 }

@@ -1,6 +1,6 @@
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 
-/** Do both say the same, whatever the order of their fields? */
+/** Whether two results are equal, ignoring the order of their fields. */
 export function sameResult(a: ChatResult, b: ChatResult): boolean {
   const keys = Object.keys(a);
   if (keys.length !== Object.keys(b).length) return false;
@@ -10,7 +10,7 @@ export function sameResult(a: ChatResult, b: ChatResult): boolean {
   });
 }
 
-/** Messages, with their fields in one order. */
+/** A copy with sorted keys, and with iterables as arrays. */
 function sorted(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Symbol.iterator in value) return Array.from(value as Iterable<unknown>, sorted);

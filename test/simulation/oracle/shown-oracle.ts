@@ -2,17 +2,17 @@ import type { PushedMessage } from '../../../src/client/server-line.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
 import type { ReferenceLog } from './reference-log.ts';
 
-/** What one program was shown. */
+/** The messages that one client received. */
 interface Shown {
   readonly ids: Set<number>;
   readonly lastOfSender: Map<string, number>;
-  /** Of senders that are one program all their lives: the number in the last text, as they count them. */
+  /** By sender with a single fixed client, the highest number among its texts (`m123`). */
   readonly lastTextOfSender: Map<string, number>;
 }
 
 /**
- * Watches what `hello` clients show: only what was sent, only to whom it was sent; and to a client that stays logged in as
- * one account, each message exactly once and in each sender's order.
+ * Checks the messages pushed to `hello` clients: only messages that were sent, and only to their recipients.
+ * A client that stays logged in to one account gets each message exactly once, in each sender's order.
  */
 export class ShownOracle {
   readonly #reference: ReferenceLog;
@@ -25,12 +25,14 @@ export class ShownOracle {
     this.#reference = reference;
   }
 
-  /** It, or one before it, must be sent again: of commands that were sent without waiting for replies, later ones may come first. */
+  /**
+   * Allows later messages to overtake this one, because it or an earlier pipelined command must be resent.
+   */
   mayBeOvertaken(text: string): void {
     this.#overtakable.add(text);
   }
 
-  /** `key`: of the client. `strict`: it is logged in as one account all its life. */
+  /** Checks a pushed message. `key` is the client key. `strict`: the client always uses the same account. */
   shown(who: string, key: string, { id, from, text }: PushedMessage, strict: 'strict' | 'loose'): void {
     this.count += 1;
     const state = this.#reference.chat?.state;
@@ -53,7 +55,7 @@ export class ShownOracle {
     if (strict === 'strict') this.#inOrder(who, shown, id, from, text);
   }
 
-  /** At the end: every message that was taken for the account of this client has been shown. */
+  /** Final check: the client has received every message that was accepted for its account. */
   settle(who: string, account: string): void {
     const message = this.#missing(who, account);
     if (message !== undefined)
@@ -63,7 +65,7 @@ export class ShownOracle {
       );
   }
 
-  /** Whether this client has been shown all that was taken for its account. */
+  /** Whether the client has received every message that was accepted for its account. */
   hasAll(who: string, account: string): boolean {
     return this.#missing(who, account) === undefined;
   }
