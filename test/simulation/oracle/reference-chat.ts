@@ -13,7 +13,8 @@ import { changeApps, letIn, rest } from './reference-logins.ts';
 import { executeMargins } from './reference-margins.ts';
 import { noteReaders } from './reference-reading.ts';
 import { discreetly, executeRanks } from './reference-ranks.ts';
-import { depart, endPairs, executeTalk, isFull, leaveAllRooms } from './reference-rooms.ts';
+import { executeTalk } from './reference-room-commands.ts';
+import { depart, endPairs, isFull, leaveAllRooms } from './reference-rooms.ts';
 import {
   clientOf,
   connectionAt,

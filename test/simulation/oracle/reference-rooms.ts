@@ -1,31 +1,12 @@
+/* The reference model's rooms: creating, joining, inviting, leaving and removing, and who may do each. */
+
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult, Refusal } from '../../../src/chat/state/result.ts';
-import type { MessageId } from '../../../src/chat/ids.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
-import { conversationCalled, knowsOf, messageFor, noteReader, otherSide } from './reference-reading.ts';
-import { takeBack } from './reference-mail.ts';
+import { noteReader } from './reference-reading.ts';
 import type { RefLine, RefPlace, RefRoom, ReferenceTalk } from './reference-talk.ts';
 
-type RoomCommand = Extract<
-  CommandBody,
-  {
-    readonly kind:
-      | 'found'
-      | 'join'
-      | 'leave'
-      | 'topic'
-      | 'invite'
-      | 'remove'
-      | 'hand-on'
-      | 'edit'
-      | 'erase'
-      | 'read'
-      | 'block'
-      | 'unblock';
-  }
->;
-
-const refused = (why: Refusal, subject: string, limit = 0): ChatResult => ({
+export const refused = (why: Refusal, subject: string, limit = 0): ChatResult => ({
   kind: 'refused',
   why,
   subject,
@@ -40,100 +21,6 @@ export const done = (action: string, subject: string, name: string, line: RefLin
   id: line?.id ?? 0,
   wallTimeMs: line?.wallTimeMs ?? 0,
 });
-
-/**
- * The model's commands for rooms, edits, read marks and blocking. In the log, `found` creates a room and
- * `hand-on` transfers its ownership.
- */
-export function executeTalk(
-  state: ReferenceState,
-  conversations: ReferenceTalk,
-  sender: RefAccount,
-  body: RoomCommand,
-): ChatResult {
-  const full = isFull(state, conversations);
-  switch (body.kind) {
-    case 'found':
-      return full ?? found(state, conversations, sender, body);
-    case 'join':
-      return full ?? join(conversations, sender, body.room);
-    case 'leave': {
-      const room = !conversations.hasMargins ? undefined : conversations.roomCalled(body.room);
-      if (room?.places.get(sender.index)?.kind === 'invited') {
-        room.places.delete(sender.index);
-        return done('declined', room.name, '', null);
-      }
-      return inRoom(conversations, sender, body.room, (room) =>
-        done('left', room.name, '', leaveRoom(conversations, room, sender, null, '')),
-      );
-    }
-    case 'topic':
-      return (
-        full ??
-        inRoom(conversations, sender, body.room, (room) => {
-          const isOperator = isOperatorOf(room, sender.index);
-          if (room.topics === 'operators' && !isOperator) return refused('not-an-operator', room.name);
-          const silence = isOperator ? null : silenced(room, sender);
-          if (silence !== null) return silence;
-          room.topic = body.topic;
-          return done(
-            body.topic === '' ? 'topic-cleared' : 'topic-set',
-            room.name,
-            '',
-            say(conversations, room, sender, 'topic', body.topic),
-          );
-        })
-      );
-    case 'invite':
-      return (
-        full ??
-        inRoom(conversations, sender, body.room, (room) =>
-          invite(state, conversations, room, sender, body.name),
-        )
-      );
-    case 'remove':
-      return (!conversations.hasMargins ? asOwner : asRoomOperator)(
-        state,
-        conversations,
-        sender,
-        body,
-        (room, person) => {
-          const left = putOut(conversations, room, sender, person, { kind: 'barred' });
-          return done('removed', room.name, person.name, left);
-        },
-      );
-    case 'hand-on':
-      return asOwner(state, conversations, sender, body, (room, person) => {
-        room.owner = person.index;
-        return done(
-          'handed-on',
-          room.name,
-          person.name,
-          say(conversations, room, sender, 'owner', person.name),
-        );
-      });
-    case 'edit':
-      return full ?? rewrite(state, conversations, sender, body.message, 'edited', body.text);
-    case 'erase':
-      return rewrite(state, conversations, sender, body.message, 'deleted', '');
-    case 'read': {
-      const there = conversationCalled(state, conversations, sender.index, body.conversation);
-      if (typeof there === 'string') return refused(there, body.conversation);
-      const last = conversations.linesOf(there).at(-1)?.id ?? 0;
-      const mark = there.kind === 'pair' ? there.people.get(sender.index) : there.places.get(sender.index);
-      if (mark === undefined || !('read' in mark)) return refused('not-a-member', body.conversation);
-      const upTo = Math.min(body.message, last);
-      if (upTo > mark.read || body.seen) mark.unread = 0;
-      mark.read = Math.max(mark.read, upTo);
-      return { ...done('read', body.conversation, '', null), id: mark.read } as ChatResult;
-    }
-    case 'block':
-    case 'unblock':
-      return block(state, conversations, sender, body);
-    default:
-      return body satisfies never;
-  }
-}
 
 /** The refusal if the message store is full; otherwise null. */
 export function isFull({ limits }: ReferenceState, conversations: ReferenceTalk): ChatResult | null {
@@ -274,7 +161,7 @@ export function notToBePutOut(room: RefRoom, sender: RefAccount, person: RefAcco
 }
 
 /** From version 4 on, operators remove members, too. */
-const asRoomOperator: typeof asOwner = (state, conversations, sender, { room: called, name }, then) =>
+export const asRoomOperator: typeof asOwner = (state, conversations, sender, { room: called, name }, then) =>
   inRoom(conversations, sender, called, (room) => {
     if (!isOperatorOf(room, sender.index)) return forOthers(room, 'not-an-operator');
     const person = state.accountCalled(name);
@@ -283,7 +170,7 @@ const asRoomOperator: typeof asOwner = (state, conversations, sender, { room: ca
     return notToBePutOut(room, sender, person) ?? then(room, person);
   });
 
-function asOwner(
+export function asOwner(
   state: ReferenceState,
   conversations: ReferenceTalk,
   sender: RefAccount,
@@ -320,7 +207,7 @@ export function found(
   state: ReferenceState,
   conversations: ReferenceTalk,
   sender: RefAccount,
-  { room: wanted, entry, shows, displayName = '' }: Extract<RoomCommand, { readonly kind: 'found' }>,
+  { room: wanted, entry, shows, displayName = '' }: Extract<CommandBody, { readonly kind: 'found' }>,
 ): ChatResult {
   const isShown = displayName !== '';
   if (isShown && conversations.roomCalled(`#${displayName}`) !== undefined)
@@ -378,7 +265,7 @@ export function enter(conversations: ReferenceTalk, room: RefRoom, who: RefAccou
   return line;
 }
 
-function join(conversations: ReferenceTalk, sender: RefAccount, name: string): ChatResult {
+export function join(conversations: ReferenceTalk, sender: RefAccount, name: string): ChatResult {
   const room = conversations.roomCalled(name);
   if (room === undefined) return refused('no-room', name);
   const membership = room.places.get(sender.index)?.kind;
@@ -423,7 +310,7 @@ export function leaveRoom(
   return line;
 }
 
-function invite(
+export function invite(
   state: ReferenceState,
   conversations: ReferenceTalk,
   room: RefRoom,
@@ -450,115 +337,4 @@ function invite(
     conversations.pairOf(sender.index, person.index) ?? conversations.openPair(sender.index, person.index);
   const line = { sender: sender.index, from: sender.name, kind: 'invitation', about: 0, text: room.name };
   return done('invited', room.name, person.name, conversations.add(pair, line));
-}
-
-function rewrite(
-  state: ReferenceState,
-  conversations: ReferenceTalk,
-  sender: RefAccount,
-  id: MessageId,
-  as: 'edited' | 'deleted',
-  text: string,
-): ChatResult {
-  const old = conversations.lines.get(id);
-  if (old === undefined || old.conversation.status !== 'living') return refused('no-message', `${id}`);
-  const { conversation } = old;
-  if (
-    conversations.hasOrder &&
-    as === 'deleted' &&
-    conversation.kind === 'room' &&
-    old.sender !== sender.index
-  ) {
-    const refusal = deleteAsRoomOperator(conversations, sender, old);
-    if (refusal !== null) return refusal;
-  }
-  const isKnown = conversations.hasMargins
-    ? messageFor(conversations, sender.index, id) !== null
-    : knowsOf(conversations, sender.index, old);
-  if (old.sender !== sender.index) return refused(isKnown ? 'not-your-message' : 'no-message', `${id}`);
-  if (!['text', 'edited', 'notice'].includes(old.kind)) return refused('no-message', `${id}`);
-  if (conversation.kind === 'room' && conversation.places.get(sender.index)?.kind !== 'member')
-    return refused('not-a-member', conversation.name);
-  const silence = conversation.kind === 'room' && as === 'edited' ? silenced(conversation, sender) : null;
-  if (silence !== null) return silence;
-  if (conversation.kind === 'pair' && as === 'edited') {
-    const [other, { name }] = otherSide(conversation, sender.index);
-    if (isBlockedBy(conversations, other, sender.index)) return refused('blocked-by', name);
-  }
-  // An edited notice stays a notice.
-  conversations.rewrite(old, as === 'edited' && old.kind === 'notice' ? 'notice' : as, text);
-  if (as === 'deleted') conversations.lastEdits.delete(id);
-  else if (conversations.hasMargins) conversations.lastEdits.set(id, state.messages.length + 1);
-  const kind = as === 'edited' ? 'edit' : 'deletion';
-  const line = conversations.add(conversation, {
-    sender: sender.index,
-    from: sender.name,
-    kind,
-    about: id,
-    text: '',
-  });
-  if (conversation.kind === 'pair' && as === 'deleted')
-    takeBack(state, otherSide(conversation, sender.index)[0], id);
-  if (as === 'deleted') conversations.unpin(id);
-  return done(as, `${id}`, '', line);
-}
-
-/** Room operators may delete messages of others, even of users they block. Null: the ordinary rules apply. */
-function deleteAsRoomOperator(
-  conversations: ReferenceTalk,
-  operator: RefAccount,
-  old: RefLine,
-): ChatResult | null {
-  const { conversation: room, id, sender, from } = old;
-  const membership = room.kind === 'room' ? room.places.get(operator.index) : undefined;
-  if (room.kind !== 'room' || membership?.kind !== 'member' || id < membership.from) return null;
-  if (!isOperatorOf(room, operator.index) || !['text', 'edited', 'notice', 'deleted'].includes(old.kind))
-    return null;
-  if (old.kind === 'deleted') return refused('deleted-message', `${id}`);
-  if (isOperatorOf(room, sender) && room.owner !== operator.index) return refused('not-the-owner', room.name);
-  conversations.rewrite(old, 'deleted', '');
-  conversations.lastEdits.delete(id);
-  const line = conversations.add(room, { sender, from, kind: 'deletion', about: id, text: operator.name });
-  conversations.unpin(id);
-  return done('deleted', `${id}`, '', line);
-}
-
-function block(
-  state: ReferenceState,
-  conversations: ReferenceTalk,
-  sender: RefAccount,
-  { kind, name }: Extract<RoomCommand, { readonly kind: 'block' | 'unblock' }>,
-): ChatResult {
-  const person = state.accountCalled(name);
-  if (person === undefined) return refused('no-person', name);
-  if (person === sender) return refused('not-yourself', person.name);
-  const now = state.messages.length;
-  // Blocks of deleted accounts end here, because such an account cannot be named in `unblock`.
-  const before = (conversations.blocks.get(sender.index) ?? []).map((it) =>
-    it.upTo === null && !state.accounts.has(it.who) ? { ...it, upTo: now } : it,
-  );
-  const lasting = before.filter(({ upTo }) => upTo === null);
-  const known = lasting.find(({ who }) => who === person.index);
-  const limit = conversations.limits.blocked;
-  if (kind === 'block' && known === undefined && lasting.length >= limit)
-    return refused('too-many-blocked', person.name, limit);
-  const ended = before.map((it) => (kind === 'unblock' && it === known ? { ...it, upTo: now } : it));
-  const all =
-    kind === 'block' && known === undefined
-      ? [...ended, { who: person.index, after: now, upTo: null }]
-      : ended;
-  const hiding = all.filter(
-    ({ after, upTo }) =>
-      upTo !== null &&
-      (upTo > Math.max(after, conversations.forgottenTo) ||
-        conversations.pins.some((id) => id > after && id <= upTo)),
-  );
-  const keepsAll = conversations.departing !== null;
-  const kept = all.filter(
-    (it) => it.upTo === null || (keepsAll ? hiding : hiding.slice(-limit)).includes(it),
-  );
-  if (keepsAll && all.length > before.length && kept.length > 10 * limit)
-    return refused('too-many-blocks', '', 10 * limit);
-  conversations.blocks.set(sender.index, kept);
-  return done(kind === 'block' ? 'blocked' : 'unblocked', person.name, '', null);
 }

@@ -1,0 +1,248 @@
+import type { CommandBody } from '../../../src/chat/commands/index.ts';
+import type { MessageId } from '../../../src/chat/ids.ts';
+import type { ChatResult } from '../../../src/chat/state/result.ts';
+import { takeBack } from './reference-mail.ts';
+import { conversationCalled, knowsOf, messageFor, otherSide } from './reference-reading.ts';
+import {
+  asOwner,
+  asRoomOperator,
+  done,
+  found,
+  inRoom,
+  invite,
+  isBlockedBy,
+  isFull,
+  isOperatorOf,
+  join,
+  leaveRoom,
+  putOut,
+  refused,
+  say,
+  silenced,
+} from './reference-rooms.ts';
+import type { RefAccount, ReferenceState } from './reference-state.ts';
+import type { RefLine, ReferenceTalk } from './reference-talk.ts';
+
+type RoomCommand = Extract<
+  CommandBody,
+  {
+    readonly kind:
+      | 'found'
+      | 'join'
+      | 'leave'
+      | 'topic'
+      | 'invite'
+      | 'remove'
+      | 'hand-on'
+      | 'edit'
+      | 'erase'
+      | 'read'
+      | 'block'
+      | 'unblock';
+  }
+>;
+
+/**
+ * The model's commands for rooms, edits, read marks and blocking. In the log, `found` creates a room and
+ * `hand-on` transfers its ownership.
+ */
+export function executeTalk(
+  state: ReferenceState,
+  conversations: ReferenceTalk,
+  sender: RefAccount,
+  body: RoomCommand,
+): ChatResult {
+  const full = isFull(state, conversations);
+  switch (body.kind) {
+    case 'found':
+      return full ?? found(state, conversations, sender, body);
+    case 'join':
+      return full ?? join(conversations, sender, body.room);
+    case 'leave': {
+      const room = !conversations.hasMargins ? undefined : conversations.roomCalled(body.room);
+      if (room?.places.get(sender.index)?.kind === 'invited') {
+        room.places.delete(sender.index);
+        return done('declined', room.name, '', null);
+      }
+      return inRoom(conversations, sender, body.room, (room) =>
+        done('left', room.name, '', leaveRoom(conversations, room, sender, null, '')),
+      );
+    }
+    case 'topic':
+      return (
+        full ??
+        inRoom(conversations, sender, body.room, (room) => {
+          const isOperator = isOperatorOf(room, sender.index);
+          if (room.topics === 'operators' && !isOperator) return refused('not-an-operator', room.name);
+          const silence = isOperator ? null : silenced(room, sender);
+          if (silence !== null) return silence;
+          room.topic = body.topic;
+          return done(
+            body.topic === '' ? 'topic-cleared' : 'topic-set',
+            room.name,
+            '',
+            say(conversations, room, sender, 'topic', body.topic),
+          );
+        })
+      );
+    case 'invite':
+      return (
+        full ??
+        inRoom(conversations, sender, body.room, (room) =>
+          invite(state, conversations, room, sender, body.name),
+        )
+      );
+    case 'remove':
+      return (!conversations.hasMargins ? asOwner : asRoomOperator)(
+        state,
+        conversations,
+        sender,
+        body,
+        (room, person) => {
+          const left = putOut(conversations, room, sender, person, { kind: 'barred' });
+          return done('removed', room.name, person.name, left);
+        },
+      );
+    case 'hand-on':
+      return asOwner(state, conversations, sender, body, (room, person) => {
+        room.owner = person.index;
+        return done(
+          'handed-on',
+          room.name,
+          person.name,
+          say(conversations, room, sender, 'owner', person.name),
+        );
+      });
+    case 'edit':
+      return full ?? rewrite(state, conversations, sender, body.message, 'edited', body.text);
+    case 'erase':
+      return rewrite(state, conversations, sender, body.message, 'deleted', '');
+    case 'read': {
+      const there = conversationCalled(state, conversations, sender.index, body.conversation);
+      if (typeof there === 'string') return refused(there, body.conversation);
+      const last = conversations.linesOf(there).at(-1)?.id ?? 0;
+      const mark = there.kind === 'pair' ? there.people.get(sender.index) : there.places.get(sender.index);
+      if (mark === undefined || !('read' in mark)) return refused('not-a-member', body.conversation);
+      const upTo = Math.min(body.message, last);
+      if (upTo > mark.read || body.seen) mark.unread = 0;
+      mark.read = Math.max(mark.read, upTo);
+      return { ...done('read', body.conversation, '', null), id: mark.read } as ChatResult;
+    }
+    case 'block':
+    case 'unblock':
+      return block(state, conversations, sender, body);
+    default:
+      return body satisfies never;
+  }
+}
+
+function rewrite(
+  state: ReferenceState,
+  conversations: ReferenceTalk,
+  sender: RefAccount,
+  id: MessageId,
+  as: 'edited' | 'deleted',
+  text: string,
+): ChatResult {
+  const old = conversations.lines.get(id);
+  if (old === undefined || old.conversation.status !== 'living') return refused('no-message', `${id}`);
+  const { conversation } = old;
+  if (
+    conversations.hasOrder &&
+    as === 'deleted' &&
+    conversation.kind === 'room' &&
+    old.sender !== sender.index
+  ) {
+    const refusal = deleteAsRoomOperator(conversations, sender, old);
+    if (refusal !== null) return refusal;
+  }
+  const isKnown = conversations.hasMargins
+    ? messageFor(conversations, sender.index, id) !== null
+    : knowsOf(conversations, sender.index, old);
+  if (old.sender !== sender.index) return refused(isKnown ? 'not-your-message' : 'no-message', `${id}`);
+  if (!['text', 'edited', 'notice'].includes(old.kind)) return refused('no-message', `${id}`);
+  if (conversation.kind === 'room' && conversation.places.get(sender.index)?.kind !== 'member')
+    return refused('not-a-member', conversation.name);
+  const silence = conversation.kind === 'room' && as === 'edited' ? silenced(conversation, sender) : null;
+  if (silence !== null) return silence;
+  if (conversation.kind === 'pair' && as === 'edited') {
+    const [other, { name }] = otherSide(conversation, sender.index);
+    if (isBlockedBy(conversations, other, sender.index)) return refused('blocked-by', name);
+  }
+  // An edited notice stays a notice.
+  conversations.rewrite(old, as === 'edited' && old.kind === 'notice' ? 'notice' : as, text);
+  if (as === 'deleted') conversations.lastEdits.delete(id);
+  else if (conversations.hasMargins) conversations.lastEdits.set(id, state.messages.length + 1);
+  const kind = as === 'edited' ? 'edit' : 'deletion';
+  const line = conversations.add(conversation, {
+    sender: sender.index,
+    from: sender.name,
+    kind,
+    about: id,
+    text: '',
+  });
+  if (conversation.kind === 'pair' && as === 'deleted')
+    takeBack(state, otherSide(conversation, sender.index)[0], id);
+  if (as === 'deleted') conversations.unpin(id);
+  return done(as, `${id}`, '', line);
+}
+
+/** Room operators may delete messages of others, even of users they block. Null: the ordinary rules apply. */
+function deleteAsRoomOperator(
+  conversations: ReferenceTalk,
+  operator: RefAccount,
+  old: RefLine,
+): ChatResult | null {
+  const { conversation: room, id, sender, from } = old;
+  const membership = room.kind === 'room' ? room.places.get(operator.index) : undefined;
+  if (room.kind !== 'room' || membership?.kind !== 'member' || id < membership.from) return null;
+  if (!isOperatorOf(room, operator.index) || !['text', 'edited', 'notice', 'deleted'].includes(old.kind))
+    return null;
+  if (old.kind === 'deleted') return refused('deleted-message', `${id}`);
+  if (isOperatorOf(room, sender) && room.owner !== operator.index) return refused('not-the-owner', room.name);
+  conversations.rewrite(old, 'deleted', '');
+  conversations.lastEdits.delete(id);
+  const line = conversations.add(room, { sender, from, kind: 'deletion', about: id, text: operator.name });
+  conversations.unpin(id);
+  return done('deleted', `${id}`, '', line);
+}
+
+function block(
+  state: ReferenceState,
+  conversations: ReferenceTalk,
+  sender: RefAccount,
+  { kind, name }: Extract<RoomCommand, { readonly kind: 'block' | 'unblock' }>,
+): ChatResult {
+  const person = state.accountCalled(name);
+  if (person === undefined) return refused('no-person', name);
+  if (person === sender) return refused('not-yourself', person.name);
+  const now = state.messages.length;
+  // Blocks of deleted accounts end here, because such an account cannot be named in `unblock`.
+  const before = (conversations.blocks.get(sender.index) ?? []).map((it) =>
+    it.upTo === null && !state.accounts.has(it.who) ? { ...it, upTo: now } : it,
+  );
+  const lasting = before.filter(({ upTo }) => upTo === null);
+  const known = lasting.find(({ who }) => who === person.index);
+  const limit = conversations.limits.blocked;
+  if (kind === 'block' && known === undefined && lasting.length >= limit)
+    return refused('too-many-blocked', person.name, limit);
+  const ended = before.map((it) => (kind === 'unblock' && it === known ? { ...it, upTo: now } : it));
+  const all =
+    kind === 'block' && known === undefined
+      ? [...ended, { who: person.index, after: now, upTo: null }]
+      : ended;
+  const hiding = all.filter(
+    ({ after, upTo }) =>
+      upTo !== null &&
+      (upTo > Math.max(after, conversations.forgottenTo) ||
+        conversations.pins.some((id) => id > after && id <= upTo)),
+  );
+  const keepsAll = conversations.departing !== null;
+  const kept = all.filter(
+    (it) => it.upTo === null || (keepsAll ? hiding : hiding.slice(-limit)).includes(it),
+  );
+  if (keepsAll && all.length > before.length && kept.length > 10 * limit)
+    return refused('too-many-blocks', '', 10 * limit);
+  conversations.blocks.set(sender.index, kept);
+  return done(kind === 'block' ? 'blocked' : 'unblocked', person.name, '', null);
+}
