@@ -199,7 +199,7 @@ class Builder {
           kind: 'setMembership',
           room: conversation,
           account: this.#account(person(16_000 + it)),
-          membership: place: membership,
+          membership,
         })),
       );
     }
