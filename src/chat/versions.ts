@@ -64,51 +64,54 @@ type AnyRule = Rule<'account' & 'anyone' & 'connection' & 'node', unknown>;
 /** Wraps a rule so that its refusals do not reveal hidden rooms. */
 const hidePrivateRooms =
   (rule: AnyRule): AnyRule =>
-  (state, by, body, from) => {
-    const decision = rule(state, by, body, from);
-    return decision.result.kind === 'refused' ? hideRoomInRefusal(state, from, body, decision) : decision;
+  (state, caller, body, source) => {
+    const decision = rule(state, caller, body, source);
+    return decision.result.kind === 'refused' ? hideRoomInRefusal(state, source, body, decision) : decision;
   };
 
-/** Wraps a rule in the checks that all commands with its kind of caller share. */
-function decideWith({ by, needs }: Command, rule: AnyRule): Decide {
-  switch (by) {
+/** Wraps a rule in the checks that all commands with its kind of sender share. */
+function decideWith({ by: sender, needs }: Command, rule: AnyRule): Decide {
+  switch (sender) {
     case 'node':
       return (state, ref, _, body) =>
         ref.number === 0 ? rule(state, ref as never, body, sourceOf(state, ref, null)) : UNREADABLE;
     case 'connection':
       return (state, ref, request, body) => {
-        const from = sourceOf(state, ref, request);
-        return rule(state, from as never, body, from);
+        const source = sourceOf(state, ref, request);
+        return rule(state, source as never, body, source);
       };
     case 'anyone':
       return (state, ref, request, body) => {
-        const from = sourceOf(state, ref, request);
+        const source = sourceOf(state, ref, request);
         return withTrim(
           state,
-          decideRequest(state, from, () => rule(state, from as never, body, from)),
+          decideRequest(state, source, () => rule(state, source as never, body, source)),
         );
       };
     case 'account':
       return (state, ref, request, body) => {
-        const from = sourceOf(state, ref, request);
+        const source = sourceOf(state, ref, request);
         return withTrim(
           state,
-          decideRequest(state, from, () => {
-            const account = from.login === null ? undefined : state.accounts.get(from.login);
+          decideRequest(state, source, () => {
+            const account = source.login === null ? undefined : state.accounts.get(source.login);
             if (account === undefined) return changeNothing({ kind: 'not-logged-in' });
             const full = needs === 'line' ? refuseIfNoSpaceForLine(state) : null;
-            return full ?? rule(state, account as never, body, from);
+            return full ?? rule(state, account as never, body, source);
           }),
         );
       };
     default:
-      return by satisfies never;
+      return sender satisfies never;
   }
 }
 
 /** The version that introduced rooms, history and devices. */
 export const VERSION_WITH_CONVERSATIONS = 2;
-/** The version that introduced registration, password changes, operators' orders, and a quota of unread messages per sender. */
+/**
+ * The version that introduced registration, password changes, operator commands, and a quota of unread
+ * messages per sender.
+ */
 export const VERSION_WITH_PEOPLE = 3;
 /** The version that introduced display names, reactions, replies, pins, ranks, notification levels, files, webhooks and push notifications. */
 export const VERSION_WITH_METADATA = 4;
@@ -133,11 +136,11 @@ export class UnknownRulesError extends Error {
 }
 
 /** Decides a command, if its connection may send one. A client (a connection that sent `hello`) numbers its commands, and each is decided once. */
-export function decideRequest(state: ChatState, from: CommandSource, decide: () => Decision): Decision {
-  const status = from.connection?.standing.kind ?? 'none';
+export function decideRequest(state: ChatState, source: CommandSource, decide: () => Decision): Decision {
+  const status = source.connection?.standing.kind ?? 'none';
   switch (status) {
     case 'none':
-      return from.request === null ? decide() : changeNothing({ kind: 'not-a-client' });
+      return source.request === null ? decide() : changeNothing({ kind: 'not-a-client' });
     case 'replaced':
       return changeNothing({ kind: 'replaced' });
     case 'forgotten':
@@ -145,8 +148,9 @@ export function decideRequest(state: ChatState, from: CommandSource, decide: () 
       return changeNothing({ kind: 'expired' });
     case 'current':
       // Without a number it could be executed twice, and clients are promised that this never happens.
-      if (from.client === undefined || from.request === null) return changeNothing({ kind: 'unreadable' });
-      return decideOnce(state, from.client, from.request, decide);
+      if (source.client === undefined || source.request === null)
+        return changeNothing({ kind: 'unreadable' });
+      return decideOnce(state, source.client, source.request, decide);
     default:
       return status satisfies never;
   }
@@ -164,10 +168,10 @@ function decideOnce(
 ): Decision {
   const { number, fingerprint } = request;
   if (number < client.floor) return changeNothing({ kind: 'below-floor', floor: client.floor });
-  const before = client.results.get(number);
-  if (before !== undefined) {
+  const stored = client.results.get(number);
+  if (stored !== undefined) {
     return changeNothing(
-      before.fingerprint === fingerprint ? replayResult(state, client, number, before) : { kind: 'conflict' },
+      stored.fingerprint === fingerprint ? replayResult(state, client, number, stored) : { kind: 'conflict' },
     );
   }
   const limit = state.limits.outstandingPerClient;

@@ -12,8 +12,8 @@ import { currentClient, loginOfClient } from '../state/presence.ts';
  * How commands are declared. One declaration defines a command's encoding in the log, its rule, its protocol line and its help. See
  * `commands/topic.ts` for an example.
  */
-/** The kinds of caller of a command, each with the value that the command's rule receives. */
-interface Callers {
+/** The kinds of sender of a command, each with the value that the command's rule receives. */
+interface Senders {
   /** An account that is logged in. Other callers get `not-logged-in`. */
   readonly account: Readonly<Account>;
   /** Any connection, logged in or not. */
@@ -24,29 +24,31 @@ interface Callers {
   readonly node: ConnectionRef;
 }
 
-type Caller = keyof Callers;
+type SenderKind = keyof Senders;
 
 /** Computes a command's result and changes. It only reads the state, and returns the same decision on every replica. */
-export type Rule<By extends Caller, Body, Action extends string = string> = (
+export type Rule<Sender extends SenderKind, Body, Action extends string = string> = (
   state: ChatState,
-  by: Callers[By],
+  caller: Senders[Sender],
   body: Body,
-  from: CommandSource,
+  source: CommandSource,
 ) => Decision<Action>;
 
 /** The part of a command's declaration that the log and the rules use. */
-interface RuleSpec<By extends Caller, Fields extends Codecs, Action extends string> {
+interface RuleSpec<Sender extends SenderKind, Fields extends Codecs, Action extends string> {
   /** The command's code in the log. Never reused. */
   readonly code: number;
   /** The fields in the log, in their order there. */
   readonly fields: Fields;
   /** Who may submit the command. */
-  readonly by: By;
-  /** The first version of the rules that uses `decide`. */
+  readonly by: Sender;
+  /**
+   * The first version of the rules that uses `decide`. The command itself is older if it has `olderRules`.
+   */
   readonly since: number;
-  readonly decide: Rule<By, ValuesOf<Fields>, Action>;
-  /** Earlier rules, keyed by the first version that used each. */
-  readonly earlier?: Readonly<Record<number, Rule<By, ValuesOf<Fields>>>>;
+  readonly decide: Rule<Sender, ValuesOf<Fields>, Action>;
+  /** The rules that `decide` has replaced, keyed by the first version that used each. */
+  readonly earlier?: Readonly<Record<number, Rule<Sender, ValuesOf<Fields>>>>;
   /** `line`: it adds a line to a conversation, and is refused while there is no space for one. */
   readonly needs?: 'line';
   /** The options or fields that later versions of the rules added to the command. */
@@ -65,12 +67,18 @@ export interface CommandExtension<Body> {
   readonly row?: { readonly line: string; readonly help: string };
 }
 
-/** A command's text in `help`. `besides` names the line of another command whose help covers this one too. Null hides a command that only clients use. */
+/**
+ * A command's text in `help`. `coveredBy` is the syntax of another command whose help covers this one too.
+ * Null hides a command that only clients use.
+ */
 export type Help = string | { readonly besides: string } | null;
 
 /** The part of a command's declaration that describes its protocol line, help and replies. */
 interface ProtocolSpec<Typed, Action extends string> {
-  /** The line's template, such as `invite|#room|name`. `declare/line.ts` defines the placeholders. */
+  /**
+   * The template of the protocol line, such as `invite|#room|name`. `schema/line.ts` defines the
+   * placeholders.
+   */
   readonly line: string;
   /** A custom parser, for a line that the placeholders cannot describe, or from which a node still has to compute the fields. */
   readonly read?: LineReader<Typed>;
@@ -100,12 +108,12 @@ export interface Command<Body = unknown> {
   readonly kind: string;
   readonly code: number;
   readonly codec: Codec<Body>;
-  readonly by: Caller;
+  readonly by: SenderKind;
   readonly needs: 'line' | null;
   /** The first version of the rules that supports it. */
   readonly since: number;
   /** Its rules, keyed by the first version that used each. */
-  readonly rules: ReadonlyMap<number, Rule<Caller, Body>>;
+  readonly rules: ReadonlyMap<number, Rule<SenderKind, Body>>;
   readonly newer: readonly CommandExtension<Body>[];
 }
 
@@ -129,12 +137,21 @@ export interface ProtocolCommand<Body = unknown, Request = unknown> extends Comm
 }
 
 /** Declares a command that only nodes submit, or that a node derives from another command's line. */
-export function internalCommand<const Kind extends string, By extends Caller, Fields extends Codecs>(
+export function internalCommand<const Kind extends string, Sender extends SenderKind, Fields extends Codecs>(
   kind: Kind,
-  { code, fields, by, since, decide, earlier = {}, needs, newer = [] }: RuleSpec<By, Fields, never>,
+  {
+    code,
+    fields,
+    by,
+    since,
+    decide,
+    earlier: olderRules = {},
+    needs,
+    newer: extensions = [],
+  }: RuleSpec<Sender, Fields, never>,
 ): Command<BodyOf<Kind, Fields>> {
   const rules = new Map<number, unknown>(
-    Object.entries(earlier).map(([version, rule]) => [Number(version), rule]),
+    Object.entries(olderRules).map(([version, rule]) => [Number(version), rule]),
   );
   rules.set(since, decide);
   return {
@@ -144,32 +161,32 @@ export function internalCommand<const Kind extends string, By extends Caller, Fi
     by,
     needs: needs ?? null,
     since: Math.min(...rules.keys()),
-    rules: rules as ReadonlyMap<number, Rule<Caller, BodyOf<Kind, Fields>>>,
-    newer: [newer].flat() as unknown as readonly CommandExtension<BodyOf<Kind, Fields>>[],
+    rules: rules as ReadonlyMap<number, Rule<SenderKind, BodyOf<Kind, Fields>>>,
+    newer: [extensions].flat() as unknown as readonly CommandExtension<BodyOf<Kind, Fields>>[],
   };
 }
 
 /** Declares a command that clients can send as a protocol line. */
 export function command<
   const Kind extends string,
-  By extends Caller,
+  Sender extends SenderKind,
   Fields extends Codecs,
   Action extends string = never,
   Typed extends object = ValuesOf<Fields>,
 >(
   kind: Kind,
-  declared: RuleSpec<By, Fields, NoInfer<Action>> & ProtocolSpec<Typed, Action>,
+  declared: RuleSpec<Sender, Fields, NoInfer<Action>> & ProtocolSpec<Typed, Action>,
 ): ProtocolCommand<BodyOf<Kind, Fields>, { readonly kind: Kind } & Typed> {
   const { line, read, help, terminal, about, alone, binds, numbered } = declared;
-  const says: Readonly<Record<string, string>> = declared.says ?? {};
+  const replies: Readonly<Record<string, string>> = declared.says ?? {};
   return {
-    ...internalCommand(kind, declared as unknown as RuleSpec<By, Fields, never>),
+    ...internalCommand(kind, declared as unknown as RuleSpec<Sender, Fields, never>),
     spoken: {
       line,
       read: (read ?? readerFor(kind, line, declared.fields)) as LineReader<{ readonly kind: Kind } & Typed>,
       help,
       terminal,
-      says,
+      says: replies,
       about: about ?? 'conversations',
       alone: alone ?? 'never',
       binds: binds ?? 'nothing',
@@ -195,7 +212,10 @@ export interface Decision<Action extends string = string> {
 
 type ResultOf<Action extends string> = Exclude<ChatResult, Done> | Done<Action>;
 
-/** A client's number for a command (protocol part 2), which makes the command take effect exactly once. */
+/**
+ * A client's number for a command, which makes the command take effect exactly once (docs/protocol.md, part
+ * 2).
+ */
 export interface ClientRequest {
   readonly number: number;
   /** HMAC-SHA256 of the command's line under the clientId, as 32 hex digits. It detects a number that is reused for another command. */
@@ -216,6 +236,9 @@ export interface CommandSource {
   readonly request: ClientRequest | null;
 }
 
+/** Whether a lookup that returns either a value or a refusal has returned the refusal. */
+export const isRefusal = (found: object): found is Decision<never> => 'result' in found;
+
 const NOTHING: readonly Change[] = [];
 
 /** The result of a command that changes nothing. */
@@ -224,7 +247,10 @@ export const changeNothing = <Action extends string = never>(result: ResultOf<Ac
   changes: NOTHING,
 });
 
-/** Refuses the command for one of the reasons in `state/result.ts`. */
+/**
+ * Refuses the command for one of the reasons in `text/refusals.ts`. `subject` and `limit` fill the reason's
+ * text.
+ */
 export const refuse = (reason: Refusal, subject: string, limit = 0): Decision<never> =>
   changeNothing(refused(reason, subject, limit));
 
@@ -248,18 +274,18 @@ export function sourceOf(state: ChatState, ref: ConnectionRef, request: ClientRe
 
 /** Whether this connection may read the account's mailbox and delete the account. It must be logged in as the account, unless that has no password. */
 export const mayUse = (
-  from: CommandSource,
+  source: CommandSource,
   account: { readonly index: AccountIndex; readonly passwordHash: string | null },
-): boolean => account.passwordHash === null || from.login === account.index;
+): boolean => account.passwordHash === null || source.login === account.index;
 
-/** What a person types for a command in `conclave chat`. */
-export interface TerminalForm<Does = TerminalAction> {
+/** A slash command, which is what a person types for a command in `conclave chat`. */
+export interface TerminalForm<Action = TerminalAction> {
   /** Such as `/invite NAME`. Capitals are placeholders, and brackets mark optional parts. */
   readonly typed: string;
   /** The line that is sent, such as `invite|ROOM|NAME`. Capitals are the placeholders of `client/terminal/typed-line.ts`. */
   readonly line: string;
   /** What the terminal client does with the line. Missing: it sends it, and shows the reply. */
-  readonly does?: Does;
+  readonly does?: Action;
   readonly help: string;
   /** The page of `/help` that explains it. */
   readonly page: HelpPage;

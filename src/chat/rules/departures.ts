@@ -12,7 +12,10 @@ type DeletedAccount = Pick<Account, 'index' | 'name'>;
 /** One command removes the account from a fifth of the rooms that it may join, and from at most this many. */
 const MAX_ROOMS_PER_STEP = 100;
 const STEPS_FOR_ALL_ROOMS = 5;
-/** A step also ends once its rooms have this many membership records (`places`), because choosing a new owner or ending a room visits all of them. */
+/**
+ * A step also ends once its rooms have this many memberships, because choosing a new owner or ending a room
+ * visits all of them.
+ */
 const MAX_MEMBERSHIPS_PER_STEP = 10_000;
 
 /** Removes the account from its first rooms, and records whether any remain. Before version 6 of the rules, one command removes it from all. */
@@ -21,18 +24,19 @@ export function leaveSomeRooms(state: ChatState, deleted: DeletedAccount): reado
   const share = Math.max(1, Math.ceil(conversations.limits.roomsOfAccount / STEPS_FOR_ALL_ROOMS));
   const maxRooms = Math.min(MAX_ROOMS_PER_STEP, share);
   const isInSteps = state.rules >= VERSION_WITH_DEPARTURES;
-  let [rooms, memberships] = [0, 0];
+  let roomCount = 0;
+  let membershipCount = 0;
   const changes: Change[] = [];
   // Sorted, because each departure adds a line and all replicas must agree on their order.
   for (const index of conversations.ascendingOf(deleted.index)) {
     const room = conversations.isPair(index) ? undefined : conversations.table.get(index);
     if (room?.kind !== 'room') continue;
-    if (isInSteps && (rooms >= maxRooms || memberships >= MAX_MEMBERSHIPS_PER_STEP))
+    if (isInSteps && (roomCount >= maxRooms || membershipCount >= MAX_MEMBERSHIPS_PER_STEP))
       return [...changes, { kind: 'beginDeparture', account: deleted.index, name: deleted.name }];
-    rooms += 1;
-    memberships += room.places.size;
-    if (memberOf(room, deleted.index) !== null)
-      changes.push(...leaveChanges(state, room, deleted, null, null));
+    roomCount += 1;
+    membershipCount += room.places.size;
+    // A member leaves the room. An invitation or a ban is just dropped.
+    if (memberOf(room, deleted.index) !== null) changes.push(...leaveChanges(state, room, deleted));
     else changes.push({ kind: 'setMembership', room: index, account: deleted.index, membership: null });
   }
   if (state.people.departures.has(deleted.index))

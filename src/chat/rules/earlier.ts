@@ -60,16 +60,17 @@ export function sendByVersion1(
 /** A login under versions 1 and 2 of the rules, in which no account can be banned. */
 export const logInWithoutPerson = (
   state: ChatState,
-  from: CommandSource,
+  source: CommandSource,
   { index, name }: Readonly<Account>,
 ): Decision<never> => ({
   result: { kind: 'logged-in', name },
-  changes: loginChanges(state, from, index),
+  changes: loginChanges(state, source, index),
 });
 
 /**
- * Whether the account may read this line, under versions 1 to 3 of the rules. It selects the refusal for changing another user's message. Replicas
- * have stored results that depend on it, so it must not change. `views/who-sees.ts` decides what users are shown.
+ * Whether the account may read this line, under versions 1 to 3 of the rules. It selects the refusal for
+ * changing another user's message. Replicas have stored results that depend on it, so it must not change. The
+ * views decide separately what users are shown.
  */
 export function mayReadBeforeVersion4(state: ChatState, account: AccountIndex, id: MessageId): boolean {
   const line = state.messages.lineHead(id);
@@ -79,7 +80,7 @@ export function mayReadBeforeVersion4(state: ChatState, account: AccountIndex, i
     return false;
   if (conversation.kind === 'pair')
     return conversation.first.account === account || conversation.second.account === account;
-  const place = memberOf(conversation, account);
-  if (place === null || (conversation.shows === 'joining' && id < place.since)) return false;
+  const membership = memberOf(conversation, account);
+  if (membership === null || (conversation.shows === 'joining' && id < membership.since)) return false;
   return !isHidden(blocksOf(state, account), line.sender, id);
 }

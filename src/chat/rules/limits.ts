@@ -60,13 +60,13 @@ const ROOMS_FACTOR = 1 / 4;
 /** Returns the decision, or a refusal if its direct messages or new rooms would exceed the account's quota. */
 export function enforceQuotas<Action extends string>(
   state: ChatState,
-  { index: login }: Readonly<Account>,
+  { index: account }: Readonly<Account>,
   decision: Decision<Action>,
 ): Decision<Action> {
   for (const change of decision.changes) {
     let refusal: Decision<never> | null = null;
-    if (change.kind === 'sendDirect') refusal = checkMailQuota(state, login, change.to);
-    else if (change.kind === 'addRoom') refusal = checkRoomQuota(state, login, change.room.name);
+    if (change.kind === 'sendDirect') refusal = checkMailQuota(state, account, change.to);
+    else if (change.kind === 'addRoom') refusal = checkRoomQuota(state, account, change.room.name);
     if (refusal !== null) return refusal;
   }
   return decision;
@@ -95,19 +95,22 @@ function checkMailQuota(state: ChatState, sender: AccountIndex, to: AccountIndex
 /** Returns a refusal if the account may not own another room, or null. `pendingRooms` is the number of rooms that the same command already creates. */
 export function checkRoomQuota(
   state: ChatState,
-  by: AccountIndex,
+  account: AccountIndex,
   name: string,
   pendingRooms = 0,
 ): Decision<never> | null {
   const { conversations } = state;
-  const owned = pendingRooms + conversations.countOwnedBy(by);
+  const owned = pendingRooms + conversations.countOwnedBy(account);
   const { rooms: limit } = conversations.limits;
   return isOver(owned, quota(limit - conversations.rooms - pendingRooms, limit, ROOMS_FACTOR))
     ? refuse('rooms-owned', name, owned)
     : null;
 }
 
-/** Group conversations ("talks") have their own limits, which are this multiple of the limits for rooms. */
+/**
+ * Group conversations have their own limits, which are this multiple of the limits for rooms. Refusals call
+ * them `talks`.
+ */
 export const GROUPS_PER_ROOM = 10;
 
 /**
@@ -116,11 +119,11 @@ export const GROUPS_PER_ROOM = 10;
  */
 export function checkGroupQuota(
   { conversations, rules }: ChatState,
-  by: AccountIndex,
+  account: AccountIndex,
 ): Decision<never> | null {
   const limit = GROUPS_PER_ROOM * conversations.limits.rooms;
   if (conversations.talks >= limit) return refuse('too-many-talks', '', limit);
-  const createdCount = conversations.talksBegunBy(by);
+  const createdCount = conversations.talksBegunBy(account);
   const isAtLimit =
     rules >= VERSION_WITH_COMMENTS && createdCount >= GROUPS_PER_ROOM * conversations.limits.roomsOfAccount;
   return isAtLimit || isOver(createdCount, quota(limit - conversations.talks, limit, ROOMS_FACTOR))

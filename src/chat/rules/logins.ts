@@ -18,43 +18,48 @@ import { oldestClients } from '../state/presence.ts';
 /** The changes that log the connection, or its client, in as this account, which may be about to be created. */
 export function loginChanges(
   state: ChatState,
-  from: CommandSource,
+  source: CommandSource,
   account: AccountIndex,
 ): readonly Change[] {
-  if (from.login === account) return [];
+  if (source.login === account) return [];
   // Only devices have `receivedUpTo`.
-  if (from.client !== undefined && from.client.receivedUpTo !== null)
-    return deviceLoginChanges(state, from, from.client.key, account);
+  if (source.client !== undefined && source.client.receivedUpTo !== null)
+    return deviceLoginChanges(state, source, source.client.key, account);
   const changes: Change[] = [];
-  if (from.login !== null) changes.push({ kind: 'endSession', account: from.login, because: null });
+  if (source.login !== null) changes.push({ kind: 'endSession', account: source.login, because: null });
   if ((state.accounts.get(account)?.session ?? null) !== null) {
     changes.push({ kind: 'endSession', account, because: 'elsewhere' });
   }
-  changes.push(...evictAccountClients(state, from, account));
-  changes.push({ kind: 'beginSession', account, at: from.at });
+  changes.push(...evictAccountClients(state, source, account));
+  changes.push({ kind: 'beginSession', account, at: source.at });
   return changes;
 }
 
 /** The changes that log a device in. Unlike a session, a device login does not end other logins. */
 function deviceLoginChanges(
   state: ChatState,
-  from: CommandSource,
+  source: CommandSource,
   client: ClientKey,
   account: AccountIndex,
 ): readonly Change[] {
   const changes: Change[] = [];
-  if (from.login !== null) changes.push({ kind: 'endDeviceLogin', client, because: null });
-  changes.push(...evictAccountClients(state, from, account), { kind: 'beginDeviceLogin', client, account });
+  if (source.login !== null) changes.push({ kind: 'endDeviceLogin', client, because: null });
+  changes.push(...evictAccountClients(state, source, account), {
+    kind: 'beginDeviceLogin',
+    client,
+    account,
+  });
   return changes;
 }
 
 /**
- * Decides a login whose password or code was correct. It is refused if the account is a webhook or banned, must choose a password first, or has an
- * expired single sign-on. `app` names the app password, if one was used.
+ * Decides a login whose password or code was correct. It is refused if the account is a webhook's bot
+ * (`only-posts`) or banned, must choose a password first, or has an expired single sign-on (`rests`). `app`
+ * names the app password, if one was used.
  */
 export function logIn(
   state: ChatState,
-  from: CommandSource,
+  source: CommandSource,
   { index, name }: Readonly<Account>,
   app = '',
 ): Decision<never> {
@@ -67,8 +72,8 @@ export function logIn(
   return {
     result: { kind: 'logged-in', name },
     changes: [
-      ...loginChanges(state, from, index),
-      ...recordAppPassword(from, index, app),
+      ...loginChanges(state, source, index),
+      ...recordAppPassword(source, index, app),
       { kind: 'setPerson', person: { ...person, mailedUpTo: 0, loginMs: wallTimeNow(state), pass: null } },
     ],
   };
@@ -81,15 +86,15 @@ const appOf = ({ client, connection }: CommandSource): string => (client ?? conn
  * login starts without an app password.
  */
 export const recordAppPassword = (
-  from: CommandSource,
+  source: CommandSource,
   account: AccountIndex,
   app: string,
 ): readonly Change[] =>
-  app === (from.login === account ? appOf(from) : '') ? [] : [{ kind: 'setApp', at: from.at, app }];
+  app === (source.login === account ? appOf(source) : '') ? [] : [{ kind: 'setApp', at: source.at, app }];
 
 /** Refuses a change to an account's credentials if the caller logged in with an app password; otherwise returns null. */
-export const refuseIfAppPassword = (from: CommandSource): Decision<never> | null =>
-  appOf(from) === '' ? null : refuse('only-logs-in', appOf(from));
+export const refuseIfAppPassword = (source: CommandSource): Decision<never> | null =>
+  appOf(source) === '' ? null : refuse('only-logs-in', appOf(source));
 
 /** Revokes an app password, and ends the logins that used it. */
 export function revokeAppPassword(
@@ -170,8 +175,8 @@ export interface NewAccount {
 }
 
 /** Creates an account together with its `Person` record. */
-export function createPerson(state: ChatState, from: CommandSource, account: NewAccount): Decision<never> {
-  const { result, changes } = createAccount(state, from, account);
+export function createPerson(state: ChatState, source: CommandSource, account: NewAccount): Decision<never> {
+  const { result, changes } = createAccount(state, source, account);
   if (result.kind !== 'created') return { result, changes };
   const now = wallTimeNow(state);
   const person = { ...Person.create({ account: state.nextAccount }), createdMs: now, loginMs: now };
@@ -193,7 +198,7 @@ export const refuseNameAll = (decision: Decision<never>): Decision<never> =>
 
 export function createAccount(
   state: ChatState,
-  from: CommandSource,
+  source: CommandSource,
   { name, passwordHash }: NewAccount,
 ): Decision<never> {
   if (isTaken(state, name)) return changeNothing({ kind: 'name-taken', name });
@@ -203,14 +208,14 @@ export function createAccount(
   if (full !== null) return full;
   return {
     result: { kind: 'created', name },
-    changes: [{ kind: 'createAccount', name, passwordHash }, ...loginChanges(state, from, state.nextAccount)],
+    changes: [{ kind: 'createAccount', name, passwordHash }, ...loginChanges(state, source, state.nextAccount)],
   };
 }
 
 /** The changes that end an account's logins, except the one that sent the command. They also revoke its login code, app passwords and push subscriptions. */
 export function endLogins(
   { index, session, devices }: Readonly<Account>,
-  because: LoggedOutBecause,
+  reason: LoggedOutBecause,
   except: CommandSource | null,
 ): readonly Change[] {
   const changes: Change[] = [
@@ -219,9 +224,9 @@ export function endLogins(
     { kind: 'dropSubscriptions', account: index },
   ];
   if (session !== null && !(except !== null && belongsTo(session, except)))
-    changes.push({ kind: 'endSession', account: index, because });
+    changes.push({ kind: 'endSession', account: index, because: reason });
   for (const client of devices)
-    if (client !== except?.client?.key) changes.push({ kind: 'endDeviceLogin', client, because });
+    if (client !== except?.client?.key) changes.push({ kind: 'endDeviceLogin', client, because: reason });
   return changes;
 }
 
@@ -229,10 +234,10 @@ export function endLogins(
 export function logOut(
   { subscriptionsOf }: ChatState,
   { index, session, devices }: Readonly<Account>,
-  because: LoggedOutBecause,
+  reason: LoggedOutBecause,
 ): readonly Change[] {
-  const changes: Change[] = devices.map((client) => ({ kind: 'endDeviceLogin', client, because }));
-  if (session !== null) changes.push({ kind: 'endSession', account: index, because });
+  const changes: Change[] = devices.map((client) => ({ kind: 'endDeviceLogin', client, because: reason }));
+  if (session !== null) changes.push({ kind: 'endSession', account: index, because: reason });
   if (subscriptionsOf.count(index) > 0) changes.push({ kind: 'dropSubscriptions', account: index });
   return changes;
 }
@@ -240,7 +245,11 @@ export function logOut(
 const belongsTo = (session: Session, { client, at }: CommandSource): boolean =>
   session.kind === 'client' ? session.client === client?.key : sameConnection(session.at, at);
 
-type ByAccountId = (state: ChatState, from: CommandSource, body: { readonly id: string }) => Decision<never>;
+type ByAccountId = (
+  state: ChatState,
+  source: CommandSource,
+  body: { readonly id: string },
+) => Decision<never>;
 
 /**
  * Wraps a rule so that it refuses banned accounts without a password. Such an account needs no login, which is where a ban is otherwise enforced. Up
@@ -248,13 +257,13 @@ type ByAccountId = (state: ChatState, from: CommandSource, body: { readonly id: 
  */
 export const unlessBanned =
   (rule: ByAccountId): ByAccountId =>
-  (state, from, body) => {
+  (state, source, body) => {
     const account = accountWithId(state, body.id);
     const ban =
       account === undefined || account.passwordHash !== null
         ? null
         : state.people.personOf(account.index).ban;
-    return ban === null ? rule(state, from, body) : refuse('banned', ban);
+    return ban === null ? rule(state, source, body) : refuse('banned', ban);
   };
 
 /* The number of clients is limited, both per account and for clients without an account. The oldest are evicted to make space for a new one. */
@@ -265,14 +274,14 @@ export const unlessBanned =
  */
 function evictAccountClients(
   state: ChatState,
-  from: CommandSource,
+  source: CommandSource,
   account: AccountIndex,
 ): readonly Change[] {
-  const { client } = from;
+  const { client } = source;
   if (client === undefined || client.boundTo === account) return [];
-  const bound = state.accounts.get(account)?.clients ?? [];
-  const excess = bound.length + 1 - state.limits.clientsPerAccount;
-  const evicted = oldestClients(state, bound, excess);
+  const boundClients = state.accounts.get(account)?.clients ?? [];
+  const excess = boundClients.length + 1 - state.limits.clientsPerAccount;
+  const evicted = oldestClients(state, boundClients, excess);
   if (evicted.length === 0) return [];
   const expired = evicted.map((key): Change => ({ kind: 'expireClient', client: key }));
   return [...evictUnboundClients(state, evicted.length, client.key), ...expired];

@@ -4,7 +4,7 @@ import { timeOfLine, type NewLine } from '../state/changes/lines.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
-import { done, refuse, type Decision } from './command.ts';
+import { done, isRefusal, refuse, type Decision } from './command.ts';
 import { refuseIfFull } from './limits.ts';
 import { latestLineMs, refuseHookBot, roomLine, roomToWriteIn, refusePosting } from './rooms.ts';
 import { messageId, type MessageId } from '../ids.ts';
@@ -18,30 +18,30 @@ import { mayReadBeforeVersion4 } from './earlier.ts';
  */
 export function addLineTo<const Action extends string>(
   state: ChatState,
-  by: Readonly<Account>,
+  caller: Readonly<Account>,
   to: string,
   { kind, text }: Pick<NewLine, 'kind' | 'text'>,
   action: Action,
 ): Decision<Action> {
   const { nextMessage: id, conversations } = state;
   if (to.startsWith('#')) {
-    const room = roomToWriteIn(state, by, to);
-    if ('result' in room) return room;
+    const room = roomToWriteIn(state, caller, to);
+    if (isRefusal(room)) return room;
     const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
-    return done(action, { subject: room.name, id, wallTimeMs }, [roomLine(room.index, by, kind, text)]);
+    return done(action, { subject: room.name, id, wallTimeMs }, [roomLine(room.index, caller, kind, text)]);
   }
   const person = findAccount(state, to);
   if (person === undefined) return refuse('no-person', to);
-  const bot = refuseHookBot(state, person);
-  if (bot !== null) return bot;
-  if (isBlocked(state, person.index, by.index)) return refuse('blocked-by', person.name);
-  const pair = conversations.pairOf(by.index, person.index);
+  const botRefusal = refuseHookBot(state, person);
+  if (botRefusal !== null) return botRefusal;
+  if (isBlocked(state, person.index, caller.index)) return refuse('blocked-by', person.name);
+  const pair = conversations.pairOf(caller.index, person.index);
   const wallTimeMs = timeOfLine(state, pair === undefined ? 0 : conversations.lines.latestMs(pair));
   return done(action, { subject: person.name, id, wallTimeMs }, [
     {
       kind: 'sendToDevices',
       to: person.index,
-      line: { kind, sender: by.index, from: by.name, about: 0, text },
+      line: { kind, sender: caller.index, from: caller.name, about: 0, text },
     },
   ]);
 }
@@ -65,7 +65,7 @@ interface Rewrite<Action extends string> {
 /** Edits or deletes the text of one of the caller's own messages. */
 export function rewrite<const Action extends string>(
   state: ChatState,
-  by: Readonly<Account>,
+  caller: Readonly<Account>,
   id: MessageId,
   { action, newKind, announcement, text }: Rewrite<Action>,
   canSee = seesByEarlierRules,
@@ -76,22 +76,23 @@ export function rewrite<const Action extends string>(
   const hasEnded = conversation?.kind === 'room' && conversation.members === 0;
   if (old === undefined || conversation === undefined || hasEnded) return noMessage;
   // To an account that may not read it, the message does not exist.
-  if (old.sender !== by.index) return canSee(state, by, id) ? refuse('not-your-message', `${id}`) : noMessage;
+  if (old.sender !== caller.index)
+    return canSee(state, caller, id) ? refuse('not-your-message', `${id}`) : noMessage;
   const isNotice = old.kind === 'notice';
   if (old.kind !== 'text' && old.kind !== 'edited' && !isNotice) return noMessage;
-  const line = { kind: announcement, sender: by.index, from: by.name, about: id, text: '' };
+  const line = { kind: announcement, sender: caller.index, from: caller.name, about: id, text: '' };
   const changes: Change[] = [
     { kind: 'rewrite', message: id, newKind: isNotice && newKind === 'edited' ? 'notice' : newKind, text },
   ];
   if (conversation.kind === 'pair') {
-    const other = otherSide(conversation, by.index);
-    if (newKind === 'edited' && isBlocked(state, other.account, by.index))
+    const other = otherSide(conversation, caller.index);
+    if (newKind === 'edited' && isBlocked(state, other.account, caller.index))
       return refuse('blocked-by', other.name);
     changes.push({ kind: 'sendToDevices', to: other.account, line });
     if (newKind === 'deleted') changes.push({ kind: 'removeFromMailbox', from: other.account, message: id });
   } else {
-    if (memberOf(conversation, by.index) === null) return refuse('not-a-member', conversation.name);
-    const refusal = newKind === 'edited' ? refusePosting(conversation, by) : null;
+    if (memberOf(conversation, caller.index) === null) return refuse('not-a-member', conversation.name);
+    const refusal = newKind === 'edited' ? refusePosting(conversation, caller) : null;
     if (refusal !== null) return refusal;
     changes.push({ kind: 'addRoomLine', room: conversation.index, line });
   }
@@ -102,16 +103,16 @@ export function rewrite<const Action extends string>(
 /** Blocks or unblocks a person. A block covers the message IDs above `after` and up to `upTo`, which is null while it is active. */
 export function setBlock<const Action extends 'blocked' | 'unblocked'>(
   state: ChatState,
-  by: Readonly<Account>,
+  caller: Readonly<Account>,
   name: string,
   action: Action,
 ): Decision<Action> {
   const person = findAccount(state, name);
   if (person === undefined) return refuse('no-person', name);
-  if (person.index === by.index) return refuse('not-yourself', person.name);
+  if (person.index === caller.index) return refuse('not-yourself', person.name);
   const lastMessage = state.messages.length;
   const limit = state.conversations.limits.blocked;
-  const before = blocksOf(state, by.index).map((it): Block => {
+  const before = blocksOf(state, caller.index).map((it): Block => {
     // A deleted account has no name by which it could be unblocked.
     const isOfDeletedAccount = it.upTo === null && state.accounts.get(it.whom) === undefined;
     return isOfDeletedAccount ? { ...it, upTo: lastMessage } : it;
@@ -120,21 +121,21 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
   const isAlreadyBlocked = active.some(({ whom }) => whom === person.index);
   if (action === 'blocked' && !isAlreadyBlocked && active.length >= limit)
     return refuse('too-many-blocked', person.name, limit);
-  let after: readonly Block[] = before;
+  let updated: readonly Block[] = before;
   if (action === 'unblocked')
-    after = before.map((it) =>
+    updated = before.map((it) =>
       it.whom === person.index && it.upTo === null ? { ...it, upTo: lastMessage } : it,
     );
-  else if (!isAlreadyBlocked) after = [...before, { whom: person.index, after: lastMessage, upTo: null }];
+  else if (!isAlreadyBlocked) updated = [...before, { whom: person.index, after: lastMessage, upTo: null }];
   // From version 6 on, ended blocks are not dropped to stay within the limit. A new block is refused instead.
-  const keepsAll = state.rules >= VERSION_WITH_COMMENTS;
-  const blocks = pruneBlocks(state, after, keepsAll ? Infinity : limit);
-  if (keepsAll && after.length > before.length && blocks.length > limit) {
+  const keepsEndedBlocks = state.rules >= VERSION_WITH_COMMENTS;
+  const blocks = pruneBlocks(state, updated, keepsEndedBlocks ? Infinity : limit);
+  if (keepsEndedBlocks && updated.length > before.length && blocks.length > limit) {
     const max = TOTAL_BLOCKS_FACTOR * limit;
     const refusal = blocks.length > max ? refuse('too-many-blocks', '', max) : refuseIfFull(state);
     if (refusal !== null) return refusal;
   }
-  return done(action, { subject: person.name }, [{ kind: 'setBlocks', account: by.index, blocks }]);
+  return done(action, { subject: person.name }, [{ kind: 'setBlocks', account: caller.index, blocks }]);
 }
 
 /**
@@ -151,6 +152,7 @@ function pruneBlocks(state: ChatState, blocks: readonly Block[], limit: number):
     if (upTo === null) return true;
     if (upTo <= after) return false;
     if (upTo > forgottenTo) return true;
+    // The block's range was trimmed from history, so only a pinned message can still be in it.
     pinned ??= pinsBeforeHistory(state);
     return (pinned[indexAbove(pinned, 0, pinned.length, after)] ?? Infinity) <= upTo;
   });

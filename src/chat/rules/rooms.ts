@@ -7,14 +7,16 @@ import { isOperatorOf, memberOf, type Member, type Rank, type Room } from '../st
 import type { LineKind } from '../state/messages/message-codec.ts';
 import { Person, findAccount, isTaken } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
-import { changeNothing, done, refuse, type Decision, type CommandSource } from './command.ts';
+import { changeNothing, done, isRefusal, refuse, type Decision, type CommandSource } from './command.ts';
 import { isRoomVisible, wallTimeNow } from '../state/conversation-tables.ts';
 import { Hook, NO_PASSWORD, botOf, isHookName } from '../state/settings-and-hooks.ts';
 import { GROUPS_PER_ROOM, refuseIfFull } from './limits.ts';
 
 /*
- * Helpers that the rules of several room commands share. A room's `places` map holds each account's membership: member, invited, removed (`barred`)
- * or banned. A room with `talk` set is a group conversation. A helper that returns a value or a `Decision` returns the latter as a refusal.
+ * Helpers that the rules of several room commands share. A room's `memberships` map holds each account's
+ * status: member, invited, removed (`barred`) or banned. A room with `groupAccounts` is a group conversation,
+ * which refusals call a `talk`. A helper that returns a value or a `Decision` returns the latter as a
+ * refusal.
  */
 
 type ReadonlyAccount = Readonly<Account>;
@@ -28,13 +30,13 @@ type NewText = Extract<Change, { readonly kind: 'addRoomLine' }>['line']['text']
 /** The change that adds a line to a room. */
 export const roomLine = (
   room: Room['index'],
-  by: Pick<Account, 'index' | 'name'>,
+  author: Pick<Account, 'index' | 'name'>,
   kind: LineKind,
   text: NewText,
 ): Change => ({
   kind: 'addRoomLine',
   room,
-  line: { kind, sender: by.index, from: by.name, about: 0, text },
+  line: { kind, sender: author.index, from: author.name, about: 0, text },
 });
 
 /**
@@ -48,8 +50,8 @@ export const addMember = (
   linesBefore = 0,
 ): Change => {
   const since = messageId(state.nextMessage + linesBefore);
-  const it = state.conversations.table.get(room);
-  const before = it?.kind === 'room' ? it.places.get(account) : undefined;
+  const conversation = state.conversations.table.get(room);
+  const before = conversation?.kind === 'room' ? conversation.places.get(account) : undefined;
   return {
     kind: 'setMembership',
     room,
@@ -68,54 +70,55 @@ export const addMember = (
 };
 
 /**
- * The changes for a member who leaves. That member also receives the line about it. If the owner leaves, the room passes to its longest-standing
- * operator, or else to its longest-standing member. If only webhook bots remain, they are deleted, and so is the room.
+ * The changes for a member who leaves. That member also receives the line about it. If the owner leaves, the
+ * room passes to the room operator who has been there longest, or else to such a member. If only webhook bots
+ * remain, they are deleted, and so is the room.
  * @param membership the account's record afterwards, such as a ban; null for none.
- * @param by the name of whoever removed the member; null if they left by themselves.
+ * @param removedBy the name of the user who removed the member; null if they left by themselves.
  */
 export function leaveChanges(
   state: ChatState,
   room: Readonly<Room>,
-  who: Pick<Account, 'index' | 'name'>,
-  membership: Extract<Change, { readonly kind: 'setMembership' }>['membership'],
-  by: string | null,
+  member: Pick<Account, 'index' | 'name'>,
+  membership: Extract<Change, { readonly kind: 'setMembership' }>['membership'] = null,
+  removedBy: string | null = null,
 ): readonly Change[] {
   const changes: Change[] = [
-    roomLine(room.index, who, 'left', by ?? ''),
-    { kind: 'setMembership', room: room.index, account: who.index, membership },
+    roomLine(room.index, member, 'left', removedBy ?? ''),
+    { kind: 'setMembership', room: room.index, account: member.index, membership },
   ];
-  const nextOwner = room.owner === who.index ? nextOwnerOf(state, room) : null;
+  const nextOwner = room.owner === member.index ? nextOwnerOf(state, room) : null;
   if (nextOwner !== null) changes.push({ kind: 'setOwner', room: room.index, owner: nextOwner });
-  const bots = state.hooksIn.of(room.index).filter(({ account }) => account !== who.index);
+  const bots = state.hooksIn.of(room.index).filter(({ account }) => account !== member.index);
   if (bots.length === room.members - 1)
     changes.push(...bots.map(({ account }) => ({ kind: 'deleteHookBot' as const, bot: account })));
   return changes;
 }
 
-/** The changes that delete a webhook. `by` is the name of whoever deleted it. */
+/** The changes that delete a webhook. `deletedBy` is the name of the user or operator who deleted it. */
 const deleteHookChanges = (
   room: Readonly<Room>,
   bot: Pick<Account, 'index' | 'name'>,
-  by: string,
-): readonly Change[] => [roomLine(room.index, bot, 'left', by), { kind: 'deleteHookBot', bot: bot.index }];
+  deletedBy: string,
+): readonly Change[] => [roomLine(room.index, bot, 'left', deletedBy), { kind: 'deleteHookBot', bot: bot.index }];
 
 /** The changes that remove a member from a room. Removing a webhook's bot deletes the webhook. */
 export const removeMember = (
   state: ChatState,
   room: Readonly<Room>,
-  by: ReadonlyAccount,
+  caller: ReadonlyAccount,
   person: ReadonlyAccount,
   membership: { readonly kind: 'barred' | 'banned' },
 ): readonly Change[] =>
   state.hooks.has(person.index)
-    ? deleteHookChanges(room, person, by.name)
+    ? deleteHookChanges(room, person, caller.name)
     : [
-        ...leaveChanges(state, room, person, membership, by.name),
+        ...leaveChanges(state, room, person, membership, caller.name),
         // The user no longer receives the room's lines, so their devices are notified directly.
         {
           kind: 'sendToDevices',
           to: person.index,
-          line: { kind: 'removal', sender: by.index, from: by.name, about: 0, text: room.name },
+          line: { kind: 'removal', sender: caller.index, from: caller.name, about: 0, text: room.name },
         },
       ];
 
@@ -136,7 +139,7 @@ function nextOwnerOf(state: ChatState, room: Readonly<Room>): AccountIndex | nul
   );
 }
 
-/** The longest-standing member that qualifies, excluding the owner and webhook bots. */
+/** The qualifying member who has been in the room longest, excluding the owner and webhook bots. */
 function longestMember(
   state: ChatState,
   room: Readonly<Room>,
@@ -160,22 +163,22 @@ export function findRoom(state: ChatState, name: string): Readonly<Room> | null 
 /** Returns the room if the account is a member, and otherwise a refusal. */
 export function roomOfMember(
   state: ChatState,
-  by: ReadonlyAccount,
+  caller: ReadonlyAccount,
   name: string,
 ): Readonly<Room> | Decision<never> {
   const room = findRoom(state, name);
   if (room === null) return refuse('no-room', name);
-  return memberOf(room, by.index) === null ? refuse('not-a-member', room.name) : room;
+  return memberOf(room, caller.index) === null ? refuse('not-a-member', room.name) : room;
 }
 
 /** Returns the room if the account may post in it, and otherwise a refusal. */
 export function roomToWriteIn(
   state: ChatState,
-  by: ReadonlyAccount,
+  caller: ReadonlyAccount,
   name: string,
 ): Readonly<Room> | Decision<never> {
-  const room = roomOfMember(state, by, name);
-  return 'result' in room ? room : (refusePosting(room, by) ?? room);
+  const room = roomOfMember(state, caller, name);
+  return 'result' in room ? room : (refusePosting(room, caller) ?? room);
 }
 
 /** The refusal if a member may not write in the room; null if they may. */
@@ -193,12 +196,12 @@ export function refusePosting(
 /** Looks up a room that the caller owns, and one of its members. Returns a refusal if either lookup fails. */
 export function memberForOwner(
   state: ChatState,
-  by: ReadonlyAccount,
+  caller: ReadonlyAccount,
   { room: roomName, name }: { readonly room: string; readonly name: string },
 ): { readonly room: Readonly<Room>; readonly person: ReadonlyAccount } | Decision<never> {
-  const room = roomOfMember(state, by, roomName);
-  if ('result' in room) return room;
-  if (room.owner !== by.index) return refuseUnprivileged(room, 'not-the-owner');
+  const room = roomOfMember(state, caller, roomName);
+  if (isRefusal(room)) return room;
+  if (room.owner !== caller.index) return refuseUnprivileged(room, 'not-the-owner');
   const person = findAccount(state, name);
   if (person === undefined) return refuse('no-person', name);
   if (memberOf(room, person.index) === null) return refuse('no-member', person.name);
@@ -208,16 +211,16 @@ export function memberForOwner(
 /** The refusal if the account cannot be in another room, or in another group conversation; null if it can. */
 export function refuseIfTooManyRooms(
   state: ChatState,
-  by: ReadonlyAccount,
+  caller: ReadonlyAccount,
   room: string,
-  of: 'rooms' | 'talks' = 'rooms',
+  kind: 'rooms' | 'groups' = 'rooms',
 ): Decision<never> | null {
   // From version 6 on, only the group conversations that the account created count. Otherwise others could use up its limit.
-  if (of === 'talks' && state.rules >= VERSION_WITH_COMMENTS) return null;
+  if (kind === 'groups' && state.rules >= VERSION_WITH_COMMENTS) return null;
   const { roomsOfAccount } = state.conversations.limits;
-  const limit = of === 'rooms' ? roomsOfAccount : GROUPS_PER_ROOM * roomsOfAccount;
-  if (state.conversations.membershipsOf(by.index, of) < limit) return null;
-  return refuse(of === 'rooms' ? 'too-many-rooms-of-yours' : 'too-many-talks-of-yours', room, limit);
+  const limit = kind === 'rooms' ? roomsOfAccount : GROUPS_PER_ROOM * roomsOfAccount;
+  if (state.conversations.membershipsOf(caller.index, kind) < limit) return null;
+  return refuse(kind === 'rooms' ? 'too-many-rooms-of-yours' : 'too-many-talks-of-yours', room, limit);
 }
 
 /**
@@ -233,7 +236,8 @@ export function doneInRoom<const Action extends string>(
   changes: readonly Change[],
 ): Decision<Action> {
   const addsLine = changes.some((it) => it.kind === 'addRoomLine' || it.kind === 'sendToDevices');
-  const [id, wallTimeMs] = addsLine ? [state.nextMessage, timeOfLine(state, latestMs)] : [0 as const, 0];
+  const id = addsLine ? state.nextMessage : 0;
+  const wallTimeMs = addsLine ? timeOfLine(state, latestMs) : 0;
   return done(action, { subject, name, id, wallTimeMs }, changes);
 }
 
@@ -244,11 +248,11 @@ export function doneInRoom<const Action extends string>(
 /** Returns the room if the account is one of its operators, and otherwise a refusal. */
 export function roomOfOperator(
   state: ChatState,
-  by: ReadonlyAccount,
+  caller: ReadonlyAccount,
   name: string,
 ): Readonly<Room> | Decision<never> {
-  const room = roomOfMember(state, by, name);
-  return 'result' in room || isOperatorOf(room, by.index)
+  const room = roomOfMember(state, caller, name);
+  return isRefusal(room) || isOperatorOf(room, caller.index)
     ? room
     : refuseUnprivileged(room, 'not-an-operator');
 }
@@ -262,12 +266,12 @@ export const refuseUnprivileged = (
 /** The refusal if the account may not remove this person from the room; null if it may. */
 export function refuseRemoval(
   room: Readonly<Room>,
-  by: ReadonlyAccount,
+  caller: ReadonlyAccount,
   person: ReadonlyAccount,
 ): Decision<never> | null {
-  if (!isOperatorOf(room, by.index)) return refuseUnprivileged(room, 'not-an-operator');
+  if (!isOperatorOf(room, caller.index)) return refuseUnprivileged(room, 'not-an-operator');
   if (room.owner === person.index) return refuse('owns-the-room', person.name);
-  return isOperatorOf(room, person.index) && room.owner !== by.index
+  return isOperatorOf(room, person.index) && room.owner !== caller.index
     ? refuse('not-the-owner', room.name)
     : null;
 }
@@ -275,19 +279,19 @@ export function refuseRemoval(
 /** Looks up a member whom the caller may remove from the room, or returns a refusal. */
 export function memberToRemove(
   state: ChatState,
-  by: ReadonlyAccount,
+  caller: ReadonlyAccount,
   { room: roomName, name }: { readonly room: string; readonly name: string },
 ):
-  | { readonly room: Readonly<Room>; readonly person: ReadonlyAccount; readonly place: Member }
+  | { readonly room: Readonly<Room>; readonly person: ReadonlyAccount; readonly membership: Member }
   | Decision<never> {
-  const room = roomOfOperator(state, by, roomName);
-  if ('result' in room) return room;
+  const room = roomOfOperator(state, caller, roomName);
+  if (isRefusal(room)) return room;
   const person = findAccount(state, name);
   if (person === undefined) return refuse('no-person', name);
   const membership = memberOf(room, person.index);
   return membership === null
     ? refuse('no-member', person.name)
-    : (refuseRemoval(room, by, person) ?? { room, person, place: membership });
+    : (refuseRemoval(room, caller, person) ?? { room, person, membership });
 }
 
 /**
@@ -331,21 +335,21 @@ interface HookActor {
 export function makeHook(
   state: ChatState,
   room: Readonly<Room>,
-  by: HookActor,
+  caller: HookActor,
   { name, key }: { readonly name: string; readonly key: string },
 ): Decision<'hook-made' | 'hook-replaced'> {
   if (!isHookName(name)) return refuse('hook-name', name);
   if (room.talk !== null) return refuse('talk-stays', room.name);
-  const known = findHook(state, room, name);
+  const existing = findHook(state, room, name);
   const [other] = state.hooksByKey.of(key);
-  if (other !== undefined && other !== known?.hook) return refuse('code-taken', '');
-  const made = { key, maker: by.index, by: by.name, createdMs: wallTimeNow(state) };
-  if (known !== null) {
+  if (other !== undefined && other !== existing?.hook) return refuse('code-taken', '');
+  const hookFields = { key, maker: caller.index, by: caller.name, createdMs: wallTimeNow(state) };
+  if (existing !== null) {
     // A command that is repeated changes nothing.
     const changes: readonly Change[] =
-      known.hook.key === key ? [] : [{ kind: 'setHook', hook: { ...known.hook, ...made } }];
+      existing.hook.key === key ? [] : [{ kind: 'setHook', hook: { ...existing.hook, ...hookFields } }];
     const action = changes.length === 0 ? 'hook-made' : 'hook-replaced';
-    return doneInRoom(state, 0, action, room.name, known.bot.name, changes);
+    return doneInRoom(state, 0, action, room.name, existing.bot.name, changes);
   }
   const bot = { index: state.nextAccount, name: botOf(name) };
   return (
@@ -354,11 +358,11 @@ export function makeHook(
       { kind: 'createAccount', name: bot.name, passwordHash: NO_PASSWORD },
       {
         kind: 'setPerson',
-        person: { ...Person.create({ account: bot.index }), createdMs: made.createdMs, isBot: true },
+        person: { ...Person.create({ account: bot.index }), createdMs: hookFields.createdMs, isBot: true },
       },
       addMember(state, room.index, bot.index),
       roomLine(room.index, bot, 'joined', ''),
-      { kind: 'setHook', hook: Hook.create({ ...made, account: bot.index, room: room.index }) },
+      { kind: 'setHook', hook: Hook.create({ ...hookFields, account: bot.index, room: room.index }) },
     ])
   );
 }
@@ -378,19 +382,19 @@ function refuseNewBot(state: ChatState, room: Readonly<Room>, bot: string): Deci
 export function deleteHook(
   state: ChatState,
   room: Readonly<Room>,
-  by: HookActor,
+  caller: HookActor,
   name: string,
 ): Decision<'hook-ended'> {
-  const known = findHook(state, room, name);
-  return known === null
+  const existing = findHook(state, room, name);
+  return existing === null
     ? refuse('no-hook', name)
     : doneInRoom(
         state,
         latestLineMs(state, room),
         'hook-ended',
         room.name,
-        known.bot.name,
-        deleteHookChanges(room, known.bot, by.name),
+        existing.bot.name,
+        deleteHookChanges(room, existing.bot, caller.name),
       );
 }
 

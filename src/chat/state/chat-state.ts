@@ -331,7 +331,7 @@ function sumOfFacts(state: FrozenState): StateHash {
   for (const client of state.clients.values()) {
     sum.add(Client.fact(client));
     if (client.receivedUpTo !== null) sum.add(deviceFact(client.key, client.receivedUpTo));
-    for (const [number, remembered] of client.results) sum.add(resultFact(client.key, number, remembered));
+    for (const [number, stored] of client.results) sum.add(resultFact(client.key, number, stored));
     for (const [number, held] of client.held) sum.add(heldFact(client.key, number, held));
   }
   addConversationFacts(sum, state.conversations);
@@ -351,8 +351,8 @@ function addConversationFacts(sum: StateHash, it: FrozenConversations): void {
   for (const conversation of it.table.values()) {
     sum.add(conversationFact(conversation));
     if (conversation.kind === 'pair') continue;
-    for (const [account, place] of conversation.places)
-      sum.add(relationFact(conversation.index, account, place));
+    for (const [account, membership] of conversation.places)
+      sum.add(relationFact(conversation.index, account, membership));
   }
   for (const { account, blocks } of it.blocks.values())
     for (const block of blocks) sum.add(blockFact(account, block));

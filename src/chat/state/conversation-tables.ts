@@ -105,14 +105,14 @@ export class ConversationTables implements ConversationScalars {
   readonly #displayedRooms = new Map<string, ConversationIndex>();
   /** Imported conversations by their origin, which is their identity in the export. */
   readonly #byOrigin = new Map<string, ConversationIndex>();
-  /** Group conversations ("talks") by their accounts. Imports can create several for the same accounts. */
-  readonly #talks = new Map<string, readonly ConversationIndex[]>();
-  #talkCount = 0;
+  /** Group conversations by their accounts. Imports can create several for the same accounts. */
+  readonly #groups = new Map<string, readonly ConversationIndex[]>();
+  #groupCount = 0;
   /** How many group conversations each account has created. */
-  readonly #talksBegun = new Map<AccountIndex | 0, number>();
+  readonly #groupsByCreator = new Map<AccountIndex | 0, number>();
   /** The rooms that each account is a member of, and the number of its group conversations. */
   readonly #joinedRooms = new Map<AccountIndex, ConversationIndex[]>();
-  readonly #joinedTalks = new Map<AccountIndex, number>();
+  readonly #joinedGroups = new Map<AccountIndex, number>();
   readonly #ofAccount = new Map<AccountIndex, ConversationIndex[]>();
   /** Each conversation's position in `#ofAccount`. Built for a long list after many removals, since leaving all would otherwise take quadratic time. */
   readonly #positions = new Map<AccountIndex, Map<ConversationIndex, number>>();
@@ -141,26 +141,27 @@ export class ConversationTables implements ConversationScalars {
 
   /** The number of rooms, excluding group conversations. */
   get rooms(): number {
-    return this.#rooms.size - this.#talkCount;
+    return this.#rooms.size - this.#groupCount;
   }
 
+  /** The number of group conversations. */
   get talks(): number {
-    return this.#talkCount;
+    return this.#groupCount;
   }
 
   /** The oldest group conversation that was created for these accounts, which must be in ascending order. */
-  talkOf(talkers: readonly AccountIndex[]): ConversationIndex | undefined {
-    return this.#talks.get(talkers.join())?.[0];
+  talkOf(accounts: readonly AccountIndex[]): ConversationIndex | undefined {
+    return this.#groups.get(accounts.join())?.[0];
   }
 
   /** How many existing group conversations this account has created, including those that it has left. */
   talksBegunBy(account: AccountIndex): number {
-    return this.#talksBegun.get(account) ?? 0;
+    return this.#groupsByCreator.get(account) ?? 0;
   }
 
   /** The number of rooms, or of group conversations, that the account is a member of. */
-  membershipsOf(account: AccountIndex, of: 'rooms' | 'talks'): number {
-    return of === 'rooms' ? this.joinedRooms(account).length : (this.#joinedTalks.get(account) ?? 0);
+  membershipsOf(account: AccountIndex, kind: 'rooms' | 'groups'): number {
+    return kind === 'rooms' ? this.joinedRooms(account).length : (this.#joinedGroups.get(account) ?? 0);
   }
 
   /** The rooms that the account is a member of, without group conversations. In no particular order. */
@@ -169,12 +170,12 @@ export class ConversationTables implements ConversationScalars {
   }
 
   /** Updates the member counts after the account has joined (1) or left (-1) the room. */
-  countMember(room: Room, account: AccountIndex, by: 1 | -1): void {
-    room.members += by;
-    if (room.talk !== null) return addTo(this.#joinedTalks, account, by);
+  countMember(room: Room, account: AccountIndex, delta: 1 | -1): void {
+    room.members += delta;
+    if (room.talk !== null) return addTo(this.#joinedGroups, account, delta);
     const joined = this.#joinedRooms.get(account);
     if (joined === undefined) this.#joinedRooms.set(account, [room.index]);
-    else if (by === 1) joined.push(room.index);
+    else if (delta === 1) joined.push(room.index);
     else if (joined.length === 1) this.#joinedRooms.delete(account);
     else joined.splice(joined.indexOf(room.index), 1);
   }
@@ -245,7 +246,7 @@ export class ConversationTables implements ConversationScalars {
         this.#formerRooms.set(nameKey(conversation.formerName), conversation.index);
       if (conversation.displayName !== '')
         this.#displayedRooms.set(nameKey(`#${conversation.displayName}`), conversation.index);
-      this.#indexTalk(conversation);
+      this.#indexGroup(conversation);
       return;
     }
     const { first, second, index } = conversation;
@@ -263,7 +264,7 @@ export class ConversationTables implements ConversationScalars {
       if (conversation.formerName !== '') this.#formerRooms.delete(nameKey(conversation.formerName));
       if (conversation.displayName !== '')
         this.#displayedRooms.delete(nameKey(`#${conversation.displayName}`));
-      this.#unindexTalk(conversation);
+      this.#unindexGroup(conversation);
       return;
     }
     const { first, second, index } = conversation;
@@ -273,30 +274,30 @@ export class ConversationTables implements ConversationScalars {
     this.removeForAccount(second.account, index);
   }
 
-  #countTalk(begunBy: AccountIndex | 0, by: 1 | -1): void {
-    this.#talkCount += by;
-    addTo(this.#talksBegun, begunBy, by);
+  #countGroup(createdBy: AccountIndex | 0, delta: 1 | -1): void {
+    this.#groupCount += delta;
+    addTo(this.#groupsByCreator, createdBy, delta);
   }
 
   /** A group conversation that is still being imported is counted, but not indexed. */
-  #indexTalk(room: Readonly<Room>): void {
-    const { index, talk, begunBy } = room;
-    if (talk === null) return;
-    this.#countTalk(begunBy, 1);
+  #indexGroup(room: Readonly<Room>): void {
+    const { index, talk: groupAccounts, begunBy: createdBy } = room;
+    if (groupAccounts === null) return;
+    this.#countGroup(createdBy, 1);
     if (isBeingImported(room)) return;
-    const same = this.#talks.get(talk.join()) ?? NONE;
-    this.#talks.set(
-      talk.join(),
+    const same = this.#groups.get(groupAccounts.join()) ?? NONE;
+    this.#groups.set(
+      groupAccounts.join(),
       [...same, index].sort((a, b) => a - b),
     );
   }
 
-  #unindexTalk({ index, talk, begunBy }: Readonly<Room>): void {
-    if (talk === null) return;
-    this.#countTalk(begunBy, -1);
-    const others = this.#talks.get(talk.join())?.filter((it) => it !== index) ?? NONE;
-    if (others.length === 0) this.#talks.delete(talk.join());
-    else this.#talks.set(talk.join(), others);
+  #unindexGroup({ index, talk: groupAccounts, begunBy: createdBy }: Readonly<Room>): void {
+    if (groupAccounts === null) return;
+    this.#countGroup(createdBy, -1);
+    const others = this.#groups.get(groupAccounts.join())?.filter((it) => it !== index) ?? NONE;
+    if (others.length === 0) this.#groups.delete(groupAccounts.join());
+    else this.#groups.set(groupAccounts.join(), others);
   }
 
   /** Adds the conversation to the list that `of` returns for the account. */
@@ -346,8 +347,8 @@ export interface FrozenConversations extends ConversationScalars {
   readonly hours: readonly Hour[];
 }
 
-function addTo<Key>(counts: Map<Key, number>, key: Key, by: number): void {
-  const count = (counts.get(key) ?? 0) + by;
+function addTo<Key>(counts: Map<Key, number>, key: Key, delta: number): void {
+  const count = (counts.get(key) ?? 0) + delta;
   if (count === 0) counts.delete(key);
   else counts.set(key, count);
 }

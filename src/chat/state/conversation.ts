@@ -78,7 +78,7 @@ const RANKS = ['member', 'operator'] as const;
 /** A member's rank. The owner can promote members to room operators. */
 export type Rank = (typeof RANKS)[number];
 
-export const place = oneOf('place', {
+export const place = oneOf('membership', {
   /** `since` is the line that records the join. The member with the lowest one has been there longest. */
   member: {
     since: message,
@@ -103,7 +103,7 @@ export const place = oneOf('place', {
 export type RoomRelation = ValueOf<typeof place>;
 
 /** The accounts of a group conversation. The field is only written if it is not null. */
-const participants = list(account) as Field<readonly AccountIndex[] | null>;
+const groupAccountsField = list(account) as Field<readonly AccountIndex[] | null>;
 
 /** A room or a group conversation. It ends when its last member leaves. */
 export type Room = MutableRecord<typeof Room, 'index' | 'kind' | 'places'>;
@@ -134,7 +134,7 @@ export const Room = record(
     writes: addedWithDefault<RoomWriters>('all', word(...WRITERS)),
     topics: addedWithDefault<TopicSetters>('all', word(...TOPIC_SETTERS)),
     /** The accounts for which a group conversation was created, ascending. They are its lookup key. Null: a named room. */
-    talk: addedWithDefault<readonly AccountIndex[] | null>(null, participants),
+    talk: addedWithDefault<readonly AccountIndex[] | null>(null, groupAccountsField),
     /** The creator of a group conversation. It counts against their limit for as long as it exists. 0: no local account. */
     begunBy: addedWithDefault<AccountIndex | 0>(0, accountOrNone),
     /** The room's identity in the export, by which imports find it under any name; empty: not imported. */
@@ -146,6 +146,7 @@ export const Room = record(
     /** The original time of the last line that an import appended after lines written in this chat; 0: none. */
     lateMs: addedWithDefault(0, whole),
   },
+  // The order in which the fields are hashed, which differs from their order in snapshots.
   [
     'index',
     'name',
@@ -188,7 +189,7 @@ export const conversationFact = (it: Readonly<Conversation>): Fact =>
   it.kind === 'pair' ? Pair.fact(it) : Room.fact(it);
 
 /** Hashes an account's status in a room, as one fact of the state's hash. */
-export const relationFact = factOf('place', { fact: 22, bytes: 150 }, conversation, account, place);
+export const relationFact = factOf('membership', { fact: 22, bytes: 150 }, conversation, account, place);
 
 /** The side of this account, if it has one. */
 export function sideOf({ first, second }: Readonly<Pair>, account: AccountIndex): Side | null {
@@ -207,13 +208,15 @@ export const isOperatorOf = (room: Readonly<Room>, account: AccountIndex): boole
 export type Member = Extract<RoomRelation, { readonly kind: 'member' }>;
 
 export const memberOf = (room: Readonly<Room>, account: AccountIndex): Member | null => {
-  const place = room.places.get(account);
-  return place?.kind === 'member' ? place : null;
+  const membership = room.places.get(account);
+  return membership?.kind === 'member' ? membership : null;
 };
 
 /** The user who invited this member or invitee; undefined if there was no invitation, or it was before version 6 of the rules. */
-export const inviterOf = (place: RoomRelation | undefined): AccountIndex | undefined =>
-  place?.kind === 'member' ? place.invitedBy : place?.kind === 'invited' ? place.by : undefined;
+export function inviterOf(membership: RoomRelation | undefined): AccountIndex | undefined {
+  if (membership?.kind === 'member') return membership.invitedBy;
+  return membership?.kind === 'invited' ? membership.by : undefined;
+}
 
 /** How far an account has read a conversation. */
 export interface Marks {
@@ -330,10 +333,10 @@ export const blocksOf = ({ conversations }: ChatState, account: AccountIndex): r
 const indexes = new WeakMap<readonly Block[], ReadonlyMap<AccountIndex, readonly Block[]>>();
 
 /** The blocks in this list that are against one account. */
-export function blocksAgainst(blocks: readonly Block[], whom: AccountIndex): readonly Block[] {
+export function blocksAgainst(blocks: readonly Block[], blocked: AccountIndex): readonly Block[] {
   if (blocks.length === 0) return NONE;
   const cached = indexes.get(blocks);
-  if (cached !== undefined) return cached.get(whom) ?? NONE;
+  if (cached !== undefined) return cached.get(blocked) ?? NONE;
   const index = new Map<AccountIndex, Block[]>();
   for (const it of blocks) {
     const same = index.get(it.whom);
@@ -341,14 +344,14 @@ export function blocksAgainst(blocks: readonly Block[], whom: AccountIndex): rea
     else same.push(it);
   }
   indexes.set(blocks, index);
-  return index.get(whom) ?? NONE;
+  return index.get(blocked) ?? NONE;
 }
 
-/** Whether `account` currently blocks `by`. */
-export const isBlocked = (state: ChatState, account: AccountIndex, by: AccountIndex): boolean =>
+/** Whether `account` currently blocks `other`. */
+export const isBlocked = (state: ChatState, account: AccountIndex, other: AccountIndex): boolean =>
   // Blocks are rare.
   state.conversations.blocks.size > 0 &&
-  blocksAgainst(blocksOf(state, account), by).some(({ upTo }) => upTo === null);
+  blocksAgainst(blocksOf(state, account), other).some(({ upTo }) => upTo === null);
 
 /** Whether the block was active when the sender wrote this line. */
 export function isHidden(blocks: readonly Block[], sender: AccountIndex, id: number): boolean {

@@ -55,12 +55,10 @@ export class HistoryUsage {
   }
 
   /** Whether this conversation takes more than the average of all conversations with history. */
-  isAboveAverage(conversation: ConversationIndex, of: 'messages' | 'bytes'): boolean {
-    const [taken, inAll] =
-      of === 'messages'
-        ? [this.#messagesOf[conversation], this.#messages]
-        : [this.#bytesOf[conversation], this.#bytes];
-    return (taken ?? 0) * this.#conversations > inAll;
+  isAboveAverage(conversation: ConversationIndex, measure: 'messages' | 'bytes'): boolean {
+    const usage = measure === 'messages' ? this.#messagesOf[conversation] : this.#bytesOf[conversation];
+    const total = measure === 'messages' ? this.#messages : this.#bytes;
+    return (usage ?? 0) * this.#conversations > total;
   }
 
   #grow(size: number): void {

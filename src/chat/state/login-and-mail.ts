@@ -83,11 +83,14 @@ export function switchService<S extends Service>(
 const DAY_MS = 86_400_000;
 
 /** The cluster time at which a user's logins expire; null: never. They are then suspended until the next single sign-on. */
-export function loginUntilMs(state: WithSettings, { company, companyMs }: Person): number | null {
-  if (company === '' || !isOn(state, 'login')) return null;
+export function loginUntilMs(
+  state: WithSettings,
+  { company: ssoIdentity, companyMs: ssoLoginMs }: Person,
+): number | null {
+  if (ssoIdentity === '' || !isOn(state, 'login')) return null;
   // Reads only this one setting, because the function is called for every user in turn.
   const days = state.settings.get('login.days')?.value;
-  return days === undefined ? null : companyMs + Number(days) * DAY_MS;
+  return days === undefined ? null : ssoLoginMs + Number(days) * DAY_MS;
 }
 
 export const isSsoExpired = (state: ChatState, person: Person): boolean =>

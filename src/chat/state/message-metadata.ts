@@ -61,7 +61,7 @@ const NO_REACTIONS: readonly Reaction[] = [];
  */
 export type MessageMetadata = ValueOf<typeof MessageMetadata>;
 export const MessageMetadata = record(
-  'margin',
+  'messageMetadata',
   { item: 26, fact: 34, bytes: 200 },
   {
     message,
@@ -184,7 +184,7 @@ const GIGABYTE = 2 ** 30;
 /** These limits hold until an operator changes them. */
 const DEFAULT_LIMITS: FileLimits = { file: 25 * 2 ** 20, inAll: 10 * GIGABYTE, ofSender: GIGABYTE };
 
-/** The most files that one command removes. */
+/** The maximum number of files that one command removes. */
 const MAX_DROPS = 64;
 
 /** The setting that holds the key for upload tickets. A ticket permits one upload, and any node can check it with this key. */

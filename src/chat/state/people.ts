@@ -19,7 +19,7 @@ import { grown } from '../../base/memory.ts';
 import type { ChatState } from './chat-state.ts';
 import type { Account } from './records.ts';
 
-const loginCodeFields = group('pass', {
+const loginCodeFields = group('loginCode', {
   /** A digest of the login code, computed like that of an invitation code. */
   key: digest,
   /** The expiry, in cluster time. */
@@ -28,7 +28,7 @@ const loginCodeFields = group('pass', {
 type LoginCode = ValueOf<typeof loginCodeFields>;
 
 /** An optional login code. An absent one takes no bytes, which the reader detects by finding the code of a later field next. */
-const pass: Field<LoginCode | null> = {
+const optionalLoginCode: Field<LoginCode | null> = {
   write: (writer, value) => value !== null && loginCodeFields.write(writer, value),
   read: (reader) =>
     (reader.nextByte ?? FIRST_ADDED_CODE) < FIRST_ADDED_CODE ? loginCodeFields.read(reader) : null,
@@ -61,7 +61,7 @@ export const Person = record(
     /** Why the account is banned; null: it is not. */
     ban: initially(null, optional(text)),
     /** A one-time login code. Any login revokes it, and so does anything that ends the account's logins. */
-    pass: initially(null, pass),
+    pass: initially(null, optionalLoginCode),
     /** The display name, which may have any letters. */
     displayName: addedWithDefault('', text),
     status: addedWithDefault('', text),
@@ -161,7 +161,10 @@ export const Invitation = record(
   },
 );
 
-/** The kinds of operators' orders, as the audit log stores them. Append new kinds at the end, because a kind's index is its stored code. */
+/**
+ * The kinds of operator commands, as the audit log stores them. Append new kinds at the end, because a kind's
+ * index is its stored code. `unsay` purges an account's messages.
+ */
 export const AUDIT_KINDS = [
   'add',
   'reset',
@@ -191,14 +194,16 @@ export type AuditKind = (typeof AUDIT_KINDS)[number];
 /** An entry of the audit log, which records what operators did. */
 export type AuditEntry = ValueOf<typeof AuditEntry>;
 export const AuditEntry = record(
-  'deed',
+  'auditEntry',
   { item: 25, fact: 32, bytes: 300 },
   {
     /** The entry's number, counted from 1. */
     number: whole,
     /** Wall-clock time. */
     atMs: whole,
+    /** The operator's name. */
     by: text,
+    /** The kind of action. */
     what: word(...AUDIT_KINDS),
     /** The account or other object of the action. */
     subject: text,
@@ -248,7 +253,7 @@ export class PeopleTables implements PeopleScalars {
 
   /** The people who have a single sign-on identity, sorted by account. */
   withSsoIdentity(): readonly Person[] {
-    const found = Array.from(this.persons.values()).filter(({ company }) => company !== '');
+    const found = Array.from(this.persons.values()).filter(({ company: ssoIdentity }) => ssoIdentity !== '');
     return found.sort((a, b) => a.account - b.account);
   }
 

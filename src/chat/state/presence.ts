@@ -39,11 +39,11 @@ export function onlineConnection(
 /** The `count` clients to evict first. Idle clients come before connected ones, and within each group the least recently used comes first. */
 export function oldestClients(
   state: ChatState,
-  among: Iterable<ClientKey>,
+  candidateKeys: Iterable<ClientKey>,
   count: number,
 ): readonly ClientKey[] {
   if (count <= 0) return [];
-  const candidates = new Set(among);
+  const candidates = new Set(candidateKeys);
   const chosen: ClientKey[] = [];
   // `count` is nearly always 1, so finding the minimum is cheaper than sorting.
   while (chosen.length < count) {
@@ -55,9 +55,9 @@ export function oldestClients(
   return chosen;
 }
 
-function oldestOf(state: ChatState, among: ReadonlySet<ClientKey>): Readonly<Client> | undefined {
+function oldestOf(state: ChatState, candidateKeys: ReadonlySet<ClientKey>): Readonly<Client> | undefined {
   let oldest: Readonly<Client> | undefined;
-  for (const key of among) {
+  for (const key of candidateKeys) {
     const client = state.clients.get(key);
     if (client !== undefined && (oldest === undefined || isOlder(client, oldest))) oldest = client;
   }

@@ -1,9 +1,9 @@
 /*
- * A `record` declares each stored thing once. Its type, copies, snapshot item and hash derive from its fields (`declare/record.ts`).
+ * A `record` declares each stored thing once. Its type, copies, snapshot item and hash derive from its fields (`schema/record.ts`).
  * Accounts, clients and connections are here, rooms in `conversation.ts`, people in `people.ts`; single values in `ConversationScalars` and `PeopleScalars`.
  *
  * To add a field, append it as `addedWithDefault(unset, field)`. While it is unset, it is in neither snapshots nor the hash, so older data stays valid.
- * Set it only in `change.ts`, through `alterAccount` and the like, which update the hash.
+ * Set it only in `changes/change.ts`, through `alterAccount` and the like, which update the hash.
  *
  * To add a kind of thing, declare a record with new codes and a table: `tables.of(Hook, (it) => it.key)`, with `indexedBy` for other keys. The table
  * maintains the hash and the snapshot. Checks across records go in `RECORD_CHECKS` (`snapshot/snapshot-restore.ts`).
@@ -110,8 +110,8 @@ export const Account = record(
 );
 
 /** A connection's relation to the client that it named in `hello` (docs/protocol.md, part 2). */
-export type ConnectionStatus = ValueOf<typeof standing>;
-const standing = oneOf('standing', {
+export type ConnectionStatus = ValueOf<typeof clientStatus>;
+const clientStatus = oneOf('clientStatus', {
   none: {},
   current: { client },
   /** Its client has moved to another connection. */
@@ -136,7 +136,7 @@ export const Connection = record(
   {
     version,
     ref: refWithoutNode,
-    standing: initially<ConnectionStatus>({ kind: 'none' }, standing),
+    standing: initially<ConnectionStatus>({ kind: 'none' }, clientStatus),
     /** The account that the connection itself is logged in as. Null for a client's connection, because the client holds the login. */
     account: initially(null, orNone(account)),
     loggedOutBecause: initially(null, loggedOutBecause),
@@ -149,6 +149,7 @@ export const Connection = record(
     /** The app password that it logged in with; empty: none. */
     app: addedWithDefault('', text),
   },
+  // The order in which the fields are hashed.
   ['ref', 'account', 'loggedOutBecause', 'standing', 'app'],
 );
 
@@ -209,6 +210,7 @@ export const Client = record(
     /** The app password that it logged in with; empty: none. */
     app: addedWithDefault('', text),
   },
+  // The order in which the fields are hashed.
   ['key', 'floor', 'lastUse', 'boundTo', 'account', 'loggedOutBecause', 'connection', 'app'],
 );
 
@@ -240,7 +242,7 @@ export const limits = group('limits', {
   /** Stored messages in total. */
   storedMessages: whole,
   accounts: whole,
-  /** Clients (protocol part 2) per account. Above this, the oldest idle one is evicted. */
+  /** Clients (programs that sent `hello`) per account. Above this, the oldest idle one is evicted. */
   clientsPerAccount: whole,
   /** Clients that have never logged in, in total. Above this, the oldest idle one is evicted. */
   clientsWithoutAccount: whole,

@@ -23,7 +23,10 @@ export interface Mail extends Iterable<Message> {
 
 export const NO_MAIL: Mail = Object.assign([], { ids: [] });
 
-/** The actions of the first releases are stored as their index in this list. Later ones are stored as text. */
+/**
+ * The actions (outcome words) of the first releases are stored as their index in this list. Later ones are
+ * stored as text.
+ */
 const ACTIONS = [
   'founded',
   'joined',
@@ -45,7 +48,7 @@ const ACTIONS = [
 ];
 const OTHER_ACTION = 0xff;
 
-const deed: Field<string> = {
+const action: Field<string> = {
   ...text,
   write(writer, value) {
     const code = ACTIONS.indexOf(value);
@@ -126,7 +129,7 @@ export const chatResult = oneOf(
     /** A command of version 2 of the rules or later was carried out. */
     done: {
       /** The action. The command that performs it defines the reply text. */
-      deed,
+      deed: action,
       /** The room concerned, or else the user. */
       subject: text,
       /** The user, if the command concerned both a room and a user. */
@@ -141,9 +144,13 @@ export const chatResult = oneOf(
       subject: text,
       limit: whole,
     },
-    /** An operator's order was carried out. `subject` is the account or other object. `count` is the number of items affected. */
+    /**
+     * An operator command was carried out. `subject` is the account or other object. `count` is the number of
+     * items affected.
+     */
     ordered: { subject: text, count: whole },
   },
+  // The order in which these fields are hashed.
   { sent: ['id', 'wallTimeMs', 'sender', 'recipient', 'state'] },
 );
 
@@ -153,6 +160,10 @@ export type ChatResult = ValueOf<typeof chatResult>;
 export type Done<Action extends string = string> = Extract<ChatResult, { readonly kind: 'done' }> & {
   readonly deed: Action;
 };
+
+/** The result of an operator command, or of a node's own task, that affected `count` items. */
+export const operatorResult = (subject: string, count: number) =>
+  ({ kind: 'ordered', subject, count }) as const;
 
 export type Refused = Extract<ChatResult, { readonly kind: 'refused' }>;
 

@@ -17,7 +17,7 @@ export const IMPORT_SHARE = 3 / 4;
  * messages of usual length, their index reaches the limit first.
  */
 export const MAX_EXEMPT_FACTOR = 8;
-/** The most lines that one command may examine, and remove. */
+/** The maximum number of lines that one command may examine, and remove. */
 const MAX_SCANNED = 256;
 const MAX_DROPS = 64;
 /** While history exceeds `HISTORY_SHARE`, each command that stores a message removes this many, so history shrinks gradually. */
@@ -26,9 +26,10 @@ const DROPS_FOR_SHARE = 4;
 type LimitKind = 'messages' | 'bytes';
 
 /*
- * Removes old history. Up to `forgottenTo`, all received messages have been removed; the others are removed once they are received. A message's age
- * is derived from the recorded first message of each hour of cluster time. Pinned messages stay until they are unpinned. Each command does a bounded
- * part of the work, and the next one continues it.
+ * Removes old history. Up to `trimmedTo`, all received messages have been removed; the others are removed
+ * once they are received. A message's age is derived from the recorded first message of each hour of cluster
+ * time. Pinned messages stay until they are unpinned. Each command does a bounded part of the work, and the
+ * next one continues it.
  */
 
 /** Whether there is history to remove. */
@@ -62,12 +63,12 @@ export function trim(state: ChatState): void {
 /** The last message that is older than the retention period. */
 function expiredTo({ conversations, messages, atMs }: ChatState): number {
   const { hours, limits } = conversations;
-  const oldest = Math.floor(atMs / HOUR_MS) - limits.historyDays * HOURS_A_DAY;
-  const [first] = hours;
-  if (first === undefined) return conversations.forgottenTo;
+  const oldestKeptHour = Math.floor(atMs / HOUR_MS) - limits.historyDays * HOURS_A_DAY;
+  const [firstHour] = hours;
+  if (firstHour === undefined) return conversations.forgottenTo;
   // The common case.
-  if (first.hour >= oldest) return first.first - 1;
-  const kept = hours.find(({ hour }) => hour >= oldest);
+  if (firstHour.hour >= oldestKeptHour) return firstHour.first - 1;
+  const kept = hours.find(({ hour }) => hour >= oldestKeptHour);
   return kept === undefined ? messages.length : kept.first - 1;
 }
 
@@ -153,10 +154,10 @@ function isPinnedAnywhere(state: ChatState, id: MessageId): boolean {
 function dropOldHours({ conversations, hash }: ChatState): void {
   const { hours, forgottenTo } = conversations;
   // Keeps the last hour that begins at or before the oldest kept message, so that the message's age stays known.
-  const first = hours.findIndex((_, at) => (hours[at + 1]?.first ?? Infinity) > forgottenTo + 1);
-  if (first <= 0) return;
-  for (const hour of hours.slice(0, first)) hash.remove(Hour.fact(hour));
-  conversations.hours = hours.slice(first);
+  const firstKept = hours.findIndex((_, at) => (hours[at + 1]?.first ?? Infinity) > forgottenTo + 1);
+  if (firstKept <= 0) return;
+  for (const hour of hours.slice(0, firstKept)) hash.remove(Hour.fact(hour));
+  conversations.hours = hours.slice(firstKept);
 }
 
 /** Removes lines of conversations that nobody can read any more. */
@@ -167,7 +168,10 @@ function drainEndedConversation(state: ChatState): void {
   for (const id of lines) dropLine(state, id);
 }
 
-/** Shortens the conversations that exceed the line limit after it was lowered. `thinningFrom` is the next conversation to check, or 0 when done. */
+/**
+ * Shortens the conversations that exceed the line limit after it was lowered. `nextToShorten` is the next
+ * conversation to check, or 0 when done.
+ */
 function enforceLineLimit(state: ChatState): void {
   const { conversations } = state;
   for (let scanned = 0; scanned < MAX_SCANNED && conversations.thinningFrom !== 0; scanned++) {

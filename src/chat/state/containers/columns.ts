@@ -66,7 +66,8 @@ export class PairIndex {
   add(key: number, account = 0): number {
     const known = this.find(key, account);
     if (known !== 0) return known;
-    const [pair, bucket] = [(this.#size += 1), bucketOf(key, account)];
+    const pair = ++this.#size;
+    const bucket = bucketOf(key, account);
     this.keys.set(pair, key);
     this.#accounts.set(pair, account);
     this.#next.set(pair, this.#buckets.get(bucket));

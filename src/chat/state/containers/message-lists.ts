@@ -18,7 +18,7 @@ export class IdList {
   /** The full chunks. Immutable. */
   #chunks = NO_CHUNKS;
   /** How many IDs were removed from the start of the first chunk, or of the tail if there are no chunks. */
-  #gone = 0;
+  #removedAtFront = 0;
   /** The IDs that do not fill a chunk yet. Only the first `#tailSize` belong to this list. */
   #tail = NO_TAIL;
   #tailSize = 0;
@@ -30,7 +30,7 @@ export class IdList {
 
   /** The lowest ID; undefined if there is none. */
   get first(): MessageId | undefined {
-    return this.#size === 0 ? undefined : (this.#chunks[0] ?? this.#tail)[this.#gone];
+    return this.#size === 0 ? undefined : (this.#chunks[0] ?? this.#tail)[this.#removedAtFront];
   }
 
   /** The highest ID; undefined if there is none. */
@@ -108,7 +108,7 @@ export class IdList {
   copy(): IdList {
     const copy = new IdList();
     copy.#chunks = this.#chunks;
-    copy.#gone = this.#gone;
+    copy.#removedAtFront = this.#removedAtFront;
     copy.#tail = this.#tail;
     copy.#tailSize = this.#tailSize;
     copy.#size = this.#size;
@@ -132,7 +132,7 @@ export class IdList {
   #takeFrom(fullChunks: number): readonly MessageId[] {
     const taken = this.lists.slice(fullChunks).flat();
     this.#chunks = fullChunks === 0 ? NO_CHUNKS : this.#chunks.slice(0, fullChunks);
-    if (fullChunks === 0) this.#gone = 0;
+    if (fullChunks === 0) this.#removedAtFront = 0;
     this.#tail = NO_TAIL;
     this.#tailSize = 0;
     this.#size -= taken.length;
@@ -140,11 +140,11 @@ export class IdList {
   }
 
   #removeFirst(): void {
-    this.#gone += 1;
+    this.#removedAtFront += 1;
     this.#size -= 1;
     const [first] = this.#chunks;
-    if (this.#gone < (first?.length ?? this.#tailSize)) return;
-    this.#gone = 0;
+    if (this.#removedAtFront < (first?.length ?? this.#tailSize)) return;
+    this.#removedAtFront = 0;
     if (first !== undefined) this.#chunks = this.#chunks.length === 1 ? NO_CHUNKS : this.#chunks.slice(1);
     else {
       this.#tail = NO_TAIL;
@@ -185,7 +185,7 @@ export class IdList {
     readonly start: number;
     readonly end: number;
   } {
-    const start = chunk === 0 ? this.#gone : 0;
+    const start = chunk === 0 ? this.#removedAtFront : 0;
     const ids = this.#chunks[chunk];
     return ids === undefined
       ? { ids: this.#tail, start, end: this.#tailSize }
@@ -347,10 +347,10 @@ export class InFlightQueue {
   }
 
   /** Removes and returns all entries that match `wanted`, in order. Scans the whole queue. */
-  extract(wanted: (entry: InFlightEntry) => boolean): readonly InFlightEntry[] {
+  extract(matches: (entry: InFlightEntry) => boolean): readonly InFlightEntry[] {
     const taken: InFlightEntry[] = [];
     const left: InFlightEntry[] = [];
-    for (const entry of this) (wanted(entry) ? taken : left).push(entry);
+    for (const entry of this) (matches(entry) ? taken : left).push(entry);
     this.#entries = left;
     this.#head = 0;
     return taken;

@@ -36,8 +36,8 @@ class StoredTable<K extends Key, V> {
   }
 
   /** Adds a secondary index. Records for which `fieldOf` returns null are not indexed. Call it while the table is empty. */
-  indexedBy<By extends Key>(fieldOf: (record: V) => By | null): TableIndex<By, K, V> {
-    const index = new TableIndex<By, K, V>(fieldOf, this.#keyOf, (key) => this.#records.get(key));
+  indexedBy<Field extends Key>(fieldOf: (record: V) => Field | null): TableIndex<Field, K, V> {
+    const index = new TableIndex<Field, K, V>(fieldOf, this.#keyOf, (key) => this.#records.get(key));
     this.#indexes.push(index);
     return index;
   }
@@ -146,15 +146,15 @@ export class StoredTables {
 }
 
 /** A secondary index of a table. Derived, and updated by the table. */
-class TableIndex<By extends Key, K extends Key, V> {
-  readonly #fieldOf: (record: V) => By | null;
+class TableIndex<Field extends Key, K extends Key, V> {
+  readonly #fieldOf: (record: V) => Field | null;
   readonly #keyOf: (record: V) => K;
   readonly #get: (key: K) => V | undefined;
-  readonly #keys = new Map<By, Set<K>>();
+  readonly #keys = new Map<Field, Set<K>>();
   /** Increases whenever a value is newly added to the index. */
   version = 0;
 
-  constructor(fieldOf: (record: V) => By | null, keyOf: (record: V) => K, get: (key: K) => V | undefined) {
+  constructor(fieldOf: (record: V) => Field | null, keyOf: (record: V) => K, get: (key: K) => V | undefined) {
     this.#fieldOf = fieldOf;
     this.#keyOf = keyOf;
     this.#get = get;
@@ -166,17 +166,17 @@ class TableIndex<By extends Key, K extends Key, V> {
   }
 
   /** The distinct values of the indexed field, in no particular order. */
-  fields(): readonly By[] {
+  fields(): readonly Field[] {
     return [...this.#keys.keys()];
   }
 
   /** The records with this value, sorted by key so that the order is the same on every replica. */
-  of(field: By): readonly V[] {
+  of(field: Field): readonly V[] {
     const keys = [...(this.#keys.get(field) ?? [])].sort((a, b) => (a < b ? -1 : 1));
     return keys.flatMap((key) => this.#get(key) ?? []);
   }
 
-  count(field: By): number {
+  count(field: Field): number {
     return this.#keys.get(field)?.size ?? 0;
   }
 

@@ -6,7 +6,7 @@ import { MessageSlab, recordBytes } from './message-slab.ts';
 /** Slabs are compacted when their waste (removed messages) exceeds both their live data and this size. */
 const WASTE_BYTES = 8 * 1_024 * 1_024;
 
-/** The most unused slab buffers that are kept for reuse. */
+/** The maximum number of unused slab buffers that are kept for reuse. */
 const MAX_SPARE = 16;
 
 /** The slabs at one moment. The bytes that they held then never change. */
@@ -116,16 +116,17 @@ export class MessageHeap {
 
   /** Seals the current slab, and starts a new one of this size. */
   #open(bytes: number): void {
-    const [before, number] = [this.#slab, this.#newest];
-    this.#sealedBytes += before.usedBytes;
-    this.#sealedLiveBytes += before.liveBytes;
+    const sealed = this.#slab;
+    const number = this.#newest;
+    this.#sealedBytes += sealed.usedBytes;
+    this.#sealedLiveBytes += sealed.liveBytes;
     this.#newest = this.#freeNumbers.pop() ?? this.#slabs.length;
     this.#slab = MessageSlab.empty(bytes, bytes === this.#cold?.slabBytes ? this.#spare.pop() : undefined);
     this.#slabs[this.#newest] = this.#slab;
     if (number === 0) return;
     this.#warm.add(number);
-    this.#warmBytes += before.usedBytes;
-    if (before.liveBytes === 0) this.#free(number, before);
+    this.#warmBytes += sealed.usedBytes;
+    if (sealed.liveBytes === 0) this.#free(number, sealed);
     if (this.#cold !== null) this.#moveToColdStore(this.#cold.warmBytes);
   }
 

@@ -200,7 +200,8 @@ export class MessageStore {
   /** Removes a message. Returns its fact, which must be used immediately. */
   remove(id: MessageId): Fact | undefined {
     const location = this.#index.find(id);
-    const [number, at] = [slabOf(location), offsetOf(location)];
+    const number = slabOf(location);
+    const at = offsetOf(location);
     const slab = this.#heap.at(number);
     if (slab === undefined) return undefined;
     this.#index.remove(id, this.#length);

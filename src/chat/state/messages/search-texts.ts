@@ -13,6 +13,11 @@ import { newSlabRecord, readRecord } from './message-slab.ts';
 
 const U32 = 4;
 const FIELDS = 4;
+/** The positions of a text's fields in its row of the table. */
+const END = 0;
+const OFFSET = 1;
+const CONVERSATION = 2;
+const SENDER = 3;
 
 /** Builds the search texts from the records of a slab. */
 export function searchTextsOf(slab: Uint8Array): Uint8Array {
@@ -50,11 +55,13 @@ export function messagesWith(word: string, searchTexts: Uint8Array): ReadonlyMap
   const texts = bytes.subarray(U32 * (1 + FIELDS * bytes.readUInt32LE(0)));
   const needle = Buffer.from(word);
   const found = new Map<number, TextOrigin>();
-  let text = 0;
-  const field = (at: number): number => bytes.readUInt32LE(U32 * (1 + FIELDS * text + at));
-  for (let hit = texts.indexOf(needle); hit !== -1; hit = texts.indexOf(needle, field(0))) {
-    while (field(0) <= hit) text += 1;
-    found.set(field(1), { conversation: conversationIndex(field(2)), sender: accountIndex(field(3)) });
+  let row = 0;
+  const field = (at: number): number => bytes.readUInt32LE(U32 * (1 + FIELDS * row + at));
+  // Finds the text that contains each hit, and continues behind that text.
+  for (let hit = texts.indexOf(needle); hit !== -1; hit = texts.indexOf(needle, field(END))) {
+    while (field(END) <= hit) row += 1;
+    const conversation = conversationIndex(field(CONVERSATION));
+    found.set(field(OFFSET), { conversation, sender: accountIndex(field(SENDER)) });
   }
   return found;
 }
