@@ -9,11 +9,11 @@ export const acknowledge = command('acknowledge', {
   fields: { message },
   by: 'anyone',
   since: 1,
-  decide: (state, from, { message: id }) =>
+  decide: (state, source, { message: id }) =>
     // Only devices have `receivedUpTo`.
-    from.client === undefined || from.client.receivedUpTo === null
-      ? receivedByClient(from, id)
-      : receivedByDevice(state, from, from.client.key, id),
+    source.client === undefined || source.client.receivedUpTo === null
+      ? receivedByClient(source, id)
+      : receivedByDevice(state, source, source.client.key, id),
 
   line: '6|17',
   help: null,
@@ -28,27 +28,28 @@ export const acknowledge = command('acknowledge', {
  * If the account has logged in elsewhere, its messages have moved there too. The reply is then `not-logged-in`, because an `ok` would make this
  * client forget which messages it has shown.
  */
-function receivedByClient(from: CommandSource, id: MessageId): Decision<never> {
-  if (from.client === undefined || from.connection === undefined)
+function receivedByClient(source: CommandSource, id: MessageId): Decision<never> {
+  if (source.client === undefined || source.connection === undefined)
     return changeNothing({ kind: 'not-a-client' });
-  if (from.login === null) return changeNothing({ kind: 'not-logged-in' });
-  for (const { by, ordinal, message: pushed } of from.connection.inFlight) {
-    if (by !== 'push' || pushed !== id) continue;
+  if (source.login === null) return changeNothing({ kind: 'not-logged-in' });
+  for (const { by: sentBy, ordinal, message: pushed } of source.connection.inFlight) {
+    if (sentBy !== 'push' || pushed !== id) continue;
     return {
       result: { kind: 'acknowledged' },
-      changes: [{ kind: 'deliver', at: from.at, upTo: ordinal, by: 'push' }],
+      changes: [{ kind: 'deliver', at: source.at, upTo: ordinal, by: 'push' }],
     };
   }
   return changeNothing({ kind: 'acknowledged' });
 }
 
+/** Records that a device has received everything up to this message, or up to the last one that exists. */
 function receivedByDevice(
   state: ChatState,
-  from: CommandSource,
+  source: CommandSource,
   client: ClientKey,
   id: MessageId,
 ): Decision<never> {
-  if (from.login === null) return changeNothing({ kind: 'not-logged-in' });
+  if (source.login === null) return changeNothing({ kind: 'not-logged-in' });
   const upTo = messageId(Math.min(id, state.messages.length));
   return { result: { kind: 'acknowledged' }, changes: [{ kind: 'receive', client, upTo }] };
 }

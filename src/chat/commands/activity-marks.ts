@@ -1,25 +1,27 @@
-import { command, done } from '../rules/command.ts';
+import { command, done, isRefusal } from '../rules/command.ts';
 import { flag, message } from '../schema/field.ts';
 import { fault, isFault, lineReader } from '../schema/line.ts';
 import { messageId, type MessageId } from '../ids.ts';
 import { activityMarksOf } from '../state/personal.ts';
 import { findVisibleMessage } from './subject.ts';
 
-/** The most opened entries, and the most muted threads, that an account keeps. The oldest are dropped. */
+/**
+ * The maximum number of opened entries, and of muted threads, that an account keeps. The oldest are dropped.
+ */
 const MAX_MARKS = 200;
 
 /** Returns a parser for `17|word`, where the word is one of `words`. */
 function messageAndWord(line: string, words: readonly string[], usage: string) {
-  const readMessage = lineReader(line);
+  const parseMessage = lineReader(line);
   return (rest: string | null) => {
-    const found = readMessage(rest);
+    const found = parseMessage(rest);
     if (isFault(found)) return found;
     const word = rest?.split('|')[1]?.trim().toLowerCase() ?? '';
     return words.includes(word) ? { message: found['message'] as MessageId, word } : fault(usage);
   };
 }
 
-const readEntry = messageAndWord(
+const parseActivityRead = messageAndWord(
   'activity-read|17',
   ['', 'only'],
   'activity-read takes a message, and only for that one alone, as in activity-read|17|only',
@@ -34,24 +36,24 @@ export const activityRead = command('activity-read', {
   fields: { message, only: flag },
   by: 'account',
   since: 6,
-  decide(state, by, { message: wanted, only }) {
-    const before = activityMarksOf(state, by.index);
+  decide(state, caller, { message: requested, only }) {
+    const before = activityMarksOf(state, caller.index);
     // A mark beyond the last message would hide future entries.
-    const id = messageId(Math.min(wanted, state.messages.length));
+    const id = messageId(Math.min(requested, state.messages.length));
     const readUpTo = only ? before.readUpTo : messageId(Math.max(before.readUpTo, id));
-    const newlyOpened = id === wanted ? [id] : [];
+    const newlyOpened = id === requested ? [id] : [];
     const opened = [...new Set([...before.opened, ...newlyOpened])]
       .filter((it) => it > readUpTo)
       .sort((a, b) => a - b)
       .slice(-MAX_MARKS);
-    return done(only ? 'activity-opened' : 'activity-read', { subject: `${only ? wanted : readUpTo}` }, [
+    return done(only ? 'activity-opened' : 'activity-read', { subject: `${only ? requested : readUpTo}` }, [
       { kind: 'setActivityMarks', marks: { ...before, readUpTo, opened } },
     ]);
   },
 
   line: 'activity-read|17',
   read(rest) {
-    const found = readEntry(rest);
+    const found = parseActivityRead(rest);
     return isFault(found) ? found : { message: found.message, only: found.word === 'only' };
   },
   help: null,
@@ -62,7 +64,7 @@ export const activityRead = command('activity-read', {
   },
 });
 
-const readMute = messageAndWord(
+const parseMute = messageAndWord(
   'mute|17',
   ['yes', 'no'],
   'mute takes a message and yes or no, as in mute|17|yes',
@@ -77,10 +79,10 @@ export const mute = command('mute', {
   fields: { message, muted: flag },
   by: 'account',
   since: 6,
-  decide(state, by, { message: id, muted: isMuted }) {
-    const subject = isMuted ? findVisibleMessage(state, by, id) : null;
-    if (subject !== null && 'result' in subject) return subject;
-    const before = activityMarksOf(state, by.index);
+  decide(state, caller, { message: id, muted: isMuted }) {
+    const visible = isMuted ? findVisibleMessage(state, caller, id) : null;
+    if (visible !== null && isRefusal(visible)) return visible;
+    const before = activityMarksOf(state, caller.index);
     const muted = [...before.muted.filter((it) => it !== id), ...(isMuted ? [id] : [])].slice(-MAX_MARKS);
     return done(isMuted ? 'thread-muted' : 'thread-unmuted', { subject: `${id}` }, [
       { kind: 'setActivityMarks', marks: { ...before, muted } },
@@ -89,7 +91,7 @@ export const mute = command('mute', {
 
   line: 'mute|17|yes',
   read(rest) {
-    const found = readMute(rest);
+    const found = parseMute(rest);
     return isFault(found) ? found : { message: found.message, muted: found.word === 'yes' };
   },
   help: null,

@@ -11,25 +11,29 @@ import {
   type QuestionContext,
 } from '../views/question.ts';
 
-const WHOLE = /^[1-9][0-9]{0,15}$/;
+const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
 
 /** Parses the paging cursor. Empty means no upper bound. Returns null if it is not a message ID. */
 function parseCursor(typed: string): number | null {
   if (typed === '') return Number.MAX_SAFE_INTEGER;
-  return WHOLE.test(typed) ? Number(typed) : null;
+  return POSITIVE_INTEGER.test(typed) ? Number(typed) : null;
 }
 
 /** Returns one page of activity entries or threads. With `withThreads`, each line for a client begins with the ID of its thread's first message. */
-function* list(asker: QuestionContext, query: ActivityQuery, withThreads: boolean): Generator<Pause, Answer> {
+function* listPage(
+  asker: QuestionContext,
+  query: ActivityQuery,
+  withThreads: boolean,
+): Generator<Pause, Answer> {
   const { lines, below } = yield* asker.views.activity(asker.account, { ...query, isLate: asker.isLate });
-  const older = `; older ones: ${query.of === 'threads' ? 'threads' : 'activity'}|${below}`;
+  const olderHint = `; older ones: ${query.of === 'threads' ? 'threads' : 'activity'}|${below}`;
   return {
     lines:
       withThreads && asker.reader === 'program'
         ? formatLazily(lines, (it) => `${it.thread}|${fieldsOf(asker.readable(it), asker.wantsFlags)}`)
         : linesFor(asker, lines, true),
     end: below === 0 ? 'end' : `more|${below}`,
-    words: `${counted(lines.length, 'message')}${below === 0 ? '' : older}`,
+    words: `${counted(lines.length, 'message')}${below === 0 ? '' : olderHint}`,
   };
 }
 
@@ -52,7 +56,7 @@ export const activity = question<'activity', { readonly below: number; readonly 
     answer(asker, { below, watch }) {
       // Start watching first, so that no entry is lost between the list and the pushes.
       if (watch) asker.watchActivity();
-      return list(asker, { of: 'entries', below }, watch);
+      return listPage(asker, { of: 'entries', below }, watch);
     },
   },
 );
@@ -69,5 +73,5 @@ export const threads = question<'threads', { readonly below: number }>('threads'
   since: 5,
   help: null,
   terminal: null,
-  answer: (asker, { below }) => list(asker, { of: 'threads', below }, true),
+  answer: (asker, { below }) => listPage(asker, { of: 'threads', below }, true),
 });

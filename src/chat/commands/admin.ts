@@ -3,29 +3,36 @@ import { isMentionAllName } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
 import { ORDERS, decideOrder, order } from '../operator/index.ts';
 
-/** Returns the rule of an earlier version, which rejects orders of later versions as unreadable. */
+/**
+ * Returns the rule of an older version, which rejects the operator commands of later versions as unreadable.
+ */
 const ruleOfVersion =
   (version: number): typeof decideOrder =>
-  (state, ref, body, from) =>
+  (state, ref, body, source) =>
     ORDERS[body.order.kind].since > version
       ? changeNothing({ kind: 'unreadable' })
-      : decideOrder(state, ref, body, from);
+      : decideOrder(state, ref, body, source);
 
-/** No account can be called `all` from version 4 on. */
+/** Wraps a rule so that it refuses to add an account called `all`, because `@all` mentions everyone. */
 const rejectingNameAll =
   (rule: typeof decideOrder): typeof decideOrder =>
-  (state, ref, body, from) => {
-    const { order: submitted } = body;
-    const decision = rule(state, ref, body, from);
-    return submitted.kind === 'add' && isMentionAllName(submitted.name) && decision.result.kind === 'ordered'
-      ? changeNothing({ kind: 'name-taken', name: submitted.name })
+  (state, ref, body, source) => {
+    const { order: command } = body;
+    const decision = rule(state, ref, body, source);
+    const hasSucceeded = decision.result.kind === 'ordered';
+    return command.kind === 'add' && isMentionAllName(command.name) && hasSucceeded
+      ? changeNothing({ kind: 'name-taken', name: command.name })
       : decision;
   };
 
-/** Runs an order, which is an administrative command from a cluster operator, such as adding or banning a user. */
+/**
+ * The log entry that carries an operator command, such as adding or banning a user (see `chat/operator`). Its
+ * stored kind is `operate`. It exists from version 3 of the rules on, and `decide` is its rule from version 6
+ * on.
+ */
 export const admin = internalCommand('operate', {
   code: 29,
-  /** `by` is the operator's name, for the audit log. */
+  /** `operator` is the operator's name, for the audit log. */
   fields: { by: text, order },
   by: 'node',
   since: 6,
@@ -35,9 +42,10 @@ export const admin = internalCommand('operate', {
     4: rejectingNameAll(ruleOfVersion(4)),
     5: rejectingNameAll(ruleOfVersion(5)),
   },
+  // Version 6 added the field `inviter` to the operator command `invite`.
   newer: {
     since: 6,
-    isIn: ({ order: submitted }) => submitted.kind === 'invite' && submitted.inviter !== undefined,
+    isIn: ({ order: command }) => command.kind === 'invite' && command.inviter !== undefined,
     until: 'an invitation cannot name a user yet',
   },
 });

@@ -12,22 +12,25 @@ import { listAnswer, question } from '../views/question.ts';
 /** The code is typed in place of a password, so it must not contain `|` or `:`, which end a password in some protocols. */
 const CODE = /^[A-Za-z0-9_-]{16,128}$/;
 
-/** Creates an app password. A client can log in with it, but cannot manage the account. */
+/**
+ * Creates an app password, whose value (`code`) the caller chooses. A client can log in with it, but cannot
+ * manage the account.
+ */
 export const app = command('app', {
   code: 75,
   /** `key` is a digest of the code. */
   fields: { name: text, key: digest },
   by: 'account',
   since: 5,
-  decide(state, account, { name, key }, from) {
-    const refusal = refuseIfAppPassword(from) ?? refuseIfFull(state);
+  decide(state, account, { name, key }, source) {
+    const refusal = refuseIfAppPassword(source) ?? refuseIfFull(state);
     if (refusal !== null) return refusal;
-    const before = state.apps.get(appKey({ account: account.index, name }));
-    if (before?.key === key) return done('app-made', { subject: before.name }, []);
-    if (before === undefined && state.appsOf.count(account.index) >= MAX_APPS)
+    const existing = state.apps.get(appKey({ account: account.index, name }));
+    if (existing?.key === key) return done('app-made', { subject: existing.name }, []);
+    if (existing === undefined && state.appsOf.count(account.index) >= MAX_APPS)
       return refuse('too-many-apps', '', MAX_APPS);
     return done('app-made', { subject: name }, [
-      ...(before === undefined ? [] : revokeAppPassword(state, account, name)),
+      ...(existing === undefined ? [] : revokeAppPassword(state, account, name)),
       { kind: 'addAppPassword', app: { account: account.index, name, key, createdMs: wallTimeNow(state) } },
     ]);
   },
@@ -36,8 +39,8 @@ export const app = command('app', {
   read(rest) {
     const [typed, code] = firstField(rest);
     const name = normalText(typed);
-    const wrong = profileFault('name', name);
-    if (wrong !== null) return fault(wrong);
+    const nameError = profileFault('name', name);
+    if (nameError !== null) return fault(nameError);
     return name !== '' && code !== null && CODE.test(code.trim())
       ? { name, code: code.trim() }
       : fault(
@@ -63,8 +66,8 @@ export const unapp = command('unapp', {
   fields: { name: text },
   by: 'account',
   since: 5,
-  decide(state, account, { name }, from) {
-    const refusal = refuseIfAppPassword(from);
+  decide(state, account, { name }, source) {
+    const refusal = refuseIfAppPassword(source);
     if (refusal !== null) return refusal;
     const app = state.apps.get(appKey({ account: account.index, name }));
     return app === undefined
@@ -95,13 +98,13 @@ export const logInApp = internalCommand('log-in-app', {
   fields: { id: text, key: digest, after: messageOrNone },
   by: 'anyone',
   since: 5,
-  decide(state, from, { id, key, after }) {
+  decide(state, source, { id, key, after }) {
     const account = accountWithId(state, id);
     if (account === undefined) return changeNothing({ kind: 'not-recognized', id });
     const app = state.appsOf.of(account.index).find((it) => it.key === key);
     // The app password was revoked after the node matched it, so the node must check the typed password again.
     if (app === undefined) return changeNothing({ kind: 'check-again' });
-    const { result, changes } = logIn(state, from, account, app.name);
+    const { result, changes } = logIn(state, source, account, app.name);
     return {
       result,
       changes: changes.map((it) => (it.kind === 'beginDeviceLogin' ? { ...it, after } : it)),

@@ -13,8 +13,8 @@ export const attach = internalCommand('attach', {
   fields: { id: text, proof: loginProof, after: messageOrNone },
   by: 'anyone',
   since: 4,
-  decide(state, from, { id, proof, after }) {
-    const { result, changes } = decideLogin(state, from, { id, proof }, logIn);
+  decide(state, source, { id, proof, after }) {
+    const { result, changes } = decideLogin(state, source, { id, proof }, logIn);
     return {
       result,
       changes: changes.map((it) => (it.kind === 'beginDeviceLogin' ? { ...it, after } : it)),

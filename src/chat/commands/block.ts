@@ -2,13 +2,13 @@ import { command } from '../rules/command.ts';
 import { setBlock } from '../rules/messages.ts';
 import { text } from '../schema/field.ts';
 
-/** Blocks a user's messages. */
+/** Blocks a user, so that their direct messages are refused and their lines in rooms are hidden. */
 export const block = command('block', {
   code: 20,
   fields: { name: text },
   by: 'account',
   since: 2,
-  decide: (state, by, { name }) => setBlock(state, by, name, 'blocked'),
+  decide: (state, caller, { name }) => setBlock(state, caller, name, 'blocked'),
 
   line: 'block|name',
   help: 'refuse messages from somebody; unblock|name, blocked',

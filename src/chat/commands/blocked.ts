@@ -1,5 +1,6 @@
 import { namesAnswer, question } from '../views/question.ts';
 
+/** Lists the users that the account has blocked. */
 export const blocked = question('blocked', {
   line: 'blocked',
   since: 2,

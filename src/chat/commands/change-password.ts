@@ -3,23 +3,26 @@ import { endLogins, checkProof, loginProof, refuseIfAppPassword } from '../rules
 import { text } from '../schema/field.ts';
 import { fault } from '../schema/line.ts';
 
-/** Changes the account's own password. All its other logins end, as one of them may be an intruder. */
+/**
+ * Changes the account's own password. All its other logins end, as one of them may be an intruder. `proof` is
+ * the result of the node's check of the current password.
+ */
 export const changePassword = command('change-password', {
   code: 26,
   fields: { proof: loginProof, passwordHash: text },
   by: 'account',
   since: 3,
-  decide(_state, account, { proof, passwordHash }, from) {
-    const refusal = refuseIfAppPassword(from);
+  decide(_state, account, { proof, passwordHash }, source) {
+    const refusal = refuseIfAppPassword(source);
     if (refusal !== null) return refusal;
     // The account has no password, so the checked one belonged to an earlier account of this name.
-    const isOfAnother = account.passwordHash === null && proof.kind !== 'none';
-    const verdict = isOfAnother ? 'not-checked' : checkProof(account, proof);
+    const isProofOfEarlierAccount = account.passwordHash === null && proof.kind !== 'none';
+    const verdict = isProofOfEarlierAccount ? 'not-checked' : checkProof(account, proof);
     if (verdict === 'not-checked') return changeNothing({ kind: 'check-again' });
     if (verdict === 'refused') return refuse('wrong-password', account.name);
     return done('password-changed', { subject: account.name }, [
       { kind: 'setPassword', account: account.index, passwordHash },
-      ...endLogins(account, 'password', from),
+      ...endLogins(account, 'password', source),
     ]);
   },
 

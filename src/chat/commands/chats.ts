@@ -5,7 +5,10 @@ import { counted, formatLazily, question } from '../views/question.ts';
 const starredFirst = (a: ChatSummary, b: ChatSummary): number =>
   Number(b.isStarred) - Number(a.isStarred) || newestFirst(a, b);
 
-/** Lists the account's conversations with their unread counts. */
+/**
+ * Lists the account's conversations with their unread counts, the most recent first. People see starred ones
+ * first; programs get the plain order.
+ */
 export const chats = question('chats', {
   line: 'chats',
   since: 2,
@@ -17,17 +20,18 @@ export const chats = question('chats', {
     page: 'talk',
   },
   *answer({ views, account, reader }) {
-    const found: ChatSummary[] = [];
+    const summaries: ChatSummary[] = [];
     for (const conversation of views.conversationsOf(account)) {
-      const chat = yield* views.fullChat(account, conversation);
-      if (chat !== null) found.push(chat);
+      const summary = yield* views.fullChat(account, conversation);
+      if (summary !== null) summaries.push(summary);
+      // Lets other work run, because an account may have thousands of conversations.
       yield;
     }
     return {
-      lines: formatLazily(found.sort(reader === 'person' ? starredFirst : newestFirst), (it) =>
+      lines: formatLazily(summaries.sort(reader === 'person' ? starredFirst : newestFirst), (it) =>
         chatLine(it, reader),
       ),
-      words: `${counted(found.length, 'conversation')}, kept for ${counted(views.limits.historyDays, 'day')}`,
+      words: `${counted(summaries.length, 'conversation')}, kept for ${counted(views.limits.historyDays, 'day')}`,
     };
   },
 });

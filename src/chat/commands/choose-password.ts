@@ -11,7 +11,7 @@ export const choosePassword = internalCommand('choose-password', {
   fields: { id: text, proof: loginProof, passwordHash: text },
   by: 'anyone',
   since: 3,
-  decide(state, from, { id, proof, passwordHash }) {
+  decide(state, source, { id, proof, passwordHash }) {
     const account = accountWithId(state, id);
     if (account === undefined) return changeNothing({ kind: 'not-recognized', id });
     const verdict = checkProof(account, proof);
@@ -21,9 +21,8 @@ export const choosePassword = internalCommand('choose-password', {
     if (person.ban !== null) return refuse('banned', person.ban);
     // The password is not one-time, so the line was a normal login with `|` in its password. The node must check it again.
     if (person.chooseUntilMs === null) return changeNothing({ kind: 'check-again' });
-    // `chooseUntilMs` is when the one-time password expires.
     if (person.chooseUntilMs < state.atMs) return refuse('password-lapsed', account.name);
-    // The refusal `rests` asks the user to sign in through the provider again.
+    // `rests` is the stored word for an expired single sign-on.
     if (isSsoExpired(state, person)) return refuse('rests', providerOf(state)?.name ?? '');
     return {
       result: { kind: 'logged-in', name: account.name },
@@ -33,7 +32,7 @@ export const choosePassword = internalCommand('choose-password', {
           kind: 'setPerson',
           person: { ...person, chooseUntilMs: null, loginMs: wallTimeNow(state), pass: null, mailedUpTo: 0 },
         },
-        ...loginChanges(state, from, account.index),
+        ...loginChanges(state, source, account.index),
       ],
     };
   },

@@ -5,7 +5,9 @@ import { text } from '../schema/field.ts';
 import { accountWithId, idOfName } from '../state/people.ts';
 import { StoredMail } from '../state/messages/message-codec.ts';
 
-/** Reads the messages in an account's mailbox. */
+/**
+ * Returns the messages in an account's mailbox, which holds the direct messages that it has not received yet.
+ */
 export const collect = command('collect', {
   code: 5,
   fields: { id: text },
@@ -28,26 +30,26 @@ export const collect = command('collect', {
 
 function collectMail(
   state: ChatState,
-  from: CommandSource,
+  source: CommandSource,
   { id }: { readonly id: string },
 ): Decision<never> {
   const account = accountWithId(state, id);
   if (account === undefined) return changeNothing({ kind: 'no-account', id });
-  if (!mayUse(from, account)) return changeNothing({ kind: 'login-first' });
+  if (!mayUse(source, account)) return changeNothing({ kind: 'login-first' });
   if (account.mailbox.size === 0) return changeNothing({ kind: 'nothing-kept' });
   const messages = new StoredMail(state.messages, account.mailbox);
   const collected = { kind: 'collected', id: idOfName(account.name), messages } as const;
-  if (from.client !== undefined && from.request !== null) {
+  if (source.client !== undefined && source.request !== null) {
     // For a numbered request, the messages stay with its stored result, whichever connection the client uses. They get no ordinals, which are the
     // sequence numbers of messages in flight to a connection.
-    const { key } = from.client;
+    const { key } = source.client;
     return {
       result: { ...collected, upTo: 0 },
-      changes: [{ kind: 'holdMailbox', account: account.index, client: key, number: from.request.number }],
+      changes: [{ kind: 'holdMailbox', account: account.index, client: key, number: source.request.number }],
     };
   }
   return {
-    result: { ...collected, upTo: (from.connection?.lastOrdinal ?? 0) + account.mailbox.size },
-    changes: [{ kind: 'collectMailbox', account: account.index, at: from.at }],
+    result: { ...collected, upTo: (source.connection?.lastOrdinal ?? 0) + account.mailbox.size },
+    changes: [{ kind: 'collectMailbox', account: account.index, at: source.at }],
   };
 }

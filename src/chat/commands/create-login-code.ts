@@ -8,15 +8,18 @@ const CODE_VALID_MS = 60_000;
 /** The shortest code that a client may choose. */
 const MIN_CHARACTERS = 16;
 
-/** Creates a one-time login code for another device. It replaces the account's previous code, which is stored as `pass`. */
+/**
+ * Creates a one-time login code, with which another device can log in (see `enter`). It replaces the
+ * account's previous code. The protocol and the log call such a code a `pass`.
+ */
 export const createLoginCode = command('make-pass', {
   code: 30,
   /** `key`: a digest of the code. */
   fields: { key: digest },
   by: 'account',
   since: 3,
-  decide: (state, account, { key }, from) =>
-    refuseIfAppPassword(from) ??
+  decide: (state, account, { key }, source) =>
+    refuseIfAppPassword(source) ??
     done('pass-made', { subject: account.name }, [
       {
         kind: 'setPerson',

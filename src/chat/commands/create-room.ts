@@ -25,9 +25,12 @@ const MAX_CHARACTERS = 33;
 /** Chooses the name of a room that has a display name, as in `create|#Büro|name=#buero`. */
 const NAME_OPTION = 'name=#';
 
-const readRoom = lineReader('create|#room');
+const parseRoom = lineReader('create|#room');
 
-/** Creates a room. Its creator is the first member, and owns it. */
+/**
+ * Creates a room. Its creator is the first member, and owns it. The stored kind is `found`, and the outcomes
+ * are `founded` and `founded-as`. `entry` is who may join, and `shows` is which history new members see.
+ */
 export const createRoom = command('found', {
   code: 10,
   fields: {
@@ -39,7 +42,7 @@ export const createRoom = command('found', {
   by: 'account',
   since: 3,
   needs: 'line',
-  decide: (state, by, body) => enforceQuotas(state, by, decideCreateRoom(state, by, body)),
+  decide: (state, caller, body) => enforceQuotas(state, caller, decideCreateRoom(state, caller, body)),
   earlier: { 2: decideCreateRoom },
   newer: {
     since: VERSION_WITH_COMMENTS,
@@ -52,26 +55,27 @@ export const createRoom = command('found', {
     const [first = '', ...options] = rest?.split('|').map((it) => it.trim()) ?? [];
     if (!first.startsWith('#'))
       return fault('create makes a room, as in create|#room; an account is made with 1|name');
-    const room = readRoom(first);
+    const room = parseRoom(first);
     if (isFault(room)) return room;
     // A name with characters that room names do not allow becomes the display name, and the room name is derived from it.
     const nameError = nameFault(first.slice(1), 'bad-room-name');
     const displayName = nameError === null ? '' : normalText(first.slice(1));
-    if (
-      nameError !== null &&
-      (displayName === '' || displayName.includes('~') || refusalIn(nameError)?.reason !== 'bad-room-name')
-    )
+    const isDisplayNameUsable = displayName !== '' && !displayName.includes('~');
+    if (nameError !== null && (!isDisplayNameUsable || refusalIn(nameError)?.reason !== 'bad-room-name'))
       return fault(nameError);
     // Before display names existed, such a line failed with `nameError`. Clusters with older rules must still reply with it.
-    const newer = nameError === null ? undefined : { since: VERSION_WITH_COMMENTS, until: nameError };
+    const newerFeature = nameError === null ? undefined : { since: VERSION_WITH_COMMENTS, until: nameError };
     const displayNameError = displayNameFault(displayName);
-    if (displayNameError !== null) return fault(displayNameError, newer);
+    if (displayNameError !== null) return fault(displayNameError, newerFeature);
     const nameOption = nameError === null ? undefined : options.find((it) => it.startsWith(NAME_OPTION));
     const chosenName = nameOption?.slice(NAME_OPTION.length);
     const chosenError = chosenName === undefined ? null : nameFault(chosenName, 'bad-room-name');
-    if (chosenError !== null) return fault(chosenError, newer);
+    if (chosenError !== null) return fault(chosenError, newerFeature);
     if (options.some((it) => !['', 'open', 'invited', 'all', nameOption].includes(it)))
-      return fault('create takes a room, and invited and all if you like, as in create|#room|invited', newer);
+      return fault(
+        'create takes a room, and invited and all if you like, as in create|#room|invited',
+        newerFeature,
+      );
     const name = chosenName === undefined ? roomNameFor(displayName) : `#${chosenName}`;
     return {
       ...(nameError === null ? { room: first } : { room: name, displayName }),
@@ -92,24 +96,26 @@ export const createRoom = command('found', {
 
 function decideCreateRoom(
   state: ChatState,
-  by: Readonly<Account>,
-  { room: wanted, entry, shows, displayName = '' }: NewRoom,
+  caller: Readonly<Account>,
+  { room: requestedName, entry, shows, displayName = '' }: NewRoom,
 ): Decision<'founded' | 'founded-as'> {
   const { conversations } = state;
   if (displayName !== '' && conversations.findRoom(`#${displayName}`) !== undefined)
     return refuse('room-taken', `#${displayName}`);
+  // A name that was derived from a display name gets the room's index as a suffix if it is taken.
   const suffix =
-    displayName !== '' && conversations.findRoom(wanted) !== undefined ? `-${conversations.next}` : '';
-  const room = suffix === '' ? wanted : `${wanted.slice(0, MAX_CHARACTERS - suffix.length)}${suffix}`;
+    displayName !== '' && conversations.findRoom(requestedName) !== undefined ? `-${conversations.next}` : '';
+  const room =
+    suffix === '' ? requestedName : `${requestedName.slice(0, MAX_CHARACTERS - suffix.length)}${suffix}`;
   if (conversations.findRoom(room) !== undefined) return refuse('room-taken', room);
   const { rooms } = conversations.limits;
   if (conversations.rooms >= rooms) return refuse('too-many-rooms', room, rooms);
-  const refusal = refuseIfTooManyRooms(state, by, room);
+  const refusal = refuseIfTooManyRooms(state, caller, room);
   if (refusal !== null) return refusal;
   const index = conversations.next;
   return doneInRoom(state, 0, displayName === '' ? 'founded' : 'founded-as', room, displayName, [
-    { kind: 'addRoom', room: { name: room, entry, shows, owner: by.index, displayName } },
-    addMember(state, index, by.index),
-    roomLine(index, by, 'joined', ''),
+    { kind: 'addRoom', room: { name: room, entry, shows, owner: caller.index, displayName } },
+    addMember(state, index, caller.index),
+    roomLine(index, caller, 'joined', ''),
   ]);
 }

@@ -11,14 +11,14 @@ export const create = command('create', {
   fields: { name: text, passwordHash: optional(text) },
   by: 'anyone',
   since: 4,
-  decide: (state, from, account) => refuseNameAll(createIfRegistrationOpen(state, from, account)),
+  decide: (state, source, account) => refuseNameAll(createIfRegistrationOpen(state, source, account)),
   earlier: { 1: createAccount, 3: createIfRegistrationOpen },
 
   line: '1|name|password',
   read(rest) {
     const [name, password] = firstField(rest);
-    const wrong = nameFault(name);
-    return wrong === null ? { name, password } : fault(wrong);
+    const nameError = nameFault(name);
+    return nameError === null ? { name, password } : fault(nameError);
   },
   help: 'create an account and log in; the reply tells your account ID',
   terminal: {
@@ -36,11 +36,11 @@ export const create = command('create', {
 /** Creates the account if registration is open to everybody. */
 function createIfRegistrationOpen(
   state: ChatState,
-  from: CommandSource,
+  source: CommandSource,
   account: NewAccount,
 ): Decision<never> {
   const { registration } = state.people;
   if (registration === 'invited') return refuse('invitation-needed', '');
   if (registration === 'closed') return refuse('registration-closed', '');
-  return createPerson(state, from, account);
+  return createPerson(state, source, account);
 }

@@ -7,7 +7,10 @@ import type { ChatState } from '../state/chat-state.ts';
 import { accountWithId } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 
-/** Deletes an account, which leaves its rooms first. */
+/**
+ * Deletes an account, which leaves its rooms first. It is refused while the account has unread direct
+ * messages.
+ */
 export const deleteAccount = command('delete', {
   code: 7,
   fields: { id: text },
@@ -28,29 +31,33 @@ export const deleteAccount = command('delete', {
   about: 'account',
 });
 
-function deleteOwn(state: ChatState, from: CommandSource, { id }: { readonly id: string }): Decision<never> {
+function deleteOwn(
+  state: ChatState,
+  source: CommandSource,
+  { id }: { readonly id: string },
+): Decision<never> {
   const account = accountWithId(state, id);
   if (account === undefined) return changeNothing({ kind: 'no-account', id });
-  if (!mayUse(from, account)) return changeNothing({ kind: 'login-first' });
-  const refusal = account.passwordHash === null ? null : refuseIfAppPassword(from);
+  if (!mayUse(source, account)) return changeNothing({ kind: 'login-first' });
+  const refusal = account.passwordHash === null ? null : refuseIfAppPassword(source);
   if (refusal !== null) return refusal;
-  if (account.mailbox.size > 0 || account.outstanding > countReadInFlight(from, account))
+  if (account.mailbox.size > 0 || account.outstanding > countReadInFlight(source, account))
     return changeNothing({ kind: 'mailbox-not-empty' });
   return {
     result: { kind: 'deleted' },
     changes: [
       ...leaveSomeRooms(state, account),
-      { kind: 'deleteAccount', account: account.index, by: from.at },
+      { kind: 'deleteAccount', account: account.index, by: source.at },
     ],
   };
 }
 
 /** Counts the account's messages in flight to the requesting connection. Messages pushed to a client count only once it acknowledges them. */
-function countReadInFlight(from: CommandSource, account: Readonly<Account>): number {
-  if (from.connection === undefined || account.outstanding === 0) return 0;
+function countReadInFlight(source: CommandSource, account: Readonly<Account>): number {
+  if (source.connection === undefined || account.outstanding === 0) return 0;
   const isRead = (it: InFlightEntry) =>
-    it.account === account.index && (it.by === 'collect' || from.client === undefined);
+    it.account === account.index && (it.by === 'collect' || source.client === undefined);
   let count = 0;
-  for (const entry of from.connection.inFlight) if (isRead(entry)) count += 1;
+  for (const entry of source.connection.inFlight) if (isRead(entry)) count += 1;
   return count;
 }

@@ -18,11 +18,12 @@ export const edit = command('edit', {
   by: 'account',
   since: 4,
   needs: 'line',
-  decide(state, by, body) {
-    const decision = rewriteText(state, by, body, seesMessage);
+  decide(state, caller, body) {
+    const decision = rewriteText(state, caller, body, seesMessage);
     const [rewritten, ...notifications] = decision.changes;
     if (rewritten === undefined) return decision;
-    // Records the edit in the message's metadata (its `margin`). The file stays attached only if the new text still links to it.
+    // Records the edit in the message's metadata. The file stays attached only if the new text still links to
+    // it.
     const before =
       state.messageMetadata.get(body.message) ?? MessageMetadata.create({ message: body.message });
     const keepsFile = before.file !== null && body.text.includes(`/files/${before.file.id}/`);
@@ -32,7 +33,7 @@ export const edit = command('edit', {
       changes: [rewritten, { kind: 'setMetadata', metadata }, ...notifications],
     };
   },
-  earlier: { 2: (state, by, body) => rewriteText(state, by, body) },
+  earlier: { 2: (state, caller, body) => rewriteText(state, caller, body) },
 
   line: 'edit|17|text',
   help: 'change a message that you sent, by its number; delete|17',
@@ -48,8 +49,14 @@ export const edit = command('edit', {
 
 const rewriteText = (
   state: ChatState,
-  by: Readonly<Account>,
+  caller: Readonly<Account>,
   { message: id, text: newText }: Edit,
-  sees?: typeof seesMessage,
+  canSee?: typeof seesMessage,
 ): Decision<'edited'> =>
-  rewrite(state, by, id, { action: 'edited', newKind: 'edited', announcement: 'edit', text: newText }, sees);
+  rewrite(
+    state,
+    caller,
+    id,
+    { action: 'edited', newKind: 'edited', announcement: 'edit', text: newText },
+    canSee,
+  );

@@ -4,18 +4,24 @@ import { digest, text } from '../schema/field.ts';
 import { fault, firstField } from '../schema/line.ts';
 import { accountWithId } from '../state/people.ts';
 
-/** Logs in with a one-time login code, which is stored as the user's `pass`. `key` is the code's digest. Like every login, it invalidates the code. */
+/**
+ * Logs in with a one-time login code (see `createLoginCode`), which the protocol calls a `pass`. `key` is the
+ * code's digest. Like every login, it invalidates the code.
+ */
 export const enter = command('enter', {
   code: 31,
   fields: { id: text, key: digest },
   by: 'anyone',
   since: 3,
-  decide(state, from, { id, key }) {
+  decide(state, source, { id, key }) {
     const account = accountWithId(state, id);
-    const pass = account === undefined ? null : state.people.personOf(account.index).pass;
-    return account === undefined || pass === null || pass.key !== key || pass.untilMs < state.atMs
+    const loginCode = account === undefined ? null : state.people.personOf(account.index).pass;
+    return account === undefined ||
+      loginCode === null ||
+      loginCode.key !== key ||
+      loginCode.untilMs < state.atMs
       ? refuse('no-pass', '')
-      : logIn(state, from, account);
+      : logIn(state, source, account);
   },
 
   line: 'enter|id|code',

@@ -17,11 +17,11 @@ export const erase = command('erase', {
   fields: { message },
   by: 'account',
   since: 5,
-  decide: (state, by, { message: id }) =>
-    withoutPin(state, id, deleteAsOperator(state, by, id) ?? deleteOwn(state, by, id, seesMessage)),
+  decide: (state, caller, { message: id }) =>
+    andUnpin(state, id, deleteAsOperator(state, caller, id) ?? deleteOwn(state, caller, id, seesMessage)),
   earlier: {
-    2: (state, by, { message: id }) => deleteOwn(state, by, id),
-    4: (state, by, { message: id }) => withoutPin(state, id, deleteOwn(state, by, id, seesMessage)),
+    2: (state, caller, { message: id }) => deleteOwn(state, caller, id),
+    4: (state, caller, { message: id }) => andUnpin(state, id, deleteOwn(state, caller, id, seesMessage)),
   },
 
   line: 'delete|17',
@@ -38,14 +38,20 @@ export const erase = command('erase', {
 
 const deleteOwn = (
   state: ChatState,
-  by: Readonly<Account>,
+  caller: Readonly<Account>,
   id: MessageId,
-  sees?: typeof seesMessage,
+  canSee?: typeof seesMessage,
 ): Decision<'deleted'> =>
-  rewrite(state, by, id, { action: 'deleted', newKind: 'deleted', announcement: 'deletion', text: '' }, sees);
+  rewrite(
+    state,
+    caller,
+    id,
+    { action: 'deleted', newKind: 'deleted', announcement: 'deletion', text: '' },
+    canSee,
+  );
 
 /** Extends a successful deletion so that it also unpins the message. */
-function withoutPin(state: ChatState, id: MessageId, decision: Decision<'deleted'>): Decision<'deleted'> {
+function andUnpin(state: ChatState, id: MessageId, decision: Decision<'deleted'>): Decision<'deleted'> {
   const conversation = state.messages.lineHead(id)?.conversation;
   if (decision.changes.length === 0 || conversation === undefined || !isPinned(state, conversation, id))
     return decision;
@@ -56,18 +62,21 @@ function withoutPin(state: ChatState, id: MessageId, decision: Decision<'deleted
 /** Lets a room operator delete another user's message, even if the operator blocks that user. Returns null if this rule does not apply. */
 function deleteAsOperator(
   state: ChatState,
-  by: Readonly<Account>,
+  caller: Readonly<Account>,
   id: MessageId,
 ): Decision<'deleted'> | null {
   const line = state.messages.line(id);
-  const viewer = line === undefined ? null : viewerIn(state, null, by.index, line.conversation);
+  const viewer = line === undefined ? null : viewerIn(state, null, caller.index, line.conversation);
   const room = viewer?.conversation;
-  if (line === undefined || viewer === null || room?.kind !== 'room' || line.sender === by.index) return null;
-  if (!isOperatorOf(room, by.index) || !sees({ ...viewer, blocks: [] }, id, line)) return null;
+  if (line === undefined || viewer === null || room?.kind !== 'room' || line.sender === caller.index)
+    return null;
+  // Blocks are ignored here, but the room operator must be allowed to read that part of the history.
+  if (!isOperatorOf(room, caller.index) || !sees({ ...viewer, blocks: [] }, id, line)) return null;
   // Another room operator has already deleted it.
   if (line.kind === 'deleted') return refuse('deleted-message', `${id}`);
   if (!isText(line.kind)) return null;
-  if (isOperatorOf(room, line.sender) && room.owner !== by.index) return refuse('not-the-owner', room.name);
+  if (isOperatorOf(room, line.sender) && room.owner !== caller.index)
+    return refuse('not-the-owner', room.name);
   const { sender, from } = line;
   const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
   return done('deleted', { subject: `${id}`, id: state.nextMessage, wallTimeMs }, [
@@ -75,7 +84,7 @@ function deleteAsOperator(
     {
       kind: 'addRoomLine',
       room: room.index,
-      line: { kind: 'deletion', sender, from, about: id, text: by.name },
+      line: { kind: 'deletion', sender, from, about: id, text: caller.name },
     },
   ]);
 }

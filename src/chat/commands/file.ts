@@ -1,4 +1,4 @@
-import { changeNothing, command, done, refuse, type Decision } from '../rules/command.ts';
+import { changeNothing, command, done, isRefusal, refuse, type Decision } from '../rules/command.ts';
 import { latestLineMs, roomLine, roomToWriteIn } from '../rules/rooms.ts';
 import { enforceQuotas } from '../rules/limits.ts';
 import { message, name, textInPlace, type ValueOf } from '../schema/field.ts';
@@ -28,8 +28,8 @@ export const file = command('file', {
   by: 'account',
   since: 4,
   needs: 'line',
-  decide: (state, by, { to, text, file: attachment }) =>
-    withFile(state, by, attachment, () => sendTo(state, by, to, text)),
+  decide: (state, caller, { to, text, file: attachment }) =>
+    withFile(state, caller, attachment, () => sendTo(state, caller, to, text)),
 
   line: 'file|#lobby|ID|caption',
   /** The node builds the text from these fields, and adds the upload's metadata. */
@@ -50,7 +50,7 @@ export const file = command('file', {
 /** Runs `send` and attaches the file to the new message, unless the file is refused. */
 function withFile(
   state: ChatState,
-  by: Readonly<Account>,
+  caller: Readonly<Account>,
   attachment: StoredFile,
   send: () => Decision<never>,
 ): Decision<never> {
@@ -59,9 +59,14 @@ function withFile(
   const metadata = { ...MessageMetadata.create({ message: state.nextMessage }), file: attachment };
   const { result, changes } = send();
   if (changes.length === 0) return changeNothing(result);
+  // Also stores the message's metadata, and removes the oldest files above the limits.
   return {
     result,
-    changes: [...changes, { kind: 'setMetadata', metadata }, { kind: 'evictFiles', sender: by.index }],
+    changes: [
+      ...changes,
+      { kind: 'setMetadata', metadata },
+      { kind: 'evictFiles', sender: caller.index },
+    ],
   };
 }
 
@@ -78,26 +83,31 @@ export function fileRefusal(state: ChatState, attachment: StoredFile): Decision<
 /** Sends a text to `#room`, or to the account with this name or ID. */
 export function sendTo(
   state: ChatState,
-  by: Readonly<Account>,
+  caller: Readonly<Account>,
   to: string,
   text: ValueOf<typeof textInPlace>,
 ): Decision<never> {
   if (to.startsWith('#')) {
-    const room = roomToWriteIn(state, by, to);
-    if ('result' in room) return room;
+    const room = roomToWriteIn(state, caller, to);
+    if (isRefusal(room)) return room;
     const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
-    // The reply text for this outcome is declared in `send`.
+    // The cast hides the outcome from this command's type, because the command `send` already declares its
+    // reply text.
     return done('said', { subject: room.name, id: state.nextMessage, wallTimeMs }, [
-      roomLine(room.index, by, 'text', text),
+      roomLine(room.index, caller, 'text', text),
     ]) as Decision as Decision<never>;
   }
   const recipient = findAccount(state, to);
   return recipient === undefined
     ? changeNothing({ kind: 'no-recipient', to })
-    : enforceQuotas(state, by, sendDirect(state, by, recipient, 0, text, state.conversations.offsetMs));
+    : enforceQuotas(
+        state,
+        caller,
+        sendDirect(state, caller, recipient, 0, text, state.conversations.offsetMs),
+      );
 }
 
-const readReplyTarget = lineReader('answer|17');
+const parseReplyTarget = lineReader('answer|17');
 
 /** Replies to a message with a file, as `reply` does with a text. */
 export const answer = command('answer', {
@@ -106,14 +116,20 @@ export const answer = command('answer', {
   by: 'account',
   since: 5,
   needs: 'line',
-  decide: (state, by, { message: about, text, file }) =>
-    // The reply text for this outcome is declared in `reply`.
-    withFile(state, by, file, () => replyTo(state, by, about, text) as Decision as Decision<never>),
+  decide: (state, caller, { message: replyTarget, text, file }) =>
+    // The cast hides the outcome from this command's type, because the command `reply` already declares its
+    // reply text.
+    withFile(
+      state,
+      caller,
+      file,
+      () => replyTo(state, caller, replyTarget, text) as Decision as Decision<never>,
+    ),
 
   line: 'answer|17|ID|caption',
   /** The node builds the text from these fields, and adds the upload's metadata. */
   read(rest) {
-    const found = readReplyTarget(rest);
+    const found = parseReplyTarget(rest);
     if (isFault(found)) return found;
     const [, remainder] = firstField(rest);
     const [id, caption] = firstField(remainder);

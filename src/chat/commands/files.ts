@@ -28,67 +28,72 @@ export const files = command('files', {
   by: 'account',
   since: 6,
   needs: 'line',
-  decide(state, by, { target: to, parts }) {
+  decide(state, caller, { target: to, parts }) {
     const [first] = parts;
     if (first === undefined || parts.length > MAX_FILES) return refuse('too-many-files', '', MAX_FILES);
-    for (const [at, { file }] of parts.entries()) {
-      const isRepeated = parts.findIndex((it) => it.file.id === file.id) < at;
+    for (const [position, { file }] of parts.entries()) {
+      const isRepeated = parts.findIndex((it) => it.file.id === file.id) < position;
       const refusal = isRepeated ? refuse('file-sent', file.name) : fileRefusal(state, file);
       if (refusal !== null) return refusal;
     }
-    const { result, changes } = firstLine(state, by, to, first.text);
-    // The first change adds the first line, to a room (`say`) or as a direct message (`tell`). It is the template for the line of each file.
-    const [sent] = changes;
-    if (sent?.kind !== 'addRoomLine' && sent?.kind !== 'sendDirect') return changeNothing(result);
-    const recipient = sent.kind === 'sendDirect' ? state.accounts.get(sent.to) : undefined;
+    const { result, changes } = decideFirstLine(state, caller, to, first.text);
+    // The first change adds the first line, to a room or as a direct message. It is the template for the line
+    // of each file.
+    const [template] = changes;
+    if (template?.kind !== 'addRoomLine' && template?.kind !== 'sendDirect') return changeNothing(result);
+    const recipient = template.kind === 'sendDirect' ? state.accounts.get(template.to) : undefined;
     const limit = state.limits.mailboxMessages;
     if (recipient !== undefined && recipient.mailbox.size + recipient.outstanding + parts.length > limit)
       return changeNothing({ kind: 'mailbox-full', recipient: recipient.name, limit });
-    const lines = parts.flatMap(({ text, file }, at): readonly Change[] => [
+    const lines = parts.flatMap(({ text, file }, position): readonly Change[] => [
       {
-        ...sent,
-        line: { ...sent.line, text, flags: (sent.line.flags ?? 0) | (at === 0 ? 0 : FLAG.continued) },
+        ...template,
+        line: {
+          ...template.line,
+          text,
+          flags: (template.line.flags ?? 0) | (position === 0 ? 0 : FLAG.continued),
+        },
       },
       {
         kind: 'setMetadata',
-        metadata: { ...MessageMetadata.create({ message: messageId(state.nextMessage + at) }), file },
+        metadata: { ...MessageMetadata.create({ message: messageId(state.nextMessage + position) }), file },
       },
     ]);
-    return { result, changes: [...lines, { kind: 'evictFiles', sender: by.index }] };
+    return { result, changes: [...lines, { kind: 'evictFiles', sender: caller.index }] };
   },
 
   line: 'files|#lobby|ID,ID|caption',
   read(rest) {
     const [to, remainder] = firstField(rest);
-    const [listed, caption] = firstField(remainder);
-    const ids = listed.split(',').map((it) => it.trim());
-    const [, kind, about] = REPLY_TARGET.exec(to) ?? [];
+    const [idList, caption] = firstField(remainder);
+    const ids = idList.split(',').map((it) => it.trim());
+    const [, kind, replyTarget] = REPLY_TARGET.exec(to) ?? [];
     if (to === '' || (kind === undefined && to.includes('=') && !to.startsWith('#')))
       return fault('files takes a conversation, reply=17 or comment=17, as in files|#lobby|ID,ID|caption');
     if (ids.length > MAX_FILES || !ids.every((id) => FILE_ID.test(id)))
       return fault(`files takes the IDs of 1 to ${MAX_FILES} uploads, as in files|#lobby|ID,ID|caption`);
-    const found: Target =
+    const parsedTarget: Target =
       kind === 'reply' || kind === 'comment'
-        ? { kind, message: messageId(Number(about)) }
+        ? { kind, message: messageId(Number(replyTarget)) }
         : { kind: 'conversation', to };
-    return { target: found, ids, caption: caption ?? '' };
+    return { target: parsedTarget, ids, caption: caption ?? '' };
   },
   help: null,
   terminal: null,
 });
 
 /** Decides the message as if it had only its first line. */
-function firstLine(
+function decideFirstLine(
   state: ChatState,
-  by: Readonly<Account>,
+  caller: Readonly<Account>,
   to: Target,
   text: ValueOf<typeof textInPlace>,
 ): Decision<never> {
-  if (to.kind === 'conversation') return sendTo(state, by, to.to, text);
+  if (to.kind === 'conversation') return sendTo(state, caller, to.to, text);
   // The cast hides the outcome from this command's type, because the command `reply` already declares its reply text.
   return replyTo(
     state,
-    by,
+    caller,
     to.message,
     text,
     to.kind === 'comment' ? FLAG.thread : 0,

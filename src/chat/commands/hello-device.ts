@@ -8,5 +8,5 @@ export const helloDevice = internalCommand('hello-device', {
   fields: { client: clientField, floor: whole },
   by: 'connection',
   since: 2,
-  decide: (state, from, { client, floor }) => helloAs('device', state, from, client, floor),
+  decide: (state, source, { client, floor }) => helloAs('device', state, source, client, floor),
 });

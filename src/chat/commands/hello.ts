@@ -12,7 +12,7 @@ import { EXPIRED_FLOOR } from '../state/records.ts';
 export const HELLO_USAGE =
   'hello takes a client ID of 22 to 64 of A-Z a-z 0-9 _ - and a number, as in hello|clientId|1';
 const CLIENT_ID = /^[A-Za-z0-9_-]{22,64}$/;
-const WHOLE = /^[1-9][0-9]*$/;
+const POSITIVE_INTEGER = /^[1-9][0-9]*$/;
 
 interface Hello {
   readonly clientId: string;
@@ -20,13 +20,17 @@ interface Hello {
   readonly as: 'program' | 'device';
 }
 
-/** Identifies the client on this connection. `floor` is the lowest request number whose reply it has not received, and at least 1. */
+/**
+ * Identifies the client on this connection. The client then keeps its login across connections, and numbers
+ * its requests so that retries are safe. `floor` is the lowest request number whose reply it has not
+ * received, and at least 1.
+ */
 export const hello = command('hello', {
   code: 8,
   fields: { client: clientField, floor: whole },
   by: 'connection',
   since: 1,
-  decide: (state, from, { client, floor }) => helloAs('program', state, from, client, floor),
+  decide: (state, source, { client, floor }) => helloAs('program', state, source, client, floor),
 
   line: 'hello|clientId|1',
   /** A client ID is a secret, so no error quotes it, even if it is malformed. */
@@ -37,7 +41,7 @@ export const hello = command('hello', {
     if (!isWellFormed || !CLIENT_ID.test(clientId)) return fault(HELLO_USAGE);
     const floor = Number(number);
     // `EXPIRED_FLOOR` is reserved for expired clients. If a client chose it, snapshots of the state could not be loaded.
-    return WHOLE.test(number) && floor < EXPIRED_FLOOR
+    return POSITIVE_INTEGER.test(number) && floor < EXPIRED_FLOOR
       ? { clientId, floor, as: device === undefined ? 'program' : 'device' }
       : fault('the number of hello is a whole number from 1, as in hello|clientId|1');
   },
@@ -49,11 +53,14 @@ export const hello = command('hello', {
   numbered: false,
 });
 
-/** Decides a `hello`. A client cannot change between `program` and `device`. */
+/**
+ * Decides a `hello`. A `device` receives the lines of all its account's conversations, and a `program` only
+ * its messages. A client cannot change between the two.
+ */
 export function helloAs(
   kind: 'program' | 'device',
   state: ChatState,
-  from: CommandSource,
+  source: CommandSource,
   client: ClientKey,
   floor: number,
 ): Decision<never> {
@@ -65,17 +72,17 @@ export function helloAs(
     (known.receivedUpTo !== null) !== (kind === 'device')
   )
     return refuse('other-kind-of-client', '');
-  const status = from.connection?.standing;
+  const status = source.connection?.standing;
   if (status?.kind === 'replaced') return changeNothing({ kind: 'replaced' });
   if (status?.kind === 'current' && status.client !== client) return changeNothing({ kind: 'conflict' });
   const changes: Change[] = [];
-  if (from.client === undefined && from.login !== null) {
-    changes.push({ kind: 'endSession', account: from.login, because: null });
+  if (source.client === undefined && source.login !== null) {
+    changes.push({ kind: 'endSession', account: source.login, because: null });
   }
   // An unknown client with a floor above 1 has sent commands before, so it must have been evicted.
   if (known === undefined ? floor > 1 : known.floor === EXPIRED_FLOOR) {
     // Marks the connection, so that commands sent right after the hello are not executed either.
-    changes.push({ kind: 'markExpired', at: from.at });
+    changes.push({ kind: 'markExpired', at: source.at });
     return { result: { kind: 'expired' }, changes };
   }
   if (known === undefined) {
@@ -90,6 +97,6 @@ export function helloAs(
   if (person !== null && person.mailedUpTo !== 0)
     changes.push({ kind: 'setPerson', person: { ...person, mailedUpTo: 0 } });
   // Raise the floor first. That marks the messages in confirmed results as delivered, so that they do not move with the client.
-  changes.push({ kind: 'raiseFloor', client, floor }, { kind: 'moveClient', client, to: from.at });
+  changes.push({ kind: 'raiseFloor', client, floor }, { kind: 'moveClient', client, to: source.at });
   return { result: { kind: 'hello' }, changes };
 }

@@ -4,7 +4,9 @@ import type { PageQuery } from '../views/conversation-types.ts';
 
 const DEFAULT_LINES = 20;
 const MAX_LINES = 100;
-/** How many lines that the account may not see are skipped in one turn. */
+/**
+ * The maximum number of lines that the account may not see which are skipped before other work gets to run.
+ */
 const HIDDEN_LINES_PER_TURN = 500;
 
 /** Lists a conversation's history: the newest lines, or those before or after a message. */
@@ -14,12 +16,12 @@ export const history = question('history', {
     const [conversation = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];
     if (conversation === '') return fault('the conversation is missing, as in history|ann or history|#room');
     const [direction, id] = others;
-    const isNewest = direction !== 'before' && direction !== 'after';
-    const countText = isNewest ? direction : others[2];
+    const wantsNewest = direction !== 'before' && direction !== 'after';
+    const countText = wantsNewest ? direction : others[2];
     const max = countText === undefined || countText === '' ? DEFAULT_LINES : Number(countText);
-    const from = isNewest ? Number.MAX_SAFE_INTEGER : Number(id);
+    const from = wantsNewest ? Number.MAX_SAFE_INTEGER : Number(id);
     const isValid = Number.isSafeInteger(from) && from >= 0 && Number.isSafeInteger(max) && max >= 1;
-    if (!isValid || others.length > (isNewest ? 1 : 3))
+    if (!isValid || others.length > (wantsNewest ? 1 : 3))
       return fault('history takes a conversation, a message and a number, as in history|#room|before|17|50');
     const query: PageQuery = {
       direction: direction === 'after' ? 'after' : 'before',
@@ -38,15 +40,15 @@ export const history = question('history', {
     page: 'talk',
   },
   *answer(asker, { conversation, query }) {
-    function* read(from: number) {
+    function* readPage(from: number) {
       yield* asker.views.loadPage(asker.account, conversation, { ...query, from });
       return asker.views.page(asker.account, conversation, { ...query, from }, HIDDEN_LINES_PER_TURN);
     }
-    let page = yield* read(query.from);
+    let page = yield* readPage(query.from);
     // A page with `hiddenTo` had only lines that the account may not see, so continue behind them.
     while (typeof page !== 'string' && page.hiddenTo !== undefined) {
       yield;
-      page = yield* read(page.hiddenTo);
+      page = yield* readPage(page.hiddenTo);
     }
     if (typeof page === 'string') return { refused: page, subject: conversation };
     const { lines, more } = page;

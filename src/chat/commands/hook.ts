@@ -1,11 +1,11 @@
-import { command, refuse } from '../rules/command.ts';
+import { command, isRefusal, refuse } from '../rules/command.ts';
 import { makeHook, roomOfOperator } from '../rules/rooms.ts';
 import { digest, text } from '../schema/field.ts';
 import { fault, isFault, lineReader } from '../schema/line.ts';
 import { hookOf, isHookName } from '../state/settings-and-hooks.ts';
 import { refusalText } from '../text/refusals.ts';
 
-const readHook = lineReader('hook|#room|name');
+const parseHook = lineReader('hook|#room|name');
 /** The code is part of a URL. */
 const CODE = /^[A-Za-z0-9_-]{16,128}$/;
 
@@ -20,17 +20,17 @@ export const hook = command('hook', {
   by: 'account',
   since: 4,
   needs: 'line',
-  decide(state, by, body) {
-    const room = roomOfOperator(state, by, body.room);
-    if ('result' in room) return room;
+  decide(state, caller, body) {
+    const room = roomOfOperator(state, caller, body.room);
+    if (isRefusal(room)) return room;
     return state.people.registration === 'closed'
       ? refuse('hooks-by-operators', '')
-      : makeHook(state, room, by, body);
+      : makeHook(state, room, caller, body);
   },
 
   line: 'hook|#room|name|code',
   read(rest) {
-    const found = readHook(rest);
+    const found = parseHook(rest);
     if (isFault(found)) return found;
     const name = hookOf(String(found['name']));
     if (!isHookName(name)) return fault(refusalText('bad-hook-name'));

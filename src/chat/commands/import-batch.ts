@@ -1,9 +1,11 @@
 /*
- * An import stores a few hundred lines of one conversation with each command. Repeating a command changes nothing, so an interrupted import resumes
- * without recorded progress. Rooms and accounts keep their `origin`, which is their source chat and ID there, so a later import finds them under any
- * name.
+ * An import stores a few hundred lines of one conversation with each command. Repeating a command changes
+ * nothing, so an interrupted import resumes without recorded progress. Rooms and accounts keep their
+ * `origin`, which is their source chat and ID there, so a later import finds them under any name.
+ *
+ * The field names are those of the JSON body of `POST /import`, so they cannot change.
  */
-import { changeNothing, done, internalCommand, refuse, type Decision } from '../rules/command.ts';
+import { changeNothing, done, internalCommand, isRefusal, refuse, type Decision } from '../rules/command.ts';
 import { GROUPS_PER_ROOM, refuseIfNoSpaceForLine, withTrim } from '../rules/limits.ts';
 import { findRoom, roomLine } from '../rules/rooms.ts';
 import { roomEventText } from '../text/room-events.ts';
@@ -34,7 +36,7 @@ import { HISTORY_SHARE, IMPORT_SHARE } from '../state/retention.ts';
 import { groupName } from './talk.ts';
 
 /** The conversation to create if it does not exist yet. */
-const conversationSpec = oneOf('beginning', {
+const conversationSpec = oneOf('conversationSpec', {
   /** `aside` is the new name for an existing room that has `name`. It is empty if `name` is free. */
   room: { name: text, topic: text, aside: text },
   /** A direct conversation. */
@@ -46,7 +48,7 @@ const conversationSpec = oneOf('beginning', {
 /** The author of imported lines. `account` is 0 for an author without an account, who is shown as `name`. */
 const author = group('author', { account: accountOrNone, name: text });
 
-const line = group('broughtLine', {
+const line = group('importedLine', {
   /** An index into `authors`. */
   by: whole,
   /** The time since the previous line. */
@@ -55,7 +57,7 @@ const line = group('broughtLine', {
   answersBeforeMs: whole,
   kind: word('text', 'edited', 'notice'),
   text: textInPlace,
-  reactions: list(group('broughtReaction', { emoji: text, by: list(account) })),
+  reactions: list(group('importedReaction', { emoji: text, by: list(account) })),
   file: optional(storedFile),
   isPinned: flag,
 });
@@ -64,8 +66,8 @@ const line = group('broughtLine', {
  * The members and settings that a room gets when its import is complete. The first member owns it. A room whose import was completed earlier only
  * gains the members who have no membership record there yet.
  */
-const roomSetup = group('opening', {
-  members: list(group('opener', { account, rank: word('member', 'speaker', 'operator') })),
+const roomSetup = group('roomSetup', {
+  members: list(group('importedMember', { account, rank: word('member', 'speaker', 'operator') })),
   entry: word('open', 'invited'),
   shows: word('joining', 'all'),
   writes: word(...WRITERS),
@@ -73,19 +75,23 @@ const roomSetup = group('opening', {
 });
 
 /**
- * Imports lines from another chat, with their original times. They are appended only if the conversation's last line has the time `after`, so the
- * command is idempotent. The result has the time of the last line. Event lines since the last import, such as joins, are dropped.
+ * Imports lines from another chat, with their original times. They are appended only if the conversation's
+ * last line has the time `after`, so the command is idempotent. The result has the time of the last line.
+ * Event lines since the last import, such as joins, are dropped. The stored kind is `bring`, and the outcome
+ * is `brought`.
  */
 export const importBatch = internalCommand('bring', {
   code: 69,
   fields: {
     /** The source chat, and the conversation's ID there. */
     origin: text,
+    /** How to create the conversation if it does not exist yet. */
     beginning: conversationSpec,
     /** The time of the conversation's last line, as the importer expects it; 0 for a new conversation. */
     after: whole,
     authors: list(author),
     lines: list(line),
+    /** Set in the last batch of a conversation, and completes its import. */
     opening: optional(roomSetup),
     /** Appends the lines after those that were written here. `after` and the result are then the original time of the last imported line. */
     isLate: added(flag),
@@ -122,7 +128,7 @@ export const importBatch = internalCommand('bring', {
     if (full !== null) return full;
     const creation =
       known === undefined ? createConversation(state, origin, conversationSpec, displayName) : [];
-    if ('result' in creation) return creation;
+    if (isRefusal(creation)) return creation;
     const index = known ?? conversations.next;
     const stored = storedLines(state, batch);
     return batchDecision(state, origin, stored.at(-1)?.wallTimeMs ?? after, [
@@ -210,17 +216,18 @@ function createConversation(
       : refuse('room-taken', '');
   }
   if (conversationSpec.kind === 'talk') return createGroup(state, origin, conversationSpec);
-  const { name, topic, aside } = conversationSpec;
+  const { name, topic, aside: renameExistingTo } = conversationSpec;
   const { rooms } = conversations.limits;
   if (conversations.rooms >= rooms) return refuse('too-many-rooms', name, rooms);
   const existing = findRoom(state, name);
-  const canRenameExisting = aside !== '' && findRoom(state, aside) === null;
+  const canRenameExisting = renameExistingTo !== '' && findRoom(state, renameExistingTo) === null;
   if (existing !== null && !canRenameExisting) return refuse('room-taken', name);
   // The existing room can be renamed to free its name, but not to free its display name.
   if (existing !== null && nameKey(`#${existing.displayName}`) === nameKey(name))
     return refuse('room-taken', name);
-  const shown = `#${displayName}`;
-  const isDisplayNameFree = findRoom(state, shown) === null && nameKey(shown) !== nameKey(aside);
+  const displayedAs = `#${displayName}`;
+  const isDisplayNameFree =
+    findRoom(state, displayedAs) === null && nameKey(displayedAs) !== nameKey(renameExistingTo);
   const room = {
     name,
     displayName: isDisplayNameFree ? displayName : '',
@@ -234,7 +241,9 @@ function createConversation(
   return [
     ...(existing === null
       ? []
-      : [{ kind: 'setRoom', room: existing.index, to: { name: aside, formerName: '' } } as const]),
+      : [
+          { kind: 'setRoom', room: existing.index, to: { name: renameExistingTo, formerName: '' } } as const,
+        ]),
     { kind: 'addRoom', room },
   ];
 }
@@ -279,10 +288,10 @@ function storedLines(
   const files = new Set<string>();
   let spaceForFiles = fileLimits(state).inAll - state.files.bytes;
   let wallTimeMs = after;
-  for (const { by, laterMs, answersBeforeMs, file, ...it } of lines) {
+  for (const { by: authorIndex, laterMs, answersBeforeMs, file, ...it } of lines) {
     wallTimeMs += Math.max(1, laterMs);
     if (wallTimeMs > wallTimeNow(state)) break;
-    const { account: sender = 0, name = '' } = authors[by] ?? {};
+    const { account: sender = 0, name = '' } = authors[authorIndex] ?? {};
     const senderAccount = state.accounts.get(accountIndex(sender));
     // A file belongs to one message, and is deleted with it.
     const isNew = file !== null && !files.has(file.id) && fileWithId(state, file.id) === null;
@@ -327,7 +336,7 @@ function completeRoom(
   const newMembers = [...ranks].filter(
     ([account]) => state.accounts.get(account) !== undefined && room?.places.has(account) !== true,
   );
-  const [[owner] = []] = newMembers;
+  const owner = newMembers[0]?.[0];
   if (owner === undefined) return [];
   const last = messageId(Math.max(1, state.nextMessage + lineCount - 1));
   return [

@@ -7,8 +7,10 @@ import type { Change } from '../state/changes/change.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { Person, idOfName, isTaken, nameKey } from '../state/people.ts';
 import { LAST_MS } from '../text/search-terms.ts';
+import { operatorResult } from '../state/result.ts';
+import { auditChange } from '../rules/audit.ts';
 
-const importedUser = group('newcomer', {
+const importedUser = group('importedUser', {
   /** The source chat, and the user's ID there. */
   origin: text,
   /** The user's existing account, or 0 to create one. */
@@ -24,45 +26,46 @@ const importedUser = group('newcomer', {
 });
 
 /**
- * Imports users from another chat. Skips users who were imported before, and users whose name has been taken meanwhile. Writes one audit entry for
- * the batch. The result counts the imported users.
+ * Imports users from another chat. Skips users who were imported before, and users whose name has been taken
+ * meanwhile. Writes one audit entry for the batch. The result counts the imported users. The stored kind is
+ * `bring-people`.
  */
 export const importPeople = internalCommand('bring-people', {
   code: 82,
-  /** `by` names the operator, and `from` the export, for the audit log. */
+  /** `operator` names the operator, and `from` the export, for the audit log. */
   fields: { by: text, from: text, people: list(importedUser) },
   by: 'node',
   since: 5,
-  decide(state, _node, { by, from, people: users }) {
+  decide(state, _node, { by: operator, from: exportName, people: users }) {
     const { accounts, people, limits } = state;
-    const known = new Set(Array.from(people.persons.values(), ({ origin }) => origin));
-    const names = new Set<string>();
+    const importedOrigins = new Set(Array.from(people.persons.values(), ({ origin }) => origin));
+    const newNameKeys = new Set<string>();
     const changes: Change[] = [];
     let count = 0;
     let created = 0;
-    for (const { origin, account, name, displayName, mail, passwordHash, forMs } of users) {
-      if (known.has(origin)) continue;
-      known.add(origin);
+    for (const { origin, account, name, displayName, mail, passwordHash, forMs: validForMs } of users) {
+      if (importedOrigins.has(origin)) continue;
+      importedOrigins.add(origin);
       const mailFields = mail === '' ? {} : { mail, isMailGiven: true };
       const existing = accounts.get(accountIndex(account));
       if (existing !== undefined) {
         const person = people.personOf(existing.index);
-        const kept = person.mail === '' ? mailFields : {};
-        changes.push({ kind: 'setPerson', person: { ...person, ...kept, origin } });
+        const newMailFields = person.mail === '' ? mailFields : {};
+        changes.push({ kind: 'setPerson', person: { ...person, ...newMailFields, origin } });
         count += 1;
         continue;
       }
       // Names and IDs share one namespace.
       const nameKeys = [nameKey(name), nameKey(idOfName(name))];
-      const isFree = account === 0 && !isTaken(state, name) && !nameKeys.some((it) => names.has(it));
+      const isFree = account === 0 && !isTaken(state, name) && !nameKeys.some((it) => newNameKeys.has(it));
       if (!isFree || accounts.size + created >= limits.accounts) continue;
-      for (const it of nameKeys) names.add(it);
+      for (const it of nameKeys) newNameKeys.add(it);
       const index = accountIndex(state.nextAccount + created);
       const person = {
         ...Person.create({ account: index }),
         ...mailFields,
         createdMs: wallTimeNow(state),
-        chooseUntilMs: Math.min(state.atMs + forMs, LAST_MS),
+        chooseUntilMs: Math.min(state.atMs + validForMs, LAST_MS),
         displayName: displayNameFor(state, displayName),
         origin,
       };
@@ -71,18 +74,7 @@ export const importPeople = internalCommand('bring-people', {
       count += 1;
     }
     const subject = `${count} ${count === 1 ? 'person' : 'people'}`;
-    const number = people.deedsEver + 1;
-    const auditEntry = {
-      number,
-      atMs: wallTimeNow(state),
-      by,
-      what: 'add',
-      subject,
-      note: `from ${from}`,
-    } as const;
-    return {
-      result: { kind: 'ordered', subject, count },
-      changes: count === 0 ? [] : [...changes, { kind: 'appendAudit', entry: auditEntry }],
-    };
+    const audit = auditChange(state, { by: operator, what: 'add', subject, note: `from ${exportName}` });
+    return { result: operatorResult(subject, count), changes: count === 0 ? [] : [...changes, audit] };
   },
 });

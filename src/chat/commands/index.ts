@@ -86,7 +86,10 @@ import { expireSsoLogins, ssoLogin } from './sso-login.ts';
 import { welcome } from './welcome.ts';
 import { who } from './who.ts';
 
-/** Everything that users and clients can send, in the order of `help`. Commands go through the log, and questions only read the state. */
+/**
+ * Everything that users and clients can send, in the order of `help`. Commands go through the log, and
+ * queries only read the state.
+ */
 export const PROTOCOL_REQUESTS = [
   create,
   login,
@@ -165,15 +168,15 @@ export const PROTOCOL_REQUESTS = [
 
 type ProtocolRequest = (typeof PROTOCOL_REQUESTS)[number];
 
-type Logged = Extract<ProtocolRequest, { readonly codec: unknown }>;
+type LoggedRequest = Extract<ProtocolRequest, { readonly codec: unknown }>;
 
-const isLogged = (it: ProtocolRequest): it is Logged => 'codec' in it;
-const isQuestion = (it: ProtocolRequest): it is Exclude<ProtocolRequest, Logged> => !isLogged(it);
+const isLogged = (it: ProtocolRequest): it is LoggedRequest => 'codec' in it;
+const isQuery = (it: ProtocolRequest): it is Exclude<ProtocolRequest, LoggedRequest> => !isLogged(it);
 
 /** The requests that go into the log. */
 export const COMMANDS = PROTOCOL_REQUESTS.filter((it) => isLogged(it));
 /** The requests that a node answers from its own copy of the state. */
-export const QUESTIONS = PROTOCOL_REQUESTS.filter((it) => isQuestion(it));
+export const QUESTIONS = PROTOCOL_REQUESTS.filter((it) => isQuery(it));
 
 /** Commands that only nodes submit, or that a node derives from the protocol line of another command. */
 const INTERNAL = [
@@ -222,9 +225,10 @@ export type TypedCommand = (typeof COMMANDS)[number] extends infer It
     : never
   : never;
 
+/** A query as it was parsed from its protocol line. */
 export type TypedQuestion = (typeof QUESTIONS)[number] extends infer It
-  ? It extends Question<infer Query>
-    ? Query
+  ? It extends Question<infer Parsed>
+    ? Parsed
     : never
   : never;
 
@@ -232,7 +236,7 @@ export type TypedQuestion = (typeof QUESTIONS)[number] extends infer It
 export interface ChatCommand {
   /** A connection of the node and incarnation that submitted the command. 0 for a node's own command. */
   readonly connection: ConnectionNumber;
-  /** Present when the connection is a client's (protocol part 2). */
+  /** The client's number for the command. Present if the connection has sent `hello`. */
   readonly request: ClientRequest | null;
   readonly body: CommandBody;
 }

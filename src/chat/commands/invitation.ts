@@ -1,4 +1,4 @@
-import { command, done, refuse } from '../rules/command.ts';
+import { command, done, isRefusal, refuse } from '../rules/command.ts';
 import { refuseIfFull } from '../rules/limits.ts';
 import { refuseIfAppPassword } from '../rules/logins.ts';
 import { digest } from '../schema/field.ts';
@@ -23,8 +23,8 @@ export const invitation = command('invitation', {
   fields: { key: digest },
   by: 'account',
   since: 6,
-  decide(state, { index: inviter, name }, { key }, from) {
-    const refusal = refuseIfAppPassword(from) ?? refuseIfFull(state);
+  decide(state, { index: inviter, name }, { key }, source) {
+    const refusal = refuseIfAppPassword(source) ?? refuseIfFull(state);
     if (refusal !== null) return refusal;
     if (state.people.registration === 'closed') return refuse('registration-closed', '');
     const limit = invitationsPerUser(state);
@@ -38,7 +38,7 @@ export const invitation = command('invitation', {
     if (userInvitations.length >= MAX_USER_INVITATIONS)
       return refuse('too-many-invitations', '', MAX_USER_INVITATIONS);
     const created = createInvitation(state, { key, uses: 1, forMs: VALID_MS, note: `from ${name}`, inviter });
-    return 'result' in created ? created : done('invitation-made', { subject: name }, created.changes);
+    return isRefusal(created) ? created : done('invitation-made', { subject: name }, created.changes);
   },
 
   line: 'invitation|code',

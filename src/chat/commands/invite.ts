@@ -1,4 +1,4 @@
-import { command, refuse } from '../rules/command.ts';
+import { command, isRefusal, refuse } from '../rules/command.ts';
 import { doneInRoom, refuseHookBot, roomOfMember } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
@@ -13,19 +13,19 @@ export const invite = command('invite', {
   by: 'account',
   since: 2,
   needs: 'line',
-  decide(state, by, { room: roomName, name }) {
-    const room = roomOfMember(state, by, roomName);
-    if ('result' in room) return room;
-    // The participants of a group conversation (`talk`) are fixed.
+  decide(state, caller, { room: roomName, name }) {
+    const room = roomOfMember(state, caller, roomName);
+    if (isRefusal(room)) return room;
+    // The participants of a group conversation are fixed.
     if (room.talk !== null) return refuse('talk-stays', room.name);
-    const person = findAccount(state, name);
-    if (person === undefined) return refuse('no-person', name);
-    const membership = room.places.get(person.index);
-    if (membership?.kind === 'member') return refuse('member-already', person.name);
-    const bot = refuseHookBot(state, person);
-    if (bot !== null) return bot;
-    if (membership?.kind === 'banned') return refuse('banned-there', person.name);
-    if (isBlocked(state, person.index, by.index)) return refuse('blocked-by', person.name);
+    const invitee = findAccount(state, name);
+    if (invitee === undefined) return refuse('no-person', name);
+    const membership = room.places.get(invitee.index);
+    if (membership?.kind === 'member') return refuse('member-already', invitee.name);
+    const botRefusal = refuseHookBot(state, invitee);
+    if (botRefusal !== null) return botRefusal;
+    if (membership?.kind === 'banned') return refuse('banned-there', invitee.name);
+    if (isBlocked(state, invitee.index, caller.index)) return refuse('blocked-by', invitee.name);
     // Invited, removed and banned users together are limited to the same number as members.
     const nonMembers = room.places.size - room.members;
     const { roomMembers } = state.conversations.limits;
@@ -33,18 +33,18 @@ export const invite = command('invite', {
       return refuse('room-full', room.name, roomMembers);
     const notification: Change = {
       kind: 'sendToDevices',
-      to: person.index,
-      line: { kind: 'invitation', sender: by.index, from: by.name, about: 0, text: room.name },
+      to: invitee.index,
+      line: { kind: 'invitation', sender: caller.index, from: caller.name, about: 0, text: room.name },
     };
     // From version 6 of the rules on, an invitation records who sent it.
     const invited = {
       kind: 'invited',
-      ...(state.rules >= VERSION_WITH_COMMENTS && { by: by.index }),
+      ...(state.rules >= VERSION_WITH_COMMENTS && { by: caller.index }),
     } as const;
-    const pair = state.conversations.pairOf(by.index, person.index);
+    const pair = state.conversations.pairOf(caller.index, invitee.index);
     const latestMs = pair === undefined ? 0 : state.conversations.lines.latestMs(pair);
-    return doneInRoom(state, latestMs, 'invited', room.name, person.name, [
-      { kind: 'setMembership', room: room.index, account: person.index, membership: invited },
+    return doneInRoom(state, latestMs, 'invited', room.name, invitee.name, [
+      { kind: 'setMembership', room: room.index, account: invitee.index, membership: invited },
       ...(membership?.kind === 'invited' ? [] : [notification]),
     ]);
   },

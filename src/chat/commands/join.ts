@@ -17,23 +17,23 @@ export const join = command('join', {
   by: 'account',
   since: 2,
   needs: 'line',
-  decide(state, by, { room: name }) {
+  decide(state, caller, { room: name }) {
     const room = findRoom(state, name);
     if (room === null || isBeingImported(room)) return refuse('no-room', name);
-    const membership = room.places.get(by.index)?.kind ?? 'none';
+    const membership = room.places.get(caller.index)?.kind ?? 'none';
     if (membership === 'member') return doneInRoom(state, 0, 'joined', room.name, '', []);
     if (membership === 'banned') return refuse('banned-from', room.name);
     // A user who has left a group conversation may rejoin it.
-    const mayJoinUninvited = room.entry === 'open' || room.talk?.includes(by.index) === true;
+    const mayJoinUninvited = room.entry === 'open' || room.talk?.includes(caller.index) === true;
     if (membership === 'barred' || (membership === 'none' && !mayJoinUninvited))
       return refuse('not-invited', room.name);
     const { roomMembers } = state.conversations.limits;
     if (room.talk === null && room.members >= roomMembers) return refuse('room-full', room.name, roomMembers);
-    const refusal = refuseIfTooManyRooms(state, by, room.name, room.talk === null ? 'rooms' : 'talks');
+    const refusal = refuseIfTooManyRooms(state, caller, room.name, room.talk === null ? 'rooms' : 'groups');
     if (refusal !== null) return refusal;
     return doneInRoom(state, latestLineMs(state, room), 'joined', room.name, '', [
-      addMember(state, room.index, by.index),
-      roomLine(room.index, by, 'joined', ''),
+      addMember(state, room.index, caller.index),
+      roomLine(room.index, caller, 'joined', ''),
     ]);
   },
 

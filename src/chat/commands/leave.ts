@@ -1,4 +1,4 @@
-import { command, done, type Decision } from '../rules/command.ts';
+import { command, done, isRefusal, type Decision } from '../rules/command.ts';
 import { doneInRoom, latestLineMs, leaveChanges, findRoom, roomOfMember } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -10,13 +10,13 @@ export const leave = command('leave', {
   fields: { room: text },
   by: 'account',
   since: 4,
-  decide(state, by, body) {
+  decide(state, caller, body) {
     const room = findRoom(state, body.room);
-    return room?.places.get(by.index)?.kind === 'invited'
+    return room?.places.get(caller.index)?.kind === 'invited'
       ? done('declined', { subject: room.name }, [
-          { kind: 'setMembership', room: room.index, account: by.index, membership: null },
+          { kind: 'setMembership', room: room.index, account: caller.index, membership: null },
         ])
-      : leaveRoom(state, by, body);
+      : leaveRoom(state, caller, body);
   },
   earlier: { 2: leaveRoom },
 
@@ -28,17 +28,17 @@ export const leave = command('leave', {
 
 function leaveRoom(
   state: ChatState,
-  by: Readonly<Account>,
+  caller: Readonly<Account>,
   { room: name }: { readonly room: string },
 ): Decision<'left'> {
-  const room = roomOfMember(state, by, name);
-  if ('result' in room) return room;
+  const room = roomOfMember(state, caller, name);
+  if (isRefusal(room)) return room;
   return doneInRoom(
     state,
     latestLineMs(state, room),
     'left',
     room.name,
     '',
-    leaveChanges(state, room, by, null, null),
+    leaveChanges(state, room, caller),
   );
 }

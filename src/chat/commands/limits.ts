@@ -16,7 +16,10 @@ export const configure = internalCommand('configure', {
   }),
 });
 
-/** Sets the limits of files, for an operator. */
+/**
+ * Sets the limits of files, for an operator. They are in bytes: for one file, for all files, and for all
+ * files of one sender.
+ */
 export const limitFiles = internalCommand('limit-files', {
   code: 47,
   fields: { file: whole, inAll: whole, ofSender: whole },
@@ -37,10 +40,9 @@ const IN_USE = {
   accounts: ({ accounts }: ChatState): number => accounts.size,
   /** The messages in the fullest mailbox. */
   mailboxMessages: ({ accounts }: ChatState): number => {
-    let most = 0;
-    for (const { mailbox, outstanding } of accounts.values())
-      most = Math.max(most, mailbox.size + outstanding);
-    return most;
+    let max = 0;
+    for (const { mailbox, outstanding } of accounts.values()) max = Math.max(max, mailbox.size + outstanding);
+    return max;
   },
 } as const;
 
@@ -74,15 +76,15 @@ export const limitChat = internalCommand('limit-chat', {
   },
   by: 'node',
   since: 5,
-  decide(state, _node, wanted) {
+  decide(state, _node, requested) {
     for (const name of CHAT_LIMITS) {
-      const limit = wanted[name];
+      const limit = requested[name];
       if (limit === null) continue;
       const used = IN_USE[name](state);
       if (limit < used) return refuse('limit-in-use', name, used);
     }
     const { limits } = state;
-    const { memoryMB, storedMessages, accounts, mailboxMessages } = wanted;
+    const { memoryMB, storedMessages, accounts, mailboxMessages } = requested;
     return {
       result: { kind: 'noted' },
       changes: [

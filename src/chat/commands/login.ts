@@ -12,14 +12,17 @@ export interface Login {
   readonly proof: LoginProof;
 }
 
-/** Logs the connection in. */
+/**
+ * Logs the connection in. `proof` is the result of the node's password check, so the password stays out of
+ * the log.
+ */
 export const login = command('login', {
   code: 2,
   fields: { id: text, proof: loginProof },
   by: 'anyone',
   since: 3,
-  decide: (state, from, body) => decideLogin(state, from, body, logIn),
-  earlier: { 1: (state, from, body) => decideLogin(state, from, body, logInWithoutPerson) },
+  decide: (state, source, body) => decideLogin(state, source, body, logIn),
+  earlier: { 1: (state, source, body) => decideLogin(state, source, body, logInWithoutPerson) },
 
   line: '0|id|password',
   read(rest) {
@@ -39,12 +42,12 @@ export const login = command('login', {
   binds: 'login',
 });
 
-/** Evaluates the node's password check, and calls `proven` if the password was correct. */
+/** Evaluates the node's password check, and calls `onProven` if the password was correct. */
 export function decideLogin(
   state: ChatState,
-  from: CommandSource,
+  source: CommandSource,
   { id, proof }: Login,
-  proven: (state: ChatState, from: CommandSource, account: Readonly<Account>) => Decision<never>,
+  onProven: (state: ChatState, source: CommandSource, account: Readonly<Account>) => Decision<never>,
 ): Decision<never> {
   const account = accountWithId(state, id);
   if (account === undefined) return changeNothing({ kind: 'not-recognized', id });
@@ -55,7 +58,7 @@ export function decideLogin(
     case 'not-checked':
       return changeNothing({ kind: 'check-again' });
     case 'proven':
-      return proven(state, from, account);
+      return onProven(state, source, account);
     default:
       return verdict satisfies never;
   }

@@ -7,6 +7,7 @@ import { mailKey } from '../state/people.ts';
 import { asciiAddress, isMailAddress, providerOf } from '../state/login-and-mail.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { refusalText } from '../text/refusals.ts';
+import { operatorResult } from '../state/result.ts';
 
 /** Removes the account's email address. For a new address, the node emails a confirmation link instead (see `setMail`). */
 export const mail = command('mail', {
@@ -14,8 +15,8 @@ export const mail = command('mail', {
   fields: {},
   by: 'account',
   since: 5,
-  decide: (state, { index }, _body, from) =>
-    refuseIfAppPassword(from) ??
+  decide: (state, { index }, _body, source) =>
+    refuseIfAppPassword(source) ??
     done('mail-removed', { subject: '' }, [
       {
         kind: 'setPerson',
@@ -40,7 +41,8 @@ export const mail = command('mail', {
   },
   says: { 'mail-removed': 'you get no mail any more' },
   about: 'account',
-  // The line has another meaning on a connection that is not logged in.
+  // Waits for earlier commands, because on a connection that is not logged in, this line requests a password
+  // reset.
   alone: 'always',
 });
 
@@ -58,7 +60,7 @@ export const setMail = internalCommand('set-mail', {
     const person = state.people.personOf(account);
     const changed = { mail, isMailGiven: false, isMailEnded: false, mailedUpTo: 0 as const };
     return {
-      result: { kind: 'ordered', subject: name, count: 0 },
+      result: operatorResult(name, 0),
       changes: [{ kind: 'setPerson', person: { ...person, ...changed } }],
     };
   },
@@ -75,41 +77,45 @@ export const mailed = internalCommand('mailed', {
   since: 5,
   decide(state, _ref, { account, upTo }) {
     const person = state.people.personOf(account);
-    const isGone = state.accounts.get(account) === undefined || person.mail === '';
+    const hasNoAddress = state.accounts.get(account) === undefined || person.mail === '';
     // A user who has come online meanwhile must still get an email for messages missed later.
     const isNeedless = state.presence.online.has(account) || person.mailedUpTo !== 0;
-    if (isGone || (upTo !== 0 && isNeedless)) return changeNothing({ kind: 'noted' });
-    const to = upTo === 0 ? { isMailEnded: true } : { mailedUpTo: upTo };
+    if (hasNoAddress || (upTo !== 0 && isNeedless)) return changeNothing({ kind: 'noted' });
+    const update = upTo === 0 ? { isMailEnded: true } : { mailedUpTo: upTo };
     return {
-      result: { kind: 'ordered', subject: '', count: 1 },
-      changes: [{ kind: 'setPerson', person: { ...person, ...to } }],
+      result: operatorResult('', 1),
+      changes: [{ kind: 'setPerson', person: { ...person, ...update } }],
     };
   },
 });
 
-/** `0|id|ticket|new`: sets a new password and logs in, with the token (`ticket`) of an emailed reset link. The link is valid until the password changes. */
+/**
+ * `0|id|ticket|new`: sets a new password and logs in, with the signed token (`ticket`) of an emailed reset
+ * link. The link is valid until the password changes.
+ */
 export const renewPassword = internalCommand('renew-password', {
   code: 83,
   fields: { account: accountField, credentialVersion: whole, passwordHash: text },
   by: 'anyone',
   since: 5,
-  decide(state, from, { account: index, credentialVersion, passwordHash }) {
+  decide(state, source, { account: index, credentialVersion, passwordHash }) {
     const account = state.accounts.get(index);
     if (account === undefined || account.credentialVersion !== credentialVersion)
       return refuse('link-used', '');
-    const bot = refuseHookBot(state, account);
-    if (bot !== null) return bot;
+    const botRefusal = refuseHookBot(state, account);
+    if (botRefusal !== null) return botRefusal;
     const person = state.people.personOf(index);
     if (person.ban !== null) return refuse('banned', person.ban);
-    // Refuses users with a single sign-on identity (`company`). A password would keep working after the provider has revoked the user's access.
+    // Refuses users with a single sign-on identity. A password would keep working after the provider has
+    // revoked the user's access. `rests` is the stored word for "sign in through the provider".
     if (person.company !== '') return refuse('rests', providerOf(state)?.name ?? 'your company');
     return {
       result: { kind: 'logged-in', name: account.name },
       changes: [
         { kind: 'setPassword', account: index, passwordHash },
-        ...endLogins(account, 'password', from),
-        ...loginChanges(state, from, index),
-        ...recordAppPassword(from, index, ''),
+        ...endLogins(account, 'password', source),
+        ...loginChanges(state, source, index),
+        ...recordAppPassword(source, index, ''),
         {
           kind: 'setPerson',
           person: { ...person, chooseUntilMs: null, loginMs: wallTimeNow(state), pass: null, mailedUpTo: 0 },

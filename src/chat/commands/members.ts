@@ -1,6 +1,7 @@
 import { memberLine } from '../views/lines.ts';
 import { listAnswer, question } from '../views/question.ts';
 
+/** Lists the members of a room. */
 export const members = question<'members', { readonly room: string }>('members', {
   line: 'members|#room',
   since: 2,

@@ -12,8 +12,8 @@ export const notice = command('notice', {
   by: 'account',
   since: 4,
   needs: 'line',
-  decide: (state, by, { to, text: words }) =>
-    addLineTo(state, by, to, { kind: 'notice', text: words }, 'noticed'),
+  decide: (state, caller, { to, text: words }) =>
+    addLineTo(state, caller, to, { kind: 'notice', text: words }, 'noticed'),
 
   line: 'notice|to|text',
   help: 'send a message that no program answers',

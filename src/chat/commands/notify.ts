@@ -4,9 +4,10 @@ import { fault, isFault, lineReader } from '../schema/line.ts';
 import { findConversation } from '../state/conversation-tables.ts';
 import { LEVELS, isStarred, levelOf } from '../state/conversation.ts';
 
+/** The stored outcome word for each notification level. */
 const OUTCOMES = { all: 'rings-always', mentions: 'rings-for-mentions', none: 'muted' } as const;
 
-const readConversation = lineReader('notify|with');
+const parseConversation = lineReader('notify|with');
 
 /** Sets which messages of a conversation notify the account, on all its devices. */
 export const notify = command('notify', {
@@ -14,18 +15,18 @@ export const notify = command('notify', {
   fields: { conversation: text, level: word(...LEVELS) },
   by: 'account',
   since: 4,
-  decide(state, by, { conversation, level }) {
-    const found = findConversation(state, by.index, conversation);
+  decide(state, caller, { conversation, level }) {
+    const found = findConversation(state, caller.index, conversation);
     if (typeof found === 'string') return refuse(found, conversation);
-    const star = isStarred(state, found.index, by.index);
+    const star = isStarred(state, found.index, caller.index);
     return done(OUTCOMES[level], { subject: found.kind === 'room' ? found.name : conversation }, [
-      { kind: 'setLevel', level: { conversation: found.index, account: by.index, level, star } },
+      { kind: 'setLevel', level: { conversation: found.index, account: caller.index, level, star } },
     ]);
   },
 
   line: 'notify|with|level',
   read(rest) {
-    const found = readConversation(rest);
+    const found = parseConversation(rest);
     if (isFault(found)) return found;
     const typed = rest?.split('|')[1]?.trim().toLowerCase();
     const level = LEVELS.find((it) => it === typed);
@@ -56,7 +57,7 @@ export const notify = command('notify', {
   },
 });
 
-const readStar = lineReader('star|with');
+const parseStar = lineReader('star|with');
 
 /** Stars or unstars a conversation, on all devices of the account. Starred conversations are listed first. */
 export const star = command('star', {
@@ -64,17 +65,17 @@ export const star = command('star', {
   fields: { conversation: text, star: flag },
   by: 'account',
   since: 5,
-  decide(state, by, { conversation, star: isStarred }) {
-    const found = findConversation(state, by.index, conversation);
+  decide(state, caller, { conversation, star: isStarred }) {
+    const found = findConversation(state, caller.index, conversation);
     if (typeof found === 'string') return refuse(found, conversation);
-    const level = levelOf(state, found, by.index);
+    const level = levelOf(state, found, caller.index);
     return done(
       isStarred ? 'starred' : 'unstarred',
       { subject: found.kind === 'room' ? found.name : conversation },
       [
         {
           kind: 'setLevel',
-          level: { conversation: found.index, account: by.index, level, star: isStarred },
+          level: { conversation: found.index, account: caller.index, level, star: isStarred },
         },
       ],
     );
@@ -82,7 +83,7 @@ export const star = command('star', {
 
   line: 'star|name|yes',
   read(rest) {
-    const found = readStar(rest);
+    const found = parseStar(rest);
     if (isFault(found)) return found;
     const typed = rest?.split('|')[1]?.trim().toLowerCase();
     return typed === 'yes' || typed === 'no'

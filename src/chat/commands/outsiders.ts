@@ -16,8 +16,8 @@ export const outsiders = question<'outsiders', { readonly room: string }>('outsi
     listAnswer(
       views.outsiders(account, room),
       room,
-      ({ name, is, invitedBy }) =>
-        reader === 'program' ? `${name}|is=${is}${fieldIf('by', invitedBy)}` : `[${name}, ${is}]`,
+      ({ name, is: status, invitedBy }) =>
+        reader === 'program' ? `${name}|is=${status}${fieldIf('by', invitedBy)}` : `[${name}, ${status}]`,
       'person',
       'people',
     ),

@@ -3,7 +3,7 @@ import { counted, formatLazily, question } from '../views/question.ts';
 import { fault } from '../schema/line.ts';
 import { folded } from '../text/search-terms.ts';
 
-const WHOLE = /^[0-9]{1,15}$/;
+const DIGITS = /^[0-9]{1,15}$/;
 
 interface PeopleQuery {
   /** Normalized by `folded`. Matches any part of a user's names. Empty matches everyone. */
@@ -12,12 +12,15 @@ interface PeopleQuery {
   readonly after: number;
 }
 
-/** Finds people by a part of a name. */
+/**
+ * Finds people by a part of a name, one page at a time. The caller's own line also has their private profile
+ * fields.
+ */
 export const people = question<'people', PeopleQuery>('people', {
   line: 'people|words',
   read(rest) {
     const [words = '', after = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];
-    return others.length > 0 || (after !== '' && !WHOLE.test(after))
+    return others.length > 0 || (after !== '' && !DIGITS.test(after))
       ? fault('people takes a part of a name, and a number to go on from, as in people|ann or people|ann|117')
       : { words: folded(words), after: Number(after) };
   },
@@ -31,14 +34,14 @@ export const people = question<'people', PeopleQuery>('people', {
   },
   *answer({ views, account, reader }, query) {
     const { people, next } = yield* views.findPeople(query);
-    const own = views.nameOf(account);
-    const words = counted(people.length, 'person', 'people');
+    const ownName = views.nameOf(account);
+    const summary = counted(people.length, 'person', 'people');
     return {
       lines: formatLazily(people, (it) =>
-        personLine(it, reader, it.name === own ? views.privateProfile(account) : null),
+        personLine(it, reader, it.name === ownName ? views.privateProfile(account) : null),
       ),
       end: next === 0 ? 'end' : `more|${next}`,
-      words: next === 0 ? words : `${words}; more: people|${query.words}|${next}`,
+      words: next === 0 ? summary : `${summary}; more: people|${query.words}|${next}`,
     };
   },
 });

@@ -19,11 +19,11 @@ export const picture = command('picture', {
   fields: { file: optional(storedFile) },
   by: 'account',
   since: 6,
-  decide(state, by, { file }) {
-    const subject = by.name;
-    const before = state.pictures.get(by.index);
+  decide(state, caller, { file }) {
+    const subject = caller.name;
+    const before = state.pictures.get(caller.index);
     if (file === null)
-      return done('picture-cleared', { subject }, [{ kind: 'setPicture', account: by.index, file }]);
+      return done('picture-cleared', { subject }, [{ kind: 'setPicture', account: caller.index, file }]);
     if (before?.file.id === file.id) return done('picture-set', { subject }, []);
     if (fileWithId(state, file.id) !== null) return refuse('file-sent', file.name);
     if (!TYPES.includes(file.type) || file.bytes > MAX_BYTES) return refuse('not-a-picture', '', MAX_KIB);
@@ -34,7 +34,7 @@ export const picture = command('picture', {
     return (
       refuseIfFull(state) ??
       done('picture-set', { subject }, [
-        { kind: 'setPicture', account: by.index, file: { ...file, name: 'picture' } },
+        { kind: 'setPicture', account: caller.index, file: { ...file, name: 'picture' } },
       ])
     );
   },

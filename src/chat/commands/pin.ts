@@ -1,4 +1,4 @@
-import { command, done, refuse } from '../rules/command.ts';
+import { command, done, isRefusal, refuse } from '../rules/command.ts';
 import { refuseIfFull } from '../rules/limits.ts';
 import { message } from '../schema/field.ts';
 import type { AccountIndex } from '../ids.ts';
@@ -10,17 +10,17 @@ import { findReactableMessage } from './subject.ts';
 export const mayPin = (room: Readonly<Room>, account: AccountIndex): boolean =>
   room.talk !== null || isOperatorOf(room, account);
 
-/** Pins a message. The question `pins` then lists it, and it is exempt from history limits. */
+/** Pins a message. The query `pins` then lists it, and it is exempt from history limits. */
 export const pin = command('pin', {
   code: 44,
   fields: { message },
   by: 'account',
   since: 4,
-  decide(state, by, { message: id }) {
-    const subject = findReactableMessage(state, by, id);
-    if ('result' in subject) return subject;
-    const { conversation } = subject;
-    if (conversation.kind === 'room' && !mayPin(conversation, by.index))
+  decide(state, caller, { message: id }) {
+    const target = findReactableMessage(state, caller, id);
+    if (isRefusal(target)) return target;
+    const { conversation } = target;
+    if (conversation.kind === 'room' && !mayPin(conversation, caller.index))
       return refuse('not-an-operator', conversation.name);
     const pinned = pinsOf(state, conversation.index);
     const replyFields = { subject: `${id}`, id };

@@ -1,10 +1,14 @@
 /*
- * To add a question (a query that a node answers from its own state), copy this file:
- * 1. Set `since` to today's `NEWEST` (`chat/newest-version.ts`), because a question changes nothing. Set `terminal` to null: the slash commands are frozen.
- * 2. `answer` returns the reply's lines and its last line (`words` for people, `end` for clients), or a refusal from `state/result.ts`.
- *    `listAnswer` and `namesAnswer` build the usual lists, and `formatLazily` builds lines as the reader takes them.
- * 3. If it can take over a millisecond, write `*answer` and `yield` that often, as `search` does. The state may change at each `yield`.
- * 4. List it in `index.ts`, in the order of `help`, and in docs/protocol.md. `transport/pipe/answers.ts` handles ReadIndex and fair turns.
+ * To add a query (a read-only request that a node answers from its own state), copy this file:
+ * 1. Set `sinceVersion` to today's `NEWEST` (`chat/newest-version.ts`), because a query changes nothing. Set
+ *    `slashCommand` to null, because the slash commands are frozen.
+ * 2. `answer` returns the reply's lines and its last line (a summary for people, `end` for clients), or a
+ *    refusal from `state/result.ts`. `listAnswer` and `namesAnswer` build the usual lists, and `formatLazily`
+ *    builds lines as the reader takes them.
+ * 3. If it can take over a millisecond, write `*answer` and `yield` that often, as `search` does. The state
+ *    may change at each `yield`.
+ * 4. List it in `index.ts`, in the order of `help`, and in docs/protocol.md. `transport/pipe/answers.ts`
+ *    handles ReadIndex and fair scheduling.
  */
 import { counted, linesFor, question } from '../views/question.ts';
 

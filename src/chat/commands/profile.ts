@@ -24,49 +24,53 @@ const SCHEDULE_EXTENSION = { since: VERSION_WITH_COMMENTS, until: USAGE };
 const parseTime = (words: string): number =>
   /^[0-9]{1,16}$/.test(words) ? Math.min(Number(words), LAST_MS) : 0;
 
-/** Sets one part of the profile: the display name, the status or its expiry, the away message, the bot flag, a notification pause, or quiet hours. */
+/**
+ * Sets one part of the profile: the display name, the status or its expiry (`until`), the away message, the
+ * bot flag, a notification pause (`quiet`), or quiet hours. `words` is the new value, and an empty one clears
+ * the part.
+ */
 export const profile = command('profile', {
   code: 50,
   fields: { part: word(...PARTS), words: text },
   by: 'account',
   since: 4,
-  decide(state, by, { part, words }) {
+  decide(state, caller, { part, words }) {
     const action = words === '' ? (`${part}-cleared` as const) : (`${part}-set` as const);
-    const setProfile = (to: Profile, subject = words) =>
-      done(action, { subject: subject === '' ? by.name : subject }, [
-        { kind: 'setProfile', account: by.index, to },
+    const setProfile = (update: Profile, subject = words) =>
+      done(action, { subject: subject === '' ? caller.name : subject }, [
+        { kind: 'setProfile', account: caller.index, to: update },
       ]);
     switch (part) {
       case 'name': {
         const other = findAccount(state, words);
-        return other === undefined || other.index === by.index
+        return other === undefined || other.index === caller.index
           ? setProfile({ displayName: words })
           : refuse('name-of-another', words);
       }
       case 'status':
         return setProfile({
           status: words,
-          ...(state.people.personOf(by.index).statusUntilMs !== 0 && { statusUntilMs: 0 }),
+          ...(state.people.personOf(caller.index).statusUntilMs !== 0 && { statusUntilMs: 0 }),
         });
       case 'until': {
         const statusUntilMs = parseTime(words);
-        return setProfile({ statusUntilMs }, statusUntilMs === 0 ? by.name : isoTime(statusUntilMs));
+        return setProfile({ statusUntilMs }, statusUntilMs === 0 ? caller.name : isoTime(statusUntilMs));
       }
       case 'hours':
         // Quiet hours are private, so they are not stored with `setProfile`.
         return done(action, { subject: words }, [
-          { kind: 'setPerson', person: { ...state.people.personOf(by.index), quietHours: words } },
+          { kind: 'setPerson', person: { ...state.people.personOf(caller.index), quietHours: words } },
         ]);
       case 'away':
         return setProfile({ away: words });
       case 'bot':
-        return setProfile({ isBot: words !== '' }, by.name);
+        return setProfile({ isBot: words !== '' }, caller.name);
       case 'quiet': {
         const quietUntilMs = parseTime(words);
-        const subject = quietUntilMs === 0 ? by.name : isoTime(quietUntilMs);
+        const subject = quietUntilMs === 0 ? caller.name : isoTime(quietUntilMs);
         // The pause is private, so it is not stored with `setProfile`.
         return done(action, { subject }, [
-          { kind: 'setPerson', person: { ...state.people.personOf(by.index), quietUntilMs } },
+          { kind: 'setPerson', person: { ...state.people.personOf(caller.index), quietUntilMs } },
         ]);
       }
       default:
@@ -126,8 +130,8 @@ export const profile = command('profile', {
             part === 'quiet' ? PAUSE_EXTENSION : SCHEDULE_EXTENSION,
           );
     }
-    const wrong = profileFault(part, words);
-    return wrong === null ? { part, words } : fault(wrong);
+    const error = profileFault(part, words);
+    return error === null ? { part, words } : fault(error);
   },
   help: 'be shown by a name with any letters; status, away; people|words finds people, notify|#room|none mutes',
   terminal: [

@@ -8,8 +8,9 @@ import type { Account } from '../state/records.ts';
 import { clearingText } from '../text/room-events.ts';
 import { isAuthoredBy, isText } from '../views/who-sees.ts';
 import type { ConversationIndex, MessageId } from '../ids.ts';
+import { operatorResult } from '../state/result.ts';
 
-const purgedRange = group('cleared', {
+const purgedRange = group('purgedRange', {
   conversation,
   /** A range that covers everything removed from the conversation, by this command and earlier ones. */
   first: message,
@@ -19,9 +20,10 @@ const purgedRange = group('cleared', {
 });
 
 /**
- * Removes messages of one account, on an operator's order. A node selects them from its own replica, so messages that are gone or belong to another
- * account are skipped. `ended` lists the conversations whose purge this command completes. If somebody may have seen the messages, such a
- * conversation gets one line that reports the purge.
+ * Removes messages of one account, for an operator. A node selects them from its own replica, so messages
+ * that are gone or belong to another account are skipped. `ended` lists the conversations whose purge this
+ * command completes. If a user may have seen the messages, such a conversation gets one line that reports the
+ * purge. The stored kind is `unsay`.
  */
 export const purgeMessages = internalCommand('unsay', {
   code: 70,
@@ -29,21 +31,26 @@ export const purgeMessages = internalCommand('unsay', {
   by: 'node',
   since: 5,
   decide(state, _node, { account: index, messages, ended }) {
-    const by = state.accounts.get(index);
-    if (by === undefined) return changeNothing({ kind: 'ordered', subject: '', count: 0 });
-    const { unread, inFlight, received, count } = byDelivery(state, by, messages);
-    const seen = new Set([...inFlight, ...received].map((id) => state.messages.lineHead(id)?.conversation));
+    const author = state.accounts.get(index);
+    if (author === undefined) return changeNothing(operatorResult('', 0));
+    const { unread, inFlight, received, count } = groupByDelivery(state, author, messages);
+    const conversationsWithSeenMessages = new Set(
+      [...inFlight, ...received].map((id) => state.messages.lineHead(id)?.conversation),
+    );
     const announced = ended.filter(
-      (it) => it.isSeen || seen.has(it.conversation) || isOtherSideOnline(state, by, it.conversation),
+      (it) =>
+        it.isSeen ||
+        conversationsWithSeenMessages.has(it.conversation) ||
+        isOtherSideOnline(state, author, it.conversation),
     );
     return {
-      result: { kind: 'ordered', subject: by.name, count },
+      result: operatorResult(author.name, count),
       changes: [
         // Add these lines first, because a conversation is deleted when its last line is removed.
         ...announced.map(({ conversation, first, last }) => ({
           kind: 'addClearingLine' as const,
           conversation,
-          text: clearingText(by.name, first, last),
+          text: clearingText(author.name, first, last),
         })),
         { kind: 'dropMail', mail: unread },
         ...inFlight.map((id) => ({
@@ -69,7 +76,7 @@ interface ByDelivery {
 }
 
 /** Groups the account's messages by how far their delivery has got. */
-function byDelivery(state: ChatState, by: Readonly<Account>, ids: readonly MessageId[]): ByDelivery {
+function groupByDelivery(state: ChatState, author: Readonly<Account>, ids: readonly MessageId[]): ByDelivery {
   const { messages, conversations, accounts } = state;
   const unread: MailboxEntry[] = [];
   const inFlight: MessageId[] = [];
@@ -77,15 +84,15 @@ function byDelivery(state: ChatState, by: Readonly<Account>, ids: readonly Messa
   let count = 0;
   for (const id of new Set(ids)) {
     const head = messages.lineHead(id);
-    if (head === undefined || !isAuthoredBy(head, by.index)) continue;
+    if (head === undefined || !isAuthoredBy(head, author.index)) continue;
     if (isText(head.kind)) count += 1;
     if (!messages.isWaiting(id)) {
       received.push(id);
       continue;
     }
     const pair = conversations.table.get(head.conversation);
-    const to = pair?.kind === 'pair' ? otherSide(pair, by.index).account : by.index;
-    if (accounts.get(to)?.mailbox.has(id) === true) unread.push({ account: to, message: id });
+    const recipient = pair?.kind === 'pair' ? otherSide(pair, author.index).account : author.index;
+    if (accounts.get(recipient)?.mailbox.has(id) === true) unread.push({ account: recipient, message: id });
     else if (isText(head.kind)) inFlight.push(id);
   }
   return { unread, inFlight, received, count };
@@ -94,10 +101,10 @@ function byDelivery(state: ChatState, by: Readonly<Account>, ids: readonly Messa
 /** Whether the other user of a direct conversation is online. They may then have seen a message that their device has not acknowledged yet. */
 function isOtherSideOnline(
   state: ChatState,
-  by: Readonly<Account>,
+  author: Readonly<Account>,
   conversation: ConversationIndex,
 ): boolean {
   const pair = state.conversations.table.get(conversation);
-  if (pair?.kind !== 'pair' || sideOf(pair, by.index) === null) return false;
-  return state.presence.online.has(otherSide(pair, by.index).account);
+  if (pair?.kind !== 'pair' || sideOf(pair, author.index) === null) return false;
+  return state.presence.online.has(otherSide(pair, author.index).account);
 }

@@ -20,17 +20,18 @@ export const push = command('push', {
   fields: { address: text, key: text, auth: text },
   by: 'account',
   since: 4,
-  decide(state, { index, name }, { address, key, auth }, from) {
+  decide(state, { index, name }, { address, key, auth }, source) {
     if (!isPushOn(state)) return refuse('push-off', '');
     // An app password must not subscribe, because the notifications would continue after it is revoked.
-    const refusal = refuseIfAppPassword(from);
+    const refusal = refuseIfAppPassword(source);
     if (refusal !== null) return refusal;
     const renewedMs = wallTimeNow(state);
-    const known = state.subscriptions.get(address);
-    const isSame = known?.account === index && known.key === key && known.auth === auth;
-    if (isSame && renewedMs - known.renewedMs < FRESH_MS) return done('push-begun', { subject: name }, []);
-    const full = known === undefined ? refuseIfFull(state) : null;
+    const existing = state.subscriptions.get(address);
+    const isSame = existing?.account === index && existing.key === key && existing.auth === auth;
+    if (isSame && renewedMs - existing.renewedMs < FRESH_MS) return done('push-begun', { subject: name }, []);
+    const full = existing === undefined ? refuseIfFull(state) : null;
     if (full !== null) return full;
+    // Drops the account's oldest subscriptions to stay within the limit.
     const others = state.subscriptionsOf
       .of(index)
       .filter((it) => it.address !== address)

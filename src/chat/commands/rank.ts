@@ -1,4 +1,4 @@
-import { command, done, refuse, type Decision } from '../rules/command.ts';
+import { command, done, isRefusal, refuse, type Decision } from '../rules/command.ts';
 import {
   doneInRoom,
   refuseUnprivileged,
@@ -27,7 +27,7 @@ const SPEAKER_EXTENSION = {
   until: 'a rank is operator, member, banned or none, as in rank|#room|name|operator',
 };
 
-const readPerson = lineReader('rank|#room|name');
+const parseRoomAndName = lineReader('rank|#room|name');
 
 /** Sets an account's rank in a room: operator, speaker, member, banned or none. */
 export const rank = command('rank', {
@@ -35,22 +35,22 @@ export const rank = command('rank', {
   fields: { room: text, name: text, rank: word(...RANKS) },
   by: 'account',
   since: 5,
-  decide: (state, by, body) => decideRank(state, by, body, rankRefusal),
+  decide: (state, caller, body) => decideRank(state, caller, body, rankRefusal),
   /** In version 4, only the owner changes the rank of members. */
   earlier: {
-    4: (state, by, body) =>
-      decideRank(state, by, body, (room, account) =>
+    4: (state, caller, body) =>
+      decideRank(state, caller, body, (room, account) =>
         room.owner === account ? null : refuse('not-the-owner', room.name),
       ),
   },
-  newer: { ...SPEAKER_EXTENSION, isIn: ({ rank: wanted }) => wanted === 'speaker' },
+  newer: { ...SPEAKER_EXTENSION, isIn: ({ rank: requested }) => requested === 'speaker' },
 
   line: 'rank|#room|name|rank',
   read(rest) {
-    const found = readPerson(rest);
+    const found = parseRoomAndName(rest);
     if (isFault(found)) return found;
-    const wanted = rest?.split('|')[2]?.trim().toLowerCase();
-    const known = RANKS.find((it) => it === wanted);
+    const requested = rest?.split('|')[2]?.trim().toLowerCase();
+    const known = RANKS.find((it) => it === requested);
     return known === undefined
       ? fault(
           'a rank is operator, speaker, member, banned or none, as in rank|#room|name|operator',
@@ -91,76 +91,78 @@ export const rank = command('rank', {
   },
 });
 
-type Person = Readonly<Account>;
+type ReadonlyAccount = Readonly<Account>;
 type MemberRank = Extract<RequestedRank, 'operator' | 'speaker' | 'member'>;
 
 /** Returns the refusal if the account may not give this rank in the room, or null. */
 type RankCheck = (
   room: Readonly<Room>,
-  account: Person['index'],
+  account: ReadonlyAccount['index'],
   membership: Member | null,
-  wanted: MemberRank,
+  requested: MemberRank,
 ) => Decision<never> | null;
 
 /** Room operators grant and revoke the speaker rank. Only the owner appoints and demotes operators. */
-const rankRefusal: RankCheck = (room, account, membership, wanted) => {
+const rankRefusal: RankCheck = (room, account, membership, requested) => {
   if (room.owner === account) return null;
-  if (wanted === 'operator' || membership?.rank === 'operator')
+  if (requested === 'operator' || membership?.rank === 'operator')
     return refuseUnprivileged(room, 'not-the-owner');
   return isOperatorOf(room, account) ? null : refuseUnprivileged(room, 'not-an-operator');
 };
 
 function decideRank(
   state: ChatState,
-  by: Person,
+  caller: ReadonlyAccount,
   {
     room: roomName,
     name,
-    rank: wanted,
+    rank: requested,
   }: { readonly room: string; readonly name: string; readonly rank: RequestedRank },
   checkRank: RankCheck,
 ): Decision<
   'made-operator' | 'made-speaker' | 'made-member' | 'banned' | 'unbanned' | 'invitation-withdrawn'
 > {
-  const room = roomOfMember(state, by, roomName);
-  if ('result' in room) return room;
-  const person = findAccount(state, name);
-  if (person === undefined) return refuse('no-person', name);
-  switch (wanted) {
+  const room = roomOfMember(state, caller, roomName);
+  if (isRefusal(room)) return room;
+  const target = findAccount(state, name);
+  if (target === undefined) return refuse('no-person', name);
+  switch (requested) {
     case 'operator':
     case 'speaker':
     case 'member': {
-      const membership = memberOf(room, person.index);
+      const membership = memberOf(room, target.index);
       return (
-        checkRank(room, by.index, membership, wanted) ?? setRank(state, by, room, person, membership, wanted)
+        checkRank(room, caller.index, membership, requested) ??
+        setRank(state, caller, room, target, membership, requested)
       );
     }
     case 'banned':
-      return ban(state, by, room, person);
+      return ban(state, caller, room, target);
     case 'none':
-      return clearMembership(by, room, person);
+      return clearMembership(caller, room, target);
     default:
-      return wanted satisfies never;
+      return requested satisfies never;
   }
 }
 
 function setRank(
   state: ChatState,
-  by: Person,
+  caller: ReadonlyAccount,
   room: Readonly<Room>,
-  person: Person,
+  target: ReadonlyAccount,
   membership: Member | null,
-  wanted: MemberRank,
+  requested: MemberRank,
 ): Decision<'made-operator' | 'made-speaker' | 'made-member'> {
-  if (membership === null) return refuse('no-member', person.name);
-  const bot = refuseHookBot(state, person);
-  if (bot !== null) return bot;
-  if (room.owner === person.index) return refuse('owns-the-room', person.name);
-  const { name } = person;
+  if (membership === null) return refuse('no-member', target.name);
+  const botRefusal = refuseHookBot(state, target);
+  if (botRefusal !== null) return botRefusal;
+  if (room.owner === target.index) return refuse('owns-the-room', target.name);
+  const { name } = target;
   // An operator may write anyway.
-  const speaks = wanted === 'speaker' && membership.rank !== 'operator';
-  const rank = wanted === 'speaker' ? membership.rank : wanted;
-  const kind = rank !== membership.rank ? (`made-${rank}` as const) : speaks ? 'voiced' : 'silenced';
+  const speaks = requested === 'speaker' && membership.rank !== 'operator';
+  const rank = requested === 'speaker' ? membership.rank : requested;
+  const speakerEvent = speaks ? 'voiced' : 'silenced';
+  const kind = rank === membership.rank ? speakerEvent : (`made-${rank}` as const);
   const changes: readonly Change[] =
     rank === membership.rank && speaks === membership.speaks
       ? []
@@ -168,44 +170,49 @@ function setRank(
           {
             kind: 'setMembership',
             room: room.index,
-            account: person.index,
+            account: target.index,
             membership: { ...membership, rank, speaks },
           },
-          roomLine(room.index, by, 'room', roomEventText({ kind, name })),
+          roomLine(room.index, caller, 'room', roomEventText({ kind, name })),
         ];
-  return doneInRoom(state, latestLineMs(state, room), `made-${wanted}`, room.name, name, changes);
+  return doneInRoom(state, latestLineMs(state, room), `made-${requested}`, room.name, name, changes);
 }
 
 /** Bans a user from the room, even if they were never in it. */
-function ban(state: ChatState, by: Person, room: Readonly<Room>, person: Person): Decision<'banned'> {
-  const refusal = refuseRemoval(room, by, person);
+function ban(
+  state: ChatState,
+  caller: ReadonlyAccount,
+  room: Readonly<Room>,
+  target: ReadonlyAccount,
+): Decision<'banned'> {
+  const refusal = refuseRemoval(room, caller, target);
   if (refusal !== null) return refusal;
-  const membership = room.places.get(person.index)?.kind ?? 'none';
+  const membership = room.places.get(target.index)?.kind ?? 'none';
   const { roomMembers } = state.conversations.limits;
   if (membership === 'none' && room.places.size - room.members >= roomMembers)
     return refuse('room-full', room.name, roomMembers);
   const banned = { kind: 'banned' as const };
   const changes: readonly Change[] =
     membership === 'member'
-      ? removeMember(state, room, by, person, banned)
-      : [{ kind: 'setMembership', room: room.index, account: person.index, membership: banned }];
-  return doneInRoom(state, latestLineMs(state, room), 'banned', room.name, person.name, changes);
+      ? removeMember(state, room, caller, target, banned)
+      : [{ kind: 'setMembership', room: room.index, account: target.index, membership: banned }];
+  return doneInRoom(state, latestLineMs(state, room), 'banned', room.name, target.name, changes);
 }
 
 /** Withdraws an invitation, which any member may do. Or lifts a ban or a removal, which only a room operator may do. */
 function clearMembership(
-  by: Person,
+  caller: ReadonlyAccount,
   room: Readonly<Room>,
-  person: Person,
+  target: ReadonlyAccount,
 ): Decision<'unbanned' | 'invitation-withdrawn'> {
-  const membership = room.places.get(person.index);
-  if (membership === undefined) return refuse('no-place', person.name);
-  if (membership.kind === 'member') return refuse('member-already', person.name);
-  if (membership.kind !== 'invited' && !isOperatorOf(room, by.index))
+  const membership = room.places.get(target.index);
+  if (membership === undefined) return refuse('no-place', target.name);
+  if (membership.kind === 'member') return refuse('member-already', target.name);
+  if (membership.kind !== 'invited' && !isOperatorOf(room, caller.index))
     return refuse('not-an-operator', room.name);
   return done(
     membership.kind === 'invited' ? 'invitation-withdrawn' : 'unbanned',
-    { subject: room.name, name: person.name },
-    [{ kind: 'setMembership', room: room.index, account: person.index, membership: null }],
+    { subject: room.name, name: target.name },
+    [{ kind: 'setMembership', room: room.index, account: target.index, membership: null }],
   );
 }

@@ -1,40 +1,43 @@
-import { command, done, refuse } from '../rules/command.ts';
+import { command, done, isRefusal, refuse } from '../rules/command.ts';
 import { refuseIfFull } from '../rules/limits.ts';
 import { message, text } from '../schema/field.ts';
 import { MessageMetadata } from '../state/message-metadata.ts';
 import { findReactableMessage } from './subject.ts';
 
-/** The most different emoji on one message. */
+/** The maximum number of different emoji on one message. */
 const MAX_KINDS = 20;
-/** The most reactions to one message, over all users and emoji. */
+/** The maximum number of reactions to one message, over all users and emoji. */
 const MAX_REACTIONS = 1_000;
 
-/** Adds a reaction to a message's metadata (its `margin`). Idempotent. */
+/**
+ * Adds a reaction to a message's metadata. Idempotent. A reaction's `by` lists the accounts that chose its
+ * emoji.
+ */
 export const react = command('react', {
   code: 42,
   fields: { message, emoji: text },
   by: 'account',
   since: 4,
-  decide(state, by, { message: id, emoji }) {
-    const subject = findReactableMessage(state, by, id);
-    if ('result' in subject) return subject;
+  decide(state, caller, { message: id, emoji }) {
+    const target = findReactableMessage(state, caller, id);
+    if (isRefusal(target)) return target;
     const metadata = state.messageMetadata.get(id) ?? MessageMetadata.create({ message: id });
     const { reactions } = metadata;
-    const same = reactions.find((it) => it.emoji === emoji);
+    const existing = reactions.find((it) => it.emoji === emoji);
     const replyFields = { subject: `${id}`, id };
-    if (same?.by.includes(by.index) === true) return done('reacted', replyFields, []);
-    if (same === undefined && reactions.length >= MAX_KINDS)
+    if (existing?.by.includes(caller.index) === true) return done('reacted', replyFields, []);
+    if (existing === undefined && reactions.length >= MAX_KINDS)
       return refuse('too-many-emoji', `${id}`, MAX_KINDS);
     if (reactions.reduce((sum, it) => sum + it.by.length, 0) >= MAX_REACTIONS)
       return refuse('too-many-reactions', `${id}`, MAX_REACTIONS);
     const full = refuseIfFull(state);
     if (full !== null) return full;
-    const after =
-      same === undefined
-        ? [...reactions, { emoji, by: [by.index] }]
-        : reactions.map((it) => (it === same ? { emoji, by: [...it.by, by.index] } : it));
+    const updated =
+      existing === undefined
+        ? [...reactions, { emoji, by: [caller.index] }]
+        : reactions.map((it) => (it === existing ? { emoji, by: [...it.by, caller.index] } : it));
     return done('reacted', replyFields, [
-      { kind: 'setMetadata', metadata: { ...metadata, reactions: after } },
+      { kind: 'setMetadata', metadata: { ...metadata, reactions: updated } },
     ]);
   },
 

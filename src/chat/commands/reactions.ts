@@ -3,8 +3,8 @@ import { reactionFields, reactionLine } from '../views/lines.ts';
 import { counted, formatLazily, question } from '../views/question.ts';
 import { fault } from '../schema/line.ts';
 
-const WHOLE = /^[1-9][0-9]{0,15}$/;
-/** How many lines are scanned in one turn, and in total. */
+const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
+/** How many lines are scanned before other work gets to run, and how many in total. */
 const LINES_PER_TURN = 10;
 const MAX_SCANNED = 1_000;
 
@@ -16,7 +16,7 @@ export const reactions = question('reactions', {
       rest?.split('|').map((it) => it.trim()) ?? [];
     if (conversation === '')
       return fault('the conversation is missing, as in reactions|ann or reactions|#room');
-    const isValid = first === '' ? last === '' : WHOLE.test(first) && WHOLE.test(last);
+    const isValid = first === '' ? last === '' : POSITIVE_INTEGER.test(first) && POSITIVE_INTEGER.test(last);
     if (!isValid || others.length > 0)
       return fault('reactions takes a conversation and two messages, as in reactions|#room|17|116');
     return { conversation, between: first === '' ? null : { first: Number(first), last: Number(last) } };
@@ -29,11 +29,11 @@ export const reactions = question('reactions', {
     help: 'list the recent reactions here',
     page: 'messages',
   },
-  *answer(asker, { conversation, between }) {
+  *answer(asker, { conversation, between: range }) {
     const messages: MessageReactions[] = [];
     let next = 0;
     for (let scanned = 0; scanned < MAX_SCANNED; scanned += LINES_PER_TURN) {
-      const page = asker.views.reactions(asker.account, conversation, between, {
+      const page = asker.views.reactions(asker.account, conversation, range, {
         from: next,
         scanBudget: LINES_PER_TURN,
       });

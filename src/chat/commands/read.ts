@@ -1,4 +1,4 @@
-import { command, done, refuse } from '../rules/command.ts';
+import { command, done, isRefusal, refuse } from '../rules/command.ts';
 import { flag, message, text } from '../schema/field.ts';
 import { addedWithDefault } from '../schema/group.ts';
 import { isFault, lineReader } from '../schema/line.ts';
@@ -7,7 +7,7 @@ import { memberOf, sideOf } from '../state/conversation.ts';
 import { findConversation, nameFor } from '../state/conversation-tables.ts';
 import { findVisibleMessage } from './subject.ts';
 
-const readMark = lineReader('read|with|17');
+const parseMark = lineReader('read|with|17');
 
 /** Moves the account's read mark in a conversation up to this message, on all its devices. */
 export const read = command('read', {
@@ -20,22 +20,23 @@ export const read = command('read', {
   },
   by: 'account',
   since: 2,
-  decide(state, by, { conversation, message: id, seen }) {
-    const found = findConversation(state, by.index, conversation);
+  decide(state, caller, { conversation, message: id, seen }) {
+    const found = findConversation(state, caller.index, conversation);
     if (typeof found === 'string') return refuse(found, conversation);
     const last = state.conversations.lines.of(found.index).last ?? messageId(0);
-    const mark = found.kind === 'pair' ? sideOf(found, by.index) : memberOf(found, by.index);
+    const mark = found.kind === 'pair' ? sideOf(found, caller.index) : memberOf(found, caller.index);
     // The read mark never goes back.
     const upTo = messageId(Math.max(mark?.readUpTo ?? 0, Math.min(id, last)));
     return done('read', { subject: conversation, id: upTo }, [
-      { kind: 'markRead', account: by.index, conversation: found.index, upTo, seen },
+      { kind: 'markRead', account: caller.index, conversation: found.index, upTo, seen },
     ]);
   },
+  // Before version 5 of the rules, the node drops `seen` instead of refusing the command.
   newer: { since: 5, isIn: ({ seen }) => seen, until: (typed) => ({ ...typed, seen: false }) },
 
   line: 'read|with|17',
   read(rest) {
-    const found = readMark(rest);
+    const found = parseMark(rest);
     if (isFault(found)) return found;
     const seen = rest?.split('|')[2]?.trim().toLowerCase() === 'seen';
     return { conversation: String(found['conversation']), message: found['message'] as MessageId, seen };
@@ -51,12 +52,12 @@ export const unread = command('unread', {
   fields: { message },
   by: 'account',
   since: 5,
-  decide(state, by, { message: from }) {
-    const subject = findVisibleMessage(state, by, from);
-    if ('result' in subject) return subject;
-    const { conversation } = subject;
-    return done('unread', { subject: nameFor(state, by.index, conversation), id: from }, [
-      { kind: 'markUnread', account: by.index, conversation: conversation.index, from },
+  decide(state, caller, { message: from }) {
+    const target = findVisibleMessage(state, caller, from);
+    if (isRefusal(target)) return target;
+    const { conversation } = target;
+    return done('unread', { subject: nameFor(state, caller.index, conversation), id: from }, [
+      { kind: 'markUnread', account: caller.index, conversation: conversation.index, from },
     ]);
   },
 

@@ -14,7 +14,7 @@ export const register = command('register', {
   fields: { invitation: digest, name: text, passwordHash: optional(text) },
   by: 'anyone',
   since: 4,
-  decide: (state, from, body) => refuseNameAll(registerInvited(state, from, body)),
+  decide: (state, source, body) => refuseNameAll(registerInvited(state, source, body)),
   earlier: { 3: registerInvited },
 
   line: 'register|code|name|password',
@@ -23,8 +23,8 @@ export const register = command('register', {
     if (code === '' || account === null)
       return fault('register takes an invitation, a name and a password, as in register|code|name|password');
     const [name, password] = firstField(account);
-    const wrong = nameFault(name);
-    return wrong === null ? { code, name, password } : fault(wrong);
+    const nameError = nameFault(name);
+    return nameError === null ? { code, name, password } : fault(nameError);
   },
   help: null,
   terminal: null,
@@ -35,7 +35,7 @@ export const register = command('register', {
 
 function registerInvited(
   state: ChatState,
-  from: CommandSource,
+  source: CommandSource,
   { invitation: key, name, passwordHash }: NewAccount & { readonly invitation: string },
 ): Decision<never> {
   const { registration, invitations } = state.people;
@@ -44,9 +44,9 @@ function registerInvited(
     .ascending()
     .find((it) => it.key === key && it.uses > 0 && it.untilMs >= state.atMs && !isVoid(state, it));
   if (invitation === undefined) return refuse('no-invitation', '');
-  const decision = createPerson(state, from, { name, passwordHash });
+  const decision = createPerson(state, source, { name, passwordHash });
   if (decision.result.kind !== 'created') return decision;
-  const used: Change = {
+  const useInvitation: Change = {
     kind: 'setInvitation',
     invitation: { ...invitation, uses: invitation.uses - 1 },
   };
@@ -55,7 +55,7 @@ function registerInvited(
       ? { ...it, person: { ...it.person, invitedBy: invitation.inviter } }
       : it,
   );
-  return { result: decision.result, changes: [...changes, used] };
+  return { result: decision.result, changes: [...changes, useInvitation] };
 }
 
 /** A user's invitations stop working when that user is banned or deleted. */

@@ -1,4 +1,4 @@
-import { command, type Decision } from '../rules/command.ts';
+import { command, isRefusal, type Decision } from '../rules/command.ts';
 import { doneInRoom, latestLineMs, memberForOwner, memberToRemove, removeMember } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -11,15 +11,15 @@ export const remove = command('remove', {
   fields: { room: text, name: text },
   by: 'account',
   since: 4,
-  decide(state, by, body) {
-    const found = memberToRemove(state, by, body);
-    return 'result' in found ? found : removed(state, by, found);
+  decide(state, caller, body) {
+    const found = memberToRemove(state, caller, body);
+    return isRefusal(found) ? found : decideRemoval(state, caller, found);
   },
   earlier: {
-    /** The owner may remove anyone, including themselves. */
-    2(state, by, body) {
-      const found = memberForOwner(state, by, body);
-      return 'result' in found ? found : removed(state, by, found);
+    /** Before version 4, only the owner removes members, and may also remove themselves. */
+    2(state, caller, body) {
+      const found = memberForOwner(state, caller, body);
+      return isRefusal(found) ? found : decideRemoval(state, caller, found);
     },
   },
 
@@ -34,9 +34,9 @@ export const remove = command('remove', {
   says: { removed: 'you removed {name} from {subject}' },
 });
 
-const removed = (
+const decideRemoval = (
   state: ChatState,
-  by: Readonly<Account>,
+  caller: Readonly<Account>,
   { room, person }: { readonly room: Readonly<Room>; readonly person: Readonly<Account> },
 ): Decision<'removed'> =>
   doneInRoom(
@@ -45,5 +45,5 @@ const removed = (
     'removed',
     room.name,
     person.name,
-    removeMember(state, room, by, person, { kind: 'barred' }),
+    removeMember(state, room, caller, person, { kind: 'barred' }),
   );

@@ -1,4 +1,4 @@
-import { changeNothing, command, done, type Decision } from '../rules/command.ts';
+import { changeNothing, command, done, isRefusal, type Decision } from '../rules/command.ts';
 import { enforceQuotas } from '../rules/limits.ts';
 import { refusePosting } from '../rules/rooms.ts';
 import { message, textInPlace, type ValueOf } from '../schema/field.ts';
@@ -18,7 +18,7 @@ export const reply = command('reply', {
   by: 'account',
   since: 4,
   needs: 'line',
-  decide: (state, by, { message: about, text }) => replyTo(state, by, about, text),
+  decide: (state, caller, { message: replyTarget, text }) => replyTo(state, caller, replyTarget, text),
 
   line: 'reply|17|text',
   help: 'answer a message, by its number; show|17, thread|17',
@@ -41,9 +41,10 @@ export const comment = command('comment', {
   by: 'account',
   since: 6,
   needs: 'line',
-  // The reply text for this outcome is declared in `reply`.
-  decide: (state, by, { message: about, text }) =>
-    replyTo(state, by, about, text, FLAG.thread) as Decision as Decision<never>,
+  // The cast hides the outcome from this command's type, because the command `reply` already declares its
+  // reply text.
+  decide: (state, caller, { message: replyTarget, text }) =>
+    replyTo(state, caller, replyTarget, text, FLAG.thread) as Decision as Decision<never>,
 
   line: 'comment|17|text',
   help: 'reply in the thread only, without making the room unread',
@@ -53,22 +54,22 @@ export const comment = command('comment', {
 /** Adds the text to the conversation of the message that it replies to. `flags` apply only in a room. */
 export function replyTo(
   state: ChatState,
-  by: Readonly<Account>,
-  about: MessageId,
+  caller: Readonly<Account>,
+  replyTarget: MessageId,
   text: ValueOf<typeof textInPlace>,
   flags = 0,
 ): Decision<'replied'> {
-  const subject = findVisibleMessage(state, by, about);
-  if ('result' in subject) return subject;
-  const { conversation } = subject;
+  const target = findVisibleMessage(state, caller, replyTarget);
+  if (isRefusal(target)) return target;
+  const { conversation } = target;
   const { offsetMs, lines } = state.conversations;
   if (conversation.kind === 'pair') {
-    const other = otherSide(conversation, by.index);
+    const other = otherSide(conversation, caller.index);
     const recipient = state.accounts.get(other.account);
     if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to: other.name });
-    return enforceQuotas(state, by, sendDirect(state, by, recipient, about, text, offsetMs));
+    return enforceQuotas(state, caller, sendDirect(state, caller, recipient, replyTarget, text, offsetMs));
   }
-  const refusal = refusePosting(conversation, by);
+  const refusal = refusePosting(conversation, caller);
   if (refusal !== null) return refusal;
   const { name, index } = conversation;
   const wallTimeMs = timeOfLine(state, lines.latestMs(index));
@@ -76,7 +77,7 @@ export function replyTo(
     {
       kind: 'addRoomLine',
       room: index,
-      line: { kind: 'text', sender: by.index, from: by.name, about, text, flags },
+      line: { kind: 'text', sender: caller.index, from: caller.name, about: replyTarget, text, flags },
     },
   ]);
 }

@@ -6,11 +6,12 @@ import { accountIndex, type AccountIndex } from '../ids.ts';
 import { VERSION_WITH_IMPORT_UPDATES } from '../newest-version.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { wallTimeNow } from '../state/conversation-tables.ts';
 import { inviterOf, isBeingImported, type Member, type Room } from '../state/conversation.ts';
 import { roomEventText, type RoomEvent } from '../text/room-events.ts';
+import { operatorResult } from '../state/result.ts';
+import { auditChange } from '../rules/audit.ts';
 
-/** The most members in one command. Further ones are ignored. */
+/** The maximum number of members in one command. Further ones are ignored. */
 export const MAX_REVOKED = 100;
 
 const OPERATOR = { index: accountIndex(0), name: 'an operator' };
@@ -22,7 +23,9 @@ const OPERATOR = { index: accountIndex(0), name: 'an operator' };
 export const revokeImported = internalCommand('revoke-imported', {
   code: 92,
   fields: {
+    /** The operator's name, for the audit log. */
     by: text,
+    /** The source chat, and the room's ID there. */
     origin: text,
     /** `rank` is the highest rank that the account may keep. */
     members: list(group('revoked', { account, rank: word('none', 'member', 'speaker') })),
@@ -33,7 +36,7 @@ export const revokeImported = internalCommand('revoke-imported', {
   },
   by: 'node',
   since: VERSION_WITH_IMPORT_UPDATES,
-  decide(state, _node, { by, origin, members, closes, archives }) {
+  decide(state, _node, { by: operator, origin, members, closes, archives }) {
     const index = state.conversations.findByOrigin(origin);
     const room = index === undefined ? undefined : state.conversations.table.get(index);
     if (room?.kind !== 'room' || room.talk !== null || isBeingImported(room)) return UNCHANGED;
@@ -47,19 +50,20 @@ export const revokeImported = internalCommand('revoke-imported', {
       )
         maxRanks.delete(member);
     const owner = ownerAfter(state, room, (it) => maxRanks.get(it) !== 'none');
-    const names: string[] = [];
+    const changedNames: string[] = [];
     const changes: Change[] = owner === room.owner ? [] : [{ kind: 'setOwner', room: room.index, owner }];
     for (const [member, rank] of maxRanks) {
-      const [person, membership] = [state.accounts.get(member), room.places.get(member)];
+      const person = state.accounts.get(member);
+      const membership = room.places.get(member);
       if (person === undefined || member === owner) continue;
       const removal = { kind: 'revokeMembership', room: room.index, account: member } as const;
-      const before = changes.length;
+      const changeCount = changes.length;
       if (membership?.kind === 'invited' && rank === 'none') changes.push(removal);
       else if (membership?.kind === 'member' && rank === 'none')
         changes.push(roomLine(room.index, person, 'left', OPERATOR.name), removal);
       else if (membership?.kind === 'member')
         changes.push(...demotion(room, person, membership, rank === 'speaker'));
-      if (changes.length > before) names.push(person.name);
+      if (changes.length > changeCount) changedNames.push(person.name);
     }
     if (closes && room.entry === 'open')
       changes.push(
@@ -72,29 +76,20 @@ export const revokeImported = internalCommand('revoke-imported', {
         eventLine(room, { kind: 'writes-nobody' }),
       );
     if (changes.length === 0) return UNCHANGED;
-    const auditEntry = {
-      number: state.people.deedsEver + 1,
-      atMs: wallTimeNow(state),
-      by,
-      what: 'revoke',
-      subject: room.name,
-      note: `by an import${names.length === 0 ? '' : `: ${names.join(', ')}`}`,
-    } as const;
-    return {
-      result: { kind: 'ordered', subject: names.join(','), count: names.length },
-      changes: [...changes, { kind: 'appendAudit', entry: auditEntry }],
-    };
+    const note = `by an import${changedNames.length === 0 ? '' : `: ${changedNames.join(', ')}`}`;
+    changes.push(auditChange(state, { by: operator, what: 'revoke', subject: room.name, note }));
+    return { result: operatorResult(changedNames.join(','), changedNames.length), changes };
   },
 });
 
-const UNCHANGED = changeNothing({ kind: 'ordered', subject: '', count: 0 });
+const UNCHANGED = changeNothing(operatorResult('', 0));
 
 const eventLine = (room: Readonly<Room>, event: RoomEvent): Change =>
   roomLine(room.index, OPERATOR, 'room', roomEventText(event));
 
 /**
- * Returns the owner, or else the longest-standing operator or member who stays. If nobody stays, the owner is kept, because a room is deleted when
- * its last member leaves.
+ * Returns the owner, or else the room operator or member who has been there longest and stays. If nobody
+ * stays, the owner is kept, because a room is deleted when its last member leaves.
  */
 function ownerAfter(
   state: ChatState,
@@ -107,13 +102,14 @@ function ownerAfter(
     stays(index) &&
     state.accounts.get(index) !== undefined &&
     !state.hooks.has(index)
-      ? [{ index, order: membership.rank === 'operator' ? 0 : 1, since: membership.since }]
+      ? [{ index, priority: membership.rank === 'operator' ? 0 : 1, since: membership.since }]
       : [],
   );
-  // The account index breaks ties, because imported members share `since`, and the order of `places` differs after a snapshot.
+  // The account index breaks ties, because imported members share `since`, and the order of `memberships`
+  // differs after a snapshot.
   return (
-    candidates.toSorted((a, b) => a.order - b.order || a.since - b.since || a.index - b.index)[0]?.index ??
-    room.owner
+    candidates.toSorted((a, b) => a.priority - b.priority || a.since - b.since || a.index - b.index)[0]
+      ?.index ?? room.owner
   );
 }
 

@@ -1,4 +1,4 @@
-import { command, refuse, type Decision } from '../rules/command.ts';
+import { command, isRefusal, refuse, type Decision } from '../rules/command.ts';
 import { doneInRoom, latestLineMs, roomLine, roomOfOperator } from '../rules/rooms.ts';
 import { roomEventText } from '../text/room-events.ts';
 import { text, word } from '../schema/field.ts';
@@ -35,36 +35,39 @@ const USAGE =
 /** When the setting `display` was added, and the error that older versions return for it. */
 const DISPLAY_EXTENSION = { since: VERSION_WITH_COMMENTS, until: USAGE };
 
-const readRoom = lineReader('room|#room');
+const parseRoom = lineReader('room|#room');
 
-/** Changes one setting of a room: its name, who may join, post or set the topic, or which history new members see. */
+/**
+ * Changes one setting of a room to the value `to`: its name or display name, who may join (`entry`), post
+ * (`writes`) or set the topic (`topics`), or which history new members see (`shows`).
+ */
 export const room = command('room', {
   code: 52,
   fields: { room: text, setting: word(...SETTINGS), to: text },
   by: 'account',
   since: 4,
   needs: 'line',
-  decide(state, by, { room: roomName, setting, to }) {
-    const found = roomOfOperator(state, by, roomName);
-    if ('result' in found) return found;
+  decide(state, caller, { room: roomName, setting, to }) {
+    const found = roomOfOperator(state, caller, roomName);
+    if (isRefusal(found)) return found;
     switch (setting) {
       case 'name':
-        return rename(state, by, found, to);
+        return rename(state, caller, found, to);
       case 'display':
-        return setDisplayName(state, by, found, to);
+        return setDisplayName(state, caller, found, to);
       case 'entry':
-        return setEntry(state, by, found, to === 'open' ? 'open' : 'invited');
+        return setEntry(state, caller, found, to === 'open' ? 'open' : 'invited');
       case 'shows':
-        return setShows(state, by, found, to === 'all' ? 'all' : 'joining');
+        return setShows(state, caller, found, to === 'all' ? 'all' : 'joining');
       case 'writes': {
         const who = WRITERS.find((it) => it === to) ?? 'all';
         const eventText = found.writes === who ? '' : roomEventText({ kind: `writes-${who}` });
-        return applySetting(state, by, found, `writes-${who}`, { writes: who }, eventText);
+        return applySetting(state, caller, found, `writes-${who}`, { writes: who }, eventText);
       }
       case 'topics': {
         const who = TOPIC_SETTERS.find((it) => it === to) ?? 'all';
-        const words = found.topics === who ? '' : roomEventText({ kind: `topics-${who}` });
-        return applySetting(state, by, found, `topics-${who}`, { topics: who }, words);
+        const eventText = found.topics === who ? '' : roomEventText({ kind: `topics-${who}` });
+        return applySetting(state, caller, found, `topics-${who}`, { topics: who }, eventText);
       }
       default:
         return setting satisfies never;
@@ -89,7 +92,7 @@ export const room = command('room', {
 
   line: 'room|#room|shows|all',
   read(rest): ParsedRequest | Fault {
-    const found = readRoom(rest);
+    const found = parseRoom(rest);
     if (isFault(found)) return found;
     const [, typed = '', value = ''] = rest?.split('|').map((it) => it.trim()) ?? [];
     const setting = SETTINGS.find((it) => it === typed.toLowerCase());
@@ -101,10 +104,11 @@ export const room = command('room', {
         ? { room: String(found['room']), setting, to: displayName }
         : fault(displayNameError, DISPLAY_EXTENSION);
     }
-    const to = setting === 'name' ? (value.startsWith('#') ? value : `#${value}`) : value.toLowerCase();
-    const wrong = valueError(setting, to);
-    if (wrong === null) return { room: String(found['room']), setting, to };
-    return setting === 'writes' || setting === 'topics' ? fault(wrong, POSTING_EXTENSION) : fault(wrong);
+    const asRoomName = value.startsWith('#') ? value : `#${value}`;
+    const to = setting === 'name' ? asRoomName : value.toLowerCase();
+    const error = valueError(setting, to);
+    if (error === null) return { room: String(found['room']), setting, to };
+    return setting === 'writes' || setting === 'topics' ? fault(error, POSTING_EXTENSION) : fault(error);
   },
   help: 'let newcomers read what is said from now on; room|#room|name|#new, rank|#room|name|operator',
   terminal: [
@@ -186,45 +190,54 @@ function valueError(setting: Exclude<Setting, 'display'>, to: string): string | 
   }
 }
 
-type By = Readonly<Account>;
+type ReadonlyAccount = Readonly<Account>;
 
 /** Applies a setting. `eventText` follows the user's name in the room's event line. If it is empty, nothing changes. The changes in `before` are applied first. */
 function applySetting(
   state: ChatState,
-  by: By,
+  caller: ReadonlyAccount,
   room: Readonly<Room>,
   action: RoomChange,
-  to: RoomSettings,
+  settings: RoomSettings,
   eventText: string,
   before: readonly Change[] = [],
 ): Decision<RoomChange> {
   const changes: readonly Change[] =
     eventText === ''
       ? []
-      : [...before, { kind: 'setRoom', room: room.index, to }, roomLine(room.index, by, 'room', eventText)];
+      : [
+          ...before,
+          { kind: 'setRoom', room: room.index, to: settings },
+          roomLine(room.index, caller, 'room', eventText),
+        ];
   return doneInRoom(
     state,
     latestLineMs(state, room),
     action,
-    to.name ?? room.name,
-    to.displayName ?? '',
+    settings.name ?? room.name,
+    settings.displayName ?? '',
     changes,
   );
 }
 
 /** Renames a room. The previous name still resolves to it, so that messages in flight arrive. */
-function rename(state: ChatState, by: By, room: Readonly<Room>, name: string): Decision<RoomChange> {
+function rename(
+  state: ChatState,
+  caller: ReadonlyAccount,
+  room: Readonly<Room>,
+  name: string,
+): Decision<RoomChange> {
   const other = state.conversations.findRoom(name);
   if (other !== undefined && other !== room.index) return refuse('room-taken', name);
   const formerName = nameKey(name) === nameKey(room.name) ? room.formerName : room.name;
   const eventText = name === room.name ? '' : roomEventText({ kind: 'renamed', from: room.name, to: name });
-  return applySetting(state, by, room, 'renamed', { name, formerName, displayName: '' }, eventText);
+  return applySetting(state, caller, room, 'renamed', { name, formerName, displayName: '' }, eventText);
 }
 
 /** Sets a room's display name. It must be unique, because it also resolves to the room. */
 function setDisplayName(
   state: ChatState,
-  by: By,
+  caller: ReadonlyAccount,
   room: Readonly<Room>,
   displayName: string,
 ): Decision<RoomChange> {
@@ -237,7 +250,7 @@ function setDisplayName(
   const action = displayName === '' ? 'display-cleared' : 'display-set';
   return applySetting(
     state,
-    by,
+    caller,
     room,
     action,
     { displayName },
@@ -248,7 +261,7 @@ function setDisplayName(
 /** Sets who may join. Messages from the time when the room needed an invitation stay hidden from new members. */
 function setEntry(
   state: ChatState,
-  by: By,
+  caller: ReadonlyAccount,
   room: Readonly<Room>,
   entry: Room['entry'],
 ): Decision<RoomChange> {
@@ -256,7 +269,7 @@ function setEntry(
   if (entry === 'invited')
     return applySetting(
       state,
-      by,
+      caller,
       room,
       'closed',
       { entry },
@@ -264,8 +277,8 @@ function setEntry(
     );
   const eventText = isUnchanged ? '' : roomEventText({ kind: 'opened' });
   return room.shows === 'joining'
-    ? applySetting(state, by, room, 'opened', { entry }, eventText)
-    : applySetting(state, by, room, 'opened', { entry, opensFrom: state.nextMessage }, eventText, [
+    ? applySetting(state, caller, room, 'opened', { entry }, eventText)
+    : applySetting(state, caller, room, 'opened', { entry, opensFrom: state.nextMessage }, eventText, [
         { kind: 'preserveReadAccess', room: room.index },
       ]);
 }
@@ -273,7 +286,7 @@ function setEntry(
 /** Sets which history new members see. Earlier messages keep the setting under which they were written. */
 function setShows(
   state: ChatState,
-  by: By,
+  caller: ReadonlyAccount,
   room: Readonly<Room>,
   shows: Room['shows'],
 ): Decision<RoomChange> {
@@ -281,7 +294,7 @@ function setShows(
   if (shows === 'all')
     return applySetting(
       state,
-      by,
+      caller,
       room,
       'history-opened',
       { shows, opensFrom: state.nextMessage },
@@ -289,7 +302,7 @@ function setShows(
     );
   return applySetting(
     state,
-    by,
+    caller,
     room,
     'history-closed',
     { shows, opensFrom: 0 },

@@ -1,6 +1,7 @@
 import { roomLine } from '../views/lines.ts';
 import { listAnswer, question } from '../views/question.ts';
 
+/** Lists the rooms that the account is in or may join. */
 export const rooms = question('rooms', {
   line: 'rooms',
   since: 2,

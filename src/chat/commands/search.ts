@@ -4,8 +4,11 @@ import type { Shortlist } from '../state/messages/cold-messages.ts';
 import { searchTerms } from '../text/search-terms.ts';
 import type { Line } from '../views/conversation-types.ts';
 
-const WHOLE = /^[1-9][0-9]{0,15}$/;
-/** Lines scanned in one turn, about a millisecond. Smaller steps would repeat the merge too often, which is slow with hundreds of conversations. */
+const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
+/**
+ * The lines that are scanned before other work gets to run, about a millisecond. Smaller steps would merge
+ * the conversations' lists too often, which is slow with hundreds of conversations.
+ */
 const LINES_PER_TURN = 1_000;
 /** After this many lines, the search stops and returns a cursor to continue from. */
 const MAX_SCANNED = 100_000;
@@ -22,7 +25,7 @@ export const search = question('search', {
     const hasNoTimeRange = sinceMs === 0 && untilMs === Infinity;
     if (words.length === 0 && from.length === 0 && hasNoTimeRange && !hasFile)
       return fault('the words to look for are missing, as in search|tea or search|tea|#room');
-    if (others.length > 0 || (below !== '' && !WHOLE.test(below)))
+    if (others.length > 0 || (below !== '' && !POSITIVE_INTEGER.test(below)))
       return fault('search takes words, a conversation and a message, as in search|tea|#room|17');
     return {
       terms,
@@ -44,11 +47,9 @@ export const search = question('search', {
     const found: Line[] = [];
     let next = below;
     let shortlist: Shortlist | undefined;
-    for (
-      let scanned = 0;
-      next !== 0 && found.length < MAX_FOUND && scanned < MAX_SCANNED;
-      scanned += LINES_PER_TURN
-    ) {
+    for (let scanned = 0; scanned < MAX_SCANNED; scanned += LINES_PER_TURN) {
+      // A cursor of 0 means that no older lines are left.
+      if (next === 0 || found.length >= MAX_FOUND) break;
       // The shortlist holds the candidate lines for a range of message IDs. It is rebuilt when the search has passed that range.
       if (shortlist === undefined || next <= shortlist.downTo)
         shortlist = yield* asker.views.shortlist(asker.account, { ...query, below: next });

@@ -30,8 +30,8 @@ export const send = command('send', {
   fields: { to: name, wallTimeMs: whole, text: textInPlace },
   by: 'account',
   since: 3,
-  decide: (state, sender, body, from) =>
-    enforceQuotas(state, sender, sendToUserOrRoom(state, sender, body, from)),
+  decide: (state, sender, body, source) =>
+    enforceQuotas(state, sender, sendToUserOrRoom(state, sender, body, source)),
   earlier: { 1: sendByVersion1, 2: sendToUserOrRoom },
 
   line: '3|name|text',
@@ -61,16 +61,16 @@ function sendToUserOrRoom(
   { at }: CommandSource,
 ): Decision<'said'> {
   const { conversations } = state;
-  const clock = clockChange(state, at.node, body.wallTimeMs);
+  const clockUpdate = clockChange(state, at.node, body.wallTimeMs);
   const offsetMs =
-    clock === null
+    clockUpdate === null
       ? conversations.offsetMs
-      : wallClockOffset(withClock(conversations, clock.node, clock.offsetMs));
+      : wallClockOffset(withClock(conversations, clockUpdate.node, clockUpdate.offsetMs));
   const decision = body.to.startsWith('#')
     ? (refuseIfNoSpaceForLine(state) ?? sendToRoom(state, sender, body, offsetMs))
     : sendToName(state, sender, body, offsetMs);
-  if (clock === null || decision.changes.length === 0) return decision;
-  return { result: decision.result, changes: [clock, ...decision.changes] };
+  if (clockUpdate === null || decision.changes.length === 0) return decision;
+  return { result: decision.result, changes: [clockUpdate, ...decision.changes] };
 }
 
 function sendToRoom(
@@ -99,17 +99,17 @@ function sendToName(
     : sendDirect(state, sender, recipient, 0, text, offsetMs);
 }
 
-/** Sends a direct message. `about` is the message that it replies to, or 0. */
+/** Sends a direct message. `replyTarget` is the message that it replies to, or 0. */
 export function sendDirect(
   state: ChatState,
   sender: Readonly<Account>,
   recipient: Readonly<Account>,
-  about: MessageId | 0,
+  replyTarget: MessageId | 0,
   text: Send['text'],
   offsetMs: number,
 ): Decision<never> {
-  const bot = refuseHookBot(state, recipient);
-  if (bot !== null) return bot;
+  const botRefusal = refuseHookBot(state, recipient);
+  if (botRefusal !== null) return botRefusal;
   if (isBlocked(state, recipient.index, sender.index)) return refuse('blocked-by', recipient.name);
   const { mailboxMessages } = state.limits;
   if (recipient.mailbox.size + recipient.outstanding >= mailboxMessages)
@@ -134,7 +134,7 @@ export function sendDirect(
       {
         kind: 'sendDirect',
         to: recipient.index,
-        line: { kind: 'text', sender: sender.index, from: sender.name, about, text },
+        line: { kind: 'text', sender: sender.index, from: sender.name, about: replyTarget, text },
         pushTo,
       },
     ],
@@ -151,8 +151,8 @@ export function clockChange(
   wallTimeMs: number,
 ): Extract<Change, { readonly kind: 'setClock' }> | null {
   const offsetMs = wallTimeMs - atMs;
-  const known = conversations.clocks.get(node);
-  return known !== undefined && Math.abs(offsetMs - known) <= CLOCK_TOLERANCE_MS
+  const storedOffsetMs = conversations.clocks.get(node);
+  return storedOffsetMs !== undefined && Math.abs(offsetMs - storedOffsetMs) <= CLOCK_TOLERANCE_MS
     ? null
     : { kind: 'setClock', node, offsetMs };
 }

@@ -18,10 +18,11 @@ import { isTaken, mailKey, type Person } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { NO_PASSWORD } from '../state/settings-and-hooks.ts';
 import type { Change } from '../state/changes/change.ts';
+import { operatorResult } from '../state/result.ts';
 
 /** A user's identity, as the node received it from the single sign-on provider. */
 interface VerifiedIdentity {
-  /** A digest of the user's identity at the provider. */
+  /** A digest of the user's identity at the provider. The name is that of the field in the login ticket. */
   readonly company: string;
   /** The email address from the provider, or empty if it cannot be trusted. */
   readonly mail: string;
@@ -30,31 +31,37 @@ interface VerifiedIdentity {
   readonly displayName: string;
 }
 
-/** Logs in by single sign-on. Links the identity (`company`, a digest of the user's ID at the provider) to an existing account, or creates one. */
+/**
+ * Logs in by single sign-on. Links the identity (a digest of the user's ID at the provider, which the login
+ * ticket calls `company`) to an existing account, or creates one. The protocol's word is `vouch`, and its
+ * `ticket` is the login ticket that a node issued after it verified the user.
+ */
 export const ssoLogin = command('vouch', {
   code: 77,
   fields: { company: digest, mail: text, name: text, displayName: text },
   by: 'anyone',
   since: 5,
-  decide(state, from, identity) {
+  decide(state, source, identity) {
     if (providerOf(state) === null) return refuse('no-provider', '');
     const { people, accounts } = state;
-    const currentAccount = from.login === null ? undefined : accounts.get(from.login);
-    const [known] = people.bySsoIdentity.of(identity.company);
+    const currentAccount = source.login === null ? undefined : accounts.get(source.login);
+    const [linked] = people.bySsoIdentity.of(identity.company);
     // The caller is already logged in. Refuses if the account has another identity, or the identity belongs to another account.
     if (currentAccount !== undefined) {
       const person = people.personOf(currentAccount.index);
-      if (known === undefined ? person.company !== '' : known.account !== currentAccount.index)
+      if (linked === undefined ? person.company !== '' : linked.account !== currentAccount.index)
         return refuse('other-login', currentAccount.name);
       // A login by app password must not link an identity, which would outlive that password.
       return (
-        (known === undefined ? refuseIfAppPassword(from) : null) ??
-        logInAs(state, from, currentAccount, identity)
+        (linked === undefined ? refuseIfAppPassword(source) : null) ??
+        logInAs(state, source, currentAccount, identity)
       );
     }
-    const owner = known ?? personByMail(state, identity.mail);
+    const owner = linked ?? personByMail(state, identity.mail);
     const account = owner === undefined ? undefined : accounts.get(owner.account);
-    return account === undefined ? create(state, from, identity) : logInAs(state, from, account, identity);
+    return account === undefined
+      ? createForIdentity(state, source, identity)
+      : logInAs(state, source, account, identity);
   },
 
   line: 'vouch|ticket|code',
@@ -74,16 +81,18 @@ export const ssoLogin = command('vouch', {
 /** Finds the account to which an operator gave this address. It must be the only such account without a linked identity. */
 function personByMail({ people }: ChatState, mail: string): Person | undefined {
   const owners = mail === '' ? [] : people.byMail.of(mailKey(mail));
-  const [only, ...others] = owners.filter(({ isMailGiven, company }) => isMailGiven && company === '');
+  const [only, ...others] = owners.filter(
+    ({ isMailGiven, company: ssoIdentity }) => isMailGiven && ssoIdentity === '',
+  );
   return others.length === 0 ? only : undefined;
 }
 
 /** Logs in to an existing account, and links the identity to it. */
 function logInAs(
   state: ChatState,
-  from: CommandSource,
+  source: CommandSource,
   account: Readonly<Account>,
-  { company, mail }: VerifiedIdentity,
+  { company: ssoIdentity, mail }: VerifiedIdentity,
 ): Decision<never> {
   const { index, name, passwordHash } = account;
   if (state.hooks.has(index)) return refuse('only-posts', name);
@@ -93,18 +102,18 @@ function logInAs(
   return {
     result: { kind: 'logged-in', name },
     changes: [
-      ...(hadNoPassword ? endLogins(account, 'password', from) : []),
+      ...(hadNoPassword ? endLogins(account, 'password', source) : []),
       // Disables password logins if the account had no password, or only a one-time password.
       ...(hadNoPassword || person.chooseUntilMs !== null
         ? [{ kind: 'setPassword' as const, account: index, passwordHash: NO_PASSWORD }]
         : []),
-      ...loginChanges(state, from, index),
-      ...recordAppPassword(from, index, ''),
+      ...loginChanges(state, source, index),
+      ...recordAppPassword(source, index, ''),
       {
         kind: 'setPerson',
         person: {
           ...person,
-          company,
+          company: ssoIdentity,
           companyMs: state.atMs,
           mail: person.mail === '' ? mail : person.mail,
           chooseUntilMs: null,
@@ -118,15 +127,15 @@ function logInAs(
 }
 
 /** Creates an account without a password for a new identity, and logs in. */
-function create(
+function createForIdentity(
   state: ChatState,
-  from: CommandSource,
-  { company, mail, name, displayName }: VerifiedIdentity,
+  source: CommandSource,
+  { company: ssoIdentity, mail, name, displayName }: VerifiedIdentity,
 ): Decision<never> {
   const account = { name: freeName(state, name), passwordHash: NO_PASSWORD };
-  const { result, changes } = createPerson(state, from, account);
+  const { result, changes } = createPerson(state, source, account);
   const identityFields = {
-    company,
+    company: ssoIdentity,
     companyMs: state.atMs,
     mail,
     displayName: displayNameFor(state, displayName),
@@ -149,12 +158,12 @@ function freeName(state: ChatState, wanted: string): string {
   return name;
 }
 
-/** The most accounts in one command, because their connections must be notified too. */
+/** The maximum number of accounts in one command, because their connections must be notified too. */
 const MAX_ACCOUNTS = 200;
 
 /**
- * Logs out users whose single sign-on has expired. The leader submits this periodically. App passwords are kept, but do not work until the next
- * single sign-on.
+ * Logs out users whose single sign-on has expired. The leader submits this periodically. App passwords are
+ * kept, but do not work until the next single sign-on. The stored kind is `rest`.
  */
 export const expireSsoLogins = internalCommand('rest', {
   code: 79,
@@ -163,15 +172,15 @@ export const expireSsoLogins = internalCommand('rest', {
   since: 5,
   decide(state) {
     const changes: Change[] = [];
-    let ended = 0;
+    let loggedOutCount = 0;
     for (const person of state.people.withSsoIdentity()) {
       const account = isSsoExpired(state, person) ? state.accounts.get(person.account) : undefined;
-      const logins = account === undefined ? [] : logOut(state, account, 'lapsed');
-      if (logins.length === 0) continue;
-      changes.push(...logins);
-      ended += 1;
-      if (ended === MAX_ACCOUNTS) break;
+      const logouts = account === undefined ? [] : logOut(state, account, 'lapsed');
+      if (logouts.length === 0) continue;
+      changes.push(...logouts);
+      loggedOutCount += 1;
+      if (loggedOutCount === MAX_ACCOUNTS) break;
     }
-    return { result: { kind: 'ordered', subject: '', count: ended }, changes };
+    return { result: operatorResult('', loggedOutCount), changes };
   },
 });

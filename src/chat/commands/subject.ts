@@ -1,4 +1,6 @@
-import { refuse, type Decision } from '../rules/command.ts';
+/* Helpers for commands that refer to a message by its ID, such as `reply`, `react` and `pin`. */
+
+import { isRefusal, refuse, type Decision } from '../rules/command.ts';
 import type { MessageId } from '../ids.ts';
 import { isBlocked, otherSide, type Conversation } from '../state/conversation.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -17,11 +19,11 @@ export interface VisibleMessage {
 /** Looks up a message that the account can see, whoever wrote it, or returns a refusal. Used from version 4 of the rules on. */
 export function findVisibleMessage(
   state: ChatState,
-  by: Readonly<Account>,
+  caller: Readonly<Account>,
   message: MessageId,
 ): VisibleMessage | Decision<never> {
   const head = state.messages.lineHead(message);
-  const viewer = head === undefined ? null : viewerIn(state, null, by.index, head.conversation);
+  const viewer = head === undefined ? null : viewerIn(state, null, caller.index, head.conversation);
   const isVisible =
     head !== undefined &&
     viewer !== null &&
@@ -37,19 +39,19 @@ export function findVisibleMessage(
  */
 export function findReactableMessage(
   state: ChatState,
-  by: Readonly<Account>,
+  caller: Readonly<Account>,
   message: MessageId,
 ): VisibleMessage | Decision<never> {
-  const subject = findVisibleMessage(state, by, message);
-  if ('result' in subject) return subject;
-  const { conversation, isDeleted } = subject;
+  const visible = findVisibleMessage(state, caller, message);
+  if (isRefusal(visible)) return visible;
+  const { conversation, isDeleted } = visible;
   if (isDeleted) return refuse('deleted-message', `${message}`);
-  const other = conversation.kind === 'pair' ? otherSide(conversation, by.index) : null;
-  return other !== null && isBlocked(state, other.account, by.index)
+  const other = conversation.kind === 'pair' ? otherSide(conversation, caller.index) : null;
+  return other !== null && isBlocked(state, other.account, caller.index)
     ? refuse('blocked-by', other.name)
-    : subject;
+    : visible;
 }
 
 /** Whether `findVisibleMessage` finds the message for this account. */
-export const seesMessage = (state: ChatState, by: Readonly<Account>, message: MessageId): boolean =>
-  !('result' in findVisibleMessage(state, by, message));
+export const seesMessage = (state: ChatState, caller: Readonly<Account>, message: MessageId): boolean =>
+  !isRefusal(findVisibleMessage(state, caller, message));

@@ -17,48 +17,52 @@ import { isBlocked, memberOf, type Room } from '../state/conversation.ts';
 import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 
-type Person = Readonly<Account>;
+type ReadonlyAccount = Readonly<Account>;
 
 const MAX_PEOPLE = 20;
 /** The longest room name, without the `#`. */
 const MAX_CHARACTERS = 32;
 
-/** Finds or creates the group conversation of these users and the caller. Adds those who are not in it, unless they block the caller. */
+/**
+ * Finds or creates the group conversation of these users and the caller. Adds those who are not in it, unless
+ * they block the caller. The protocol and its refusals call a group conversation a `talk`.
+ */
 export const talk = command('talk', {
   code: 71,
   fields: { names: list(text) },
   by: 'account',
   since: 5,
   needs: 'line',
-  decide(state, by, { names }) {
-    const people = new Map<AccountIndex, Person>([[by.index, by]]);
+  decide(state, caller, { names }) {
+    const people = new Map<AccountIndex, ReadonlyAccount>([[caller.index, caller]]);
     for (const name of names) {
       const person = findAccount(state, name);
       if (person === undefined) return refuse('no-person', name);
-      const bot = refuseHookBot(state, person);
-      if (bot !== null) return bot;
+      const botRefusal = refuseHookBot(state, person);
+      if (botRefusal !== null) return botRefusal;
       people.set(person.index, person);
     }
     if (people.size > MAX_PEOPLE) return refuse('talk-too-large', '', MAX_PEOPLE);
-    const others = [...people.values()].filter((it) => it !== by);
+    const others = [...people.values()].filter((it) => it !== caller);
     if (others.length < 2) return refuse('talk-of-two', others[0]?.name ?? '');
     const participants = [...people.keys()].toSorted((a, b) => a - b);
     const index = state.conversations.talkOf(participants);
     const room = index === undefined ? undefined : state.conversations.table.get(index);
     const existing = room?.kind === 'room' ? room : null;
-    const toAdd = [by, ...others].filter(
+    const toAdd = [caller, ...others].filter(
       (it) =>
-        (existing === null || memberOf(existing, it.index) === null) && !isBlocked(state, it.index, by.index),
+        (existing === null || memberOf(existing, it.index) === null) &&
+        !isBlocked(state, it.index, caller.index),
     );
     // A new conversation is refused if all the other users block the caller.
     const blocker = existing === null && toAdd.length === 1 ? others[0] : undefined;
     if (blocker !== undefined) return refuse('blocked-by', blocker.name);
     for (const person of toAdd) {
-      const refusal = refuseIfTooManyRooms(state, person, '', 'talks');
-      if (refusal !== null) return person === by ? refusal : refuse('in-too-many-talks', person.name);
+      const refusal = refuseIfTooManyRooms(state, person, '', 'groups');
+      if (refusal !== null) return person === caller ? refusal : refuse('in-too-many-talks', person.name);
     }
     return existing === null
-      ? createGroup(state, by, participants, [...people.values()], toAdd)
+      ? createGroup(state, caller, participants, [...people.values()], toAdd)
       : addMembers(state, existing.index, existing.name, latestLineMs(state, existing), toAdd);
   },
 
@@ -79,12 +83,12 @@ export const talk = command('talk', {
 
 function createGroup(
   state: ChatState,
-  by: Person,
+  caller: ReadonlyAccount,
   participants: readonly AccountIndex[],
-  people: readonly Person[],
-  toAdd: readonly Person[],
+  people: readonly ReadonlyAccount[],
+  toAdd: readonly ReadonlyAccount[],
 ): Decision<'talking'> {
-  const quotaRefusal = checkGroupQuota(state, by.index);
+  const quotaRefusal = checkGroupQuota(state, caller.index);
   if (quotaRefusal !== null) return quotaRefusal;
   const index = state.conversations.next;
   const name = groupName(
@@ -92,7 +96,7 @@ function createGroup(
     index,
   );
   const { result, changes } = addMembers(state, index, name, 0, toAdd);
-  const ownership = { owner: accountIndex(0), talk: participants, begunBy: by.index };
+  const ownership = { owner: accountIndex(0), talk: participants, begunBy: caller.index };
   const room = { name, entry: 'invited', shows: 'all', ...ownership } as const;
   return { result, changes: [{ kind: 'addRoom', room }, ...changes] };
 }
@@ -103,7 +107,7 @@ function addMembers(
   room: Room['index'],
   name: string,
   latestMs: number,
-  toAdd: readonly Person[],
+  toAdd: readonly ReadonlyAccount[],
 ): Decision<'talking'> {
   const changes: readonly Change[] = [
     ...toAdd.map(({ index }) => addMember(state, room, index)),

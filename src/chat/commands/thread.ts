@@ -3,15 +3,21 @@ import { messageId } from '../ids.ts';
 import type { ThreadQuery } from '../views/history-views.ts';
 import { counted, linesFor, question } from '../views/question.ts';
 
-const WHOLE = /^[1-9][0-9]{0,15}$/;
+const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
 
-/** Lists a message and all its direct and indirect replies. */
+/**
+ * Lists a message and all its direct and indirect replies, one page at a time. `after` is the paging cursor.
+ */
 export const thread = question<'thread', ThreadQuery>('thread', {
   line: 'thread|17',
   read(rest) {
     const [message = '', after = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];
     if (message === '') return fault('the message is missing, as in thread|17');
-    if (!WHOLE.test(message) || (after !== '' && !WHOLE.test(after)) || others.length > 0)
+    if (
+      !POSITIVE_INTEGER.test(message) ||
+      (after !== '' && !POSITIVE_INTEGER.test(after)) ||
+      others.length > 0
+    )
       return fault('thread takes a message, and another one behind which to go on, as in thread|17|102');
     return { message: messageId(Number(message)), after: Number(after) };
   },
@@ -27,11 +33,11 @@ export const thread = question<'thread', ThreadQuery>('thread', {
     const found = yield* asker.views.thread(asker.account, { ...query, isLate: asker.isLate });
     if (found === null) return { refused: 'no-message', subject: `${query.message}` };
     const { lines, upTo } = found;
-    const others = upTo === 0 ? '' : `; more of them: thread|${query.message}|${upTo}`;
+    const moreHint = upTo === 0 ? '' : `; more of them: thread|${query.message}|${upTo}`;
     return {
       lines: linesFor(asker, lines, false),
       end: upTo === 0 ? 'end' : `more|${upTo}`,
-      words: `${counted(lines.length, 'message')}${others}`,
+      words: `${counted(lines.length, 'message')}${moreHint}`,
     };
   },
 });

@@ -1,16 +1,24 @@
 /*
- * To add a command, copy this file. The log, the rules, the parser and `help` all derive from the declaration.
- * 1. Take the next free `code`, which a test title in `test/chat/commands/declarations.test.ts` names. Set `terminal` to null: the slash commands are frozen.
- * 2. Set `since` to `NEWEST` + 1 (`chat/newest-version.ts`), so that it stays off until that version is released. Tests use `nextChat()`; to try it on
- *    a new cluster, raise `NEWEST`. Additions to a released command go in its `newer`, and a replaced rule moves to `decide/earlier.ts`.
- * 3. List it in `index.ts`, in the order of `help`. Its `help` is a line, or `{ besides }` if another command's line covers it.
- * 4. Announce it in the conversation with `addLineTo` or `roomLine`. Every client shows a line of the kind `room` as text; only what clients must
- *    tell apart needs a new kind in `state/message-codec.ts`. Refusals go in `REFUSALS` (`text/refusals.ts`), part 1's replies in `pipe/replies.ts`.
- * 5. To store something, see `state/records.ts`. To show it, extend its type in `views` and its text in `views/lines.ts`.
- * 6. Test its rule in `test/chat`, and add values to `test/chat/all-commands.ts`. If it affects delivery, access or logins, add it to `test/simulation/oracle`.
+ * To add a command, copy this file. The log, the rules, the parser and `help` all derive from the
+ * declaration.
+ * 1. Take the next free `code`, which a test title in `test/chat/commands/declarations.test.ts` names. Set
+ *    `slashCommand` to null, because the slash commands are frozen.
+ * 2. Set `sinceVersion` to `NEWEST` + 1 (`chat/newest-version.ts`), so that it stays off until that version
+ *    is released. Tests use `nextChat()`; to try it on a new cluster, raise `NEWEST`. Additions to a released
+ *    command go in its `extensions`, and a replaced rule goes in its `olderRules`.
+ * 3. List it in `index.ts`, in the order of `help`. Its `help` is a line, or `{ coveredBy }` if another
+ *    command's line covers it.
+ * 4. Announce it in the conversation with `addLineTo` or `roomLine`. Every client shows a line of the kind
+ *    `room` as text; only what clients must distinguish needs a new kind in
+ *    `state/messages/message-codec.ts`. Refusals go in `REFUSALS` (`text/refusals.ts`), and the replies of
+ *    the protocol's part 1 in `protocol/replies.ts`.
+ * 5. To store something, see `state/records.ts`. To show it, extend its type in `views` and its text in
+ *    `views/lines.ts`.
+ * 6. Test its rule in `test/chat`, and add values to `test/chat/all-commands.ts`. If it affects delivery,
+ *    access or logins, add it to `test/simulation/oracle`.
  * 7. At its release, add it to docs/protocol.md and its bytes to `test/chat/commands/released-bytes.test.ts`.
  */
-import { command, refuse } from '../rules/command.ts';
+import { command, isRefusal, refuse } from '../rules/command.ts';
 import { doneInRoom, latestLineMs, roomLine, roomOfMember, refusePosting } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import { fault, isFault, lineReader } from '../schema/line.ts';
@@ -18,7 +26,7 @@ import { isOperatorOf } from '../state/conversation.ts';
 import { refusalText } from '../text/refusals.ts';
 
 const MAX_CHARACTERS = 250;
-const readRoom = lineReader('topic|#room');
+const parseRoom = lineReader('topic|#room');
 
 /** Sets the topic of a room. An empty one clears it. */
 export const topic = command('topic', {
@@ -27,33 +35,33 @@ export const topic = command('topic', {
   by: 'account',
   since: 2,
   needs: 'line',
-  decide(state, by, { room: name, topic: words }) {
-    const room = roomOfMember(state, by, name);
-    if ('result' in room) return room;
-    if (!isOperatorOf(room, by.index)) {
+  decide(state, caller, { room: name, topic: newTopic }) {
+    const room = roomOfMember(state, caller, name);
+    if (isRefusal(room)) return room;
+    if (!isOperatorOf(room, caller.index)) {
       if (room.topics === 'operators') return refuse('not-an-operator', room.name);
       // Every member sees a new topic like a message, so it needs the right to post.
-      const refusal = refusePosting(room, by);
+      const refusal = refusePosting(room, caller);
       if (refusal !== null) return refusal;
     }
-    const action = words === '' ? 'topic-cleared' : 'topic-set';
+    const action = newTopic === '' ? 'topic-cleared' : 'topic-set';
     return doneInRoom(state, latestLineMs(state, room), action, room.name, '', [
-      { kind: 'setTopic', room: room.index, topic: words },
-      roomLine(room.index, by, 'topic', words),
+      { kind: 'setTopic', room: room.index, topic: newTopic },
+      roomLine(room.index, caller, 'topic', newTopic),
     ]);
   },
 
   line: 'topic|#room|text',
   read(rest) {
-    const found = readRoom(rest);
+    const found = parseRoom(rest);
     if (isFault(found)) return found;
     const room = String(found['room']);
     const bar = rest?.indexOf('|') ?? -1;
     if (bar === -1) return fault(`the topic is missing, as in topic|${room}|text; topic|${room}| clears it`);
-    const words = rest?.slice(bar + 1) ?? '';
-    return words.length > MAX_CHARACTERS
+    const newTopic = rest?.slice(bar + 1) ?? '';
+    return newTopic.length > MAX_CHARACTERS
       ? fault(refusalText('too-long', { subject: 'the topic', limit: MAX_CHARACTERS }))
-      : { room, topic: words };
+      : { room, topic: newTopic };
   },
   help: 'set the topic; invite|#room|name, remove|#room|name, owner|#room|name',
   terminal: {

@@ -1,20 +1,20 @@
-import { command } from '../rules/command.ts';
+import { command, isRefusal } from '../rules/command.ts';
 import { doneInRoom, latestLineMs, memberForOwner, roomLine } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 
-/** Transfers a room from its owner to another member. */
+/** Transfers a room from its owner to another member. The stored kind is `hand-on`. */
 export const transferOwnership = command('hand-on', {
   code: 15,
   fields: { room: text, name: text },
   by: 'account',
   since: 2,
-  decide(state, by, body) {
-    const found = memberForOwner(state, by, body);
-    if ('result' in found) return found;
+  decide(state, caller, body) {
+    const found = memberForOwner(state, caller, body);
+    if (isRefusal(found)) return found;
     const { room, person } = found;
     return doneInRoom(state, latestLineMs(state, room), 'handed-on', room.name, person.name, [
       { kind: 'setOwner', room: room.index, owner: person.index },
-      roomLine(room.index, by, 'owner', person.name),
+      roomLine(room.index, caller, 'owner', person.name),
     ]);
   },
 

@@ -2,12 +2,13 @@ import { command } from '../rules/command.ts';
 import { setBlock } from '../rules/messages.ts';
 import { text } from '../schema/field.ts';
 
+/** Ends a block against a user. Lines that they wrote while blocked stay hidden. */
 export const unblock = command('unblock', {
   code: 21,
   fields: { name: text },
   by: 'account',
   since: 2,
-  decide: (state, by, { name }) => setBlock(state, by, name, 'unblocked'),
+  decide: (state, caller, { name }) => setBlock(state, caller, name, 'unblocked'),
 
   line: 'unblock|name',
   help: { besides: 'block|name' },

@@ -1,61 +1,62 @@
-import { changeNothing, internalCommand } from '../rules/command.ts';
+import { internalCommand } from '../rules/command.ts';
 import { list, text } from '../schema/field.ts';
 import type { ConversationIndex } from '../ids.ts';
 import { importedEnd } from '../state/changes/imported.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { wallTimeNow } from '../state/conversation-tables.ts';
+import { operatorResult } from '../state/result.ts';
+import { auditChange } from '../rules/audit.ts';
 
-/** The most lines of direct messages that one command removes. A room's lines are removed gradually after the room is deleted. */
+/**
+ * The maximum number of lines that one command removes from direct conversations. Rooms do not count, because
+ * a room is deleted at once and its lines are removed later.
+ */
 const MAX_LINES = 1_000;
 
 /**
- * Deletes imported conversations, unless a user has written there since. Long direct conversations take several of these commands. The result counts
- * the deleted conversations, and the audit log gets one entry.
+ * Undoes an import by deleting its conversations, except those in which a user has written since. A long
+ * direct conversation is deleted only when its last line is gone, which takes several of these commands. The
+ * result counts the deleted conversations, and the audit log gets one entry. The stored kind is `unbring`.
  */
 export const undoImport = internalCommand('unbring', {
   code: 85,
-  /** `by` names the operator, and `from` the export, for the audit log. `origins` are the conversations' IDs in the export. */
-  fields: { by: text, from: text, origins: list(text) },
+  fields: {
+    /** The operator's name, for the audit log. */
+    by: text,
+    /** The export's name, for the audit log. */
+    from: text,
+    /** The IDs that the conversations had in the export. */
+    origins: list(text),
+  },
   by: 'node',
   since: 5,
-  decide(state, _node, { by, from, origins }) {
-    const { conversations, people } = state;
+  decide(state, _node, { by: operator, from: exportName, origins }) {
+    const { conversations } = state;
     const changes: Change[] = [];
-    let count = 0;
-    let budget = MAX_LINES;
+    let deletedCount = 0;
+    let lineBudget = MAX_LINES;
     for (const origin of new Set(origins)) {
       const index = conversations.findByOrigin(origin);
-      if (index === undefined || budget === 0 || hasLocalPosts(state, index)) continue;
-      const isPair = conversations.table.get(index)?.kind === 'pair';
-      const lines = isPair ? conversations.lines.size(index) : 0;
-      changes.push(
-        ...state.hooksIn.of(index).map(({ account }): Change => ({ kind: 'deleteHookBot', bot: account })),
-        { kind: 'removeImported', conversation: index, max: budget },
-      );
-      if (lines <= budget) count += 1;
-      budget -= Math.min(budget, lines);
+      if (index === undefined || lineBudget === 0 || hasLocalPosts(state, index)) continue;
+      const isDirect = conversations.table.get(index)?.kind === 'pair';
+      const lineCount = isDirect ? conversations.lines.size(index) : 0;
+      // A room's webhooks are deleted with it.
+      for (const hook of state.hooksIn.of(index)) changes.push({ kind: 'deleteHookBot', bot: hook.account });
+      changes.push({ kind: 'removeImported', conversation: index, max: lineBudget });
+      if (lineCount <= lineBudget) deletedCount += 1;
+      lineBudget -= Math.min(lineBudget, lineCount);
     }
-    const subject = `${count} ${count === 1 ? 'conversation' : 'conversations'}`;
-    const result = { kind: 'ordered', subject, count } as const;
-    if (changes.length === 0) return changeNothing(result);
-    const number = people.deedsEver + 1;
-    const auditEntry = {
-      number,
-      atMs: wallTimeNow(state),
-      by,
-      what: 'delete',
-      subject,
-      note: `from ${from}`,
-    } as const;
-    return {
-      result,
-      changes: count === 0 ? changes : [...changes, { kind: 'appendAudit', entry: auditEntry }],
-    };
+    const subject = `${deletedCount} ${deletedCount === 1 ? 'conversation' : 'conversations'}`;
+    if (deletedCount > 0)
+      changes.push(auditChange(state, { by: operator, what: 'delete', subject, note: `from ${exportName}` }));
+    return { result: operatorResult(subject, deletedCount), changes };
   },
 });
 
-/** Whether a user has written in the conversation since its import. */
+/**
+ * Whether a user has written in the conversation since its import, so that its last line is not the last
+ * imported one.
+ */
 function hasLocalPosts(state: ChatState, index: ConversationIndex): boolean {
   const { importedMs, lastMs } = importedEnd(state, index);
   return importedMs !== lastMs;

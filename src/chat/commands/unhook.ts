@@ -1,10 +1,10 @@
-import { command } from '../rules/command.ts';
+import { command, isRefusal } from '../rules/command.ts';
 import { roomOfOperator, deleteHook } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import { isFault, lineReader } from '../schema/line.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
 
-const readHook = lineReader('unhook|#room|name');
+const parseHook = lineReader('unhook|#room|name');
 
 /** Deletes a webhook and its bot. The bot's messages are kept. */
 export const unhook = command('unhook', {
@@ -12,14 +12,14 @@ export const unhook = command('unhook', {
   fields: { room: text, name: text },
   by: 'account',
   since: 4,
-  decide(state, by, { room: roomName, name }) {
-    const room = roomOfOperator(state, by, roomName);
-    return 'result' in room ? room : deleteHook(state, room, by, name);
+  decide(state, caller, { room: roomName, name }) {
+    const room = roomOfOperator(state, caller, roomName);
+    return isRefusal(room) ? room : deleteHook(state, room, caller, name);
   },
 
   line: 'unhook|#room|name',
   read(rest) {
-    const found = readHook(rest);
+    const found = parseHook(rest);
     return isFault(found) ? found : { room: String(found['room']), name: hookOf(String(found['name'])) };
   },
   help: { besides: 'hook|#room|name|code' },

@@ -1,4 +1,4 @@
-import { command, done, refuse } from '../rules/command.ts';
+import { command, done, isRefusal, refuse } from '../rules/command.ts';
 import { message } from '../schema/field.ts';
 import { isPinned } from '../state/message-metadata.ts';
 import { mayPin } from './pin.ts';
@@ -10,11 +10,11 @@ export const unpin = command('unpin', {
   fields: { message },
   by: 'account',
   since: 4,
-  decide(state, by, { message: id }) {
-    const subject = findReactableMessage(state, by, id);
-    if ('result' in subject) return subject;
-    const { conversation } = subject;
-    if (conversation.kind === 'room' && !mayPin(conversation, by.index))
+  decide(state, caller, { message: id }) {
+    const target = findReactableMessage(state, caller, id);
+    if (isRefusal(target)) return target;
+    const { conversation } = target;
+    if (conversation.kind === 'room' && !mayPin(conversation, caller.index))
       return refuse('not-an-operator', conversation.name);
     const { index } = conversation;
     return done(

@@ -1,22 +1,27 @@
-import { command, done } from '../rules/command.ts';
+import { command, done, isRefusal } from '../rules/command.ts';
 import { message, text } from '../schema/field.ts';
 import { findVisibleMessage } from './subject.ts';
 
-/** Removes the caller's reaction from a message's metadata (its `margin`). Does nothing if there is none. */
+/**
+ * Removes the caller's reaction from a message's metadata. Does nothing if there is none. A reaction's `by`
+ * lists the accounts that chose its emoji.
+ */
 export const unreact = command('unreact', {
   code: 43,
   fields: { message, emoji: text },
   by: 'account',
   since: 4,
-  decide(state, by, { message: id, emoji }) {
-    const subject = findVisibleMessage(state, by, id);
-    if ('result' in subject) return subject;
+  decide(state, caller, { message: id, emoji }) {
+    const target = findVisibleMessage(state, caller, id);
+    if (isRefusal(target)) return target;
     const replyFields = { subject: `${id}`, id };
     const metadata = state.messageMetadata.get(id);
-    const same = metadata?.reactions.find((it) => it.emoji === emoji && it.by.includes(by.index));
-    if (metadata === undefined || same === undefined) return done('unreacted', replyFields, []);
+    const existing = metadata?.reactions.find((it) => it.emoji === emoji && it.by.includes(caller.index));
+    if (metadata === undefined || existing === undefined) return done('unreacted', replyFields, []);
     const reactions = metadata.reactions
-      .map((it) => (it === same ? { emoji, by: it.by.filter((account) => account !== by.index) } : it))
+      .map((it) =>
+        it === existing ? { emoji, by: it.by.filter((account) => account !== caller.index) } : it,
+      )
       .filter((it) => it.by.length > 0);
     return done('unreacted', replyFields, [{ kind: 'setMetadata', metadata: { ...metadata, reactions } }]);
   },

@@ -3,7 +3,10 @@ import { fault } from '../schema/line.ts';
 
 const BYTES = /^(?:0|[1-9][0-9]{0,14})$/;
 
-/** Requests permission to upload a file of this size. The reply is a signed token (ticket) for `POST /files`, which any node accepts. */
+/**
+ * Requests permission to upload a file of this size. The node replies with an upload ticket, a signed token
+ * for `POST /files` that any node accepts.
+ */
 export const upload = question<'upload', { readonly bytes: number }>('upload', {
   line: 'upload|81234',
   read: (rest) =>

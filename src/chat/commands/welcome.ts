@@ -18,36 +18,36 @@ export const welcome = command('welcome', {
   by: 'account',
   since: 4,
   needs: 'line',
-  decide(state, by) {
+  decide(state, caller) {
     const joined: string[] = [];
     const changes: Change[] = [];
-    let created = 0;
+    let createdCount = 0;
     // Two names may resolve to the same room.
-    const known = new Set<string | number>();
-    const names = state.people.personOf(by.index).isBot ? [] : welcomeRooms(state);
+    const seenRooms = new Set<string | number>();
+    const names = state.people.personOf(caller.index).isBot ? [] : welcomeRooms(state);
     for (const name of names) {
-      if (
-        state.conversations.membershipsOf(by.index, 'rooms') + joined.length >=
-        state.conversations.limits.roomsOfAccount
-      )
-        break;
+      const roomCount = state.conversations.membershipsOf(caller.index, 'rooms') + joined.length;
+      if (roomCount >= state.conversations.limits.roomsOfAccount) break;
       const room = findRoom(state, name);
       const key = room?.index ?? nameKey(name);
-      if (known.has(key)) continue;
-      known.add(key);
-      if (room === null && !mayCreate(state, by, name, created)) continue;
-      if (room !== null && !canJoin(state, by, room)) continue;
-      const index = room?.index ?? conversationIndex(state.conversations.ever + 1 + created);
+      if (seenRooms.has(key)) continue;
+      seenRooms.add(key);
+      if (room === null && !mayCreate(state, caller, name, createdCount)) continue;
+      if (room !== null && !canJoin(state, caller, room)) continue;
+      const index = room?.index ?? conversationIndex(state.conversations.ever + 1 + createdCount);
       if (room === null) {
-        const roomSettings = { entry: 'open', shows: 'all', owner: by.index } as const;
+        const roomSettings = { entry: 'open', shows: 'all', owner: caller.index } as const;
         changes.push({ kind: 'addRoom', room: { name, ...roomSettings } });
-        created += 1;
+        createdCount += 1;
       }
-      changes.push(addMember(state, index, by.index, joined.length), roomLine(index, by, 'joined', ''));
+      changes.push(
+        addMember(state, index, caller.index, joined.length),
+        roomLine(index, caller, 'joined', ''),
+      );
       joined.push(room?.name ?? name);
     }
     return joined.length === 0
-      ? done('not-welcomed', { subject: by.name }, [])
+      ? done('not-welcomed', { subject: caller.name }, [])
       : done('welcomed', { subject: joined.join(', ') }, changes);
   },
 
@@ -60,25 +60,25 @@ export const welcome = command('welcome', {
   },
 });
 
-type By = Readonly<Account>;
+type ReadonlyAccount = Readonly<Account>;
 
 /**
  * Whether a missing welcome room may be created. Without configured welcome rooms, only a cluster with no rooms gets one. `pendingRooms` counts the rooms
  * that this command already creates.
  */
-function mayCreate(state: ChatState, by: By, name: string, pendingRooms: number): boolean {
+function mayCreate(state: ChatState, caller: ReadonlyAccount, name: string, pendingRooms: number): boolean {
   const { conversations, settings } = state;
   if (conversations.rooms + pendingRooms >= conversations.limits.rooms) return false;
   if (!settings.has(WELCOME) && conversations.rooms > 0) return false;
-  return checkRoomQuota(state, by.index, name, pendingRooms) === null;
+  return checkRoomQuota(state, caller.index, name, pendingRooms) === null;
 }
 
 function canJoin(
   { conversations }: ChatState,
-  by: By,
+  caller: ReadonlyAccount,
   { places, entry, members }: NonNullable<ReturnType<typeof findRoom>>,
 ): boolean {
-  const membership = places.get(by.index)?.kind ?? 'none';
+  const membership = places.get(caller.index)?.kind ?? 'none';
   const mayJoin = membership === 'invited' || (membership === 'none' && entry === 'open');
   return mayJoin && members < conversations.limits.roomMembers;
 }

@@ -4,11 +4,14 @@ import { Person } from '../state/people.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { DAY_MS, passwordInstructions, newName, order, passwordDays } from './order.ts';
 
-/** Creates an account with a one-time password. The user has `forMs` to replace it with their own. */
+/**
+ * The operator command that creates an account with a one-time password. The user has `forMs` to replace it
+ * with their own.
+ */
 export const add = order('add', {
   fields: { name: text, passwordHash: text, forMs: whole },
-  decide(state, { name, passwordHash, forMs }, from) {
-    const decision = createAccount(state, from, { name, passwordHash });
+  decide(state, { name, passwordHash, forMs }, source) {
+    const decision = createAccount(state, source, { name, passwordHash });
     if (decision.result.kind !== 'created') return decision;
     const person = {
       ...Person.create({ account: state.nextAccount }),

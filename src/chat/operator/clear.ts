@@ -2,6 +2,7 @@ import { changeNothing } from '../rules/command.ts';
 import { text, word } from '../schema/field.ts';
 import { withAccount, oneOfWords, order } from './order.ts';
 import { UNREAD_MAIL, unreadOf } from './unread-mail.ts';
+import { operatorResult } from '../state/result.ts';
 
 /** Deletes a batch of an account's undelivered direct messages, either those to it (`kept`) or those from it (`sent`). */
 export const clear = order('clear', {
@@ -9,8 +10,8 @@ export const clear = order('clear', {
   decide: withAccount((state, account, { mail: which }) => {
     const mail = unreadOf(state, account, which);
     const count = mail.length;
-    // The order is repeated until nothing is left, so a run that finds nothing gets no audit entry.
-    if (count === 0) return changeNothing({ kind: 'ordered', subject: account.name, count });
+    // The command is repeated until nothing is left, so a run that finds nothing gets no audit entry.
+    if (count === 0) return changeNothing(operatorResult(account.name, count));
     return { changes: [{ kind: 'dropMail', mail }], note: `${which} ${count}`, count };
   }),
 

@@ -6,7 +6,7 @@ import { withAccount, order, webhookReminder } from './order.ts';
 /** Deletes an account. It is first logged out, its mailbox is emptied, and it starts to leave its rooms. */
 export const deletePerson = order('delete', {
   fields: { name: text },
-  decide: withAccount((state, account, _order, { at }) => ({
+  decide: withAccount((state, account, _command, { at }) => ({
     changes: [
       ...endLogins(account, 'deleted', null),
       { kind: 'emptyMailbox', account: account.index },

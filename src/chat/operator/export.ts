@@ -1,7 +1,10 @@
 import { text } from '../schema/field.ts';
 import { withAccount, order } from './order.ts';
 
-/** The order to export a user's data. It only writes the audit entry. `transport/http/admin/people-routes.ts` serves the data. */
+/**
+ * The operator command to export a user's data. It only writes the audit entry.
+ * `transport/http/admin/people-routes.ts` serves the data.
+ */
 export const exportPerson = order('export', {
   fields: { name: text },
   decide: withAccount(() => ({ changes: [] })),

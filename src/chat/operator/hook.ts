@@ -9,11 +9,11 @@ import { toOrderResult, order, words } from './order.ts';
 export const hook = order('hook', {
   since: 4,
   fields: { room: text, name: text, key: digest },
-  decide(state, { room: roomName, name, key }, _from, by) {
+  decide(state, { room: roomName, name, key }, _source, operator) {
     const room = findRoom(state, roomName);
     return room === null || isBeingImported(room)
       ? refuse('no-room', roomName)
-      : toOrderResult(makeHook(state, room, { index: 0, name: by }, { name, key }), room.name, name);
+      : toOrderResult(makeHook(state, room, { index: 0, name: operator }, { name, key }), room.name, name);
   },
 
   method: 'POST',

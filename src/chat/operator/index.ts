@@ -1,13 +1,13 @@
 /*
- * An order is a command from an operator of the cluster. Each is declared in one file, with its log fields, rule, route, reply and command line. To
- * add one, copy the most similar order, add its kind to `AUDIT_KINDS` (`state/people.ts`), and list it here.
+ * The commands of the cluster's operators. Each is declared in one file, with its log fields, rule, route,
+ * reply and command line. To add one, copy the most similar file, add its kind to `AUDIT_KINDS`
+ * (`state/people.ts`), and list it here.
  */
 import type { CommandSource, Decision } from '../rules/command.ts';
 import type { Codec } from '../schema/field.ts';
 import { oneOf, type ValuesOf } from '../schema/group.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { AUDIT_KINDS, type AuditKind } from '../state/people.ts';
-import { wallTimeNow } from '../state/conversation-tables.ts';
 import { add } from './add.ts';
 import { ban } from './ban.ts';
 import { clear } from './clear.ts';
@@ -29,8 +29,10 @@ import { unban } from './unban.ts';
 import { unhook } from './unhook.ts';
 import { purgeMessages } from './purge-messages.ts';
 import { welcome } from './welcome.ts';
+import { operatorResult } from '../state/result.ts';
+import { auditChange } from '../rules/audit.ts';
 
-/** All orders, as `conclave people` lists them. */
+/** All operator commands by their stored kinds, as `conclave people` lists them. */
 export const ORDERS = {
   add,
   reset,
@@ -56,40 +58,36 @@ export const ORDERS = {
   settings,
 } as const satisfies { readonly [Kind in AuditKind]: OrderKind<Kind> };
 
-type Orders = typeof ORDERS;
+type Declarations = typeof ORDERS;
 
-/** An order with its fields. Accounts are identified by name or ID. */
+/** An operator command with its fields. Accounts are identified by name or ID. */
 export type Order = {
-  [Kind in keyof Orders]: { readonly kind: Kind } & ValuesOf<Orders[Kind]['fields']>;
-}[keyof Orders];
+  [Kind in keyof Declarations]: { readonly kind: Kind } & ValuesOf<Declarations[Kind]['fields']>;
+}[keyof Declarations];
 
-/** The codec of orders. Each begins with the index of its kind in `AUDIT_KINDS`. */
+/** The codec of operator commands. Each begins with the index of its kind in `AUDIT_KINDS`. */
 export const order = oneOf(
-  'order',
+  'operatorCommand',
   Object.fromEntries(AUDIT_KINDS.map((kind) => [kind, ORDERS[kind].fields])),
 ) as unknown as Codec<Order>;
 
-/** Decides an order. A successful one gets an audit entry that names the operator. */
+/** Decides an operator command. A successful one gets an audit entry that names the operator. */
 export function decideOrder(
   state: ChatState,
   _ref: unknown,
-  { by, order }: { readonly by: string; readonly order: Order },
-  from: CommandSource,
+  { by: operator, order: command }: { readonly by: string; readonly order: Order },
+  source: CommandSource,
 ): Decision<never> {
-  const decide = ORDERS[order.kind].decide as (
+  const decide = ORDERS[command.kind].decide as (
     state: ChatState,
-    order: Order,
-    from: CommandSource,
-    by: string,
+    command: Order,
+    source: CommandSource,
+    operator: string,
   ) => OrderResult | Decision<never>;
-  const outcome = decide(state, order, from, by);
+  const outcome = decide(state, command, source, operator);
+  // A finished decision is a refusal, or a command that had nothing to do.
   if ('result' in outcome) return outcome;
   const { subject, changes, note = '', count = 0 } = outcome;
-  // `deed` is the stored name of an audit entry.
-  const number = state.people.deedsEver + 1;
-  const deed = { number, atMs: wallTimeNow(state), by, what: order.kind, subject, note };
-  return {
-    result: { kind: 'ordered', subject, count },
-    changes: [...changes, { kind: 'appendAudit', entry: deed }],
-  };
+  const audit = auditChange(state, { by: operator, what: command.kind, subject, note });
+  return { result: operatorResult(subject, count), changes: [...changes, audit] };
 }

@@ -1,3 +1,5 @@
+/* The operator commands for single sign-on, the mail server, and the email address of an account. */
+
 import { refuse } from '../rules/command.ts';
 import { refuseHookBot } from '../rules/rooms.ts';
 import { text, whole, word } from '../schema/field.ts';
@@ -131,8 +133,8 @@ export const address = order('address', {
   fields: { name: text, mail: text },
   decide: withAccount((state, account, { mail }) => {
     const { index } = account;
-    const bot = refuseHookBot(state, account);
-    if (bot !== null) return bot;
+    const botRefusal = refuseHookBot(state, account);
+    if (botRefusal !== null) return botRefusal;
     if (mail !== '' && !isMailAddress(mail)) return refuse('no-mail-address', mail);
     const others = mail === '' ? [] : state.people.byMail.of(mailKey(mail));
     if (others.some((it) => it.account !== index)) return refuse('mail-taken', mail);

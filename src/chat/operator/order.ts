@@ -1,3 +1,8 @@
+/*
+ * How operator commands are declared. An operator of the cluster runs them with `conclave people`, or over
+ * HTTP. See `ban.ts` for an example.
+ */
+
 import { changeNothing, refuse, type Decision, type CommandSource } from '../rules/command.ts';
 import type { Codecs, ValuesOf } from '../schema/group.ts';
 import type { Change } from '../state/changes/change.ts';
@@ -6,18 +11,21 @@ import { findAccount, type AuditKind } from '../state/people.ts';
 import type { PeopleViews } from '../views/people-views.ts';
 import type { Account } from '../state/records.ts';
 
-/** The outcome of a successful order, which is a command from an operator of the cluster. It is recorded in the audit log. */
+/** The outcome of a successful operator command. It is recorded in the audit log. */
 export interface OrderResult {
-  /** The account or other thing that the order changed. */
+  /** The account or other thing that the command changed. */
   readonly subject: string;
   readonly changes: readonly Change[];
   /** Details for the audit entry. */
   readonly note?: string;
-  /** How many items the order affected. */
+  /** How many items the command affected. */
   readonly count?: number;
 }
 
-/** A parameter of an order. It is passed in the HTTP body, or as an argument or option of `conclave people`. */
+/**
+ * A parameter of an operator command. It is passed in the HTTP body, or as an argument or option of
+ * `conclave people`.
+ */
 export interface Parameter<Value> {
   readonly type: 'new-name' | 'note' | 'addresses' | 'number' | 'word' | 'time' | 'secret';
   /** The default value. */
@@ -66,7 +74,7 @@ export const oneOfWords = <const Word extends string>(
   description: string,
 ): Parameter<Word> => ({ type: 'word', words, description });
 
-type OrderParameters = Readonly<Record<string, Parameter<never> | Parameter<unknown>>>;
+type ParameterTable = Readonly<Record<string, Parameter<never> | Parameter<unknown>>>;
 
 /** The parameter names in a path such as `/people/:name/ban`. */
 type PartsOf<Path extends string> = Path extends `${string}:${infer Part}/${infer Rest}`
@@ -75,45 +83,60 @@ type PartsOf<Path extends string> = Path extends `${string}:${infer Part}/${infe
     ? Part
     : never;
 
-/** The values passed to an order, from its path and its declared parameters. */
-type ArgumentsOf<Path extends string, G> = { readonly [Part in PartsOf<Path>]: string } & {
-  readonly [Name in keyof G]: G[Name] extends Parameter<infer Value> ? Value : never;
+/** The values passed to an operator command, from its path and its declared parameters. */
+type ArgumentsOf<Path extends string, Params> = { readonly [Part in PartsOf<Path>]: string } & {
+  readonly [Name in keyof Params]: Params[Name] extends Parameter<infer Value> ? Value : never;
 };
 
-/** The declaration of an order. It defines the log encoding, the rule, the HTTP route and the command line. */
-interface OrderDeclaration<F extends Codecs, Path extends string, G extends OrderParameters> {
+/**
+ * The declaration of an operator command. It defines the log encoding, the rule, the HTTP route and the
+ * command line.
+ */
+interface OperatorCommandSpec<F extends Codecs, Path extends string, Params extends ParameterTable> {
   /** The fields in the log, in their order there. */
   readonly fields: F;
-  /** The rule, which every replica runs. `by` is the operator's name. It returns a `Decision` for a refusal, which gets no audit entry. */
+  /**
+   * The rule, which every replica runs. `operator` is the operator's name. It returns a `Decision` for a
+   * refusal, which gets no audit entry.
+   */
   readonly decide: (
     state: ChatState,
-    order: ValuesOf<F>,
-    from: CommandSource,
-    by: string,
+    command: ValuesOf<F>,
+    source: CommandSource,
+    operator: string,
   ) => OrderResult | Decision<never>;
 
-  /** The version of the rules that introduced the order. Defaults to `FIRST_SINCE`. Operators are not offered the order before that version is released. */
+  /**
+   * The version of the rules that introduced the command. Defaults to `FIRST_VERSION`. Operators are not
+   * offered the command before that version is released.
+   */
   readonly since?: number;
-  /** The HTTP method of the order's route. */
+  /** The HTTP method of the command's route. */
   readonly method: 'POST' | 'DELETE';
   /** The HTTP route. */
   readonly path: Path;
-  /** The usage in `conclave people`. Parameters that are not named here become options. Empty if the order has its own command and route. */
+  /**
+   * The usage in `conclave people`. Parameters that are not named here become options. Empty if the command
+   * has a subcommand and route of its own.
+   */
   readonly words: string;
   /** The help text in `conclave people`. */
   readonly help: string;
   /** The parameters, by name. Those in `path` need no declaration. */
-  readonly parameters?: G;
+  readonly parameters?: Params;
   /** The kind of secret that the node generates. It is shown once, and only its hash is stored. */
   readonly secret?: 'password' | 'code' | 'hook';
-  /** The timeout, for an order that takes longer than a few seconds. */
+  /** The timeout, for a command that takes longer than a few seconds. */
   readonly timeoutMs?: number;
   /** Whether the response includes `count`, for scripts. */
   readonly returnsCount?: true;
-  /** Checks the order before the node submits it, for input that released rules wrongly accept. Returns the reason as the end of a sentence, or null. */
-  readonly validate?: (order: ValuesOf<F>, views: PeopleViews) => string | null;
+  /**
+   * Checks the command before the node submits it, for input that released rules wrongly accept. Returns the
+   * reason as the end of a sentence, or null.
+   */
+  readonly validate?: (command: ValuesOf<F>, views: PeopleViews) => string | null;
   /** Builds the log fields from the parameters. `secretHash` is the hash of the generated secret. */
-  readonly toFields: (args: ArgumentsOf<Path, G>, secretHash: string) => ValuesOf<F>;
+  readonly toFields: (args: ArgumentsOf<Path, Params>, secretHash: string) => ValuesOf<F>;
   /** Builds the message for the operator. `page` is the web page's URL, if there is one. */
   readonly formatReply: (
     done: {
@@ -126,16 +149,18 @@ interface OrderDeclaration<F extends Codecs, Path extends string, G extends Orde
       /** The webhooks that the affected user has created. */
       readonly webhooks: readonly { readonly room: string; readonly name: string }[];
     },
-    args: ArgumentsOf<Path, G>,
+    args: ArgumentsOf<Path, Params>,
   ) => string;
 }
 
-/** The first version of the rules that has orders. */
-const FIRST_SINCE = 3;
+/** The first version of the rules that has operator commands. */
+const FIRST_VERSION = 3;
 
-/** A declared order. Its argument types are erased, so that different orders fit in one table. */
+/**
+ * A declared operator command. Its argument types are erased, so that different commands fit in one table.
+ */
 export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs = Codecs> extends Omit<
-  OrderDeclaration<F, string, OrderParameters>,
+  OperatorCommandSpec<F, string, ParameterTable>,
   'decide' | 'toFields' | 'formatReply' | 'fields' | 'validate' | 'since'
 > {
   readonly kind: Kind;
@@ -143,43 +168,46 @@ export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs 
   readonly fields: F;
   readonly decide: (
     state: ChatState,
-    order: never,
-    from: CommandSource,
-    by: string,
+    command: never,
+    source: CommandSource,
+    operator: string,
   ) => OrderResult | Decision<never>;
-  readonly validate?: (order: never, views: PeopleViews) => string | null;
+  readonly validate?: (command: never, views: PeopleViews) => string | null;
   readonly toFields: (args: never, secretHash: string) => ValuesOf<F>;
   readonly formatReply: (done: never, args: never) => string;
 }
 
-/** Declares an order. */
+/** Declares an operator command. */
 export const order = <
   const Kind extends AuditKind,
   F extends Codecs,
   const Path extends string,
-  G extends OrderParameters,
+  Params extends ParameterTable,
 >(
   kind: Kind,
-  declared: OrderDeclaration<F, Path, G>,
-): OrderKind<Kind, F> => ({ kind, since: FIRST_SINCE, ...declared });
+  declared: OperatorCommandSpec<F, Path, Params>,
+): OrderKind<Kind, F> => ({ kind, since: FIRST_VERSION, ...declared });
 
-/** Wraps the rule of an order that names an account, and refuses the order if the account does not exist. */
+/**
+ * Wraps the rule of an operator command that names an account, and refuses the command if the account does
+ * not exist.
+ */
 export const withAccount =
-  <Order extends { readonly name: string }>(
+  <Body extends { readonly name: string }>(
     decide: (
       state: ChatState,
       account: Readonly<Account>,
-      order: Order,
-      from: CommandSource,
+      command: Body,
+      source: CommandSource,
     ) => Omit<OrderResult, 'subject'> | Decision<never>,
   ) =>
-  (state: ChatState, order: Order, from: CommandSource): OrderResult | Decision<never> => {
-    const account = findAccount(state, order.name);
-    if (account === undefined) return refuse('no-person', order.name);
-    return { subject: account.name, ...decide(state, account, order, from) };
+  (state: ChatState, command: Body, source: CommandSource): OrderResult | Decision<never> => {
+    const account = findAccount(state, command.name);
+    if (account === undefined) return refuse('no-person', command.name);
+    return { subject: account.name, ...decide(state, account, command, source) };
   };
 
-/** Converts a command's decision to the outcome of an order. */
+/** Converts the decision of a user's command to the outcome of an operator command. */
 export const toOrderResult = (
   { result, changes }: Decision,
   subject: string,

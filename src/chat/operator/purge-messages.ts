@@ -4,10 +4,12 @@ import { text, whole } from '../schema/field.ts';
 import { isoTime } from '../text/search-terms.ts';
 import { withRoomPrefix } from './hook.ts';
 import { withAccount, note, order, time } from './order.ts';
+import { operatorResult } from '../state/result.ts';
 
 /**
- * The order to purge an account's messages. It only writes the audit entry, and the node then removes the messages with separate commands. The node
- * counts the matching messages first, and passes the count as `found`.
+ * The operator command to purge an account's messages. Its stored kind and its subcommand are `unsay`. It
+ * only writes the audit entry, and the node then removes the messages with separate commands. The node counts
+ * the matching messages first, and passes the count as `found`.
  */
 export const purgeMessages = order('unsay', {
   since: 5,
@@ -15,7 +17,7 @@ export const purgeMessages = order('unsay', {
   decide: withAccount((state, account, { room: roomName, sinceMs, found }) => {
     const room = roomName === '' ? null : findRoom(state, roomName);
     if (roomName !== '' && room === null) return refuse('no-room', roomName);
-    if (found === 0) return changeNothing({ kind: 'ordered', subject: account.name, count: 0 });
+    if (found === 0) return changeNothing(operatorResult(account.name, 0));
     const where = room === null ? '' : ` in ${room.name}`;
     const since = sinceMs === 0 ? '' : ` since ${isoTime(sinceMs)}`;
     return { changes: [], note: `${found}${where}${since}`, count: found };

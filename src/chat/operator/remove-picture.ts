@@ -2,6 +2,7 @@ import { changeNothing } from '../rules/command.ts';
 import { text } from '../schema/field.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import { withAccount, order } from './order.ts';
+import { operatorResult } from '../state/result.ts';
 
 /** Removes an account's picture. The user can set another one, unless the account is banned. */
 export const removePicture = order('remove-picture', {
@@ -10,7 +11,7 @@ export const removePicture = order('remove-picture', {
   decide: withAccount((state, { index, name }) =>
     state.pictures.has(index)
       ? { changes: [{ kind: 'setPicture', account: index, file: null }], count: 1 }
-      : changeNothing({ kind: 'ordered', subject: name, count: 0 }),
+      : changeNothing(operatorResult(name, 0)),
   ),
 
   method: 'DELETE',

@@ -7,12 +7,12 @@ import { withAccount, DAY_MS, passwordInstructions, order, passwordDays } from '
 export const reset = order('reset', {
   fields: { name: text, passwordHash: text, forMs: whole },
   decide: withAccount((state, account, { passwordHash, forMs }) => {
-    const bot = refuseHookBot(state, account);
-    if (bot !== null) return bot;
+    const botRefusal = refuseHookBot(state, account);
+    if (botRefusal !== null) return botRefusal;
     const before = state.people.personOf(account.index);
-    // The operator has verified the user, which counts as a fresh single sign-on. `company` is the identity for that, and `companyMs` its time.
-    const companyMs = before.company === '' ? 0 : state.atMs;
-    const person = { ...before, companyMs, chooseUntilMs: state.atMs + forMs };
+    // The operator has verified the user, which counts as a fresh single sign-on.
+    const ssoLoginMs = before.company === '' ? 0 : state.atMs;
+    const person = { ...before, companyMs: ssoLoginMs, chooseUntilMs: state.atMs + forMs };
     return {
       changes: [
         { kind: 'setPassword', account: account.index, passwordHash },

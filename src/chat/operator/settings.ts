@@ -11,6 +11,7 @@ import {
   sharedSettings,
 } from '../state/settings-and-hooks.ts';
 import { order } from './order.ts';
+import { operatorResult } from '../state/result.ts';
 
 const MAX_NOTE = 500;
 
@@ -33,16 +34,15 @@ export const settings = order('settings', {
   since: VERSION_WITH_SHARED_SETTINGS,
   fields: { values: list(group('sharedSetting', { name: text, value: optional(text) })) },
   decide(state, { values }) {
-    const after = new Map(sharedSettings(state));
+    const updated = new Map(sharedSettings(state));
     const isInitialCopy = values.some(({ name }) => name === MOVED_FROM);
     // The initial values are copied from one node's file. A late or repeated copy must not overwrite what an operator has changed since.
-    if (isInitialCopy && after.has(MOVED_FROM))
-      return changeNothing({ kind: 'ordered', subject: '', count: 0 });
+    if (isInitialCopy && updated.has(MOVED_FROM)) return changeNothing(operatorResult('', 0));
     for (const { name, value } of values)
-      if (value === null) after.delete(name);
-      else after.set(name, value);
+      if (value === null) updated.delete(name);
+      else updated.set(name, value);
     const isTooLong = values.some(({ name, value }) => (name + (value ?? '')).length > MAX_SHARED_CHARACTERS);
-    if (isTooLong || Math.max(values.length, after.size) > MAX_SHARED)
+    if (isTooLong || Math.max(values.length, updated.size) > MAX_SHARED)
       return changeNothing({ kind: 'unreadable' });
     const note = values.map(({ name, value }) => `${name}=${value ?? ''}`).join(' ');
     return {
@@ -53,7 +53,7 @@ export const settings = order('settings', {
     };
   },
 
-  // This order has its own route and command line, so the fields below are mostly placeholders.
+  // This command has its own route and command line, so the fields below are mostly placeholders.
   method: 'POST',
   path: '/settings',
   words: '',

@@ -1,6 +1,7 @@
 import { text } from '../schema/field.ts';
 import { withAccount, order } from './order.ts';
 
+/** The operator command that lifts the ban on an account. */
 export const unban = order('unban', {
   fields: { name: text },
   decide: withAccount((state, { index }) => {

@@ -9,11 +9,11 @@ import { toOrderResult, order } from './order.ts';
 export const unhook = order('unhook', {
   since: 4,
   fields: { room: text, name: text },
-  decide(state, { room: roomName, name }, _from, by) {
+  decide(state, { room: roomName, name }, _source, operator) {
     const room = findRoom(state, roomName);
     return room === null
       ? refuse('no-room', roomName)
-      : toOrderResult(deleteHook(state, room, { index: 0, name: by }, name), room.name, name);
+      : toOrderResult(deleteHook(state, room, { index: 0, name: operator }, name), room.name, name);
   },
 
   method: 'DELETE',

@@ -9,7 +9,7 @@ import type { MailboxEntry } from '../state/changes/mailbox.ts';
 export const UNREAD_MAIL = ['kept', 'sent'] as const;
 export type UnreadMail = (typeof UNREAD_MAIL)[number];
 
-/** The most messages that one command removes. The order is repeated to remove more. */
+/** The maximum number of messages that one command removes. The command is repeated to remove more. */
 export const MAX_CLEARED = 5_000;
 /** Replaces `MAX_CLEARED` from `VERSION_WITH_DEPARTURES` on. */
 const MAX_CLEARED_IN_STEPS = 500;
@@ -62,11 +62,12 @@ function collectUnreadSent(
       // Older messages are not counted per sender. `remaining` may never reach 0, because counted messages may have been removed since.
       if (id < people.countedFrom) return scanned;
       if (!messages.isWaiting(id)) continue;
-      // The recipient's mailbox shows who sent a line without a read of it, unless some of its mail is in flight.
-      const isKept = recipient.mailbox.has(id);
-      if (!isKept && (recipient.outstanding === 0 || messages.lineHead(id)?.sender !== sender)) continue;
+      // A message in the recipient's mailbox is from this sender, which saves reading it. Other messages are
+      // read only if the recipient has some in flight.
+      const isInMailbox = recipient.mailbox.has(id);
+      if (!isInMailbox && (recipient.outstanding === 0 || messages.lineHead(id)?.sender !== sender)) continue;
       remaining -= 1;
-      if (isKept) into.push({ account: recipient.index, message: id });
+      if (isInMailbox) into.push({ account: recipient.index, message: id });
     }
   }
   return scanned;
