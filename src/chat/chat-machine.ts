@@ -94,7 +94,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     this.#state = new Proxy(this.#state, { get: fail, set: fail });
   }
 
-  /** Views of everything that is currently stored. */
+  /** Views of everything that is currently stored, for exports and imports. */
   whole(): ExportViews {
     return new ExportViews(this.#state);
   }
@@ -159,12 +159,15 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return this.#state.rules;
   }
 
-  /** The limits in force. Before the cluster was founded they allow nothing. */
+  /** The limits in force. Before the cluster is bootstrapped, they allow nothing. */
   get limits(): ChatLimits {
     return this.#state.limits;
   }
 
-  /** Sets the limits from the founding entry. If it is unreadable, all limits stay 0, and every command that needs space is refused. */
+  /**
+   * Sets the limits from the cluster's bootstrap entry. If it is unreadable, all limits stay 0, and every
+   * command that needs space is refused.
+   */
   genesis(body: Uint8Array): void {
     const limits = decodeGenesis(body);
     if (limits !== null) applyChange(this.#state, { kind: 'setLimits', limits });
@@ -216,7 +219,8 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     this.#rulesOf(version);
     // Tests can supply their own list of rules, so features are detected by the rules themselves and not by the version number.
     const known = new Set(this.#rules.slice(0, version));
-    const supports = (since: number): boolean => RULES.slice(since - 1).some((rules) => known.has(rules));
+    const supports = (featureVersion: number): boolean =>
+      RULES.slice(featureVersion - 1).some((rules) => known.has(rules));
     const withPeople = supports(VERSION_WITH_PEOPLE);
     const withConversations = supports(VERSION_WITH_CONVERSATIONS);
     const withMetadata = supports(VERSION_WITH_METADATA);
@@ -265,6 +269,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return connection === undefined ? undefined : new ConnectionView(this.#state, connection);
   }
 
+  /** Returns the nodes whose connections may have new output, and clears that set. */
   takeConcerned(): Iterable<NodeId> {
     markReadersDirty(this.#state);
     const { dirtyNodes } = this.#state;
@@ -280,10 +285,10 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
    */
   takeChangedConnections(node: NodeId): readonly ConnectionNumber[] {
     markReadersDirty(this.#state);
-    const touched = this.#state.nodes.get(node)?.dirtyConnections;
-    if (touched === undefined || touched.size === 0) return [];
-    const numbers = [...touched].sort((a, b) => a - b);
-    touched.clear();
+    const dirty = this.#state.nodes.get(node)?.dirtyConnections;
+    if (dirty === undefined || dirty.size === 0) return [];
+    const numbers = [...dirty].sort((a, b) => a - b);
+    dirty.clear();
     return numbers;
   }
 
@@ -294,11 +299,15 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   /** Returns the stored result of a client's numbered request, if the fingerprint shows that it is the same request. */
   storedResult(key: ClientKey, { number, fingerprint }: ClientRequest): ChatResult | undefined {
     const client = this.#state.clients.get(key);
-    const before = client?.results.get(number);
-    if (client === undefined || before?.fingerprint !== fingerprint) return undefined;
-    return replayResult(this.#state, client, number, before);
+    const stored = client?.results.get(number);
+    if (client === undefined || stored?.fingerprint !== fingerprint) return undefined;
+    return replayResult(this.#state, client, number, stored);
   }
 
+  /**
+   * The data that a node needs to check a password for this account ID. A one-time password serves only
+   * `once`.
+   */
   credentialById(id: string): CredentialView | undefined {
     const account = accountWithId(this.#state, id);
     if (account === undefined) return undefined;
@@ -323,6 +332,10 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return this.#state.clients.get(client)?.boundTo === account;
   }
 
+  /**
+   * The connection that is logged in as the account without a client (without `hello`); null if there is
+   * none.
+   */
   plainLoginOf(account: AccountIndex): ConnectionRef | null {
     const session = this.#state.accounts.get(account)?.session;
     return session?.kind === 'connection' ? session.at : null;
@@ -332,6 +345,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return this.#state.nameList.freeze();
   }
 
+  /** Views of rooms and history. Null before version 2 of the rules, which sets `firstLine`. */
   conversations(): ConversationViews | null {
     if (this.#state.conversations.firstLine === 0) return null;
     if (this.#conversations?.isViewOf(this.#state) !== true)
@@ -339,11 +353,17 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return this.#conversations;
   }
 
+  /**
+   * Views of users, invitations and the audit log. Null before version 3 of the rules, which sets
+   * `countedFrom`.
+   */
   people(): PeopleViews | null {
     return this.#state.people.countedFrom === 0 ? null : new PeopleViews(this.#state);
   }
 
-  /** Views of webhooks and push notifications. Null before version 4 of the rules, which begins at `marginsFrom`. */
+  /**
+   * Views of webhooks and push notifications. Null before version 4 of the rules, which sets `metadataFrom`.
+   */
   outside(): OutsideViews | null {
     if (this.#state.conversations.marginsFrom === 0) return null;
     if (this.#integrations?.isViewOf(this.#state) !== true)
@@ -351,6 +371,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return this.#integrations;
   }
 
+  /** Views of stored files. Null before version 4 of the rules. */
   files(): FileViews | null {
     return this.#state.conversations.marginsFrom === 0 ? null : new FileViews(this.#state);
   }

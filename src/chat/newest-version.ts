@@ -1,7 +1,8 @@
 /**
- * The newest released version of the rules, the code that decides commands (`rules.ts`). Features of later versions are disabled in the rules,
- * refused by nodes, and absent from the help. To try them, use `test/support/trial-copy.sh` with a new cluster, because data stored by unreleased
- * rules may become unreadable.
+ * The newest released version of the rules, the code that decides commands (`versions.ts`). Features of later
+ * versions are disabled in the rules, refused by nodes, and absent from the help. To try them, use
+ * `test/support/trial-copy.sh` with a new cluster, because data stored by unreleased rules may become
+ * unreadable.
  */
 export const NEWEST = 6;
 

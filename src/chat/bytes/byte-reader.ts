@@ -17,23 +17,23 @@ class ShortTextCache {
     const length = end - start;
     if (length > MAX_BYTES) return null;
     let hash = length;
-    let seen = 0;
+    let allBits = 0;
     for (let at = start; at < end; at++) {
       const byte = bytes[at] ?? 0;
-      seen |= byte;
+      allBits |= byte;
       hash = Math.imul(hash ^ byte, 0x01000193);
     }
-    if (seen >= 0x80) return null;
+    if (allBits >= 0x80) return null;
     const slot = (hash ^ (hash >>> 15)) & (SLOTS - 1);
-    const known = this.#texts[slot] ?? '';
-    if (known.length === length && this.#isAt(slot, bytes, start, length)) return known;
+    const cached = this.#texts[slot] ?? '';
+    if (cached.length === length && this.#slotMatches(slot, bytes, start, length)) return cached;
     const text = bytes.toString('latin1', start, end);
     this.#texts[slot] = text;
     this.#bytes.set(bytes.subarray(start, end), slot * MAX_BYTES);
     return text;
   }
 
-  #isAt(slot: number, bytes: Buffer, start: number, length: number): boolean {
+  #slotMatches(slot: number, bytes: Buffer, start: number, length: number): boolean {
     const from = slot * MAX_BYTES;
     for (let i = 0; i < length; i++) if (bytes[start + i] !== this.#bytes[from + i]) return false;
     return true;
@@ -114,8 +114,8 @@ export class ByteReader {
   name(): string {
     const length = this.whole();
     const start = this.#take(length);
-    const known = shortTextCache.find(this.#bytes, start, this.#offset);
-    return known ?? this.#decodeStrict(start);
+    const cached = shortTextCache.find(this.#bytes, start, this.#offset);
+    return cached ?? this.#decodeStrict(start);
   }
 
   /** Reads a text that was validated as UTF-8 before it was stored. Bytes that have been damaged since become U+FFFD instead of causing an error. */

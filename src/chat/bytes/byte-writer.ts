@@ -63,7 +63,7 @@ export class ByteWriter {
 
   /** Writes a text as UTF-8, prefixed with its length in bytes. A lone surrogate is written as U+FFFD. */
   text(value: string): void {
-    if (value.length <= SHORT_TEXT && this.#shortAscii(value)) return;
+    if (value.length <= SHORT_TEXT && this.#tryWriteShortAscii(value)) return;
     this.#reserve(LENGTH_BYTES + 3 * value.length);
     // Leaves space for the length prefix of an ASCII text, and moves the bytes if the real prefix is longer.
     const at = this.#length + varintBytes(value.length);
@@ -93,7 +93,10 @@ export class ByteWriter {
       this.#bytes[this.#length++] = Number.parseInt(value.slice(at, at + 2), 16);
   }
 
-  /** Copies raw bytes whose memory was allocated by `allocateUncounted`. */
+  /**
+   * Copies raw bytes from memory that `allocateUncounted` returned, which V8 does not count towards garbage
+   * collection.
+   */
   copyUncounted(bytes: BytesInPlace): void {
     const length = bytes.end - bytes.start;
     this.#reserve(length);
@@ -102,8 +105,11 @@ export class ByteWriter {
     this.#length += length;
   }
 
-  /** A fast path for nearly every name, which avoids the encoder's fixed cost. */
-  #shortAscii(value: string): boolean {
+  /**
+   * A fast path for nearly every name, which avoids the encoder's fixed cost. Returns false if the text is
+   * not ASCII.
+   */
+  #tryWriteShortAscii(value: string): boolean {
     this.#reserve(value.length + 1);
     let at = this.#length;
     this.#bytes[at++] = value.length;
@@ -116,8 +122,8 @@ export class ByteWriter {
     return true;
   }
 
-  #reserve(more: number): void {
-    const needed = this.#length + more;
+  #reserve(extraBytes: number): void {
+    const needed = this.#length + extraBytes;
     if (needed <= this.#bytes.length) return;
     // Bytes that were taken stay in the old slab; the command that is being written moves to a new one.
     const slab = Buffer.allocUnsafeSlow(Math.max(SLAB_BYTES, (needed - this.#start) * 2));

@@ -1,3 +1,8 @@
+/*
+ * The basic field types from which commands and records are declared. A field can write, read and hash its
+ * value.
+ */
+
 import { wordAt, type ByteReader } from '../bytes/byte-reader.ts';
 import { plainText, type ByteWriter, type TextInPlace } from '../bytes/byte-writer.ts';
 import type {
@@ -25,6 +30,7 @@ export interface Field<Value> extends Codec<Value> {
 
 /** A field that has an initial value in new records. */
 export interface WithInitial<Value> extends Field<Value> {
+  /** Returns the initial value. */
   readonly begin: () => Value;
   /** Copies a value that is mutated in place, which a record and its copy must not share. */
   readonly copy?: (value: Value) => Value;

@@ -57,8 +57,8 @@ export const added = <Value>(
 });
 
 /**
- * The code of a group's first `addedWithDefault` field. Data from version 0.3.0 can have a login code (`pass`) at the same offset, so this must differ from its
- * first byte.
+ * The code of a group's first `addedWithDefault` field. Data from version 0.3.0 can have a login code at the
+ * same offset, so this must differ from its first byte.
  */
 export const FIRST_ADDED_CODE = 2;
 
@@ -112,13 +112,13 @@ export function perField(label: string, fields: Codecs, method: 'write' | 'hash'
 
 /** The statements that write or hash each field. */
 function statementsOf(fields: Codecs, method: 'write' | 'hash', source: FunctionBuilder): string {
-  const put = method === 'write' ? 'byte' : 'whole';
+  const codeMethod = method === 'write' ? 'byte' : 'whole';
   const lines = withCodes(fields).map(([name, field, code]) => {
     const encode = (field as AnyField)[method];
     if (encode === nothing) return '';
     const line = `${source.capture(encode)}(into, ${propertyAccess(name)});`;
     return isAdded(field)
-      ? `if (${propertyAccess(name)} !== ${source.capture(field.unset)}) { into.${put}(${code}); ${line} }`
+      ? `if (${propertyAccess(name)} !== ${source.capture(field.unset)}) { into.${codeMethod}(${code}); ${line} }`
       : line;
   });
   return lines.join('\n');
@@ -161,7 +161,7 @@ export function oneOf<const Kinds extends Readonly<Record<string, Fields>>>(
   kinds: Kinds,
   hashOrder: { readonly [Kind in keyof Kinds]?: readonly (keyof Kinds[Kind] & string)[] } = {},
 ): Field<OneOf<Kinds>> {
-  const orders: Readonly<Record<string, readonly string[] | undefined>> = hashOrder;
+  const hashOrders: Readonly<Record<string, readonly string[] | undefined>> = hashOrder;
   const entries = Object.entries<Fields>(kinds);
   const readers = entries.map(
     ([kind, fields]) => codecOf(`${label}_${kind}`, { kind: constant(kind), ...fields }).read,
@@ -171,7 +171,7 @@ export function oneOf<const Kinds extends Readonly<Record<string, Fields>>>(
     read: (reader) => wordAt(readers, reader.byte())(reader),
     hash: perKind(
       label,
-      entries.map(([kind, fields]) => [kind, inOrder(fields, orders[kind])]),
+      entries.map(([kind, fields]) => [kind, inOrder(fields, hashOrders[kind])]),
       'hash',
     ),
   } as Field<OneOf<Kinds>>;
@@ -188,8 +188,8 @@ function perKind(
 ): unknown {
   const source = new FunctionBuilder();
   const cases = kinds.map(([kind, fields], code) => {
-    const which = method === 'write' ? `into.byte(${code})` : 'into.text(it.kind)';
-    return `case ${JSON.stringify(kind)}: ${which}; ${statementsOf(fields, method, source)} return;`;
+    const tagStatement = method === 'write' ? `into.byte(${code})` : 'into.text(it.kind)';
+    return `case ${JSON.stringify(kind)}: ${tagStatement}; ${statementsOf(fields, method, source)} return;`;
   });
   return source.compile(`${method}_${label}`, `(into, it) { switch (it.kind) { ${cases.join('\n')} } }`);
 }

@@ -9,7 +9,10 @@ export interface Fault {
   readonly newer?: NewerFeature;
 }
 
-/** `since` is the version of the rules that introduces the feature. `until` is the error text for earlier versions. */
+/**
+ * `sinceVersion` is the version of the rules that introduces the feature. `ifUnsupported` is the error text
+ * for earlier versions.
+ */
 interface NewerFeature {
   readonly since: number;
   readonly until: string;
@@ -35,7 +38,7 @@ interface Argument {
   readonly read: (typed: string) => unknown;
 }
 
-const WHOLE = /^[1-9][0-9]{0,15}$/;
+const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
 
 const nonEmpty = (typed: string): string | undefined => (typed === '' ? undefined : typed);
 
@@ -46,7 +49,7 @@ const ARGUMENTS: Readonly<Record<string, Argument>> = {
     field: 'room',
     label: 'the room',
     extent: 'up-to-bar',
-    read: (typed) => (/^#?$/.test(typed) ? undefined : typed.startsWith('#') ? typed : `#${typed}`),
+    read: (typed) => (/^#?$/.test(typed) ? undefined : `#${typed.replace(/^#/, '')}`),
   },
   name: { field: 'name', label: 'the name', extent: 'up-to-bar', read: nonEmpty },
   /** The recipient of a message, which is a room or a user. */
@@ -58,7 +61,7 @@ const ARGUMENTS: Readonly<Record<string, Argument>> = {
     field: 'message',
     label: 'the number of a message',
     extent: 'up-to-bar',
-    read: (typed) => (WHOLE.test(typed) ? messageId(Number(typed)) : undefined),
+    read: (typed) => (POSITIVE_INTEGER.test(typed) ? messageId(Number(typed)) : undefined),
   },
   id: {
     field: 'id',
@@ -97,7 +100,7 @@ export function lineReader(line: string): LineReader<Readonly<Record<string, unk
     let remaining = rest;
     for (const { field, label, extent, read } of parts) {
       const bar = extent === 'rest' || remaining === null ? -1 : remaining.indexOf('|');
-      const typed: string = remaining === null ? '' : bar === -1 ? remaining : remaining.slice(0, bar);
+      const typed: string = (bar === -1 ? remaining : remaining?.slice(0, bar)) ?? '';
       remaining = remaining === null || bar === -1 ? null : remaining.slice(bar + 1);
       const value = read(extent === 'rest' ? typed : typed.trim());
       if (value === undefined) return fault(argumentError(typed.trim(), label, line));

@@ -43,6 +43,7 @@ function* writeItems(state: FrozenState, writer: ByteWriter): Generator<void> {
     Account.write(writer, account);
     yield;
   }
+  // `firstLine` and `countedFrom` are 0 until the cluster's rules have conversations and `Person` records.
   if (state.conversations.firstLine !== 0) yield* writeConversations(state.conversations, writer);
   if (state.people.countedFrom !== 0) {
     begin(ITEM.people);
@@ -142,10 +143,10 @@ function oldestFormatFor({ rules, conversations, people }: FrozenState): number 
 }
 
 function writeHead(writer: ByteWriter, state: FrozenState): void {
-  const { rules, limits: inForce, nameList, messages, clientUses, hash } = state;
+  const { rules, limits: chatLimits, nameList, messages, clientUses, hash } = state;
   writer.byte(oldestFormatFor(state));
   writer.whole(rules);
-  limits.write(writer, inForce);
+  limits.write(writer, chatLimits);
   writer.whole(nameList.length);
   writer.whole(messages.length);
   writer.whole(clientUses);
@@ -188,10 +189,10 @@ function* writeConversations(it: FrozenConversations, writer: ByteWriter): Gener
     begin(ITEM.room);
     Room.write(writer, conversation);
     yield;
-    for (const [account, it] of conversation.places) {
+    for (const [account, membership] of conversation.places) {
       begin(ITEM.place);
       writer.whole(account);
-      place.write(writer, it);
+      place.write(writer, membership);
       yield;
     }
   }

@@ -135,10 +135,10 @@ export class ClientBuilder {
     const number = reader.whole();
     const fingerprint = reader.digest();
     const account = reader.whole();
-    const remembered = { fingerprint, result: this.#internNames(chatResult.read(reader)) };
+    const stored = { fingerprint, result: this.#internNames(chatResult.read(reader)) };
     if (client.results.has(number)) throw new SnapshotError(`a result for number ${number} is in it twice`);
-    client.results.set(number, remembered);
-    this.#state.hash.add(resultFact(client.key, number, remembered));
+    client.results.set(number, stored);
+    this.#state.hash.add(resultFact(client.key, number, stored));
     if (account !== 0)
       this.#pendingHeld = { client, number, owner: this.#messages.writableAccount(account), messages: [] };
   }

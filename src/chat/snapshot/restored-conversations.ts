@@ -32,7 +32,7 @@ export class ConversationBuilder {
   /** Lines that were read after newer ones of their conversations. */
   readonly #older = new Map<ConversationIndex, MessageId[]>();
   readonly #rooms: Room[] = [];
-  /** The room that was read last. The `place` items that follow belong to it. */
+  /** The room that was read last. The membership items that follow belong to it. */
   #room: Room | null = null;
 
   constructor(state: ChatState) {
@@ -87,16 +87,16 @@ export class ConversationBuilder {
     this.#room = room;
   }
 
-  /** Reads one account's relation to the room that was read last, such as its membership. */
+  /** Reads one account's membership, invitation or ban in the room that was read last. */
   place(reader: ByteReader): void {
     const room = this.#room;
     if (room === null) throw new SnapshotError('somebody has a place in no room');
     const account = accountIndex(reader.whole());
-    const relation = place.read(reader);
+    const membership = place.read(reader);
     if (room.places.has(account)) throw new SnapshotError(`account ${account} is in ${room.name} twice`);
-    room.places.set(account, relation);
-    if (relation.kind === 'member') this.#state.conversations.countMember(room, account, 1);
-    this.#state.hash.add(relationFact(room.index, account, relation));
+    room.places.set(account, membership);
+    if (membership.kind === 'member') this.#state.conversations.countMember(room, account, 1);
+    this.#state.hash.add(relationFact(room.index, account, membership));
     this.#state.conversations.addForAccount(account, room.index);
   }
 

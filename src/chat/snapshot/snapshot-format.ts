@@ -10,9 +10,9 @@ import { Account, Client, Connection } from '../state/records.ts';
  *
  *     head                             format, rules, limits, counters, hash
  *     account*
- *     (conversations clock* hour* blocks* (pair | room place*)*)?    from format 4 on
+ *     (conversations clock* hour* blocks* (pair | room membership*)*)?    from format 4 on
  *     (people record*)?                                              from format 5 on; records: those of `StoredTables`
- *     records*                         all stored messages, many per item, unordered, in their memory layout (`state/message-slab.ts`)
+ *     records*                         all stored messages, many per item, unordered, in their memory layout (`state/messages/message-slab.ts`)
  *     (mailbox kept*)*                 kept, held: IDs, many in an item
  *     (client device? (result held*)*)*    held: what a `collected` result carries
  *     (node (connection inFlight*)*)*
