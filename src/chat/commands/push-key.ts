@@ -1,9 +1,6 @@
 import { question } from '../views/question.ts';
 
-/**
- * Returns the public key that a browser needs to create a subscription for `push`. The node answers it,
- * because the key is not part of the chat's views.
- */
+/** Returns the public key that a browser needs to create a subscription for `push`. */
 export const pushKey = question<'push-key'>('push-key', {
   line: 'push-key',
   since: 4,

@@ -1,3 +1,8 @@
+/*
+ * How commands are declared. One declaration defines a command's encoding in the log, its rule, its protocol line and its help. See
+ * `commands/topic.ts` for an example.
+ */
+
 import { constant, type Codec } from '../schema/field.ts';
 import { codecOf, type Codecs, type ValuesOf } from '../schema/group.ts';
 import { fieldsIn, lineReader, type LineReader } from '../schema/line.ts';
@@ -8,10 +13,6 @@ import type { Change } from '../state/changes/change.ts';
 import { refused, type ChatResult, type Done, type Refusal } from '../state/result.ts';
 import { currentClient, loginOfClient } from '../state/presence.ts';
 
-/*
- * How commands are declared. One declaration defines a command's encoding in the log, its rule, its protocol line and its help. See
- * `commands/topic.ts` for an example.
- */
 /** The kinds of sender of a command, each with the value that the command's rule receives. */
 interface Senders {
   /** An account that is logged in. Other callers get `not-logged-in`. */

@@ -1,3 +1,5 @@
+/* Rules that newer versions have replaced. They must not change, because old logs and clusters that have not upgraded still use them. */
+
 import { changeNothing, type Decision, type CommandSource } from './command.ts';
 import { refuseIfFull } from './limits.ts';
 import type { TextInPlace } from '../bytes/byte-writer.ts';
@@ -9,7 +11,6 @@ import { loginChanges } from './logins.ts';
 import type { AccountIndex, MessageId } from '../ids.ts';
 import { blocksOf, isHidden, memberOf } from '../state/conversation.ts';
 
-/* Rules that newer versions have replaced. They must not change, because old logs and clusters that have not upgraded still use them. */
 interface Send {
   readonly to: string;
   readonly wallTimeMs: number;

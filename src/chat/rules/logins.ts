@@ -1,3 +1,8 @@
+/*
+ * Rules for logins and new accounts. An account has at most one session, which is the login of a plain connection or client, and any number of device
+ * logins.
+ */
+
 import { accountIndex, type AccountIndex, type ClientKey } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -11,10 +16,6 @@ import { isSsoExpired, providerOf } from '../state/login-and-mail.ts';
 import { refuseIfFull } from './limits.ts';
 import { oldestClients } from '../state/presence.ts';
 
-/*
- * Rules for logins and new accounts. An account has at most one session, which is the login of a plain connection or client, and any number of device
- * logins.
- */
 /** The changes that log the connection, or its client, in as this account, which may be about to be created. */
 export function loginChanges(
   state: ChatState,

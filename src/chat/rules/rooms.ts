@@ -1,3 +1,10 @@
+/*
+ * Helpers that the rules of several room commands share. A room's `memberships` map holds each account's
+ * status: member, invited, removed (`barred`) or banned. A room with `groupAccounts` is a group conversation,
+ * which refusals call a `talk`. A helper that returns a value or a `Decision` returns the latter as a
+ * refusal.
+ */
+
 import { messageId, type AccountIndex, type MessageId } from '../ids.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import { timeOfLine } from '../state/changes/lines.ts';
@@ -11,13 +18,6 @@ import { changeNothing, done, isRefusal, refuse, type Decision, type CommandSour
 import { isRoomVisible, wallTimeNow } from '../state/conversation-tables.ts';
 import { Hook, NO_PASSWORD, botOf, isHookName } from '../state/settings-and-hooks.ts';
 import { GROUPS_PER_ROOM, refuseIfFull } from './limits.ts';
-
-/*
- * Helpers that the rules of several room commands share. A room's `memberships` map holds each account's
- * status: member, invited, removed (`barred`) or banned. A room with `groupAccounts` is a group conversation,
- * which refusals call a `talk`. A helper that returns a value or a `Decision` returns the latter as a
- * refusal.
- */
 
 type ReadonlyAccount = Readonly<Account>;
 

@@ -1,8 +1,9 @@
+/* Combines fields into codecs for objects (`group`, `codecOf`) and tagged unions (`oneOf`). Their functions are generated as source text, for speed. */
+
 import { UnreadableBytesError, type ByteReader, wordAt } from '../bytes/byte-reader.ts';
 import { propertyAccess, FunctionBuilder } from './compiled.ts';
 import { constant, nothing, type Codec, type Field, type ValueOf } from './field.ts';
 
-/* Combines fields into codecs for objects (`group`, `codecOf`) and tagged unions (`oneOf`). Their functions are generated as source text, for speed. */
 interface AnyCodec {
   readonly write: (writer: never, value: never) => void;
   readonly read: (reader: ByteReader) => unknown;

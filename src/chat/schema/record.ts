@@ -1,12 +1,12 @@
-import { FactDigest, type Fact } from './state-hash.ts';
-import { propertyAccess, FunctionBuilder } from './compiled.ts';
-import { nothing, type WithInitial, type Codec, type Field } from './field.ts';
-import { group, type Fields, type ValuesOf } from './group.ts';
-
 /*
  * Declares the record types of the replicated state. Each record has two encodings. Its "item" is its entry in a snapshot. Its "fact" is its
  * contribution to the state's hash (`state-hash.ts`).
  */
+
+import { FactDigest, type Fact } from './state-hash.ts';
+import { propertyAccess, FunctionBuilder } from './compiled.ts';
+import { nothing, type WithInitial, type Codec, type Field } from './field.ts';
+import { group, type Fields, type ValuesOf } from './group.ts';
 
 /** Declares a field that has this value in a new record. */
 export const initially = <Value>(value: Value, field: Field<Value>): WithInitial<Value> => ({

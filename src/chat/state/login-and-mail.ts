@@ -1,9 +1,9 @@
+/* The configuration of single sign-on and of the mail server. It is stored as settings, because only operators change it. */
+
 import type { ChatState } from './chat-state.ts';
 import type { Change } from './changes/change.ts';
 import type { Person } from './people.ts';
 import type { WithSettings } from './settings-and-hooks.ts';
-
-/* The configuration of single sign-on and of the mail server. It is stored as settings, because only operators change it. */
 
 /** Each service has a setting of this name, whose value is `on`, `off` or `RESTORED`. Its details are settings with the name as a prefix. */
 export type Service = 'login' | 'mail';

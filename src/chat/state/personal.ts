@@ -1,10 +1,10 @@
+/* Records that few accounts have. They are deleted with their account. */
+
 import { account, list, message, messageOrNone, withMemoryCost, type ValueOf } from '../schema/field.ts';
 import { initially, record } from '../schema/record.ts';
 import type { AccountIndex, MessageId } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
 import { storedFile, type StoredFile } from './message-metadata.ts';
-
-/* Records that few accounts have. They are deleted with their account. */
 
 const messages = initially<readonly MessageId[]>([], list(withMemoryCost(8, message)));
 
