@@ -229,7 +229,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
       version,
       withConversations,
       withPeople,
-      withMargins: withMetadata,
+      withMetadata,
     });
     this.#state.presence.flush(this.#state);
   }
@@ -312,7 +312,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     const account = accountWithId(this.#state, id);
     if (account === undefined) return undefined;
     const { index, credentialVersion, passwordHash } = account;
-    const serves = this.#state.people.personOf(index).chooseUntilMs === null ? 'always' : 'once';
+    const serves = this.#state.people.personOf(index).oneTimePasswordUntilMs === null ? 'always' : 'once';
     return { account: index, credentialVersion, passwordHash, serves };
   }
 
@@ -365,7 +365,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
    * Views of webhooks and push notifications. Null before version 4 of the rules, which sets `metadataFrom`.
    */
   outside(): OutsideViews | null {
-    if (this.#state.conversations.marginsFrom === 0) return null;
+    if (this.#state.conversations.metadataFrom === 0) return null;
     if (this.#integrations?.isViewOf(this.#state) !== true)
       this.#integrations = new OutsideViews(this.#state);
     return this.#integrations;
@@ -373,7 +373,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
 
   /** Views of stored files. Null before version 4 of the rules. */
   files(): FileViews | null {
-    return this.#state.conversations.marginsFrom === 0 ? null : new FileViews(this.#state);
+    return this.#state.conversations.metadataFrom === 0 ? null : new FileViews(this.#state);
   }
 
   counts(): ReturnType<ChatViews['counts']> {

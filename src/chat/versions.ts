@@ -51,12 +51,12 @@ export function rulesOfVersion(version: number): Rules {
 }
 
 /** Treats commands that use newer fields as unreadable, and stores no result for them, exactly as a release with only this version would. */
-function rejectNewerFields({ newer }: Command, version: number, decide: Decide): Decide {
-  const newerFields = newer.filter(({ since }) => since > version);
+function rejectNewerFields({ extensions }: Command, version: number, decide: Decide): Decide {
+  const newerFields = extensions.filter(({ sinceVersion }) => sinceVersion > version);
   return newerFields.length === 0
     ? decide
     : (state, ref, request, body) =>
-        newerFields.some(({ isIn }) => isIn(body)) ? UNREADABLE : decide(state, ref, request, body);
+        newerFields.some(({ isUsedBy }) => isUsedBy(body)) ? UNREADABLE : decide(state, ref, request, body);
 }
 
 type AnyRule = Rule<'account' & 'anyone' & 'connection' & 'node', unknown>;
@@ -70,7 +70,7 @@ const hidePrivateRooms =
   };
 
 /** Wraps a rule in the checks that all commands with its kind of sender share. */
-function decideWith({ by: sender, needs }: Command, rule: AnyRule): Decide {
+function decideWith({ sender, needsSpaceFor }: Command, rule: AnyRule): Decide {
   switch (sender) {
     case 'node':
       return (state, ref, _, body) =>
@@ -96,7 +96,7 @@ function decideWith({ by: sender, needs }: Command, rule: AnyRule): Decide {
           decideRequest(state, source, () => {
             const account = source.login === null ? undefined : state.accounts.get(source.login);
             if (account === undefined) return changeNothing({ kind: 'not-logged-in' });
-            const full = needs === 'line' ? refuseIfNoSpaceForLine(state) : null;
+            const full = needsSpaceFor === 'line' ? refuseIfNoSpaceForLine(state) : null;
             return full ?? rule(state, account as never, body, source);
           }),
         );
@@ -137,7 +137,7 @@ export class UnknownRulesError extends Error {
 
 /** Decides a command, if its connection may send one. A client (a connection that sent `hello`) numbers its commands, and each is decided once. */
 export function decideRequest(state: ChatState, source: CommandSource, decide: () => Decision): Decision {
-  const status = source.connection?.standing.kind ?? 'none';
+  const status = source.connection?.clientStatus.kind ?? 'none';
   switch (status) {
     case 'none':
       return source.request === null ? decide() : changeNothing({ kind: 'not-a-client' });

@@ -176,7 +176,7 @@ class RecordWriter {
   }
 
   get exported(): ExportSummary {
-    const namedRooms = this.#rooms.filter((room) => room.talk === null);
+    const namedRooms = this.#rooms.filter((room) => room.groupAccounts === null);
     const roomNames = (test: (room: Readonly<Room>) => boolean): readonly string[] =>
       namedRooms.filter(test).map(({ name }) => name);
     return {
@@ -221,9 +221,9 @@ class RecordWriter {
   }
 
   /** Whether every active user may join the room. A user whose membership is `banned` or `barred` may not. */
-  #isPublic({ entry, places }: Readonly<Room>): boolean {
+  #isPublic({ entry, memberships }: Readonly<Room>): boolean {
     const isActive = (account: AccountIndex): boolean => this.#users.get(account)?.person?.isBanned === false;
-    const excludesSomeone = [...places].some(
+    const excludesSomeone = [...memberships].some(
       ([it, { kind }]) => (kind === 'banned' || kind === 'barred') && isActive(it),
     );
     return entry === 'open' && !excludesSomeone;
@@ -253,12 +253,12 @@ class RecordWriter {
   }
 
   #channel(room: Readonly<Room>): object {
-    const { index, name, displayName, topic, writes, topics, shows, talk } = room;
+    const { index, name, displayName, topic, writes, topics, shows, groupAccounts } = room;
     const conclaveProps = {
       // An import otherwise derives the name from the display name.
       ...(displayName !== '' && nameKey(`#${displayName}`) !== nameKey(name) && { name: name.slice(1) }),
       // Marks a group conversation.
-      ...(talk !== null && { talk: true }),
+      ...(groupAccounts !== null && { talk: true }),
       ...(writes === 'operators' && { writes }),
       ...(topics === 'operators' && { topics }),
       ...(shows === 'joining' && { shows }),

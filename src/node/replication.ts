@@ -240,7 +240,7 @@ export class Replication {
 
   /** The limits of the whole chat; null while the rules version cannot change them. */
   get chatLimits(): ChatLimits | null {
-    return this.machine.rulesVersion < limitChat.since ? null : this.machine.limits;
+    return this.machine.rulesVersion < limitChat.sinceVersion ? null : this.machine.limits;
   }
 
   /** Whether this replica applies, within the timeout, everything acknowledged before the call. */

@@ -32,7 +32,7 @@ const SMALL_LIMITS = {
   stateBytes: 500_000,
 };
 const STEPS = 800;
-const NODE_COMMANDS = new Set(LOGGED.flatMap(({ kind, by }) => (by === 'node' ? [kind] : [])));
+const NODE_COMMANDS = new Set(LOGGED.flatMap(({ kind, sender }) => (sender === 'node' ? [kind] : [])));
 
 /** Asserts that the incrementally maintained hash and size equal the recomputed ones. */
 function expectHashAndSize(machine: ChatMachine): void {
@@ -67,9 +67,9 @@ function deleteAllAccounts(chat: Chat): void {
     .whole()
     .facts()
     .rooms.map(({ origin }) => origin);
-  chat.do(NODE, { kind: 'unbring', by: 'root', from: '', origins: origins.filter((it) => it !== '') });
+  chat.do(NODE, { kind: 'unbring', operator: 'root', from: '', origins: origins.filter((it) => it !== '') });
   for (const name of chat.names())
-    chat.do(NODE, { kind: 'operate', by: 'root', order: { kind: 'delete', name } });
+    chat.do(NODE, { kind: 'operate', operator: 'root', command: { kind: 'delete', name } });
   for (let at = 0; at < SMALL_LIMITS.storedMessages; at += 1) {
     chat.do(NODE, { kind: 'depart' });
     chat.do(NODE, { kind: 'trim' });

@@ -127,7 +127,7 @@ export class AllCommands {
     const groups = this.#chat.machine
       .whole()
       .rooms()
-      .filter(({ talk }) => talk !== null);
+      .filter(({ groupAccounts }) => groupAccounts !== null);
     return groups.length > 0 && this.#oneIn(4) ? this.#pick(...groups).name : this.#pick(...ROOMS);
   };
   #to = (): string => (this.#oneIn(2) ? this.#room() : this.#name());
@@ -356,7 +356,7 @@ export class AllCommands {
       }),
       operate: () => {
         const kind = pick(...(Object.keys(this.#operatorCommands) as readonly Order['kind'][]));
-        return { by: 'root', order: { kind, ...this.#operatorCommands[kind]() } as Order };
+        return { operator: 'root', command: { kind, ...this.#operatorCommands[kind]() } as Order };
       },
       unsay: () => ({
         account: this.#account(),
@@ -373,9 +373,9 @@ export class AllCommands {
       'set-mail': () => ({ account: this.#account(), mail: this.#address() }),
       mailed: () => ({ account: this.#account(), upTo: this.#pick<MessageId | 0>(0, this.#message()) }),
       bring: () => this.#importBatch(),
-      unbring: () => ({ by: 'root', from: 'slack', origins: this.#listOf(3, this.#origin) }),
+      unbring: () => ({ operator: 'root', from: 'slack', origins: this.#listOf(3, this.#origin) }),
       'revoke-imported': () => ({
-        by: 'root',
+        operator: 'root',
         origin: this.#origin(),
         members: this.#listOf(4, () => ({
           account: this.#account(),
@@ -385,7 +385,7 @@ export class AllCommands {
         archives: this.#oneIn(9),
       }),
       'bring-people': () => ({
-        by: 'root',
+        operator: 'root',
         from: 'slack',
         people: this.#listOf(2, () => ({
           origin: `slack U${this.#random.below(6)}`,

@@ -203,7 +203,7 @@ export class Fitter {
 
   #isExpired({ node, number }: Seat): boolean {
     const nodeState = this.#chat.machine.freeze().nodes.find((it) => it.node === node);
-    return nodeState?.connections.get(connectionNumber(number))?.standing.kind === 'expired';
+    return nodeState?.connections.get(connectionNumber(number))?.clientStatus.kind === 'expired';
   }
 
   #clientAt(connection: Seat): Readonly<Client> | undefined {

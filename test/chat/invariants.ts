@@ -26,9 +26,9 @@ export function checkInvariants(machine: ChatMachine): ReadonlyMap<MessageId, Pl
       const ordinals = [...connection.inFlight].map((it) => it.ordinal);
       expect(ordinals, 'ordinals ascend').toEqual([...new Set(ordinals)].sort((a, b) => a - b));
       expect(connection.lastOrdinal).toBeGreaterThanOrEqual(ordinals.at(-1) ?? 0);
-      if (connection.standing.kind !== 'current') continue;
+      if (connection.clientStatus.kind !== 'current') continue;
       expect(connection.account, "a client's connection has no login of its own").toBeNull();
-      expect(state.clients.get(connection.standing.client)?.connection).toEqual(connection.ref);
+      expect(state.clients.get(connection.clientStatus.client)?.connection).toEqual(connection.ref);
     }
   }
   for (const client of state.clients.values()) {

@@ -64,7 +64,7 @@ function exampleWithExtension(
     // Optional fields come last, each after its code, so try a few such endings.
     for (const end of [[], [2, 1], [3, 1, 97]]) {
       const body = tryDecode((reader) => codec.read(reader), [...bytes, ...end]);
-      if (body !== null && extension.isIn(body)) return body;
+      if (body !== null && extension.isUsedBy(body)) return body;
     }
   }
   throw new Error(`Found no bytes that use the extension of ${kind}.`);
@@ -72,30 +72,34 @@ function exampleWithExtension(
 
 const operatorCommandOf = (kind: Order['kind']): CommandBody => ({
   kind: 'operate',
-  by: 'root',
-  order: decodePadded((reader) => order.read(reader), [AUDIT_KINDS.indexOf(kind)]),
+  operator: 'root',
+  command: decodePadded((reader) => order.read(reader), [AUDIT_KINDS.indexOf(kind)]),
 });
 
 const isNodeCommand = (kind: string): boolean =>
-  COMMANDS_IN_LOG.some((it) => it.kind === kind && it.by === 'node');
+  COMMANDS_IN_LOG.some((it) => it.kind === kind && it.sender === 'node');
 
 /** Something that a version of the rules added, with an example command. */
 type Addition = readonly [since: number, what: string, body: CommandBody];
 
 const ADDITIONS: readonly Addition[] = [
-  ...COMMANDS_IN_LOG.filter(({ since }) => since > OLDEST).map((it): Addition => [
-    it.since,
+  ...COMMANDS_IN_LOG.filter(({ sinceVersion }) => sinceVersion > OLDEST).map((it): Addition => [
+    it.sinceVersion,
     `the command ${it.kind}`,
     exampleOf(it),
   ]),
   ...Object.values(ORDERS)
-    .filter(({ since }) => since > OLDEST)
-    .map(({ since, kind }): Addition => [since, `the operator command ${kind}`, operatorCommandOf(kind)]),
+    .filter(({ sinceVersion }) => sinceVersion > OLDEST)
+    .map(({ sinceVersion, kind }): Addition => [
+      sinceVersion,
+      `the operator command ${kind}`,
+      operatorCommandOf(kind),
+    ]),
   ...COMMANDS_IN_LOG.flatMap((it) =>
-    it.newer
-      .filter(({ since }) => since > OLDEST)
+    it.extensions
+      .filter(({ sinceVersion }) => sinceVersion > OLDEST)
       .map((extension): Addition => [
-        extension.since,
+        extension.sinceVersion,
         `a new field or value of ${it.kind}`,
         exampleWithExtension(it, extension),
       ]),
@@ -133,8 +137,12 @@ describe.each(ADDITIONS)('added in rules version %i: %s', (since, _what, body) =
 });
 
 const NEW_REQUESTS = [...COMMANDS, ...QUESTIONS]
-  .filter(({ since }) => since > OLDEST)
-  .map(({ since, spoken }) => ({ since, line: spoken.line, word: commandWordOf(spoken.line) }));
+  .filter(({ sinceVersion }) => sinceVersion > OLDEST)
+  .map(({ sinceVersion, protocol }) => ({
+    since: sinceVersion,
+    line: protocol.syntax,
+    word: commandWordOf(protocol.syntax),
+  }));
 
 it.each(NEW_REQUESTS)(
   'a node refuses $line as unknown until the cluster is upgraded',

@@ -14,7 +14,7 @@ describe('the next, unreleased version of the rules', () => {
     expect(() => new Chat().machine.behaviourChanged(NEXT)).toThrowError(
       'start this node with a newer program',
     );
-    const later = [...LOGGED, ...Object.values(ORDERS)].filter(({ since }) => since > NEXT);
+    const later = [...LOGGED, ...Object.values(ORDERS)].filter(({ sinceVersion }) => sinceVersion > NEXT);
     expect(later).toEqual([]);
   });
 

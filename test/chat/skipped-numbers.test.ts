@@ -38,7 +38,7 @@ describe('ChatMachine.skipMessageNumbers', () => {
       chat.pass(DAY_MS);
       chat.do(eve, send('eve', `day ${day}`));
     }
-    expect(chat.machine.freeze().conversations.forgottenTo).toBeGreaterThan(SKIPPED);
+    expect(chat.machine.freeze().conversations.trimmedTo).toBeGreaterThan(SKIPPED);
     checkInvariants(chat.machine);
   });
 });

@@ -55,13 +55,15 @@ describe.runIf(IS_DEEP)('a cluster in which one node supports newer rules', () =
   }
 
   it('refuses commands of the newer rules on every node, and keeps the states equal', async () => {
-    const newRequests = [...COMMANDS, ...QUESTIONS].filter(({ since }) => since > OLD_RULES_VERSION);
+    const newRequests = [...COMMANDS, ...QUESTIONS].filter(
+      ({ sinceVersion }) => sinceVersion > OLD_RULES_VERSION,
+    );
     for (const id of cluster.ids) {
       const person = await cluster.connect(id);
       await person.ask(`1|visitor-at-${id}`);
-      for (const { spoken } of newRequests)
-        expect(await person.ask(spoken.line), `${id}: ${spoken.line}`).toContain(
-          `"${commandWordOf(spoken.line)}" is no command`,
+      for (const { protocol } of newRequests)
+        expect(await person.ask(protocol.syntax), `${id}: ${protocol.syntax}`).toContain(
+          `"${commandWordOf(protocol.syntax)}" is no command`,
         );
     }
     expect(await post('n3', '/limits', { memoryMB: 1 })).toEqual({

@@ -64,7 +64,7 @@ const importTargetFor = (
         passwordHash: 'x',
         forMs: 1,
       }));
-      chat.do(NODE, { kind: 'bring-people', by: 'root', from, people: accounts });
+      chat.do(NODE, { kind: 'bring-people', operator: 'root', from, people: accounts });
     },
     async importBatch(batch: Batch) {
       batches += 1;
@@ -130,9 +130,10 @@ export async function importInto(
   try {
     const lost = await findLostRights(archive, found, plan, facts, linesOf(chat));
     await revokeLostRights(lost, archive.format, {
-      revoke: async (it) => void chat.do(NODE, { kind: 'revoke-imported', by: 'root', ...it } as CommandBody),
+      revoke: async (it) =>
+        void chat.do(NODE, { kind: 'revoke-imported', operator: 'root', ...it } as CommandBody),
       ban: async (name, note) =>
-        void chat.do(NODE, { kind: 'operate', by: 'root', order: { kind: 'ban', name, note } }),
+        void chat.do(NODE, { kind: 'operate', operator: 'root', command: { kind: 'ban', name, note } }),
     });
     return await new ImportRun(
       archive,

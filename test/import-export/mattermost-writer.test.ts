@@ -67,7 +67,7 @@ beforeAll(async () => {
   const odd = driver.views.linesAfter(driver.account('troll'), 0, 100, 'all').find((it) => it.text === '+1');
   driver.all('troll', `reply|${odd?.id}|ok`, `reply|${odd?.id}|ok`, `react|${odd?.id}|🧑🏼‍🦼‍➡️`);
   driver.do('quiet', { kind: 'delete', id: 'quiet123' });
-  driver.node({ kind: 'operate', by: 'root', order: { kind: 'ban', name: 'spammer', note: '' } });
+  driver.node({ kind: 'operate', operator: 'root', command: { kind: 'ban', name: 'spammer', note: '' } });
 
   const zip = join(scratch.folder, 'out.zip');
   const source = { chat: driver.chat.machine.whole(), identity: 'f00d', version: '1', files: '' };

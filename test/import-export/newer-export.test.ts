@@ -117,7 +117,7 @@ describe('revoking rights that a later export no longer grants', () => {
     const { origin } = den();
     driver.node({
       kind: 'revoke-imported',
-      by: 'root',
+      operator: 'root',
       origin,
       members: zoe,
       closes: false,
@@ -299,7 +299,7 @@ describe('imported messages that are older than a local post', () => {
 
   it('do not cause an undo of the import to remove local posts', async () => {
     await runImport(slack(['ann', 'ben'], { messages }));
-    driver.node({ kind: 'unbring', by: 'root', from: 'slack', origins: [den().origin] });
+    driver.node({ kind: 'unbring', operator: 'root', from: 'slack', origins: [den().origin] });
     expect(texts()).toContain('here');
   });
 

@@ -48,11 +48,11 @@ function visibleState(machine: ChatMachine) {
       .rooms()
       .toSorted((a, b) => (a.name < b.name ? -1 : 1))
       .map((room) => ({
-        name: room.talk === null ? room.name : room.name.replace(/~\d+$/, ''),
+        name: room.groupAccounts === null ? room.name : room.name.replace(/~\d+$/, ''),
         displayName: room.displayName,
         topic: room.topic,
         settings: [room.entry, room.shows, room.writes, room.topics],
-        talk: room.talk?.map(accountName) ?? null,
+        talk: room.groupAccounts?.map(accountName) ?? null,
         owner: accountName(room.owner),
         members: view
           .membersOf(room)

@@ -7,18 +7,18 @@ import type { ChatState } from '../state/chat-state.ts';
 export const acknowledge = command('acknowledge', {
   code: 9,
   fields: { message },
-  by: 'anyone',
-  since: 1,
+  sender: 'anyone',
+  sinceVersion: 1,
   decide: (state, source, { message: id }) =>
     // Only devices have `receivedUpTo`.
     source.client === undefined || source.client.receivedUpTo === null
       ? receivedByClient(source, id)
       : receivedByDevice(state, source, source.client.key, id),
 
-  line: '6|17',
+  syntax: '6|17',
   help: null,
-  terminal: null,
-  about: 'account',
+  slashCommand: null,
+  scope: 'account',
 });
 
 /**

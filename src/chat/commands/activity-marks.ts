@@ -34,8 +34,8 @@ const parseActivityRead = messageAndWord(
 export const activityRead = command('activity-read', {
   code: 88,
   fields: { message, only: flag },
-  by: 'account',
-  since: 6,
+  sender: 'account',
+  sinceVersion: 6,
   decide(state, caller, { message: requested, only }) {
     const before = activityMarksOf(state, caller.index);
     // A mark beyond the last message would hide future entries.
@@ -51,14 +51,14 @@ export const activityRead = command('activity-read', {
     ]);
   },
 
-  line: 'activity-read|17',
-  read(rest) {
+  syntax: 'activity-read|17',
+  parse(rest) {
     const found = parseActivityRead(rest);
     return isFault(found) ? found : { message: found.message, only: found.word === 'only' };
   },
   help: null,
-  terminal: null,
-  says: {
+  slashCommand: null,
+  replies: {
     'activity-read': 'Activity is read up to message {subject}',
     'activity-opened': 'message {subject} is read in Activity',
   },
@@ -77,8 +77,8 @@ const parseMute = messageAndWord(
 export const mute = command('mute', {
   code: 89,
   fields: { message, muted: flag },
-  by: 'account',
-  since: 6,
+  sender: 'account',
+  sinceVersion: 6,
   decide(state, caller, { message: id, muted: isMuted }) {
     const visible = isMuted ? findVisibleMessage(state, caller, id) : null;
     if (visible !== null && isRefusal(visible)) return visible;
@@ -89,14 +89,14 @@ export const mute = command('mute', {
     ]);
   },
 
-  line: 'mute|17|yes',
-  read(rest) {
+  syntax: 'mute|17|yes',
+  parse(rest) {
     const found = parseMute(rest);
     return isFault(found) ? found : { message: found.message, muted: found.word === 'yes' };
   },
   help: null,
-  terminal: null,
-  says: {
+  slashCommand: null,
+  replies: {
     'thread-muted': 'the thread of message {subject} is muted',
     'thread-unmuted': 'the thread of message {subject} is not muted',
   },

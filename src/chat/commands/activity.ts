@@ -41,8 +41,8 @@ function* listPage(
 export const activity = question<'activity', { readonly below: number; readonly watch: boolean }>(
   'activity',
   {
-    line: 'activity',
-    read(rest) {
+    syntax: 'activity',
+    parse(rest) {
       const fields = rest?.split('|').map((it) => it.trim()) ?? [];
       const watch = fields[0] === 'watch';
       const below = parseCursor(fields.slice(watch ? 1 : 0).join('|'));
@@ -50,9 +50,9 @@ export const activity = question<'activity', { readonly below: number; readonly 
         ? fault('activity takes a message below which to go on, as in activity|17')
         : { below, watch };
     },
-    since: 5,
+    sinceVersion: 5,
     help: null,
-    terminal: null,
+    slashCommand: null,
     answer(asker, { below, watch }) {
       // Start watching first, so that no entry is lost between the list and the pushes.
       if (watch) asker.watchActivity();
@@ -63,15 +63,15 @@ export const activity = question<'activity', { readonly below: number; readonly 
 
 /** Lists the threads in which the account has written, the one with the latest reply first. */
 export const threads = question<'threads', { readonly below: number }>('threads', {
-  line: 'threads',
-  read(rest) {
+  syntax: 'threads',
+  parse(rest) {
     const below = parseCursor(rest?.trim() ?? '');
     return below === null
       ? fault('threads takes a message below which to go on, as in threads|17')
       : { below };
   },
-  since: 5,
+  sinceVersion: 5,
   help: null,
-  terminal: null,
+  slashCommand: null,
   answer: (asker, { below }) => listPage(asker, { of: 'threads', below }, true),
 });

@@ -9,7 +9,7 @@ import { ORDERS, decideOrder, order } from '../operator/index.ts';
 const ruleOfVersion =
   (version: number): typeof decideOrder =>
   (state, ref, body, source) =>
-    ORDERS[body.order.kind].since > version
+    ORDERS[body.command.kind].sinceVersion > version
       ? changeNothing({ kind: 'unreadable' })
       : decideOrder(state, ref, body, source);
 
@@ -17,7 +17,7 @@ const ruleOfVersion =
 const rejectingNameAll =
   (rule: typeof decideOrder): typeof decideOrder =>
   (state, ref, body, source) => {
-    const { order: command } = body;
+    const { command } = body;
     const decision = rule(state, ref, body, source);
     const hasSucceeded = decision.result.kind === 'ordered';
     return command.kind === 'add' && isMentionAllName(command.name) && hasSucceeded
@@ -33,19 +33,19 @@ const rejectingNameAll =
 export const admin = internalCommand('operate', {
   code: 29,
   /** `operator` is the operator's name, for the audit log. */
-  fields: { by: text, order },
-  by: 'node',
-  since: 6,
+  fields: { operator: text, command: order },
+  sender: 'node',
+  sinceVersion: 6,
   decide: rejectingNameAll(decideOrder),
-  earlier: {
+  olderRules: {
     3: ruleOfVersion(3),
     4: rejectingNameAll(ruleOfVersion(4)),
     5: rejectingNameAll(ruleOfVersion(5)),
   },
   // Version 6 added the field `inviter` to the operator command `invite`.
-  newer: {
-    since: 6,
-    isIn: ({ order: command }) => command.kind === 'invite' && command.inviter !== undefined,
-    until: 'an invitation cannot name a user yet',
+  extensions: {
+    sinceVersion: 6,
+    isUsedBy: ({ command }) => command.kind === 'invite' && command.inviter !== undefined,
+    ifUnsupported: 'an invitation cannot name a user yet',
   },
 });

@@ -20,8 +20,8 @@ export const app = command('app', {
   code: 75,
   /** `key` is a digest of the code. */
   fields: { name: text, key: digest },
-  by: 'account',
-  since: 5,
+  sender: 'account',
+  sinceVersion: 5,
   decide(state, account, { name, key }, source) {
     const refusal = refuseIfAppPassword(source) ?? refuseIfFull(state);
     if (refusal !== null) return refusal;
@@ -35,8 +35,8 @@ export const app = command('app', {
     ]);
   },
 
-  line: 'app|name|code',
-  read(rest) {
+  syntax: 'app|name|code',
+  parse(rest) {
     const [typed, code] = firstField(rest);
     const name = normalText(typed);
     const nameError = profileFault('name', name);
@@ -48,24 +48,24 @@ export const app = command('app', {
         );
   },
   help: 'let a program log in with a password of its own; apps lists them, unapp|name ends one',
-  terminal: {
-    typed: '/app NAME',
+  slashCommand: {
+    usage: '/app NAME',
     line: 'app|NAME|CODE',
     help: 'create an app password for a client such as irssi',
-    page: 'people',
+    helpPage: 'people',
   },
-  says: {
+  replies: {
     'app-made': '{subject} may log in with this code as its password, and do nothing else to your account',
   },
-  about: 'account',
+  scope: 'account',
 });
 
 /** Revokes an app password, and ends every login that used it. */
 export const unapp = command('unapp', {
   code: 76,
   fields: { name: text },
-  by: 'account',
-  since: 5,
+  sender: 'account',
+  sinceVersion: 5,
   decide(state, account, { name }, source) {
     const refusal = refuseIfAppPassword(source);
     if (refusal !== null) return refusal;
@@ -75,19 +75,24 @@ export const unapp = command('unapp', {
       : done('app-ended', { subject: app.name }, revokeAppPassword(state, account, name));
   },
 
-  line: 'unapp|name',
-  help: { besides: 'app|name|code' },
-  terminal: { typed: '/unapp NAME', line: 'unapp|NAME', help: 'revoke an app password', page: 'people' },
-  says: { 'app-ended': '{subject} is logged out, and its password is good for nothing' },
-  about: 'account',
+  syntax: 'unapp|name',
+  help: { coveredBy: 'app|name|code' },
+  slashCommand: {
+    usage: '/unapp NAME',
+    line: 'unapp|NAME',
+    help: 'revoke an app password',
+    helpPage: 'people',
+  },
+  replies: { 'app-ended': '{subject} is logged out, and its password is good for nothing' },
+  scope: 'account',
 });
 
 /** Lists the account's app passwords. */
 export const apps = question('apps', {
-  line: 'apps',
-  since: 5,
-  help: { besides: 'app|name|code' },
-  terminal: { typed: '/apps', line: 'apps', help: 'list your app passwords', page: 'people' },
+  syntax: 'apps',
+  sinceVersion: 5,
+  help: { coveredBy: 'app|name|code' },
+  slashCommand: { usage: '/apps', line: 'apps', help: 'list your app passwords', helpPage: 'people' },
   answer: ({ views, account, reader }) =>
     listAnswer(views.apps(account), '', (it) => appLine(it, reader), 'app password'),
 });
@@ -96,8 +101,8 @@ export const apps = question('apps', {
 export const logInApp = internalCommand('log-in-app', {
   code: 81,
   fields: { id: text, key: digest, after: messageOrNone },
-  by: 'anyone',
-  since: 5,
+  sender: 'anyone',
+  sinceVersion: 5,
   decide(state, source, { id, key, after }) {
     const account = accountWithId(state, id);
     if (account === undefined) return changeNothing({ kind: 'not-recognized', id });

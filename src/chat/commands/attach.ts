@@ -11,8 +11,8 @@ import { decideLogin } from './login.ts';
 export const attach = internalCommand('attach', {
   code: 67,
   fields: { id: text, proof: loginProof, after: messageOrNone },
-  by: 'anyone',
-  since: 4,
+  sender: 'anyone',
+  sinceVersion: 4,
   decide(state, source, { id, proof, after }) {
     const { result, changes } = decideLogin(state, source, { id, proof }, logIn);
     return {

@@ -6,17 +6,17 @@ import { text } from '../schema/field.ts';
 export const block = command('block', {
   code: 20,
   fields: { name: text },
-  by: 'account',
-  since: 2,
+  sender: 'account',
+  sinceVersion: 2,
   decide: (state, caller, { name }) => setBlock(state, caller, name, 'blocked'),
 
-  line: 'block|name',
+  syntax: 'block|name',
   help: 'refuse messages from somebody; unblock|name, blocked',
-  terminal: {
-    typed: '/block NAME',
+  slashCommand: {
+    usage: '/block NAME',
     line: 'block|NAME',
     help: "block a user's messages",
-    page: 'people',
+    helpPage: 'people',
   },
-  says: { blocked: 'you blocked {subject}' },
+  replies: { blocked: 'you blocked {subject}' },
 });

@@ -10,8 +10,8 @@ import { fault } from '../schema/line.ts';
 export const changePassword = command('change-password', {
   code: 26,
   fields: { proof: loginProof, passwordHash: text },
-  by: 'account',
-  since: 3,
+  sender: 'account',
+  sinceVersion: 3,
   decide(_state, account, { proof, passwordHash }, source) {
     const refusal = refuseIfAppPassword(source);
     if (refusal !== null) return refusal;
@@ -26,15 +26,15 @@ export const changePassword = command('change-password', {
     ]);
   },
 
-  line: 'password|old|new',
+  syntax: 'password|old|new',
   /** `typed` is the current password and the new one, separated by `|`. */
-  read: (rest) =>
+  parse: (rest) =>
     rest === null || !/\|./su.test(rest)
       ? fault('password takes your present password and the new one, as in password|old|new')
       : { typed: rest },
   help: 'change your password',
-  terminal: null,
-  says: { 'password-changed': 'your password is changed, and you are logged out everywhere else' },
-  about: 'account',
-  alone: 'always',
+  slashCommand: null,
+  replies: { 'password-changed': 'your password is changed, and you are logged out everywhere else' },
+  scope: 'account',
+  runsAlone: 'always',
 });

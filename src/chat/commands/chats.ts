@@ -10,14 +10,14 @@ const starredFirst = (a: ChatSummary, b: ChatSummary): number =>
  * first; programs get the plain order.
  */
 export const chats = question('chats', {
-  line: 'chats',
-  since: 2,
-  help: { besides: 'search|words' },
-  terminal: {
-    typed: '/chats',
+  syntax: 'chats',
+  sinceVersion: 2,
+  help: { coveredBy: 'search|words' },
+  slashCommand: {
+    usage: '/chats',
     line: 'chats',
     help: 'list your conversations with their unread counts',
-    page: 'talk',
+    helpPage: 'talk',
   },
   *answer({ views, account, reader }) {
     const summaries: ChatSummary[] = [];

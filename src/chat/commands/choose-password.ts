@@ -9,8 +9,8 @@ import { wallTimeNow } from '../state/conversation-tables.ts';
 export const choosePassword = internalCommand('choose-password', {
   code: 27,
   fields: { id: text, proof: loginProof, passwordHash: text },
-  by: 'anyone',
-  since: 3,
+  sender: 'anyone',
+  sinceVersion: 3,
   decide(state, source, { id, proof, passwordHash }) {
     const account = accountWithId(state, id);
     if (account === undefined) return changeNothing({ kind: 'not-recognized', id });
@@ -20,8 +20,8 @@ export const choosePassword = internalCommand('choose-password', {
     const person = state.people.personOf(account.index);
     if (person.ban !== null) return refuse('banned', person.ban);
     // The password is not one-time, so the line was a normal login with `|` in its password. The node must check it again.
-    if (person.chooseUntilMs === null) return changeNothing({ kind: 'check-again' });
-    if (person.chooseUntilMs < state.atMs) return refuse('password-lapsed', account.name);
+    if (person.oneTimePasswordUntilMs === null) return changeNothing({ kind: 'check-again' });
+    if (person.oneTimePasswordUntilMs < state.atMs) return refuse('password-lapsed', account.name);
     // `rests` is the stored word for an expired single sign-on.
     if (isSsoExpired(state, person)) return refuse('rests', providerOf(state)?.name ?? '');
     return {
@@ -30,7 +30,13 @@ export const choosePassword = internalCommand('choose-password', {
         { kind: 'setPassword', account: account.index, passwordHash },
         {
           kind: 'setPerson',
-          person: { ...person, chooseUntilMs: null, loginMs: wallTimeNow(state), pass: null, mailedUpTo: 0 },
+          person: {
+            ...person,
+            oneTimePasswordUntilMs: null,
+            loginMs: wallTimeNow(state),
+            loginCode: null,
+            mailedUpTo: 0,
+          },
         },
         ...loginChanges(state, source, account.index),
       ],

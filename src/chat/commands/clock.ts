@@ -6,8 +6,8 @@ import { clockChange } from './send.ts';
 export const clock = internalCommand('clock', {
   code: 23,
   fields: { wallTimeMs: whole },
-  by: 'node',
-  since: 2,
+  sender: 'node',
+  sinceVersion: 2,
   decide(state, { node }, { wallTimeMs }) {
     const change = clockChange(state, node, wallTimeMs);
     return { result: { kind: 'noted' }, changes: change === null ? [] : [change] };

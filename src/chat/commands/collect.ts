@@ -11,21 +11,21 @@ import { StoredMail } from '../state/messages/message-codec.ts';
 export const collect = command('collect', {
   code: 5,
   fields: { id: text },
-  by: 'anyone',
-  since: 4,
+  sender: 'anyone',
+  sinceVersion: 4,
   decide: unlessBanned(collectMail),
-  earlier: { 1: collectMail },
+  olderRules: { 1: collectMail },
 
-  line: '4|id',
+  syntax: '4|id',
   help: 'read what came while you were away',
-  terminal: {
-    typed: '/read [ID]',
+  slashCommand: {
+    usage: '/read [ID]',
     line: '4|ID',
     help: 'show the messages in a mailbox',
-    page: 'people',
+    helpPage: 'people',
   },
-  about: 'account',
-  binds: 'mail',
+  scope: 'account',
+  bindsConnectionTo: 'mail',
 });
 
 function collectMail(

@@ -16,8 +16,8 @@ export const createLoginCode = command('make-pass', {
   code: 30,
   /** `key`: a digest of the code. */
   fields: { key: digest },
-  by: 'account',
-  since: 3,
+  sender: 'account',
+  sinceVersion: 3,
   decide: (state, account, { key }, source) =>
     refuseIfAppPassword(source) ??
     done('pass-made', { subject: account.name }, [
@@ -25,18 +25,18 @@ export const createLoginCode = command('make-pass', {
         kind: 'setPerson',
         person: {
           ...state.people.personOf(account.index),
-          pass: { key, untilMs: state.atMs + CODE_VALID_MS },
+          loginCode: { key, untilMs: state.atMs + CODE_VALID_MS },
         },
       },
     ]),
 
-  line: 'pass|code',
-  read: (rest) =>
+  syntax: 'pass|code',
+  parse: (rest) =>
     rest === null || rest.length < MIN_CHARACTERS || rest.includes('|')
       ? fault(`pass takes a code of your own that nobody can guess, of ${MIN_CHARACTERS} characters or more`)
       : { code: rest },
   help: 'let another device of yours log in with enter|id|code, within a minute',
-  terminal: null,
-  says: { 'pass-made': 'whoever has this code may log in as {subject} once, within a minute' },
-  about: 'account',
+  slashCommand: null,
+  replies: { 'pass-made': 'whoever has this code may log in as {subject} once, within a minute' },
+  scope: 'account',
 });

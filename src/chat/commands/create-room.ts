@@ -39,19 +39,19 @@ export const createRoom = command('found', {
     shows: word('joining', 'all'),
     displayName: added(text),
   },
-  by: 'account',
-  since: 3,
-  needs: 'line',
+  sender: 'account',
+  sinceVersion: 3,
+  needsSpaceFor: 'line',
   decide: (state, caller, body) => enforceQuotas(state, caller, decideCreateRoom(state, caller, body)),
-  earlier: { 2: decideCreateRoom },
-  newer: {
-    since: VERSION_WITH_COMMENTS,
-    isIn: ({ displayName }) => displayName !== undefined,
-    until: ({ displayName = '' }) => refusalText('bad-room-name', { subject: echo(displayName) }),
+  olderRules: { 2: decideCreateRoom },
+  extensions: {
+    sinceVersion: VERSION_WITH_COMMENTS,
+    isUsedBy: ({ displayName }) => displayName !== undefined,
+    ifUnsupported: ({ displayName = '' }) => refusalText('bad-room-name', { subject: echo(displayName) }),
   },
 
-  line: 'create|#room',
-  read(rest): NewRoom | Fault {
+  syntax: 'create|#room',
+  parse(rest): NewRoom | Fault {
     const [first = '', ...options] = rest?.split('|').map((it) => it.trim()) ?? [];
     if (!first.startsWith('#'))
       return fault('create makes a room, as in create|#room; an account is made with 1|name');
@@ -64,7 +64,8 @@ export const createRoom = command('found', {
     if (nameError !== null && (!isDisplayNameUsable || refusalIn(nameError)?.reason !== 'bad-room-name'))
       return fault(nameError);
     // Before display names existed, such a line failed with `nameError`. Clusters with older rules must still reply with it.
-    const newerFeature = nameError === null ? undefined : { since: VERSION_WITH_COMMENTS, until: nameError };
+    const newerFeature =
+      nameError === null ? undefined : { sinceVersion: VERSION_WITH_COMMENTS, ifUnsupported: nameError };
     const displayNameError = displayNameFault(displayName);
     if (displayNameError !== null) return fault(displayNameError, newerFeature);
     const nameOption = nameError === null ? undefined : options.find((it) => it.startsWith(NAME_OPTION));
@@ -84,14 +85,14 @@ export const createRoom = command('found', {
     };
   },
   help: 'create a room; rooms lists them, join|#room and leave|#room',
-  terminal: {
-    typed: '/create #ROOM',
+  slashCommand: {
+    usage: '/create #ROOM',
     line: 'create|#ROOM|open/invited/all',
-    does: 'enter',
+    action: 'enter',
     help: 'create a room; add "invited" to make it private',
-    page: 'rooms',
+    helpPage: 'rooms',
   },
-  says: { founded: 'you created {subject}', 'founded-as': 'you created {subject}, shown as {name}' },
+  replies: { founded: 'you created {subject}', 'founded-as': 'you created {subject}, shown as {name}' },
 });
 
 function decideCreateRoom(

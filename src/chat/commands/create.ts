@@ -9,28 +9,28 @@ import { nameFault } from '../text/visible-text.ts';
 export const create = command('create', {
   code: 1,
   fields: { name: text, passwordHash: optional(text) },
-  by: 'anyone',
-  since: 4,
+  sender: 'anyone',
+  sinceVersion: 4,
   decide: (state, source, account) => refuseNameAll(createIfRegistrationOpen(state, source, account)),
-  earlier: { 1: createAccount, 3: createIfRegistrationOpen },
+  olderRules: { 1: createAccount, 3: createIfRegistrationOpen },
 
-  line: '1|name|password',
-  read(rest) {
+  syntax: '1|name|password',
+  parse(rest) {
     const [name, password] = firstField(rest);
     const nameError = nameFault(name);
     return nameError === null ? { name, password } : fault(nameError);
   },
   help: 'create an account and log in; the reply tells your account ID',
-  terminal: {
-    typed: '/create NAME',
+  slashCommand: {
+    usage: '/create NAME',
     line: '1|NEW|PASSWORD',
-    does: 'create',
+    action: 'create',
     help: 'create an account; asks for a password',
-    page: 'talk',
+    helpPage: 'talk',
   },
-  about: 'account',
-  alone: 'if-logged-in',
-  binds: 'login',
+  scope: 'account',
+  runsAlone: 'if-logged-in',
+  bindsConnectionTo: 'login',
 });
 
 /** Creates the account if registration is open to everybody. */

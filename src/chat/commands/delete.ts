@@ -14,21 +14,21 @@ import type { Account } from '../state/records.ts';
 export const deleteAccount = command('delete', {
   code: 7,
   fields: { id: text },
-  by: 'anyone',
-  since: 4,
+  sender: 'anyone',
+  sinceVersion: 4,
   decide: unlessBanned(deleteOwn),
-  earlier: { 1: deleteOwn },
+  olderRules: { 1: deleteOwn },
 
-  line: '5|id',
+  syntax: '5|id',
   help: 'delete your account',
-  terminal: {
-    typed: '/delete',
+  slashCommand: {
+    usage: '/delete',
     line: '5|ID',
-    does: 'delete',
+    action: 'delete',
     help: 'delete your account; repeat to confirm',
-    page: 'people',
+    helpPage: 'people',
   },
-  about: 'account',
+  scope: 'account',
 });
 
 function deleteOwn(

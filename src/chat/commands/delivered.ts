@@ -9,8 +9,8 @@ import { whole } from '../schema/field.ts';
 export const delivered = internalCommand('delivered', {
   code: 6,
   fields: { upTo: whole },
-  by: 'connection',
-  since: 1,
+  sender: 'connection',
+  sinceVersion: 1,
   decide(_state, source, { upTo }) {
     const first = source.connection?.inFlight.first;
     if (first === undefined || first.ordinal > upTo) return changeNothing({ kind: 'noted' });

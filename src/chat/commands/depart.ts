@@ -6,8 +6,8 @@ import { VERSION_WITH_DEPARTURES } from '../newest-version.ts';
 export const depart = internalCommand('depart', {
   code: 95,
   fields: {},
-  by: 'node',
-  since: VERSION_WITH_DEPARTURES,
+  sender: 'node',
+  sinceVersion: VERSION_WITH_DEPARTURES,
   decide(state) {
     const [first] = state.people.departures.ascending();
     const changes =

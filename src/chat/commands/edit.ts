@@ -15,9 +15,9 @@ interface Edit {
 export const edit = command('edit', {
   code: 17,
   fields: { message, text },
-  by: 'account',
-  since: 4,
-  needs: 'line',
+  sender: 'account',
+  sinceVersion: 4,
+  needsSpaceFor: 'line',
   decide(state, caller, body) {
     const decision = rewriteText(state, caller, body, seesMessage);
     const [rewritten, ...notifications] = decision.changes;
@@ -33,18 +33,18 @@ export const edit = command('edit', {
       changes: [rewritten, { kind: 'setMetadata', metadata }, ...notifications],
     };
   },
-  earlier: { 2: (state, caller, body) => rewriteText(state, caller, body) },
+  olderRules: { 2: (state, caller, body) => rewriteText(state, caller, body) },
 
-  line: 'edit|17|text',
+  syntax: 'edit|17|text',
   help: 'change a message that you sent, by its number; delete|17',
-  terminal: {
-    typed: '/edit TEXT',
+  slashCommand: {
+    usage: '/edit TEXT',
     line: 'edit|MINE|TEXT',
-    does: 'rewrite',
+    action: 'rewrite',
     help: 'edit your last message',
-    page: 'talk',
+    helpPage: 'talk',
   },
-  says: { edited: 'you changed message {subject}' },
+  replies: { edited: 'you changed message {subject}' },
 });
 
 const rewriteText = (

@@ -5,8 +5,8 @@ import { text } from '../schema/field.ts';
 export const endPush = internalCommand('end-push', {
   code: 65,
   fields: { address: text },
-  by: 'node',
-  since: 4,
+  sender: 'node',
+  sinceVersion: 4,
   decide: (_state, _node, { address }) => ({
     result: { kind: 'noted' },
     changes: [{ kind: 'dropSubscription', address }],

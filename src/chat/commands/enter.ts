@@ -11,11 +11,11 @@ import { accountWithId } from '../state/people.ts';
 export const enter = command('enter', {
   code: 31,
   fields: { id: text, key: digest },
-  by: 'anyone',
-  since: 3,
+  sender: 'anyone',
+  sinceVersion: 3,
   decide(state, source, { id, key }) {
     const account = accountWithId(state, id);
-    const loginCode = account === undefined ? null : state.people.personOf(account.index).pass;
+    const loginCode = account === undefined ? null : state.people.personOf(account.index).loginCode;
     return account === undefined ||
       loginCode === null ||
       loginCode.key !== key ||
@@ -24,16 +24,16 @@ export const enter = command('enter', {
       : logIn(state, source, account);
   },
 
-  line: 'enter|id|code',
-  read(rest) {
+  syntax: 'enter|id|code',
+  parse(rest) {
     const [id, code] = firstField(rest);
     return id === '' || code === null
       ? fault('enter takes an account ID and a code made with pass, as in enter|id|code')
       : { id, code };
   },
-  help: { besides: 'pass|code' },
-  terminal: null,
-  about: 'account',
-  alone: 'always',
-  binds: 'login',
+  help: { coveredBy: 'pass|code' },
+  slashCommand: null,
+  scope: 'account',
+  runsAlone: 'always',
+  bindsConnectionTo: 'login',
 });

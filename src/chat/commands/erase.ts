@@ -15,25 +15,25 @@ import { seesMessage } from './subject.ts';
 export const erase = command('erase', {
   code: 18,
   fields: { message },
-  by: 'account',
-  since: 5,
+  sender: 'account',
+  sinceVersion: 5,
   decide: (state, caller, { message: id }) =>
     andUnpin(state, id, deleteAsOperator(state, caller, id) ?? deleteOwn(state, caller, id, seesMessage)),
-  earlier: {
+  olderRules: {
     2: (state, caller, { message: id }) => deleteOwn(state, caller, id),
     4: (state, caller, { message: id }) => andUnpin(state, id, deleteOwn(state, caller, id, seesMessage)),
   },
 
-  line: 'delete|17',
-  help: { besides: 'edit|17|text' },
-  terminal: {
-    typed: '/undo',
+  syntax: 'delete|17',
+  help: { coveredBy: 'edit|17|text' },
+  slashCommand: {
+    usage: '/undo',
     line: 'delete|MINE',
-    does: 'rewrite',
+    action: 'rewrite',
     help: 'delete your last message',
-    page: 'talk',
+    helpPage: 'talk',
   },
-  says: { deleted: 'you deleted message {subject}' },
+  replies: { deleted: 'you deleted message {subject}' },
 });
 
 const deleteOwn = (

@@ -25,15 +25,15 @@ export const FILE_ID = /^[0-9a-f]{32}$/;
 export const file = command('file', {
   code: 46,
   fields: { to: name, text: textInPlace, file: storedFile },
-  by: 'account',
-  since: 4,
-  needs: 'line',
+  sender: 'account',
+  sinceVersion: 4,
+  needsSpaceFor: 'line',
   decide: (state, caller, { to, text, file: attachment }) =>
     withFile(state, caller, attachment, () => sendTo(state, caller, to, text)),
 
-  line: 'file|#lobby|ID|caption',
+  syntax: 'file|#lobby|ID|caption',
   /** The node builds the text from these fields, and adds the upload's metadata. */
-  read(rest) {
+  parse(rest) {
     const [to, remainder] = firstField(rest);
     const [id, caption] = firstField(remainder);
     if (to === '') return fault('who is to get the file is missing, as in file|#lobby|ID|caption');
@@ -44,7 +44,13 @@ export const file = command('file', {
         );
   },
   help: 'send a file that you have uploaded; upload|81234 says how to do that',
-  terminal: { typed: '/send PATH', line: 'file|WITH|PATH', does: 'file', help: 'send a file', page: 'talk' },
+  slashCommand: {
+    usage: '/send PATH',
+    line: 'file|WITH|PATH',
+    action: 'file',
+    help: 'send a file',
+    helpPage: 'talk',
+  },
 });
 
 /** Runs `send` and attaches the file to the new message, unless the file is refused. */
@@ -62,11 +68,7 @@ function withFile(
   // Also stores the message's metadata, and removes the oldest files above the limits.
   return {
     result,
-    changes: [
-      ...changes,
-      { kind: 'setMetadata', metadata },
-      { kind: 'evictFiles', sender: caller.index },
-    ],
+    changes: [...changes, { kind: 'setMetadata', metadata }, { kind: 'evictFiles', sender: caller.index }],
   };
 }
 
@@ -113,9 +115,9 @@ const parseReplyTarget = lineReader('answer|17');
 export const answer = command('answer', {
   code: 74,
   fields: { message, text: textInPlace, file: storedFile },
-  by: 'account',
-  since: 5,
-  needs: 'line',
+  sender: 'account',
+  sinceVersion: 5,
+  needsSpaceFor: 'line',
   decide: (state, caller, { message: replyTarget, text, file }) =>
     // The cast hides the outcome from this command's type, because the command `reply` already declares its
     // reply text.
@@ -126,9 +128,9 @@ export const answer = command('answer', {
       () => replyTo(state, caller, replyTarget, text) as Decision as Decision<never>,
     ),
 
-  line: 'answer|17|ID|caption',
+  syntax: 'answer|17|ID|caption',
   /** The node builds the text from these fields, and adds the upload's metadata. */
-  read(rest) {
+  parse(rest) {
     const found = parseReplyTarget(rest);
     if (isFault(found)) return found;
     const [, remainder] = firstField(rest);
@@ -140,5 +142,5 @@ export const answer = command('answer', {
         );
   },
   help: 'answer a message with a file that you have uploaded',
-  terminal: null,
+  slashCommand: null,
 });

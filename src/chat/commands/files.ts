@@ -25,9 +25,9 @@ type Target = ValueOf<typeof target>;
 export const files = command('files', {
   code: 87,
   fields: { target, parts: list(group('part', { text: textInPlace, file: storedFile })) },
-  by: 'account',
-  since: 6,
-  needs: 'line',
+  sender: 'account',
+  sinceVersion: 6,
+  needsSpaceFor: 'line',
   decide(state, caller, { target: to, parts }) {
     const [first] = parts;
     if (first === undefined || parts.length > MAX_FILES) return refuse('too-many-files', '', MAX_FILES);
@@ -62,8 +62,8 @@ export const files = command('files', {
     return { result, changes: [...lines, { kind: 'evictFiles', sender: caller.index }] };
   },
 
-  line: 'files|#lobby|ID,ID|caption',
-  read(rest) {
+  syntax: 'files|#lobby|ID,ID|caption',
+  parse(rest) {
     const [to, remainder] = firstField(rest);
     const [idList, caption] = firstField(remainder);
     const ids = idList.split(',').map((it) => it.trim());
@@ -79,7 +79,7 @@ export const files = command('files', {
     return { target: parsedTarget, ids, caption: caption ?? '' };
   },
   help: null,
-  terminal: null,
+  slashCommand: null,
 });
 
 /** Decides the message as if it had only its first line. */

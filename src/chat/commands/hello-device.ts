@@ -6,7 +6,7 @@ import { helloAs } from './hello.ts';
 export const helloDevice = internalCommand('hello-device', {
   code: 22,
   fields: { client: clientField, floor: whole },
-  by: 'connection',
-  since: 2,
+  sender: 'connection',
+  sinceVersion: 2,
   decide: (state, source, { client, floor }) => helloAs('device', state, source, client, floor),
 });

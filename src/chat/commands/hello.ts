@@ -28,13 +28,13 @@ interface Hello {
 export const hello = command('hello', {
   code: 8,
   fields: { client: clientField, floor: whole },
-  by: 'connection',
-  since: 1,
+  sender: 'connection',
+  sinceVersion: 1,
   decide: (state, source, { client, floor }) => helloAs('program', state, source, client, floor),
 
-  line: 'hello|clientId|1',
+  syntax: 'hello|clientId|1',
   /** A client ID is a secret, so no error quotes it, even if it is malformed. */
-  read(rest): Hello | Fault {
+  parse(rest): Hello | Fault {
     const [clientId = '', number = '', device, ...others] = rest?.split('|') ?? [];
     const isWellFormed =
       number !== '' && others.length === 0 && (device === undefined || device === 'device');
@@ -46,10 +46,10 @@ export const hello = command('hello', {
       : fault('the number of hello is a whole number from 1, as in hello|clientId|1');
   },
   help: null,
-  terminal: null,
-  about: 'account',
-  alone: 'always',
-  binds: 'login',
+  slashCommand: null,
+  scope: 'account',
+  runsAlone: 'always',
+  bindsConnectionTo: 'login',
   numbered: false,
 });
 
@@ -72,7 +72,7 @@ export function helloAs(
     (known.receivedUpTo !== null) !== (kind === 'device')
   )
     return refuse('other-kind-of-client', '');
-  const status = source.connection?.standing;
+  const status = source.connection?.clientStatus;
   if (status?.kind === 'replaced') return changeNothing({ kind: 'replaced' });
   if (status?.kind === 'current' && status.client !== client) return changeNothing({ kind: 'conflict' });
   const changes: Change[] = [];

@@ -11,8 +11,8 @@ const HIDDEN_LINES_PER_TURN = 500;
 
 /** Lists a conversation's history: the newest lines, or those before or after a message. */
 export const history = question('history', {
-  line: 'history|name',
-  read(rest) {
+  syntax: 'history|name',
+  parse(rest) {
     const [conversation = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];
     if (conversation === '') return fault('the conversation is missing, as in history|ann or history|#room');
     const [direction, id] = others;
@@ -30,14 +30,14 @@ export const history = question('history', {
     };
     return { conversation, query };
   },
-  since: 2,
+  sinceVersion: 2,
   help: 'read what was said before, with somebody or in a #room',
-  terminal: {
-    typed: '/history [NAME]',
+  slashCommand: {
+    usage: '/history [NAME]',
     line: 'history|WHERE|COUNT',
-    does: 'history',
+    action: 'history',
     help: 'show earlier messages; repeat to go further back',
-    page: 'talk',
+    helpPage: 'talk',
   },
   *answer(asker, { conversation, query }) {
     function* readPage(from: number) {

@@ -17,9 +17,9 @@ export const hook = command('hook', {
   code: 60,
   /** `key`: a digest of the code. */
   fields: { room: text, name: text, key: digest },
-  by: 'account',
-  since: 4,
-  needs: 'line',
+  sender: 'account',
+  sinceVersion: 4,
+  needsSpaceFor: 'line',
   decide(state, caller, body) {
     const room = roomOfOperator(state, caller, body.room);
     if (isRefusal(room)) return room;
@@ -28,8 +28,8 @@ export const hook = command('hook', {
       : makeHook(state, room, caller, body);
   },
 
-  line: 'hook|#room|name|code',
-  read(rest) {
+  syntax: 'hook|#room|name|code',
+  parse(rest) {
     const found = parseHook(rest);
     if (isFault(found)) return found;
     const name = hookOf(String(found['name']));
@@ -42,13 +42,13 @@ export const hook = command('hook', {
         );
   },
   help: 'let programs post into a room at /hooks/code; hooks|#room, unhook|#room|name',
-  terminal: {
-    typed: '/hook NAME',
+  slashCommand: {
+    usage: '/hook NAME',
     line: 'hook|ROOM|NAME|CODE',
     help: 'create a webhook for this room',
-    page: 'rooms',
+    helpPage: 'rooms',
   },
-  says: {
+  replies: {
     'hook-made': '{name} posts to {subject} whatever is sent to /hooks/ and your code',
     'hook-replaced': '{name} has a new code for {subject}, and the old one is good for nothing',
   },

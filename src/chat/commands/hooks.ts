@@ -3,10 +3,15 @@ import { listAnswer, question } from '../views/question.ts';
 
 /** Lists the webhooks of a room. Only its members may see them. */
 export const hooks = question<'hooks', { readonly room: string }>('hooks', {
-  line: 'hooks|#room',
-  since: 4,
-  help: { besides: 'hook|#room|name|code' },
-  terminal: { typed: '/hooks', line: 'hooks|ROOM', help: 'list the webhooks of this room', page: 'rooms' },
+  syntax: 'hooks|#room',
+  sinceVersion: 4,
+  help: { coveredBy: 'hook|#room|name|code' },
+  slashCommand: {
+    usage: '/hooks',
+    line: 'hooks|ROOM',
+    help: 'list the webhooks of this room',
+    helpPage: 'rooms',
+  },
   answer: ({ views, account, reader }, { room }) =>
     listAnswer(views.hooks(account, room), room, (it) => hookLine(it, reader), 'webhook'),
 });

@@ -100,12 +100,12 @@ export const importBatch = internalCommand('bring', {
     /** The positions in `lines` of the replies that stay in their thread. */
     comments: added(list(whole)),
   },
-  by: 'node',
-  since: 5,
-  newer: {
-    since: VERSION_WITH_IMPORT_UPDATES,
-    isIn: ({ isLate, displayName, comments }) => (isLate ?? displayName ?? comments) !== undefined,
-    until: 'this cluster does not support that part of an import yet',
+  sender: 'node',
+  sinceVersion: 5,
+  extensions: {
+    sinceVersion: VERSION_WITH_IMPORT_UPDATES,
+    isUsedBy: ({ isLate, displayName, comments }) => (isLate ?? displayName ?? comments) !== undefined,
+    ifUnsupported: 'this cluster does not support that part of an import yet',
   },
   decide(state, _node, batch) {
     const {
@@ -241,9 +241,7 @@ function createConversation(
   return [
     ...(existing === null
       ? []
-      : [
-          { kind: 'setRoom', room: existing.index, to: { name: renameExistingTo, formerName: '' } } as const,
-        ]),
+      : [{ kind: 'setRoom', room: existing.index, to: { name: renameExistingTo, formerName: '' } } as const]),
     { kind: 'addRoom', room },
   ];
 }
@@ -263,7 +261,7 @@ function createGroup(
     shows: 'all',
     writes: 'nobody',
     owner: accountIndex(0),
-    talk: [...new Set(people)].filter((it) => accounts.get(it) !== undefined).sort((a, b) => a - b),
+    groupAccounts: [...new Set(people)].filter((it) => accounts.get(it) !== undefined).sort((a, b) => a - b),
   } as const;
   return [{ kind: 'addRoom', room }];
 }
@@ -328,13 +326,13 @@ function completeRoom(
   const existing = state.conversations.table.get(index);
   if ((existing?.kind ?? conversationSpec.kind) === 'pair') return [];
   const room = existing?.kind === 'room' ? existing : undefined;
-  const isGroup = room === undefined ? conversationSpec.kind === 'talk' : room.talk !== null;
+  const isGroup = room === undefined ? conversationSpec.kind === 'talk' : room.groupAccounts !== null;
   const wasCompleted = room !== undefined && !isBeingImported(room);
   if (wasCompleted && isGroup) return [];
   const { roomMembers } = state.conversations.limits;
   const ranks = new Map(members.map((it) => [it.account, it.rank]));
   const newMembers = [...ranks].filter(
-    ([account]) => state.accounts.get(account) !== undefined && room?.places.has(account) !== true,
+    ([account]) => state.accounts.get(account) !== undefined && room?.memberships.has(account) !== true,
   );
   const owner = newMembers[0]?.[0];
   if (owner === undefined) return [];

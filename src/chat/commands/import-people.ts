@@ -33,10 +33,10 @@ const importedUser = group('importedUser', {
 export const importPeople = internalCommand('bring-people', {
   code: 82,
   /** `operator` names the operator, and `from` the export, for the audit log. */
-  fields: { by: text, from: text, people: list(importedUser) },
-  by: 'node',
-  since: 5,
-  decide(state, _node, { by: operator, from: exportName, people: users }) {
+  fields: { operator: text, from: text, people: list(importedUser) },
+  sender: 'node',
+  sinceVersion: 5,
+  decide(state, _node, { operator, from: exportName, people: users }) {
     const { accounts, people, limits } = state;
     const importedOrigins = new Set(Array.from(people.persons.values(), ({ origin }) => origin));
     const newNameKeys = new Set<string>();
@@ -46,7 +46,7 @@ export const importPeople = internalCommand('bring-people', {
     for (const { origin, account, name, displayName, mail, passwordHash, forMs: validForMs } of users) {
       if (importedOrigins.has(origin)) continue;
       importedOrigins.add(origin);
-      const mailFields = mail === '' ? {} : { mail, isMailGiven: true };
+      const mailFields = mail === '' ? {} : { mail, isMailFromOperator: true };
       const existing = accounts.get(accountIndex(account));
       if (existing !== undefined) {
         const person = people.personOf(existing.index);
@@ -65,7 +65,7 @@ export const importPeople = internalCommand('bring-people', {
         ...Person.create({ account: index }),
         ...mailFields,
         createdMs: wallTimeNow(state),
-        chooseUntilMs: Math.min(state.atMs + validForMs, LAST_MS),
+        oneTimePasswordUntilMs: Math.min(state.atMs + validForMs, LAST_MS),
         displayName: displayNameFor(state, displayName),
         origin,
       };

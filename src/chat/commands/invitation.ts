@@ -21,8 +21,8 @@ export const invitation = command('invitation', {
   code: 96,
   /** `key` is a digest of the code. */
   fields: { key: digest },
-  by: 'account',
-  since: 6,
+  sender: 'account',
+  sinceVersion: 6,
   decide(state, { index: inviter, name }, { key }, source) {
     const refusal = refuseIfAppPassword(source) ?? refuseIfFull(state);
     if (refusal !== null) return refusal;
@@ -41,15 +41,15 @@ export const invitation = command('invitation', {
     return isRefusal(created) ? created : done('invitation-made', { subject: name }, created.changes);
   },
 
-  line: 'invitation|code',
-  read(rest) {
+  syntax: 'invitation|code',
+  parse(rest) {
     const code = rest?.trim() ?? '';
     return CODE.test(code)
       ? { code }
       : fault('invitation takes a random code of 16 to 128 letters and digits');
   },
   help: 'let one person sign up with a random code of your choice',
-  terminal: null,
-  says: { 'invitation-made': 'one person can sign up with this code within 7 days' },
-  about: 'account',
+  slashCommand: null,
+  replies: { 'invitation-made': 'one person can sign up with this code within 7 days' },
+  scope: 'account',
 });

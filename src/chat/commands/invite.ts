@@ -10,24 +10,24 @@ import { findAccount } from '../state/people.ts';
 export const invite = command('invite', {
   code: 13,
   fields: { room: text, name: text },
-  by: 'account',
-  since: 2,
-  needs: 'line',
+  sender: 'account',
+  sinceVersion: 2,
+  needsSpaceFor: 'line',
   decide(state, caller, { room: roomName, name }) {
     const room = roomOfMember(state, caller, roomName);
     if (isRefusal(room)) return room;
     // The participants of a group conversation are fixed.
-    if (room.talk !== null) return refuse('talk-stays', room.name);
+    if (room.groupAccounts !== null) return refuse('talk-stays', room.name);
     const invitee = findAccount(state, name);
     if (invitee === undefined) return refuse('no-person', name);
-    const membership = room.places.get(invitee.index);
+    const membership = room.memberships.get(invitee.index);
     if (membership?.kind === 'member') return refuse('member-already', invitee.name);
     const botRefusal = refuseHookBot(state, invitee);
     if (botRefusal !== null) return botRefusal;
     if (membership?.kind === 'banned') return refuse('banned-there', invitee.name);
     if (isBlocked(state, invitee.index, caller.index)) return refuse('blocked-by', invitee.name);
     // Invited, removed and banned users together are limited to the same number as members.
-    const nonMembers = room.places.size - room.members;
+    const nonMembers = room.memberships.size - room.members;
     const { roomMembers } = state.conversations.limits;
     if (membership === undefined && nonMembers >= roomMembers)
       return refuse('room-full', room.name, roomMembers);
@@ -49,13 +49,13 @@ export const invite = command('invite', {
     ]);
   },
 
-  line: 'invite|#room|name',
-  help: { besides: 'topic|#room|text' },
-  terminal: {
-    typed: '/invite NAME',
+  syntax: 'invite|#room|name',
+  help: { coveredBy: 'topic|#room|text' },
+  slashCommand: {
+    usage: '/invite NAME',
     line: 'invite|ROOM|NAME',
     help: 'invite a user to this room',
-    page: 'rooms',
+    helpPage: 'rooms',
   },
-  says: { invited: 'you invited {name} to {subject}' },
+  replies: { invited: 'you invited {name} to {subject}' },
 });

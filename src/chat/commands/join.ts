@@ -14,22 +14,28 @@ import { isBeingImported } from '../state/conversation.ts';
 export const join = command('join', {
   code: 11,
   fields: { room: text },
-  by: 'account',
-  since: 2,
-  needs: 'line',
+  sender: 'account',
+  sinceVersion: 2,
+  needsSpaceFor: 'line',
   decide(state, caller, { room: name }) {
     const room = findRoom(state, name);
     if (room === null || isBeingImported(room)) return refuse('no-room', name);
-    const membership = room.places.get(caller.index)?.kind ?? 'none';
+    const membership = room.memberships.get(caller.index)?.kind ?? 'none';
     if (membership === 'member') return doneInRoom(state, 0, 'joined', room.name, '', []);
     if (membership === 'banned') return refuse('banned-from', room.name);
     // A user who has left a group conversation may rejoin it.
-    const mayJoinUninvited = room.entry === 'open' || room.talk?.includes(caller.index) === true;
+    const mayJoinUninvited = room.entry === 'open' || room.groupAccounts?.includes(caller.index) === true;
     if (membership === 'barred' || (membership === 'none' && !mayJoinUninvited))
       return refuse('not-invited', room.name);
     const { roomMembers } = state.conversations.limits;
-    if (room.talk === null && room.members >= roomMembers) return refuse('room-full', room.name, roomMembers);
-    const refusal = refuseIfTooManyRooms(state, caller, room.name, room.talk === null ? 'rooms' : 'groups');
+    if (room.groupAccounts === null && room.members >= roomMembers)
+      return refuse('room-full', room.name, roomMembers);
+    const refusal = refuseIfTooManyRooms(
+      state,
+      caller,
+      room.name,
+      room.groupAccounts === null ? 'rooms' : 'groups',
+    );
     if (refusal !== null) return refusal;
     return doneInRoom(state, latestLineMs(state, room), 'joined', room.name, '', [
       addMember(state, room.index, caller.index),
@@ -37,8 +43,14 @@ export const join = command('join', {
     ]);
   },
 
-  line: 'join|#room',
-  help: { besides: 'create|#room' },
-  terminal: { typed: '/join #ROOM', line: 'join|#ROOM', does: 'enter', help: 'join a room', page: 'rooms' },
-  says: { joined: 'you are in {subject}' },
+  syntax: 'join|#room',
+  help: { coveredBy: 'create|#room' },
+  slashCommand: {
+    usage: '/join #ROOM',
+    line: 'join|#ROOM',
+    action: 'enter',
+    help: 'join a room',
+    helpPage: 'rooms',
+  },
+  replies: { joined: 'you are in {subject}' },
 });

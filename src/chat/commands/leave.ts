@@ -8,22 +8,22 @@ import type { Account } from '../state/records.ts';
 export const leave = command('leave', {
   code: 12,
   fields: { room: text },
-  by: 'account',
-  since: 4,
+  sender: 'account',
+  sinceVersion: 4,
   decide(state, caller, body) {
     const room = findRoom(state, body.room);
-    return room?.places.get(caller.index)?.kind === 'invited'
+    return room?.memberships.get(caller.index)?.kind === 'invited'
       ? done('declined', { subject: room.name }, [
           { kind: 'setMembership', room: room.index, account: caller.index, membership: null },
         ])
       : leaveRoom(state, caller, body);
   },
-  earlier: { 2: leaveRoom },
+  olderRules: { 2: leaveRoom },
 
-  line: 'leave|#room',
-  help: { besides: 'create|#room' },
-  terminal: { typed: '/leave', line: 'leave|ROOM', help: 'leave this room', page: 'rooms' },
-  says: { left: 'you left {subject}', declined: 'you are not invited to {subject} any more' },
+  syntax: 'leave|#room',
+  help: { coveredBy: 'create|#room' },
+  slashCommand: { usage: '/leave', line: 'leave|ROOM', help: 'leave this room', helpPage: 'rooms' },
+  replies: { left: 'you left {subject}', declined: 'you are not invited to {subject} any more' },
 });
 
 function leaveRoom(

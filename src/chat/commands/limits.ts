@@ -8,8 +8,8 @@ import type { ChatLimits } from '../state/records.ts';
 export const configure = internalCommand('configure', {
   code: 25,
   fields: { limits: conversationLimits },
-  by: 'node',
-  since: 2,
+  sender: 'node',
+  sinceVersion: 2,
   decide: (_state, _node, { limits }) => ({
     result: { kind: 'noted' },
     changes: [{ kind: 'setConversationLimits', limits }],
@@ -23,8 +23,8 @@ export const configure = internalCommand('configure', {
 export const limitFiles = internalCommand('limit-files', {
   code: 47,
   fields: { file: whole, inAll: whole, ofSender: whole },
-  by: 'node',
-  since: 4,
+  sender: 'node',
+  sinceVersion: 4,
   decide: (_state, _node, { file, inAll, ofSender }) => ({
     result: { kind: 'noted' },
     changes: [{ kind: 'setFileLimits', limits: { file, inAll, ofSender } }],
@@ -74,8 +74,8 @@ export const limitChat = internalCommand('limit-chat', {
     accounts: optional(whole),
     mailboxMessages: optional(whole),
   },
-  by: 'node',
-  since: 5,
+  sender: 'node',
+  sinceVersion: 5,
   decide(state, _node, requested) {
     for (const name of CHAT_LIMITS) {
       const limit = requested[name];

@@ -5,15 +5,15 @@ import { question } from '../views/question.ts';
  * not block the parser.
  */
 export const list = question('list', {
-  line: '2',
-  read: (rest) => ({ pattern: rest === null || rest.trim() === '' ? null : rest.trim() }),
-  since: 1,
+  syntax: '2',
+  parse: (rest) => ({ pattern: rest === null || rest.trim() === '' ? null : rest.trim() }),
+  sinceVersion: 1,
   help: 'list all accounts; 2|pattern lists those that match, as in 2|J.*',
-  terminal: {
-    typed: '/list [PATTERN]',
+  slashCommand: {
+    usage: '/list [PATTERN]',
     line: '2|PATTERN',
     help: 'list accounts; PATTERN is a regular expression',
-    page: 'people',
+    helpPage: 'people',
   },
   answer: 'by-node',
 });

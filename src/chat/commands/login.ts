@@ -19,27 +19,27 @@ export interface Login {
 export const login = command('login', {
   code: 2,
   fields: { id: text, proof: loginProof },
-  by: 'anyone',
-  since: 3,
+  sender: 'anyone',
+  sinceVersion: 3,
   decide: (state, source, body) => decideLogin(state, source, body, logIn),
-  earlier: { 1: (state, source, body) => decideLogin(state, source, body, logInWithoutPerson) },
+  olderRules: { 1: (state, source, body) => decideLogin(state, source, body, logInWithoutPerson) },
 
-  line: '0|id|password',
-  read(rest) {
+  syntax: '0|id|password',
+  parse(rest) {
     const [id, password] = firstField(rest);
     return id === '' ? fault('the account ID is missing, as in 0|id or 0|id|password') : { id, password };
   },
   help: 'log in',
-  terminal: {
-    typed: '/login NAME',
+  slashCommand: {
+    usage: '/login NAME',
     line: '0|ACCOUNT|PASSWORD',
-    does: 'login',
+    action: 'login',
     help: 'log in',
-    page: 'talk',
+    helpPage: 'talk',
   },
-  about: 'account',
-  alone: 'always',
-  binds: 'login',
+  scope: 'account',
+  runsAlone: 'always',
+  bindsConnectionTo: 'login',
 });
 
 /** Evaluates the node's password check, and calls `onProven` if the password was correct. */

@@ -4,7 +4,7 @@ import { internalCommand } from '../rules/command.ts';
 export const logout = internalCommand('logout', {
   code: 3,
   fields: {},
-  by: 'connection',
-  since: 1,
+  sender: 'connection',
+  sinceVersion: 1,
   decide: (_state, { at }) => ({ result: { kind: 'logged-out' }, changes: [{ kind: 'endConnection', at }] }),
 });

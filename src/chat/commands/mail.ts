@@ -13,52 +13,57 @@ import { operatorResult } from '../state/result.ts';
 export const mail = command('mail', {
   code: 78,
   fields: {},
-  by: 'account',
-  since: 5,
+  sender: 'account',
+  sinceVersion: 5,
   decide: (state, { index }, _body, source) =>
     refuseIfAppPassword(source) ??
     done('mail-removed', { subject: '' }, [
       {
         kind: 'setPerson',
         // The next single sign-on may restore the address, but emails stay off.
-        person: { ...state.people.personOf(index), mail: '', isMailGiven: false, isMailEnded: true },
+        person: {
+          ...state.people.personOf(index),
+          mail: '',
+          isMailFromOperator: false,
+          isUnsubscribed: true,
+        },
       },
     ]),
 
-  line: 'mail|address',
-  read(rest) {
+  syntax: 'mail|address',
+  parse(rest) {
     const typed = rest === null ? null : asciiAddress(rest.trim());
     return typed !== null && (typed === '' || isMailAddress(typed))
       ? { typed }
       : fault(refusalText('bad-mail-address'));
   },
   help: 'get mail about what you missed, and a link if you forget your password; mail| ends it',
-  terminal: {
-    typed: '/mail ADDRESS',
+  slashCommand: {
+    usage: '/mail ADDRESS',
     line: 'mail|WORDS',
     help: 'get emails about missed messages; /mail - stops them',
-    page: 'people',
+    helpPage: 'people',
   },
-  says: { 'mail-removed': 'you get no mail any more' },
-  about: 'account',
+  replies: { 'mail-removed': 'you get no mail any more' },
+  scope: 'account',
   // Waits for earlier commands, because on a connection that is not logged in, this line requests a password
   // reset.
-  alone: 'always',
+  runsAlone: 'always',
 });
 
 /** Sets the account's email address, after the user has confirmed it through the emailed link. */
 export const setMail = internalCommand('set-mail', {
   code: 84,
   fields: { account: accountField, mail: text },
-  by: 'node',
-  since: 5,
+  sender: 'node',
+  sinceVersion: 5,
   decide(state, _ref, { account, mail }) {
     const name = state.accounts.get(account)?.name;
     if (name === undefined) return refuse('link-used', '');
     const others = state.people.byMail.of(mailKey(mail)).filter((it) => it.account !== account);
     if (others.length > 0) return refuse('mail-taken', mail);
     const person = state.people.personOf(account);
-    const changed = { mail, isMailGiven: false, isMailEnded: false, mailedUpTo: 0 as const };
+    const changed = { mail, isMailFromOperator: false, isUnsubscribed: false, mailedUpTo: 0 as const };
     return {
       result: operatorResult(name, 0),
       changes: [{ kind: 'setPerson', person: { ...person, ...changed } }],
@@ -73,15 +78,15 @@ export const setMail = internalCommand('set-mail', {
 export const mailed = internalCommand('mailed', {
   code: 80,
   fields: { account: accountField, upTo: messageOrNone },
-  by: 'node',
-  since: 5,
+  sender: 'node',
+  sinceVersion: 5,
   decide(state, _ref, { account, upTo }) {
     const person = state.people.personOf(account);
     const hasNoAddress = state.accounts.get(account) === undefined || person.mail === '';
     // A user who has come online meanwhile must still get an email for messages missed later.
     const isNeedless = state.presence.online.has(account) || person.mailedUpTo !== 0;
     if (hasNoAddress || (upTo !== 0 && isNeedless)) return changeNothing({ kind: 'noted' });
-    const update = upTo === 0 ? { isMailEnded: true } : { mailedUpTo: upTo };
+    const update = upTo === 0 ? { isUnsubscribed: true } : { mailedUpTo: upTo };
     return {
       result: operatorResult('', 1),
       changes: [{ kind: 'setPerson', person: { ...person, ...update } }],
@@ -96,8 +101,8 @@ export const mailed = internalCommand('mailed', {
 export const renewPassword = internalCommand('renew-password', {
   code: 83,
   fields: { account: accountField, credentialVersion: whole, passwordHash: text },
-  by: 'anyone',
-  since: 5,
+  sender: 'anyone',
+  sinceVersion: 5,
   decide(state, source, { account: index, credentialVersion, passwordHash }) {
     const account = state.accounts.get(index);
     if (account === undefined || account.credentialVersion !== credentialVersion)
@@ -108,7 +113,7 @@ export const renewPassword = internalCommand('renew-password', {
     if (person.ban !== null) return refuse('banned', person.ban);
     // Refuses users with a single sign-on identity. A password would keep working after the provider has
     // revoked the user's access. `rests` is the stored word for "sign in through the provider".
-    if (person.company !== '') return refuse('rests', providerOf(state)?.name ?? 'your company');
+    if (person.ssoIdentity !== '') return refuse('rests', providerOf(state)?.name ?? 'your company');
     return {
       result: { kind: 'logged-in', name: account.name },
       changes: [
@@ -118,7 +123,13 @@ export const renewPassword = internalCommand('renew-password', {
         ...recordAppPassword(source, index, ''),
         {
           kind: 'setPerson',
-          person: { ...person, chooseUntilMs: null, loginMs: wallTimeNow(state), pass: null, mailedUpTo: 0 },
+          person: {
+            ...person,
+            oneTimePasswordUntilMs: null,
+            loginMs: wallTimeNow(state),
+            loginCode: null,
+            mailedUpTo: 0,
+          },
         },
       ],
     };

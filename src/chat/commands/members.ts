@@ -3,10 +3,15 @@ import { listAnswer, question } from '../views/question.ts';
 
 /** Lists the members of a room. */
 export const members = question<'members', { readonly room: string }>('members', {
-  line: 'members|#room',
-  since: 2,
+  syntax: 'members|#room',
+  sinceVersion: 2,
   help: 'list who is in a room; 3|#room|text says something there',
-  terminal: { typed: '/members', line: 'members|ROOM', help: 'list the members of this room', page: 'rooms' },
+  slashCommand: {
+    usage: '/members',
+    line: 'members|ROOM',
+    help: 'list the members of this room',
+    helpPage: 'rooms',
+  },
   answer: ({ views, account, reader }, { room }) =>
     listAnswer(views.members(account, room), room, (it) => memberLine(it, reader), 'member'),
 });

@@ -9,19 +9,19 @@ import { text, textInPlace } from '../schema/field.ts';
 export const notice = command('notice', {
   code: 41,
   fields: { to: text, text: textInPlace },
-  by: 'account',
-  since: 4,
-  needs: 'line',
+  sender: 'account',
+  sinceVersion: 4,
+  needsSpaceFor: 'line',
   decide: (state, caller, { to, text: words }) =>
     addLineTo(state, caller, to, { kind: 'notice', text: words }, 'noticed'),
 
-  line: 'notice|to|text',
+  syntax: 'notice|to|text',
   help: 'send a message that no program answers',
-  terminal: {
-    typed: '/notice TEXT',
+  slashCommand: {
+    usage: '/notice TEXT',
     line: 'notice|WITH|TEXT',
     help: 'send a message that bots do not reply to',
-    page: 'messages',
+    helpPage: 'messages',
   },
-  says: { noticed: 'notice sent to {subject}' },
+  replies: { noticed: 'notice sent to {subject}' },
 });

@@ -13,8 +13,8 @@ const parseConversation = lineReader('notify|with');
 export const notify = command('notify', {
   code: 51,
   fields: { conversation: text, level: word(...LEVELS) },
-  by: 'account',
-  since: 4,
+  sender: 'account',
+  sinceVersion: 4,
   decide(state, caller, { conversation, level }) {
     const found = findConversation(state, caller.index, conversation);
     if (typeof found === 'string') return refuse(found, conversation);
@@ -24,8 +24,8 @@ export const notify = command('notify', {
     ]);
   },
 
-  line: 'notify|with|level',
-  read(rest) {
+  syntax: 'notify|with|level',
+  parse(rest) {
     const found = parseConversation(rest);
     if (isFault(found)) return found;
     const typed = rest?.split('|')[1]?.trim().toLowerCase();
@@ -34,23 +34,23 @@ export const notify = command('notify', {
       ? fault('notify takes all, mentions or none, as in notify|#room|all')
       : { conversation: String(found['conversation']), level };
   },
-  help: { besides: 'profile|name|words' },
-  terminal: [
+  help: { coveredBy: 'profile|name|words' },
+  slashCommand: [
     {
-      typed: '/mute',
+      usage: '/mute',
       line: 'notify|WITH|none',
       help: 'hide this conversation while you are in another',
-      page: 'messages',
+      helpPage: 'messages',
     },
-    { typed: '/unmute', line: 'notify|WITH|USUAL', help: 'unmute this conversation', page: 'messages' },
+    { usage: '/unmute', line: 'notify|WITH|USUAL', help: 'unmute this conversation', helpPage: 'messages' },
     {
-      typed: '/notify LEVEL',
+      usage: '/notify LEVEL',
       line: 'notify|WITH|LEVEL',
       help: 'set notifications here: all, mentions or none',
-      page: 'messages',
+      helpPage: 'messages',
     },
   ],
-  says: {
+  replies: {
     'rings-always': 'you are notified of everything in {subject}',
     'rings-for-mentions': 'you are notified of {subject} when somebody mentions you',
     muted: '{subject} is muted',
@@ -63,8 +63,8 @@ const parseStar = lineReader('star|with');
 export const star = command('star', {
   code: 72,
   fields: { conversation: text, star: flag },
-  by: 'account',
-  since: 5,
+  sender: 'account',
+  sinceVersion: 5,
   decide(state, caller, { conversation, star: isStarred }) {
     const found = findConversation(state, caller.index, conversation);
     if (typeof found === 'string') return refuse(found, conversation);
@@ -81,8 +81,8 @@ export const star = command('star', {
     );
   },
 
-  line: 'star|name|yes',
-  read(rest) {
+  syntax: 'star|name|yes',
+  parse(rest) {
     const found = parseStar(rest);
     if (isFault(found)) return found;
     const typed = rest?.split('|')[1]?.trim().toLowerCase();
@@ -91,11 +91,11 @@ export const star = command('star', {
       : fault('star takes yes or no, as in star|#room|yes');
   },
   help: 'see a conversation before others; star|name|no ends that, unread|17 marks as unread',
-  terminal: [
-    { typed: '/star', line: 'star|WITH|yes', help: 'list this conversation first', page: 'messages' },
-    { typed: '/unstar', line: 'star|WITH|no', help: 'remove the star', page: 'messages' },
+  slashCommand: [
+    { usage: '/star', line: 'star|WITH|yes', help: 'list this conversation first', helpPage: 'messages' },
+    { usage: '/unstar', line: 'star|WITH|no', help: 'remove the star', helpPage: 'messages' },
   ],
-  says: {
+  replies: {
     starred: 'you see {subject} before others now',
     unstarred: 'you see {subject} among the others now',
   },

@@ -3,14 +3,14 @@ import { listAnswer, question } from '../views/question.ts';
 
 /** Lists who is invited to a room but not in it yet, and, for its operators, who is banned. */
 export const outsiders = question<'outsiders', { readonly room: string }>('outsiders', {
-  line: 'outsiders|#room',
-  since: 4,
+  syntax: 'outsiders|#room',
+  sinceVersion: 4,
   help: null,
-  terminal: {
-    typed: '/outsiders',
+  slashCommand: {
+    usage: '/outsiders',
     line: 'outsiders|ROOM',
     help: 'list invited, removed and banned users',
-    page: 'rooms',
+    helpPage: 'rooms',
   },
   answer: ({ views, account, reader }, { room }) =>
     listAnswer(

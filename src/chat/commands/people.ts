@@ -17,20 +17,20 @@ interface PeopleQuery {
  * fields.
  */
 export const people = question<'people', PeopleQuery>('people', {
-  line: 'people|words',
-  read(rest) {
+  syntax: 'people|words',
+  parse(rest) {
     const [words = '', after = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];
     return others.length > 0 || (after !== '' && !DIGITS.test(after))
       ? fault('people takes a part of a name, and a number to go on from, as in people|ann or people|ann|117')
       : { words: folded(words), after: Number(after) };
   },
-  since: 4,
-  help: { besides: 'profile|name|words' },
-  terminal: {
-    typed: '/people [WORDS]',
+  sinceVersion: 4,
+  help: { coveredBy: 'profile|name|words' },
+  slashCommand: {
+    usage: '/people [WORDS]',
     line: 'people|WORDS',
     help: 'find users by a part of their name',
-    page: 'people',
+    helpPage: 'people',
   },
   *answer({ views, account, reader }, query) {
     const { people, next } = yield* views.findPeople(query);

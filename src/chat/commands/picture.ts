@@ -17,8 +17,8 @@ export const MAX_PIXELS = 1_024;
 export const picture = command('picture', {
   code: 90,
   fields: { file: optional(storedFile) },
-  by: 'account',
-  since: 6,
+  sender: 'account',
+  sinceVersion: 6,
   decide(state, caller, { file }) {
     const subject = caller.name;
     const before = state.pictures.get(caller.index);
@@ -39,14 +39,14 @@ export const picture = command('picture', {
     );
   },
 
-  line: 'picture|ID',
-  read(rest) {
+  syntax: 'picture|ID',
+  parse(rest) {
     const id = rest?.trim();
     return id === '' || (id !== undefined && FILE_ID.test(id))
       ? { ids: id === '' ? [] : [id] }
       : fault('picture takes the ID of an upload, as in picture|ID; picture| removes it');
   },
   help: null,
-  terminal: null,
-  says: { 'picture-set': 'your picture is set', 'picture-cleared': 'you have no picture now' },
+  slashCommand: null,
+  replies: { 'picture-set': 'your picture is set', 'picture-cleared': 'you have no picture now' },
 });

@@ -8,14 +8,14 @@ import { findReactableMessage } from './subject.ts';
 
 /** Room operators may pin. In a group conversation, as in direct messages, every member may. */
 export const mayPin = (room: Readonly<Room>, account: AccountIndex): boolean =>
-  room.talk !== null || isOperatorOf(room, account);
+  room.groupAccounts !== null || isOperatorOf(room, account);
 
 /** Pins a message. The query `pins` then lists it, and it is exempt from history limits. */
 export const pin = command('pin', {
   code: 44,
   fields: { message },
-  by: 'account',
-  since: 4,
+  sender: 'account',
+  sinceVersion: 4,
   decide(state, caller, { message: id }) {
     const target = findReactableMessage(state, caller, id);
     if (isRefusal(target)) return target;
@@ -33,13 +33,13 @@ export const pin = command('pin', {
     );
   },
 
-  line: 'pin|17',
+  syntax: 'pin|17',
   help: 'pin a message to its conversation, by its number; unpin|17, pins|name',
-  terminal: {
-    typed: '/pin [NAME]',
+  slashCommand: {
+    usage: '/pin [NAME]',
     line: 'pin|LATEST',
     help: 'pin a message, chosen as for /reply',
-    page: 'messages',
+    helpPage: 'messages',
   },
-  says: { pinned: 'you pinned message {subject}' },
+  replies: { pinned: 'you pinned message {subject}' },
 });

@@ -14,10 +14,15 @@ import { counted, linesFor, question } from '../views/question.ts';
 
 /** Lists the pinned messages of a conversation. */
 export const pins = question<'pins', { readonly conversation: string }>('pins', {
-  line: 'pins|with',
-  since: 4,
-  help: { besides: 'pin|17' },
-  terminal: { typed: '/pins', line: 'pins|WITH', help: 'list the pinned messages here', page: 'messages' },
+  syntax: 'pins|with',
+  sinceVersion: 4,
+  help: { coveredBy: 'pin|17' },
+  slashCommand: {
+    usage: '/pins',
+    line: 'pins|WITH',
+    help: 'list the pinned messages here',
+    helpPage: 'messages',
+  },
   answer(asker, { conversation }) {
     const pinned = asker.views.pins(asker.account, conversation);
     return typeof pinned === 'string'

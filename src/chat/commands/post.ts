@@ -10,8 +10,8 @@ import { wallTimeNow } from '../state/conversation-tables.ts';
 export const post = internalCommand('post', {
   code: 62,
   fields: { key: digest, text: textInPlace },
-  by: 'node',
-  since: 4,
+  sender: 'node',
+  sinceVersion: 4,
   decide(state, _node, { key, text }) {
     const [hook] = state.hooksByKey.of(key);
     const bot = hook === undefined ? undefined : state.accounts.get(hook.account);

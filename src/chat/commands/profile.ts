@@ -11,14 +11,15 @@ const PARTS = ['name', 'status', 'away', 'bot', 'quiet', 'until', 'hours'] as co
 
 /** When notification pauses were added, and the error that older versions return for them. */
 const PAUSE_EXTENSION = {
-  since: 5,
-  until: 'profile takes name, status, away or bot, as in profile|name|Anna Müller; profile|name| clears it',
+  sinceVersion: 5,
+  ifUnsupported:
+    'profile takes name, status, away or bot, as in profile|name|Anna Müller; profile|name| clears it',
 };
 
 const USAGE =
   'profile takes name, status, away, bot or quiet, as in profile|name|Anna Müller; profile|name| clears it';
 /** When status expiry and quiet hours were added, and the error that older versions return for them. */
-const SCHEDULE_EXTENSION = { since: VERSION_WITH_COMMENTS, until: USAGE };
+const SCHEDULE_EXTENSION = { sinceVersion: VERSION_WITH_COMMENTS, ifUnsupported: USAGE };
 
 /** Parses the time that the node put into the command. Returns 0 if there is none. */
 const parseTime = (words: string): number =>
@@ -32,8 +33,8 @@ const parseTime = (words: string): number =>
 export const profile = command('profile', {
   code: 50,
   fields: { part: word(...PARTS), words: text },
-  by: 'account',
-  since: 4,
+  sender: 'account',
+  sinceVersion: 4,
   decide(state, caller, { part, words }) {
     const action = words === '' ? (`${part}-cleared` as const) : (`${part}-set` as const);
     const setProfile = (update: Profile, subject = words) =>
@@ -78,32 +79,32 @@ export const profile = command('profile', {
     }
   },
 
-  newer: [
+  extensions: [
     {
       ...PAUSE_EXTENSION,
-      isIn: ({ part }) => part === 'quiet',
-      row: {
+      isUsedBy: ({ part }) => part === 'quiet',
+      helpRow: {
         line: 'profile|quiet|2026-12-21',
         help: 'get no push notices until then; profile|quiet| ends it',
       },
     },
     {
       ...SCHEDULE_EXTENSION,
-      isIn: ({ part }) => part === 'until',
-      row: { line: 'profile|until|2026-12-21', help: 'end your status then' },
+      isUsedBy: ({ part }) => part === 'until',
+      helpRow: { line: 'profile|until|2026-12-21', help: 'end your status then' },
     },
     {
       ...SCHEDULE_EXTENSION,
-      isIn: ({ part }) => part === 'hours',
-      row: {
+      isUsedBy: ({ part }) => part === 'hours',
+      helpRow: {
         line: 'profile|hours|22:00-07:00 UTC',
         help: 'pause notifications every day; takes any time zone',
       },
     },
   ],
 
-  line: 'profile|name|words',
-  read(rest) {
+  syntax: 'profile|name|words',
+  parse(rest) {
     const [typed = '', ...others] = rest?.split('|') ?? [];
     const part = PARTS.find((it) => it === typed.trim().toLowerCase());
     if (part === undefined || others.length === 0) return fault(USAGE, PAUSE_EXTENSION);
@@ -134,34 +135,34 @@ export const profile = command('profile', {
     return error === null ? { part, words } : fault(error);
   },
   help: 'be shown by a name with any letters; status, away; people|words finds people, notify|#room|none mutes',
-  terminal: [
+  slashCommand: [
     {
-      typed: '/name WORDS',
+      usage: '/name WORDS',
       line: 'profile|name|WORDS',
       help: 'set your display name',
-      page: 'people',
+      helpPage: 'people',
     },
     {
-      typed: '/status WORDS',
+      usage: '/status WORDS',
       line: 'profile|status|WORDS',
       help: 'set your status; /status - clears it',
-      page: 'people',
+      helpPage: 'people',
     },
     {
-      typed: '/away [WORDS]',
+      usage: '/away [WORDS]',
       line: 'profile|away|WORDS',
       help: 'set an away message; /away alone clears it',
-      page: 'people',
+      helpPage: 'people',
     },
     {
-      typed: '/quiet TIME',
+      usage: '/quiet TIME',
       line: 'profile|quiet|WORDS',
       help: 'pause notifications: /quiet 2026-12-21; - resumes them',
-      page: 'people',
-      since: PAUSE_EXTENSION.since,
+      helpPage: 'people',
+      sinceVersion: PAUSE_EXTENSION.sinceVersion,
     },
   ],
-  says: {
+  replies: {
     'name-set': 'you are shown as {subject} now',
     'name-cleared': 'you are shown as {subject} now',
     'status-set': 'your status: {subject}',

@@ -28,8 +28,8 @@ const purgedRange = group('purgedRange', {
 export const purgeMessages = internalCommand('unsay', {
   code: 70,
   fields: { account, messages: list(message), ended: list(purgedRange) },
-  by: 'node',
-  since: 5,
+  sender: 'node',
+  sinceVersion: 5,
   decide(state, _node, { account: index, messages, ended }) {
     const author = state.accounts.get(index);
     if (author === undefined) return changeNothing(operatorResult('', 0));

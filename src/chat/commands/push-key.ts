@@ -2,9 +2,9 @@ import { question } from '../views/question.ts';
 
 /** Returns the public key that a browser needs to create a subscription for `push`. */
 export const pushKey = question<'push-key'>('push-key', {
-  line: 'push-key',
-  since: 4,
+  syntax: 'push-key',
+  sinceVersion: 4,
   help: null,
-  terminal: null,
+  slashCommand: null,
   answer: 'by-node',
 });

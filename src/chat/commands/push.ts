@@ -18,8 +18,8 @@ const FRESH_MS = 86_400_000;
 export const push = command('push', {
   code: 63,
   fields: { address: text, key: text, auth: text },
-  by: 'account',
-  since: 4,
+  sender: 'account',
+  sinceVersion: 4,
   decide(state, { index, name }, { address, key, auth }, source) {
     if (!isPushOn(state)) return refuse('push-off', '');
     // An app password must not subscribe, because the notifications would continue after it is revoked.
@@ -43,8 +43,8 @@ export const push = command('push', {
     ]);
   },
 
-  line: 'push|address|key|auth',
-  read(rest) {
+  syntax: 'push|address|key|auth',
+  parse(rest) {
     const [address = '', key = '', auth = ''] = rest?.split('|').map((it) => it.trim()) ?? [];
     return ADDRESS.test(address) && KEY.test(key) && AUTH.test(auth)
       ? { address, key, auth }
@@ -53,7 +53,7 @@ export const push = command('push', {
         );
   },
   help: null,
-  terminal: null,
-  says: { 'push-begun': 'this browser is told of messages for {subject} while no page is open' },
-  about: 'account',
+  slashCommand: null,
+  replies: { 'push-begun': 'this browser is told of messages for {subject} while no page is open' },
+  scope: 'account',
 });

@@ -23,8 +23,8 @@ type RequestedRank = (typeof RANKS)[number];
 
 /** When the rank `speaker` was added, and the error that older versions return for it. A speaker may post where only operators can. */
 const SPEAKER_EXTENSION = {
-  since: 5,
-  until: 'a rank is operator, member, banned or none, as in rank|#room|name|operator',
+  sinceVersion: 5,
+  ifUnsupported: 'a rank is operator, member, banned or none, as in rank|#room|name|operator',
 };
 
 const parseRoomAndName = lineReader('rank|#room|name');
@@ -33,20 +33,20 @@ const parseRoomAndName = lineReader('rank|#room|name');
 export const rank = command('rank', {
   code: 53,
   fields: { room: text, name: text, rank: word(...RANKS) },
-  by: 'account',
-  since: 5,
+  sender: 'account',
+  sinceVersion: 5,
   decide: (state, caller, body) => decideRank(state, caller, body, rankRefusal),
   /** In version 4, only the owner changes the rank of members. */
-  earlier: {
+  olderRules: {
     4: (state, caller, body) =>
       decideRank(state, caller, body, (room, account) =>
         room.owner === account ? null : refuse('not-the-owner', room.name),
       ),
   },
-  newer: { ...SPEAKER_EXTENSION, isIn: ({ rank: requested }) => requested === 'speaker' },
+  extensions: { ...SPEAKER_EXTENSION, isUsedBy: ({ rank: requested }) => requested === 'speaker' },
 
-  line: 'rank|#room|name|rank',
-  read(rest) {
+  syntax: 'rank|#room|name|rank',
+  parse(rest) {
     const found = parseRoomAndName(rest);
     if (isFault(found)) return found;
     const requested = rest?.split('|')[2]?.trim().toLowerCase();
@@ -58,30 +58,35 @@ export const rank = command('rank', {
         )
       : { room: String(found['room']), name: String(found['name']), rank: known satisfies RequestedRank };
   },
-  help: { besides: 'room|#room|shows|all' },
-  terminal: [
-    { typed: '/ban NAME', line: 'rank|ROOM|NAME|banned', help: 'ban a user from this room', page: 'rooms' },
+  help: { coveredBy: 'room|#room|shows|all' },
+  slashCommand: [
     {
-      typed: '/unban NAME',
+      usage: '/ban NAME',
+      line: 'rank|ROOM|NAME|banned',
+      help: 'ban a user from this room',
+      helpPage: 'rooms',
+    },
+    {
+      usage: '/unban NAME',
       line: 'rank|ROOM|NAME|none',
       help: 'lift a ban, or withdraw an invitation',
-      page: 'rooms',
+      helpPage: 'rooms',
     },
     {
-      typed: '/rank NAME RANK',
+      usage: '/rank NAME RANK',
       line: 'rank|ROOM|NAME|RANK',
       help: 'make a user an operator, or a member again',
-      page: 'rooms',
+      helpPage: 'rooms',
     },
     {
-      typed: '/speaker NAME',
+      usage: '/speaker NAME',
       line: 'rank|ROOM|NAME|speaker',
       help: 'let a member post where only operators can',
-      page: 'rooms',
-      since: SPEAKER_EXTENSION.since,
+      helpPage: 'rooms',
+      sinceVersion: SPEAKER_EXTENSION.sinceVersion,
     },
   ],
-  says: {
+  replies: {
     'made-operator': '{name} is an operator of {subject} now',
     'made-member': '{name} is a member of {subject} like others now',
     'made-speaker': '{name} may write in {subject} like its operators now',
@@ -187,9 +192,9 @@ function ban(
 ): Decision<'banned'> {
   const refusal = refuseRemoval(room, caller, target);
   if (refusal !== null) return refusal;
-  const membership = room.places.get(target.index)?.kind ?? 'none';
+  const membership = room.memberships.get(target.index)?.kind ?? 'none';
   const { roomMembers } = state.conversations.limits;
-  if (membership === 'none' && room.places.size - room.members >= roomMembers)
+  if (membership === 'none' && room.memberships.size - room.members >= roomMembers)
     return refuse('room-full', room.name, roomMembers);
   const banned = { kind: 'banned' as const };
   const changes: readonly Change[] =
@@ -205,7 +210,7 @@ function clearMembership(
   room: Readonly<Room>,
   target: ReadonlyAccount,
 ): Decision<'unbanned' | 'invitation-withdrawn'> {
-  const membership = room.places.get(target.index);
+  const membership = room.memberships.get(target.index);
   if (membership === undefined) return refuse('no-place', target.name);
   if (membership.kind === 'member') return refuse('member-already', target.name);
   if (membership.kind !== 'invited' && !isOperatorOf(room, caller.index))

@@ -16,8 +16,8 @@ const MAX_REACTIONS = 1_000;
 export const react = command('react', {
   code: 42,
   fields: { message, emoji: text },
-  by: 'account',
-  since: 4,
+  sender: 'account',
+  sinceVersion: 4,
   decide(state, caller, { message: id, emoji }) {
     const target = findReactableMessage(state, caller, id);
     if (isRefusal(target)) return target;
@@ -41,13 +41,13 @@ export const react = command('react', {
     ]);
   },
 
-  line: 'react|17|emoji',
+  syntax: 'react|17|emoji',
   help: 'put an emoji below a message, by its number; unreact|17|emoji, reactions|name',
-  terminal: {
-    typed: '/react [NAME] EMOJI',
+  slashCommand: {
+    usage: '/react [NAME] EMOJI',
     line: 'react|MESSAGE|EMOJI',
     help: 'react to a message, for example with 👍 or +1',
-    page: 'talk',
+    helpPage: 'talk',
   },
-  says: { reacted: 'you reacted to message {subject}' },
+  replies: { reacted: 'you reacted to message {subject}' },
 });

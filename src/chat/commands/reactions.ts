@@ -10,8 +10,8 @@ const MAX_SCANNED = 1_000;
 
 /** Lists the reactions to a range of messages in a conversation. Without a range, it lists those to the newest messages. */
 export const reactions = question('reactions', {
-  line: 'reactions|with',
-  read(rest) {
+  syntax: 'reactions|with',
+  parse(rest) {
     const [conversation = '', first = '', last = first, ...others] =
       rest?.split('|').map((it) => it.trim()) ?? [];
     if (conversation === '')
@@ -21,13 +21,13 @@ export const reactions = question('reactions', {
       return fault('reactions takes a conversation and two messages, as in reactions|#room|17|116');
     return { conversation, between: first === '' ? null : { first: Number(first), last: Number(last) } };
   },
-  since: 4,
-  help: { besides: 'react|17|emoji' },
-  terminal: {
-    typed: '/reactions',
+  sinceVersion: 4,
+  help: { coveredBy: 'react|17|emoji' },
+  slashCommand: {
+    usage: '/reactions',
     line: 'reactions|WITH',
     help: 'list the recent reactions here',
-    page: 'messages',
+    helpPage: 'messages',
   },
   *answer(asker, { conversation, between: range }) {
     const messages: MessageReactions[] = [];

@@ -18,8 +18,8 @@ export const read = command('read', {
     /** Whether the user has opened the conversation. If not, the device may only be repeating a mark from before an `unread`. */
     seen: addedWithDefault(false, flag),
   },
-  by: 'account',
-  since: 2,
+  sender: 'account',
+  sinceVersion: 2,
   decide(state, caller, { conversation, message: id, seen }) {
     const found = findConversation(state, caller.index, conversation);
     if (typeof found === 'string') return refuse(found, conversation);
@@ -32,26 +32,30 @@ export const read = command('read', {
     ]);
   },
   // Before version 5 of the rules, the node drops `seen` instead of refusing the command.
-  newer: { since: 5, isIn: ({ seen }) => seen, until: (typed) => ({ ...typed, seen: false }) },
+  extensions: {
+    sinceVersion: 5,
+    isUsedBy: ({ seen }) => seen,
+    ifUnsupported: (typed) => ({ ...typed, seen: false }),
+  },
 
-  line: 'read|with|17',
-  read(rest) {
+  syntax: 'read|with|17',
+  parse(rest) {
     const found = parseMark(rest);
     if (isFault(found)) return found;
     const seen = rest?.split('|')[2]?.trim().toLowerCase() === 'seen';
     return { conversation: String(found['conversation']), message: found['message'] as MessageId, seen };
   },
   help: null,
-  terminal: null,
-  says: { read: 'you have read {subject} up to message {id}' },
+  slashCommand: null,
+  replies: { read: 'you have read {subject} up to message {id}' },
 });
 
 /** Marks other users' messages from this one on as unread, on all devices, until the user opens the conversation or reads further. */
 export const unread = command('unread', {
   code: 73,
   fields: { message },
-  by: 'account',
-  since: 5,
+  sender: 'account',
+  sinceVersion: 5,
   decide(state, caller, { message: from }) {
     const target = findVisibleMessage(state, caller, from);
     if (isRefusal(target)) return target;
@@ -61,13 +65,13 @@ export const unread = command('unread', {
     ]);
   },
 
-  line: 'unread|17',
-  help: { besides: 'star|name|yes' },
-  terminal: {
-    typed: '/unread [NAME]',
+  syntax: 'unread|17',
+  help: { coveredBy: 'star|name|yes' },
+  slashCommand: {
+    usage: '/unread [NAME]',
     line: 'unread|MESSAGE',
     help: 'mark as unread from a message, chosen as for /reply',
-    page: 'messages',
+    helpPage: 'messages',
   },
-  says: { unread: '{subject} is unread from message {id} on' },
+  replies: { unread: '{subject} is unread from message {id} on' },
 });

@@ -12,13 +12,13 @@ export const register = command('register', {
   code: 28,
   /** `invitation` is a digest of the invitation's code. */
   fields: { invitation: digest, name: text, passwordHash: optional(text) },
-  by: 'anyone',
-  since: 4,
+  sender: 'anyone',
+  sinceVersion: 4,
   decide: (state, source, body) => refuseNameAll(registerInvited(state, source, body)),
-  earlier: { 3: registerInvited },
+  olderRules: { 3: registerInvited },
 
-  line: 'register|code|name|password',
-  read(rest) {
+  syntax: 'register|code|name|password',
+  parse(rest) {
     const [code, account] = firstField(rest);
     if (code === '' || account === null)
       return fault('register takes an invitation, a name and a password, as in register|code|name|password');
@@ -27,10 +27,10 @@ export const register = command('register', {
     return nameError === null ? { code, name, password } : fault(nameError);
   },
   help: null,
-  terminal: null,
-  about: 'account',
-  alone: 'if-logged-in',
-  binds: 'login',
+  slashCommand: null,
+  scope: 'account',
+  runsAlone: 'if-logged-in',
+  bindsConnectionTo: 'login',
 });
 
 function registerInvited(

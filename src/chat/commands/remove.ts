@@ -9,13 +9,13 @@ import type { Account } from '../state/records.ts';
 export const remove = command('remove', {
   code: 14,
   fields: { room: text, name: text },
-  by: 'account',
-  since: 4,
+  sender: 'account',
+  sinceVersion: 4,
   decide(state, caller, body) {
     const found = memberToRemove(state, caller, body);
     return isRefusal(found) ? found : decideRemoval(state, caller, found);
   },
-  earlier: {
+  olderRules: {
     /** Before version 4, only the owner removes members, and may also remove themselves. */
     2(state, caller, body) {
       const found = memberForOwner(state, caller, body);
@@ -23,15 +23,15 @@ export const remove = command('remove', {
     },
   },
 
-  line: 'remove|#room|name',
-  help: { besides: 'topic|#room|text' },
-  terminal: {
-    typed: '/remove NAME',
+  syntax: 'remove|#room|name',
+  help: { coveredBy: 'topic|#room|text' },
+  slashCommand: {
+    usage: '/remove NAME',
     line: 'remove|ROOM|NAME',
     help: 'remove a member; an invitation lets them return',
-    page: 'rooms',
+    helpPage: 'rooms',
   },
-  says: { removed: 'you removed {name} from {subject}' },
+  replies: { removed: 'you removed {name} from {subject}' },
 });
 
 const decideRemoval = (

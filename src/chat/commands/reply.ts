@@ -15,20 +15,20 @@ import { findVisibleMessage } from './subject.ts';
 export const reply = command('reply', {
   code: 40,
   fields: { message, text: textInPlace },
-  by: 'account',
-  since: 4,
-  needs: 'line',
+  sender: 'account',
+  sinceVersion: 4,
+  needsSpaceFor: 'line',
   decide: (state, caller, { message: replyTarget, text }) => replyTo(state, caller, replyTarget, text),
 
-  line: 'reply|17|text',
+  syntax: 'reply|17|text',
   help: 'answer a message, by its number; show|17, thread|17',
-  terminal: {
-    typed: '/reply [NAME] TEXT',
+  slashCommand: {
+    usage: '/reply [NAME] TEXT',
     line: 'reply|MESSAGE|TEXT',
     help: 'reply to the last message, or to one by NAME or at 14:05',
-    page: 'talk',
+    helpPage: 'talk',
   },
-  says: { replied: 'answered in {subject}' },
+  replies: { replied: 'answered in {subject}' },
 });
 
 /**
@@ -38,17 +38,17 @@ export const reply = command('reply', {
 export const comment = command('comment', {
   code: 86,
   fields: { message, text: textInPlace },
-  by: 'account',
-  since: 6,
-  needs: 'line',
+  sender: 'account',
+  sinceVersion: 6,
+  needsSpaceFor: 'line',
   // The cast hides the outcome from this command's type, because the command `reply` already declares its
   // reply text.
   decide: (state, caller, { message: replyTarget, text }) =>
     replyTo(state, caller, replyTarget, text, FLAG.thread) as Decision as Decision<never>,
 
-  line: 'comment|17|text',
+  syntax: 'comment|17|text',
   help: 'reply in the thread only, without making the room unread',
-  terminal: null,
+  slashCommand: null,
 });
 
 /** Adds the text to the conversation of the message that it replies to. `flags` apply only in a room. */

@@ -24,7 +24,7 @@ export const revokeImported = internalCommand('revoke-imported', {
   code: 92,
   fields: {
     /** The operator's name, for the audit log. */
-    by: text,
+    operator: text,
     /** The source chat, and the room's ID there. */
     origin: text,
     /** `rank` is the highest rank that the account may keep. */
@@ -34,19 +34,19 @@ export const revokeImported = internalCommand('revoke-imported', {
     /** Makes the room read-only. */
     archives: flag,
   },
-  by: 'node',
-  since: VERSION_WITH_IMPORT_UPDATES,
-  decide(state, _node, { by: operator, origin, members, closes, archives }) {
+  sender: 'node',
+  sinceVersion: VERSION_WITH_IMPORT_UPDATES,
+  decide(state, _node, { operator, origin, members, closes, archives }) {
     const index = state.conversations.findByOrigin(origin);
     const room = index === undefined ? undefined : state.conversations.table.get(index);
-    if (room?.kind !== 'room' || room.talk !== null || isBeingImported(room)) return UNCHANGED;
+    if (room?.kind !== 'room' || room.groupAccounts !== null || isBeingImported(room)) return UNCHANGED;
     const maxRanks = new Map(members.slice(0, MAX_REVOKED).map((it) => [it.account, it.rank]));
     // Skips webhook bots, and users who were invited here. Invitations to an open room do not count, because people without access can invite each
     // other.
     for (const member of maxRanks.keys())
       if (
         state.hooks.has(member) ||
-        (room.entry !== 'open' && inviterOf(room.places.get(member)) !== undefined)
+        (room.entry !== 'open' && inviterOf(room.memberships.get(member)) !== undefined)
       )
         maxRanks.delete(member);
     const owner = ownerAfter(state, room, (it) => maxRanks.get(it) !== 'none');
@@ -54,7 +54,7 @@ export const revokeImported = internalCommand('revoke-imported', {
     const changes: Change[] = owner === room.owner ? [] : [{ kind: 'setOwner', room: room.index, owner }];
     for (const [member, rank] of maxRanks) {
       const person = state.accounts.get(member);
-      const membership = room.places.get(member);
+      const membership = room.memberships.get(member);
       if (person === undefined || member === owner) continue;
       const removal = { kind: 'revokeMembership', room: room.index, account: member } as const;
       const changeCount = changes.length;
@@ -97,7 +97,7 @@ function ownerAfter(
   stays: (account: AccountIndex) => boolean,
 ): AccountIndex {
   if (stays(room.owner)) return room.owner;
-  const candidates = [...room.places].flatMap(([index, membership]) =>
+  const candidates = [...room.memberships].flatMap(([index, membership]) =>
     membership.kind === 'member' &&
     stays(index) &&
     state.accounts.get(index) !== undefined &&

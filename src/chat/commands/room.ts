@@ -26,14 +26,14 @@ type RoomChange =
 
 /** When the settings `writes` and `topics` were added, and the error that older versions return for them. */
 const POSTING_EXTENSION = {
-  since: 5,
-  until: 'room changes name, entry or shows, as in room|#room|name|#new, room|#room|entry|invited',
+  sinceVersion: 5,
+  ifUnsupported: 'room changes name, entry or shows, as in room|#room|name|#new, room|#room|entry|invited',
 };
 
 const USAGE =
   'room changes name, entry, shows, writes or topics, as in room|#room|name|#new, room|#room|writes|operators';
 /** When the setting `display` was added, and the error that older versions return for it. */
-const DISPLAY_EXTENSION = { since: VERSION_WITH_COMMENTS, until: USAGE };
+const DISPLAY_EXTENSION = { sinceVersion: VERSION_WITH_COMMENTS, ifUnsupported: USAGE };
 
 const parseRoom = lineReader('room|#room');
 
@@ -44,9 +44,9 @@ const parseRoom = lineReader('room|#room');
 export const room = command('room', {
   code: 52,
   fields: { room: text, setting: word(...SETTINGS), to: text },
-  by: 'account',
-  since: 4,
-  needs: 'line',
+  sender: 'account',
+  sinceVersion: 4,
+  needsSpaceFor: 'line',
   decide(state, caller, { room: roomName, setting, to }) {
     const found = roomOfOperator(state, caller, roomName);
     if (isRefusal(found)) return found;
@@ -74,24 +74,24 @@ export const room = command('room', {
     }
   },
 
-  newer: [
+  extensions: [
     {
       ...POSTING_EXTENSION,
-      isIn: ({ setting }) => setting === 'writes' || setting === 'topics',
-      row: {
+      isUsedBy: ({ setting }) => setting === 'writes' || setting === 'topics',
+      helpRow: {
         line: 'room|#room|writes|nobody',
         help: 'archive a room; with operators, only they write, and those of rank|#room|name|speaker',
       },
     },
     {
       ...DISPLAY_EXTENSION,
-      isIn: ({ setting }) => setting === 'display',
-      row: { line: 'room|#room|display|Büro', help: 'show a room by a name with any letters' },
+      isUsedBy: ({ setting }) => setting === 'display',
+      helpRow: { line: 'room|#room|display|Büro', help: 'show a room by a name with any letters' },
     },
   ],
 
-  line: 'room|#room|shows|all',
-  read(rest): ParsedRequest | Fault {
+  syntax: 'room|#room|shows|all',
+  parse(rest): ParsedRequest | Fault {
     const found = parseRoom(rest);
     if (isFault(found)) return found;
     const [, typed = '', value = ''] = rest?.split('|').map((it) => it.trim()) ?? [];
@@ -111,41 +111,41 @@ export const room = command('room', {
     return setting === 'writes' || setting === 'topics' ? fault(error, POSTING_EXTENSION) : fault(error);
   },
   help: 'let newcomers read what is said from now on; room|#room|name|#new, rank|#room|name|operator',
-  terminal: [
+  slashCommand: [
     {
-      typed: '/rename #NAME',
+      usage: '/rename #NAME',
       line: 'room|ROOM|name|NAME',
       help: 'rename this room',
-      page: 'rooms',
+      helpPage: 'rooms',
     },
     {
-      typed: '/entry HOW',
+      usage: '/entry HOW',
       line: 'room|ROOM|entry|HOW',
       help: 'set who can join: open or invited',
-      page: 'rooms',
+      helpPage: 'rooms',
     },
     {
-      typed: '/shows WHAT',
+      usage: '/shows WHAT',
       line: 'room|ROOM|shows|WHAT',
       help: 'set the history for new members: all or joining',
-      page: 'rooms',
+      helpPage: 'rooms',
     },
     {
-      typed: '/writes WRITERS',
+      usage: '/writes WRITERS',
       line: 'room|ROOM|writes|WRITERS',
       help: 'set who can post: all, operators or nobody',
-      page: 'rooms',
-      since: POSTING_EXTENSION.since,
+      helpPage: 'rooms',
+      sinceVersion: POSTING_EXTENSION.sinceVersion,
     },
     {
-      typed: '/topics SETTERS',
+      usage: '/topics SETTERS',
       line: 'room|ROOM|topics|SETTERS',
       help: 'set who can change the topic: all or operators',
-      page: 'rooms',
-      since: POSTING_EXTENSION.since,
+      helpPage: 'rooms',
+      sinceVersion: POSTING_EXTENSION.sinceVersion,
     },
   ],
-  says: {
+  replies: {
     renamed: 'the room is called {subject} now',
     'display-set': '{subject} is shown as {name} now',
     'display-cleared': '{subject} is shown by its name now',

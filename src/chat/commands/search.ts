@@ -16,8 +16,8 @@ const MAX_FOUND = 50;
 
 /** Finds lines that contain all the words. It can filter by sender, time range, file and conversation, and continues below the message `below`. */
 export const search = question('search', {
-  line: 'search|words',
-  read(rest) {
+  syntax: 'search|words',
+  parse(rest) {
     const [text = '', conversation = '', below = '', ...others] =
       rest?.split('|').map((it) => it.trim()) ?? [];
     const terms = searchTerms(text);
@@ -33,13 +33,13 @@ export const search = question('search', {
       below: below === '' ? Number.MAX_SAFE_INTEGER : Number(below),
     };
   },
-  since: 2,
+  sinceVersion: 2,
   help: 'find something in your conversations, also with from:ann after:2026-03-01 before:2026-04-01 has:file; chats lists them',
-  terminal: {
-    typed: '/search WORDS',
+  slashCommand: {
+    usage: '/search WORDS',
     line: 'search|TEXT',
     help: 'search your conversations',
-    page: 'talk',
+    helpPage: 'talk',
   },
   *answer(asker, { terms, conversation, below }) {
     const query = yield* asker.views.buildSearchQuery(asker.account, terms, conversation);

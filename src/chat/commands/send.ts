@@ -28,14 +28,14 @@ export interface Send {
 export const send = command('send', {
   code: 4,
   fields: { to: name, wallTimeMs: whole, text: textInPlace },
-  by: 'account',
-  since: 3,
+  sender: 'account',
+  sinceVersion: 3,
   decide: (state, sender, body, source) =>
     enforceQuotas(state, sender, sendToUserOrRoom(state, sender, body, source)),
-  earlier: { 1: sendByVersion1, 2: sendToUserOrRoom },
+  olderRules: { 1: sendByVersion1, 2: sendToUserOrRoom },
 
-  line: '3|name|text',
-  read(rest) {
+  syntax: '3|name|text',
+  parse(rest) {
     const bar = rest?.indexOf('|') ?? -1;
     const to = (bar === -1 ? rest : rest?.slice(0, bar))?.trim() ?? '';
     if (to === '') return fault('the recipient is missing, as in 3|to|text');
@@ -43,14 +43,14 @@ export const send = command('send', {
     return text === '' ? fault('the text is missing, as in 3|to|text') : { to, text };
   },
   help: 'send a message',
-  terminal: {
-    typed: '/to NAME [TEXT]',
+  slashCommand: {
+    usage: '/to NAME [TEXT]',
     line: '3|TO|TEXT',
-    does: 'talk',
+    action: 'talk',
     help: 'open a conversation with a user or a #ROOM',
-    page: 'talk',
+    helpPage: 'talk',
   },
-  says: { said: 'sent to {subject}' },
+  replies: { said: 'sent to {subject}' },
 });
 
 /** Sends to a user or a room. The clock of the sender's node is updated first, so that it already affects this line's time. */

@@ -3,10 +3,10 @@ import type { MessageId } from '../ids.ts';
 
 /** Returns one message by its ID. */
 export const show = question<'show', { readonly message: MessageId }>('show', {
-  line: 'show|17',
-  since: 4,
-  help: { besides: 'reply|17|text' },
-  terminal: null,
+  syntax: 'show|17',
+  sinceVersion: 4,
+  help: { coveredBy: 'reply|17|text' },
+  slashCommand: null,
   answer(asker, { message }) {
     const line = asker.views.line(asker.account, message);
     return line === null

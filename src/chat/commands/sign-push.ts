@@ -6,8 +6,8 @@ import { PUSH_KEY } from '../state/settings-and-hooks.ts';
 export const signPush = internalCommand('sign-push', {
   code: 66,
   fields: { key: text },
-  by: 'node',
-  since: 4,
+  sender: 'node',
+  sinceVersion: 4,
   decide: ({ settings }, _node, { key }) => ({
     result: { kind: 'noted' },
     changes: settings.has(PUSH_KEY) ? [] : [{ kind: 'setSetting', setting: { name: PUSH_KEY, value: key } }],

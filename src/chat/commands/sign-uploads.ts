@@ -9,8 +9,8 @@ import { UPLOAD_KEY } from '../state/message-metadata.ts';
 export const signUploads = internalCommand('sign-uploads', {
   code: 55,
   fields: { key: text },
-  by: 'node',
-  since: 4,
+  sender: 'node',
+  sinceVersion: 4,
   decide: (state, _node, { key }) => ({
     result: { kind: 'noted' },
     changes: state.settings.has(UPLOAD_KEY)

@@ -39,8 +39,8 @@ interface VerifiedIdentity {
 export const ssoLogin = command('vouch', {
   code: 77,
   fields: { company: digest, mail: text, name: text, displayName: text },
-  by: 'anyone',
-  since: 5,
+  sender: 'anyone',
+  sinceVersion: 5,
   decide(state, source, identity) {
     if (providerOf(state) === null) return refuse('no-provider', '');
     const { people, accounts } = state;
@@ -49,7 +49,7 @@ export const ssoLogin = command('vouch', {
     // The caller is already logged in. Refuses if the account has another identity, or the identity belongs to another account.
     if (currentAccount !== undefined) {
       const person = people.personOf(currentAccount.index);
-      if (linked === undefined ? person.company !== '' : linked.account !== currentAccount.index)
+      if (linked === undefined ? person.ssoIdentity !== '' : linked.account !== currentAccount.index)
         return refuse('other-login', currentAccount.name);
       // A login by app password must not link an identity, which would outlive that password.
       return (
@@ -64,25 +64,25 @@ export const ssoLogin = command('vouch', {
       : logInAs(state, source, account, identity);
   },
 
-  line: 'vouch|ticket|code',
-  read(rest) {
+  syntax: 'vouch|ticket|code',
+  parse(rest) {
     const [ticket, code] = firstField(rest);
     return ticket === '' || code === null
       ? fault('vouch takes what the page got from /login, and the code that it had made before')
       : { ticket, code };
   },
   help: null,
-  terminal: null,
-  about: 'account',
-  alone: 'always',
-  binds: 'login',
+  slashCommand: null,
+  scope: 'account',
+  runsAlone: 'always',
+  bindsConnectionTo: 'login',
 });
 
 /** Finds the account to which an operator gave this address. It must be the only such account without a linked identity. */
 function personByMail({ people }: ChatState, mail: string): Person | undefined {
   const owners = mail === '' ? [] : people.byMail.of(mailKey(mail));
   const [only, ...others] = owners.filter(
-    ({ isMailGiven, company: ssoIdentity }) => isMailGiven && ssoIdentity === '',
+    ({ isMailFromOperator, ssoIdentity }) => isMailFromOperator && ssoIdentity === '',
   );
   return others.length === 0 ? only : undefined;
 }
@@ -104,7 +104,7 @@ function logInAs(
     changes: [
       ...(hadNoPassword ? endLogins(account, 'password', source) : []),
       // Disables password logins if the account had no password, or only a one-time password.
-      ...(hadNoPassword || person.chooseUntilMs !== null
+      ...(hadNoPassword || person.oneTimePasswordUntilMs !== null
         ? [{ kind: 'setPassword' as const, account: index, passwordHash: NO_PASSWORD }]
         : []),
       ...loginChanges(state, source, index),
@@ -113,12 +113,12 @@ function logInAs(
         kind: 'setPerson',
         person: {
           ...person,
-          company: ssoIdentity,
-          companyMs: state.atMs,
+          ssoIdentity,
+          ssoLoginMs: state.atMs,
           mail: person.mail === '' ? mail : person.mail,
-          chooseUntilMs: null,
+          oneTimePasswordUntilMs: null,
           loginMs: wallTimeNow(state),
-          pass: null,
+          loginCode: null,
           mailedUpTo: 0,
         },
       },
@@ -135,8 +135,8 @@ function createForIdentity(
   const account = { name: freeName(state, name), passwordHash: NO_PASSWORD };
   const { result, changes } = createPerson(state, source, account);
   const identityFields = {
-    company: ssoIdentity,
-    companyMs: state.atMs,
+    ssoIdentity,
+    ssoLoginMs: state.atMs,
     mail,
     displayName: displayNameFor(state, displayName),
   };
@@ -168,8 +168,8 @@ const MAX_ACCOUNTS = 200;
 export const expireSsoLogins = internalCommand('rest', {
   code: 79,
   fields: {},
-  by: 'node',
-  since: 5,
+  sender: 'node',
+  sinceVersion: 5,
   decide(state) {
     const changes: Change[] = [];
     let loggedOutCount = 0;

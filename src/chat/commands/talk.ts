@@ -30,9 +30,9 @@ const MAX_CHARACTERS = 32;
 export const talk = command('talk', {
   code: 71,
   fields: { names: list(text) },
-  by: 'account',
-  since: 5,
-  needs: 'line',
+  sender: 'account',
+  sinceVersion: 5,
+  needsSpaceFor: 'line',
   decide(state, caller, { names }) {
     const people = new Map<AccountIndex, ReadonlyAccount>([[caller.index, caller]]);
     for (const name of names) {
@@ -66,19 +66,19 @@ export const talk = command('talk', {
       : addMembers(state, existing.index, existing.name, latestLineMs(state, existing), toAdd);
   },
 
-  line: 'talk|names',
-  read(rest) {
+  syntax: 'talk|names',
+  parse(rest) {
     const names = (rest ?? '').split(/[\s,|]+/).filter((it) => it !== '');
     return names.length === 0 ? fault('the names are missing, as in talk|ann,ben') : { names };
   },
   help: 'talk to several people in a room of their own, as in talk|ann,ben',
-  terminal: {
-    typed: '/talk NAMES',
+  slashCommand: {
+    usage: '/talk NAMES',
     line: 'talk|NAMES',
     help: 'start a group conversation',
-    page: 'talk',
+    helpPage: 'talk',
   },
-  says: { talking: 'you are in {subject}' },
+  replies: { talking: 'you are in {subject}' },
 });
 
 function createGroup(
@@ -96,7 +96,7 @@ function createGroup(
     index,
   );
   const { result, changes } = addMembers(state, index, name, 0, toAdd);
-  const ownership = { owner: accountIndex(0), talk: participants, begunBy: caller.index };
+  const ownership = { owner: accountIndex(0), groupAccounts: participants, createdBy: caller.index };
   const room = { name, entry: 'invited', shows: 'all', ...ownership } as const;
   return { result, changes: [{ kind: 'addRoom', room }, ...changes] };
 }

@@ -9,8 +9,8 @@ const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
  * Lists a message and all its direct and indirect replies, one page at a time. `after` is the paging cursor.
  */
 export const thread = question<'thread', ThreadQuery>('thread', {
-  line: 'thread|17',
-  read(rest) {
+  syntax: 'thread|17',
+  parse(rest) {
     const [message = '', after = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];
     if (message === '') return fault('the message is missing, as in thread|17');
     if (
@@ -21,13 +21,13 @@ export const thread = question<'thread', ThreadQuery>('thread', {
       return fault('thread takes a message, and another one behind which to go on, as in thread|17|102');
     return { message: messageId(Number(message)), after: Number(after) };
   },
-  since: 4,
-  help: { besides: 'reply|17|text' },
-  terminal: {
-    typed: '/thread [NAME]',
+  sinceVersion: 4,
+  help: { coveredBy: 'reply|17|text' },
+  slashCommand: {
+    usage: '/thread [NAME]',
     line: 'thread|MESSAGE',
     help: 'show the thread of a message, chosen as for /reply',
-    page: 'talk',
+    helpPage: 'talk',
   },
   *answer(asker, query) {
     const found = yield* asker.views.thread(asker.account, { ...query, isLate: asker.isLate });

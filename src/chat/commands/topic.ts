@@ -32,9 +32,9 @@ const parseRoom = lineReader('topic|#room');
 export const topic = command('topic', {
   code: 16,
   fields: { room: text, topic: text },
-  by: 'account',
-  since: 2,
-  needs: 'line',
+  sender: 'account',
+  sinceVersion: 2,
+  needsSpaceFor: 'line',
   decide(state, caller, { room: name, topic: newTopic }) {
     const room = roomOfMember(state, caller, name);
     if (isRefusal(room)) return room;
@@ -51,8 +51,8 @@ export const topic = command('topic', {
     ]);
   },
 
-  line: 'topic|#room|text',
-  read(rest) {
+  syntax: 'topic|#room|text',
+  parse(rest) {
     const found = parseRoom(rest);
     if (isFault(found)) return found;
     const room = String(found['room']);
@@ -64,13 +64,13 @@ export const topic = command('topic', {
       : { room, topic: newTopic };
   },
   help: 'set the topic; invite|#room|name, remove|#room|name, owner|#room|name',
-  terminal: {
-    typed: '/topic WORDS',
+  slashCommand: {
+    usage: '/topic WORDS',
     line: 'topic|ROOM|WORDS',
     help: 'set the topic; /topic - clears it',
-    page: 'rooms',
+    helpPage: 'rooms',
   },
-  says: {
+  replies: {
     'topic-set': 'you set the topic of {subject}',
     'topic-cleared': 'you cleared the topic of {subject}',
   },

@@ -6,8 +6,8 @@ import { text } from '../schema/field.ts';
 export const transferOwnership = command('hand-on', {
   code: 15,
   fields: { room: text, name: text },
-  by: 'account',
-  since: 2,
+  sender: 'account',
+  sinceVersion: 2,
   decide(state, caller, body) {
     const found = memberForOwner(state, caller, body);
     if (isRefusal(found)) return found;
@@ -18,13 +18,13 @@ export const transferOwnership = command('hand-on', {
     ]);
   },
 
-  line: 'owner|#room|name',
-  help: { besides: 'topic|#room|text' },
-  terminal: {
-    typed: '/owner NAME',
+  syntax: 'owner|#room|name',
+  help: { coveredBy: 'topic|#room|text' },
+  slashCommand: {
+    usage: '/owner NAME',
     line: 'owner|ROOM|NAME',
     help: 'transfer this room to another member',
-    page: 'rooms',
+    helpPage: 'rooms',
   },
-  says: { 'handed-on': '{name} now owns {subject}' },
+  replies: { 'handed-on': '{name} now owns {subject}' },
 });

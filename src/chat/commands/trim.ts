@@ -5,7 +5,7 @@ import { withTrim } from '../rules/limits.ts';
 export const trim = internalCommand('trim', {
   code: 24,
   fields: {},
-  by: 'node',
-  since: 2,
+  sender: 'node',
+  sinceVersion: 2,
   decide: (state) => withTrim(state, { result: { kind: 'noted' }, changes: [] }),
 });

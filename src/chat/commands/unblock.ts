@@ -6,17 +6,17 @@ import { text } from '../schema/field.ts';
 export const unblock = command('unblock', {
   code: 21,
   fields: { name: text },
-  by: 'account',
-  since: 2,
+  sender: 'account',
+  sinceVersion: 2,
   decide: (state, caller, { name }) => setBlock(state, caller, name, 'unblocked'),
 
-  line: 'unblock|name',
-  help: { besides: 'block|name' },
-  terminal: {
-    typed: '/unblock NAME',
+  syntax: 'unblock|name',
+  help: { coveredBy: 'block|name' },
+  slashCommand: {
+    usage: '/unblock NAME',
     line: 'unblock|NAME',
     help: 'unblock a user',
-    page: 'people',
+    helpPage: 'people',
   },
-  says: { unblocked: 'you unblocked {subject}' },
+  replies: { unblocked: 'you unblocked {subject}' },
 });

@@ -22,15 +22,15 @@ export const undoImport = internalCommand('unbring', {
   code: 85,
   fields: {
     /** The operator's name, for the audit log. */
-    by: text,
+    operator: text,
     /** The export's name, for the audit log. */
     from: text,
     /** The IDs that the conversations had in the export. */
     origins: list(text),
   },
-  by: 'node',
-  since: 5,
-  decide(state, _node, { by: operator, from: exportName, origins }) {
+  sender: 'node',
+  sinceVersion: 5,
+  decide(state, _node, { operator, from: exportName, origins }) {
     const { conversations } = state;
     const changes: Change[] = [];
     let deletedCount = 0;

@@ -10,19 +10,24 @@ const parseHook = lineReader('unhook|#room|name');
 export const unhook = command('unhook', {
   code: 61,
   fields: { room: text, name: text },
-  by: 'account',
-  since: 4,
+  sender: 'account',
+  sinceVersion: 4,
   decide(state, caller, { room: roomName, name }) {
     const room = roomOfOperator(state, caller, roomName);
     return isRefusal(room) ? room : deleteHook(state, room, caller, name);
   },
 
-  line: 'unhook|#room|name',
-  read(rest) {
+  syntax: 'unhook|#room|name',
+  parse(rest) {
     const found = parseHook(rest);
     return isFault(found) ? found : { room: String(found['room']), name: hookOf(String(found['name'])) };
   },
-  help: { besides: 'hook|#room|name|code' },
-  terminal: { typed: '/unhook NAME', line: 'unhook|ROOM|NAME', help: 'delete a webhook', page: 'rooms' },
-  says: { 'hook-ended': '{name} posts to {subject} no more' },
+  help: { coveredBy: 'hook|#room|name|code' },
+  slashCommand: {
+    usage: '/unhook NAME',
+    line: 'unhook|ROOM|NAME',
+    help: 'delete a webhook',
+    helpPage: 'rooms',
+  },
+  replies: { 'hook-ended': '{name} posts to {subject} no more' },
 });

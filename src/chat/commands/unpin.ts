@@ -8,8 +8,8 @@ import { findReactableMessage } from './subject.ts';
 export const unpin = command('unpin', {
   code: 45,
   fields: { message },
-  by: 'account',
-  since: 4,
+  sender: 'account',
+  sinceVersion: 4,
   decide(state, caller, { message: id }) {
     const target = findReactableMessage(state, caller, id);
     if (isRefusal(target)) return target;
@@ -24,13 +24,13 @@ export const unpin = command('unpin', {
     );
   },
 
-  line: 'unpin|17',
-  help: { besides: 'pin|17' },
-  terminal: {
-    typed: '/unpin NUMBER',
+  syntax: 'unpin|17',
+  help: { coveredBy: 'pin|17' },
+  slashCommand: {
+    usage: '/unpin NUMBER',
     line: 'unpin|NUMBER',
     help: 'unpin a message; /pins shows the numbers',
-    page: 'messages',
+    helpPage: 'messages',
   },
-  says: { unpinned: 'you unpinned message {subject}' },
+  replies: { unpinned: 'you unpinned message {subject}' },
 });

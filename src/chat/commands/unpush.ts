@@ -6,8 +6,8 @@ import { fault } from '../schema/line.ts';
 export const unpush = command('unpush', {
   code: 64,
   fields: { address: text },
-  by: 'account',
-  since: 4,
+  sender: 'account',
+  sinceVersion: 4,
   decide: (state, { index, name }, { address }) =>
     done(
       'push-ended',
@@ -15,13 +15,13 @@ export const unpush = command('unpush', {
       state.subscriptions.get(address)?.account === index ? [{ kind: 'dropSubscription', address }] : [],
     ),
 
-  line: 'unpush|address',
-  read: (rest) =>
+  syntax: 'unpush|address',
+  parse: (rest) =>
     rest === null || rest.trim() === ''
       ? fault('unpush takes the address that was given to push')
       : { address: rest.trim() },
   help: null,
-  terminal: null,
-  says: { 'push-ended': 'this browser is not told of messages for {subject} any more' },
-  about: 'account',
+  slashCommand: null,
+  replies: { 'push-ended': 'this browser is not told of messages for {subject} any more' },
+  scope: 'account',
 });

@@ -9,8 +9,8 @@ import { findVisibleMessage } from './subject.ts';
 export const unreact = command('unreact', {
   code: 43,
   fields: { message, emoji: text },
-  by: 'account',
-  since: 4,
+  sender: 'account',
+  sinceVersion: 4,
   decide(state, caller, { message: id, emoji }) {
     const target = findVisibleMessage(state, caller, id);
     if (isRefusal(target)) return target;
@@ -26,13 +26,13 @@ export const unreact = command('unreact', {
     return done('unreacted', replyFields, [{ kind: 'setMetadata', metadata: { ...metadata, reactions } }]);
   },
 
-  line: 'unreact|17|emoji',
-  help: { besides: 'react|17|emoji' },
-  terminal: {
-    typed: '/unreact [NAME] EMOJI',
+  syntax: 'unreact|17|emoji',
+  help: { coveredBy: 'react|17|emoji' },
+  slashCommand: {
+    usage: '/unreact [NAME] EMOJI',
     line: 'unreact|MESSAGE|EMOJI',
     help: 'remove your reaction',
-    page: 'messages',
+    helpPage: 'messages',
   },
-  says: { unreacted: 'you took back your reaction to message {subject}' },
+  replies: { unreacted: 'you took back your reaction to message {subject}' },
 });

@@ -8,13 +8,13 @@ const BYTES = /^(?:0|[1-9][0-9]{0,14})$/;
  * for `POST /files` that any node accepts.
  */
 export const upload = question<'upload', { readonly bytes: number }>('upload', {
-  line: 'upload|81234',
-  read: (rest) =>
+  syntax: 'upload|81234',
+  parse: (rest) =>
     rest !== null && BYTES.test(rest.trim())
       ? { bytes: Number(rest) }
       : fault('upload takes the size of the file in bytes, as in upload|81234'),
-  since: 4,
-  help: { besides: 'file|#lobby|ID|caption' },
-  terminal: null,
+  sinceVersion: 4,
+  help: { coveredBy: 'file|#lobby|ID|caption' },
+  slashCommand: null,
   answer: 'by-node',
 });

@@ -15,9 +15,9 @@ import { WELCOME, welcomeRooms } from '../state/settings-and-hooks.ts';
 export const welcome = command('welcome', {
   code: 54,
   fields: {},
-  by: 'account',
-  since: 4,
-  needs: 'line',
+  sender: 'account',
+  sinceVersion: 4,
+  needsSpaceFor: 'line',
   decide(state, caller) {
     const joined: string[] = [];
     const changes: Change[] = [];
@@ -34,7 +34,7 @@ export const welcome = command('welcome', {
       seenRooms.add(key);
       if (room === null && !mayCreate(state, caller, name, createdCount)) continue;
       if (room !== null && !canJoin(state, caller, room)) continue;
-      const index = room?.index ?? conversationIndex(state.conversations.ever + 1 + createdCount);
+      const index = room?.index ?? conversationIndex(state.conversations.createdCount + 1 + createdCount);
       if (room === null) {
         const roomSettings = { entry: 'open', shows: 'all', owner: caller.index } as const;
         changes.push({ kind: 'addRoom', room: { name, ...roomSettings } });
@@ -51,10 +51,10 @@ export const welcome = command('welcome', {
       : done('welcomed', { subject: joined.join(', ') }, changes);
   },
 
-  line: 'welcome',
+  syntax: 'welcome',
   help: null,
-  terminal: null,
-  says: {
+  slashCommand: null,
+  replies: {
     welcomed: 'you are in {subject}',
     'not-welcomed': 'there is no room for {subject} to join',
   },
@@ -76,9 +76,9 @@ function mayCreate(state: ChatState, caller: ReadonlyAccount, name: string, pend
 function canJoin(
   { conversations }: ChatState,
   caller: ReadonlyAccount,
-  { places, entry, members }: NonNullable<ReturnType<typeof findRoom>>,
+  { memberships, entry, members }: NonNullable<ReturnType<typeof findRoom>>,
 ): boolean {
-  const membership = places.get(caller.index)?.kind ?? 'none';
+  const membership = memberships.get(caller.index)?.kind ?? 'none';
   const mayJoin = membership === 'invited' || (membership === 'none' && entry === 'open');
   return mayJoin && members < conversations.limits.roomMembers;
 }

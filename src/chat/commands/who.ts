@@ -3,16 +3,16 @@ import { fault } from '../schema/line.ts';
 
 /** Lists the users who are online. `watch` turns presence updates on or off instead. */
 export const who = question<'who', { readonly watch: 'on' | 'off' | null }>('who', {
-  line: 'who',
-  read(rest) {
+  syntax: 'who',
+  parse(rest) {
     const typed = rest?.trim() ?? null;
     if (typed !== null && typed !== 'on' && typed !== 'off')
       return fault('who stands alone, or is who|on to be told who comes and goes, and who|off');
     return { watch: typed };
   },
-  since: 2,
+  sinceVersion: 2,
   help: 'list who is online',
-  terminal: { typed: '/who', line: 'who', help: 'list who is online', page: 'people' },
+  slashCommand: { usage: '/who', line: 'who', help: 'list who is online', helpPage: 'people' },
   answer({ views, reader, watchPeople }, { watch }) {
     if (watch === null) return namesAnswer(views.online(), 'online', reader);
     watchPeople(watch);

@@ -16,7 +16,7 @@ export const add = order('add', {
     const person = {
       ...Person.create({ account: state.nextAccount }),
       createdMs: wallTimeNow(state),
-      chooseUntilMs: state.atMs + forMs,
+      oneTimePasswordUntilMs: state.atMs + forMs,
     };
     // The changes of `createAccount` are not used, because the new account must not be logged in anywhere.
     const changes = [
@@ -28,7 +28,7 @@ export const add = order('add', {
 
   method: 'POST',
   path: '/people',
-  words: 'add <name>',
+  usage: 'add <name>',
   help: 'create an account with a one-time password',
   parameters: { name: newName, days: passwordDays },
   secret: 'password',

@@ -12,7 +12,7 @@ export const ban = order('ban', {
 
   method: 'POST',
   path: '/people/:name/ban',
-  words: 'ban <name> [reason]',
+  usage: 'ban <name> [reason]',
   help: 'log an account out and block its logins',
   parameters: { reason: note('the reason, which the user sees') },
   toFields: ({ name, reason }) => ({ name, note: reason }),

@@ -17,7 +17,7 @@ export const clear = order('clear', {
 
   method: 'POST',
   path: '/people/:name/clear',
-  words: 'clear <name> <mail>',
+  usage: 'clear <name> <mail>',
   help: 'delete unread messages',
   parameters: { mail: oneOfWords(UNREAD_MAIL, 'kept: messages to the account; sent: messages from it') },
   returnsCount: true,

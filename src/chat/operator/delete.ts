@@ -17,7 +17,7 @@ export const deletePerson = order('delete', {
 
   method: 'DELETE',
   path: '/people/:name',
-  words: 'delete <name>',
+  usage: 'delete <name>',
   help: 'delete an account; recipients keep its messages',
   toFields: ({ name }) => ({ name }),
   formatReply: ({ subject, webhooks }) =>

@@ -11,7 +11,7 @@ export const exportPerson = order('export', {
 
   method: 'POST',
   path: '/people/:name/export',
-  words: 'export <name>',
+  usage: 'export <name>',
   help: 'print all data stored about a user, one JSON object per line',
   toFields: ({ name }) => ({ name }),
   formatReply: ({ subject }) => `All data stored about ${subject}.`,

@@ -7,7 +7,7 @@ import { toOrderResult, order, words } from './order.ts';
 
 /** Creates a webhook in any room, or replaces the secret code in an existing webhook's URL. `key` is the digest of that code. */
 export const hook = order('hook', {
-  since: 4,
+  sinceVersion: 4,
   fields: { room: text, name: text, key: digest },
   decide(state, { room: roomName, name, key }, _source, operator) {
     const room = findRoom(state, roomName);
@@ -18,7 +18,7 @@ export const hook = order('hook', {
 
   method: 'POST',
   path: '/webhooks',
-  words: 'hook <room> <name>',
+  usage: 'hook <room> <name>',
   help: 'create a webhook that posts to a room, or change its URL',
   parameters: { room: words('the room'), name: words('the name of the webhook') },
   secret: 'hook',

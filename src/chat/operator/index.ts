@@ -75,7 +75,7 @@ export const order = oneOf(
 export function decideOrder(
   state: ChatState,
   _ref: unknown,
-  { by: operator, order: command }: { readonly by: string; readonly order: Order },
+  { operator, command }: { readonly operator: string; readonly command: Order },
   source: CommandSource,
 ): Decision<never> {
   const decide = ORDERS[command.kind].decide as (

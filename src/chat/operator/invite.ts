@@ -41,7 +41,7 @@ export const invite = order('invite', {
 
   method: 'POST',
   path: '/invitations',
-  words: 'invite',
+  usage: 'invite',
   help: 'create an invitation to sign up',
   parameters: {
     uses: number(10_000, 1, 'how many accounts it can create'),

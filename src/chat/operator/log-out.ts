@@ -9,7 +9,7 @@ export const logOut = order('log-out', {
 
   method: 'POST',
   path: '/people/:name/logout',
-  words: 'logout <name>',
+  usage: 'logout <name>',
   help: 'log an account out on all devices',
   toFields: ({ name }) => ({ name }),
   formatReply: ({ subject }) => `${subject} is logged out everywhere.`,

@@ -24,7 +24,7 @@ const providerName = ({ issuer, name }: { readonly issuer: string; readonly name
 
 /** Turns single sign-on on or off. The client secret is stored in the replicated state, like the secrets for push notifications. */
 export const login = order('login', {
-  since: 5,
+  sinceVersion: 5,
   fields: {
     login: word(...STATES),
     issuer: text,
@@ -50,7 +50,7 @@ export const login = order('login', {
 
   method: 'POST',
   path: '/login',
-  words: 'login <issuer>',
+  usage: 'login <issuer>',
   help: 'set up single sign-on (OpenID Connect), or turn it off',
   parameters: {
     issuer: { ...issuerParameter, displayName: 'issuer-or-off' },
@@ -90,7 +90,7 @@ const serverParameter: Parameter<string> = {
 
 /** Sets the mail server that nodes use, or turns email off. */
 export const mail = order('mail', {
-  since: 5,
+  sinceVersion: 5,
   fields: { mail: word(...STATES), server: text, from: text, user: text, password: text },
   decide(state, { mail, ...details }) {
     const { server, from } = details;
@@ -107,7 +107,7 @@ export const mail = order('mail', {
 
   method: 'POST',
   path: '/mail',
-  words: 'mail <server>',
+  usage: 'mail <server>',
   help: 'set up the mail server, or turn email off',
   parameters: {
     server: { ...serverParameter, displayName: 'server-or-off' },
@@ -129,7 +129,7 @@ export const mail = order('mail', {
 
 /** Assigns an email address to an account. The first single sign-on with this address gets the account. */
 export const address = order('address', {
-  since: 5,
+  sinceVersion: 5,
   fields: { name: text, mail: text },
   decide: withAccount((state, account, { mail }) => {
     const { index } = account;
@@ -141,8 +141,8 @@ export const address = order('address', {
     const person = {
       ...state.people.personOf(index),
       mail,
-      isMailGiven: mail !== '',
-      isMailEnded: false,
+      isMailFromOperator: mail !== '',
+      isUnsubscribed: false,
       mailedUpTo: 0 as const,
     };
     return { changes: [{ kind: 'setPerson', person }], note: mail };
@@ -150,7 +150,7 @@ export const address = order('address', {
 
   method: 'POST',
   path: '/people/:name/address',
-  words: 'address <name> [mail]',
+  usage: 'address <name> [mail]',
   help: 'set the email address of an account, or remove it',
   parameters: {
     mail: note('the address (omit it to remove it); single sign-on with this address opens the account'),

@@ -110,7 +110,7 @@ interface OperatorCommandSpec<F extends Codecs, Path extends string, Params exte
    * The version of the rules that introduced the command. Defaults to `FIRST_VERSION`. Operators are not
    * offered the command before that version is released.
    */
-  readonly since?: number;
+  readonly sinceVersion?: number;
   /** The HTTP method of the command's route. */
   readonly method: 'POST' | 'DELETE';
   /** The HTTP route. */
@@ -119,7 +119,7 @@ interface OperatorCommandSpec<F extends Codecs, Path extends string, Params exte
    * The usage in `conclave people`. Parameters that are not named here become options. Empty if the command
    * has a subcommand and route of its own.
    */
-  readonly words: string;
+  readonly usage: string;
   /** The help text in `conclave people`. */
   readonly help: string;
   /** The parameters, by name. Those in `path` need no declaration. */
@@ -161,10 +161,10 @@ const FIRST_VERSION = 3;
  */
 export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs = Codecs> extends Omit<
   OperatorCommandSpec<F, string, ParameterTable>,
-  'decide' | 'toFields' | 'formatReply' | 'fields' | 'validate' | 'since'
+  'decide' | 'toFields' | 'formatReply' | 'fields' | 'validate' | 'sinceVersion'
 > {
   readonly kind: Kind;
-  readonly since: number;
+  readonly sinceVersion: number;
   readonly fields: F;
   readonly decide: (
     state: ChatState,
@@ -186,7 +186,7 @@ export const order = <
 >(
   kind: Kind,
   declared: OperatorCommandSpec<F, Path, Params>,
-): OrderKind<Kind, F> => ({ kind, since: FIRST_VERSION, ...declared });
+): OrderKind<Kind, F> => ({ kind, sinceVersion: FIRST_VERSION, ...declared });
 
 /**
  * Wraps the rule of an operator command that names an account, and refuses the command if the account does

@@ -12,7 +12,7 @@ import { operatorResult } from '../state/result.ts';
  * the matching messages first, and passes the count as `found`.
  */
 export const purgeMessages = order('unsay', {
-  since: 5,
+  sinceVersion: 5,
   fields: { name: text, room: text, sinceMs: whole, found: whole },
   decide: withAccount((state, account, { room: roomName, sinceMs, found }) => {
     const room = roomName === '' ? null : findRoom(state, roomName);
@@ -25,7 +25,7 @@ export const purgeMessages = order('unsay', {
 
   method: 'POST',
   path: '/people/:name/unsay',
-  words: 'unsay <name>',
+  usage: 'unsay <name>',
   help: 'delete all messages and files of an account; ban it first',
   parameters: {
     in: note('only in this room'),

@@ -13,7 +13,7 @@ const servicesParameter: Parameter<string> = {
 
 /** Sets the push services that nodes may contact besides those of the browser makers. These services may have private addresses. */
 export const pushServices = order('push-services', {
-  since: 4,
+  sinceVersion: 4,
   fields: { services: text },
   decide(_state, { services }) {
     const names = services.split(/[ ,]+/).filter((it) => it !== '');
@@ -26,7 +26,7 @@ export const pushServices = order('push-services', {
 
   method: 'POST',
   path: '/push/services',
-  words: 'push-services <services>',
+  usage: 'push-services <services>',
   help: 'allow additional push services',
   parameters: { services: servicesParameter },
   toFields: ({ services }) => ({ services: services.toLowerCase() }),

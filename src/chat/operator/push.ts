@@ -8,7 +8,7 @@ const CONTACT = /^(mailto:[^\s@]{1,64}@[^\s@]{1,250}|https:\/\/\S{1,250})$/;
 
 /** Turns push notifications on or off. `contact` is where push services can report problems. */
 export const push = order('push', {
-  since: 4,
+  sinceVersion: 4,
   fields: { push: word(...STATES), contact: text },
   decide(_state, { push, contact }) {
     if (contact !== '' && !CONTACT.test(contact)) return refuse('no-contact', contact);
@@ -25,7 +25,7 @@ export const push = order('push', {
 
   method: 'POST',
   path: '/push',
-  words: 'push <push>',
+  usage: 'push <push>',
   help: 'turn push notifications on or off',
   parameters: {
     push: {

@@ -18,7 +18,7 @@ export const registration = order('registration', {
 
   method: 'POST',
   path: '/registration',
-  words: 'registration [registration]',
+  usage: 'registration [registration]',
   help: 'show or change who may create an account',
   parameters: {
     registration: {

@@ -6,7 +6,7 @@ import { operatorResult } from '../state/result.ts';
 
 /** Removes an account's picture. The user can set another one, unless the account is banned. */
 export const removePicture = order('remove-picture', {
-  since: VERSION_WITH_COMMENTS,
+  sinceVersion: VERSION_WITH_COMMENTS,
   fields: { name: text },
   decide: withAccount((state, { index, name }) =>
     state.pictures.has(index)
@@ -16,7 +16,7 @@ export const removePicture = order('remove-picture', {
 
   method: 'DELETE',
   path: '/people/:name/picture',
-  words: 'remove-picture <name>',
+  usage: 'remove-picture <name>',
   help: "delete an account's picture",
   returnsCount: true,
   toFields: ({ name }) => ({ name }),

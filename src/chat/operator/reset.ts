@@ -11,8 +11,8 @@ export const reset = order('reset', {
     if (botRefusal !== null) return botRefusal;
     const before = state.people.personOf(account.index);
     // The operator has verified the user, which counts as a fresh single sign-on.
-    const ssoLoginMs = before.company === '' ? 0 : state.atMs;
-    const person = { ...before, companyMs: ssoLoginMs, chooseUntilMs: state.atMs + forMs };
+    const ssoLoginMs = before.ssoIdentity === '' ? 0 : state.atMs;
+    const person = { ...before, ssoLoginMs, oneTimePasswordUntilMs: state.atMs + forMs };
     return {
       changes: [
         { kind: 'setPassword', account: account.index, passwordHash },
@@ -24,7 +24,7 @@ export const reset = order('reset', {
 
   method: 'POST',
   path: '/people/:name/password',
-  words: 'reset <name>',
+  usage: 'reset <name>',
   help: 'replace a forgotten password with a one-time password, and log the account out',
   parameters: { days: passwordDays },
   secret: 'password',

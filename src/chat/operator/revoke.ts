@@ -12,7 +12,7 @@ export const revoke = order('revoke', {
 
   method: 'DELETE',
   path: '/invitations/:number',
-  words: 'revoke <number>',
+  usage: 'revoke <number>',
   help: 'revoke an invitation',
   toFields: ({ number }) => ({ invitation: Math.trunc(Math.abs(Number(number))) || 0 }),
   formatReply: ({ subject }) => `Revoked invitation ${subject}.`,

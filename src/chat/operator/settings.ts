@@ -31,7 +31,7 @@ export const sharedSettingChange = ({
  * validates them.
  */
 export const settings = order('settings', {
-  since: VERSION_WITH_SHARED_SETTINGS,
+  sinceVersion: VERSION_WITH_SHARED_SETTINGS,
   fields: { values: list(group('sharedSetting', { name: text, value: optional(text) })) },
   decide(state, { values }) {
     const updated = new Map(sharedSettings(state));
@@ -56,7 +56,7 @@ export const settings = order('settings', {
   // This command has its own route and command line, so the fields below are mostly placeholders.
   method: 'POST',
   path: '/settings',
-  words: '',
+  usage: '',
   help: '',
   toFields: () => ({ values: [] }),
   formatReply: () => '',

@@ -11,7 +11,7 @@ export const unban = order('unban', {
 
   method: 'POST',
   path: '/people/:name/unban',
-  words: 'unban <name>',
+  usage: 'unban <name>',
   help: 'lift the ban on an account',
   toFields: ({ name }) => ({ name }),
   formatReply: ({ subject }) => `${subject} can log in again.`,

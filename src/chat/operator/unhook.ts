@@ -7,7 +7,7 @@ import { toOrderResult, order } from './order.ts';
 
 /** Deletes a webhook in any room. Its messages stay. */
 export const unhook = order('unhook', {
-  since: 4,
+  sinceVersion: 4,
   fields: { room: text, name: text },
   decide(state, { room: roomName, name }, _source, operator) {
     const room = findRoom(state, roomName);
@@ -18,7 +18,7 @@ export const unhook = order('unhook', {
 
   method: 'DELETE',
   path: '/webhooks/:room/:name',
-  words: 'unhook <room> <name>',
+  usage: 'unhook <room> <name>',
   help: 'delete a webhook; its messages stay',
   toFields: ({ room, name }) => ({ room: withRoomPrefix(room), name: hookOf(name) }),
   formatReply: ({ subject }, { name }) => `Deleted the webhook ${hookOf(name)} in ${subject}.`,

@@ -14,7 +14,7 @@ const roomsIn = (text: string): readonly string[] => text.split(/[ ,]+/).filter(
 
 /** Sets the rooms that new accounts join. */
 export const welcome = order('welcome', {
-  since: 4,
+  sinceVersion: 4,
   fields: { rooms: text },
   decide(_state, { rooms }) {
     const names = roomsIn(rooms);
@@ -33,7 +33,7 @@ export const welcome = order('welcome', {
 
   method: 'POST',
   path: '/welcome',
-  words: 'welcome <rooms>',
+  usage: 'welcome <rooms>',
   help: 'set the rooms that new accounts join',
   parameters: { rooms: roomsParameter },
   toFields: ({ rooms }) => ({ rooms }),

@@ -192,7 +192,7 @@ export function* collectedLines(id: string, messages: Iterable<Message>): Iterab
 
 /** The reply text for each outcome of a successful command. */
 const OUTCOME_TEXTS: ReadonlyMap<string, string> = new Map(
-  COMMANDS.flatMap(({ spoken }) => Object.entries(spoken.says)),
+  COMMANDS.flatMap(({ protocol }) => Object.entries(protocol.replies)),
 );
 
 /**
@@ -206,7 +206,7 @@ export function conversationReply(result: Done | Refused): Reply {
     const chosenTemplate = subject === '' && withoutSubject !== undefined ? withoutSubject : template;
     return oneLine(code, inBrackets(fillTemplate(chosenTemplate, { subject, limit })));
   }
-  const { deed: outcome, subject, name, id, wallTimeMs } = result;
+  const { action: outcome, subject, name, id, wallTimeMs } = result;
   const sent = id === 0 || wallTimeMs === 0 ? null : ({ id, wallTimeMs, state: 'said' } as const);
   // The stored outcomes `talking` and `founded-as` report the name of a group conversation or of a new room.
   return {

@@ -76,20 +76,20 @@ const WHOLE_NUMBER = /^[1-9][0-9]*$/;
 
 /** The parser for each command word. */
 const PARSERS: ReadonlyMap<string, Parser> = new Map([
-  ...COMMANDS.map(({ kind, spoken }): [string, Parser] => {
-    const read = spoken.read as LineReader<object>;
+  ...COMMANDS.map(({ kind, protocol }): [string, Parser] => {
+    const read = protocol.parse as LineReader<object>;
     return [
-      commandWordOf(spoken.line),
+      commandWordOf(protocol.syntax),
       (rest) => {
         const args = read(rest);
         return isFault(args) ? args : ({ kind, ...args } as Request);
       },
     ];
   }),
-  ...QUESTIONS.map(({ kind, spoken }): [string, Parser] => {
-    const read = spoken.read as LineReader<object>;
+  ...QUESTIONS.map(({ kind, protocol }): [string, Parser] => {
+    const read = protocol.parse as LineReader<object>;
     return [
-      commandWordOf(spoken.line),
+      commandWordOf(protocol.syntax),
       (rest) => {
         const args = read(rest);
         if (isFault(args)) return args;
@@ -137,7 +137,7 @@ const tagOf = (line: string): string | null => {
 const parseCommand = (command: string, { maxPatternLength }: ParseLimits): Request => {
   // Fast path, because nearly every line is a `send`.
   if (command.startsWith('3|')) {
-    const typed = send.spoken.read(command.slice(2));
+    const typed = send.protocol.parse(command.slice(2));
     return isFault(typed) ? invalid(typed.fault) : { kind: 'send', to: typed.to, text: typed.text };
   }
   const bar = command.indexOf('|');
@@ -210,9 +210,11 @@ export function helpFor(version: number): Reply {
 
 function buildHelp(version: number): Reply {
   // One row per command of this version, and one per later addition to a command that this version includes.
-  const rows = PROTOCOL_REQUESTS.flatMap(({ since, spoken: { line, help }, ...it }) => [
-    ...(since <= version && typeof help === 'string' ? [{ line, help }] : []),
-    ...('newer' in it ? it.newer.flatMap((newer) => (newer.since <= version ? (newer.row ?? []) : [])) : []),
+  const rows = PROTOCOL_REQUESTS.flatMap(({ sinceVersion, protocol: { syntax, help }, ...it }) => [
+    ...(sinceVersion <= version && typeof help === 'string' ? [{ line: syntax, help }] : []),
+    ...('extensions' in it
+      ? it.extensions.flatMap((newer) => (newer.sinceVersion <= version ? (newer.helpRow ?? []) : []))
+      : []),
   ]);
   const width = Math.max(MIN_COLUMN_WIDTH, ...rows.map(({ line }) => line.length + 2));
   return {

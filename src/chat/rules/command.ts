@@ -42,37 +42,37 @@ interface RuleSpec<Sender extends SenderKind, Fields extends Codecs, Action exte
   /** The fields in the log, in their order there. */
   readonly fields: Fields;
   /** Who may submit the command. */
-  readonly by: Sender;
+  readonly sender: Sender;
   /**
    * The first version of the rules that uses `decide`. The command itself is older if it has `olderRules`.
    */
-  readonly since: number;
+  readonly sinceVersion: number;
   readonly decide: Rule<Sender, ValuesOf<Fields>, Action>;
   /** The rules that `decide` has replaced, keyed by the first version that used each. */
-  readonly earlier?: Readonly<Record<number, Rule<Sender, ValuesOf<Fields>>>>;
+  readonly olderRules?: Readonly<Record<number, Rule<Sender, ValuesOf<Fields>>>>;
   /** `line`: it adds a line to a conversation, and is refused while there is no space for one. */
-  readonly needs?: 'line';
+  readonly needsSpaceFor?: 'line';
   /** The options or fields that later versions of the rules added to the command. */
-  readonly newer?: CommandExtension<ValuesOf<Fields>> | readonly CommandExtension<ValuesOf<Fields>>[];
+  readonly extensions?: CommandExtension<ValuesOf<Fields>> | readonly CommandExtension<ValuesOf<Fields>>[];
 }
 
 /** Options or fields that were added to an existing command. */
 export interface CommandExtension<Body> {
   /** The version of the rules that introduced them. Before it, a command with them is unreadable. */
-  readonly since: number;
+  readonly sinceVersion: number;
   /** Whether a command uses them, in the log or as it was typed. */
-  readonly isIn: (body: Body) => boolean;
+  readonly isUsedBy: (body: Body) => boolean;
   /** How a node handles such a command before that version, matching older nodes. It either refuses with this text, or strips the additions. */
-  readonly until: string | ((typed: Body) => Body | string);
+  readonly ifUnsupported: string | ((typed: Body) => Body | string);
   /** A row of `help` that describes the addition. */
-  readonly row?: { readonly line: string; readonly help: string };
+  readonly helpRow?: { readonly line: string; readonly help: string };
 }
 
 /**
  * A command's text in `help`. `coveredBy` is the syntax of another command whose help covers this one too.
  * Null hides a command that only clients use.
  */
-export type Help = string | { readonly besides: string } | null;
+export type Help = string | { readonly coveredBy: string } | null;
 
 /** The part of a command's declaration that describes its protocol line, help and replies. */
 interface ProtocolSpec<Typed, Action extends string> {
@@ -80,23 +80,23 @@ interface ProtocolSpec<Typed, Action extends string> {
    * The template of the protocol line, such as `invite|#room|name`. `schema/line.ts` defines the
    * placeholders.
    */
-  readonly line: string;
+  readonly syntax: string;
   /** A custom parser, for a line that the placeholders cannot describe, or from which a node still has to compute the fields. */
-  readonly read?: LineReader<Typed>;
+  readonly parse?: LineReader<Typed>;
   readonly help: Help;
   /** Its slash command in `conclave chat`. Null for new commands, because that set is frozen, and for those that the client sends itself. */
-  readonly terminal: Terminal;
+  readonly slashCommand: Terminal;
   /** The reply templates, by action. They may contain `{subject}`, `{name}` and `{id}`. */
-  readonly says?: Readonly<Record<Action, string>>;
+  readonly replies?: Readonly<Record<Action, string>>;
   /** Set to `account` if the command concerns the account or the connection, and not conversations. */
-  readonly about?: 'account';
+  readonly scope?: 'account';
   /** The command waits until all earlier commands of its connection are answered, either always or only if the connection may be logged in. */
-  readonly alone?: 'always' | 'if-logged-in';
+  readonly runsAlone?: 'always' | 'if-logged-in';
   /**
    * If set, the command creates state for the connection, so the node must report the connection's end to the cluster. With `login`, the command also
    * ends an earlier login.
    */
-  readonly binds?: 'login' | 'mail';
+  readonly bindsConnectionTo?: 'login' | 'mail';
   /** `false`: clients do not number the command, because it is idempotent. */
   readonly numbered?: false;
 }
@@ -109,28 +109,28 @@ export interface Command<Body = unknown> {
   readonly kind: string;
   readonly code: number;
   readonly codec: Codec<Body>;
-  readonly by: SenderKind;
-  readonly needs: 'line' | null;
+  readonly sender: SenderKind;
+  readonly needsSpaceFor: 'line' | null;
   /** The first version of the rules that supports it. */
-  readonly since: number;
+  readonly sinceVersion: number;
   /** Its rules, keyed by the first version that used each. */
   readonly rules: ReadonlyMap<number, Rule<SenderKind, Body>>;
-  readonly newer: readonly CommandExtension<Body>[];
+  readonly extensions: readonly CommandExtension<Body>[];
 }
 
 /** A command that clients can send as a protocol line. `Request` is the parsed line. */
 export interface ProtocolCommand<Body = unknown, Request = unknown> extends Command<Body> {
   /** The command's `ProtocolSpec`, with defaults filled in. */
-  readonly spoken: {
-    readonly line: string;
+  readonly protocol: {
+    readonly syntax: string;
     /** Parses the line into the request, without its kind. */
-    readonly read: LineReader<Request>;
+    readonly parse: LineReader<Request>;
     readonly help: Help;
-    readonly terminal: Terminal;
-    readonly says: Readonly<Record<string, string>>;
-    readonly about: 'account' | 'conversations';
-    readonly alone: 'always' | 'if-logged-in' | 'never';
-    readonly binds: 'login' | 'mail' | 'nothing';
+    readonly slashCommand: Terminal;
+    readonly replies: Readonly<Record<string, string>>;
+    readonly scope: 'account' | 'conversations';
+    readonly runsAlone: 'always' | 'if-logged-in' | 'never';
+    readonly bindsConnectionTo: 'login' | 'mail' | 'nothing';
     readonly isNumbered: boolean;
     /** The field for the text that ends the line. In that text, devices use backslash escapes for characters that a line cannot hold. */
     readonly textField: string | null;
@@ -143,27 +143,27 @@ export function internalCommand<const Kind extends string, Sender extends Sender
   {
     code,
     fields,
-    by,
-    since,
+    sender,
+    sinceVersion,
     decide,
-    earlier: olderRules = {},
-    needs,
-    newer: extensions = [],
+    olderRules = {},
+    needsSpaceFor,
+    extensions = [],
   }: RuleSpec<Sender, Fields, never>,
 ): Command<BodyOf<Kind, Fields>> {
   const rules = new Map<number, unknown>(
     Object.entries(olderRules).map(([version, rule]) => [Number(version), rule]),
   );
-  rules.set(since, decide);
+  rules.set(sinceVersion, decide);
   return {
     kind,
     code,
     codec: codecOf(kind, { kind: constant(kind), ...fields }) as Codec<BodyOf<Kind, Fields>>,
-    by,
-    needs: needs ?? null,
-    since: Math.min(...rules.keys()),
+    sender,
+    needsSpaceFor: needsSpaceFor ?? null,
+    sinceVersion: Math.min(...rules.keys()),
     rules: rules as ReadonlyMap<number, Rule<SenderKind, BodyOf<Kind, Fields>>>,
-    newer: [extensions].flat() as unknown as readonly CommandExtension<BodyOf<Kind, Fields>>[],
+    extensions: [extensions].flat() as unknown as readonly CommandExtension<BodyOf<Kind, Fields>>[],
   };
 }
 
@@ -178,21 +178,23 @@ export function command<
   kind: Kind,
   declared: RuleSpec<Sender, Fields, NoInfer<Action>> & ProtocolSpec<Typed, Action>,
 ): ProtocolCommand<BodyOf<Kind, Fields>, { readonly kind: Kind } & Typed> {
-  const { line, read, help, terminal, about, alone, binds, numbered } = declared;
-  const replies: Readonly<Record<string, string>> = declared.says ?? {};
+  const { syntax, parse, help, slashCommand, scope, runsAlone, bindsConnectionTo, numbered } = declared;
+  const replies: Readonly<Record<string, string>> = declared.replies ?? {};
   return {
     ...internalCommand(kind, declared as unknown as RuleSpec<Sender, Fields, never>),
-    spoken: {
-      line,
-      read: (read ?? readerFor(kind, line, declared.fields)) as LineReader<{ readonly kind: Kind } & Typed>,
+    protocol: {
+      syntax,
+      parse: (parse ?? readerFor(kind, syntax, declared.fields)) as LineReader<
+        { readonly kind: Kind } & Typed
+      >,
       help,
-      terminal,
-      says: replies,
-      about: about ?? 'conversations',
-      alone: alone ?? 'never',
-      binds: binds ?? 'nothing',
+      slashCommand,
+      replies,
+      scope: scope ?? 'conversations',
+      runsAlone: runsAlone ?? 'never',
+      bindsConnectionTo: bindsConnectionTo ?? 'nothing',
       isNumbered: numbered ?? true,
-      textField: line.endsWith('|text') ? (Object.keys(declared.fields).at(-1) ?? null) : null,
+      textField: syntax.endsWith('|text') ? (Object.keys(declared.fields).at(-1) ?? null) : null,
     },
   };
 }
@@ -258,10 +260,15 @@ export const refuse = (reason: Refusal, subject: string, limit = 0): Decision<ne
 /** Builds a successful decision. The first argument selects the command's reply template, which may use `subject`, `name` and `id`. */
 export const done = <const Action extends string>(
   action: Action,
-  { subject, name = '', id = 0, wallTimeMs = 0 }: Omit<Partial<Done>, 'kind' | 'deed'> & { subject: string },
+  {
+    subject,
+    name = '',
+    id = 0,
+    wallTimeMs = 0,
+  }: Omit<Partial<Done>, 'kind' | 'action'> & { subject: string },
   changes: readonly Change[],
 ): Decision<Action> => ({
-  result: { kind: 'done', deed: action, subject, name, id, wallTimeMs },
+  result: { kind: 'done', action, subject, name, id, wallTimeMs },
   changes,
 });
 
@@ -282,16 +289,16 @@ export const mayUse = (
 /** A slash command, which is what a person types for a command in `conclave chat`. */
 export interface TerminalForm<Action = TerminalAction> {
   /** Such as `/invite NAME`. Capitals are placeholders, and brackets mark optional parts. */
-  readonly typed: string;
+  readonly usage: string;
   /** The line that is sent, such as `invite|ROOM|NAME`. Capitals are the placeholders of `client/terminal/typed-line.ts`. */
   readonly line: string;
   /** What the terminal client does with the line. Missing: it sends it, and shows the reply. */
-  readonly does?: Action;
+  readonly action?: Action;
   readonly help: string;
   /** The page of `/help` that explains it. */
-  readonly page: HelpPage;
+  readonly helpPage: HelpPage;
   /** The version of the rules that introduced this form, if its command is older. */
-  readonly since?: number;
+  readonly sinceVersion?: number;
 }
 
 /** What the terminal client does besides sending a line and showing the reply. `client/terminal/typed-chat.ts` carries it out. */

@@ -34,7 +34,7 @@ export function leaveSomeRooms(state: ChatState, deleted: DeletedAccount): reado
     if (isInSteps && (roomCount >= maxRooms || membershipCount >= MAX_MEMBERSHIPS_PER_STEP))
       return [...changes, { kind: 'beginDeparture', account: deleted.index, name: deleted.name }];
     roomCount += 1;
-    membershipCount += room.places.size;
+    membershipCount += room.memberships.size;
     // A member leaves the room. An invitation or a ban is just dropped.
     if (memberOf(room, deleted.index) !== null) changes.push(...leaveChanges(state, room, deleted));
     else changes.push({ kind: 'setMembership', room: index, account: deleted.index, membership: null });

@@ -67,15 +67,18 @@ export function logIn(
   if (state.hooks.has(index)) return refuse('only-posts', name);
   const person = state.people.personOf(index);
   if (person.ban !== null) return refuse('banned', person.ban);
-  if (person.chooseUntilMs !== null)
-    return refuse(person.chooseUntilMs < state.atMs ? 'password-lapsed' : 'choose-password', name);
+  if (person.oneTimePasswordUntilMs !== null)
+    return refuse(person.oneTimePasswordUntilMs < state.atMs ? 'password-lapsed' : 'choose-password', name);
   if (isSsoExpired(state, person)) return refuse('rests', providerOf(state)?.name ?? '');
   return {
     result: { kind: 'logged-in', name },
     changes: [
       ...loginChanges(state, source, index),
       ...recordAppPassword(source, index, app),
-      { kind: 'setPerson', person: { ...person, mailedUpTo: 0, loginMs: wallTimeNow(state), pass: null } },
+      {
+        kind: 'setPerson',
+        person: { ...person, mailedUpTo: 0, loginMs: wallTimeNow(state), loginCode: null },
+      },
     ],
   };
 }
@@ -209,7 +212,10 @@ export function createAccount(
   if (full !== null) return full;
   return {
     result: { kind: 'created', name },
-    changes: [{ kind: 'createAccount', name, passwordHash }, ...loginChanges(state, source, state.nextAccount)],
+    changes: [
+      { kind: 'createAccount', name, passwordHash },
+      ...loginChanges(state, source, state.nextAccount),
+    ],
   };
 }
 

@@ -114,19 +114,20 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
   const limit = state.conversations.limits.blocked;
   const before = blocksOf(state, caller.index).map((it): Block => {
     // A deleted account has no name by which it could be unblocked.
-    const isOfDeletedAccount = it.upTo === null && state.accounts.get(it.whom) === undefined;
+    const isOfDeletedAccount = it.upTo === null && state.accounts.get(it.blocked) === undefined;
     return isOfDeletedAccount ? { ...it, upTo: lastMessage } : it;
   });
   const active = before.filter(({ upTo }) => upTo === null);
-  const isAlreadyBlocked = active.some(({ whom }) => whom === person.index);
+  const isAlreadyBlocked = active.some(({ blocked }) => blocked === person.index);
   if (action === 'blocked' && !isAlreadyBlocked && active.length >= limit)
     return refuse('too-many-blocked', person.name, limit);
   let updated: readonly Block[] = before;
   if (action === 'unblocked')
     updated = before.map((it) =>
-      it.whom === person.index && it.upTo === null ? { ...it, upTo: lastMessage } : it,
+      it.blocked === person.index && it.upTo === null ? { ...it, upTo: lastMessage } : it,
     );
-  else if (!isAlreadyBlocked) updated = [...before, { whom: person.index, after: lastMessage, upTo: null }];
+  else if (!isAlreadyBlocked)
+    updated = [...before, { blocked: person.index, after: lastMessage, upTo: null }];
   // From version 6 on, ended blocks are not dropped to stay within the limit. A new block is refused instead.
   const keepsEndedBlocks = state.rules >= VERSION_WITH_COMMENTS;
   const blocks = pruneBlocks(state, updated, keepsEndedBlocks ? Infinity : limit);
@@ -146,12 +147,12 @@ const TOTAL_BLOCKS_FACTOR = 10;
 
 /** Drops blocks that no longer matter. Keeps the active ones, and the newest ended ones that still hide stored messages. */
 function pruneBlocks(state: ChatState, blocks: readonly Block[], limit: number): readonly Block[] {
-  const { forgottenTo } = state.conversations;
+  const { trimmedTo } = state.conversations;
   let pinned: readonly MessageId[] | undefined;
   const needed = blocks.filter(({ after, upTo }) => {
     if (upTo === null) return true;
     if (upTo <= after) return false;
-    if (upTo > forgottenTo) return true;
+    if (upTo > trimmedTo) return true;
     // The block's range was trimmed from history, so only a pinned message can still be in it.
     pinned ??= pinsBeforeHistory(state);
     return (pinned[indexAbove(pinned, 0, pinned.length, after)] ?? Infinity) <= upTo;
@@ -165,6 +166,6 @@ function pruneBlocks(state: ChatState, blocks: readonly Block[], limit: number):
 function pinsBeforeHistory({ pins, conversations }: ChatState): readonly MessageId[] {
   const ids: MessageId[] = [];
   for (const { messages } of pins.values())
-    ids.push(...messages.filter((id) => id <= conversations.forgottenTo));
+    ids.push(...messages.filter((id) => id <= conversations.trimmedTo));
   return ids.sort((a, b) => a - b);
 }

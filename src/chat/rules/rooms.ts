@@ -51,7 +51,7 @@ export const addMember = (
 ): Change => {
   const since = messageId(state.nextMessage + linesBefore);
   const conversation = state.conversations.table.get(room);
-  const before = conversation?.kind === 'room' ? conversation.places.get(account) : undefined;
+  const before = conversation?.kind === 'room' ? conversation.memberships.get(account) : undefined;
   return {
     kind: 'setMembership',
     room,
@@ -100,7 +100,10 @@ const deleteHookChanges = (
   room: Readonly<Room>,
   bot: Pick<Account, 'index' | 'name'>,
   deletedBy: string,
-): readonly Change[] => [roomLine(room.index, bot, 'left', deletedBy), { kind: 'deleteHookBot', bot: bot.index }];
+): readonly Change[] => [
+  roomLine(room.index, bot, 'left', deletedBy),
+  { kind: 'deleteHookBot', bot: bot.index },
+];
 
 /** The changes that remove a member from a room. Removing a webhook's bot deletes the webhook. */
 export const removeMember = (
@@ -146,7 +149,7 @@ function longestMember(
   qualifies: (account: AccountIndex, rank: Rank) => boolean,
 ): AccountIndex | null {
   let found: { readonly account: AccountIndex; readonly since: MessageId } | null = null;
-  for (const [account, membership] of room.places) {
+  for (const [account, membership] of room.memberships) {
     if (membership.kind !== 'member' || account === room.owner || state.hooks.has(account)) continue;
     if (!qualifies(account, membership.rank)) continue;
     if (found === null || membership.since < found.since) found = { account, since: membership.since };
@@ -259,9 +262,9 @@ export function roomOfOperator(
 
 /** Refuses an action that needs a room operator or the owner. In a group conversation, nobody has these rights. */
 export const refuseUnprivileged = (
-  { talk, name }: Readonly<Room>,
+  { groupAccounts, name }: Readonly<Room>,
   reason: 'not-an-operator' | 'not-the-owner',
-): Decision<never> => refuse(talk === null ? reason : 'talk-stays', name);
+): Decision<never> => refuse(groupAccounts === null ? reason : 'talk-stays', name);
 
 /** The refusal if the account may not remove this person from the room; null if it may. */
 export function refuseRemoval(
@@ -339,7 +342,7 @@ export function makeHook(
   { name, key }: { readonly name: string; readonly key: string },
 ): Decision<'hook-made' | 'hook-replaced'> {
   if (!isHookName(name)) return refuse('hook-name', name);
-  if (room.talk !== null) return refuse('talk-stays', room.name);
+  if (room.groupAccounts !== null) return refuse('talk-stays', room.name);
   const existing = findHook(state, room, name);
   const [other] = state.hooksByKey.of(key);
   if (other !== undefined && other !== existing?.hook) return refuse('code-taken', '');

@@ -14,8 +14,8 @@ export interface Fault {
  * for earlier versions.
  */
 interface NewerFeature {
-  readonly since: number;
-  readonly until: string;
+  readonly sinceVersion: number;
+  readonly ifUnsupported: string;
 }
 
 /** Parses the text after the first `|` of a line. `rest` is null if there is no `|`. */

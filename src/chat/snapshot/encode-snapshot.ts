@@ -189,8 +189,8 @@ function* writeConversations(it: FrozenConversations, writer: ByteWriter): Gener
     begin(ITEM.room);
     Room.write(writer, conversation);
     yield;
-    for (const [account, membership] of conversation.places) {
-      begin(ITEM.place);
+    for (const [account, membership] of conversation.memberships) {
+      begin(ITEM.membership);
       writer.whole(account);
       place.write(writer, membership);
       yield;

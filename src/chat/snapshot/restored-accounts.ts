@@ -207,7 +207,7 @@ export class ConnectionBuilder {
     const connection: Connection = Connection.read(reader);
     const ref = this.#newRef(connection.ref.number);
     connection.ref = ref;
-    if (connection.standing.kind === 'current') this.#linkClient(connection.standing.client, ref);
+    if (connection.clientStatus.kind === 'current') this.#linkClient(connection.clientStatus.client, ref);
     if (connection.account !== null)
       logIn(this.#state, this.#messages.writableAccount(connection.account), { kind: 'connection', at: ref });
     const { nodes, hash } = this.#state;

@@ -44,8 +44,8 @@ export class ConversationBuilder {
     const { conversations, messages } = this.#state;
     if (conversations.firstLine !== 0) throw new SnapshotError('its conversations begin twice');
     Object.assign(conversations, ConversationScalars.read(reader));
-    const { firstLine, forgottenTo } = conversations;
-    if (firstLine < 1 || firstLine > messages.length + 1 || forgottenTo > messages.length)
+    const { firstLine, trimmedTo } = conversations;
+    if (firstLine < 1 || firstLine > messages.length + 1 || trimmedTo > messages.length)
       throw new SnapshotError('its conversations begin at a message that cannot be');
   }
 
@@ -93,8 +93,8 @@ export class ConversationBuilder {
     if (room === null) throw new SnapshotError('somebody has a place in no room');
     const account = accountIndex(reader.whole());
     const membership = place.read(reader);
-    if (room.places.has(account)) throw new SnapshotError(`account ${account} is in ${room.name} twice`);
-    room.places.set(account, membership);
+    if (room.memberships.has(account)) throw new SnapshotError(`account ${account} is in ${room.name} twice`);
+    room.memberships.set(account, membership);
     if (membership.kind === 'member') this.#state.conversations.countMember(room, account, 1);
     this.#state.hash.add(relationFact(room.index, account, membership));
     this.#state.conversations.addForAccount(account, room.index);
@@ -167,8 +167,8 @@ export class ConversationBuilder {
 
   #add(conversation: Conversation): void {
     const { index } = conversation;
-    const { table, ever } = this.#state.conversations;
-    if (index < 1 || index > ever || table.get(index) !== undefined)
+    const { table, createdCount } = this.#state.conversations;
+    if (index < 1 || index > createdCount || table.get(index) !== undefined)
       throw new SnapshotError(`conversation ${index} cannot be, or is in it twice`);
     this.#state.conversations.table.add(conversation.index, conversation);
     this.#state.conversations.lines.open(conversation.index);

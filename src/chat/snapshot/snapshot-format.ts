@@ -71,7 +71,7 @@ export const ITEM = {
   blocks: 17,
   pair: Pair.item,
   room: Room.item,
-  place: 20,
+  membership: 20,
   device: 21,
   people: PeopleScalars.item,
 } as const;

@@ -80,7 +80,7 @@ const SECTION: Readonly<Record<number, number>> = {
   [ITEM.blocks]: 2,
   [ITEM.pair]: 2,
   [ITEM.room]: 2,
-  [ITEM.place]: 2,
+  [ITEM.membership]: 2,
   [ITEM.people]: 3,
   [ITEM.records]: 4,
   [ITEM.mailbox]: 5,
@@ -154,7 +154,7 @@ class StateBuilder {
       case ITEM.room:
         this.#conversations.room(reader);
         break;
-      case ITEM.place:
+      case ITEM.membership:
         this.#conversations.place(reader);
         break;
       case ITEM.device:
@@ -276,7 +276,7 @@ const RECORD_CHECKS: Readonly<Record<number, (state: ChatState, record: never) =
   [Departure.item]: ({ accounts }, { account }: Departure) => accounts.get(account) === undefined,
   [Invitation.item]: ({ people }, { number }: Invitation) => number <= people.invitationsEver,
   [AuditEntry.item]: ({ people }, { number }: AuditEntry) =>
-    number <= people.deedsEver && people.auditLog.size <= MAX_AUDIT_ENTRIES,
+    number <= people.auditEntryCount && people.auditLog.size <= MAX_AUDIT_ENTRIES,
   // A deleted account keeps its level in a room until it has left that room.
   [Level.item]: ({ accounts, people, conversations }, { account, conversation }: Level) =>
     (accounts.get(account) !== undefined || people.departures.has(account)) &&

@@ -351,7 +351,7 @@ function addConversationFacts(sum: StateHash, it: FrozenConversations): void {
   for (const conversation of it.table.values()) {
     sum.add(conversationFact(conversation));
     if (conversation.kind === 'pair') continue;
-    for (const [account, membership] of conversation.places)
+    for (const [account, membership] of conversation.memberships)
       sum.add(relationFact(conversation.index, account, membership));
   }
   for (const { account, blocks } of it.blocks.values())

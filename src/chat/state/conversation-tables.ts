@@ -60,15 +60,15 @@ export const ConversationScalars = record(
     /** The first message that belongs to a conversation; 0: the cluster's rules have no conversations yet. */
     firstLine: whole,
     /** How many conversations were ever created. */
-    ever: whole,
+    createdCount: whole,
     /** History is removed up to this message. Earlier messages that still wait for their recipient are removed once received. */
-    forgottenTo: whole,
+    trimmedTo: whole,
     /** The next conversation to shorten after the line limit was lowered; 0: none exceeds the limit. */
-    thinningFrom: whole,
+    nextToShorten: whole,
     /** Added to cluster time, it gives the wall-clock time that users see. */
     offsetMs: signed,
     /** From this message on, `MessageMetadata` records hold a message's last edit; 0: the cluster's rules have no metadata yet. */
-    marginsFrom: addedWithDefault(0, messageOrNone),
+    metadataFrom: addedWithDefault(0, messageOrNone),
   },
 );
 
@@ -78,11 +78,11 @@ export class ConversationTables implements ConversationScalars {
   readonly blocks = new CowMap<AccountIndex, Blocks>();
   limits = DEFAULT_CONVERSATION_LIMITS;
   firstLine = 0;
-  ever = 0;
-  forgottenTo = 0;
-  thinningFrom = 0;
+  createdCount = 0;
+  trimmedTo = 0;
+  nextToShorten = 0;
   offsetMs = 0;
-  marginsFrom: MessageId | 0 = 0;
+  metadataFrom: MessageId | 0 = 0;
   /** How far each node's wall clock is ahead of cluster time, as last reported. */
   clocks: ReadonlyMap<NodeId, number> = new Map();
   /** The first message of each hour, ascending. */
@@ -136,7 +136,7 @@ export class ConversationTables implements ConversationScalars {
   }
 
   get next(): ConversationIndex {
-    return conversationIndex(this.ever + 1);
+    return conversationIndex(this.createdCount + 1);
   }
 
   /** The number of rooms, excluding group conversations. */
@@ -172,7 +172,7 @@ export class ConversationTables implements ConversationScalars {
   /** Updates the member counts after the account has joined (1) or left (-1) the room. */
   countMember(room: Room, account: AccountIndex, delta: 1 | -1): void {
     room.members += delta;
-    if (room.talk !== null) return addTo(this.#joinedGroups, account, delta);
+    if (room.groupAccounts !== null) return addTo(this.#joinedGroups, account, delta);
     const joined = this.#joinedRooms.get(account);
     if (joined === undefined) this.#joinedRooms.set(account, [room.index]);
     else if (delta === 1) joined.push(room.index);
@@ -281,7 +281,7 @@ export class ConversationTables implements ConversationScalars {
 
   /** A group conversation that is still being imported is counted, but not indexed. */
   #indexGroup(room: Readonly<Room>): void {
-    const { index, talk: groupAccounts, begunBy: createdBy } = room;
+    const { index, groupAccounts, createdBy } = room;
     if (groupAccounts === null) return;
     this.#countGroup(createdBy, 1);
     if (isBeingImported(room)) return;
@@ -292,7 +292,7 @@ export class ConversationTables implements ConversationScalars {
     );
   }
 
-  #unindexGroup({ index, talk: groupAccounts, begunBy: createdBy }: Readonly<Room>): void {
+  #unindexGroup({ index, groupAccounts, createdBy }: Readonly<Room>): void {
     if (groupAccounts === null) return;
     this.#countGroup(createdBy, -1);
     const others = this.#groups.get(groupAccounts.join())?.filter((it) => it !== index) ?? NONE;
@@ -409,7 +409,7 @@ function deletedAccount(state: ChatState, account: AccountIndex, name: string): 
 export function isRoomVisible({ conversations }: ChatState, account: AccountIndex, name: string): boolean {
   const index = conversations.findRoom(name);
   const room = index === undefined ? undefined : conversations.table.get(index);
-  return room?.kind === 'room' && (room.entry === 'open' || room.places.has(account));
+  return room?.kind === 'room' && (room.entry === 'open' || room.memberships.has(account));
 }
 
 /** The wall-clock time of the command that is being decided, derived from cluster time. */

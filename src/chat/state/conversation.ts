@@ -106,7 +106,7 @@ export type RoomRelation = ValueOf<typeof place>;
 const groupAccountsField = list(account) as Field<readonly AccountIndex[] | null>;
 
 /** A room or a group conversation. It ends when its last member leaves. */
-export type Room = MutableRecord<typeof Room, 'index' | 'kind' | 'places'>;
+export type Room = MutableRecord<typeof Room, 'index' | 'kind' | 'memberships'>;
 export const Room = record(
   'room',
   { item: 19, fact: 21, bytes: 2_000 },
@@ -123,7 +123,7 @@ export const Room = record(
     /** The number of members. */
     members: derived(() => 0),
     /** The status of each account that is a member, invited, barred or banned. */
-    places: derived(
+    memberships: derived(
       () => new Map<AccountIndex, RoomRelation>(),
       (it) => new Map(it),
     ),
@@ -134,9 +134,9 @@ export const Room = record(
     writes: addedWithDefault<RoomWriters>('all', word(...WRITERS)),
     topics: addedWithDefault<TopicSetters>('all', word(...TOPIC_SETTERS)),
     /** The accounts for which a group conversation was created, ascending. They are its lookup key. Null: a named room. */
-    talk: addedWithDefault<readonly AccountIndex[] | null>(null, groupAccountsField),
+    groupAccounts: addedWithDefault<readonly AccountIndex[] | null>(null, groupAccountsField),
     /** The creator of a group conversation. It counts against their limit for as long as it exists. 0: no local account. */
-    begunBy: addedWithDefault<AccountIndex | 0>(0, accountOrNone),
+    createdBy: addedWithDefault<AccountIndex | 0>(0, accountOrNone),
     /** The room's identity in the export, by which imports find it under any name; empty: not imported. */
     origin: addedWithDefault('', text),
     /** The first line that is pushed to devices, if the earlier lines were imported; 0: all lines are pushed. */
@@ -158,8 +158,8 @@ export const Room = record(
     'formerName',
     'writes',
     'topics',
-    'talk',
-    'begunBy',
+    'groupAccounts',
+    'createdBy',
     'origin',
     'shownFrom',
     'displayName',
@@ -168,7 +168,7 @@ export const Room = record(
 );
 
 export type NewRoom = Pick<Room, 'name' | 'entry' | 'shows' | 'owner'> &
-  Partial<Pick<Room, 'topic' | 'writes' | 'talk' | 'begunBy' | 'origin' | 'displayName'>>;
+  Partial<Pick<Room, 'topic' | 'writes' | 'groupAccounts' | 'createdBy' | 'origin' | 'displayName'>>;
 
 /** Whether the room is still being imported. It has no members until the import is complete. A room that has ended has no origin any more. */
 export const isBeingImported = ({ origin, members }: Readonly<Room>): boolean =>
@@ -208,7 +208,7 @@ export const isOperatorOf = (room: Readonly<Room>, account: AccountIndex): boole
 export type Member = Extract<RoomRelation, { readonly kind: 'member' }>;
 
 export const memberOf = (room: Readonly<Room>, account: AccountIndex): Member | null => {
-  const membership = room.places.get(account);
+  const membership = room.memberships.get(account);
   return membership?.kind === 'member' ? membership : null;
 };
 
@@ -268,7 +268,7 @@ export const levelKey = (conversation: ConversationIndex, account: AccountIndex)
 
 /** The default notification level. */
 const defaultLevel = (it: Readonly<Conversation>): Level['level'] =>
-  it.kind === 'room' && it.talk === null ? 'mentions' : 'all';
+  it.kind === 'room' && it.groupAccounts === null ? 'mentions' : 'all';
 
 /** Whether the account has starred the conversation. */
 export const isStarred = ({ levels }: ChatState, conversation: ConversationIndex, account: AccountIndex) =>
@@ -308,7 +308,7 @@ export function dropLevel(
  */
 export type Block = ValueOf<typeof block>;
 export const block = group('block', {
-  whom: account,
+  blocked: account,
   /** The last message before the block began. */
   after: whole,
   /** The last message before the block ended; null: it is active. Ended blocks are only kept if they hide a message, so this is never 0. */
@@ -339,8 +339,8 @@ export function blocksAgainst(blocks: readonly Block[], blocked: AccountIndex): 
   if (cached !== undefined) return cached.get(blocked) ?? NONE;
   const index = new Map<AccountIndex, Block[]>();
   for (const it of blocks) {
-    const same = index.get(it.whom);
-    if (same === undefined) index.set(it.whom, [it]);
+    const same = index.get(it.blocked);
+    if (same === undefined) index.set(it.blocked, [it]);
     else same.push(it);
   }
   indexes.set(blocks, index);

@@ -83,10 +83,7 @@ export function switchService<S extends Service>(
 const DAY_MS = 86_400_000;
 
 /** The cluster time at which a user's logins expire; null: never. They are then suspended until the next single sign-on. */
-export function loginUntilMs(
-  state: WithSettings,
-  { company: ssoIdentity, companyMs: ssoLoginMs }: Person,
-): number | null {
+export function loginUntilMs(state: WithSettings, { ssoIdentity, ssoLoginMs }: Person): number | null {
   if (ssoIdentity === '' || !isOn(state, 'login')) return null;
   // Reads only this one setting, because the function is called for every user in turn.
   const days = state.settings.get('login.days')?.value;

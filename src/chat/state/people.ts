@@ -57,11 +57,11 @@ export const Person = record(
     /** The time of the last login; 0: none recorded. */
     loginMs: initially(0, whole),
     /** The cluster time at which the one-time password from an operator expires; null: the user chose the password. */
-    chooseUntilMs: initially(null, timeOrNone),
+    oneTimePasswordUntilMs: initially(null, timeOrNone),
     /** Why the account is banned; null: it is not. */
     ban: initially(null, optional(text)),
     /** A one-time login code. Any login revokes it, and so does anything that ends the account's logins. */
-    pass: initially(null, optionalLoginCode),
+    loginCode: initially(null, optionalLoginCode),
     /** The display name, which may have any letters. */
     displayName: addedWithDefault('', text),
     status: addedWithDefault('', text),
@@ -71,18 +71,18 @@ export const Person = record(
     /** Notifications and emails are paused until this wall-clock time; 0: not paused. */
     quietUntilMs: addedWithDefault(0, whole),
     /** The user's single sign-on identity: 32 hex digits of a SHA-256 of issuer and subject. Empty: none. */
-    company: addedWithDefault('', digest),
+    ssoIdentity: addedWithDefault('', digest),
     /** The cluster time of the last single sign-on. */
-    companyMs: addedWithDefault(0, whole),
+    ssoLoginMs: addedWithDefault(0, whole),
     mail: addedWithDefault('', text),
     /** True if an operator or an import set the address, false if the user did. A single sign-on finds the account by its address only if true. */
-    isMailGiven: addedWithDefault(false, flag),
+    isMailFromOperator: addedWithDefault(false, flag),
     /** Missed messages up to this one were emailed, and the user has not been back since; 0: no such email. */
     mailedUpTo: addedWithDefault(0, messageOrNone),
     /** The user in the export for whom an import created the account; empty: not imported. */
     origin: addedWithDefault('', text),
     /** The user has opted out of emails about missed messages. */
-    isMailEnded: addedWithDefault(false, flag),
+    isUnsubscribed: addedWithDefault(false, flag),
     /** When the status expires, in wall-clock time; 0: never. */
     statusUntilMs: addedWithDefault(0, whole),
     /** When notifications pause every day, such as `22:00-07:00 Europe/Berlin`; empty: never. Only nodes evaluate it. */
@@ -136,7 +136,7 @@ export const PeopleScalars = record(
     registration: word(...REGISTRATIONS),
     /** How many invitations, and how many audit entries, were ever created. */
     invitationsEver: whole,
-    deedsEver: whole,
+    auditEntryCount: whole,
   },
 );
 
@@ -220,7 +220,7 @@ export class PeopleTables implements PeopleScalars {
   countedFrom = 0;
   registration: Registration = 'open';
   invitationsEver = 0;
-  deedsEver = 0;
+  auditEntryCount = 0;
   readonly persons;
   /** People by their single sign-on identity, if they have one. */
   readonly bySsoIdentity;
@@ -238,7 +238,7 @@ export class PeopleTables implements PeopleScalars {
 
   constructor(tables: StoredTables) {
     this.persons = tables.of(Person, (it) => it.account);
-    this.bySsoIdentity = this.persons.indexedBy((it) => (it.company === '' ? null : it.company));
+    this.bySsoIdentity = this.persons.indexedBy((it) => (it.ssoIdentity === '' ? null : it.ssoIdentity));
     this.byMail = this.persons.indexedBy((it) => (it.mail === '' ? null : mailKey(it.mail)));
     this.invitations = tables.of(Invitation, (it) => it.number);
     this.invitationsBy = this.invitations.indexedBy((it) => (it.inviter === 0 ? null : it.inviter));
@@ -253,7 +253,7 @@ export class PeopleTables implements PeopleScalars {
 
   /** The people who have a single sign-on identity, sorted by account. */
   withSsoIdentity(): readonly Person[] {
-    const found = Array.from(this.persons.values()).filter(({ company: ssoIdentity }) => ssoIdentity !== '');
+    const found = Array.from(this.persons.values()).filter(({ ssoIdentity }) => ssoIdentity !== '');
     return found.sort((a, b) => a.account - b.account);
   }
 
@@ -261,7 +261,7 @@ export class PeopleTables implements PeopleScalars {
   appendAudit(entry: AuditEntry): void {
     this.auditLog.delete(entry.number - MAX_AUDIT_ENTRIES);
     this.auditLog.set(entry);
-    this.deedsEver = entry.number;
+    this.auditEntryCount = entry.number;
   }
 
   freeze(): PeopleScalars {

@@ -8,7 +8,9 @@ export function currentClient(
   state: ChatState,
   connection: Readonly<Connection> | undefined,
 ): Readonly<Client> | undefined {
-  return connection?.standing.kind === 'current' ? state.clients.get(connection.standing.client) : undefined;
+  return connection?.clientStatus.kind === 'current'
+    ? state.clients.get(connection.clientStatus.client)
+    : undefined;
 }
 
 /** The account that this connection, or its client, is logged in as. */
@@ -22,7 +24,7 @@ export function loginOfClient(
   connection: Readonly<Connection> | undefined,
 ): AccountIndex | null {
   if (connection === undefined) return null;
-  return connection.standing.kind === 'current' ? (client?.account ?? null) : connection.account;
+  return connection.clientStatus.kind === 'current' ? (client?.account ?? null) : connection.account;
 }
 
 /** The live connection that is logged in as this account. The account is online exactly if there is one. */
@@ -106,8 +108,10 @@ export class Presence {
   /** The members of a room or group conversation who are online. */
   inRoom({ conversations }: ChatState, room: ConversationIndex): Iterable<AccountIndex> {
     const record = conversations.table.get(room);
-    if (record?.kind !== 'room' || record.talk === null) return this.#inRoom.get(room) ?? [];
-    return [...record.places.keys()].filter((it) => this.#online.has(it) && memberOf(record, it) !== null);
+    if (record?.kind !== 'room' || record.groupAccounts === null) return this.#inRoom.get(room) ?? [];
+    return [...record.memberships.keys()].filter(
+      (it) => this.#online.has(it) && memberOf(record, it) !== null,
+    );
   }
 
   /** Marks the account for the next `flush`, because its logins may have changed. */
@@ -125,7 +129,7 @@ export class Presence {
   /** Updates the room's set of online members after the account has joined or left. */
   roomChanged(state: ChatState, room: ConversationIndex, account: AccountIndex): void {
     const record = state.conversations.table.get(room);
-    if (record?.kind !== 'room' || record.talk !== null) return;
+    if (record?.kind !== 'room' || record.groupAccounts !== null) return;
     if (memberOf(record, account) !== null && this.#online.has(account)) this.#enter(room, account);
     else this.#leave(room, account);
   }

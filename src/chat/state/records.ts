@@ -136,7 +136,7 @@ export const Connection = record(
   {
     version,
     ref: refWithoutNode,
-    standing: initially<ConnectionStatus>({ kind: 'none' }, clientStatus),
+    clientStatus: initially<ConnectionStatus>({ kind: 'none' }, clientStatus),
     /** The account that the connection itself is logged in as. Null for a client's connection, because the client holds the login. */
     account: initially(null, orNone(account)),
     loggedOutBecause: initially(null, loggedOutBecause),
@@ -150,7 +150,7 @@ export const Connection = record(
     app: addedWithDefault('', text),
   },
   // The order in which the fields are hashed.
-  ['ref', 'account', 'loggedOutBecause', 'standing', 'app'],
+  ['ref', 'account', 'loggedOutBecause', 'clientStatus', 'app'],
 );
 
 /** The stored result of a numbered request, so that a retry gets the same reply. A `collected` result is stored without its messages, which are in `held`. */

@@ -129,7 +129,7 @@ export const chatResult = oneOf(
     /** A command of version 2 of the rules or later was carried out. */
     done: {
       /** The action. The command that performs it defines the reply text. */
-      deed: action,
+      action,
       /** The room concerned, or else the user. */
       subject: text,
       /** The user, if the command concerned both a room and a user. */
@@ -158,7 +158,7 @@ export type ChatResult = ValueOf<typeof chatResult>;
 
 /** A command was carried out. */
 export type Done<Action extends string = string> = Extract<ChatResult, { readonly kind: 'done' }> & {
-  readonly deed: Action;
+  readonly action: Action;
 };
 
 /** The result of an operator command, or of a node's own task, that affected `count` items. */

@@ -34,15 +34,15 @@ type LimitKind = 'messages' | 'bytes';
 
 /** Whether there is history to remove. */
 export const needsTrimming = (state: ChatState): boolean => {
-  const { ended, thinningFrom, forgottenTo, firstLine } = state.conversations;
+  const { ended, nextToShorten, trimmedTo, firstLine } = state.conversations;
   // Before version 2 of the rules, there is no history.
   if (firstLine === 0) return false;
   return (
     ended.length > 0 ||
-    thinningFrom !== 0 ||
+    nextToShorten !== 0 ||
     hasTooManyFiles(state) ||
-    forgottenTo < expiredTo(state) ||
-    (forgottenTo < state.messages.length && exceededLimit(state) !== null)
+    trimmedTo < expiredTo(state) ||
+    (trimmedTo < state.messages.length && exceededLimit(state) !== null)
   );
 };
 
@@ -65,7 +65,7 @@ function expiredTo({ conversations, messages, atMs }: ChatState): number {
   const { hours, limits } = conversations;
   const oldestKeptHour = Math.floor(atMs / HOUR_MS) - limits.historyDays * HOURS_A_DAY;
   const [firstHour] = hours;
-  if (firstHour === undefined) return conversations.forgottenTo;
+  if (firstHour === undefined) return conversations.trimmedTo;
   // The common case.
   if (firstHour.hour >= oldestKeptHour) return firstHour.first - 1;
   const kept = hours.find(({ hour }) => hour >= oldestKeptHour);
@@ -115,17 +115,17 @@ function trimFloodedConversation(state: ChatState, exceeded: LimitKind, maxDrops
 function expireUpTo(state: ChatState, upTo: number, maxDrops: number): void {
   const { conversations, messages } = state;
   let drops = 0;
-  for (let scanned = 0; scanned < MAX_SCANNED && conversations.forgottenTo < upTo;) {
-    const id = messages.skipGap(messageId(conversations.forgottenTo + 1));
+  for (let scanned = 0; scanned < MAX_SCANNED && conversations.trimmedTo < upTo;) {
+    const id = messages.skipGap(messageId(conversations.trimmedTo + 1));
     if (id > upTo) {
-      conversations.forgottenTo = upTo;
+      conversations.trimmedTo = upTo;
       return;
     }
     const isStored = messages.has(id);
     const isHistory =
       isStored && id >= conversations.firstLine && !messages.isWaiting(id) && !isPinnedAnywhere(state, id);
     if (isHistory && drops === maxDrops) return;
-    conversations.forgottenTo = id;
+    conversations.trimmedTo = id;
     if (isStored) scanned += 1;
     if (!isHistory) continue;
     dropLine(state, id);
@@ -140,7 +140,7 @@ export function unpin(
 ): void {
   dropPin(state, conversation, message);
   const { messages, conversations } = state;
-  if (message <= conversations.forgottenTo && messages.has(message) && !messages.isWaiting(message))
+  if (message <= conversations.trimmedTo && messages.has(message) && !messages.isWaiting(message))
     dropLine(state, message);
 }
 
@@ -152,9 +152,9 @@ function isPinnedAnywhere(state: ChatState, id: MessageId): boolean {
 
 /** Drops the `Hour` records that no kept message needs. */
 function dropOldHours({ conversations, hash }: ChatState): void {
-  const { hours, forgottenTo } = conversations;
+  const { hours, trimmedTo } = conversations;
   // Keeps the last hour that begins at or before the oldest kept message, so that the message's age stays known.
-  const firstKept = hours.findIndex((_, at) => (hours[at + 1]?.first ?? Infinity) > forgottenTo + 1);
+  const firstKept = hours.findIndex((_, at) => (hours[at + 1]?.first ?? Infinity) > trimmedTo + 1);
   if (firstKept <= 0) return;
   for (const hour of hours.slice(0, firstKept)) hash.remove(Hour.fact(hour));
   conversations.hours = hours.slice(firstKept);
@@ -174,11 +174,11 @@ function drainEndedConversation(state: ChatState): void {
  */
 function enforceLineLimit(state: ChatState): void {
   const { conversations } = state;
-  for (let scanned = 0; scanned < MAX_SCANNED && conversations.thinningFrom !== 0; scanned++) {
-    const index = conversationIndex(conversations.thinningFrom);
+  for (let scanned = 0; scanned < MAX_SCANNED && conversations.nextToShorten !== 0; scanned++) {
+    const index = conversationIndex(conversations.nextToShorten);
     const { historyLines } = conversations.limits;
     if (trimToLineLimit(state, index, historyLines, MAX_DROPS) === 'longer') return;
-    const isLast = conversations.thinningFrom >= conversations.ever;
-    conversations.thinningFrom = isLast ? 0 : conversations.thinningFrom + 1;
+    const isLast = conversations.nextToShorten >= conversations.createdCount;
+    conversations.nextToShorten = isLast ? 0 : conversations.nextToShorten + 1;
   }
 }

@@ -118,7 +118,7 @@ export class ConnectionView {
     this.loggedOutBecause = (client ?? connection).loggedOutBecause;
     this.receivedUpTo = client?.receivedUpTo ?? null;
     this.app = (client ?? connection).app;
-    this.client = clientStatusOf(connection.standing);
+    this.client = clientStatusOf(connection.clientStatus);
   }
 
   /** The account that it is logged in as. */

@@ -412,7 +412,7 @@ export class ConversationViews {
   /** The names of the users whom the account currently blocks. */
   blocked(account: AccountIndex): readonly string[] {
     const active = blocksOf(this.#state, account).filter(({ upTo }) => upTo === null);
-    return active.flatMap(({ whom }) => this.nameOf(whom) ?? []);
+    return active.flatMap(({ blocked }) => this.nameOf(blocked) ?? []);
   }
 
   get onlineCount(): number {

@@ -160,9 +160,16 @@ export class ExportViews {
   *people(): Generator<PersonForExport> {
     const { accounts, people, hooks } = this.#state;
     for (const { index, name } of accounts.values()) {
-      const { displayName, isBot, ban, mail, isMailGiven } = people.personOf(index);
+      const { displayName, isBot, ban, mail, isMailFromOperator } = people.personOf(index);
       const rights = { isWebhook: hooks.has(index), isBanned: ban !== null };
-      yield { account: index, name, displayName, isBot, ...rights, givenMail: isMailGiven ? mail : '' };
+      yield {
+        account: index,
+        name,
+        displayName,
+        isBot,
+        ...rights,
+        givenMail: isMailFromOperator ? mail : '',
+      };
     }
   }
 
@@ -189,7 +196,7 @@ export class ExportViews {
       if (account === room.owner) return 0;
       return isOperatorOf(room, account) ? 1 : 2;
     };
-    return [...room.places.keys()]
+    return [...room.memberships.keys()]
       .filter((account) => memberOf(room, account) !== null && !this.#state.people.departures.has(account))
       .sort((a, b) => rankOf(a) - rankOf(b) || a - b);
   }
@@ -320,14 +327,14 @@ export class ExportViews {
       origin: conversation.origin,
       ...(isRoom &&
         conversation.origin !== '' &&
-        conversation.talk === null && { access: this.#accessTo(conversation) }),
+        conversation.groupAccounts === null && { access: this.#accessTo(conversation) }),
     };
   }
 
-  #accessTo({ entry, writes, owner, places }: Readonly<Room>): RoomAccess {
+  #accessTo({ entry, writes, owner, memberships }: Readonly<Room>): RoomAccess {
     const members: number[] = [];
     const invited: number[] = [];
-    for (const [account, { kind }] of places)
+    for (const [account, { kind }] of memberships)
       if (kind === 'invited') invited.push(account);
       else if (kind === 'member' && !this.#state.hooks.has(account)) members.push(account);
     const access = { entry, writes, owner, members, invited };
@@ -335,7 +342,7 @@ export class ExportViews {
     const invitedBy: [number, number][] = [];
     const operators: number[] = [];
     const speakers: number[] = [];
-    for (const [account, relation] of places) {
+    for (const [account, relation] of memberships) {
       const inviter = inviterOf(relation);
       if (inviter !== undefined) invitedBy.push([account, inviter]);
       if (relation.kind === 'member' && relation.rank === 'operator') operators.push(account);

@@ -48,13 +48,13 @@ export function historyStats(state: ChatState): HistoryStats {
   let fullConversations = 0;
   // In a full conversation, each line added in the last day displaced an old one.
   let displaced = 0;
-  for (let at = 1; at <= conversations.ever; at++) {
+  for (let at = 1; at <= conversations.createdCount; at++) {
     const index = conversationIndex(at);
     if (conversations.lines.size(index) < historyLines) continue;
     fullConversations += 1;
     displaced += conversations.lines.of(index).after(firstOfLastDay - 1, MAX_COUNTED - displaced).length;
   }
-  const expiring = messages.countBetween(conversations.forgottenTo + 1, firstMessageWithin(historyDays - 1));
+  const expiring = messages.countBetween(conversations.trimmedTo + 1, firstMessageWithin(historyDays - 1));
   const space = spaceLeft(state);
   return {
     lines: conversations.history.messages,

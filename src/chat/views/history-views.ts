@@ -117,7 +117,7 @@ function summarize(
   const conversation = viewerIn(state, null, account, index)?.conversation;
   if (conversation === undefined) return null;
   const notifications =
-    state.conversations.marginsFrom === 0
+    state.conversations.metadataFrom === 0
       ? null
       : { notify: levelOf(state, conversation, account), mentions };
   return {

@@ -19,9 +19,9 @@ export function* deletionsByLimit(state: ChatState, name: string, limit: number)
     const oldestHour = Math.floor(state.atMs / HOUR_MS) - limit * 24;
     const firstKept =
       conversations.hours.find(({ hour }) => hour >= oldestHour)?.first ?? messages.length + 1;
-    yield messages.countBetween(Math.max(conversations.forgottenTo + 1, conversations.firstLine), firstKept);
+    yield messages.countBetween(Math.max(conversations.trimmedTo + 1, conversations.firstLine), firstKept);
   } else if (name === 'historyLines') {
-    for (let at = 1; at <= conversations.ever; at++) {
+    for (let at = 1; at <= conversations.createdCount; at++) {
       const index = conversationIndex(at);
       yield Math.max(0, conversations.lines.size(index) - pinsOf(state, index).length - limit);
     }

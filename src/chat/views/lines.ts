@@ -176,7 +176,7 @@ export const personLine = (
     quietUntilMs = 0,
     quietHours = '',
     mail = '',
-    companyMs = 0,
+    ssoLoginMs = 0,
     lapsesMs = 0,
     password = 'own',
   } = own ?? {};
@@ -189,7 +189,7 @@ export const personLine = (
       ...(quietHours === '' ? [] : [`hours=${quietHours}`]),
       ...(quietUntilMs === 0 ? [] : [`quiet=${isoTime(quietUntilMs)}`]),
       ...(mail === '' ? [] : [`mail=${mail}`]),
-      ...(lapsesMs === 0 ? [] : [`company=${isoTime(companyMs)}`, `lapses=${isoTime(lapsesMs)}`]),
+      ...(lapsesMs === 0 ? [] : [`company=${isoTime(ssoLoginMs)}`, `lapses=${isoTime(lapsesMs)}`]),
       ...(password === 'own' ? [] : ['password=none']),
     ];
     return `${name}|${fields.join(';')}|${[displayName, status, away].map(singleLineText).join('|')}`;

@@ -239,14 +239,14 @@ const MAX_LINES = 64;
 class Subscribers {
   readonly #cache = new Map<ConversationIndex, CachedSubscribers>();
 
-  in(state: ChatState, { index, places }: Readonly<Room>): readonly AccountIndex[] {
+  in(state: ChatState, { index, memberships }: Readonly<Room>): readonly AccountIndex[] {
     const { subscriptionsOf, conversations, messages } = state;
     const cached = this.#cache.get(index);
     const lines = conversations.lines.of(index);
     const newerLines =
       cached?.version === subscriptionsOf.version ? lines.after(cached.upTo, MAX_LINES) : null;
     if (cached === undefined || newerLines === null || newerLines.length === MAX_LINES) {
-      const accounts = subscriptionsOf.fields().filter((it) => places.has(it));
+      const accounts = subscriptionsOf.fields().filter((it) => memberships.has(it));
       this.#cache.set(index, { version: subscriptionsOf.version, accounts, upTo: lines.last ?? 0 });
       return accounts;
     }

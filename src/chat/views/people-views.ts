@@ -182,7 +182,7 @@ export class PeopleViews {
       .filter(
         (it) =>
           it.mail !== '' &&
-          !it.isMailEnded &&
+          !it.isUnsubscribed &&
           (it.mailedUpTo === 0 || it.mailedUpTo === unsent(it.account)) &&
           it.ban === null &&
           it.quietUntilMs <= wallTimeMs &&
@@ -225,7 +225,7 @@ export class PeopleViews {
   #summary({ index, name, passwordHash, mailbox, outstanding, session, devices }: Readonly<Account>) {
     const { accounts, people, presence, subscriptionsOf, pictures, activityMarks } = this.#state;
     const person = people.personOf(index);
-    const passwordIfSet = person.chooseUntilMs === null ? 'own' : 'to-choose';
+    const passwordIfSet = person.oneTimePasswordUntilMs === null ? 'own' : 'to-choose';
     const password = passwordHash === null ? 'none' : passwordIfSet;
     return {
       ...person,
@@ -267,7 +267,7 @@ export interface PrivateProfile {
   /** Empty if there is none. */
   readonly mail: string;
   /** The time of the last single sign-on, if such logins expire. */
-  readonly companyMs: number;
+  readonly ssoLoginMs: number;
   /** When all logins end, unless the user signs in through the provider again. */
   readonly lapsesMs: number;
   /** `none` means that the account logs in only by single sign-on. */
@@ -284,7 +284,7 @@ export function privateProfile(state: ChatState, account: AccountIndex): Private
     quietUntilMs: person.quietUntilMs > nowMs ? person.quietUntilMs : 0,
     quietHours: person.quietHours,
     mail: person.mail,
-    companyMs: untilMs === null ? 0 : toWallTime(person.companyMs),
+    ssoLoginMs: untilMs === null ? 0 : toWallTime(person.ssoLoginMs),
     lapsesMs: untilMs === null ? 0 : toWallTime(untilMs),
     password: state.accounts.get(account)?.passwordHash === NO_PASSWORD ? 'none' : 'own',
   };
@@ -390,7 +390,7 @@ export function* writtenBy(
   if (author === undefined || roomIndex === undefined) return [];
   const written: AuthoredLines[] = [];
   let scannedLines = 0;
-  const last = roomIndex ?? conversationIndex(conversations.ever);
+  const last = roomIndex ?? conversationIndex(conversations.createdCount);
   for (let index = roomIndex ?? conversationIndex(1); index <= last; index = conversationIndex(index + 1)) {
     const waiting: MessageId[] = [];
     const received: MessageId[] = [];

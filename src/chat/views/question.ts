@@ -39,13 +39,13 @@ type QueryHandler<Args> = (context: QuestionContext, args: Args) => Answering;
 /** The declaration of a query. */
 interface QueryOptions<Args> {
   /** The syntax of the request, with the placeholders of `schema/line.ts`. */
-  readonly line: string;
+  readonly syntax: string;
   /** A custom parser, for a line that those placeholders cannot describe. */
-  readonly read?: LineReader<Args>;
+  readonly parse?: LineReader<Args>;
   /** The first version of the chat rules that supports the query. */
-  readonly since: number;
+  readonly sinceVersion: number;
   readonly help: Help;
-  readonly terminal: Terminal;
+  readonly slashCommand: Terminal;
   /** `by-node` if the answer needs more than the chat's state. `transport/pipe/answers.ts` then produces it. */
   readonly answer: QueryHandler<Args> | 'by-node';
 }
@@ -53,33 +53,40 @@ interface QueryOptions<Args> {
 /** A request that only reads. A node answers it from its own copy of the state, and it never enters the log. */
 export interface Question<Args = unknown> {
   readonly kind: string;
-  readonly since: number;
+  readonly sinceVersion: number;
   readonly answer: QueryHandler<Args> | 'by-node';
   /** The request's syntax and help in the pipe protocol. */
-  readonly spoken: {
-    readonly line: string;
-    readonly read: LineReader<Args>;
+  readonly protocol: {
+    readonly syntax: string;
+    readonly parse: LineReader<Args>;
     readonly help: Help;
-    readonly terminal: Terminal;
-    readonly about: 'conversations';
+    readonly slashCommand: Terminal;
+    readonly scope: 'conversations';
   };
 }
 
-/** Declares a query. Its parser is derived from `line`, unless `read` is given. */
+/** Declares a query. Its parser is derived from `syntax`, unless `parse` is given. */
 export function question<const Kind extends string, Args extends object = object>(
   kind: Kind,
-  { line, read = lineReader(line) as LineReader<Args>, since, help, terminal, answer }: QueryOptions<Args>,
+  {
+    syntax,
+    parse = lineReader(syntax) as LineReader<Args>,
+    sinceVersion,
+    help,
+    slashCommand,
+    answer,
+  }: QueryOptions<Args>,
 ): Question<{ readonly kind: Kind } & Args> {
   return {
     kind,
-    since,
+    sinceVersion,
     answer,
-    spoken: {
-      line,
-      read: read as LineReader<{ readonly kind: Kind } & Args>,
+    protocol: {
+      syntax,
+      parse: parse as LineReader<{ readonly kind: Kind } & Args>,
       help,
-      terminal,
-      about: 'conversations',
+      slashCommand,
+      scope: 'conversations',
     },
   };
 }

@@ -108,7 +108,7 @@ function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountInde
   const summary = {
     name,
     displayName: room.displayName === '' ? undefined : room.displayName,
-    invitedBy: inviterOf(state, room.places.get(account)),
+    invitedBy: inviterOf(state, room.memberships.get(account)),
     entry,
     shows,
     members,
@@ -147,12 +147,12 @@ const inviterOf = ({ accounts }: ChatState, membership: RoomRelation | undefined
 /** The other participants of a group conversation who still have an account. Null for an ordinary room. */
 export const participantsIn = (
   { accounts }: ChatState,
-  { talk }: Readonly<Room>,
+  { groupAccounts }: Readonly<Room>,
   account: AccountIndex,
 ): readonly string[] | null =>
-  talk === null
+  groupAccounts === null
     ? null
-    : talk.flatMap((it) => (it === account ? [] : (accounts.get(it)?.name ?? []))).toSorted();
+    : groupAccounts.flatMap((it) => (it === account ? [] : (accounts.get(it)?.name ?? []))).toSorted();
 
 /** Whether two accounts share a room. It scans the rooms of the account that has fewer, and no member lists. */
 export function shareRoom(state: ChatState, account: AccountIndex, other: AccountIndex): boolean {
@@ -185,7 +185,7 @@ export function membersOf(
   const room = conversationFor(state, account, name);
   if (typeof room === 'string') return room;
   if (room.kind !== 'room') return 'no-room';
-  const members = Array.from(room.places.keys(), (index) => memberSummary(state, room, index));
+  const members = Array.from(room.memberships.keys(), (index) => memberSummary(state, room, index));
   return members
     .filter((it) => it !== null)
     .map((it) => [it.name.toLowerCase(), it] as const)
@@ -208,7 +208,7 @@ export function memberByName(
 }
 
 function memberSummary(state: ChatState, room: Readonly<Room>, index: AccountIndex): MemberSummary | null {
-  const membership = room.places.get(index);
+  const membership = room.memberships.get(index);
   const member = membership?.kind === 'member' ? state.accounts.get(index) : undefined;
   if (membership?.kind !== 'member' || member === undefined) return null;
   const isOwner = room.owner === index;
@@ -253,7 +253,7 @@ export function outsidersOf(
   if (typeof room === 'string') return room;
   if (room.kind !== 'room') return 'no-room';
   const isOperator = isOperatorOf(room, account);
-  return [...room.places]
+  return [...room.memberships]
     .flatMap(([index, membership]): OutsiderSummary[] => {
       const { kind } = membership;
       const other = state.accounts.get(index);
@@ -265,11 +265,11 @@ export function outsidersOf(
 
 function roleIn(room: Readonly<Room>, account: AccountIndex): RoomSummary['role'] {
   if (memberOf(room, account) !== null) return room.owner === account ? 'owner' : 'member';
-  return room.places.get(account)?.kind === 'invited' ? 'invited' : 'none';
+  return room.memberships.get(account)?.kind === 'invited' ? 'invited' : 'none';
 }
 
 function rankIn(room: Readonly<Room>, account: AccountIndex): RoomSummary['rank'] {
-  const membership = room.places.get(account);
+  const membership = room.memberships.get(account);
   if (membership?.kind === 'banned') return 'banned';
   return membership?.kind === 'member' && membership.rank === 'operator' && room.owner !== account
     ? 'operator'

@@ -192,7 +192,7 @@ const inputsOf = (
   readsFrom,
   name: state.accounts.get(account)?.name ?? '',
   isBot: state.people.personOf(account).isBot,
-  hasMentions: state.conversations.marginsFrom !== 0,
+  hasMentions: state.conversations.metadataFrom !== 0,
   muted: activityMarksOf(state, account).muted,
 });
 

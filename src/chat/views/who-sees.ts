@@ -94,9 +94,9 @@ function visibilityOf(viewer: Viewer, message: MessageId, sender: AccountIndex):
 
 /** Returns the line of a message's last edit, or 0 if it is unedited. The message's metadata has it, except for edits under versions 2 and 3 of the rules. */
 function lastEditOf({ state, edits, conversation }: Viewer, message: MessageId): MessageId | 0 {
-  const { marginsFrom } = state.conversations;
+  const { metadataFrom } = state.conversations;
   const edit = state.messageMetadata.get(message)?.edit ?? 0;
-  if (edit !== 0 || edits === null || (marginsFrom !== 0 && message >= marginsFrom)) return edit;
+  if (edit !== 0 || edits === null || (metadataFrom !== 0 && message >= metadataFrom)) return edit;
   return edits.of(state, conversation.index, message);
 }
 
@@ -229,8 +229,8 @@ export class LastEdits {
   #scan(state: ChatState, conversation: ConversationIndex): CachedEdits {
     const lines = state.conversations.lines.of(conversation);
     const cached = this.#cache.get(conversation) ?? this.#createEntry(conversation);
-    const { marginsFrom } = state.conversations;
-    const last = Math.min(lines.last ?? 0, marginsFrom === 0 ? Infinity : marginsFrom - 1);
+    const { metadataFrom } = state.conversations;
+    const last = Math.min(lines.last ?? 0, metadataFrom === 0 ? Infinity : metadataFrom - 1);
     while (cached.upTo < last) {
       for (const id of lines.after(cached.upTo, BATCH)) {
         const head = state.messages.lineHead(id);

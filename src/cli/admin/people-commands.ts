@@ -35,7 +35,8 @@ export function addPeople(
     .argument('<name>')
     .action(async (name: string, options) => finish((await loadPeopleModule()).showPerson(name, options)));
   for (const declaration of operatorCommands)
-    if (declaration.since <= NEWEST && declaration.words !== '') addOperatorCommand(declaration, add, finish);
+    if (declaration.sinceVersion <= NEWEST && declaration.usage !== '')
+      addOperatorCommand(declaration, add, finish);
   add('invitations', 'list valid invitations').action(async (options) =>
     finish((await loadPeopleModule()).showInvitations(options)),
   );
@@ -65,7 +66,7 @@ function addOperatorCommand(
   add: (name: string, description: string) => Command,
   finish: Finish,
 ): void {
-  const [name = '', ...placeholders] = declaration.words.split(' ');
+  const [name = '', ...placeholders] = declaration.usage.split(' ');
   const { parameters = {} } = declaration;
   const command = add(name, declaration.help);
   const names = placeholders.map((placeholder) => placeholder.slice(1, -1));

@@ -108,7 +108,7 @@ function heapTooSmallText(
   heapBytes: number,
 ): string | null {
   // Skip the check under older versions of the chat's rules, where the limit cannot be lowered.
-  if (versions.behaviour < limitChat.since) return null;
+  if (versions.behaviour < limitChat.sinceVersion) return null;
   const maxBytes = maxChatBytes(heapBytes, limits.stateHeapPercent);
   if (memory.limitBytes <= maxBytes) return null;
   const [limitMB, capacityMB] = [memory.limitBytes, maxBytes].map((bytes) => Math.floor(bytes / 2 ** 20));

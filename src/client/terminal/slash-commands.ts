@@ -23,25 +23,25 @@ type LocalAction = 'quit' | 'help' | 'raw';
 /** Commands that this client handles locally. */
 const LOCAL_COMMANDS: readonly TerminalForm<LocalAction>[] = [
   {
-    typed: '/quit',
+    usage: '/quit',
     line: 'quit|IGNORED',
-    does: 'quit',
+    action: 'quit',
     help: 'quit (or Ctrl-D, Ctrl-C); your account stays',
-    page: 'talk',
+    helpPage: 'talk',
   },
   {
-    typed: '/help [PAGE]',
+    usage: '/help [PAGE]',
     line: 'help|PAGE',
-    does: 'help',
+    action: 'help',
     help: 'show this help, or one of the pages below',
-    page: 'talk',
+    helpPage: 'talk',
   },
   {
-    typed: '/raw LINE',
+    usage: '/raw LINE',
     line: 'raw|LINE',
-    does: 'raw',
+    action: 'raw',
     help: 'send a raw protocol line',
-    page: 'messages',
+    helpPage: 'messages',
   },
 ];
 
@@ -49,7 +49,7 @@ const ALIASES: Readonly<Record<string, string>> = { '/exit': '/quit', '/bye': '/
 
 export interface KnownForm extends TerminalForm<TerminalAction | LocalAction> {
   /** The version of the rules that introduced the command. */
-  readonly since: number;
+  readonly sinceVersion: number;
 }
 
 /**
@@ -57,14 +57,14 @@ export interface KnownForm extends TerminalForm<TerminalAction | LocalAction> {
  * send.
  */
 const FORMS: readonly KnownForm[] = [
-  ...PROTOCOL_REQUESTS.flatMap(({ since, spoken }) =>
-    formsOf(spoken.terminal).map((it) => ({ since, ...it })),
+  ...PROTOCOL_REQUESTS.flatMap(({ sinceVersion, protocol }) =>
+    formsOf(protocol.slashCommand).map((it) => ({ sinceVersion, ...it })),
   ),
-  ...LOCAL_COMMANDS.map((it) => ({ ...it, since: 1 })),
-].filter(({ since }) => since <= NEWEST);
+  ...LOCAL_COMMANDS.map((it) => ({ ...it, sinceVersion: 1 })),
+].filter(({ sinceVersion }) => sinceVersion <= NEWEST);
 
 /** Returns the command word, such as `/invite` for `/invite NAME`. */
-const verbOf = ({ typed }: Pick<TerminalForm, 'typed'>): string => typed.split(' ', 1)[0] ?? '';
+const verbOf = ({ usage }: Pick<TerminalForm, 'usage'>): string => usage.split(' ', 1)[0] ?? '';
 
 /** The words of all slash commands, in alphabetical order. */
 export const SLASH_WORDS: readonly string[] = [...new Set(FORMS.map(verbOf))].toSorted();
@@ -72,13 +72,13 @@ export const SLASH_WORDS: readonly string[] = [...new Set(FORMS.map(verbOf))].to
 /** Looks up a command such as `/create`; undefined if it is unknown. `rest` distinguishes `/create ann` from `/create #den`. */
 export function formOf(verb: string, rest: string): KnownForm | undefined {
   const forms = FORMS.filter((it) => verbOf(it) === (ALIASES[verb] ?? verb));
-  return forms.find(({ typed }) => typed.includes(' #') === rest.startsWith('#')) ?? forms[0];
+  return forms.find(({ usage }) => usage.includes(' #') === rest.startsWith('#')) ?? forms[0];
 }
 
 const CONVERSATION_COMMANDS: ReadonlySet<string> = new Set(
-  PROTOCOL_REQUESTS.filter(({ since, spoken }) => since > 1 && spoken.about === 'conversations').map(
-    ({ spoken }) => commandWordOf(spoken.line),
-  ),
+  PROTOCOL_REQUESTS.filter(
+    ({ sinceVersion, protocol }) => sinceVersion > 1 && protocol.scope === 'conversations',
+  ).map(({ protocol }) => commandWordOf(protocol.syntax)),
 );
 
 /** Whether this line needs a cluster with rooms and history. */
@@ -86,9 +86,9 @@ export const isAboutConversations = (line: string): boolean => CONVERSATION_COMM
 
 /** The number of `|` before the text of a line, by the line's first word. */
 const TEXT_FIELD_INDEX: ReadonlyMap<string, number> = new Map(
-  COMMANDS.filter(({ spoken }) => spoken.textField !== null).map(({ spoken }) => [
-    commandWordOf(spoken.line),
-    spoken.line.split('|').length - 1,
+  COMMANDS.filter(({ protocol }) => protocol.textField !== null).map(({ protocol }) => [
+    commandWordOf(protocol.syntax),
+    protocol.syntax.split('|').length - 1,
   ]),
 );
 
@@ -115,19 +115,21 @@ const HELP_FOOTER = 'Tab completes names. Pasted text is sent as one message. //
  */
 export function helpFor(as: 'program' | 'device', wanted = ''): string {
   if (as === 'program')
-    return [...FORMS.filter(({ since }) => since === 1).map(helpLine), '', HELP_FOOTER].join('\n');
+    return [...FORMS.filter(({ sinceVersion }) => sinceVersion === 1).map(helpLine), '', HELP_FOOTER].join(
+      '\n',
+    );
   const page = HELP_PAGES.find((it) => it === wanted.toLowerCase()) ?? 'talk';
   const others = HELP_PAGES.filter((it) => it !== page).flatMap((it) => ['', ...pageSummary(it)]);
-  return [...FORMS.filter((it) => it.page === page).map(helpLine), ...others, '', HELP_FOOTER].join('\n');
+  return [...FORMS.filter((it) => it.helpPage === page).map(helpLine), ...others, '', HELP_FOOTER].join('\n');
 }
 
-const helpLine = ({ typed, help }: (typeof FORMS)[number]): string =>
-  `${typed.padEnd(COMMAND_COLUMN_WIDTH)}${help}`;
+const helpLine = ({ usage, help }: (typeof FORMS)[number]): string =>
+  `${usage.padEnd(COMMAND_COLUMN_WIDTH)}${help}`;
 
 /** Lists the commands of another help page, as in `/help rooms        /rooms /join`. */
 function pageSummary(page: HelpPage): readonly string[] {
   const lines = [''];
-  for (const verb of new Set(FORMS.filter((it) => it.page === page).map(verbOf))) {
+  for (const verb of new Set(FORMS.filter((it) => it.helpPage === page).map(verbOf))) {
     const last = lines.pop() ?? '';
     if (COMMAND_COLUMN_WIDTH + last.length + verb.length >= MAX_COLUMNS) lines.push(last, verb);
     else lines.push(last === '' ? verb : `${last} ${verb}`);

@@ -90,11 +90,11 @@ function readSlash(typed: string, context: ParseContext): TypedLine {
       `Unknown command ${verb}. Type /help for a list, or // to start a message with a slash.`,
     );
   const result = readForm(form, rest, { find: findById, ...context });
-  return 'explain' in result ? invalidLine(result.explain) : readAction(form.does, result.parts, context);
+  return 'explain' in result ? invalidLine(result.explain) : readAction(form.action, result.parts, context);
 }
 
 /** Maps a slash command's action and arguments to a `TypedLine`. */
-function readAction(action: KnownForm['does'], parts: readonly string[], context: ParseContext): TypedLine {
+function readAction(action: KnownForm['action'], parts: readonly string[], context: ParseContext): TypedLine {
   const [, first = '', second = ''] = parts;
   const line = parts.join('|');
   switch (action) {
@@ -263,7 +263,7 @@ const isCount = (word: string): boolean => /^[1-9][0-9]{0,2}$/.test(word);
 
 /** Builds a protocol line from a command's template and arguments. For example, `/invite ann` in #den becomes `invite|#den|ann`. */
 function readForm(
-  { typed, line }: Pick<TerminalForm, 'typed' | 'line'>,
+  { usage, line }: Pick<TerminalForm, 'usage' | 'line'>,
   rest: string,
   context: ArgumentContext,
 ): FormResult {
@@ -286,7 +286,7 @@ function readForm(
       hasExtraWord && (typedPlaceholders.length === 0 || args.last.startsWith('#')) ? args.takeLast() : null;
     room = typedRoom === null ? context.partner : roomName(typedRoom);
     if (room?.startsWith('#') !== true)
-      return { explain: `No room is open. Type /to #ROOM first, then ${typed}` };
+      return { explain: `No room is open. Type /to #ROOM first, then ${usage}` };
   }
   for (const [at, token] of placeholders.entries()) {
     const value =
@@ -294,19 +294,19 @@ function readForm(
         ? room
         : readPlaceholder(token, args, context, placeholders.slice(at + 1));
     if (typeof value === 'object')
-      return 'explain' in value ? value : { explain: `${value.missing} ${typed}` };
+      return 'explain' in value ? value : { explain: `${value.missing} ${usage}` };
     // An omitted optional argument ends the line.
     if (value === undefined) {
-      if (token === 'PASSWORD' || token.includes('/') || typed.includes(`[${token}]`)) break;
-      return { explain: `${ONE_WORD_PROMPTS[token] ?? 'What'}? ${typed}` };
+      if (token === 'PASSWORD' || token.includes('/') || usage.includes(`[${token}]`)) break;
+      return { explain: `${ONE_WORD_PROMPTS[token] ?? 'What'}? ${usage}` };
     }
-    const isMissing = value === '' && !args.wasCleared && !typed.includes(`[${token}]`);
-    if (isMissing && token === 'TEXT') return { explain: `The text is missing: ${typed}` };
+    const isMissing = value === '' && !args.wasCleared && !usage.includes(`[${token}]`);
+    if (isMissing && token === 'TEXT') return { explain: `The text is missing: ${usage}` };
     if (isMissing && token === 'WORDS')
-      return { explain: `The text is missing: ${typed}. Use - to clear it.` };
+      return { explain: `The text is missing: ${usage}. Use - to clear it.` };
     parts.push(value);
   }
-  return args.count > 0 ? { explain: `Too many arguments: ${typed}` } : { parts };
+  return args.count > 0 ? { explain: `Too many arguments: ${usage}` } : { parts };
 }
 
 function readPlaceholder(

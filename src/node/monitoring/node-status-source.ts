@@ -189,7 +189,7 @@ function memoryWarning(views: ChatViews, { versions }: NodeSnapshot): readonly s
   const percent = limitBytes === 0 ? 0 : Math.floor((100 * usedBytes) / limitBytes);
   if (percent < NEARLY_FULL_PERCENT) return [];
   const advice =
-    versions.behaviour < limitChat.since
+    versions.behaviour < limitChat.sinceVersion
       ? 'The limit was fixed when the cluster was created. Neither more memory nor limits.stateHeapPercent changes it'
       : `To raise the limit of ${wholeMB(limitBytes)} MB: npx --no conclave limits memoryMB=${wholeMB(1.5 * limitBytes)}`;
   return [`the chat uses ${percent}% of its memory limit; at 100%, new messages are rejected. ${advice}`];

@@ -146,7 +146,7 @@ export class AccountMail {
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
     const providerName = this.#parts.views.people()?.provider?.name;
     const texts = wordsFor(languages);
-    if (owner !== null && owner.ban === null && owner.company !== '' && providerName !== undefined)
+    if (owner !== null && owner.ban === null && owner.ssoIdentity !== '' && providerName !== undefined)
       this.send({
         to: owner.mail,
         subject: texts.companySubject,
@@ -350,4 +350,4 @@ export const linkless = (text: string): string => text.replaceAll(/[./@]/g, '$&\
  * Single sign-on users (`company` is their identity at the provider) have no password, and a new password
  * would not help a banned user.
  */
-const mayHavePassword = ({ company, ban }: PersonSummary): boolean => company === '' && ban === null;
+const mayHavePassword = ({ ssoIdentity, ban }: PersonSummary): boolean => ssoIdentity === '' && ban === null;

@@ -439,5 +439,5 @@ const MESSAGE_OUTCOMES: ReadonlySet<string> = new Set(['said', 'replied', 'notic
 /** Returns the ID of the user message that a command added, or null. */
 function messageIdOf(result: ChatResult): MessageId | null {
   if (result.kind === 'sent') return result.id;
-  return result.kind === 'done' && result.id !== 0 && MESSAGE_OUTCOMES.has(result.deed) ? result.id : null;
+  return result.kind === 'done' && result.id !== 0 && MESSAGE_OUTCOMES.has(result.action) ? result.id : null;
 }

@@ -17,30 +17,30 @@ import type { PipeOptions } from './pipe-context.ts';
 
 /** For each kind of request, the version of the rules that introduced it. */
 const SINCE_VERSION_BY_KIND: ReadonlyMap<string, number> = new Map(
-  [...COMMANDS, ...QUESTIONS].map(({ kind, since }) => [kind, since]),
+  [...COMMANDS, ...QUESTIONS].map(({ kind, sinceVersion }) => [kind, sinceVersion]),
 );
 
 /** What later versions of the rules added to older commands. */
 const EXTENSIONS_BY_KIND: ReadonlyMap<string, readonly CommandExtension<unknown>[]> = new Map(
-  COMMANDS.flatMap(({ kind, newer }) =>
-    newer.length === 0 ? [] : [[kind, newer as readonly CommandExtension<unknown>[]]],
+  COMMANDS.flatMap(({ kind, extensions }) =>
+    extensions.length === 0 ? [] : [[kind, extensions as readonly CommandExtension<unknown>[]]],
   ),
 );
 
 /** Returns the request without the parts that this version of the rules lacks, or the text of its refusal. */
 function downgradeOrRefuse<Parsed extends Request>(version: number, request: Parsed): Parsed | string {
   const unsupported = EXTENSIONS_BY_KIND.get(request.kind)?.find(
-    ({ since, isIn }) => since > version && isIn(request),
+    ({ sinceVersion, isUsedBy }) => sinceVersion > version && isUsedBy(request),
   );
   // The fallback applies under older rules. It is the text of a refusal, or a function that rewrites the
   // request.
-  const fallback = unsupported?.until;
+  const fallback = unsupported?.ifUnsupported;
   return typeof fallback === 'function' ? (fallback(request) as Parsed | string) : (fallback ?? request);
 }
 
 /** For each kind of command, the field that holds free text; null if it has none. */
 const TEXT_FIELDS: ReadonlyMap<string, string | null> = new Map(
-  COMMANDS.map(({ kind, spoken }) => [kind, spoken.textField]),
+  COMMANDS.map(({ kind, protocol }) => [kind, protocol.textField]),
 );
 
 /**
@@ -59,7 +59,7 @@ export const validate = (
       return invalidReply(noCommand(commandWord(pending.command)).why);
     // If the explanation describes syntax that the cluster's rules lack, use the text for older rules.
     const { why, newer } = request;
-    return invalidReply(newer !== undefined && newer.since > version ? newer.until : why);
+    return invalidReply(newer !== undefined && newer.sinceVersion > version ? newer.ifUnsupported : why);
   }
   if (!isSupported(version, request)) return unknownCommand(pending);
   const requestOrRefusal = downgradeOrRefuse(version, request);
@@ -107,9 +107,9 @@ export const isSupported = (version: number, request: Request): boolean => {
     case 'query':
       return (SINCE_VERSION_BY_KIND.get(request.query.kind) ?? 1) <= version;
     case 'attach':
-      return helloDevice.since <= version;
+      return helloDevice.sinceVersion <= version;
     case 'hello':
-      return request.as === 'program' || helloDevice.since <= version;
+      return request.as === 'program' || helloDevice.sinceVersion <= version;
     default:
       return (SINCE_VERSION_BY_KIND.get(request.kind) ?? 1) <= version;
   }
@@ -118,7 +118,10 @@ export const isSupported = (version: number, request: Request): boolean => {
 const commandWord = (command: string): string => command.split('|', 1)[0]?.trim() ?? '';
 
 const SINCE_VERSION_BY_WORD: ReadonlyMap<string, number> = new Map(
-  [...COMMANDS, ...QUESTIONS].map(({ since, spoken }) => [commandWordOf(spoken.line), since]),
+  [...COMMANDS, ...QUESTIONS].map(({ sinceVersion, protocol }) => [
+    commandWordOf(protocol.syntax),
+    sinceVersion,
+  ]),
 );
 
 /** Whether the command needs a later version of the rules. A usage error would then be misleading. */

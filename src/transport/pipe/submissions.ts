@@ -192,7 +192,7 @@ export class NodeCommands {
     this.reportClock();
     this.#submitIfSupported(
       this.#service.context.views.people(),
-      { kind: 'operate', by: operator, order: command },
+      { kind: 'operate', operator, command },
       done,
     );
   }

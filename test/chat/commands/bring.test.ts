@@ -294,7 +294,7 @@ describe('import of a batch of lines', () => {
     chat.do(NODE, batch());
     expect(chat.do(ann, { kind: 'join', room: '#ann-ben-cem~1' })).toMatchObject({ why: 'no-room' });
     const command = { kind: 'hook', room: '#lobby', name: 'disk', key: 'k' } as const;
-    expect(chat.do(NODE, { kind: 'operate', by: 'root', order: command })).toMatchObject({ why: 'no-room' });
+    expect(chat.do(NODE, { kind: 'operate', operator: 'root', command })).toMatchObject({ why: 'no-room' });
     chat.do(NODE, batch({ after: PAST + 5, lines: [], opening: OPEN }));
     expect(views(chat).ownerOf(ANN, '#lobby')).toBe('ben');
     expectConsistent(chat);
@@ -311,7 +311,7 @@ describe('import of a batch of lines', () => {
     const { lastMs } = chat.machine.whole().facts().rooms[0]!;
     const again = batch({ ...pair, after: lastMs, lines: [textLine('too late')] });
     expect(chat.do(NODE, again)).toMatchObject({ kind: 'done', wallTimeMs: lastMs });
-    chat.do(NODE, { kind: 'unbring', by: 'root', from: '', origins: [pair.origin] });
+    chat.do(NODE, { kind: 'unbring', operator: 'root', from: '', origins: [pair.origin] });
     expect(textsOf(chat, ANN, 'ben')).toEqual(['hello', 'hi', 'here I am']);
     expectConsistent(chat);
   });
@@ -397,7 +397,7 @@ describe('import of a batch of lines', () => {
 describe('undoing an import', () => {
   const undo = (...origins: readonly string[]): CommandBody => ({
     kind: 'unbring',
-    by: 'root',
+    operator: 'root',
     from: 'slack T1',
     origins,
   });
@@ -467,7 +467,7 @@ describe('import of users', () => {
   };
   const importUsers = (...people: readonly (typeof zoe)[]): CommandBody => ({
     kind: 'bring-people',
-    by: 'root',
+    operator: 'root',
     from: 'slack T1',
     people,
   });

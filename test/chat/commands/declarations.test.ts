@@ -42,26 +42,26 @@ describe('command declarations', () => {
     expect(new Set(codes).size).toBe(codes.length);
   });
 
-  it.each(PROTOCOL_REQUESTS.filter(({ since }) => since <= NEWEST))(
+  it.each(PROTOCOL_REQUESTS.filter(({ sinceVersion }) => sinceVersion <= NEWEST))(
     '$kind is documented in docs/protocol.md',
-    ({ spoken }) => {
-      const pattern = new RegExp(`\`${commandWordOf(spoken.line)}(?:\\||\`)`);
+    ({ protocol }) => {
+      const pattern = new RegExp(`\`${commandWordOf(protocol.syntax)}(?:\\||\`)`);
       // Compare a boolean, so that a failure does not print the whole page.
       expect(
         pattern.test(PROTOCOL.replaceAll('\\|', '|')),
-        `docs/protocol.md says what ${spoken.line} does`,
+        `docs/protocol.md says what ${protocol.syntax} does`,
       ).toBe(true);
     },
   );
 
   it.each(PROTOCOL_REQUESTS)(
     "$kind has its own help text, or is mentioned in another command's",
-    ({ spoken }) => {
-      const { help, line } = spoken;
+    ({ protocol }) => {
+      const { help, syntax } = protocol;
       if (help === null || typeof help === 'string') return;
-      const other = PROTOCOL_REQUESTS.find((it) => it.spoken.line === help.besides);
-      expect(other?.spoken.help, `the help of ${help.besides}`).toMatch(
-        new RegExp(`\\b${commandWordOf(line)}(?:\\||\\b)`),
+      const other = PROTOCOL_REQUESTS.find((it) => it.protocol.syntax === help.coveredBy);
+      expect(other?.protocol.help, `the help of ${help.coveredBy}`).toMatch(
+        new RegExp(`\\b${commandWordOf(syntax)}(?:\\||\\b)`),
       );
     },
   );
@@ -75,17 +75,17 @@ describe('command declarations', () => {
     },
   );
 
-  it.each(PROTOCOL_REQUESTS)('$kind is recognized by parseLine', ({ spoken }) => {
-    const { request } = parseLine(spoken.line, { maxPatternLength: 100 });
+  it.each(PROTOCOL_REQUESTS)('$kind is recognized by parseLine', ({ protocol }) => {
+    const { request } = parseLine(protocol.syntax, { maxPatternLength: 100 });
     if (request.kind === 'invalid') expect(request.why).not.toContain('is no command');
   });
 
   it.each(
-    PROTOCOL_REQUESTS.flatMap(({ kind, since, spoken }) =>
-      formsOf(spoken.terminal).map((form) => ({ kind, since, ...form })),
-    ).filter(({ since }) => since <= NEWEST),
-  )('$typed is parsed, completed and explained by the terminal client', ({ typed, page, kind }) => {
-    const verb = typed.split(' ', 1)[0] ?? '';
+    PROTOCOL_REQUESTS.flatMap(({ kind, sinceVersion, protocol }) =>
+      formsOf(protocol.slashCommand).map((form) => ({ kind, sinceVersion, ...form })),
+    ).filter(({ sinceVersion }) => sinceVersion <= NEWEST),
+  )('$typed is parsed, completed and explained by the terminal client', ({ usage, helpPage, kind }) => {
+    const verb = usage.split(' ', 1)[0] ?? '';
     const situation = {
       who: 'person',
       partner: '#den',
@@ -94,7 +94,7 @@ describe('command declarations', () => {
       isRepeated: true,
     } as const;
     // Replace each placeholder with an example.
-    const example = typed
+    const example = usage
       .replaceAll(/[[\]]/g, '')
       .replaceAll(/#?[A-Z]{2,}/g, (placeholder) => EXAMPLES[placeholder] ?? '17');
     const parsed = readTypedLine(example, situation);
@@ -104,11 +104,11 @@ describe('command declarations', () => {
       const { request } = parseLine(sent, { maxPatternLength: 100 });
       expect(request, sent).not.toMatchObject({ kind: 'invalid' });
       const parsedKind = 'query' in request ? request.query.kind : request.kind;
-      expect(parsedKind, `${typed} means one command: another one is typed ${verb}, too`).toBe(kind);
+      expect(parsedKind, `${usage} means one command: another one is typed ${verb}, too`).toBe(kind);
     }
     expect(SLASH_WORDS).toContain(verb);
     expect(helpFor('device')).toMatch(new RegExp(`${verb}\\b`));
-    expect(helpFor('device', page)).toContain(typed);
+    expect(helpFor('device', helpPage)).toContain(usage);
   });
 
   it('add only line kinds that the client library, the page and the docs know', () => {
@@ -120,7 +120,7 @@ describe('command declarations', () => {
   });
 
   it("define each outcome's reply once, using only known placeholders", () => {
-    const replies = COMMANDS.flatMap(({ spoken }) => Object.entries(spoken.says));
+    const replies = COMMANDS.flatMap(({ protocol }) => Object.entries(protocol.replies));
     expect(new Set(replies.map(([outcome]) => outcome)).size).toBe(replies.length);
     for (const [, words] of replies)
       expect(words.replaceAll(/\{(subject|name|id)\}/g, '')).not.toMatch(/[{}]/);

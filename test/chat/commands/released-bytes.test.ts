@@ -87,52 +87,65 @@ const COMMANDS: readonly (readonly [CommandBody, string])[] = [
   [
     {
       kind: 'operate',
-      by: 'root',
-      order: { kind: 'add', name: 'ann', passwordHash: 'scrypt$x', forMs: 1000 },
+      operator: 'root',
+      command: { kind: 'add', name: 'ann', passwordHash: 'scrypt$x', forMs: 1000 },
     },
     '1d 04726f6f740003616e6e087363727970742478e807',
   ],
   [
     {
       kind: 'operate',
-      by: 'root',
-      order: { kind: 'reset', name: 'ann', passwordHash: 'scrypt$x', forMs: 1000 },
+      operator: 'root',
+      command: { kind: 'reset', name: 'ann', passwordHash: 'scrypt$x', forMs: 1000 },
     },
     '1d 04726f6f740103616e6e087363727970742478e807',
   ],
-  [{ kind: 'operate', by: 'root', order: { kind: 'log-out', name: 'ann' } }, '1d 04726f6f740203616e6e'],
   [
-    { kind: 'operate', by: 'root', order: { kind: 'ban', name: 'ann', note: 'spam' } },
+    { kind: 'operate', operator: 'root', command: { kind: 'log-out', name: 'ann' } },
+    '1d 04726f6f740203616e6e',
+  ],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'ban', name: 'ann', note: 'spam' } },
     '1d 04726f6f740303616e6e047370616d',
   ],
-  [{ kind: 'operate', by: 'root', order: { kind: 'unban', name: 'ann' } }, '1d 04726f6f740403616e6e'],
-  [{ kind: 'operate', by: 'root', order: { kind: 'delete', name: 'ann' } }, '1d 04726f6f740503616e6e'],
+  [{ kind: 'operate', operator: 'root', command: { kind: 'unban', name: 'ann' } }, '1d 04726f6f740403616e6e'],
   [
-    { kind: 'operate', by: 'root', order: { kind: 'clear', name: 'ann', mail: 'kept' } },
+    { kind: 'operate', operator: 'root', command: { kind: 'delete', name: 'ann' } },
+    '1d 04726f6f740503616e6e',
+  ],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'clear', name: 'ann', mail: 'kept' } },
     '1d 04726f6f740603616e6e00',
   ],
   [
-    { kind: 'operate', by: 'root', order: { kind: 'clear', name: 'ann', mail: 'sent' } },
+    { kind: 'operate', operator: 'root', command: { kind: 'clear', name: 'ann', mail: 'sent' } },
     '1d 04726f6f740603616e6e01',
   ],
-  [{ kind: 'operate', by: 'root', order: { kind: 'export', name: 'ann' } }, '1d 04726f6f740a03616e6e'],
   [
-    { kind: 'operate', by: 'root', order: { kind: 'registration', registration: 'open' } },
+    { kind: 'operate', operator: 'root', command: { kind: 'export', name: 'ann' } },
+    '1d 04726f6f740a03616e6e',
+  ],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'registration', registration: 'open' } },
     '1d 04726f6f740700',
   ],
   [
-    { kind: 'operate', by: 'root', order: { kind: 'registration', registration: 'invited' } },
+    { kind: 'operate', operator: 'root', command: { kind: 'registration', registration: 'invited' } },
     '1d 04726f6f740701',
   ],
   [
-    { kind: 'operate', by: 'root', order: { kind: 'registration', registration: 'closed' } },
+    { kind: 'operate', operator: 'root', command: { kind: 'registration', registration: 'closed' } },
     '1d 04726f6f740702',
   ],
   [
-    { kind: 'operate', by: 'root', order: { kind: 'invite', key: KEY, uses: 3, forMs: 1000, note: 'team' } },
+    {
+      kind: 'operate',
+      operator: 'root',
+      command: { kind: 'invite', key: KEY, uses: 3, forMs: 1000, note: 'team' },
+    },
     '1d 04726f6f74080100112233445566778899aabbccddeeff03e807047465616d',
   ],
-  [{ kind: 'operate', by: 'root', order: { kind: 'revoke', invitation: 9 } }, '1d 04726f6f740909'],
+  [{ kind: 'operate', operator: 'root', command: { kind: 'revoke', invitation: 9 } }, '1d 04726f6f740909'],
   [{ kind: 'make-pass', key: KEY }, '1e 0100112233445566778899aabbccddeeff'],
   [{ kind: 'enter', id: 'ann123', key: KEY }, '1f 06616e6e3132330100112233445566778899aabbccddeeff'],
 ];
@@ -186,7 +199,7 @@ const VERSION_4_COMMANDS: readonly (readonly [CommandBody, string])[] = [
   [
     {
       kind: 'bring-people',
-      by: 'root',
+      operator: 'root',
       from: 's',
       people: [
         {
@@ -202,7 +215,7 @@ const VERSION_4_COMMANDS: readonly (readonly [CommandBody, string])[] = [
     },
     '52 04726f6f7401730104732055310003616e6e03416e6e036140620178ac02',
   ],
-  [{ kind: 'unbring', by: 'root', from: 's', origins: ['s C1'] }, '55 04726f6f740173010473204331'],
+  [{ kind: 'unbring', operator: 'root', from: 's', origins: ['s C1'] }, '55 04726f6f740173010473204331'],
   [{ kind: 'limit-files', file: 1, inAll: 2, ofSender: 300 }, '2f 0102ac02'],
   [{ kind: 'sign-uploads', key: 'B' }, '37 0142'],
   [{ kind: 'profile', part: 'status', words: 'Tea' }, '32 0103546561'],
@@ -210,7 +223,10 @@ const VERSION_4_COMMANDS: readonly (readonly [CommandBody, string])[] = [
   [{ kind: 'room', room: '#den', setting: 'entry', to: 'open' }, '34 042364656e01046f70656e'],
   [{ kind: 'rank', room: '#den', name: 'bob', rank: 'banned' }, '35 042364656e03626f6202'],
   [{ kind: 'welcome' }, '36'],
-  [{ kind: 'operate', by: 'root', order: { kind: 'welcome', rooms: '#den' } }, '1d 04726f6f740b042364656e'],
+  [
+    { kind: 'operate', operator: 'root', command: { kind: 'welcome', rooms: '#den' } },
+    '1d 04726f6f740b042364656e',
+  ],
   [{ kind: 'hook', room: '#den', name: 'disk', key: KEY }, `3c 042364656e046469736b01${KEY}`],
   [{ kind: 'unhook', room: '#den', name: 'disk' }, '3d 042364656e046469736b'],
   [{ kind: 'post', key: KEY, text: 'full' }, `3e 01${KEY}0466756c6c`],
@@ -223,19 +239,19 @@ const VERSION_4_COMMANDS: readonly (readonly [CommandBody, string])[] = [
     '43 06616e6e31323300ac02',
   ],
   [
-    { kind: 'operate', by: 'root', order: { kind: 'hook', room: '#den', name: 'disk', key: KEY } },
+    { kind: 'operate', operator: 'root', command: { kind: 'hook', room: '#den', name: 'disk', key: KEY } },
     `1d 04726f6f740c042364656e046469736b01${KEY}`,
   ],
   [
-    { kind: 'operate', by: 'root', order: { kind: 'unhook', room: '#den', name: 'disk' } },
+    { kind: 'operate', operator: 'root', command: { kind: 'unhook', room: '#den', name: 'disk' } },
     '1d 04726f6f740d042364656e046469736b',
   ],
   [
-    { kind: 'operate', by: 'root', order: { kind: 'push', push: 'on', contact: 'mailto:a@b' } },
+    { kind: 'operate', operator: 'root', command: { kind: 'push', push: 'on', contact: 'mailto:a@b' } },
     '1d 04726f6f740e000a6d61696c746f3a614062',
   ],
   [
-    { kind: 'operate', by: 'root', order: { kind: 'push-services', services: 'a:443' } },
+    { kind: 'operate', operator: 'root', command: { kind: 'push-services', services: 'a:443' } },
     '1d 04726f6f740f05613a343433',
   ],
 ];
@@ -292,16 +308,16 @@ const VERSION_5_COMMANDS: readonly (readonly [CommandBody, string])[] = [
   [
     {
       kind: 'operate',
-      by: 'root',
-      order: { kind: 'unsay', name: 'ann', room: '#den', sinceMs: 300, found: 2 },
+      operator: 'root',
+      command: { kind: 'unsay', name: 'ann', room: '#den', sinceMs: 300, found: 2 },
     },
     '1d 04726f6f741003616e6e042364656eac0202',
   ],
   [
     {
       kind: 'operate',
-      by: 'root',
-      order: {
+      operator: 'root',
+      command: {
         kind: 'login',
         login: 'on',
         issuer: 'https://i',
@@ -318,13 +334,13 @@ const VERSION_5_COMMANDS: readonly (readonly [CommandBody, string])[] = [
   [
     {
       kind: 'operate',
-      by: 'root',
-      order: { kind: 'mail', mail: 'on', server: 'smtp://m', from: 'a@b', user: 'u', password: 'p' },
+      operator: 'root',
+      command: { kind: 'mail', mail: 'on', server: 'smtp://m', from: 'a@b', user: 'u', password: 'p' },
     },
     '1d 04726f6f74120008736d74703a2f2f6d0361406201750170',
   ],
   [
-    { kind: 'operate', by: 'root', order: { kind: 'address', name: 'ann', mail: 'a@b' } },
+    { kind: 'operate', operator: 'root', command: { kind: 'address', name: 'ann', mail: 'a@b' } },
     '1d 04726f6f741303616e6e03614062',
   ],
 ];
@@ -361,7 +377,7 @@ const VERSION_6_COMMANDS: readonly (readonly [CommandBody, string])[] = [
   [
     {
       kind: 'revoke-imported',
-      by: 'root',
+      operator: 'root',
       origin: 'C1',
       members: [{ account: accountIndex(300), rank: 'speaker' }],
       closes: true,
@@ -381,8 +397,8 @@ const VERSION_6_COMMANDS: readonly (readonly [CommandBody, string])[] = [
   [
     {
       kind: 'operate',
-      by: 'root',
-      order: {
+      operator: 'root',
+      command: {
         kind: 'settings',
         values: [
           { name: 'a', value: '1' },
@@ -393,7 +409,7 @@ const VERSION_6_COMMANDS: readonly (readonly [CommandBody, string])[] = [
     '1d 04726f6f7414020161010131016200',
   ],
   [
-    { kind: 'operate', by: 'root', order: { kind: 'remove-picture', name: 'ann' } },
+    { kind: 'operate', operator: 'root', command: { kind: 'remove-picture', name: 'ann' } },
     '1d 04726f6f741503616e6e',
   ],
 ];
@@ -439,7 +455,7 @@ const RESULTS: readonly (readonly [ChatResult, string])[] = [
   [{ kind: 'noted' }, '1a'],
   [{ kind: 'ordered', subject: 'ann', count: 2 }, '1d 03616e6e02'],
   [
-    { kind: 'done', deed: 'founded', subject: '#den', name: 'Bob', id: messageId(300), wallTimeMs: AT_MS },
+    { kind: 'done', action: 'founded', subject: '#den', name: 'Bob', id: messageId(300), wallTimeMs: AT_MS },
     '1b 00042364656e03426f62ac0280bcb29fc133',
   ],
   [{ kind: 'refused', why: 'no-room', subject: '#den', limit: 300 }, '1c 00042364656eac02'],
@@ -461,10 +477,13 @@ const codeOf = (result: ChatResult): number | undefined => {
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
 describe('released encodings', () => {
-  it.each(LOGGED.filter(({ since }) => since <= NEWEST))('include a golden row for $kind', ({ kind }) => {
-    const hasRow = ALL_COMMANDS.some(([body]) => body.kind === kind);
-    expect(hasRow, `a line above with ${kind} and the bytes that it has had since its release`).toBe(true);
-  });
+  it.each(LOGGED.filter(({ sinceVersion }) => sinceVersion <= NEWEST))(
+    'include a golden row for $kind',
+    ({ kind }) => {
+      const hasRow = ALL_COMMANDS.some(([body]) => body.kind === kind);
+      expect(hasRow, `a line above with ${kind} and the bytes that it has had since its release`).toBe(true);
+    },
+  );
 
   it.each(ALL_COMMANDS)('keep the bytes of the command %j', (body, bytes) => {
     const [code, fields = ''] = bytes.split(' ');
@@ -491,7 +510,7 @@ describe('released encodings', () => {
   });
 
   it('keep the codes of outcomes and refusals', () => {
-    expect(RELEASED_OUTCOMES.split(' ').map((deed) => codeOf({ ...DONE, deed }))).toEqual(
+    expect(RELEASED_OUTCOMES.split(' ').map((action) => codeOf({ ...DONE, action }))).toEqual(
       Array.from({ length: 17 }, (_, i) => i),
     );
     expect(Object.keys(REFUSALS).join(' ').startsWith(RELEASED_REFUSALS)).toBe(true);

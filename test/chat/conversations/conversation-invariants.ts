@@ -20,22 +20,22 @@ export function checkConversations(machine: ChatMachine, pinned: readonly number
       expect(withLines.has(conversation.index), 'a direct conversation has at least one line').toBe(true);
       continue;
     }
-    const members = [...conversation.places].filter(([, membership]) => membership.kind === 'member');
+    const members = [...conversation.memberships].filter(([, membership]) => membership.kind === 'member');
     expect(conversation.members).toBe(members.length);
-    if (conversation.talk === null)
+    if (conversation.groupAccounts === null)
       expect(members.length).toBeLessThanOrEqual(conversations.limits.roomMembers);
     if (members.length === 0) continue;
     const memberAccounts = members.map(([account]) => account);
-    if (conversation.talk === null)
+    if (conversation.groupAccounts === null)
       expect(memberAccounts, 'a member owns the room').toContain(conversation.owner);
     else
-      expect(conversation.talk, 'a group conversation has only its original users').toEqual(
+      expect(conversation.groupAccounts, 'a group conversation has only its original users').toEqual(
         expect.arrayContaining(memberAccounts),
       );
     // From version 6 of the rules on, a deleted account keeps its memberships until its incremental cleanup
     // ends.
     if (machine.conversations()?.hasDepartures === true) continue;
-    for (const [account] of conversation.places)
+    for (const [account] of conversation.memberships)
       expect(state.accounts.get(account), 'deleted accounts have no memberships').toBeDefined();
   }
   for (const [id, head] of heads) {
@@ -44,7 +44,7 @@ export function checkConversations(machine: ChatMachine, pinned: readonly number
     if (head !== null) expect(conversations.table.get(head.conversation)).toBeDefined();
     if (!isLine)
       expect(locations.has(messageId(id)), 'a message from before conversations is undelivered').toBe(true);
-    else if (id <= conversations.forgottenTo)
+    else if (id <= conversations.trimmedTo)
       expect(
         locations.has(messageId(id)) || pinned.includes(id),
         'a trimmed message is stored only while undelivered or pinned',

@@ -28,7 +28,7 @@ function chatWithWebhooks(limits: typeof LOOSE_LIMITS = LOOSE_LIMITS): Talk {
   const step = (connection: Seat, body: CommandBody): void =>
     run.judge.take({ kind: 'command', connection, number: null, body });
   step(node, { kind: 'configure', limits: LIMITS });
-  step(node, { kind: 'operate', by: 'root', order: { kind: 'push', push: 'on', contact: '' } });
+  step(node, { kind: 'operate', operator: 'root', command: { kind: 'push', push: 'on', contact: '' } });
   step(ann, create('ann'));
   step(ann, { kind: 'found', room: '#hall', entry: 'open', shows: 'all' });
   for (const [name, key] of [

@@ -75,7 +75,7 @@ describe('replies', () => {
   it('refer to their parent message, in rooms and in direct messages', () => {
     const users = new HallUsers();
     const parent = users.say('ann', send('#hall', 'tea?'));
-    expect(users.do('bob', reply(parent, 'yes'))).toMatchObject({ deed: 'replied', subject: '#hall' });
+    expect(users.do('bob', reply(parent, 'yes'))).toMatchObject({ action: 'replied', subject: '#hall' });
     expect(users.history('ann').at(-1)).toMatchObject({ kind: 'text', about: parent, text: 'yes' });
     const direct = users.say('ann', send('bob', 'and cake?'));
     expect(users.do('bob', reply(direct, 'always'))).toMatchObject({ kind: 'sent', recipient: 'ann' });
@@ -96,7 +96,7 @@ describe('replies', () => {
     const users = new HallUsers();
     const parent = users.say('ann', send('#hall', 'tea?'));
     users.do('ann', erase(parent));
-    expect(users.do('bob', reply(parent, 'yes'))).toMatchObject({ deed: 'replied' });
+    expect(users.do('bob', reply(parent, 'yes'))).toMatchObject({ action: 'replied' });
     const joined = users.say('cleo', { kind: 'join', room: '#hall' });
     expect(users.do('bob', reply(joined, 'welcome'))).toMatchObject({ why: 'no-message' });
   });
@@ -134,7 +134,7 @@ describe('reactions', () => {
     for (const connection of connections) users.chat.do(connection, react(id));
     users.do('bob', react(id));
     const hash = users.chat.machine.stateHash();
-    expect(users.do('bob', react(id))).toMatchObject({ deed: 'reacted', id });
+    expect(users.do('bob', react(id))).toMatchObject({ action: 'reacted', id });
     expect(users.chat.machine.stateHash()).toBe(hash);
     users.do('bob', react(id, '🎉'));
     expect(users.reactions('bob', id)).toEqual(['👍 7 bob,dora,emil,finn,gina', '🎉 1 bob']);
@@ -174,7 +174,7 @@ describe('reactions', () => {
     expect(users.reactions('bob', inRoom)).toEqual(['👍 1 bob']);
     expect(users.do('bob', react(direct, '🎉'))).toMatchObject({ why: 'blocked-by', subject: 'ann' });
     expect(users.do('bob', pin(direct))).toMatchObject({ why: 'blocked-by' });
-    expect(users.do('bob', unreact(direct))).toMatchObject({ deed: 'unreacted' });
+    expect(users.do('bob', unreact(direct))).toMatchObject({ action: 'unreacted' });
   });
 
   it('are limited to 20 different emoji per message', () => {
@@ -182,10 +182,10 @@ describe('reactions', () => {
     const id = users.say('ann', send('#hall', 'cake'));
     for (let n = 0; n < 20; n += 1)
       expect(users.do('bob', react(id, String.fromCodePoint(0x1f600 + n)))).toMatchObject({
-        deed: 'reacted',
+        action: 'reacted',
       });
     expect(users.do('bob', react(id, '🎉'))).toMatchObject({ why: 'too-many-emoji', limit: 20 });
-    expect(users.do('ann', react(id, '\u{1f600}'))).toMatchObject({ deed: 'reacted' });
+    expect(users.do('ann', react(id, '\u{1f600}'))).toMatchObject({ action: 'reacted' });
   });
 });
 
@@ -194,11 +194,11 @@ describe('pinned messages', () => {
     const users = new HallUsers();
     const id = users.say('bob', send('#hall', 'the plan'));
     expect(users.do('bob', pin(id))).toMatchObject({ why: 'not-an-operator', subject: '#hall' });
-    expect(users.do('ann', pin(id))).toMatchObject({ deed: 'pinned' });
+    expect(users.do('ann', pin(id))).toMatchObject({ action: 'pinned' });
     expect(users.views.pins(users.account('bob'), '#hall')).toMatchObject([{ id, text: 'the plan' }]);
     expect(users.views.pins(users.account('cleo'), '#hall')).toBe('not-a-member');
     const direct = users.say('ann', send('bob', 'our plan'));
-    expect(users.do('bob', pin(direct))).toMatchObject({ deed: 'pinned' });
+    expect(users.do('bob', pin(direct))).toMatchObject({ action: 'pinned' });
     expect(users.views.pins(users.account('ann'), 'bob')).toMatchObject([{ id: direct }]);
   });
 
@@ -208,7 +208,7 @@ describe('pinned messages', () => {
     const id = users.say('ann', send('#hall', 'one more'));
     expect(users.do('ann', pin(id))).toMatchObject({ why: 'too-many-pins', limit: 20 });
     users.do('ann', unpin(id - 1));
-    expect(users.do('ann', pin(id))).toMatchObject({ deed: 'pinned' });
+    expect(users.do('ann', pin(id))).toMatchObject({ action: 'pinned' });
   });
 
   it('survive trimming to historyLines', () => {

@@ -91,6 +91,6 @@ describe('message deletion by room operators', () => {
     expect(people.do('ann', byBob)).toMatchObject({ kind: 'refused', why: 'not-your-message' });
     people.chat.machine.behaviourChanged(5);
     expect(people.do('bob', byAnn)).toMatchObject({ kind: 'refused', why: 'not-your-message' });
-    expect(people.do('ann', byBob)).toMatchObject({ kind: 'done', deed: 'deleted' });
+    expect(people.do('ann', byBob)).toMatchObject({ kind: 'done', action: 'deleted' });
   });
 });

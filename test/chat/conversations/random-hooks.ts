@@ -71,8 +71,8 @@ const webhookOrPushCommand: fc.Arbitrary<CommandBody> = fc.oneof(
     weight: 5,
     arbitrary: fc.record({
       kind: fc.constant('operate' as const),
-      by: fc.constant('root'),
-      order: operatorCommand,
+      operator: fc.constant('root'),
+      command: operatorCommand,
     }),
   },
 );

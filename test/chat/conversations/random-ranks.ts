@@ -64,8 +64,8 @@ const ranks: fc.Arbitrary<CommandBody> = fc.oneof(
   fc.constant({ kind: 'create' as const, name: 'all', passwordHash: null }),
   fc.record({
     kind: fc.constant('operate' as const),
-    by: fc.constant('root'),
-    order: fc.record({
+    operator: fc.constant('root'),
+    command: fc.record({
       kind: fc.constant('welcome' as const),
       rooms: fc.constantFrom('', '#general', '#hall #nook'),
     }),

@@ -163,8 +163,8 @@ describe('renaming a room', () => {
 describe('welcome rooms', () => {
   const setWelcomeRooms = (rooms: string): CommandBody => ({
     kind: 'operate',
-    by: 'root',
-    order: { kind: 'welcome', rooms },
+    operator: 'root',
+    command: { kind: 'welcome', rooms },
   });
 
   it('default to #general, which the first user creates', () => {
@@ -237,7 +237,7 @@ describe('user profiles', () => {
       const chat = new Chat({}, new ChatMachine({ rules: RULES }));
       chat.machine.behaviourChanged(version);
       expect(chat.do(chat.seat(), all).kind).toBe(version === 3 ? 'created' : 'name-taken');
-      const result = chat.do({ node: n1, number: 0 }, { kind: 'operate', by: 'root', order: add });
+      const result = chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command: add });
       expect(result.kind).toBe('name-taken');
     }
   });

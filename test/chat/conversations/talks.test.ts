@@ -167,7 +167,7 @@ describe('a group conversation', () => {
     users.all('ann', 'talk|ben,zoe', '3|#ann-ben-zoe~1|hi');
     const copy = users.chat.with(copyOf(users.chat.machine, NEXT_RULES));
     expect(copy.do(users.seat('ben'), { kind: 'talk', names: ['ann', 'zoe'] })).toMatchObject({
-      deed: 'talking',
+      action: 'talking',
       subject: '#ann-ben-zoe~1',
     });
     copy.do({ node: n1, number: 0 }, { kind: 'trim' });

@@ -42,7 +42,7 @@ export class Typed extends PeopleByName {
   }
 
   order(command: Order): string {
-    return this.node({ kind: 'operate', by: 'root', order: command });
+    return this.node({ kind: 'operate', operator: 'root', command });
   }
 
   /** Types each line, and returns the last reply. */

@@ -161,7 +161,7 @@ describe('conversations', () => {
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     chat.do(bob, logout);
     for (const text of ['oops', 'hello']) chat.do(ann, send('bob', text));
-    expect(chat.do(ann, { kind: 'erase', message: messageId(1) })).toMatchObject({ deed: 'deleted' });
+    expect(chat.do(ann, { kind: 'erase', message: messageId(1) })).toMatchObject({ action: 'deleted' });
     const result = chat.do(chat.seat(n1), collect('bob123'));
     expect(result.kind === 'collected' && [...result.messages].map(({ text }) => text)).toEqual(['hello']);
   });
@@ -276,6 +276,6 @@ describe('conversations', () => {
     chat.do(ann, { kind: 'block', name: 'bob' });
     chat.do(bob, remove('bob123'));
     newUser(chat, 'cleo');
-    expect(chat.do(ann, { kind: 'block', name: 'cleo' })).toMatchObject({ kind: 'done', deed: 'blocked' });
+    expect(chat.do(ann, { kind: 'block', name: 'cleo' })).toMatchObject({ kind: 'done', action: 'blocked' });
   });
 });

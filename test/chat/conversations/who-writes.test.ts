@@ -54,7 +54,7 @@ describe('a room where only operators write', () => {
     for (const name of ['ann', 'bob']) {
       for (const line of writeRequests(messageIdOf(users, `by ${name}`)))
         expect(users.type(name, line), line).not.toBe(OPERATORS_WRITE);
-      expect(sendsFile(users, name)).toMatchObject({ deed: 'said' });
+      expect(sendsFile(users, name)).toMatchObject({ action: 'said' });
     }
     expect(users.type('bob', 'rank|#news|cleo|speaker')).toBe(
       '[cleo may write in #news like its operators now]',

@@ -47,7 +47,7 @@ const appNames = (): readonly string[] =>
     (it) => it.name,
   );
 const operate = (it: Order): ChatResult =>
-  chat.do({ node: n1, number: 0 }, { kind: 'operate', by: 'root', order: it });
+  chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command: it });
 const changePassword = (connection: Seat): CommandBody => {
   const body = checkedLogin(chat, 'ann123', true);
   if (body.kind !== 'login') throw new Error(`no login at ${connection.number}`);
@@ -64,13 +64,13 @@ describe('an app password', () => {
     });
     ann = device('d1', checkedLogin(chat, 'ann123', true));
     for (let i = appNames().length; i < MAX_APPS; i += 1)
-      expect(chat.ask(ann, i + 1, createApp(`bot ${i}`))).toMatchObject({ deed: 'app-made' });
+      expect(chat.ask(ann, i + 1, createApp(`bot ${i}`))).toMatchObject({ action: 'app-made' });
     expect(chat.ask(ann, 20, createApp('one more'))).toMatchObject({ why: 'too-many-apps', limit: 10 });
     expect(
       chat.ask(ann, 21, createApp('bot 3', 'another')),
       'replacing a key is allowed at the limit',
     ).toMatchObject({
-      deed: 'app-made',
+      action: 'app-made',
     });
   });
 
@@ -91,20 +91,20 @@ describe('an app password', () => {
     for (const [i, body] of forbidden(phone).entries())
       expect(chat.ask(phone, i + 2, body), body.kind).toMatchObject({ why: 'only-logs-in' });
     expect(chat.do(irssi, { kind: 'found', room: '#den', entry: 'open', shows: 'all' })).toMatchObject({
-      deed: 'founded',
+      action: 'founded',
     });
   });
 
   it('restricts a device only while its latest login used the app password', () => {
     const phone = device('d1', checkedLogin(chat, 'ann123', true));
-    expect(chat.ask(phone, 2, createLoginCode)).toMatchObject({ deed: 'pass-made' });
+    expect(chat.ask(phone, 2, createLoginCode)).toMatchObject({ action: 'pass-made' });
     chat.ask(phone, 3, appLogin('key of irssi'));
     expect(chat.ask(phone, 4, createLoginCode), 'logged in with the app password').toMatchObject({
       why: 'only-logs-in',
     });
     chat.ask(phone, 5, checkedLogin(chat, 'ann123', true));
     expect(chat.ask(phone, 6, createLoginCode), 'logged in with the main password').toMatchObject({
-      deed: 'pass-made',
+      action: 'pass-made',
     });
   });
 
@@ -113,7 +113,7 @@ describe('an app password', () => {
     chat.ask(phone, 2, createApp('bot'));
     const irssi = [device('d2', appLogin('key of irssi')), appConnection()];
     const bot = device('d3', appLogin('key of bot'));
-    expect(chat.ask(phone, 3, revokeApp('IRSSI'))).toMatchObject({ deed: 'app-ended', subject: 'irssi' });
+    expect(chat.ask(phone, 3, revokeApp('IRSSI'))).toMatchObject({ action: 'app-ended', subject: 'irssi' });
     expect(irssi.map(loggedInAs)).toEqual([null, null]);
     expect([phone, bot].map(loggedInAs)).toEqual(['ann', 'ann']);
     expect(chat.do(chat.seat(), appLogin('key of irssi'))).toEqual({ kind: 'check-again' });

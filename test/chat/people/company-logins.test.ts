@@ -38,7 +38,7 @@ const ssoLogin = (identity: string, { mail = '', name = identity, displayName = 
 let chat: Chat;
 
 const operate = (it: Order): ChatResult =>
-  chat.do({ node: n1, number: 0 }, { kind: 'operate', by: 'root', order: it });
+  chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command: it });
 const loggedInAs = (connection: Seat): string | null => chat.view(connection)?.account?.name ?? null;
 const personOf = (name: string) => chat.machine.people()!.byName(name)!;
 
@@ -63,10 +63,10 @@ describe('an SSO login', () => {
     const anna = ssoLogin('c-ann', { name: 'ann', displayName: 'Anna Müller', mail: 'ann@example.com' });
     expect(chat.do(connection, anna)).toEqual({ kind: 'created', name: 'ann' });
     expect(personOf('ann')).toMatchObject({
-      company: 'c-ann',
+      ssoIdentity: 'c-ann',
       displayName: 'Anna Müller',
       mail: 'ann@example.com',
-      isMailGiven: false,
+      isMailFromOperator: false,
       password: 'own',
     });
     expect(chat.do(chat.seat(), checkedLogin(chat, 'ann123', false)).kind, 'no password fits').toBe(
@@ -136,7 +136,7 @@ describe('an SSO login', () => {
     const anna = ssoLogin('c-ann', { name: 'ann', mail: 'ann@example.com' });
     const connection = chat.seat();
     chat.do(connection, anna);
-    expect(chat.do(connection, { kind: 'mail' })).toMatchObject({ deed: 'mail-removed' });
+    expect(chat.do(connection, { kind: 'mail' })).toMatchObject({ action: 'mail-removed' });
     chat.do(connection, anna);
     chat.do(connection, { kind: 'logout' });
     expect(chat.machine.people()?.emailCandidates(0)).toEqual([]);
@@ -196,7 +196,7 @@ describe('an SSO login', () => {
     const stale = checkedLogin(chat, 'ann123', true);
     expect(chat.do(chat.seat(), ssoLogin('c-ann', { mail: 'ann@example.com' })).kind).toBe('logged-in');
     expect(chat.do(chat.seat(), stale).kind, 'the one-time password is invalid now').toBe('check-again');
-    expect(personOf('ann')).toMatchObject({ chooseUntilMs: null });
+    expect(personOf('ann')).toMatchObject({ oneTimePasswordUntilMs: null });
   });
 
   it('is refused while the provider is off, or suspended after a restore', () => {
@@ -329,8 +329,8 @@ it('the private profile shows when an SSO login expires, and whether there is a 
   chat.do(chat.seat(), ssoLogin('c-ann', { name: 'ann', mail: 'ann@example.com' }));
   chat.person('bob', n1, 'own');
   const profileOf = (name: string) => chat.machine.conversations()!.privateProfile(personOf(name).account);
-  const { companyMs, lapsesMs, ...others } = profileOf('ann');
-  expect(lapsesMs - companyMs).toBe(30 * DAY_MS);
+  const { ssoLoginMs, lapsesMs, ...others } = profileOf('ann');
+  expect(lapsesMs - ssoLoginMs).toBe(30 * DAY_MS);
   expect(others).toEqual({ quietUntilMs: 0, quietHours: '', mail: 'ann@example.com', password: 'none' });
   expect(profileOf('bob')).toMatchObject({ mail: '', lapsesMs: 0, password: 'own' });
 });

@@ -80,8 +80,8 @@ const logins: fc.Arbitrary<CommandBody> = fc.oneof(
     weight: 3,
     arbitrary: fc.record({
       kind: fc.constant('operate' as const),
-      by: fc.constant('root'),
-      order: operatorCommand,
+      operator: fc.constant('root'),
+      command: operatorCommand,
     }),
   },
 );

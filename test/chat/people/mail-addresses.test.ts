@@ -18,7 +18,7 @@ let chat: Chat;
 let ann: Seat;
 const node = { node: n1, number: 0 };
 
-const operate = (it: Order): ChatResult => chat.do(node, { kind: 'operate', by: 'root', order: it });
+const operate = (it: Order): ChatResult => chat.do(node, { kind: 'operate', operator: 'root', command: it });
 const personOf = (name: string) => chat.machine.people()!.byName(name)!;
 /** The user has opened the confirmation link that was sent to this address. */
 const confirm = (name: string, mail: string): ChatResult =>
@@ -40,7 +40,7 @@ describe('an email address', () => {
     expect(operate({ kind: 'address', name: 'bob', mail: 'ann@example.com' })).toMatchObject({
       why: 'mail-taken',
     });
-    expect(chat.do(ann, { kind: 'mail' })).toMatchObject({ deed: 'mail-removed' });
+    expect(chat.do(ann, { kind: 'mail' })).toMatchObject({ action: 'mail-removed' });
     expect(confirm('bob', 'ann@example.com')).toMatchObject({ kind: 'ordered' });
     const { account } = personOf('ann');
     chat.do(ann, { kind: 'delete', id: 'ann123' });
@@ -58,7 +58,7 @@ describe('an email address', () => {
     expect(operate({ kind: 'address', name: 'ann', mail: 'ann' })).toMatchObject({ why: 'no-mail-address' });
     expect(operate({ kind: 'address', name: 'nobody', mail: '' })).toMatchObject({ why: 'no-person' });
     operate({ kind: 'address', name: 'ann', mail: 'ann@example.com' });
-    expect(personOf('ann')).toMatchObject({ mail: 'ann@example.com', isMailGiven: true });
+    expect(personOf('ann')).toMatchObject({ mail: 'ann@example.com', isMailFromOperator: true });
     expect(chat.machine.people()?.auditLog.at(-1)).toMatchObject({
       what: 'address',
       note: 'ann@example.com',

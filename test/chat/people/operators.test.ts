@@ -35,8 +35,8 @@ function newChat(limits: Partial<ChatLimits> = {}): Chat {
   return chat;
 }
 
-const operate = (chat: Chat, it: Order, by = 'root'): ChatResult =>
-  chat.do({ node: n1, number: 0 }, { kind: 'operate', by, order: it });
+const operate = (chat: Chat, it: Order, operator = 'root'): ChatResult =>
+  chat.do({ node: n1, number: 0 }, { kind: 'operate', operator, command: it });
 
 function device(chat: Chat, secret: string, id: string): Seat {
   const connection = chat.seat(n2);
@@ -213,7 +213,7 @@ describe('operator commands', () => {
   it("are unreadable when they come from a user's connection", () => {
     const chat = newChat();
     const ann = chat.person('ann');
-    const body = { kind: 'operate', by: 'ann', order: { kind: 'delete', name: 'ann' } } as const;
+    const body = { kind: 'operate', operator: 'ann', command: { kind: 'delete', name: 'ann' } } as const;
     expect(chat.do(ann, body)).toEqual({ kind: 'unreadable' });
     expect(chat.names()).toEqual(['ann']);
   });
@@ -268,7 +268,7 @@ describe('changing a password', () => {
     };
     expect(change(false)).toMatchObject({ why: 'wrong-password', subject: 'ann' });
     expect(loggedInAs(chat, phone)).toBe('ann');
-    expect(change(true)).toMatchObject({ deed: 'password-changed', subject: 'ann' });
+    expect(change(true)).toMatchObject({ action: 'password-changed', subject: 'ann' });
     expect([loggedInAs(chat, ann), loggedInAs(chat, phone)]).toEqual(['ann', null]);
     expect(chat.machine.credentialById('ann123')?.passwordHash).toBe('new');
   });
@@ -292,7 +292,7 @@ describe('a login code', () => {
     const chat = newChat();
     const ann = chat.person('ann', n1, 'own');
     expect(chat.do(chat.seat(), createLoginCode).kind).toBe('not-logged-in');
-    expect(chat.do(ann, createLoginCode)).toMatchObject({ deed: 'pass-made' });
+    expect(chat.do(ann, createLoginCode)).toMatchObject({ action: 'pass-made' });
     expect(chat.do(chat.seat(), loginWithCode('ann', 'guess'))).toMatchObject({ why: 'no-pass' });
     expect(chat.do(chat.seat(), loginWithCode('bob'))).toMatchObject({ why: 'no-pass' });
     const other = chat.seat(n2);

@@ -55,8 +55,8 @@ export const randomPeople: fc.Arbitrary<CommandBody> = fc.oneof(
     weight: 4,
     arbitrary: fc.record({
       kind: fc.constant('operate' as const),
-      by: fc.constant('root'),
-      order: operatorCommand,
+      operator: fc.constant('root'),
+      command: operatorCommand,
     }),
   },
   fc.record({ kind: fc.constant('change-password' as const), proof, passwordHash: hash }),

@@ -8,7 +8,7 @@ let chat: Chat;
 let ann: Seat;
 
 const operate = (command: Order): ChatResult =>
-  chat.do({ node: n1, number: 0 }, { kind: 'operate', by: 'root', order: command });
+  chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
 const allow = (value: string | null): ChatResult =>
   operate({ kind: 'settings', values: [{ name: 'invitationsPerUser', value }] });
 const invite = (key: string, by = ann): ChatResult => chat.do(by, { kind: 'invitation', key });
@@ -33,7 +33,7 @@ it('users cannot invite while sign-up is closed', () => {
 
 it("a user's invitation creates one account, which remembers that user", () => {
   operate({ kind: 'registration', registration: 'invited' });
-  for (const _ of ['first', 'repeated']) expect(invite('a')).toMatchObject({ deed: 'invitation-made' });
+  for (const _ of ['first', 'repeated']) expect(invite('a')).toMatchObject({ action: 'invitation-made' });
   expect(register('a', 'ben')).toMatchObject({ kind: 'created' });
   expect(register('a', 'cleo')).toMatchObject({ why: 'no-invitation' });
   expect(chat.machine.people()?.byName('ben')?.invitedBy).toBe(
@@ -45,7 +45,7 @@ it("only unused invitations count toward a user's limit", () => {
   for (const key of ['a', 'b']) invite(key);
   expect(invite('c')).toMatchObject({ why: 'too-many-invitations-of-yours', limit: 2 });
   register('a', 'ben');
-  expect(invite('c')).toMatchObject({ deed: 'invitation-made' });
+  expect(invite('c')).toMatchObject({ action: 'invitation-made' });
 });
 
 it('users can create only half of the maximum invitations, and operators the rest', () => {
@@ -76,7 +76,7 @@ it('deleting a user deletes their invitations, and frees the quota', () => {
   for (let count = 0; count < MAX_INVITATIONS / 2; count += 1) invite(`${count}`);
   operate({ kind: 'delete', name: 'ann' });
   expect(chat.machine.people()?.invitations).toEqual([]);
-  expect(invite('more', chat.person('ben'))).toMatchObject({ deed: 'invitation-made' });
+  expect(invite('more', chat.person('ben'))).toMatchObject({ action: 'invitation-made' });
 });
 
 it("a banned user's invitation does not hide a valid one with the same code", () => {

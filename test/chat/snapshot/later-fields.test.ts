@@ -60,8 +60,8 @@ const room = {
   formerName: '#attic',
   writes: 'operators' as const,
   topics: 'operators' as const,
-  talk: [ANN, BEN, CLEO],
-  begunBy: BEN,
+  groupAccounts: [ANN, BEN, CLEO],
+  createdBy: BEN,
   origin: 'slack T1 C1',
   shownFrom: at(8),
 };
@@ -79,13 +79,13 @@ const person = {
   away: 'until one',
   isBot: true,
   quietUntilMs: 1_000,
-  company: KEY,
-  companyMs: 2_000,
+  ssoIdentity: KEY,
+  ssoLoginMs: 2_000,
   mail: 'ann@example.com',
-  isMailGiven: true,
+  isMailFromOperator: true,
   mailedUpTo: at(9),
   origin: 'slack T1 U1',
-  isMailEnded: true,
+  isUnsubscribed: true,
 };
 const level = { conversation: conversationIndex(4), account: ANN, level: 'none' as const, star: true };
 const app = { account: ANN, name: 'irssi', key: KEY, createdMs: 3_000 };

@@ -215,7 +215,7 @@ function playVersion3(): Scenario {
   const scenario = playVersion2();
   const { chat, step, ann } = scenario;
   chat.machine.behaviourChanged(3);
-  const asOperator = (it: Order): void => step(NODE, { kind: 'operate', by: 'root', order: it });
+  const asOperator = (it: Order): void => step(NODE, { kind: 'operate', operator: 'root', command: it });
   asOperator({ kind: 'invite', key: KEY, uses: 2, forMs: HOUR_MS, note: 'for a friend' });
   asOperator({ kind: 'registration', registration: 'invited' });
   asOperator({ kind: 'reset', name: 'cleo', passwordHash: 'made', forMs: HOUR_MS });

@@ -62,7 +62,7 @@ const RESULTS: { readonly [Kind in ChatResult['kind']]: Written<Kind> } = {
   unreadable: [{ kind: 'unreadable' }, '19', 'ad7751b5a4c1c5b4'],
   noted: [{ kind: 'noted' }, '1a', '5136e84bf7197bdd'],
   done: [
-    { kind: 'done', deed: 'said', subject: '#hall', name: 'Bob', id: messageId(300), wallTimeMs: 1e12 },
+    { kind: 'done', action: 'said', subject: '#hall', name: 'Bob', id: messageId(300), wallTimeMs: 1e12 },
     '1b03052368616c6c03426f62ac0280a094a58d1d',
     '77c495461cf68479',
   ],

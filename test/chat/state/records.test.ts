@@ -25,7 +25,7 @@ account.clients = [key];
 account.mailbox.add(messageId(6));
 const connection: Connection = Connection.create({ ref: at });
 connection.version = 1;
-connection.standing = { kind: 'current', client: key };
+connection.clientStatus = { kind: 'current', client: key };
 connection.account = accountIndex(2);
 connection.loggedOutBecause = 'elsewhere';
 connection.lastOrdinal = 3;

@@ -82,7 +82,7 @@ class ThreeUsers extends PeopleByName {
 
   override do(name: string, body: CommandBody): ChatResult {
     const result = super.do(name, body);
-    if (result.kind === 'sent' || (result.kind === 'done' && result.deed === 'said'))
+    if (result.kind === 'sent' || (result.kind === 'done' && result.action === 'said'))
       this.#sent.push([name, result.id]);
     for (const device of this.devices) device.receive(this.views);
     return result;

@@ -35,7 +35,9 @@ const APP_PASSWORD = 'an-app-password-for-irc';
 describe('coverage of the worst-case steps', () => {
   it('includes every command and query', () => {
     expect(Object.keys({ ...PIPE_STEPS, ...VERSION_6_STEPS, ...DELETION_STEPS })).toEqual(
-      expect.arrayContaining(PROTOCOL_REQUESTS.flatMap(({ kind, since }) => (since <= NEWEST ? kind : []))),
+      expect.arrayContaining(
+        PROTOCOL_REQUESTS.flatMap(({ kind, sinceVersion }) => (sinceVersion <= NEWEST ? kind : [])),
+      ),
     );
   });
 

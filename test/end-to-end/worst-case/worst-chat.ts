@@ -154,13 +154,13 @@ class Builder {
     for (const name of [...ACTORS, ...VICTIMS]) {
       for (let at = 0; at < DIRECT_CONVERSATIONS; at += 1) this.say(name, person(at), 'hello');
       const ended = times(size === 'largest' ? ENDED_BLOCKS : 0, (at) => ({
-        whom: this.#account(person(at % 2)),
+        blocked: this.#account(person(at % 2)),
         after: 2 * at,
         upTo: 2 * at + 1,
       }));
       const after = this.machine.conversations()!.last;
       const active = times(PEOPLE - FIRST_BLOCKED, (at) => ({
-        whom: this.#account(person(FIRST_BLOCKED + at)),
+        blocked: this.#account(person(FIRST_BLOCKED + at)),
         after,
         upTo: null,
       }));
@@ -181,7 +181,7 @@ class Builder {
       { name: 'invitationsPerUser', value: '100' },
       { name: 'movedFrom', value: '"n1"' },
     ];
-    this.#asNode({ kind: 'operate', by: 'root', order: { kind: 'settings', values } });
+    this.#asNode({ kind: 'operate', operator: 'root', command: { kind: 'settings', values } });
     for (let at = 0; at < 200; at += 1)
       this.do(person(at), { kind: 'invitation', key: `${at}`.padStart(32, '0') });
   }

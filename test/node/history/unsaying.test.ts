@@ -54,7 +54,7 @@ class SpammedChat extends PeopleByName {
         service: {
           nodeCommands: {
             operate: (operator, operatorCommand, done) =>
-              done('done', applyAsNode({ kind: 'operate', by: operator, order: operatorCommand })),
+              done('done', applyAsNode({ kind: 'operate', operator, command: operatorCommand })),
             submit: (body, done) => {
               if (this.removals === this.crashAfter) return done('in-doubt');
               this.removals += 1;
@@ -223,7 +223,7 @@ it('accepts a purge with the largest possible start time', () => {
     sinceMs: Number.MAX_SAFE_INTEGER,
     found: 1,
   } as const;
-  expect(chat.chat.do(NODE, { kind: 'operate', by: 'root', order: operatorCommand })).toMatchObject({
+  expect(chat.chat.do(NODE, { kind: 'operate', operator: 'root', command: operatorCommand })).toMatchObject({
     kind: 'ordered',
   });
 });

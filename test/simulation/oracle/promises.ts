@@ -65,8 +65,8 @@ export class Promises {
         return this.#checkEmailRecord(body, ordinal);
       case 'operate':
         return ({ kind }) => {
-          if (body.order.kind !== 'address' || kind !== 'ordered') return;
-          this.#hasNewAddress(this.#machine.people()?.byName(body.order.name)?.account ?? 0);
+          if (body.command.kind !== 'address' || kind !== 'ordered') return;
+          this.#hasNewAddress(this.#machine.people()?.byName(body.command.name)?.account ?? 0);
         };
       default:
         return NO_CHECK;

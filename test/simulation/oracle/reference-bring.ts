@@ -42,7 +42,7 @@ export function bring(
 ): ChatResult {
   const importedResult = (wallTimeMs: number): ChatResult => ({
     kind: 'done',
-    deed: 'brought',
+    action: 'brought',
     subject: origin,
     name: '',
     id: 0,

@@ -261,7 +261,7 @@ export class ReferenceLog {
     if (request !== null && client !== undefined && isNew)
       this.byNumber.set(`${client}#${request.number}`, executed);
     if (!isNew) return;
-    const isSent = result.kind === 'sent' || (result.kind === 'done' && SENDING_RESULTS.has(result.deed));
+    const isSent = result.kind === 'sent' || (result.kind === 'done' && SENDING_RESULTS.has(result.action));
     const text = isSent ? firstTextOf(body) : undefined;
     if (text !== undefined) count(this.sends, text);
     if (result.kind === 'created') count(this.creations, result.name);

@@ -15,7 +15,7 @@ const refused = (why: Refusal, subject: string, limit = 0): ChatResult => ({
 });
 
 const done = (action: string, subject: string, id: number, wallTimeMs = 0): ChatResult =>
-  ({ kind: 'done', deed: action, subject, name: '', id, wallTimeMs }) as ChatResult;
+  ({ kind: 'done', action, subject, name: '', id, wallTimeMs }) as ChatResult;
 
 type Of<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
 

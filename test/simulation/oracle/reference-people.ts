@@ -72,7 +72,7 @@ export class ReferencePeople {
 export function operate(
   state: ReferenceState,
   conversations: ReferenceTalk,
-  { by, order: command }: Of<'operate'>,
+  { operator, command }: Of<'operate'>,
   machineResult: ChatResult,
 ): ChatResult {
   if (machineResult.kind !== 'ordered') return machineResult;
@@ -82,7 +82,7 @@ export function operate(
     state.provider = { isOn: command.login === 'on', days };
   }
   if (command.kind === 'hook' || command.kind === 'unhook')
-    return conversations.hooks.change(by, command, machineResult);
+    return conversations.hooks.change(operator, command, machineResult);
   const account = 'name' in command ? state.accountCalled(command.name) : undefined;
   if (account === undefined) return machineResult;
   const { index } = account;

@@ -242,7 +242,7 @@ function welcome(
   sender: RefAccount,
   machineResult: ChatResult,
 ): ChatResult {
-  if (machineResult.kind !== 'done' || machineResult.deed !== 'welcomed') return machineResult;
+  if (machineResult.kind !== 'done' || machineResult.action !== 'welcomed') return machineResult;
   for (const name of machineResult.subject.split(', ')) {
     const room = conversations.roomCalled(name);
     if (room === undefined)

@@ -234,7 +234,7 @@ function block(
   const hiding = all.filter(
     ({ after, upTo }) =>
       upTo !== null &&
-      (upTo > Math.max(after, conversations.forgottenTo) ||
+      (upTo > Math.max(after, conversations.trimmedTo) ||
         conversations.pins.some((id) => id > after && id <= upTo)),
   );
   const keepsAll = conversations.departing !== null;

@@ -15,7 +15,7 @@ export const refused = (why: Refusal, subject: string, limit = 0): ChatResult =>
 
 export const done = (action: string, subject: string, name: string, line: RefLine | null): ChatResult => ({
   kind: 'done',
-  deed: action,
+  action,
   subject,
   name,
   id: line?.id ?? 0,

@@ -155,7 +155,7 @@ export class ReferenceTalk {
     return [...this.lines.keys()].filter((id) => !this.#state.stored.has(id)).length;
   }
 
-  get forgottenTo(): number {
+  get trimmedTo(): number {
     return this.#forgottenTo;
   }
 

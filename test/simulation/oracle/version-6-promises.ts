@@ -53,7 +53,7 @@ export class Version6Promises {
 /** The feature of version 6 that a command uses, or null. */
 function featureOf(body: CommandBody): string | null {
   if (body.kind === 'operate')
-    return /^(settings|remove-picture)$/.test(body.order.kind) ? body.order.kind : null;
+    return /^(settings|remove-picture)$/.test(body.command.kind) ? body.command.kind : null;
   if (body.kind === 'profile') return /^(until|hours)$/.test(body.part) ? body.part : null;
   if (body.kind === 'room') return body.setting === 'display' ? 'display' : null;
   if (body.kind === 'found') return body.displayName === undefined ? null : 'found-as';

@@ -188,7 +188,7 @@ export class Importer {
         );
         const members = gone.map((it) => ({ account: accountIndex(it), rank: 'none' as const }));
         const closes = this.#stream.chance(0.3);
-        yield { kind: 'revoke-imported', by: 'mover', origin, members, closes, archives: false };
+        yield { kind: 'revoke-imported', operator: 'mover', origin, members, closes, archives: false };
       }
       const after = lateAppendStartMs(known, 0, Infinity);
       if (after === null || after >= BEGAN_MS + (LINES + LATE_LINES) * LINE_MS) continue;
@@ -209,7 +209,7 @@ export class Importer {
       passwordHash: status === 'same' ? '' : `simulated$${MADE}`,
       forMs: DAY_MS,
     }));
-    return { kind: 'bring-people', by: 'mover', from: ARCHIVE.origin, people };
+    return { kind: 'bring-people', operator: 'mover', from: ARCHIVE.origin, people };
   }
 
   *#undo(): ImportRun {
@@ -219,7 +219,7 @@ export class Importer {
       if (ending.length === 0 || left >= lines) return;
       lines = left;
       const origins = ending.map(({ origin }) => origin);
-      yield { kind: 'unbring', by: 'mover', from: ARCHIVE.origin, origins };
+      yield { kind: 'unbring', operator: 'mover', from: ARCHIVE.origin, origins };
     }
   }
 

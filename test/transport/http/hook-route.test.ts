@@ -8,7 +8,14 @@ import { statusWith } from './statuses.ts';
 import { adminSourceWith } from './admin/admin-source.ts';
 
 const CODE = 'a-code-that-nobody-guesses';
-const POSTED: ChatResult = { kind: 'done', deed: 'noticed', subject: '#den', name: '', id: 0, wallTimeMs: 0 };
+const POSTED: ChatResult = {
+  kind: 'done',
+  action: 'noticed',
+  subject: '#den',
+  name: '',
+  id: 0,
+  wallTimeMs: 0,
+};
 
 /**
  * Builds a node with one webhook. `answer` is the outcome of every post. With `'unavailable'`, the node is

@@ -343,7 +343,7 @@ test('the server kicks a member whose access a newer import revokes', async () =
   }
   const gone = [{ account: member!, rank: 'none' as const }];
   next.node.submit(
-    { kind: 'revoke-imported', by: 'root', origin, members: gone, closes: false, archives: false },
+    { kind: 'revoke-imported', operator: 'root', origin, members: gone, closes: false, archives: false },
     () => undefined,
   );
   await ann.until(/^:n1\.conclave KICK #den eve9 /);

@@ -1,6 +1,6 @@
 /*
  * Tests the emails of accounts: address confirmation and password reset (`AccountMail`), and reminders of
- * missed messages (`MissedMail`). `says` sends lines of the chat's protocol and returns the replies.
+ * missed messages (`MissedMail`). `replies` sends lines of the chat's protocol and returns the replies.
  */
 
 import { setImmediate } from 'node:timers/promises';
@@ -128,7 +128,7 @@ test('sends a single sign-on user sign-in instructions instead of a reset link',
   const machine = chat.cluster.machine;
   const ann = machine.people()!.withMail('ann@example.com')!;
   const views = {
-    people: () => ({ provider: { name: 'Example Ltd' }, withMail: () => ({ ...ann, company: 'c-ann' }) }),
+    people: () => ({ provider: { name: 'Example Ltd' }, withMail: () => ({ ...ann, ssoIdentity: 'c-ann' }) }),
     credentialById: (id: string) => machine.credentialById(id),
   };
   const parts = { server: () => SERVER, key: () => 'a key of all nodes', site: () => SITE };

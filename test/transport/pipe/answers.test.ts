@@ -8,7 +8,7 @@ import { QUESTIONS } from '../../../src/chat/commands/index.ts';
 import { PipeHarness, type Person } from './pipe-harness.ts';
 
 describe('queries', () => {
-  it.each(QUESTIONS.map(({ kind, spoken }) => [kind, spoken.line] as const))(
+  it.each(QUESTIONS.map(({ kind, protocol }) => [kind, protocol.syntax] as const))(
     '%s gets exactly one final line when tagged, and an untagged reply otherwise',
     (_, line) => {
       const chat = new PipeHarness();

@@ -110,7 +110,7 @@ describe('large mailbox', () => {
     const heads = vi.spyOn(MessageStore.prototype, 'lineHead');
     const clear = { kind: 'clear', name: 'bob', mail: 'sent' } as const;
     expect(
-      chat.do({ node: ann.node, number: 0 }, { kind: 'operate', by: 'root', order: clear }),
+      chat.do({ node: ann.node, number: 0 }, { kind: 'operate', operator: 'root', command: clear }),
     ).toMatchObject({
       count: 1,
     });

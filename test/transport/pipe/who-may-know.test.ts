@@ -131,7 +131,7 @@ describe('private room', () => {
     byUser.forEach(sendAsBob);
     ann.says(byOwner, 'room|#den|name|#layoffs');
     // Send every command and query, with the room's old name and the ID of the user's old message.
-    const lines = PROTOCOL_REQUESTS.map(({ spoken }) => spoken.line)
+    const lines = PROTOCOL_REQUESTS.map(({ protocol }) => protocol.syntax)
       .filter((line) => !/^(?:[015]|hello|register|password)\b/.test(line))
       .flatMap((line) => [line.replace(/#room|\b(?:with|to)\b/, '#den'), line.replace('|name', '|#den')])
       .map((line) => line.replace('17', id).replace('#room', '#den'));

@@ -231,7 +231,7 @@ export function moveClient(
   });
   if (from !== null) detachConnection(state, from, 'replaced');
   state.alterConnection(to, (it) => {
-    it.standing = { kind: 'current', client: key };
+    it.clientStatus = { kind: 'current', client: key };
     it.loggedOutBecause = null;
   });
   state.alterClient(key, (it) => {
@@ -311,14 +311,14 @@ export function storeResult(
 /** Marks the connection as belonging to an unknown client. */
 export function markExpired(state: ChatState, { at }: { at: ConnectionRef }): void {
   state.alterConnection(at, (it) => {
-    it.standing = { kind: 'expired' };
+    it.clientStatus = { kind: 'expired' };
   });
 }
 
 /** Marks a connection as having lost its client, and returns its undelivered pushed messages to the mailbox. */
 function detachConnection(state: ChatState, at: ConnectionRef, status: 'replaced' | 'forgotten'): void {
   state.alterConnection(at, (it) => {
-    it.standing = { kind: status };
+    it.clientStatus = { kind: status };
   });
   returnPushes(state, at);
 }

@@ -73,7 +73,7 @@ export function openPair(
   const [low, high] = one < other ? [one, other] : [other, one];
   const sides = { first: newSide(state, low), second: newSide(state, high) };
   const pair = Object.assign(Pair.create({ index: conversations.next, ...sides }), { origin });
-  conversations.ever += 1;
+  conversations.createdCount += 1;
   conversations.table.add(pair.index, pair);
   conversations.lines.open(pair.index);
   conversations.index(pair);
@@ -141,11 +141,11 @@ function setMarks(state: ChatState, index: ConversationIndex, account: AccountIn
     });
     return;
   }
-  const place = conversation?.places.get(account);
+  const place = conversation?.memberships.get(account);
   if (place?.kind !== 'member') return;
   const marked = { ...place, ...marks };
   state.hash.remove(relationFact(index, account, place));
-  conversation?.places.set(account, marked);
+  conversation?.memberships.set(account, marked);
   state.hash.add(relationFact(index, account, marked));
 }
 
@@ -160,7 +160,7 @@ export function setBlocks(
   for (const old of blocksOf(state, account)) {
     const next = blocks[at];
     if (next !== old) hash.remove(blockFact(account, old));
-    if (next?.whom !== old.whom || next.after !== old.after) continue;
+    if (next?.blocked !== old.blocked || next.after !== old.after) continue;
     if (next !== old) hash.add(blockFact(account, next));
     at += 1;
   }
@@ -185,7 +185,7 @@ export function leavePairs(state: ChatState, account: AccountIndex): void {
 export function addRoom(state: ChatState, { room: newRoom }: { room: NewRoom }): void {
   const { conversations, hash } = state;
   const room = Object.assign(Room.create({ ...newRoom, index: conversations.next }), newRoom);
-  conversations.ever += 1;
+  conversations.createdCount += 1;
   conversations.table.add(room.index, room);
   conversations.lines.open(room.index);
   conversations.index(room);
@@ -242,11 +242,11 @@ export function setMembership(
 ): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
-  const before = room.places.get(account);
+  const before = room.memberships.get(account);
   if (before !== undefined) state.hash.remove(relationFact(room.index, account, before));
-  if (membership === null) room.places.delete(account);
+  if (membership === null) room.memberships.delete(account);
   else {
-    room.places.set(account, membership);
+    room.memberships.set(account, membership);
     state.hash.add(relationFact(room.index, account, membership));
   }
   const isMember = membership?.kind === 'member';
@@ -295,14 +295,14 @@ export function setRoom(state: ChatState, { room, to }: { room: ConversationInde
 export function preserveReadAccess(state: ChatState, { room: index }: { room: ConversationIndex }): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
-  for (const [account, place] of room.places) {
+  for (const [account, place] of room.memberships) {
     if (place.kind !== 'member') continue;
     // Use 1 for "everything", because a `readsFrom` of 0 would mean that nothing from before joining may be read.
     const readsFrom = messageId(firstReadable(room, place) || 1);
     if (readsFrom >= place.since || readsFrom === place.readsFrom) continue;
     const kept = { ...place, readsFrom };
     state.hash.remove(relationFact(index, account, place));
-    room.places.set(account, kept);
+    room.memberships.set(account, kept);
     state.hash.add(relationFact(index, account, kept));
   }
 }
@@ -311,10 +311,10 @@ export function preserveReadAccess(state: ChatState, { room: index }: { room: Co
 function closeRoom(state: ChatState, index: ConversationIndex): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
-  for (const [account, place] of room.places) {
+  for (const [account, place] of room.memberships) {
     state.hash.remove(relationFact(room.index, account, place));
     state.conversations.removeForAccount(account, index);
   }
-  room.places.clear();
+  room.memberships.clear();
   endConversation(state, index);
 }

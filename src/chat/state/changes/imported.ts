@@ -168,7 +168,7 @@ export function removeImported(
       state.pendingChanges.listChanged(account);
     return;
   }
-  const accounts = [...(conversation?.places.keys() ?? [])];
+  const accounts = [...(conversation?.memberships.keys() ?? [])];
   for (const account of accounts) revokeMembership(state, { room: index, account });
   if (accounts.length === 0) endConversation(state, index);
 }
@@ -208,12 +208,12 @@ function skipImportedLines(
   });
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
-  for (const account of room.places.keys()) {
+  for (const account of room.memberships.keys()) {
     const place = memberOf(room, account);
     if (place === null || place.readUpTo < before) continue;
     const marked = { ...place, readUpTo: last };
     state.hash.remove(relationFact(index, account, place));
-    room.places.set(account, marked);
+    room.memberships.set(account, marked);
     state.hash.add(relationFact(index, account, marked));
   }
 }

@@ -277,7 +277,7 @@ function onLineReceived(state: ChatState, by: AccountIndex, id: MessageId): void
   const bytes = messageFactBytes(encoded.end - encoded.start);
   uncountOnReceipt(state, by, id, head, bytes);
   if (state.deviceLogins > 0) notifySender(state, head);
-  if (id <= state.conversations.forgottenTo && !isPinned(state, head.conversation, id)) {
+  if (id <= state.conversations.trimmedTo && !isPinned(state, head.conversation, id)) {
     dropLine(state, id);
     return;
   }

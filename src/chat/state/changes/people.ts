@@ -55,7 +55,7 @@ export function setActivityMarks(state: ChatState, { marks }: { marks: ActivityM
 /** Revokes the account's one-time login code. */
 export function dropLoginCode({ people }: ChatState, { account }: { account: AccountIndex }): void {
   const person = people.personOf(account);
-  if (person.pass !== null) people.persons.set({ ...person, pass: null });
+  if (person.loginCode !== null) people.persons.set({ ...person, loginCode: null });
 }
 
 export function dropAppPassword({ apps }: ChatState, app: { account: AccountIndex; name: string }): void {

@@ -12,17 +12,17 @@ import type { Hook, Setting, Subscription } from '../settings-and-hooks.ts';
  */
 export function setRules(
   state: ChatState,
-  it: { version: number; withConversations: boolean; withPeople: boolean; withMargins: boolean },
+  it: { version: number; withConversations: boolean; withPeople: boolean; withMetadata: boolean },
 ): void {
   const { conversations, people } = state;
   state.rules = it.version;
   // Devices receive the version along with the limits.
   if (it.version >= VERSION_WITH_COMMENTS) state.pendingChanges.historyLimits();
-  if (it.withMargins && conversations.marginsFrom === 0) conversations.marginsFrom = state.nextMessage;
+  if (it.withMetadata && conversations.metadataFrom === 0) conversations.metadataFrom = state.nextMessage;
   if (it.withPeople && people.countedFrom === 0) people.countedFrom = state.nextMessage;
   if (!it.withConversations || conversations.firstLine !== 0) return;
   conversations.firstLine = state.nextMessage;
-  conversations.forgottenTo = state.messages.length;
+  conversations.trimmedTo = state.messages.length;
   for (const { index } of state.accounts.values()) state.presence.markDirty(index);
 }
 
@@ -30,7 +30,7 @@ export function setConversationLimits(
   { conversations, pendingChanges }: ChatState,
   { limits }: { limits: ConversationLimits },
 ): void {
-  if (limits.historyLines < conversations.limits.historyLines) conversations.thinningFrom = 1;
+  if (limits.historyLines < conversations.limits.historyLines) conversations.nextToShorten = 1;
   conversations.limits = limits;
   pendingChanges.historyLimits();
 }

@@ -192,7 +192,7 @@ const isChatLimit = (name: string): name is ChatLimitName =>
 const isFileLimit = (name: string): boolean => FILE_LIMIT_NAMES.some(([known]) => known === name);
 
 const LIMIT_NAMES = Object.keys(LimitsBody.shape)
-  .filter((name) => !isChatLimit(name) || limitChat.since <= NEWEST)
+  .filter((name) => !isChatLimit(name) || limitChat.sinceVersion <= NEWEST)
   .join(', ');
 
 /** The reply while the cluster's version of the chat rules is too old for the request. */
@@ -279,7 +279,7 @@ async function validateChanges(source: AdminSource, changes: readonly Change[]):
   const current = source.chatLimits();
   if (current === null)
     return refused(
-      `${chatChange[0]} cannot be changed until the cluster uses version ${limitChat.since} of the chat rules. Once all nodes run this release, run npx --no conclave upgrade`,
+      `${chatChange[0]} cannot be changed until the cluster uses version ${limitChat.sinceVersion} of the chat rules. Once all nodes run this release, run npx --no conclave upgrade`,
     );
   const memoryMB = changes.find(([name]) => name === 'memoryMB')?.[1] ?? 0;
   if (memoryMB * MEGABYTE <= current.stateBytes) return null;
@@ -355,9 +355,12 @@ function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
  * Records an action in the audit log. Ignores failures, because a backup is needed most when the cluster
  * cannot write. The node logs the action in any case.
  */
-async function writeAuditEntry({ people, ...source }: AdminSource, { by, order }: AuditNote): Promise<void> {
+async function writeAuditEntry(
+  { people, ...source }: AdminSource,
+  { operator, command }: AuditNote,
+): Promise<void> {
   if (people.views() === null) return;
-  await new PeopleRequests(people, source).order(by, order);
+  await new PeopleRequests(people, source).order(operator, command);
 }
 
 /** Streams a snapshot file at a limited rate, then closes it. A damaged file ends the response early, so that the client notices. */

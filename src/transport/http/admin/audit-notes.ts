@@ -16,13 +16,13 @@ type Action = 'backup' | 'limits';
 
 /** The operator command that writes an audit entry, and the suffixed operator name to submit it under. */
 export interface AuditNote {
-  readonly by: string;
-  readonly order: Order;
+  readonly operator: string;
+  readonly command: Order;
 }
 
 const noteOf = (operator: string, action: Action, text: string): AuditNote => ({
-  by: `${operator}, ${action}`,
-  order: {
+  operator: `${operator}, ${action}`,
+  command: {
     kind: 'invite',
     key: invitationKeyOf(randomBytes(16).toString('hex')),
     uses: 0,

@@ -238,7 +238,7 @@ export function addImportRoutes(
     const body = parseBody(request, reply, BatchBody);
     if (body === null) return reply;
     const command = { kind: 'bring', ...body } as const;
-    if (!source.whole().takesUpdates && importBatch.newer.some(({ isIn }) => isIn(command)))
+    if (!source.whole().takesUpdates && importBatch.extensions.some(({ isUsedBy }) => isUsedBy(command)))
       return send(reply, NO_UPDATES);
     const result = await submit(reply, command);
     if (result === null) return reply;
@@ -248,9 +248,9 @@ export function addImportRoutes(
   app.post('/import/people', options, async (request, reply) => {
     const body = parseBody(request, reply, PeopleBody);
     if (body === null) return reply;
-    const by = request.operator;
-    note(by, `${request.method} ${request.url}`);
-    const result = await submit(reply, { kind: 'bring-people', by, ...body });
+    const operator = request.operator;
+    note(operator, `${request.method} ${request.url}`);
+    const result = await submit(reply, { kind: 'bring-people', operator, ...body });
     if (result === null) return reply;
     const count = result.kind === 'ordered' ? result.count : 0;
     return reply.send({ code: 'done', message: `Imported ${count}.`, count });
@@ -258,9 +258,9 @@ export function addImportRoutes(
   app.post('/import/undo', options, async (request, reply) => {
     const body = parseBody(request, reply, UndoBody);
     if (body === null) return reply;
-    const by = request.operator;
-    note(by, `${request.method} ${request.url}`);
-    const result = await submit(reply, { kind: 'unbring', by, ...body });
+    const operator = request.operator;
+    note(operator, `${request.method} ${request.url}`);
+    const result = await submit(reply, { kind: 'unbring', operator, ...body });
     if (result === null) return reply;
     const count = result.kind === 'ordered' ? result.count : 0;
     return reply.send({ code: 'done', message: `Removed ${count}.`, count });
@@ -269,9 +269,9 @@ export function addImportRoutes(
     const body = parseBody(request, reply, RevokeBody);
     if (body === null) return reply;
     if (!source.whole().takesUpdates) return send(reply, NO_UPDATES);
-    const by = request.operator;
-    note(by, `${request.method} ${request.url}`);
-    const result = await submit(reply, { kind: 'revoke-imported', by, ...body });
+    const operator = request.operator;
+    note(operator, `${request.method} ${request.url}`);
+    const result = await submit(reply, { kind: 'revoke-imported', operator, ...body });
     if (result === null) return reply;
     return send(
       reply,

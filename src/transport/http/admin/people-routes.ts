@@ -132,7 +132,7 @@ function addOperatorCommandRoutes(
 ): void {
   for (const declaration of Object.values(ORDERS) as readonly OrderKind[])
     // An export is paged, and has its own route.
-    if (declaration.kind !== 'export' && declaration.words !== '' && declaration.since <= NEWEST)
+    if (declaration.kind !== 'export' && declaration.usage !== '' && declaration.sinceVersion <= NEWEST)
       addOperatorCommandRoute(app, requests, declaration, source);
 }
 
@@ -312,8 +312,8 @@ export class PeopleRequests {
     const { operator } = request;
     this.#admin.note(operator, `${request.method} ${request.url}`);
     const command = await buildCommand(body.data);
-    const { validate: validateCommand, since }: OrderKind = ORDERS[command.kind];
-    if (since > views.rules) {
+    const { validate: validateCommand, sinceVersion }: OrderKind = ORDERS[command.kind];
+    if (sinceVersion > views.rules) {
       send(reply, OLD_RULES);
       return reply;
     }

@@ -150,7 +150,7 @@ export const toApiUser = (person: PersonSummary) => ({
   password: person.password,
   banned: person.ban,
   mail: person.mail === '' ? null : person.mail,
-  companyLogin: isoTimeOrNull(person.companyMs),
+  companyLogin: isoTimeOrNull(person.ssoLoginMs),
   kept: person.kept,
   unreadByOthers: person.unreadByOthers,
   unreadBytes: person.unreadBytes,

@@ -80,7 +80,7 @@ describe('messages in the history file', () => {
     outstandingPerClient: 50,
     stateBytes: 500_000,
   };
-  const NODE_COMMANDS = new Set(LOGGED.flatMap(({ kind, by }) => (by === 'node' ? [kind] : [])));
+  const NODE_COMMANDS = new Set(LOGGED.flatMap(({ kind, sender }) => (sender === 'node' ? [kind] : [])));
 
   /** Every account's search results, lines and conversation list. */
   function allViews(machine: ChatMachine, history: SmallHistory): unknown {

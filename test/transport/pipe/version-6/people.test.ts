@@ -218,7 +218,7 @@ describe('sign-up invitation from a user', () => {
     chat.person('ann');
     const inviter = chat.machine.credentialById('ann123')!.account;
     const operate = (command: Order) =>
-      chat.do({ node: n1, number: 0 }, { kind: 'operate', by: 'root', order: command });
+      chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
     operate({ kind: 'invite', key: 'k', uses: 1, forMs: 1_000, note: '', inviter });
     const register = () =>
       chat.do(chat.seat(), { kind: 'register', invitation: 'k', name: 'ben', passwordHash: null });

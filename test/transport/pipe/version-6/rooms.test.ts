@@ -116,7 +116,7 @@ describe('room invitations', () => {
     const den = [...team.restored().freeze().conversations.table.values()].find(
       (it) => it.kind === 'room' && it.name === '#den',
     );
-    const membership = den?.kind === 'room' ? den.places.get(team.account('ben')) : undefined;
+    const membership = den?.kind === 'room' ? den.memberships.get(team.account('ben')) : undefined;
     expect(membership).toMatchObject({ kind: 'member', invitedBy: invitedBy && team.account(invitedBy) });
   });
 });
