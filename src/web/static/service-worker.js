@@ -29,7 +29,10 @@ const notify = (title, options) => {
   return locks === undefined ? show() : locks.request('conclave-notifications', show);
 };
 
-/** Shows a notification for a tab. The notification outlives the tab, and records the tab's ID for a later click. */
+/**
+ * Shows a notification for a tab, which requests it with a message of the kind `tell`. The notification
+ * outlives the tab, and records the tab's ID for a later click.
+ */
 self.addEventListener('message', (event) => {
   const { kind, title, options } = event.data ?? {};
   if (kind !== 'tell') return;
@@ -74,7 +77,7 @@ async function onPush(event) {
 self.addEventListener('pushsubscriptionchange', (event) => event.waitUntil(renew()));
 
 async function renew() {
-  const tabs = await chats();
+  const tabs = await chatTabs();
   for (const tab of tabs) tab.postMessage({ kind: 'renew' });
   if (tabs.length > 0) return;
   const { openOnce, openOnceWhy } = await texts();
@@ -93,7 +96,7 @@ self.addEventListener('notificationclick', (event) => {
 
 /** Opens a message in the tab that requested its notification, or else in another open tab, or else in a new one. */
 async function show({ address = '/', client }) {
-  const tabs = await chats();
+  const tabs = await chatTabs();
   const tab = tabs.find(({ id }) => id === client) ?? tabs[0];
   if (tab === undefined) return self.clients.openWindow(address);
   tab.postMessage({ kind: 'show', address });
@@ -101,7 +104,7 @@ async function show({ address = '/', client }) {
 }
 
 /** Returns the open tabs of the chat page. */
-async function chats() {
+async function chatTabs() {
   const tabs = await self.clients.matchAll({ type: 'window', includeUncontrolled: true });
   return tabs.filter(({ url }) => new URL(url).pathname === '/');
 }

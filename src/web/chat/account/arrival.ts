@@ -1,8 +1,14 @@
-/* Reads what the page was opened with: the server's settings, and tickets (signed, expiring tokens) in the URL's hash. */
+/*
+ * Reads the parameters that the page was opened with: the server's settings, and a login ticket (a signed,
+ * expiring token) in the URL's hash.
+ */
 
 import { Store } from '../session/store.ts';
 
-/** Reads a setting that the server put into a `<meta>` element of the page; null if it is absent. */
+/**
+ * Reads a setting that the server put into a `<meta>` element of the page, or null if it is absent. `company`
+ * is the server's name for the display name of the single sign-on provider.
+ */
 export const pageSetting = (name: 'registration' | 'invitations' | 'company' | 'mail'): string | null =>
   globalThis.document?.querySelector(`meta[name="conclave-${name}"]`)?.getAttribute('content') ?? null;
 

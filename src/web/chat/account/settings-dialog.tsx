@@ -47,10 +47,10 @@ export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
       content: (
         <>
           <NotificationSettings notifier={notifier} />
-          {state.hasVersion5 && <QuietSettings state={state} session={session} />}
+          {state.hasVersion5 && <DoNotDisturbSettings state={state} session={session} />}
           {state.hasVersion6 && <QuietHoursSettings state={state} session={session} />}
           {state.features === 'all' && <PushSettings push={push} account={state.account?.name ?? ''} />}
-          <ReadAll state={state} session={session} />
+          <MarkAllReadButton state={state} session={session} />
         </>
       ),
     },
@@ -78,26 +78,27 @@ export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
   );
 }
 
-const PARTS = ['name', 'status', 'away'] as const;
+/** The text fields of a profile, as the `profile` command names them. */
+const PROFILE_FIELDS = ['name', 'status', 'away'] as const;
 
-interface ProfileFormProps {
+interface SettingsProps {
   readonly state: ChatState;
   readonly session: ChatSession;
 }
 
 /** The user's profile: display name, status and away message. */
-function ProfileForm({ state, session }: ProfileFormProps): JSX.Element {
+function ProfileForm({ state, session }: SettingsProps): JSX.Element {
   const account = state.account?.name ?? '';
   const person = state.people.get(keyOf(account));
   const saved = { name: person?.displayName ?? '', status: person?.status ?? '', away: person?.away ?? '' };
-  // Each value is a tuple of the text, its setter, and a function that discards the saved copy.
+  // Each value is a tuple of the text, its setter, and a function that discards the unsaved draft.
   const parts = {
     name: useDraftText('profile name', saved.name),
     status: useDraftText('profile status', saved.status),
     away: useDraftText('profile away', saved.away),
   };
-  const [end, setEnd] = useState<StatusEnd>('same');
-  const until = person?.statusUntil ?? '';
+  const [expiryChoice, setExpiryChoice] = useState<StatusEnd>('same');
+  const savedExpiry = person?.statusUntil ?? '';
   const status = parts.status[0].trim();
   const [result, setResult] = useState<{ readonly kind: 'done' | 'refused'; readonly text: string } | null>(
     null,
@@ -105,25 +106,25 @@ function ProfileForm({ state, session }: ProfileFormProps): JSX.Element {
   const save = async (event: Event): Promise<void> => {
     event.preventDefault();
     setResult(null);
-    for (const part of PARTS) {
-      const [typed, , forget] = parts[part];
+    for (const part of PROFILE_FIELDS) {
+      const [typed, , discardDraft] = parts[part];
       const text = typed.trim();
       const outcome: Outcome =
         text === saved[part] ? { kind: 'done' } : await session.command(`profile|${part}|${text}`);
       if (outcome.kind === 'refused') return setResult({ kind: 'refused', text: outcome.why });
-      forget();
+      discardDraft();
     }
-    const next = status === '' ? '' : expiryTime(end, until);
+    const newExpiry = status === '' ? '' : expiryTime(expiryChoice, savedExpiry);
     // Changing the status clears its expiry time. A command is needed only if the chosen time differs from what is stored now.
-    if (next !== (status === saved.status ? until : '')) {
-      const outcome = await session.command(`profile|until|${next}`);
+    if (newExpiry !== (status === saved.status ? savedExpiry : '')) {
+      const outcome = await session.command(`profile|until|${newExpiry}`);
       if (outcome.kind === 'refused') return setResult({ kind: 'refused', text: outcome.why });
     }
     await session.people.refresh(account);
-    setEnd('same');
+    setExpiryChoice('same');
     setResult({ kind: 'done', text: say('savedNow') });
   };
-  const field = (part: (typeof PARTS)[number], label: string, maxLength: number): JSX.Element => (
+  const field = (part: (typeof PROFILE_FIELDS)[number], label: string, maxLength: number): JSX.Element => (
     <Field
       label={label}
       autocomplete={part === 'name' ? 'name' : 'off'}
@@ -137,7 +138,7 @@ function ProfileForm({ state, session }: ProfileFormProps): JSX.Element {
       {field('name', say('nameField'), 64)}
       {field('status', say('statusField'), 100)}
       {state.hasVersion6 && status !== '' && (
-        <StatusEndChoice chosen={end} current={until} onChoose={setEnd} />
+        <StatusEndChoice chosen={expiryChoice} current={savedExpiry} onChoose={setExpiryChoice} />
       )}
       {field('away', say('awayField'), 100)}
       <p class={result?.kind === 'refused' ? 'problem' : 'soft'} role="status">
@@ -277,7 +278,7 @@ function nextMorning(): Date {
 }
 
 /** Pauses notifications until a chosen time, on all devices. */
-function QuietSettings({ state, session }: ProfileFormProps): JSX.Element {
+function DoNotDisturbSettings({ state, session }: SettingsProps): JSX.Element {
   const [problem, setProblem] = useState('');
   const pauseUntil = async (end: Date | null): Promise<void> => {
     const outcome = await session.command(`profile|quiet|${end?.toISOString() ?? ''}`);
@@ -330,7 +331,7 @@ function QuietSettings({ state, session }: ProfileFormProps): JSX.Element {
 }
 
 /** The button that marks all conversations as read. */
-function ReadAll({ state, session }: ProfileFormProps): JSX.Element | null {
+function MarkAllReadButton({ state, session }: SettingsProps): JSX.Element | null {
   const unread = [...state.conversations.values()].filter((conversation) => conversation.unread > 0);
   if (unread.length === 0) return null;
   const read = (): void => {

@@ -24,8 +24,9 @@ import { groupsIn } from './mentioned.tsx';
 import { say } from '../i18n/say.ts';
 
 const MAX_SHOWN = 7;
-const LIST = 'completion';
+const LIST_ID = 'completion';
 
+/** One option in the autocomplete list. */
 interface Choice {
   /** The text that replaces the typed word. */
   readonly text: string;
@@ -62,20 +63,21 @@ export function Completion(props: CompletionProps): JSX.Element | null {
   const { keys, field, text, caret } = props;
   const partial = partialWordAt(text, caret);
   /** The option that the user has selected with the arrow keys, and the word that was being completed then. */
-  const [selection, setSelection] = useState<{ readonly of: string; readonly at: number } | null>(null);
+  const [selection, setSelection] = useState<{ readonly wordKey: string; readonly index: number } | null>(
+    null,
+  );
   /** The offset of the word for which the user has closed the list. */
   const [closedAt, setClosedAt] = useState<number | null>(null);
   const choices = useChoices(partial, props);
   const isOpen = partial !== null && partial.start !== closedAt && choices.length > 0;
   const [best] = choices;
   const isPreselected = partial !== null && best !== undefined && isPrefixMatch(partial, best.names);
+  const defaultIndex = isPreselected ? 0 : -1;
   const wordKey = `${partial?.start} ${partial?.word}`;
-  const selectedIndex = selection?.of === wordKey ? selection.at : null;
-  const move = (to: number): void =>
-    setSelection({ of: wordKey, at: (to + choices.length) % choices.length });
+  const selectedIndex = selection?.wordKey === wordKey ? selection.index : null;
+  const move = (to: number): void => setSelection({ wordKey, index: (to + choices.length) % choices.length });
   /** The index of the option that Enter picks; -1 if Enter sends the message. */
-  const activeIndex =
-    selectedIndex === null ? (isPreselected ? 0 : -1) : Math.min(selectedIndex, choices.length - 1);
+  const activeIndex = selectedIndex === null ? defaultIndex : Math.min(selectedIndex, choices.length - 1);
   useEffect(() => {
     if (partial === null) setClosedAt(null);
   }, [partial === null]);
@@ -104,9 +106,9 @@ export function Completion(props: CompletionProps): JSX.Element | null {
     const setAttribute = (name: string, value: string): void =>
       value === '' ? field.current?.removeAttribute(name) : field.current?.setAttribute(name, value);
     setAttribute('aria-autocomplete', 'list');
-    setAttribute('aria-controls', isOpen ? LIST : '');
-    setAttribute('aria-activedescendant', isOpen && activeIndex !== -1 ? `${LIST}-${activeIndex}` : '');
-    document.getElementById(`${LIST}-${activeIndex}`)?.scrollIntoView({ block: 'nearest' });
+    setAttribute('aria-controls', isOpen ? LIST_ID : '');
+    setAttribute('aria-activedescendant', isOpen && activeIndex !== -1 ? `${LIST_ID}-${activeIndex}` : '');
+    document.getElementById(`${LIST_ID}-${activeIndex}`)?.scrollIntoView({ block: 'nearest' });
   }, [isOpen, activeIndex]);
   useEffect(
     () => () => {
@@ -115,11 +117,11 @@ export function Completion(props: CompletionProps): JSX.Element | null {
     [],
   );
   return isOpen ? (
-    <ul id={LIST} class="completion" role="listbox" aria-label={say('suggestions')}>
+    <ul id={LIST_ID} class="completion" role="listbox" aria-label={say('suggestions')}>
       {choices.map((choice, index) => (
         <li
           key={choice.text}
-          id={`${LIST}-${index}`}
+          id={`${LIST_ID}-${index}`}
           role="option"
           aria-selected={index === activeIndex}
           // The field keeps the focus.
@@ -136,17 +138,18 @@ export function Completion(props: CompletionProps): JSX.Element | null {
   ) : null;
 }
 
+/** Returns the options for the word that is being typed, and loads the people or emoji that they need. */
 function useChoices(
   partial: PartialWord | null,
   { people, conversation, session, text }: CompletionProps,
 ): readonly Choice[] {
-  const [names, setNames] = useState<readonly Mentionable[]>([]);
+  const [mentionables, setMentionables] = useState<readonly Mentionable[]>([]);
   const [emoji, setEmoji] = useState<readonly EmojiCategory[]>(cachedEmoji() ?? []);
   const { rooms } = useContext(NamesContext);
   const kind = partial?.kind;
   useEffect(() => {
     let isCurrent = true;
-    if (kind === 'person') void people().then((found) => isCurrent && setNames(found));
+    if (kind === 'person') void people().then((found) => isCurrent && setMentionables(found));
     const loadList = async (): Promise<void> => {
       const found = isCurrent ? await loadEmoji() : null;
       if (!isCurrent) return;
@@ -176,9 +179,9 @@ function useChoices(
     );
     const note = say(isDirectOrGroup(state, conversation) ? 'notInTalk' : 'notInRoom');
     const found = [
-      ...findMentions(names, word).map(personChoice),
+      ...findMentions(mentionables, word).map(personChoice),
       ...groups.map(groupChoice),
-      ...findOutsiders(state, conversation, names, word)
+      ...findOutsiders(state, conversation, mentionables, word)
         .map(personChoice)
         .map((one) => ({ ...one, note })),
     ];
@@ -192,12 +195,12 @@ function useChoices(
     const isArgument = /^\/[a-z]+\s+$/i.test(text.slice(0, partial.start));
     return choices.map((room) => ({ ...roomChoice(room), ...(isArgument && { text: `#${room.name}` }) }));
   }
-  return findEmoji(emoji, word, MAX_SHOWN).map(({ emoji: text, names, label }) => ({
+  return findEmoji(emoji, word, MAX_SHOWN).map(({ emoji: text, names: mentionables, label }) => ({
     text,
     picture: <span class="emoji">{text}</span>,
-    name: `:${names[0] ?? ''}:`,
-    hint: label.replaceAll(' ', '_') === names[0] ? '' : label,
-    names: [...names, label.toLowerCase()],
+    name: `:${mentionables[0] ?? ''}:`,
+    hint: label.replaceAll(' ', '_') === mentionables[0] ? '' : label,
+    names: [...mentionables, label.toLowerCase()],
   }));
 }
 
@@ -219,7 +222,10 @@ export function findMentions(names: readonly Mentionable[], word: string): reado
   ];
 }
 
-/** Finds the people who are not in a conversation, and so will not see a mention. @param members the result of `ChatSession.mentionable`. */
+/**
+ * Finds the matching people who are not in a conversation, and so will not see a mention.
+ * @param members the people who can be mentioned there, including the entry for `@all`.
+ */
 export function findOutsiders(
   { account, people, rooms }: ChatState,
   conversation: string,
@@ -228,8 +234,8 @@ export function findOutsiders(
 ): readonly Mentionable[] {
   // The members are still loading, or the request failed and only `all` is listed.
   if (members.length < Math.min(2, rooms.get(keyOf(conversation))?.members ?? 1)) return [];
-  const inside = new Set([account?.name ?? '', ...members.map(({ name }) => name)].map(keyOf));
-  const others = [...people.values()].filter(({ name, isBot }) => !isBot && !inside.has(keyOf(name)));
+  const memberKeys = new Set([account?.name ?? '', ...members.map(({ name }) => name)].map(keyOf));
+  const others = [...people.values()].filter(({ name, isBot }) => !isBot && !memberKeys.has(keyOf(name)));
   return findNames(others, word, MAX_SHOWN);
 }
 
@@ -352,7 +358,8 @@ export function typeInto(field: HTMLTextAreaElement, start: number, end: number,
 /** Adds or removes markup around the selection, as for `**bold**`. */
 export function surround(field: HTMLTextAreaElement, marker: string): void {
   const { selectionStart: start, selectionEnd: end, value } = field;
-  const [before, after] = [start - marker.length, end + marker.length];
+  const before = start - marker.length;
+  const after = end + marker.length;
   const isSurrounded =
     value.slice(Math.max(0, before), start) === marker && value.slice(end, after) === marker;
   const selected = value.slice(start, end);
@@ -381,6 +388,7 @@ export function linkOver(text: string, start: number, end: number, pasted: strin
   return isLink ? selected.replace(words, () => link) : null;
 }
 
+/** Handles a paste. If a URL is pasted over selected words, they become a link. */
 export function pasteLink(event: ClipboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void {
   const { value, selectionStart: start, selectionEnd: end } = event.currentTarget;
   const link = linkOver(value, start, end, event.clipboardData?.getData('text/plain') ?? '');

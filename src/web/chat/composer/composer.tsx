@@ -23,10 +23,10 @@ import { say } from '../i18n/say.ts';
 /** Bytes of a command besides its text: the command name, the longest conversation name, and a file ID. */
 const OVERHEAD_BYTES = 96;
 const MAX_BYTES = defaultLimits.maxCommandBytes - OVERHEAD_BYTES;
-/** Bytes of the IDs of nine more files. */
+/** The extra bytes to reserve if files are attached, for the IDs of up to nine more files. */
 const FILES_BYTES = 297;
 /** The remaining space is shown once fewer than this many bytes are left. */
-const COUNTED_BYTES = 1_000;
+const COUNTER_BELOW_BYTES = 1_000;
 /** The markup that Ctrl or ⌘ with these keys puts around the selection. */
 const MARKUP_KEYS: Readonly<Record<string, string>> = { b: '**', i: '*', e: '`' };
 
@@ -81,7 +81,10 @@ export function Composer(props: ComposerProps): JSX.Element {
   const field = useRef<HTMLTextAreaElement>(null);
   const [text, setText] = useState(() => drafts.of(draftKey));
   const [caret, setCaret] = useState(0);
-  /** The last message that may mention people. */
+  /**
+   * The last sent message that may mention people. It is an object, so that sending the same text again
+   * counts as a change.
+   */
   const [sent, setSent] = useState<{ readonly text: string } | null>(null);
   /** Set by `SlashCommands`. It runs the text as a command, or posts it. */
   const submitText = useRef<(() => void) | null>(null);
@@ -109,7 +112,7 @@ export function Composer(props: ComposerProps): JSX.Element {
   useEffect(() => {
     if (answering !== null) field.current?.focus();
   }, [answering]);
-  useLayoutEffect(() => grow(field.current), [text]);
+  useLayoutEffect(() => fitHeight(field.current), [text]);
 
   const changeText = (typed: string): void => {
     setText(typed);
@@ -118,18 +121,17 @@ export function Composer(props: ComposerProps): JSX.Element {
   };
   const trackCaret = ({ selectionEnd }: HTMLTextAreaElement): void => setCaret(selectionEnd);
   const post = (typed: string): void => {
-    const written = withKnownEmoji(typed);
-    if (editing !== null) return onChange(editing, written);
-    // Send it first, then clear the field.
-    onSend(written);
-    if (written.includes('@')) setSent({ text: written });
+    const withEmoji = withKnownEmoji(typed);
+    if (editing !== null) return onChange(editing, withEmoji);
+    onSend(withEmoji);
+    if (withEmoji.includes('@')) setSent({ text: withEmoji });
     changeText('');
     field.current?.focus();
   };
   const submit = (): void => {
     if (isSendable) submitText.current?.();
   };
-  const press = (event: KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void => {
+  const onKeyDown = (event: KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void => {
     if (isImeKey(event)) return;
     const hasModifier = event.ctrlKey || event.metaKey;
     const marker = hasModifier ? MARKUP_KEYS[event.key] : undefined;
@@ -237,7 +239,7 @@ export function Composer(props: ComposerProps): JSX.Element {
             }}
             onKeyUp={({ currentTarget }) => trackCaret(currentTarget)}
             onClick={({ currentTarget }) => trackCaret(currentTarget)}
-            onKeyDown={press}
+            onKeyDown={onKeyDown}
             onPaste={(event) => {
               if (files !== null && editing === null) pasteFiles(event, files.onFiles);
               if (!event.defaultPrevented) pasteLink(event);
@@ -258,7 +260,7 @@ export function Composer(props: ComposerProps): JSX.Element {
         </button>
       </div>
       {props.children}
-      {bytesLeft < COUNTED_BYTES && (
+      {bytesLeft < COUNTER_BELOW_BYTES && (
         <p class={bytesLeft < 0 ? 'room problem' : 'room'} role="status">
           {bytesLeft < 0 ? say('tooLong', { n: -bytesLeft }) : say('bytesLeft', { n: bytesLeft })}{' '}
           {bytesLeft < 0 && editing === null && files !== null && (
@@ -319,7 +321,7 @@ const focusMessages = (field: Element): void =>
   field.closest('.talk')?.querySelector<HTMLElement>('.scroller')?.focus();
 
 /** Resizes the field to fit its text. The style sheet sets the maximum height. */
-function grow(field: HTMLTextAreaElement | null): void {
+function fitHeight(field: HTMLTextAreaElement | null): void {
   if (field === null) return;
   field.style.height = 'auto';
   field.style.height = `${field.scrollHeight + 2}px`;
@@ -342,15 +344,15 @@ export interface Subject {
 /** Tracks the message being replied to or edited in a conversation. Like the draft, it survives a reload. */
 export function useSubject(conversation: Conversation, session: ChatSession, drafts: Drafts): Subject {
   const { name } = conversation;
-  const [answered, setAnswered] = useState<ConversationLine | null>(null);
+  const [repliedTo, setRepliedTo] = useState<ConversationLine | null>(null);
   const [edited, setEdited] = useState<ConversationLine | null>(null);
   const [parkedEdit, setParkedEdit] = useState<(Edit & { readonly line: ConversationLine }) | null>(null);
   // Either message may have been deleted on another device.
   const editing = edited !== null && isNotDeleted(conversation, edited) ? edited : null;
-  const answering = answered !== null && isNotDeleted(conversation, answered) ? answered : null;
+  const answering = repliedTo !== null && isNotDeleted(conversation, repliedTo) ? repliedTo : null;
 
   /** Moves the typed text into the draft when the message being edited is gone. */
-  const rescue = (): void => {
+  const moveEditToDraft = (): void => {
     const text = drafts.editIn(name)?.text ?? '';
     drafts.saveEdit(name, null);
     drafts.restore(name, text);
@@ -361,11 +363,12 @@ export function useSubject(conversation: Conversation, session: ChatSession, dra
       const line = linesOf(conversation).find((one) => one.id === id) ?? (await session.annotations.find(id));
       return line?.kind === 'deleted' ? null : line;
     };
-    const [reply, edit] = [drafts.replyIn(name), drafts.editIn(name)];
-    if (reply > 0) void find(reply).then((line) => isCurrent && setAnswered(line));
+    const replyId = drafts.replyIn(name);
+    const edit = drafts.editIn(name);
+    if (replyId > 0) void find(replyId).then((line) => isCurrent && setRepliedTo(line));
     if (edit !== null)
       void find(edit.id).then((line) => {
-        if (isCurrent && line === null) rescue();
+        if (isCurrent && line === null) moveEditToDraft();
         else if (isCurrent) setEdited(line);
       });
     return () => {
@@ -375,7 +378,7 @@ export function useSubject(conversation: Conversation, session: ChatSession, dra
   useEffect(() => {
     if (edited === null || editing !== null) return;
     setEdited(null);
-    rescue();
+    moveEditToDraft();
   }, [edited, editing]);
 
   /** Keeps a changed edit in memory, so that the user can resume it. */
@@ -388,7 +391,7 @@ export function useSubject(conversation: Conversation, session: ChatSession, dra
   const answer = useCallback(
     (line: ConversationLine | null): void => {
       drafts.saveReply(name, line?.id ?? 0);
-      setAnswered(line);
+      setRepliedTo(line);
     },
     [drafts, name],
   );
@@ -456,7 +459,9 @@ export function useSubjectProps(
   };
 }
 
-/** Whether a message can still be changed or answered. Lines that are not loaded are assumed to be unchanged. */
+/**
+ * Whether a message can still be edited or replied to. Lines that are not loaded are assumed to be unchanged.
+ */
 const isNotDeleted = ({ pages, excerpt }: Conversation, { id }: ConversationLine): boolean =>
   ![...pages, ...(excerpt?.pages ?? [])].some(({ lines }) =>
     lines.some((line) => line.id === id && line.kind === 'deleted'),

@@ -19,7 +19,10 @@ interface EarlyText {
   readonly field: JSX.Element | null;
   /** Marks the text typed so far as a message, to be sent when the conversation opens. */
   readonly send: () => void;
-  /** Shows the field while `prepare` runs, and then opens the conversation that it returns. If it returns null, the dialog stays open. */
+  /**
+   * Shows the field while `prepare` creates the conversation, and then opens it. `prepare` resolves with its
+   * name, or with null to keep the dialog open.
+   */
   readonly open: (prepare: (hasMessage: () => boolean) => Promise<string | null>) => Promise<void>;
 }
 
@@ -27,27 +30,29 @@ interface EarlyText {
 export function useEarlyText(session: ChatSession, drafts: Drafts, onClose: () => void): EarlyText {
   // Counts the calls of `open`. Each one focuses the field again.
   const [openCount, setOpenCount] = useState(0);
-  const [text, setText, forget] = useDraftText('first message', '');
+  const [text, setText, discardDraft] = useDraftText('first message', '');
   const element = useRef<HTMLTextAreaElement>(null);
-  // The first `sentLength` characters were submitted with Enter. The rest becomes the new conversation's draft.
-  const { current: early } = useRef({ text, sentLength: 0, isBusy: false });
+  // Mutable state that `open` reads after it has waited. The first `sentLength` characters were submitted
+  // with Enter. The rest becomes the new conversation's draft.
+  const { current: typing } = useRef({ text, sentLength: 0, isBusy: false });
   useLayoutEffect(() => element.current?.focus(), [openCount]);
-  const message = (): string => early.text.slice(0, early.sentLength).trim();
+  const submittedText = (): string => typing.text.slice(0, typing.sentLength).trim();
   const send = (): void => {
-    early.sentLength = early.text.length;
+    typing.sentLength = typing.text.length;
   };
   const open: EarlyText['open'] = async (prepare) => {
-    if (early.isBusy) return;
-    early.isBusy = true;
+    if (typing.isBusy) return;
+    typing.isBusy = true;
     setOpenCount((now) => now + 1);
-    const conversation = await prepare(() => message() !== '');
-    early.isBusy = false;
-    const [sent, rest] = [message(), early.text.slice(early.sentLength)];
-    early.sentLength = 0;
+    const conversation = await prepare(() => submittedText() !== '');
+    typing.isBusy = false;
+    const sent = submittedText();
+    const rest = typing.text.slice(typing.sentLength);
+    typing.sentLength = 0;
     if (conversation === null) return;
     if (sent !== '') session.send({ to: conversation, text: sent, about: 0 });
     drafts.restore(conversation, rest.trimStart());
-    forget();
+    discardDraft();
     onClose();
     openConversation(conversation);
   };
@@ -60,14 +65,14 @@ export function useEarlyText(session: ChatSession, drafts: Drafts, onClose: () =
         dir="auto"
         value={text}
         onInput={({ currentTarget }) => {
-          early.text = currentTarget.value;
-          setText(early.text);
+          typing.text = currentTarget.value;
+          setText(typing.text);
         }}
         onKeyDown={(event) => {
           if (event.key !== 'Enter' || event.shiftKey || !isHardwareKey(event) || isImeKey(event)) return;
-          if (early.text.trim() === '') return event.preventDefault();
+          if (typing.text.trim() === '') return event.preventDefault();
           send();
-          if (!early.isBusy) event.currentTarget.form?.requestSubmit();
+          if (!typing.isBusy) event.currentTarget.form?.requestSubmit();
         }}
       />
     </label>

@@ -1,3 +1,5 @@
+/* The emoji picker, the list of emoji with its search, and the replacement of codes such as `:tada:`. */
+
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
@@ -149,7 +151,7 @@ export type EmojiFile = readonly (readonly [
     emoji: string,
     names: readonly string[],
     words: readonly string[],
-    called?: string,
+    label?: string,
   ])[],
 ])[];
 
@@ -167,25 +169,25 @@ export const readEmoji = (file: EmojiFile): readonly EmojiCategory[] =>
 /** Finds emoji by a word. Exact names come first, then name prefixes, then other matches. */
 export function findEmoji(categories: readonly EmojiCategory[], typed: string, limit: number): Emoji[] {
   const word = typed.trim().toLowerCase().replaceAll(/\s+/g, '_');
-  const found: Emoji[][] = [[], [], []];
+  const byRank: Emoji[][] = [[], [], []];
   for (const { all } of categories)
     for (const one of all) {
       const rank = rankOf(one, word);
-      if (rank !== null) found[rank]?.push(one);
+      if (rank !== null) byRank[rank]?.push(one);
     }
-  return found.flat().slice(0, limit);
+  return byRank.flat().slice(0, limit);
 }
 
 /** Returns 0 for an exact name, 1 for a name prefix, 2 for any other match, and null for no match. */
 function rankOf({ names, words, label }: Emoji, word: string): number | null {
-  const own = [...names, label.toLowerCase().replaceAll(' ', '_')];
-  if (own.includes(word)) return 0;
-  if (own.some((name) => name.startsWith(word))) return 1;
-  return [...own, ...words].some((name) => name.replaceAll(' ', '_').includes(word)) ? 2 : null;
+  const ownNames = [...names, label.toLowerCase().replaceAll(' ', '_')];
+  if (ownNames.includes(word)) return 0;
+  if (ownNames.some((name) => name.startsWith(word))) return 1;
+  return [...ownNames, ...words].some((name) => name.replaceAll(' ', '_').includes(word)) ? 2 : null;
 }
 
 /** One or more adjacent `:name:` codes. */
-const NAMED = /(?::[a-z0-9_+-]+:)+/gi;
+const EMOJI_CODES = /(?::[a-z0-9_+-]+:)+/gi;
 
 /** Slack's codes for skin tones, which follow an emoji: `:+1::skin-tone-2:`. */
 const SKIN_TONES = Array.from('🏻🏼🏽🏾🏿', (tone, at) => [`skin-tone-${at + 2}`, tone] as const);
@@ -207,11 +209,12 @@ function emojiByName(categories: readonly EmojiCategory[]): ReadonlyMap<string, 
 
 /** Replaces each known `:name:` with its emoji. Code, URLs and text like `key:value:more` are left unchanged. */
 export function expandEmojiCodes(text: string, categories: readonly EmojiCategory[]): string {
-  if (text.search(NAMED) === -1) return text;
+  if (text.search(EMOJI_CODES) === -1) return text;
   const byName = emojiByName(categories);
   const replaceCodes = (prose: string): string =>
-    prose.replaceAll(NAMED, (typed, at: number) => {
-      const [before, after] = [visibleBefore(prose, at), visibleAfter(prose, at + typed.length)];
+    prose.replaceAll(EMOJI_CODES, (typed, at: number) => {
+      const before = visibleBefore(prose, at);
+      const after = visibleAfter(prose, at + typed.length);
       const isInWord = [before, after].some((char) => char === ':' || isWordChar(char));
       return isInWord
         ? typed

@@ -27,7 +27,8 @@ export function groupsIn({ rooms, people }: ChatState, conversation: string): Re
     const name = key.slice(1);
     const isMember = room.role === 'owner' || room.role === 'member';
     const isTaken = name === 'all' || ALL_ALIASES.has(name) || people.has(name);
-    // A mention would publish a private room's name and members.
+    // A mention would publish a private room's name and members. (`talk` is null unless the room is a group
+    // conversation.)
     const isPublic = room.entry === 'open' || key === keyOf(conversation);
     if (isMember && isPublic && room.talk === null && !isTaken) groups.set(name, room);
   }
@@ -45,39 +46,41 @@ interface Groups {
 /** Loads the members of the groups that a text mentions, while it is typed. */
 export function useGroups(text: string, conversation: string, session: ChatSession): Groups {
   const state = session.state.value;
-  const named = new Map<string, Room>();
-  const all = text.includes('@') ? groupsIn(state, conversation) : named;
+  const mentionedRooms = new Map<string, Room>();
+  const groups = text.includes('@') ? groupsIn(state, conversation) : null;
   // This call only collects the mentioned rooms. It replaces nothing.
   withMentions(text, (name) => {
-    const room = all.get(name);
-    if (room !== undefined) named.set(name, room);
+    const room = groups?.get(name);
+    if (room !== undefined) mentionedRooms.set(name, room);
     return undefined;
   });
   const isCurrentRoom = ({ name }: Room): boolean => keyOf(name) === keyOf(conversation);
-  const others = [...named.values()].filter((room) => !isCurrentRoom(room));
+  const otherRooms = [...mentionedRooms.values()].filter((room) => !isCurrentRoom(room));
   // The members are loaded again when the mentioned rooms or their sizes change.
-  const key = others.map(({ name, members }) => `${name} ${members}`).join();
+  const key = otherRooms.map(({ name, members }) => `${name} ${members}`).join();
   const [loaded, setLoaded] = useState({ key: '', members: new Map<string, readonly Member[]>() });
   useEffect(() => {
     let isWanted = true;
     const load = async ({ name }: Room) => [name, await session.members(name)] as const;
-    void Promise.all(others.map(load)).then(
+    void Promise.all(otherRooms.map(load)).then(
       (found) => isWanted && setLoaded({ key, members: new Map(found) }),
     );
     return () => {
       isWanted = false;
     };
   }, [key, session]);
-  const large = others.find(({ members }) => members > MAX_GROUP);
+  const tooLarge = otherRooms.find(({ members }) => members > MAX_GROUP);
   const shouldMention = (name: string): boolean =>
     keyOf(name) !== keyOf(state.account?.name ?? '') && state.people.get(keyOf(name))?.isBot !== true;
   return {
     isLoading: key !== '' && loaded.key !== key,
-    problem: large === undefined ? null : say('groupTooLarge', { room: roomTitle(large), most: MAX_GROUP }),
+    problem:
+      tooLarge === undefined ? null : say('groupTooLarge', { room: roomTitle(tooLarge), most: MAX_GROUP }),
     expand: (typed) =>
       withMentions(typed, (name) => {
-        const room = named.get(name);
-        if (room === undefined || isCurrentRoom(room)) return room && '@all';
+        const room = mentionedRooms.get(name);
+        if (room === undefined) return undefined;
+        if (isCurrentRoom(room)) return '@all';
         const names = (loaded.members.get(room.name) ?? []).map((it) => it.name).filter(shouldMention);
         return names.length === 0 ? room.name : `${room.name} (@${names.join(' @')})`;
       }),

@@ -9,7 +9,7 @@ import { leaveWarning } from '../rooms/conversation-dialogs.tsx';
 import { NamesContext } from '../messages/text.tsx';
 import { language, say } from '../i18n/say.ts';
 
-const EITHER = new Intl.ListFormat(language, { type: 'disjunction' });
+const OR_LIST = new Intl.ListFormat(language, { type: 'disjunction' });
 
 interface SlashCommandsProps {
   /** Receives the function that the composer calls to submit its text. */
@@ -42,15 +42,15 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
   const groups = useGroups(text, conversation, session);
   const [feedback, setFeedback] = useState<Feedback | null>(null);
   /** A submitted text that is held until the members of the groups that it mentions are loaded. */
-  const [waiting, setWaiting] = useState<string | null>(null);
+  const [heldText, setHeldText] = useState<string | null>(null);
   useEffect(() => {
-    if (waiting === null || (waiting === text && groups.isLoading)) return;
-    setWaiting(null);
-    if (waiting === text) submit.current?.();
-  }, [waiting, text, groups.isLoading]);
+    if (heldText === null || (heldText === text && groups.isLoading)) return;
+    setHeldText(null);
+    if (heldText === text) submit.current?.();
+  }, [heldText, text, groups.isLoading]);
 
   const post = (typed: string): void => {
-    if (groups.isLoading) return setWaiting(text);
+    if (groups.isLoading) return setHeldText(text);
     if (groups.problem !== null) return setFeedback({ text: groups.problem, forText: text });
     setFeedback(null);
     onPost(normalizeAllMentions(groups.expand(typed), isPerson));
@@ -59,7 +59,7 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
     onRestore(text);
     setFeedback({ text: reason });
   };
-  const send = async (lines: readonly string[], open?: string): Promise<void> => {
+  const sendCommands = async (lines: readonly string[], open?: string): Promise<void> => {
     setFeedback({ text: say('oneMoment') });
     const outcomes = await Promise.all(lines.map((line) => session.command(line)));
     const refusals = new Set(outcomes.flatMap((outcome) => (outcome.kind === 'refused' ? outcome.why : [])));
@@ -68,7 +68,7 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
     setFeedback({ text: say('done'), forText: '' });
     if (open !== undefined) location.hash = conversationAddress(open);
   };
-  const message = async (to: string, words: string): Promise<void> => {
+  const sendDirectMessage = async (to: string, words: string): Promise<void> => {
     const { rooms, conversations } = session.state.value;
     const isKnown = rooms.has(keyOf(to)) || conversations.has(keyOf(to)) || isPerson(to);
     if (!isKnown && !(await session.exists(to))) return fail(say('noSuchTalk', { name: to }));
@@ -77,18 +77,18 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
   };
   const run = (effect: Effect): void => {
     if (effect.kind === 'help') onType('/');
-    else if (effect.kind === 'send') void send(effect.lines, effect.open);
-    else if (effect.kind === 'message') void message(effect.to, effect.text);
+    else if (effect.kind === 'send') void sendCommands(effect.lines, effect.open);
+    else if (effect.kind === 'message') void sendDirectMessage(effect.to, effect.text);
     else if (effect.kind === 'search') search(effect.words);
     else if (effect.kind === 'leave') {
       const room = session.state.value.rooms.get(keyOf(conversation));
       setFeedback({
         text: room?.talk === null ? leaveWarning(room) : say('leavingTalk'),
-        button: [say('leave'), () => void send([`leave|${conversation}`], '')],
+        button: [say('leave'), () => void sendCommands([`leave|${conversation}`], '')],
       });
     }
   };
-  /** Runs a command whose text has left the field. */
+  /** Runs the submitted command, after the field has been cleared. */
   const runCommand = async (): Promise<void> => {
     // The page may not have all profiles. Without a working connection, it uses those that it has.
     const words = session.state.value.link.kind === 'connected' ? personWordsIn(text) : [];
@@ -96,8 +96,9 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
     const command = readSlashCommand(text, conversation, session.state.value);
     if (command === null) return;
     if (command.kind === 'ambiguous')
-      return fail(say('ambiguousName', { name: command.typed, names: EITHER.format(command.candidates) }));
-    if ('name' in command) fail(mistakeText(command));
+      return fail(say('ambiguousName', { name: command.typed, names: OR_LIST.format(command.candidates) }));
+    // Only a `CommandError` has a `name`.
+    if ('name' in command) fail(commandErrorText(command));
     else run(command);
   };
   submit.current = () => {
@@ -106,7 +107,7 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
     else if (command.kind === 'post') post(command.text);
     else if ('name' in command && personWordsIn(text).length === 0)
       setFeedback({
-        text: mistakeText(command),
+        text: commandErrorText(command),
         button: [say('sendAsMessage'), () => post(text)],
         forText: text,
       });
@@ -117,7 +118,7 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
     }
   };
 
-  const shown: Feedback | null = waiting === null ? feedback : { text: say('oneMoment') };
+  const shown: Feedback | null = heldText === null ? feedback : { text: say('oneMoment') };
   if (shown === null || (shown.forText ?? text) !== text) return null;
   return (
     <div class="editing" role="status">
@@ -130,7 +131,7 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
       <button
         type="button"
         onClick={() => {
-          setWaiting(null);
+          setHeldText(null);
           setFeedback(null);
         }}
       >
@@ -140,10 +141,10 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
   );
 }
 
-function mistakeText(mistake: CommandError): string {
-  const command = `/${mistake.name}`;
-  if (mistake.kind === 'usage') return `${command} ${say(mistake.help)}`;
-  return say(mistake.kind === 'unknown' ? 'unknownCommand' : 'commandNeedsRoom', { command });
+function commandErrorText(error: CommandError): string {
+  const command = `/${error.name}`;
+  if (error.kind === 'usage') return `${command} ${say(error.help)}`;
+  return say(error.kind === 'unknown' ? 'unknownCommand' : 'commandNeedsRoom', { command });
 }
 
 /** Runs a search through the sidebar's search field. On a phone, it first closes the conversation, which covers that field. */

@@ -1,3 +1,5 @@
+/* Shows the files in messages, and loads them from any node that is up. */
+
 import { createContext, type JSX } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
 import { fileIn, pathOf } from '../../../chat/text/file-address.ts';
@@ -19,7 +21,7 @@ export const isPicture = ({ type, width, isGone }: SentFile): boolean =>
 /** A file in a message: a picture, a player, or a line with its name. */
 export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
   const { address, status, onError } = useSource(file);
-  const gallery = useContext(GalleryContext);
+  const openInGallery = useContext(GalleryContext);
   /** The playback position, to resume a video after its node fails. */
   const playbackTime = useRef(0);
   if (file.isGone) return <FileLine file={file} address="" />;
@@ -32,7 +34,7 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
         class="picture"
         title={file.name}
         style={{ width: `${width}px`, aspectRatio: `${width} / ${height}` }}
-        onClick={() => gallery(file)}
+        onClick={() => openInGallery(file)}
       >
         <img
           key={address}
@@ -126,8 +128,12 @@ const UNITS = ['byte', 'kilobyte', 'megabyte', 'gigabyte'];
 
 /** `812 bytes`, `81 kB`, `3.4 MB`. */
 export function sizeText(bytes: number): string {
-  let [value, power] = [bytes, 0];
-  for (; value >= 999.5 && power < UNITS.length - 1; power += 1) value /= 1_000;
+  let value = bytes;
+  let power = 0;
+  while (value >= 999.5 && power < UNITS.length - 1) {
+    value /= 1_000;
+    power += 1;
+  }
   const digits = power < 2 || value >= 99.5 ? 0 : 1;
   return new Intl.NumberFormat(locale, {
     style: 'unit',
@@ -140,9 +146,13 @@ export function sizeText(bytes: number): string {
 
 /** Returns a picture's display size. It is set before loading, so that the layout does not shift. */
 function displaySize({ width, height }: SentFile): { readonly width: number; readonly height: number } {
-  const [wide, high] = [width ?? MAX_WIDTH, height ?? MAX_HEIGHT];
-  const scale = Math.min(1, MAX_WIDTH / wide, MAX_HEIGHT / high);
-  return { width: Math.max(48, Math.round(wide * scale)), height: Math.max(32, Math.round(high * scale)) };
+  const fullWidth = width ?? MAX_WIDTH;
+  const fullHeight = height ?? MAX_HEIGHT;
+  const scale = Math.min(1, MAX_WIDTH / fullWidth, MAX_HEIGHT / fullHeight);
+  return {
+    width: Math.max(48, Math.round(fullWidth * scale)),
+    height: Math.max(32, Math.round(fullHeight * scale)),
+  };
 }
 
 /** Opens a picture of the conversation in full size. */

@@ -1,6 +1,6 @@
 import type { Language } from './say.ts';
 
-/** German, with „du“. Translated by a language model: whoever speaks it can make it better. */
+/** German, with „du“. Translated by a language model. Corrections by native speakers are welcome. */
 // prettier-ignore
 export const texts: Language['texts'] = {
   // Everywhere
@@ -54,7 +54,7 @@ export const texts: Language['texts'] = {
   tooManyLinks: 'Es wurden schon mehrere Links verlangt. Such den letzten, oder versuch es in einer Stunde wieder.',
   usedOnce: 'Das war ein Einmalpasswort. Wähle ein neues.',
   wrongPassword: 'Name oder Passwort ist falsch. Wenn du dein Passwort vergessen hast, kann ein Betreiber es zurücksetzen.',
-  // Why one is signed out, or the page has stopped
+  // Why the user was signed out, or the page has stopped
   accountDeleted: 'Dein Konto wurde gelöscht.',
   browserForgotten: 'Deine Sitzung ist beendet, weil du lange weg warst oder der Server wiederhergestellt wurde. Melde dich neu an.',
   browserFull: 'Der Speicher dieses Browsers ist voll. Ungesendete Nachrichten können nicht gesichert werden.',
@@ -145,7 +145,7 @@ export const texts: Language['texts'] = {
   saved: 'Gespeichert',
   sending: 'Wird gesendet',
   you: 'du',
-  // What happened in a conversation
+  // Events in a conversation
   clearedTopic: '{name} hat das Thema entfernt',
   clearedWords: 'Ein Betreiber hat entfernt, was {name} geschrieben hat',
   closedRoom: '{name} hat den Raum auf Eingeladene beschränkt',
@@ -262,7 +262,7 @@ export const texts: Language['texts'] = {
   notSent: 'Nicht gesendet. {why}',
   rewrite: 'Umschreiben',
   throwAway: 'Diesen Text wegwerfen?',
-  // Answers beside a conversation
+  // Threads
   answers: 'Antworten',
   answersTo: 'Antworten an {name}',
   closeAnswers: 'Antworten schließen',
@@ -334,7 +334,7 @@ export const texts: Language['texts'] = {
   linkForAll: 'Mit diesem Link können alle ein Konto anlegen.',
   linkForCompany: 'Andere öffnen diesen Link und melden sich mit {name} an.',
   linkForOne: 'Dieser Link gilt einmal, 7 Tage lang. Kopiere ihn jetzt, denn er wird nicht noch einmal angezeigt.',
-  // A room that one is not in
+  // A room that the user is not in
   bannedFrom: 'Du bist aus {room} verbannt.',
   join: '{room} beitreten',
   lookingFor: '{room} wird gesucht …',
@@ -439,7 +439,7 @@ export const texts: Language['texts'] = {
   blockMeans: 'Wenn du {name} blockierst, bekommst du von dort keine Nachrichten mehr, und was {name} in Räumen sagt, wird dir nicht gezeigt.',
   blockedNow: 'Du hast {name} blockiert und bekommst von dort keine Nachrichten. Was {name} in Räumen sagt, wird dir nicht gezeigt.',
   unblock: '{name} nicht mehr blockieren',
-  // Of what one is told
+  // Notification levels
   everyMessage: 'Jede Nachricht',
   myName: 'Erwähnungen und Antworten',
   myNameAndAll: 'Erwähnungen, @all und Antworten',
@@ -565,6 +565,7 @@ export const texts: Language['texts'] = {
   waitingForTurn: 'wartet …',
 };
 
+/** A node's refusals, by reason, and the names of the emoji groups. */
 // prettier-ignore
 export const answers: Language['answers'] = {
   'no-room': 'Es gibt keinen Raum {subject}.',

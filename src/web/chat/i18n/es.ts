@@ -1,6 +1,6 @@
 import type { Language } from './say.ts';
 
-/** Spanish, with «tú». Translated by a language model: whoever speaks it can make it better. */
+/** Spanish, with «tú». Translated by a language model. Corrections by native speakers are welcome. */
 // prettier-ignore
 export const texts: Language['texts'] = {
   // Everywhere
@@ -54,7 +54,7 @@ export const texts: Language['texts'] = {
   tooManyLinks: 'Ya se han pedido varios enlaces. Busca el último, o inténtalo de nuevo en una hora.',
   usedOnce: 'Era una contraseña de un solo uso. Elige una nueva.',
   wrongPassword: 'Nombre o contraseña incorrectos. Si has olvidado tu contraseña, pide a un operador que la restablezca.',
-  // Why one is signed out, or the page has stopped
+  // Why the user was signed out, or the page has stopped
   accountDeleted: 'Tu cuenta se ha eliminado.',
   browserForgotten: 'Tu sesión ha terminado, porque llevabas mucho tiempo fuera o se restauró el servidor. Vuelve a iniciar sesión.',
   browserFull: 'El almacenamiento de este navegador está lleno. No se pueden guardar los mensajes sin enviar.',
@@ -145,7 +145,7 @@ export const texts: Language['texts'] = {
   saved: 'Guardado',
   sending: 'Enviando',
   you: 'tú',
-  // What happened in a conversation
+  // Events in a conversation
   clearedTopic: '{name} ha borrado el tema',
   clearedWords: 'Un operador ha quitado lo que escribió {name}',
   closedRoom: '{name} ha limitado la sala a personas invitadas',
@@ -262,7 +262,7 @@ export const texts: Language['texts'] = {
   notSent: 'No se ha enviado. {why}',
   rewrite: 'Reescribir',
   throwAway: '¿Tirar este texto?',
-  // Answers beside a conversation
+  // Threads
   answers: 'Respuestas',
   answersTo: 'Respuestas a {name}',
   closeAnswers: 'Cerrar las respuestas',
@@ -334,7 +334,7 @@ export const texts: Language['texts'] = {
   linkForAll: 'Cualquiera con este enlace puede crear una cuenta.',
   linkForCompany: 'Tus colegas abren este enlace e inician sesión con {name}.',
   linkForOne: 'Este enlace sirve una vez, durante 7 días. Cópialo ahora, porque no volverá a mostrarse.',
-  // A room that one is not in
+  // A room that the user is not in
   bannedFrom: 'Tienes vetada la entrada a {room}.',
   join: 'Entrar en {room}',
   lookingFor: 'Buscando {room}…',
@@ -439,7 +439,7 @@ export const texts: Language['texts'] = {
   blockMeans: 'Si bloqueas a {name}, ya no podrá escribirte, y no verás lo que diga en las salas.',
   blockedNow: 'Has bloqueado a {name}, que no puede escribirte. No ves lo que dice en las salas.',
   unblock: 'Desbloquear a {name}',
-  // Of what one is told
+  // Notification levels
   everyMessage: 'Cada mensaje',
   myName: 'Menciones y respuestas',
   myNameAndAll: 'Menciones, @all y respuestas',
@@ -565,6 +565,7 @@ export const texts: Language['texts'] = {
   waitingForTurn: 'en espera…',
 };
 
+/** A node's refusals, by reason, and the names of the emoji groups. */
 // prettier-ignore
 export const answers: Language['answers'] = {
   'no-room': 'No hay ninguna sala {subject}.',

@@ -1,6 +1,6 @@
 import type { Language } from './say.ts';
 
-/** French, with « vous ». Translated by a language model: whoever speaks it can make it better. */
+/** French, with « vous ». Translated by a language model. Corrections by native speakers are welcome. */
 // prettier-ignore
 export const texts: Language['texts'] = {
   // Everywhere
@@ -54,7 +54,7 @@ export const texts: Language['texts'] = {
   tooManyLinks: 'Plusieurs liens ont déjà été demandés. Cherchez le dernier, ou réessayez dans une heure.',
   usedOnce: 'C’était un mot de passe à usage unique. Choisissez-en un nouveau.',
   wrongPassword: 'Nom ou mot de passe incorrect. Si vous avez oublié votre mot de passe, demandez à un opérateur de le réinitialiser.',
-  // Why one is signed out, or the page has stopped
+  // Why the user was signed out, or the page has stopped
   accountDeleted: 'Votre compte a été supprimé.',
   browserForgotten: 'Votre session a pris fin, après une longue absence ou une restauration du serveur. Reconnectez-vous.',
   browserFull: 'Le stockage de ce navigateur est plein. Les messages non envoyés ne peuvent pas être enregistrés.',
@@ -145,7 +145,7 @@ export const texts: Language['texts'] = {
   saved: 'Enregistré',
   sending: 'Envoi en cours',
   you: 'vous',
-  // What happened in a conversation
+  // Events in a conversation
   clearedTopic: '{name} a effacé le sujet',
   clearedWords: 'Un opérateur a retiré ce que {name} a écrit',
   closedRoom: '{name} a réservé le salon aux personnes invitées',
@@ -262,7 +262,7 @@ export const texts: Language['texts'] = {
   notSent: 'Non envoyé. {why}',
   rewrite: 'Réécrire',
   throwAway: 'Jeter ce texte ?',
-  // Answers beside a conversation
+  // Threads
   answers: 'Réponses',
   answersTo: 'Réponses à {name}',
   closeAnswers: 'Fermer les réponses',
@@ -334,7 +334,7 @@ export const texts: Language['texts'] = {
   linkForAll: 'Toute personne qui a ce lien peut créer un compte.',
   linkForCompany: 'Vos collègues ouvrent ce lien et se connectent avec {name}.',
   linkForOne: 'Ce lien sert une seule fois, pendant 7 jours. Copiez-le maintenant, car il ne sera plus affiché.',
-  // A room that one is not in
+  // A room that the user is not in
   bannedFrom: 'Vous êtes banni de {room}.',
   join: 'Rejoindre {room}',
   lookingFor: 'Recherche de {room}…',
@@ -439,7 +439,7 @@ export const texts: Language['texts'] = {
   blockMeans: 'Si vous bloquez {name}, cette personne ne peut plus vous écrire, et ce qu’elle dit dans les salons vous est caché.',
   blockedNow: 'Vous avez bloqué {name}, qui ne peut pas vous écrire. Ce que cette personne dit dans les salons vous est caché.',
   unblock: 'Débloquer {name}',
-  // Of what one is told
+  // Notification levels
   everyMessage: 'Chaque message',
   myName: 'Mentions et réponses',
   myNameAndAll: 'Mentions, @all et réponses',
@@ -565,6 +565,7 @@ export const texts: Language['texts'] = {
   waitingForTurn: 'en attente…',
 };
 
+/** A node's refusals, by reason, and the names of the emoji groups. */
 // prettier-ignore
 export const answers: Language['answers'] = {
   'no-room': 'Il n’y a pas de salon {subject}.',

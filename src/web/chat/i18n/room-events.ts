@@ -1,3 +1,5 @@
+/* Translates the events that a node records in a room's history as English sentences. */
+
 import { roomEventIn } from '../../../chat/text/room-events.ts';
 import { roomTitle } from '../model/names.ts';
 import { say } from './say.ts';
@@ -19,7 +21,10 @@ const TEXTS = {
 
 const DISPLAY_NAME = /^(?:set the display name of the room to (.+)|removed the display name of the room)$/;
 
-/** Translates the line about a change of a room's display name; null for other lines. */
+/**
+ * Translates the event for a change of a room's display name. Returns null for other texts.
+ * @param name the display name of the user who made the change.
+ */
 export function displayNameText(name: string, text: string, room: string): string | null {
   const [found, displayName = ''] = DISPLAY_NAME.exec(text) ?? [];
   return found === undefined
@@ -27,7 +32,11 @@ export function displayNameText(name: string, text: string, room: string): strin
     : say('namedRoom', { name, room: roomTitle({ name: room, displayName }) });
 }
 
-/** Translates a line of the kind `room`. An event from a later version keeps the node's text. */
+/**
+ * Translates an event of the kind `room`. An event from a later version keeps the node's text.
+ * @param name the display name of the user who caused it.
+ * @param shown returns the display name of an account.
+ */
 export function roomEventText(name: string, text: string, shown: (account: string) => string): string {
   const event = roomEventIn(text);
   if (event === null) return `${name} ${text}`;

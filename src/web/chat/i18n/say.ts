@@ -5,16 +5,19 @@ import { fetchJsonFromAnyNode } from '../../shared/connections/open-connection.t
 import { answers, texts } from './en.ts';
 
 /** A text with a number. It has one form for each plural category of the language. */
-type Forms = Readonly<Partial<Record<Intl.LDMLPluralRule, string>>> & { readonly other: string };
-type Texts = Readonly<Record<string, string | Forms>>;
+type PluralForms = Readonly<Partial<Record<Intl.LDMLPluralRule, string>>> & { readonly other: string };
+type Texts = Readonly<Record<string, string | PluralForms>>;
 type Translated<English> = {
-  readonly [Name in keyof English]: English[Name] extends string ? string : Forms;
+  readonly [Name in keyof English]: English[Name] extends string ? string : PluralForms;
 };
 
 /** A text without a key, written inline in English. It begins with a capital, while keys begin with a lowercase letter. */
 type InlineText = Capitalize<string>;
 
-/** A translation. It must have every key of the English texts, and may also translate inline texts. */
+/**
+ * A translation. It must have every key of the English texts, and may also translate inline texts. `answers`
+ * holds the texts for a node's refusals, and the names of the emoji groups.
+ */
 export interface Language {
   readonly texts: Translated<typeof texts> & { readonly [Text in InlineText]?: string };
   readonly answers: Translated<typeof answers>;
@@ -30,7 +33,7 @@ const LANGUAGE_KEY = 'conclave.language';
 /** Returns the language chosen in the settings; null to use the browser's. */
 export function chosenLanguage(): LanguageCode | null {
   try {
-    return codeOf(globalThis.localStorage?.getItem(LANGUAGE_KEY) ?? '');
+    return languageOfTag(globalThis.localStorage?.getItem(LANGUAGE_KEY) ?? '');
   } catch {
     // The browser's storage is unavailable.
     return null;
@@ -44,7 +47,7 @@ export function chooseLanguage(code: LanguageCode | null): void {
 }
 
 /** Returns the supported language of a tag, such as `de` for `de-AT`; null if there is none. */
-function codeOf(tag: string): LanguageCode | null {
+function languageOfTag(tag: string): LanguageCode | null {
   const [code = ''] = tag.toLowerCase().split('-');
   return Object.hasOwn(LANGUAGES, code) ? (code as LanguageCode) : null;
 }
@@ -58,15 +61,15 @@ const isTag = (text: string): boolean => {
   }
 };
 const tags = (globalThis.navigator?.languages ?? []).filter(isTag);
-export const language = chosenLanguage() ?? tags.map(codeOf).find((code) => code !== null) ?? 'en';
+/** The region of the browser's first language, such as `-AT`; empty if it has none. */
+const regionSuffix = /-[A-Z]{2}\b/.exec(tags[0] ?? '')?.[0] ?? '';
+export const language = chosenLanguage() ?? tags.map(languageOfTag).find((code) => code !== null) ?? 'en';
 
 /** The locale for dates and numbers. It combines the page's language with the user's region. */
-export const locale =
-  tags.find((tag) => codeOf(tag) === language) ??
-  [language, ...(/-([A-Z]{2})\b/.exec(tags[0] ?? '')?.slice(1) ?? [])].join('-');
+export const locale = tags.find((tag) => languageOfTag(tag) === language) ?? language + regionSuffix;
 
-const rules = new Intl.PluralRules(language);
-const numbers = new Intl.NumberFormat(locale);
+const pluralRules = new Intl.PluralRules(language);
+const numberFormat = new Intl.NumberFormat(locale);
 
 /** The texts in the user's language. English is the fallback. */
 let localTexts: Texts = texts;
@@ -92,7 +95,10 @@ type PlaceholdersOf<Text> = Text extends string
   ? PlaceholdersIn<Text>
   : 'n' | PlaceholdersIn<Text[keyof Text]>;
 
-/** The type of `say`. A missing placeholder value is a compile error. */
+/**
+ * The type of `say`. It requires a value for each placeholder of the text, and no second argument if there is
+ * none.
+ */
 type Say<English, Value = string | number, Result = string> = <
   const Name extends (keyof English & string) | InlineText,
 >(
@@ -110,10 +116,12 @@ function fillText(
   values: Readonly<Record<string, ComponentChildren>> = {},
 ): readonly ComponentChildren[] {
   const text = localTexts[name] ?? name;
-  const form = typeof text === 'string' ? text : (text[rules.select(Number(values['n']))] ?? text.other);
+  const form =
+    typeof text === 'string' ? text : (text[pluralRules.select(Number(values['n']))] ?? text.other);
+  // `split` puts the placeholder names at odd indexes.
   return form.split(PLACEHOLDER).map((part, at) => {
     const value = at % 2 === 0 ? part : values[part];
-    return typeof value === 'number' ? numbers.format(value) : value;
+    return typeof value === 'number' ? numberFormat.format(value) : value;
   });
 }
 
@@ -125,8 +133,8 @@ export const say = ((name: string, values?: Readonly<Record<string, string | num
   fillText(name, values).map(String).join('')) as Say<typeof texts>;
 
 /** Joins names, as in `ann, ben and carla`. English uses `en-GB`, which has no comma before `and`. */
-const list = new Intl.ListFormat(language === 'en' ? 'en-GB' : language);
-export const formatList = (names: readonly string[]): string => list.format(names);
+const listFormat = new Intl.ListFormat(language === 'en' ? 'en-GB' : language);
+export const formatList = (names: readonly string[]): string => listFormat.format(names);
 
 /** Returns the translated refusal or emoji group name for a key of `answers`; null if there is none. */
 export const answerText = (key: string, values: Readonly<Record<string, string>> = {}): string | null =>

@@ -65,9 +65,10 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   // The tab on which the details dialog opens; null while it is closed.
   const [detailsTab, setDetailsTab] = useState<'about' | 'people' | null>(null);
   const isOtherPerson = !isRoom(name) && keyOf(name) !== keyOf(me);
-  // Commands keep their order, so the user can write while the cluster still creates or joins the room.
+  // Runs a `join` or `create` command. Commands keep their order, so the user can already write while it is
+  // pending.
   const [isJoining, setIsJoining] = useState(false);
-  const enter = async (command: string): Promise<void> => {
+  const joinOrCreate = async (command: string): Promise<void> => {
     setProblem('');
     setIsJoining(true);
     const outcome = await session.command(command);
@@ -77,7 +78,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   // A user who is not a member sees a prompt to join instead of the messages.
   const isNonMember = isRoom(name) && state.isLoaded && !isMember(room?.role) && !isJoining;
   const isReadOnly = room !== undefined && (isJoining ? room.writes !== 'all' : !room.mayWrite);
-  const changes = useMemo(() => pendingEdits(state), [state.outgoing]);
+  const edits = useMemo(() => pendingEdits(state), [state.outgoing]);
   const { history, annotations } = session;
   const readPosition = useReadPosition(conversation, history, me, state.isLoaded);
   const onOlder = useCallback(() => void history.loadOlder(name), [history, name]);
@@ -106,10 +107,10 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   useLayoutEffect(() => {
     if (readPosition.isKnown) session.marks.setOpen(conversation);
   }, [readPosition.isKnown]);
-  const toUnread = async (): Promise<void> => {
-    const here = location.hash;
+  const jumpToUnread = async (): Promise<void> => {
+    const addressBefore = location.hash;
     const id = await history.findUnread(name);
-    if (id > 0 && location.hash === here) location.replace(lineAddress(name, id));
+    if (id > 0 && location.hash === addressBefore) location.replace(lineAddress(name, id));
   };
   /** A link to a comment (a reply that appears only in its thread) opens the thread. The room then scrolls to `to` instead of `from`. */
   const [redirect, setRedirect] = useState<{ readonly from: Route; readonly to: Route } | null>(null);
@@ -202,7 +203,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
           refusals={refusals}
           draft={drafts.of(conversation.name)}
           problem={problem}
-          onEnter={(command) => void enter(command)}
+          onEnter={(command) => void joinOrCreate(command)}
         />
       ) : (
         <MessageActionsContext.Provider value={actions}>
@@ -214,7 +215,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
                 me={me}
                 readPos={readPosition}
                 waiting={unconfirmedIn(state, conversation).filter(({ isComment }) => isComment !== true)}
-                edits={changes}
+                edits={edits}
                 refusals={refusals}
                 intro={<ConversationIntro name={name} state={state} />}
                 route={redirect?.from === route ? redirect.to : route}
@@ -224,7 +225,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
                 onNewer={onNewer}
                 onNewest={() => history.showNewest(name)}
                 onSeen={onSeen}
-                onUnread={() => void toUnread()}
+                onUnread={() => void jumpToUnread()}
                 onReadAll={() => session.marks.readAll(name)}
               />
             </RepliesContext.Provider>
@@ -302,18 +303,15 @@ function ConversationIntro({ name, state }: Pick<ConversationViewProps, 'name' |
   const isAlone = state.people.size < 2 && state.online.size < 2;
   // Earlier lines may exist but be hidden, if the room does not show its history to new members.
   const hasHidden = isRoom(name) && state.rooms.get(keyOf(name))?.past !== 'shown';
+  const nextSteps = isLoopback
+    ? say('tryAlone')
+    : sayWith('nobodyElse', { address: <b>{location.origin}</b> });
   return (
     <>
       <strong dir="auto" aria-hidden="true">
         {conversationName(state, name)}
       </strong>
-      <p>
-        {!isAlone
-          ? say(hasHidden ? 'fromJoining' : 'noEarlier')
-          : isLoopback
-            ? say('tryAlone')
-            : sayWith('nobodyElse', { address: <b>{location.origin}</b> })}
-      </p>
+      <p>{isAlone ? nextSteps : say(hasHidden ? 'fromJoining' : 'noEarlier')}</p>
     </>
   );
 }
@@ -325,19 +323,18 @@ interface ConversationHeaderProps {
   readonly state: ChatState;
   readonly session: ChatSession;
   /** Opens the details dialog on the given tab; null if there is no such dialog. */
-  readonly onMore: ((of: 'about' | 'people') => void) | null;
+  readonly onMore: ((tab: 'about' | 'people') => void) | null;
 }
 
 /** The header of a conversation, with the name and status of the other person, or the name, member count and topic of the room. */
 function ConversationHeader({ conversation, state, session, onMore }: ConversationHeaderProps): JSX.Element {
   const { name } = conversation;
   const shown = conversationName(state, name);
-  const others = groupMembersOf(state, name);
+  const groupMembers = groupMembersOf(state, name);
   // The account name is always shown beside the title.
   const title = isRoom(name) ? shown : displayName(state.people, name);
-  const more = isRoom(name)
-    ? say(others === null ? 'aboutRoom' : 'aboutTalk')
-    : say('aboutPerson', { name: shown });
+  const roomLabel = say(groupMembers === null ? 'aboutRoom' : 'aboutTalk');
+  const detailsLabel = isRoom(name) ? roomLabel : say('aboutPerson', { name: shown });
   const isUnknown = useIsUnknownAccount(conversation, session);
   const room = state.rooms.get(keyOf(name));
   return (
@@ -354,7 +351,7 @@ function ConversationHeader({ conversation, state, session, onMore }: Conversati
       <div class="who">
         <h2 dir="auto">
           {title}
-          {others === null && room?.entry === 'invited' && <Lock />}
+          {groupMembers === null && room?.entry === 'invited' && <Lock />}
           {title !== name && !isRoom(name) && <span class="soft"> {name}</span>}
         </h2>
         <p class="soft" dir="auto">
@@ -367,9 +364,9 @@ function ConversationHeader({ conversation, state, session, onMore }: Conversati
         </p>
       </div>
       {onMore !== null && (
-        <button class="round" type="button" title={more} onClick={() => onMore('about')}>
+        <button class="round" type="button" title={detailsLabel} onClick={() => onMore('about')}>
           <Icon name="more" />
-          <span class="for-readers">{more}</span>
+          <span class="for-readers">{detailsLabel}</span>
         </button>
       )}
     </header>

@@ -15,7 +15,7 @@ function eventText(line: ConversationLine, { shown, title }: Names): ComponentCh
   const { kind, text, conversation } = line;
   const name = shown(line.from);
   const room = <a href={conversationAddress(text)}>{title(text)}</a>;
-  // A direct conversation is named after the other person, so this means that they caused the event.
+  // A direct conversation is named after the other person, so this is true if they caused the event.
   const isFromThem = conversation === line.from;
   switch (kind) {
     case 'left':

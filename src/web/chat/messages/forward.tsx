@@ -41,9 +41,10 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
   const targets = [...names]
     .filter(([key]) => state.rooms.get(key)?.mayWrite !== false)
     .map(([, name]) => ({ name, displayName: conversationName(state, name).replace(/^#/, '') }));
-  const shown = findNames(targets, word, MAX_SHOWN).map(({ name }) => name);
+  const matches = findNames(targets, word, MAX_SHOWN).map(({ name }) => name);
   // Nothing is preselected until the user searches. Otherwise Enter would forward the message to whatever is listed first.
-  const to = shown.includes(chosen) ? chosen : word === '' ? undefined : shown[0];
+  const preselected = word === '' ? undefined : matches[0];
+  const to = matches.includes(chosen) ? chosen : preselected;
   const forward = (event: Event): void => {
     event.preventDefault();
     if (to === undefined) return;
@@ -63,7 +64,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
         <Quote line={line} />
         <Field label={say('forwardTo')} autocomplete="off" value={typed} onInput={setTyped} />
         <div class="targets" role="radiogroup" aria-label={say('talks')}>
-          {shown.map((name) => (
+          {matches.map((name) => (
             <label key={name}>
               <input type="radio" name="to" checked={name === to} onChange={() => setChosen(name)} />
               <Avatar
@@ -74,7 +75,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
               {conversationName(state, name)}
             </label>
           ))}
-          {shown.length === 0 && <p class="soft">{say('nothingCalled')}</p>}
+          {matches.length === 0 && <p class="soft">{say('nothingCalled')}</p>}
         </div>
         <label class="field">
           {say('forwardComment')}

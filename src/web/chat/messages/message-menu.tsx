@@ -1,7 +1,9 @@
 /*
- * To add a button, follow "Copy text" below. To find another component, look up a nearby text in `words/` and search for its key.
- * Write the label in English with `say`; the icons are in `elements.tsx`. To send a protocol line, use `onCommand` here, which shows refusals,
- * and `session.command` elsewhere. Logic that needs no browser goes in `model`.
+ * The menu of a message.
+ * To add a button, follow "Copy text" below. Write its label in English with `say`. The icons are in
+ * `ui/elements.tsx`. To send a protocol line, use `onCommand` here, which shows refusals, and
+ * `session.command` elsewhere. Logic that needs no browser goes in `model`. To find another component, look
+ * up one of its texts in `i18n/en.ts`, and search for the key.
  */
 import type { JSX } from 'preact';
 import { useContext, useState } from 'preact/hooks';
@@ -57,9 +59,9 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
     props;
   const { onReply, onThread, onEdit, onForward, onDelete, onUnread, onCommand, session, onClose } = props;
   const [notice, setNotice] = useState('');
-  const copy = (what: string, text: string): void => {
+  const copy = (confirmation: string, text: string): void => {
     void copyText(text).then((isDone) => {
-      setNotice(isDone ? what : say('cannotCopy'));
+      setNotice(isDone ? confirmation : say('cannotCopy'));
       if (isDone) setTimeout(onClose, 700);
     });
   };
@@ -198,12 +200,12 @@ export function copyMessages(
   );
   if (rows.length < 2) return;
   const texts = rows.map((row) => {
-    const when = DATE_TIME.format(new Date(row.querySelector('time')?.dateTime ?? ''));
-    const who = row.querySelector('.author:not(.quote *)')?.firstChild?.textContent ?? me;
-    const said = [...row.querySelectorAll<HTMLElement>('.text, .file .name, .picture img')].map((part) =>
+    const time = DATE_TIME.format(new Date(row.querySelector('time')?.dateTime ?? ''));
+    const author = row.querySelector('.author:not(.quote *)')?.firstChild?.textContent ?? me;
+    const contents = [...row.querySelectorAll<HTMLElement>('.text, .file .name, .picture img')].map((part) =>
       part instanceof HTMLImageElement ? (part.closest('button')?.title ?? part.alt) : part.innerText,
     );
-    return `[${when}] ${who}: ${said.join('\n')}`;
+    return `[${time}] ${author}: ${contents.join('\n')}`;
   });
   event.clipboardData?.setData('text/plain', texts.join('\n'));
   event.preventDefault();

@@ -24,7 +24,7 @@ import type { HistoryLoader } from '../session/loaders.ts';
 import { say } from '../i18n/say.ts';
 
 /** Pages within this margin of the viewport are rendered. The others are empty placeholders. */
-const NEAR = '1200px 0px';
+const RENDER_MARGIN = '1200px 0px';
 /** Within this distance of the bottom, the view counts as scrolled to the end. */
 const AT_END_PX = 80;
 const MAX_SMOOTH_PX = 1_500;
@@ -33,14 +33,14 @@ const SETTLING_MS = [0, 50, 200, 500];
 /** Scroll events later than this after that automatic scroll are attributed to the user. */
 const SETTLED_MS = 1_000;
 /** How long the line that was jumped to is highlighted. */
-const MARKED_MS = 2_500;
+const HIGHLIGHT_MS = 2_500;
 /** Comments (replies shown only in their thread) take no space here, so scrolling loads at most this many. A button loads as many again. */
 const MAX_COMMENTS = 2_000;
 
 /** Scrolls to a row, and highlights it briefly. */
 export function highlight(row: Element): void {
   row.scrollIntoView({ block: 'center', behavior: 'instant' });
-  row.animate({ backgroundColor: ['var(--mark)', 'var(--mark)', 'transparent'] }, MARKED_MS);
+  row.animate({ backgroundColor: ['var(--mark)', 'var(--mark)', 'transparent'] }, HIGHLIGHT_MS);
 }
 
 interface MessagesProps {
@@ -157,15 +157,15 @@ export function Messages(props: MessagesProps): JSX.Element {
     visibleRows.from !== null &&
     (hasUnreadBefore(conversation, visibleRows.from, me) || (conversation.unreadFrom > 0 && isAtNewest));
   // On opening, the view scrolls to the first unread message, unless the route names a line.
-  const seeksUnread = readPos.isKnown && !isPositioned && firstUnread > 0 && route.line === null;
+  const isSeekingUnread = readPos.isKnown && !isPositioned && firstUnread > 0 && route.line === null;
   useLayoutEffect(() => {
-    if (!readPos.isKnown || seeksUnread) return;
+    if (!readPos.isKnown || isSeekingUnread) return;
     // While the user is away, the view stays at the first unread message.
     if (isPositioned && isAway()) showUnread(scroller.current);
     updateIsAtEnd();
     setIsPositioned(true);
-  }, [readPos.isKnown, seeksUnread, firstUnread, pages]);
-  const toEnd = (): void => {
+  }, [readPos.isKnown, isSeekingUnread, firstUnread, pages]);
+  const scrollToEnd = (): void => {
     markScrolled();
     onNewest();
     // In Safari, pages rendered on the way would interrupt a long smooth scroll.
@@ -184,7 +184,7 @@ export function Messages(props: MessagesProps): JSX.Element {
   const newestId = useRef(0);
   newestId.current = conversation.last;
   const onFound = (row: Element, line: ConversationLine): void => {
-    if (seeksUnread) {
+    if (isSeekingUnread) {
       showUnread(scroller.current);
       updateIsAtEnd();
       // Stops repeating once the user scrolls or a line arrives, so that the view is not pulled back to the unread divider.
@@ -199,7 +199,8 @@ export function Messages(props: MessagesProps): JSX.Element {
     setReachedTarget({ route, id: line.id });
     updateIsAtEnd();
   };
-  const targetId = seeksUnread ? firstUnread : reachedTarget?.route === route ? null : route.line;
+  const pendingTargetId = isTargetPending ? route.line : null;
+  const targetId = isSeekingUnread ? firstUnread : pendingTargetId;
   // Looks up the target line again for screen readers, because it may have been edited or deleted.
   const targetLine =
     reachedTarget && pages.flatMap(({ lines }) => lines).find(({ id }) => id === reachedTarget.id);
@@ -295,14 +296,14 @@ export function Messages(props: MessagesProps): JSX.Element {
         </div>
       )}
       {!isAtNewest && (
-        <button class="to-end" type="button" onClick={toEnd}>
+        <button class="to-end" type="button" onClick={scrollToEnd}>
           <Icon name="down" />
           {/* In an excerpt, the unread count may be only a lower bound. */}
           {conversation.unread === 0
             ? say('newest')
-            : isExcerpt && conversation.unread >= MAX_COUNTED
-              ? say('newMany', { n: conversation.unread })
-              : say('newSome', { n: conversation.unread })}
+            : say(isExcerpt && conversation.unread >= MAX_COUNTED ? 'newMany' : 'newSome', {
+                n: conversation.unread,
+              })}
         </button>
       )}
     </div>
@@ -318,16 +319,16 @@ function useScrollAnchor(
   isExcerpt: boolean,
   pages: readonly Page[],
 ): void {
-  const mark = useRef<{ readonly page: Element; readonly below: number } | null>(null);
+  const anchor = useRef<{ readonly page: Element; readonly below: number } | null>(null);
   useLayoutEffect(() => {
     const element = scroller.current;
     if (element === null) return;
     const below = (page: Element): number =>
       (page.parentElement?.getBoundingClientRect().bottom ?? 0) - page.getBoundingClientRect().bottom;
-    const before = mark.current;
+    const before = anchor.current;
     if (before?.page.isConnected === true) element.scrollTop -= below(before.page) - before.below;
     const last = isExcerpt ? [...element.querySelectorAll('.lines')].at(-1) : undefined;
-    mark.current = last === undefined ? null : { page: last, below: below(last) };
+    anchor.current = last === undefined ? null : { page: last, below: below(last) };
     element.style.overflowAnchor = isExcerpt ? 'none' : '';
   }, [isExcerpt, pages]);
 }
@@ -338,12 +339,12 @@ function useNearness(scroller: { readonly current: HTMLElement | null }): Watch 
   const watched = useMemo(() => new Map<Element, (near: boolean, height: number) => void>(), []);
   useEffect(() => {
     // Renders all pages for printing.
-    const drawAll = (): void => {
+    const renderAll = (): void => {
       for (const notify of watched.values()) notify(true, 0);
     };
-    addEventListener('beforeprint', drawAll);
+    addEventListener('beforeprint', renderAll);
     return () => {
-      removeEventListener('beforeprint', drawAll);
+      removeEventListener('beforeprint', renderAll);
       observer.current?.disconnect();
     };
   }, []);
@@ -353,7 +354,7 @@ function useNearness(scroller: { readonly current: HTMLElement | null }): Watch 
         for (const { target, isIntersecting, boundingClientRect } of entries)
           watched.get(target)?.(isIntersecting, boundingClientRect.height);
       },
-      { root: scroller.current, rootMargin: NEAR },
+      { root: scroller.current, rootMargin: RENDER_MARGIN },
     );
     watched.set(element, onMove);
     observer.current.observe(element);
@@ -366,10 +367,11 @@ function useNearness(scroller: { readonly current: HTMLElement | null }): Watch 
 
 /** Scrolls back to the first unread message, if it is above the visible part. */
 function showUnread(scroller: HTMLElement | null): void {
-  const mark = scroller?.querySelector('.day.unread');
-  if (!scroller || !mark) return;
-  const [view, at] = [scroller.getBoundingClientRect(), mark.getBoundingClientRect()];
-  if (at.top < view.top) mark.scrollIntoView({ block: 'start', behavior: 'instant' });
+  const divider = scroller?.querySelector('.day.unread');
+  if (!scroller || !divider) return;
+  const viewBox = scroller.getBoundingClientRect();
+  const dividerBox = divider.getBoundingClientRect();
+  if (dividerBox.top < viewBox.top) divider.scrollIntoView({ block: 'start', behavior: 'instant' });
 }
 
 /** Where the user stopped reading a conversation. */

@@ -4,7 +4,7 @@ import { useCallback, useEffect, useState } from 'preact/hooks';
 export interface ThreadPurpose {
   /** The ID of the reply to scroll to. */
   readonly replyId?: number;
-  /** The user wants to reply, so the field takes the focus on a phone, too. */
+  /** Set if the user wants to reply. The composer then takes the focus, even on a phone. */
   readonly isToWrite?: true;
 }
 

@@ -77,8 +77,8 @@ export const RawText = ({ text }: { readonly text: string }): JSX.Element => (
   </div>
 );
 
-function FormattedText({ text: whole, from }: TextProps): JSX.Element {
-  const { caption: text, files } = useMemo(() => filesIn(whole), [whole]);
+function FormattedText({ text: fullText, from }: TextProps): JSX.Element {
+  const { caption: text, files } = useMemo(() => filesIn(fullText), [fullText]);
   const isAction = text.startsWith(ME);
   const parts = useMemo(() => markup(isAction ? text.slice(ME.length) : text), [text]);
   const [file, second] = files;
@@ -113,6 +113,7 @@ function FormattedText({ text: whole, from }: TextProps): JSX.Element {
   );
 }
 
+/** The author's name at the start of a `/me` message. */
 function Actor({ name }: { readonly name: string | undefined }): JSX.Element {
   const { me, shown } = useContext(NamesContext);
   return <b translate={false}>{shown(name ?? me)} </b>;
@@ -297,6 +298,7 @@ interface ErrorBoundaryProps {
 }
 
 interface ErrorBoundaryState {
+  /** The value whose rendering failed, wrapped because it may itself be null. */
   readonly failed: readonly [of: unknown] | null;
 }
 
@@ -425,7 +427,8 @@ export function joinTexts(
 
 function joinSentence(names: readonly string[]): string {
   const unique = [...new Set(names)];
-  const left = unique.length - MAX_NAMED;
-  const shown = left > 1 ? [...unique.slice(0, MAX_NAMED), say('others', { n: left })] : unique;
+  const unnamedCount = unique.length - MAX_NAMED;
+  const shown =
+    unnamedCount > 1 ? [...unique.slice(0, MAX_NAMED), say('others', { n: unnamedCount })] : unique;
   return say('joined', { n: unique.length, names: formatList(shown) });
 }

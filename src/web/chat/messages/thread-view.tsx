@@ -66,8 +66,9 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     [lines],
   );
   const ids = new Set([first, ...lines.map(({ id }) => id)]);
+  // `about` is the ID of the message that a line replies to.
   const isInThread = ({ about }: { readonly about: number }): boolean => ids.has(about);
-  const changes = useMemo(() => pendingEdits(state), [state.outgoing]);
+  const edits = useMemo(() => pendingEdits(state), [state.outgoing]);
   const [problem, setProblem] = useState('');
   const showOutcome = (outcome: Outcome): void => setProblem(outcome.kind === 'done' ? '' : outcome.why);
   // The thread has its own draft key, so that its draft and files are separate from the conversation's.
@@ -78,17 +79,17 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const files = useFiles(draftKey, session, state.hasVersion5, setProblem);
   // Whether a reply is sent as a comment, which appears only in the thread. A checkbox also sends it to the room.
   const staysInThread = useHasComments(first, conversation.name, state);
-  const [isToRoom, setIsToRoom] = useState(false);
+  const [alsoSendsToRoom, setAlsoSendsToRoom] = useState(false);
   const send = (text: string): void => {
     const about = answering?.id ?? first;
     const target = {
       to: conversation.name,
-      ...(staysInThread && !isToRoom && ({ isComment: true } as const)),
+      ...(staysInThread && !alsoSendsToRoom && ({ isComment: true } as const)),
     };
     if (files.field?.hasFiles === true) session.files.send(draftKey, text, { ...target, id: about });
     else session.send({ ...target, text, about });
     subject.answer(null);
-    setIsToRoom(false);
+    setAlsoSendsToRoom(false);
     scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
   };
   const editPrevious = (): void => {
@@ -122,17 +123,17 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     addEventListener('focus', visibleRows.checkSoon);
     return () => removeEventListener('focus', visibleRows.checkSoon);
   }, [lines, state.activity?.lines]);
-  const card = useRef<HTMLElement>(null);
+  const panel = useRef<HTMLElement>(null);
   // Records the focused element before the field takes the focus, to restore it on closing.
-  const [before] = useState(() => document.activeElement);
+  const [focusedBefore] = useState(() => document.activeElement);
   useLayoutEffect(() => {
-    if (!hasKeyboard()) card.current?.focus();
+    if (!hasKeyboard()) panel.current?.focus();
     return () => {
-      if (before instanceof HTMLElement) before.focus();
+      if (focusedBefore instanceof HTMLElement) focusedBefore.focus();
     };
   }, []);
   useLayoutEffect(() => {
-    if (purpose.isToWrite === true) card.current?.querySelector('textarea')?.focus();
+    if (purpose.isToWrite === true) panel.current?.querySelector('textarea')?.focus();
   }, [purpose]);
   /** The last `purpose` whose target reply has been scrolled to, so that it is scrolled to only once. */
   const [scrolledFor, setScrolledFor] = useState<ThreadPurpose | null>(null);
@@ -145,7 +146,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   return (
     <section
       class={`talk thread ${files.isDropping ? 'dropping' : ''}`}
-      ref={card}
+      ref={panel}
       tabIndex={-1}
       aria-label={say('answersTo', { name: author })}
       data-drop={say('dropFiles')}
@@ -198,7 +199,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                     keptId={first}
                     watch={watchNothing}
                     quoted={state.quoted}
-                    edits={changes}
+                    edits={edits}
                     reactions={conversation.reactions}
                     onFound={(row) => {
                       highlight(row);
@@ -251,12 +252,12 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
               <label class="also">
                 <input
                   type="checkbox"
-                  checked={isToRoom}
+                  checked={alsoSendsToRoom}
                   onChange={({ currentTarget }) => {
-                    setIsToRoom(currentTarget.checked);
+                    setAlsoSendsToRoom(currentTarget.checked);
                     // After a click, Enter must still send the text.
                     if (currentTarget.closest('.also:hover') !== null && hasKeyboard())
-                      card.current?.querySelector('textarea')?.focus();
+                      panel.current?.querySelector('textarea')?.focus();
                   }}
                 />
                 {say('alsoSendTo', { room: conversationName(state, conversation.name) })}
@@ -309,15 +310,17 @@ function useThread(
         lines.push(...page);
         setLoaded([...lines]);
       };
-      for (let after: string | undefined = ''; after !== undefined;) {
-        const reply = await session.request(`thread|${first}${after}`);
+      // `cursor` is empty for the first page, `|ID` for later ones, and undefined after the last.
+      let cursor: string | undefined = '';
+      while (cursor !== undefined) {
+        const reply = await session.request(`thread|${first}${cursor}`);
         if (reply.code !== 'ok' || !isWanted) return;
         track(reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []));
-        after = /^more(\|\d+)/.exec(reply.text)?.[1];
+        cursor = /^more(\|\d+)/.exec(reply.text)?.[1];
       }
-      const further = lines[0] === undefined ? [] : await loadFurtherFiles(session, lines[0]);
+      const furtherFiles = lines[0] === undefined ? [] : await loadFurtherFiles(session, lines[0]);
       if (!isWanted) return;
-      track(further);
+      track(furtherFiles);
       setIsLoaded(true);
     };
     void load();

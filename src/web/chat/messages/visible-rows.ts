@@ -84,7 +84,8 @@ function rowsOnScreen(scroller: HTMLElement): Pick<VisibleRange, 'first' | 'last
   const rows = scroller.querySelectorAll<HTMLElement>('.message[data-id]');
   const { top, bottom } = scroller.getBoundingClientRect();
   const countRowsEndingAbove = (y: number): number => {
-    let [low, high] = [0, rows.length];
+    let low = 0;
+    let high = rows.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       if ((rows[middle]?.getBoundingClientRect().bottom ?? Infinity) <= y) low = middle + 1;

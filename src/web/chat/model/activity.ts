@@ -45,7 +45,7 @@ export function mergeReadEntries(one: ReadEntries, other: ReadEntries): ReadEntr
   return { upTo, also: [...new Set([...one.also, ...other.also])].filter((id) => id > upTo) };
 }
 
-/** The entries without the replies in muted threads, unless these mention the user. */
+/** Returns the entries without the replies in muted threads, unless these mention the user. */
 export const entriesOf = ({ activity, account }: ChatState): readonly Entry[] =>
   activity?.lines.filter(
     ({ thread, text }) => !activity.muted.includes(thread) || mentions(text, account?.name ?? ''),
@@ -75,9 +75,11 @@ export function withOpened({ lines, downTo, done }: Omit<Activity, 'muted'>, id:
 }
 
 /**
- * Derives the initial marks from the rooms' read marks, for a browser that has not shown Activity yet.
- * @param isFirstVisit no browser has shown it. Comments below a room's read mark were then imported, or read in
- * another client. The marks are never empty, so that the next visit is not taken for the first.
+ * Derives the initial read marks of Activity from the rooms' read marks, for a browser that has not shown
+ * Activity yet.
+ * @param isFirstVisit true if no browser has shown it. Comments (replies that appear only in their thread)
+ * below a room's read mark then count as read, because they were imported, or read in another client. The
+ * result is then never empty, so that the next visit does not count as the first.
  */
 export function initialReadEntries(
   { conversations }: ChatState,
@@ -100,7 +102,7 @@ export function initialReadEntries(
   return { upTo: isFirstVisit ? Math.max(1, upTo) : upTo, also };
 }
 
-/** Applies an edit, a deletion or a clearing to the entries. */
+/** Applies an edit, a deletion or an operator's purge to the entries. */
 export function withChange(activity: Activity, line: ConversationLine): Activity {
   const [page] = applyChange([{ key: 0, lines: activity.lines }], line);
   // A changed line keeps its other fields.
@@ -124,7 +126,7 @@ export function mayAffectActivity(state: ChatState, line: ConversationLine, isPu
  */
 export function withMentionCounts(state: ChatState): ChatState {
   const { lines = [], downTo = 0 } = state.activity ?? {};
-  const shown = new Set(entriesOf(state));
+  const unmuted = new Set(entriesOf(state));
   const conversations = new Map(state.conversations);
   for (const key of new Set(lines.map(({ conversation }) => keyOf(conversation)))) {
     const target = conversations.get(key);
@@ -132,10 +134,10 @@ export function withMentionCounts(state: ChatState): ChatState {
     const unread = lines.filter(
       (line) => keyOf(line.conversation) === key && line.id > target.readUpTo && line.isComment !== true,
     );
-    const shownCount = unread.filter((line) => shown.has(line)).length;
-    const mentions = Math.min(shownCount, target.unread);
+    const unmutedCount = unread.filter((line) => unmuted.has(line)).length;
+    const mentions = Math.min(unmutedCount, target.unread);
     // The count may be lowered only if muted replies were left out, and the loaded entries reach back to the read mark.
-    const isTooHigh = shownCount < unread.length && downTo <= target.readUpTo + 1;
+    const isTooHigh = unmutedCount < unread.length && downTo <= target.readUpTo + 1;
     if (target.mentions < mentions || isTooHigh) conversations.set(key, { ...target, mentions });
   }
   return { ...state, conversations };

@@ -1,3 +1,9 @@
+/*
+ * The state of the chat page, and the pure functions that update it. A line is one item of a conversation's
+ * history, either a message or an event. Its `about` is the ID of the message that it replies to, edits or
+ * deletes.
+ */
+
 import type { Account } from '../../../client/requests.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { Person } from '../../../client/people.ts';
@@ -31,7 +37,10 @@ export type ConnectionState =
   | { readonly kind: 'alone' }
   /** A node is connected, but nothing can be saved for now. */
   | { readonly kind: 'held'; readonly node: string; readonly trouble: Trouble }
-  /** The client has stopped for good, because another tab has taken over this device, or the browser's storage does not work. */
+  /**
+   * The client has stopped permanently, because another tab has taken over its identity, or the browser's
+   * storage does not work.
+   */
   | { readonly kind: 'stopped'; readonly why: string };
 
 /** The user's position in a node's queue of password checks, and the estimated wait in seconds. */
@@ -153,12 +162,12 @@ export function withNewLine(
     isMine &&
     state.outgoing.some(({ to, text }) => text === line.text && keyOf(to) === keyOf(line.conversation));
   const early = isEarly ? new Set([...state.early, line.id]) : state.early;
-  const after = withRoomChange(state, line);
+  const next = withRoomChange(state, line);
   const found =
     state.found && applyChange([{ key: 0, lines: state.found }], line).flatMap(({ lines }) => lines);
   const quoted = withQuotesChanged(state.quoted, line);
   const isMention = isForMe(state, line);
-  return withConversation({ ...after, early, found, quoted }, line.conversation, (conversation) => {
+  return withConversation({ ...next, early, found, quoted }, line.conversation, (conversation) => {
     const unread = unreadAfter(conversation, line, { isMine, where });
     const mentions = conversation.mentions + (isMention && unread > conversation.unread ? 1 : 0);
     return { ...withLine(conversation, line), unread, mentions: Math.min(mentions, unread) };
@@ -199,18 +208,18 @@ export function withChats(state: ChatState, chats: readonly Chat[], stateAtReque
 }
 
 /** Merges the cluster's summary of a conversation into the local copy. Messages and read marks that arrived since the request take precedence. */
-function withChat(known: Conversation = newConversation(''), chat: Chat, me: string): Conversation {
+function withChat(local: Conversation = newConversation(''), chat: Chat, me: string): Conversation {
   // Reading resumes at the message that was marked as unread.
   if (chat.unreadFrom > 0) {
-    const { last, time } = known.last > chat.last ? known : chat;
-    const marked = { ...known, ...chat, last, time, readUpTo: chat.unreadFrom - 1 };
+    const { last, time } = local.last > chat.last ? local : chat;
+    const marked = { ...local, ...chat, last, time, readUpTo: chat.unreadFrom - 1 };
     return { ...marked, unread: Math.max(chat.unread, unreadIn(marked, me) ?? 0) };
   }
-  const readUpTo = Math.max(known.readUpTo, chat.readUpTo);
-  const receivedUpTo = Math.max(known.receivedUpTo, chat.receivedUpTo);
-  const isSummaryBehind = known.last > chat.last;
-  const { last, time } = isSummaryBehind ? known : chat;
-  const conversation: Conversation = { ...known, ...chat, last, time, readUpTo, receivedUpTo };
+  const readUpTo = Math.max(local.readUpTo, chat.readUpTo);
+  const receivedUpTo = Math.max(local.receivedUpTo, chat.receivedUpTo);
+  const isSummaryBehind = local.last > chat.last;
+  const { last, time } = isSummaryBehind ? local : chat;
+  const conversation: Conversation = { ...local, ...chat, last, time, readUpTo, receivedUpTo };
   if (!isSummaryBehind && readUpTo === chat.readUpTo)
     // The cluster's count is capped at `MAX_COUNTED`.
     return chat.unread < MAX_COUNTED
@@ -218,16 +227,16 @@ function withChat(known: Conversation = newConversation(''), chat: Chat, me: str
       : { ...conversation, unread: Math.max(chat.unread, unreadIn(conversation, me) ?? 0) };
   if (readUpTo >= last) return { ...conversation, unread: 0, mentions: 0 };
   // The summary is stale. Counts the loaded lines if all unread ones are there, and otherwise estimates the count.
-  const newLines = linesOf(known).filter(
+  const newLines = linesOf(local).filter(
     (line) => line.id > chat.last && isCountable(line) && keyOf(line.from) !== keyOf(me),
   );
   const hasReadFurther = readUpTo > chat.readUpTo;
-  const estimate = hasReadFurther ? known.unread : chat.unread + newLines.length;
+  const estimate = hasReadFurther ? local.unread : chat.unread + newLines.length;
   const unread = unreadIn(conversation, me) ?? estimate;
   return {
     ...conversation,
     unread,
-    mentions: Math.min(Math.max(known.mentions, hasReadFurther ? 0 : chat.mentions), unread),
+    mentions: Math.min(Math.max(local.mentions, hasReadFurther ? 0 : chat.mentions), unread),
   };
 }
 
@@ -301,8 +310,10 @@ export function withBlocked(state: ChatState, blocked: ChatState['blocked']): Ch
 
 /** Renames a room, and keeps everything that is loaded for it. */
 export function withRename(state: ChatState, from: string, to: string): ChatState {
-  const [conversations, rooms] = [new Map(state.conversations), new Map(state.rooms)];
-  const [conversation, room] = [conversations.get(keyOf(from)), rooms.get(keyOf(from))];
+  const conversations = new Map(state.conversations);
+  const rooms = new Map(state.rooms);
+  const conversation = conversations.get(keyOf(from));
+  const room = rooms.get(keyOf(from));
   if (conversation === undefined && room === undefined) return state;
   conversations.delete(keyOf(from));
   rooms.delete(keyOf(from));
@@ -327,7 +338,7 @@ function withRoomChange(state: ChatState, line: ConversationLine): ChatState {
   if (event?.kind === 'renamed') return withRename(state, event.from, event.to);
   const room = state.rooms.get(keyOf(conversation));
   if (room === undefined) return state;
-  const members = room.members + (kind === 'joined' ? 1 : kind === 'left' ? -1 : 0);
+  const members = room.members + Number(kind === 'joined') - Number(kind === 'left');
   const topic = kind === 'topic' ? text : room.topic;
   const isMine = keyOf(from) === keyOf(state.account?.name ?? '');
   const role = kind === 'joined' && isMine && room.role !== 'owner' ? 'member' : room.role;
@@ -429,9 +440,9 @@ export function unknownQuotes(
   return [...new Set(wanted.map(({ about }) => about))];
 }
 
-/** Applies an edit, a deletion or a purge to the quoted messages. */
+/** Applies an edit, a deletion or a purge (a line of the kind `clearing`) to the quoted messages. */
 function withQuotesChanged(quoted: ChatState['quoted'], line: ConversationLine): ChatState['quoted'] {
-  if (line.kind === 'clearing') return withoutCleared(quoted, line);
+  if (line.kind === 'clearing') return withoutPurged(quoted, line);
   const before = quoted.get(line.about);
   if (before === undefined || before === null || (line.kind !== 'edit' && line.kind !== 'deletion'))
     return quoted;
@@ -440,7 +451,7 @@ function withQuotesChanged(quoted: ChatState['quoted'], line: ConversationLine):
 }
 
 /** Sets purged quotes to null, so that their replies still appear as replies to an unavailable message. */
-const withoutCleared = (quoted: ChatState['quoted'], line: ConversationLine): ChatState['quoted'] =>
+const withoutPurged = (quoted: ChatState['quoted'], line: ConversationLine): ChatState['quoted'] =>
   new Map(
     Array.from(quoted, ([id, quote]) => [
       id,

@@ -1,3 +1,8 @@
+/*
+ * A conversation as the page knows it, and the URL hashes that lead to one. A line is one item of its
+ * history, either a message or an event. A line's `about` is the ID of the message that it replies to, or 0.
+ */
+
 import type { NotifyLevel } from '../../../client/rooms.ts';
 import type { Reaction } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
@@ -66,7 +71,10 @@ export const newConversation = (name: string): Conversation => ({
 
 export const isRoom = (name: string): boolean => name.startsWith('#');
 
-/** The other members of a group conversation; null for a room or direct messages. */
+/**
+ * Returns the other members of a group conversation, which the protocol calls `talk`. Returns null for a room
+ * or direct messages.
+ */
 export const groupMembersOf = ({ rooms }: Pick<ChatState, 'rooms'>, name: string): readonly string[] | null =>
   rooms.get(keyOf(name))?.talk ?? null;
 
@@ -115,7 +123,10 @@ export function listedConversations({ conversations, rooms }: ChatState): readon
   return [...all.values()].sort((a, b) => b.last - a.last || (keyOf(a.name) < keyOf(b.name) ? -1 : 1));
 }
 
-/** Whether a message mentions the account by its name or `@all`, answers one of its messages, or is known to be in one of its threads. */
+/**
+ * Whether a message mentions the account by its name or `@all`, replies to one of its messages, or is known
+ * to be in one of its threads.
+ */
 export function isForMe(state: ChatState, line: ConversationLine): boolean {
   const me = state.account?.name ?? '';
   if (!isText(line) || keyOf(line.from) === keyOf(me)) return false;
@@ -132,10 +143,10 @@ export function isForMe(state: ChatState, line: ConversationLine): boolean {
 /** Whether a reply is in a muted thread, as far as the loaded messages show. */
 export function isInMutedThread({ activity, quoted }: ChatState, { id, about }: ConversationLine): boolean {
   if (activity === null || activity.muted.length === 0) return false;
-  let first = activity.lines.find((line) => line.id === id)?.thread ?? about;
-  for (let parent = quoted.get(first); parent && parent.about > 0; parent = quoted.get(first))
-    first = parent.about;
-  return activity.muted.includes(first);
+  let rootId = activity.lines.find((line) => line.id === id)?.thread ?? about;
+  for (let parent = quoted.get(rootId); parent && parent.about > 0; parent = quoted.get(rootId))
+    rootId = parent.about;
+  return activity.muted.includes(rootId);
 }
 
 /** Whether this person has added the reaction. The user's own name is always first in `by`. */
@@ -155,8 +166,11 @@ export interface Route {
 const ADDRESS = /^#(.*?)(?:\/(\d{1,15}))?$/;
 /** A room, a person, or a deleted account (`ann~17`). */
 const CONVERSATION = /^#?[A-Za-z0-9_.-]{1,32}(?:~\d{1,15})?$/;
-const NOWHERE: Route = { conversation: null, line: null };
-/** The route that shows Activity instead of a conversation. It differs from `NOWHERE` only by identity. */
+const LIST_ROUTE: Route = { conversation: null, line: null };
+/**
+ * The route that shows Activity (the user's mentions and replies) instead of a conversation. It differs from
+ * `LIST_ROUTE` only by identity.
+ */
 export const ACTIVITY: Route = { conversation: null, line: null };
 /** The URL hash of Activity. It cannot collide with a conversation, because no name contains a slash. */
 export const ACTIVITY_ADDRESS = '#/activity';
@@ -181,13 +195,16 @@ export function parseRoute(hash: string): Route {
     if (CONVERSATION.test(conversation)) return { conversation, line };
     return /^#.|[^\0-~]/.test(conversation)
       ? { conversation: null, line, displayName: conversation }
-      : NOWHERE;
+      : LIST_ROUTE;
   } catch {
-    return NOWHERE;
+    return LIST_ROUTE;
   }
 }
 
-/** Refusals whose subject is an existing person or conversation. In others, it is what the user typed. */
+/**
+ * The refusal reasons whose subject is an existing person or conversation. In others, the subject is text
+ * that the user typed.
+ */
 const HAS_NAMED_SUBJECT =
   /^(no-(member|place|conversation)|not-(a-member|invited|the-owner|an-operator)|member-already|blocked-by|owns-the-room|banned-(there|from)|room-full|too-many-hooks|operators-write|nobody-writes|only-posts|unread-by|mailbox-full|in-too-many-talks)$/;
 

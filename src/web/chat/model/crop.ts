@@ -1,3 +1,5 @@
+/* The geometry of cropping a profile picture to a square. */
+
 export interface Size {
   readonly width: number;
   readonly height: number;
@@ -19,6 +21,7 @@ export const MAX_ZOOM = 4;
 
 export const largestCrop = ({ width, height }: Size): Crop => ({ x: width / 2, y: height / 2, zoom: 1 });
 
+/** Returns the side length of the cropped square, in pixels. */
 export const sideOf = ({ zoom }: Crop, { width, height }: Size): number => Math.min(width, height) / zoom;
 
 /** Moves a square by fractions of its side, and keeps it within the picture. */

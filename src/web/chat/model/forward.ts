@@ -1,3 +1,5 @@
+/* Builds the text with which a message is forwarded, or saved to the user's notes. */
+
 import { addressOf, filesIn } from '../../../chat/text/file-address.ts';
 import { splitProse } from '../../../chat/text/mentions.ts';
 import { ME } from '../../../chat/text/markup.ts';
@@ -19,13 +21,16 @@ export const MAX_COMMENT = 500;
 
 const DATE_FORMAT = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
 
-/** Inserts an invisible word joiner after each `@` outside code and URLs, so that a quoted mention does not notify anybody again. */
+/**
+ * Inserts an invisible word joiner after each `@`, so that a quoted mention does not notify anybody again.
+ * Skips code and URLs, which `splitProse` puts at odd indexes.
+ */
 const withoutMentions = (text: string): string =>
   splitProse(text)
     .map((part, at) => (at % 2 === 1 ? part : part.replaceAll(/(?<![\w.-])@(?=\w)/g, '@\u2060')))
     .join('');
 
-const bytesOf = (text: string): number => new TextEncoder().encode(escapeText(text)).length;
+const encodedBytes = (text: string): number => new TextEncoder().encode(escapeText(text)).length;
 
 /** Formats a text as a block quote, and shortens it until it fits into `maxBytes`. */
 function quoteOf(text: string, maxBytes: number): string {
@@ -34,7 +39,7 @@ function quoteOf(text: string, maxBytes: number): string {
     const start = text.slice(0, maxLength).replace(/\p{Cs}$/u, '');
     const lines = (maxLength < text.length ? `${start} …` : text).split('\n');
     const quote = withoutMentions(lines.map((line) => `> ${line}`).join('\n'));
-    if (bytesOf(quote) <= maxBytes) return quote;
+    if (encodedBytes(quote) <= maxBytes) return quote;
   }
 }
 
@@ -50,17 +55,19 @@ export function forwardedText(
   const { caption } = filesIn(line.text);
   const author = shownName(state.people, line.from);
   // The page does not recognize quoted mentions, so it would show their account names.
-  const named = withMentions(caption, (name) =>
+  const withDisplayNames = withMentions(caption, (name) =>
     state.people.has(name) ? `@${shownName(state.people, name)}` : undefined,
   );
-  const body = named.startsWith(ME) ? `${author} ${named.slice(ME.length)}` : named;
+  const body = withDisplayNames.startsWith(ME)
+    ? `${author} ${withDisplayNames.slice(ME.length)}`
+    : withDisplayNames;
   const room =
     groupMembersOf(state, line.conversation) === null ? state.rooms.get(keyOf(line.conversation)) : undefined;
-  const isNamed = room?.entry === 'open' || keyOf(to) === keyOf(state.account?.name ?? '');
-  const where = room !== undefined && isNamed ? ` · ${room.name}` : '';
-  const source = `**${author}**${where} · [${DATE_FORMAT.format(new Date(line.time))}](${origin}${messageAddress(line.id)})`;
+  const mayNameRoom = room?.entry === 'open' || keyOf(to) === keyOf(state.account?.name ?? '');
+  const roomSuffix = room !== undefined && mayNameRoom ? ` · ${room.name}` : '';
+  const source = `**${author}**${roomSuffix} · [${DATE_FORMAT.format(new Date(line.time))}](${origin}${messageAddress(line.id)})`;
   const [files = ''] = fileAddresses(state, line, origin);
-  const maxBytes = Math.min(MAX_QUOTE_BYTES, MAX_TEXT_BYTES - bytesOf(comment + files));
+  const maxBytes = Math.min(MAX_QUOTE_BYTES, MAX_TEXT_BYTES - encodedBytes(comment + files));
   const quote = quoteOf(body === '' ? source : `${source}\n${body}`, maxBytes);
   const text = comment === '' ? quote : `${comment}\n${quote}`;
   return files === '' ? text : `${text} ${files}`;
@@ -84,7 +91,7 @@ function fileAddresses(state: ChatState, line: ConversationLine, origin: string)
   for (const file of [line, ...furtherFiles(state, line)].flatMap(({ text }) => filesIn(text).files)) {
     const address = addressOf(file);
     const last = groups.at(-1);
-    if (last && bytesOf([...last, address].join(` ${origin}`)) < MAX_ADDRESSES_BYTES) last.push(address);
+    if (last && encodedBytes([...last, address].join(` ${origin}`)) < MAX_ADDRESSES_BYTES) last.push(address);
     else groups.push([address]);
   }
   return groups.map((all) => all.map((one, at) => (at < all.length - 1 ? origin + one : one)).join(' '));

@@ -1,3 +1,8 @@
+/*
+ * Pure functions that maintain the loaded history of a conversation, which is stored in pages of lines. A
+ * line is a message or an event. Its `about` is the ID of the message that it replies to, edits or deletes.
+ */
+
 import { clearingIn, isCleared, type ConversationLine } from '../../../client/server-line.ts';
 import { isCountable, isText, keyOf, linesOf, marksAllRead, type Conversation } from './conversation.ts';
 
@@ -50,9 +55,11 @@ export function unreadLines(conversation: Conversation, me: string): readonly Co
 export const unreadIn = (conversation: Conversation, me: string): number | null =>
   unreadLines(conversation, me)?.length ?? null;
 
-/** How many unread messages are among those that the account is notified of. */
-export const notifiedCount = ({ notify, unread, mentions }: Conversation): number =>
-  notify === 'all' ? unread : notify === 'mentions' ? mentions : 0;
+/** Returns how many unread messages the conversation's notification level covers. */
+export function notifiedCount({ notify, unread, mentions }: Conversation): number {
+  if (notify === 'all') return unread;
+  return notify === 'mentions' ? mentions : 0;
+}
 
 /** Discards the loaded lines after some were missed, so that they are loaded again. */
 export const withGap = (conversation: Conversation): Conversation => ({
@@ -119,13 +126,17 @@ export function withNewer(conversation: Conversation, { lines, beyond }: History
 const pagesAfter = (pages: readonly Page[], last: number): readonly Page[] =>
   pages.flatMap((page) => {
     const lines = page.lines.filter(({ id }) => id > last);
-    const [first] = lines;
-    return lines.length === page.lines.length ? page : first === undefined ? [] : { key: first.id, lines };
+    if (lines.length === page.lines.length) return page;
+    return lines[0] === undefined ? [] : { key: lines[0].id, lines };
   });
 
-/** Concatenates two ranges. If the border splits a message, its further files move to the page of its first line. */
+/**
+ * Concatenates two ranges. A message with several files has one line for each. If the border splits such a
+ * message, its later lines move to the page of its first line.
+ */
 function concatPages(older: readonly Page[], newer: readonly Page[]): readonly Page[] {
-  const [last, lines = []] = [older.at(-1), newer[0]?.lines];
+  const last = older.at(-1);
+  const lines = newer[0]?.lines ?? [];
   const end = lines.findIndex(({ isContinued }) => isContinued !== true);
   const further = end === -1 ? lines : lines.slice(0, end);
   if (last === undefined || further.length === 0) return [...older, ...newer];
@@ -148,8 +159,8 @@ const maySplit = (length: number, line: ConversationLine | undefined): boolean =
   line?.isContinued !== true && length >= (line?.file?.caption === '' ? 2 : 1) * LINES_PER_PAGE;
 
 /** Whether a line is shown as a row. Edits, deletions and unknown kinds are not. */
-export const hasRow = ({ kind }: Pick<ConversationLine, 'kind'>): boolean => ROWS.has(kind);
-const ROWS: ReadonlySet<string> = new Set([
+export const hasRow = ({ kind }: Pick<ConversationLine, 'kind'>): boolean => KINDS_WITH_ROW.has(kind);
+const KINDS_WITH_ROW: ReadonlySet<string> = new Set([
   'text',
   'notice',
   'edited',
@@ -192,7 +203,8 @@ export function applyChange(pages: readonly Page[], change: ConversationLine): r
       const lines = page.lines.filter(
         (line) => keyOf(line.conversation) !== keyOf(conversation) || !isCleared(clearing, line),
       );
-      return lines.length === page.lines.length ? page : lines.length === 0 ? [] : { ...page, lines };
+      if (lines.length === page.lines.length) return page;
+      return lines.length === 0 ? [] : { ...page, lines };
     });
   if (kind !== 'edit' && kind !== 'deletion') return pages;
   const index = pages.findLastIndex(({ lines }) => lines.some(({ id }) => id === about));
@@ -249,8 +261,9 @@ export const isReply = (line: ConversationLine): boolean =>
 export type ReplySummaries = ReadonlyMap<number, ReplySummary>;
 
 /**
- * Summarizes the direct and indirect replies among the loaded lines. Omits a single reply directly below its message, even one with several pictures,
- * because it is visible anyway. A comment is never visible there.
+ * Summarizes the direct and indirect replies among the loaded lines. Omits a single reply directly below its
+ * message, even one with several pictures, because it is visible anyway. That does not apply to a comment,
+ * which appears only in its thread.
  */
 export function summarizeReplies(pages: readonly Page[]): ReplySummaries {
   const rootById = new Map<number, number>();

@@ -15,7 +15,7 @@ export interface AmbiguousName {
   readonly candidates: readonly string[];
 }
 
-/** A room's address or an account's name, and the text that follows it. */
+/** The name of a room or account, and the text that follows it. */
 interface LeadingName {
   readonly kind: 'name';
   readonly name: string;
@@ -30,7 +30,10 @@ export function nameIn(word: string): string | null {
   return nameFault(word.replace(/^[@#]/, '')) === null ? word.replace(/^@/, '') : null;
 }
 
-/** Finds the rooms or people that these words name. An address takes precedence over a display name. */
+/**
+ * Finds the rooms or people that these words name. A room's or account's own name takes precedence over a
+ * display name.
+ */
 function matches(known: KnownNames, words: string): readonly string[] {
   if (isRoom(words)) return [findRoomByName(known, words) ?? []].flat();
   const typed = words.replace(/^@/, '').replaceAll(/ +/g, ' ');
@@ -59,7 +62,8 @@ export function readLeadingName(text: string, known: KnownNames): LeadingName | 
     const candidates = [...ends.keys()].map((name) => (isRoom(name) ? name : `@${name}`));
     return { kind: 'ambiguous', typed: text.slice(0, Math.max(...ends.values())), candidates };
   }
-  const [first = ''] = text.split(/\s/, 1);
-  const [[name, end] = [nameIn(first), first.length]] = ends;
+  // If no known name matches, the first word is taken as the name.
+  const [firstWord = ''] = text.split(/\s/, 1);
+  const [name, end] = [...ends][0] ?? [nameIn(firstWord), firstWord.length];
   return name === null ? null : { kind: 'name', name, rest: text.slice(end).trim() };
 }

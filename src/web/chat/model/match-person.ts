@@ -14,12 +14,12 @@ export function matchPerson(people: readonly Mentionable[], typed: string): Pers
   const account = people.find(({ name }) => name.toLowerCase() === typedAccount);
   if (account !== undefined) return { kind: 'one', name: account.name };
   // Tries an exact match first, then one without accents, which people often omit.
-  for (const letters of [(name: string) => name.normalize('NFC').toLowerCase(), folded]) {
-    const named = people.filter(
-      ({ displayName }) => displayName !== '' && letters(displayName) === letters(wanted),
+  for (const normalize of [(name: string) => name.normalize('NFC').toLowerCase(), folded]) {
+    const matches = people.filter(
+      ({ displayName }) => displayName !== '' && normalize(displayName) === normalize(wanted),
     );
-    const [first, second] = named;
-    if (second !== undefined) return { kind: 'several', names: named.map(({ name }) => name) };
+    const [first, second] = matches;
+    if (second !== undefined) return { kind: 'several', names: matches.map(({ name }) => name) };
     if (first !== undefined) return { kind: 'one', name: first.name };
   }
   return { kind: 'nobody' };

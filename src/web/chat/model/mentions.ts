@@ -3,7 +3,10 @@ import { keyOf } from './conversation.ts';
 
 const MENTION = /(?<![\w.-])@(\w(?:[\w.-]*\w)?)/g;
 
-/** Replaces mentions outside code and URLs. `replace` gets the name in lower case, and returns undefined to leave the mention unchanged. */
+/**
+ * Replaces mentions outside code and URLs, which `splitProse` puts at odd indexes. `replace` gets the name in
+ * lower case, and returns undefined to leave the mention unchanged.
+ */
 export const withMentions = (text: string, replace: (name: string) => string | undefined): string =>
   (text.includes('@') ? splitProse(text) : [text])
     .map((part, at) =>

@@ -13,8 +13,8 @@ export const displayName = (people: ChatState['people'], name: string): string =
   people.get(keyOf(name))?.displayName || name;
 
 /**
- * A person's name for places that do not also show the account name. A display name in a non-Latin script is followed by the account name, because
- * it may imitate another person's.
+ * Returns a person's name for views that do not also show the account name. A display name in a non-Latin
+ * script is followed by the account name, because it may imitate another person's.
  */
 export function shownName(people: ChatState['people'], name: string): string {
   const shown = displayName(people, name);
@@ -71,9 +71,10 @@ export function findNames<Person extends Mentionable>(
   const ranked = people.flatMap((person) => {
     const names = [person.name, person.displayName].map(folded);
     if (!names.some((name) => name.includes(word))) return [];
-    const begins = names.some((name) => name.split(/[\s_.-]/).some((part) => part.startsWith(word)));
+    const startsAWord = names.some((name) => name.split(/[\s_.-]/).some((part) => part.startsWith(word)));
     if (word !== '' && names.includes(word)) return [{ person, rank: -1 }];
-    return [{ person, rank: names.some((name) => name.startsWith(word)) ? 0 : begins ? 1 : 2 }];
+    if (names.some((name) => name.startsWith(word))) return [{ person, rank: 0 }];
+    return [{ person, rank: startsAWord ? 1 : 2 }];
   });
   return ranked
     .sort((a, b) => a.rank - b.rank)
@@ -96,10 +97,10 @@ export function deriveAccountName(typed: string): AccountNames {
   if (name === '' || nameFault(name) === null) return { account: name, displayName: '' };
   const plain = folded(name);
   // A name in two scripts would lose half of its letters.
-  const isOther = /[^\p{Script=Latin}\p{N}\p{P}\p{S}\s]/u.test(plain);
+  const hasOtherScript = /[^\p{Script=Latin}\p{N}\p{P}\p{S}\s]/u.test(plain);
   const [account = ''] = /\w(?:.*\w)?/.exec(plain.replaceAll(/[^a-z0-9_-]+/g, '.')) ?? [];
   return {
-    account: isOther ? '' : account.slice(0, MAX_CHARACTERS),
+    account: hasOtherScript ? '' : account.slice(0, MAX_CHARACTERS),
     displayName: name.replaceAll('|', ' '),
   };
 }

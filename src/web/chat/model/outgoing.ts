@@ -1,10 +1,15 @@
+/* Converts between the user's unconfirmed messages and the protocol lines that send them. */
+
 import { refusalSentence } from './conversation.ts';
 import { escapeText, decodeDeviceText } from '../../../chat/text/visible-text.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
 import type { SavedState } from '../../../client/saved-state.ts';
 import { say } from '../i18n/say.ts';
 
-/** A text that the cluster has not confirmed yet. */
+/**
+ * A message or an edit that the cluster has not confirmed yet. Refused ones are stored in the browser with
+ * these field names.
+ */
 export interface Outgoing {
   readonly to: string;
   readonly text: string;
@@ -26,19 +31,23 @@ export type ConversationsById = Readonly<Record<number, string>>;
 
 /** Builds the protocol line that sends a text. Command `3` sends a plain message. */
 export function formatSendLine({ to, text, about, changes, isComment }: Outgoing): string {
-  const reply = `${isComment === true ? 'comment' : 'reply'}|${about}`;
-  const fields = changes !== undefined ? `edit|${changes}` : about > 0 ? reply : `3|${to}`;
-  return `${fields}|${escapeText(text)}`;
+  if (changes !== undefined) return `edit|${changes}|${escapeText(text)}`;
+  if (about > 0) return `${isComment === true ? 'comment' : 'reply'}|${about}|${escapeText(text)}`;
+  return `3|${to}|${escapeText(text)}`;
 }
 
-const SENDS = /^(3|reply|comment|edit|files?|answer)\|(?:(reply|comment)=)?([^|]*)\|(.*)$/s;
+/**
+ * Matches a line that sends a message. The groups are the command, the kind of reply (only after `files`),
+ * the target, and the rest.
+ */
+const SEND_LINE = /^(3|reply|comment|edit|files?|answer)\|(?:(reply|comment)=)?([^|]*)\|(.*)$/s;
 
 /** Whether a command line sends files. */
 export const sendsFiles = (line: string): boolean => /^(?:files?|answer)\|/.test(line);
 
 /** Parses a command line back into the message that it sends; undefined if it sends none. A file's text is its caption, which may be empty. */
 export function readSendLine(line: string, conversationById: ConversationsById): Outgoing | undefined {
-  const [, command, kind = command, target = '', rest = ''] = SENDS.exec(line) ?? [];
+  const [, command, kind = command, target = '', rest = ''] = SEND_LINE.exec(line) ?? [];
   if (command === undefined) return undefined;
   const text = decodeDeviceText(sendsFiles(line) ? rest.slice(rest.indexOf('|') + 1) : rest);
   if (kind === '3' || kind === 'file' || kind === 'files') return { to: target, text, about: 0 };

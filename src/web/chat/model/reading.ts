@@ -1,3 +1,8 @@
+/*
+ * Decides which messages count as read. A conversation's read mark (`readUpTo`) is the ID of the last line
+ * that the user has read.
+ */
+
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { firstId } from './history.ts';
 import { MAX_COUNTED, isCountable, keyOf, linesOf, marksAllRead, type Conversation } from './conversation.ts';
@@ -19,8 +24,8 @@ export const NOTHING_VISIBLE: VisibleRange = { first: Infinity, last: 0, from: I
 
 /** The last line that counts as read: the read mark, or the account's last message in the conversation. */
 export function lastReadId(conversation: Conversation, me: string): number {
-  const mine = linesOf(conversation).findLast((line) => marksAllRead(conversation, line, me));
-  return Math.max(conversation.readUpTo, mine?.id ?? 0);
+  const ownMessage = linesOf(conversation).findLast((line) => marksAllRead(conversation, line, me));
+  return Math.max(conversation.readUpTo, ownMessage?.id ?? 0);
 }
 
 /** Returns the loaded messages from other users after this ID. While an excerpt of older history is shown, only that is searched. */
@@ -32,11 +37,11 @@ export const textsAfter = (conversation: Conversation, id: number, me: string): 
 /** Whether an unread message may lie before this line. The read mark must not pass over it. */
 export function hasUnreadBefore(conversation: Conversation, id: number, me: string): boolean {
   const { pages, older } = conversation.excerpt ?? conversation;
-  const mark = lastReadId(conversation, me);
+  const lastRead = lastReadId(conversation, me);
   const oldest = firstId(pages) ?? Infinity;
-  const unread = textsAfter(conversation, mark, me);
+  const unread = textsAfter(conversation, lastRead, me);
   if (id < oldest || (unread[0]?.id ?? Infinity) < id) return true;
-  if (older === 'nothing' || oldest <= mark) return false;
+  if (older === 'nothing' || oldest <= lastRead) return false;
   // The line at the read mark is not loaded, so unread messages may precede the loaded ones. The cluster's unread count rules that out only if it is
   // exact, and no higher than the loaded count.
   const isCounted = conversation.excerpt === null && older === 'more' && conversation.unread < MAX_COUNTED;

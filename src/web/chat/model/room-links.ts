@@ -1,7 +1,7 @@
 import type { Markup } from '../../../chat/text/marks.ts';
 import type { Room } from '../../../client/rooms.ts';
 
-const SPECIAL = /[\\^$.*+?()[\]{}|/]/g;
+const REGEX_SPECIALS = /[\\^$.*+?()[\]{}|/]/g;
 
 /** Turns the display names of rooms in parsed text into room links. */
 export type RoomLinker = (parts: readonly Markup[]) => readonly Markup[];
@@ -16,7 +16,7 @@ export function roomLinker(rooms: Iterable<Pick<Room, 'name' | 'displayName'>>):
   const exact = new Map(titles.map(({ name, displayName }) => [`#${displayName}`, name]));
   const anyCase = new Map([...exact].map(([title, name]) => [title.toLowerCase(), name]));
   const longestFirst = [...exact.keys()].sort((a, b) => b.length - a.length);
-  const choices = longestFirst.map((title) => title.replaceAll(SPECIAL, '\\$&')).join('|');
+  const choices = longestFirst.map((title) => title.replaceAll(REGEX_SPECIALS, '\\$&')).join('|');
   // Chinese and Japanese have no spaces, so only a letter of an alphabet continues a word.
   const continuesWord = String.raw`[.-]?[\w\p{M}\p{sc=Latin}\p{sc=Cyrillic}\p{sc=Greek}]`;
   const pattern = new RegExp(
@@ -24,15 +24,11 @@ export function roomLinker(rooms: Iterable<Pick<Room, 'name' | 'displayName'>>):
     'iu',
   );
   const split = (text: string): Markup[] =>
-    text
-      .split(pattern)
-      .flatMap((piece, at): Markup | [] =>
-        at % 2 === 1
-          ? { type: 'room', name: exact.get(piece) ?? anyCase.get(piece.toLowerCase()) ?? piece }
-          : piece === ''
-            ? []
-            : { type: 'words', text: piece },
-      );
+    text.split(pattern).flatMap((piece, at): Markup | [] => {
+      // `split` puts the matches at odd indexes.
+      if (at % 2 === 0) return piece === '' ? [] : { type: 'words', text: piece };
+      return { type: 'room', name: exact.get(piece) ?? anyCase.get(piece.toLowerCase()) ?? piece };
+    });
   return (parts) => {
     const linked: (readonly Markup[])[] = [];
     let text = '';

@@ -1,10 +1,15 @@
+/*
+ * Converts typed text to room names. A room has a restricted ASCII name, and may also have a free-form
+ * display name.
+ */
+
 import { folded } from '../../../chat/text/search-terms.ts';
 import { nameFault, normalText } from '../../../chat/text/visible-text.ts';
 import { language } from '../i18n/say.ts';
 import type { ChatState } from './chat-state.ts';
 import { keyOf } from './conversation.ts';
 
-/** A typed room name as nodes store it, without the `#`. */
+/** Normalizes a typed room name as nodes do, and removes the `#`. */
 export const typedName = (typed: string): string => normalText(typed.replace(/^[\s#]+/, ''));
 
 /** Finds a room by its name or display name, with or without the `#`. @returns its name. */

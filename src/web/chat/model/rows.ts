@@ -1,4 +1,7 @@
-/* Which lines of a conversation are shown, and which of them are shown as one message. */
+/*
+ * Decides which lines of a conversation (messages and events) are shown, and which of them are shown
+ * together. A line's `about` is the ID of the message that it replies to, or 0.
+ */
 
 import { fileIn } from '../../../chat/text/file-address.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
@@ -12,7 +15,10 @@ const ONE_MESSAGE_MS = 10_000;
 /** Members can see for this long that an operator deleted a message. */
 const REMOVAL_SHOWN_MS = 86_400_000;
 
-/** Whether a line is shown in a list that it belongs to. A deleted message disappears, unless it starts a thread, or it is recent and an operator deleted it. */
+/**
+ * Whether a line is shown. A deleted message disappears, unless it starts a thread, or an operator deleted it
+ * recently. The `text` of a deleted line is that operator's name, or empty.
+ */
 export const isLineShown = (
   { id, kind, text, time, isContinued }: ConversationLine,
   replies: ReplySummaries,
@@ -45,7 +51,7 @@ export interface WholeMessage extends ConversationLine {
   readonly further?: readonly ConversationLine[];
 }
 
-/** Folds each line with the flag `continued` into the line before it. */
+/** Folds each line that has `isContinued` set into the message before it. */
 function wholeMessages(lines: readonly ConversationLine[]): readonly WholeMessage[] {
   const messages: WholeMessage[] = [];
   for (const line of lines) {
@@ -67,18 +73,24 @@ function wholeMessages(lines: readonly ConversationLine[]): readonly WholeMessag
 export const captionOf = (lines: readonly ConversationLine[]): string =>
   lines.flatMap(({ text }) => (fileIn(text)?.caption ?? text) || []).join('\n');
 
-/** One message, or several files that one person sent separately. The caption of the first is for all of them. */
+/**
+ * The messages of one row: a single message, or several files that one person sent separately. The caption of
+ * the first applies to all of them.
+ */
 export type Run = readonly [WholeMessage, ...WholeMessage[]];
 
-/** Groups files that were sent together without the flag `continued`, even if others wrote in between, and pictures that one person sent in a row. */
+/**
+ * Groups lines into rows. A row combines pictures that one person sent one after another. It also combines
+ * files that were sent together without `isContinued`, even if others wrote in between.
+ */
 export function runsOf(lines: readonly ConversationLine[], firstUnread: number): readonly Run[] {
   const runs: [WholeMessage, ...WholeMessage[]][] = [];
   const lastRunOf = new Map<string, (typeof runs)[number]>();
   for (const line of wholeMessages(lines)) {
     if (line.id === firstUnread) lastRunOf.clear();
-    const own = lastRunOf.get(keyOf(line.from));
-    const last = own?.at(-1);
-    if (last !== undefined && continues(last, line, own === runs.at(-1))) own?.push(line);
+    const authorsRun = lastRunOf.get(keyOf(line.from));
+    const last = authorsRun?.at(-1);
+    if (last !== undefined && belongsToRun(last, line, authorsRun === runs.at(-1))) authorsRun?.push(line);
     else {
       const run: (typeof runs)[number] = [line];
       runs.push(run);
@@ -89,7 +101,7 @@ export function runsOf(lines: readonly ConversationLine[], firstUnread: number):
 }
 
 /** Whether `line` is a file without a caption that belongs in one run with `last`, the same author's previous message. */
-function continues(last: WholeMessage, line: WholeMessage, isAdjacent: boolean): boolean {
+function belongsToRun(last: WholeMessage, line: WholeMessage, isAdjacent: boolean): boolean {
   if (last.further !== undefined || line.further !== undefined) return false;
   if (!isText(last) || !isText(line) || last.file === undefined || line.file?.caption !== '') return false;
   // A forwarded message with several files has its own grid.

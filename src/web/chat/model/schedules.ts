@@ -1,3 +1,5 @@
+/* State that depends on the clock: paused notifications, and user statuses that expire. */
+
 import { endOfQuietHours } from '../../../chat/text/quiet-hours.ts';
 import { isQuiet, type ChatState } from './chat-state.ts';
 
@@ -5,19 +7,19 @@ import { isQuiet, type ChatState } from './chat-state.ts';
 export const isSilenced = (state: Pick<ChatState, 'quietUntil' | 'quietHours'>): boolean =>
   isQuiet(state) || endOfQuietHours(state.quietHours, Date.now()) > 0;
 
-const endOf = ({ statusUntil }: { readonly statusUntil?: string }): number =>
+const statusEndMs = ({ statusUntil }: { readonly statusUntil?: string }): number =>
   Date.parse(statusUntil ?? '') || Infinity;
 
 /** When the next status ends; `Infinity` if none does. */
 export const nextStatusEnd = (people: ChatState['people']): number =>
-  [...people.values()].reduce((first, person) => Math.min(first, endOf(person)), Infinity);
+  [...people.values()].reduce((first, person) => Math.min(first, statusEndMs(person)), Infinity);
 
 /** Clears the statuses that have expired. The node sends no notice for that. */
 export function withoutEndedStatuses(state: ChatState, nowMs: number): ChatState {
   const people = new Map(state.people);
   for (const [key, person] of people) {
     const { statusUntil: _, ...rest } = person;
-    if (endOf(person) <= nowMs) people.set(key, { ...rest, status: '' });
+    if (statusEndMs(person) <= nowMs) people.set(key, { ...rest, status: '' });
   }
   return { ...state, people };
 }

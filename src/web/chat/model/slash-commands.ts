@@ -1,3 +1,5 @@
+/* Parses slash commands, such as `/join #lobby`, into effects that the composer carries out. */
+
 import { ME } from '../../../chat/text/markup.ts';
 import { emptyState } from './chat-state.ts';
 import { isRoom } from './conversation.ts';
@@ -34,7 +36,10 @@ const send = (...lines: readonly string[]): Effect => ({ kind: 'send', lines });
 /** Collapses whitespace, because a line break would end the protocol line. */
 const inOneLine = (text: string): string => text.replaceAll(/\s+/g, ' ');
 
-/** One protocol line for each person in `@ann, Ben Okafor`. */
+/**
+ * Creates the parser for a command that takes people, as in `@ann, Ben Okafor`. It produces one protocol line
+ * for each person.
+ */
 const forPeople =
   (command: string): SlashCommand['read'] =>
   (typed, room, known) => {
@@ -45,17 +50,17 @@ const forPeople =
         if (person?.kind !== 'name') return person;
         if (isRoom(person.name) || lines.length === MAX_NAMES) return null;
         lines.push(`${command}|${room}|${person.name}`);
-        ({ rest } = person);
+        rest = person.rest;
       }
     return lines.length === 0 ? null : send(...lines);
   };
 
-function join(rest: string, _: string, known: KnownNames): Effect | null {
+function parseJoin(rest: string, _: string, known: KnownNames): Effect | null {
   const room = findRoomByName(known, rest) ?? nameIn(isRoom(rest) ? rest : `#${rest}`);
   return room === null ? null : { kind: 'send', lines: [`join|${room}`], open: room };
 }
 
-function message(rest: string, _: string, known: KnownNames): Effect | AmbiguousName | null {
+function parseMessage(rest: string, _: string, known: KnownNames): Effect | AmbiguousName | null {
   const to = readLeadingName(rest, known);
   return to?.kind === 'name' ? { kind: 'message', to: to.name, text: to.rest } : to;
 }
@@ -76,15 +81,15 @@ const withoutArguments = (rest: string, effect: Effect): Effect | null => (rest 
 export const SLASH_COMMANDS = [
   { names: ['me'], help: 'slashMe', read: (rest) => (rest === '' ? null : { kind: 'post', text: ME + rest }) },
   { names: ['shrug'], help: 'slashShrug', read: (rest) => ({ kind: 'post', text: `${rest} ${SHRUG}`.trim() }) },
-  { names: ['msg', 'dm', 'query', 'open'], help: 'slashMsg', nameWords: 1, read: message },
+  { names: ['msg', 'dm', 'query', 'open'], help: 'slashMsg', nameWords: 1, read: parseMessage },
   { names: ['search'], help: 'slashSearch', read: (rest) => ({ kind: 'search', words: inOneLine(rest) }) },
-  { names: ['join', 'j'], help: 'slashJoin', read: join },
+  { names: ['join', 'j'], help: 'slashJoin', read: parseJoin },
   { names: ['leave', 'part'], help: 'slashLeave', needsRoom: true, read: (rest) => withoutArguments(rest, { kind: 'leave' }) },
   { names: ['invite'], help: 'slashInvite', needsRoom: true, nameWords: MAX_NAMES, read: forPeople('invite') },
   { names: ['remove', 'kick'], help: 'slashRemove', needsRoom: true, nameWords: MAX_NAMES, read: forPeople('remove') },
   { names: ['topic'], help: 'slashTopic', needsRoom: true, read: (rest, room) => (rest === '' ? null : send(`topic|${room}|${inOneLine(rest)}`)) },
-  { names: ['mute'], help: 'slashMute', read: (rest, here) => withoutArguments(rest, send(`notify|${here}|none`)) },
-  { names: ['unmute'], help: 'slashUnmute', read: (rest, here) => withoutArguments(rest, send(`notify|${here}|${isRoom(here) ? 'mentions' : 'all'}`)) },
+  { names: ['mute'], help: 'slashMute', read: (rest, conversation) => withoutArguments(rest, send(`notify|${conversation}|none`)) },
+  { names: ['unmute'], help: 'slashUnmute', read: (rest, conversation) => withoutArguments(rest, send(`notify|${conversation}|${isRoom(conversation) ? 'mentions' : 'all'}`)) },
   { names: ['status'], help: 'slashStatus', read: (rest) => send(`profile|status|${inOneLine(rest)}`) },
   { names: ['away'], help: 'slashAway', read: (rest) => (rest === '' ? null : send(`profile|away|${inOneLine(rest)}`)) },
   { names: ['back', 'active'], help: 'slashBack', read: (rest) => withoutArguments(rest, send('profile|away|')) },

@@ -1,3 +1,8 @@
+/*
+ * Activity is the user's list of mentions, and of replies in their threads. A comment is a reply that appears
+ * only in its thread.
+ */
+
 import { Fragment, type JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { mentions } from '../../../chat/text/mentions.ts';
@@ -72,7 +77,10 @@ export function ActivityView({ state, session }: ActivityViewProps): JSX.Element
     const sorted = lines.toSorted((a, b) => Date.parse(b.time) - Date.parse(a.time) || b.id - a.id);
     return groupsOf(sorted, isThreads ? null : me);
   }, [isThreads, threads.lines, activity?.lines, activity?.muted, me]);
-  /** The message that a row quotes: the first of a thread, or the one that a mention answers. */
+  /**
+   * Returns the message that a row quotes, which is the first of a thread, or the one that a mention replies
+   * to.
+   */
   const quoteOf = ({ kind, newest }: Group): ConversationLine | null | undefined => {
     const id = kind === 'replies' ? newest.thread : newest.about;
     return state.quoted.get(id) ?? threads.lines.find((line) => line.id === id);
@@ -187,12 +195,20 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
     });
   const writers = [...new Set(lines.map((line) => line.from).toReversed())].filter((name) => !isMe(name));
   const hasOneAuthor = lines.every((line) => line.from === from);
-  const others = writers.length - MAX_NAMED;
+  const unnamedCount = writers.length - MAX_NAMED;
   const names = writers.slice(0, MAX_NAMED).map(shown);
   const name = (
-    <span class="name">{formatList(others > 0 ? [...names, say('others', { n: others })] : names)}</span>
+    <span class="name">
+      {formatList(unnamedCount > 0 ? [...names, say('others', { n: unnamedCount })] : names)}
+    </span>
   );
   const room = conversationName(state, conversation);
+  const headline = () => {
+    if (kind === 'mention')
+      return sayWith(mentions(text, me, { all: false }) ? 'mentionedYou' : 'mentionedAll', { name, room });
+    if (writers.length === 0) return say('youRepliedIn', { room });
+    return sayWith('repliedIn', { n: writers.length, name, room });
+  };
   const open = (event: MouseEvent): void => {
     session.activity.markRead(isInRow);
     if (thread === 0 || event.ctrlKey || event.metaKey || event.shiftKey) return;
@@ -203,13 +219,7 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
     <a class={`entry ${isNew ? 'unread' : ''}`} href={`./${lineAddress(conversation, id)}`} onClick={open}>
       <Avatar name={from} shown={shown(from)} />
       <span class="about">
-        <span class="soft">
-          {kind === 'mention'
-            ? sayWith(mentions(text, me, { all: false }) ? 'mentionedYou' : 'mentionedAll', { name, room })
-            : writers.length === 0
-              ? say('youRepliedIn', { room })
-              : sayWith('repliedIn', { n: writers.length, name, room })}
-        </span>
+        <span class="soft">{headline()}</span>
         {thread > 0 && (
           <span class="quote" dir="auto">
             {quote && (quote.kind === 'deleted' ? say('deletedMessage') : withAuthor(quote))}

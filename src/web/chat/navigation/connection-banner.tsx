@@ -17,7 +17,7 @@ export function ConnectionBanner({
 }): JSX.Element {
   const isElecting = link.kind === 'held' && link.trouble.kind === 'electing';
   const isLong = useIsLong(isElecting || link.kind === 'moving');
-  const text = linkText(link, waiting, isLong);
+  const text = bannerText(link, waiting, isLong);
   return (
     <div
       class={`link-line ${link.kind}`}
@@ -42,33 +42,37 @@ export function useIsLong(condition: boolean): boolean {
   return condition && isLong;
 }
 
-function linkText(link: ConnectionState, waiting: number, isLong: boolean): string | null {
-  const kept = waiting === 0 ? say('kept') : say('keptMessages', { n: waiting });
+/**
+ * Returns the banner's text, or null if there is nothing to report. `waiting` is the number of unsent
+ * messages.
+ */
+function bannerText(link: ConnectionState, waiting: number, isLong: boolean): string | null {
+  const sendLaterText = waiting === 0 ? say('kept') : say('keptMessages', { n: waiting });
   switch (link.kind) {
     case 'connecting':
     case 'connected':
     case 'stopped':
       return null;
     case 'moving':
-      if (!navigator.onLine) return `${say('offline')} ${kept}`;
+      if (!navigator.onLine) return `${say('offline')} ${sendLaterText}`;
       return isLong
-        ? `${say('serverGoneLong', { node: link.from })} ${kept}`
+        ? `${say('serverGoneLong', { node: link.from })} ${sendLaterText}`
         : say('serverGone', { node: link.from });
     case 'alone':
-      return `${say(navigator.onLine ? 'noServer' : 'offline')} ${kept}`;
+      return `${say(navigator.onLine ? 'noServer' : 'offline')} ${sendLaterText}`;
     case 'held':
-      return troubleText(isLong ? { kind: 'too-few' } : link.trouble, kept);
+      return troubleText(isLong ? { kind: 'too-few' } : link.trouble, sendLaterText);
     default:
       return link satisfies never;
   }
 }
 
-function troubleText(trouble: Trouble, kept: string): string {
+function troubleText(trouble: Trouble, sendLaterText: string): string {
   switch (trouble.kind) {
     case 'electing':
       return say('choosingLeader');
     case 'too-few':
-      return `${say('tooFewServers')} ${kept}`;
+      return `${say('tooFewServers')} ${sendLaterText}`;
     case 'other':
       return trouble.why;
     default:

@@ -1,3 +1,8 @@
+/*
+ * The lists for finding people, rooms and messages: the directory dialog, the search results, and the
+ * suggestions for new users.
+ */
+
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ChatState } from '../model/chat-state.ts';
@@ -53,7 +58,7 @@ export function Directory({ of, state, session, onClose }: DirectoryProps): JSX.
     return () => clearTimeout(timer);
   }, [of, query, session]);
   const label = say(of === 'people' ? 'findPeople' : 'findRooms');
-  const entries = of === 'people' ? peopleOf(state, query, onClose) : roomsOf(state, query, onClose);
+  const entries = of === 'people' ? personEntries(state, query, onClose) : roomEntries(state, query, onClose);
   return (
     <Dialog title={say(of)} onClose={onClose}>
       <label class="field">
@@ -76,14 +81,14 @@ export function Directory({ of, state, session, onClose }: DirectoryProps): JSX.
   );
 }
 
-function peopleOf(state: ChatState, query: string, onOpen: () => void): readonly JSX.Element[] {
+function personEntries(state: ChatState, query: string, onOpen: () => void): readonly JSX.Element[] {
   const known = new Map([...state.online].map(([key, name]) => [key, { name, displayName: '' }]));
   for (const [key, person] of state.people) known.set(key, person);
   known.delete(keyOf(state.account?.name ?? ''));
   const presenceRank = ({ name }: { readonly name: string }): number =>
     state.online.has(keyOf(name)) ? 0 : 1;
   const all = [...known.values()].sort(
-    (a, b) => presenceRank(a) - presenceRank(b) || nameOf(a).localeCompare(nameOf(b)),
+    (a, b) => presenceRank(a) - presenceRank(b) || sortName(a).localeCompare(sortName(b)),
   );
   return findNames(all, query.trim(), MAX_SHOWN).map(({ name }) => (
     <li key={name}>
@@ -97,7 +102,7 @@ function peopleOf(state: ChatState, query: string, onOpen: () => void): readonly
   ));
 }
 
-const nameOf = ({ name, displayName }: { readonly name: string; readonly displayName: string }): string =>
+const sortName = ({ name, displayName }: { readonly name: string; readonly displayName: string }): string =>
   displayName === '' ? name : displayName;
 
 /** Ranks how exactly a query names a conversation: 0 if it differs at most in case, 1 if it differs in accents, and otherwise 2. */
@@ -111,8 +116,11 @@ function exactness(state: Pick<ChatState, 'people' | 'rooms'>, name: string, que
 /** Finds rooms by name, display name or topic. An exact match comes first. */
 export function roomsMatching(state: ChatState, query: string): readonly Room[] {
   // Lists invitations first and archived rooms last. Joined rooms come late, because the sidebar already lists them.
-  const rank = ({ writes, role }: Room): number =>
-    writes === 'nobody' ? 3 : role === 'invited' ? 0 : role === 'none' ? 1 : 2;
+  const rank = ({ writes, role }: Room): number => {
+    if (writes === 'nobody') return 3;
+    if (role === 'invited') return 0;
+    return role === 'none' ? 1 : 2;
+  };
   const rooms = [...state.rooms.values()]
     .filter(({ name }) => !isDirectOrGroup(state, name))
     .sort((a, b) => rank(a) - rank(b) || roomTitle(a).localeCompare(roomTitle(b)));
@@ -132,7 +140,7 @@ export function roomsMatching(state: ChatState, query: string): readonly Room[] 
     .slice(0, MAX_SHOWN);
 }
 
-const roomsOf = (state: ChatState, query: string, onOpen: () => void): readonly JSX.Element[] =>
+const roomEntries = (state: ChatState, query: string, onOpen: () => void): readonly JSX.Element[] =>
   roomsMatching(state, query).map((room) => (
     <li key={room.name}>
       <RoomEntry room={room} onOpen={onOpen} />
@@ -262,7 +270,7 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
 const FILTER = /^(?:from|in|after|before|has):/;
 /** A quoted phrase, or a word. `folded` has replaced all kinds of quotation marks. */
 const TERM = /"([^"]+)"|\S+/g;
-const SPECIAL = /[\\^$.*+?()[\]{}|]/g;
+const REGEX_SPECIALS = /[\\^$.*+?()[\]{}|]/g;
 /** If the first match lies beyond this offset, the text starts shortly before it, because only a few lines are shown. */
 const MAX_MATCH_OFFSET = 60;
 
@@ -274,7 +282,7 @@ function HighlightedText({ text, query }: { readonly text: string; readonly quer
   const plain = folded(text);
   // If folding changed the length, the offsets of matches do not apply to the original text.
   if (words.length === 0 || plain.length !== text.length) return <>{text}</>;
-  const pattern = new RegExp(`(${words.map((word) => word.replaceAll(SPECIAL, '\\$&')).join('|')})`);
+  const pattern = new RegExp(`(${words.map((word) => word.replaceAll(REGEX_SPECIALS, '\\$&')).join('|')})`);
   const first = plain.search(pattern);
   const from = first > MAX_MATCH_OFFSET ? text.lastIndexOf(' ', first - MAX_MATCH_OFFSET / 2) + 1 : 0;
   let at = from;
@@ -345,7 +353,7 @@ function PersonEntry({ name, state, otherwise = '', onOpen }: PersonEntryProps):
   const shown = isRoom(name) ? conversationName(state, name) : displayName(state.people, name);
   const isOnline = state.online.has(keyOf(name));
   const { away = '', status = '', isBot = false } = state.people.get(keyOf(name)) ?? {};
-  const about = [isBot ? say('isBot') : '', away === '' ? '' : say('away', { why: away }), status]
+  const details = [isBot ? say('isBot') : '', away === '' ? '' : say('away', { why: away }), status]
     .filter(Boolean)
     .join(' · ');
   return (
@@ -363,7 +371,7 @@ function PersonEntry({ name, state, otherwise = '', onOpen }: PersonEntryProps):
           {isOnline && <span class="for-readers">, {say('online')}</span>}
         </span>
         <span class="preview" dir="auto">
-          {about === '' ? otherwise : about}
+          {details === '' ? otherwise : details}
         </span>
       </span>
     </a>
@@ -373,10 +381,11 @@ function PersonEntry({ name, state, otherwise = '', onOpen }: PersonEntryProps):
 /** A room in a list. */
 function RoomEntry({ room, onOpen }: { readonly room: Room; readonly onOpen?: () => void }): JSX.Element {
   const { name, members, topic, role, writes } = room;
-  const isIn = role === 'owner' || role === 'member';
-  const about = [
+  const isMember = role === 'owner' || role === 'member';
+  const details = [
     writes === 'nobody' ? say('archived') : '',
-    isIn ? say('youAreInIt') : role === 'invited' ? say('youAreInvited') : '',
+    isMember ? say('youAreInIt') : '',
+    role === 'invited' ? say('youAreInvited') : '',
     say('members', { n: members }),
     topic,
   ];
@@ -389,7 +398,7 @@ function RoomEntry({ room, onOpen }: { readonly room: Room; readonly onOpen?: ()
           {room.entry === 'invited' && <Lock />}
         </span>
         <span class="preview" dir="auto">
-          {about.filter(Boolean).join(' · ')}
+          {details.filter(Boolean).join(' · ')}
         </span>
       </span>
     </a>

@@ -1,3 +1,5 @@
+/* The views of a room in which the user cannot write, because it is read-only, not joined yet, or unknown. */
+
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { firstGraphemes } from '../../../chat/text/letters.ts';
@@ -93,6 +95,13 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
   useEffect(() => {
     if (mayJoin) element.current?.querySelector('button')?.focus();
   }, [mayJoin]);
+  const explanation = (): string => {
+    if (room?.rank === 'banned') return say('bannedFrom', { room: title });
+    if (!mayJoin) return say(isListLoaded ? 'noSuchRoom' : 'lookingFor', { room: title });
+    if (room.role !== 'invited') return say('notInYet', { room: title });
+    if (room.invitedBy === undefined) return say('invitedTo', { room: title });
+    return say('invitedToBy', { name: shownName(state.people, room.invitedBy), room: title });
+  };
   const decline = (): void => {
     // The invitation stays in the list if this fails.
     void session.command(`leave|${name}`);
@@ -100,15 +109,7 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
   };
   return (
     <div class="doorstep" ref={element}>
-      <p>
-        {mayJoin
-          ? room.role === 'invited' && room.invitedBy !== undefined
-            ? say('invitedToBy', { name: shownName(state.people, room.invitedBy), room: title })
-            : say(room.role === 'invited' ? 'invitedTo' : 'notInYet', { room: title })
-          : room?.rank === 'banned'
-            ? say('bannedFrom', { room: title })
-            : say(isListLoaded ? 'noSuchRoom' : 'lookingFor', { room: title })}
-      </p>
+      <p>{explanation()}</p>
       {mayJoin && room.topic !== '' && <p dir="auto">{room.topic}</p>}
       <div class="buttons">
         {mayJoin && (

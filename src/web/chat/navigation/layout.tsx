@@ -38,7 +38,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
   useEffect(listenForShortcuts, []);
   // The incoming message to announce to screen readers.
   const announcement = useStore(tab.announced);
-  const hasStopped = useStore(tab.hasPushStopped);
+  const hasPushStopped = useStore(tab.hasPushStopped);
   const route = useRoute();
   const open = route.conversation;
   const showsActivity = route === ACTIVITY;
@@ -46,7 +46,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
   const name = state.account?.name ?? '';
   const drafts = useMemo(() => tab.draftsOf(name), [tab, name]);
   const linkStatus = useMessageLink(route, session, state.account !== null);
-  // An address with a message ID is resolved by that ID.
+  // If the address has a message ID, that ID decides, and a room's display name in it is ignored.
   const displayName = linkStatus === null ? route.displayName : undefined;
   const showsList = open === null && linkStatus === null && displayName === undefined && !showsActivity;
   const names = useMemo(() => namesOf(state), [state.account, state.people, state.online, state.rooms]);
@@ -66,10 +66,10 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
     if (renamed !== undefined) location.replace(conversationAddress(renamed));
   }, [renamed]);
   // On a wide screen, the page reopens the last conversation, unless a link points elsewhere.
-  const hasBegun = useRef(false);
+  const hasRestored = useRef(false);
   useEffect(() => {
-    if (!state.isLoaded || hasBegun.current) return;
-    hasBegun.current = true;
+    if (!state.isLoaded || hasRestored.current) return;
+    hasRestored.current = true;
     // Skips conversations marked as unread, which only the user should open.
     const conversations = listedConversations(state).filter(({ unreadFrom }) => unreadFrom === 0);
     const last =
@@ -101,7 +101,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
         open={open}
         showsActivity={showsActivity}
         drafts={drafts}
-        hasStopped={hasStopped}
+        hasStopped={hasPushStopped}
         onAccount={() => setShowsAccount(true)}
       />
       <main>
@@ -208,7 +208,8 @@ function useMessageLink(
 /** Shows the number of unread messages in the tab's title and icon, and on the icon of an installed page. */
 function useUnreadBadge({ alerts, others }: UnreadTotals): void {
   useEffect(() => {
-    document.title = alerts > 0 ? `(${alerts}) Conclave` : others > 0 ? '• Conclave' : 'Conclave';
+    const plainTitle = others > 0 ? '• Conclave' : 'Conclave';
+    document.title = alerts > 0 ? `(${alerts}) Conclave` : plainTitle;
     const icon = document.querySelector<HTMLLinkElement>('link[rel="icon"]');
     icon?.setAttribute('href', alerts > 0 ? '/icon-new.svg' : '/icon.svg');
     // Not all browsers support app badges, and some reject the call in private windows.

@@ -42,19 +42,20 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
   /** @returns all chosen people; null if the typed name does not identify one person. */
   const addTyped = async (): Promise<readonly string[] | null> => {
     if (typed.trim() === '') return chosen;
-    const named = await resolvePerson(session, typed);
-    setProblem(named.kind === 'unclear' ? named.why : '');
-    return named.kind === 'unclear' ? null : add(named.name);
+    const person = await resolvePerson(session, typed);
+    setProblem(person.kind === 'unclear' ? person.why : '');
+    return person.kind === 'unclear' ? null : add(person.name);
   };
   /** Lets the user type the first message in this dialog, before the conversation is open. */
-  const early = useEarlyText(session, drafts, onClose);
+  const firstMessage = useEarlyText(session, drafts, onClose);
   /** Resolves with the name of the conversation to open; null if there is none. */
   const prepare = async (hasMessage: () => boolean): Promise<string | null> => {
     const all = await addTyped();
     const others = all?.filter((name) => keyOf(name) !== keyOf(me)) ?? [];
     if (others.length <= 1) return others[0] ?? all?.[0] ?? null;
-    // The others see a group conversation as soon as it exists, so it is created with its first message.
-    if (!hasMessage()) return groupOf(session.state.value, others);
+    // The others see a group conversation as soon as it exists, so the `talk` command creates it only with
+    // its first message.
+    if (!hasMessage()) return findGroupConversation(session.state.value, others);
     const { code, lines, text } = await session.request(`talk|${others.join(',')}`);
     if (code !== 'ok') {
       setProblem(session.explain(text));
@@ -63,13 +64,13 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
     await session.lists.load();
     return /^room=(.+)$/m.exec(lines.join('\n'))?.[1] ?? null;
   };
-  const begin = (event: Event): void => {
+  const submit = (event: Event): void => {
     event.preventDefault();
-    if (chosen.length > 0 || typed.trim() !== '') void early.open(prepare);
+    if (chosen.length > 0 || typed.trim() !== '') void firstMessage.open(prepare);
   };
   return (
     <Dialog title={say('newMessage')} onClose={onClose}>
-      <form class="stack" onSubmit={begin}>
+      <form class="stack" onSubmit={submit}>
         {members.length > 0 && <p class="soft">{say('addingStartsAnew')}</p>}
         <div class="ask">
           <PersonField
@@ -85,7 +86,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
             onEnter={typed.trim() === '' ? undefined : () => void addTyped()}
           />
           <Button
-            variant={early.field === null ? 'primary' : 'plain'}
+            variant={firstMessage.field === null ? 'primary' : 'plain'}
             type="submit"
             disabled={chosen.length === 0 && typed.trim() === ''}
           >
@@ -108,12 +109,12 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
             ))}
           </ul>
         )}
-        {early.field}
+        {firstMessage.field}
         <p class="problem" role="alert">
           {problem}
         </p>
-        {early.field !== null && (
-          <Button variant="primary" type="submit" onClick={early.send}>
+        {firstMessage.field !== null && (
+          <Button variant="primary" type="submit" onClick={firstMessage.send}>
             {say('send')}
           </Button>
         )}
@@ -123,7 +124,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
 }
 
 /** Returns the name of the user's group conversation with exactly these people; null if there is none. */
-function groupOf({ rooms }: ChatState, others: readonly string[]): string | null {
+function findGroupConversation({ rooms }: ChatState, others: readonly string[]): string | null {
   const keysOf = (names: readonly string[]): string => names.map(keyOf).sort().join();
   return (
     [...rooms.values()].find(({ talk: members }) => members !== null && keysOf(members) === keysOf(others))

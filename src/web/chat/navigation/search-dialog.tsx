@@ -1,3 +1,8 @@
+/*
+ * The search for messages: the dialog with its filters, the syntax of the search field, and the request to
+ * the cluster.
+ */
+
 import type { JSX } from 'preact';
 import { useId, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
@@ -163,18 +168,18 @@ export const formatSearch = ({ words, from, within, after, before, hasFile }: Se
 
 /** Parses the search field's text into its parts. Anything that is not a filter is a search word. */
 export function parseSearch(typed: string): SearchFields {
-  const found = { words: [] as string[], from: '', in: '', after: '', before: '', has: '' };
+  const fields = { words: [] as string[], from: '', in: '', after: '', before: '', has: '' };
   for (const word of typed.split(/\s+/)) {
     const [, name = '', value = ''] = FILTER.exec(word) ?? [];
     const key = name.toLowerCase() as 'from' | 'in' | 'after' | 'before' | 'has';
-    const isFilter =
-      name !== '' &&
-      found[key] === '' &&
-      (key === 'has' ? value === 'file' : !['after', 'before'].includes(key) || DAY.test(value));
-    if (isFilter) found[key] = value;
-    else found.words.push(word);
+    const isDayValid = !['after', 'before'].includes(key) || DAY.test(value);
+    const isValid = key === 'has' ? value === 'file' : isDayValid;
+    // Each filter counts only once. A repeated one is a search word.
+    const isFilter = name !== '' && fields[key] === '' && isValid;
+    if (isFilter) fields[key] = value;
+    else fields.words.push(word);
   }
-  const { words, from, in: within, after, before, has } = found;
+  const { words, from, in: within, after, before, has } = fields;
   return { words: words.join(' ').trim(), from, within, after, before, hasFile: has !== '' };
 }
 
@@ -240,6 +245,7 @@ export async function search({ state, request }: ChatSession, typed: string, bel
 function beginningOfDay(year: number, month: number, day: number): string {
   const twoDigits = (number: number): string => String(number).padStart(2, '0');
   const minutes = -new Date(year, month - 1, day).getTimezoneOffset();
-  const [hours, rest] = [Math.trunc(Math.abs(minutes) / 60), Math.abs(minutes) % 60];
+  const hours = Math.trunc(Math.abs(minutes) / 60);
+  const rest = Math.abs(minutes) % 60;
   return `${year}-${twoDigits(month)}-${twoDigits(day)}T00:00${minutes < 0 ? '-' : '+'}${twoDigits(hours)}:${twoDigits(rest)}`;
 }

@@ -66,18 +66,19 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   const archived = rooms.filter(isArchived);
   const people = others
     .filter(({ name, isStarred }) => isDirectOrGroup(state, name) && !isStarred)
+    // The newest message first.
     .sort(
       (a, b) =>
         Number(lastMessageTime(a) < lastMessageTime(b)) - Number(lastMessageTime(a) > lastMessageTime(b)),
     );
   const search = useRef<HTMLInputElement>(null);
   const list = useRef<HTMLDivElement>(null);
-  const hasBegun = useRef(false);
+  const hasStarted = useRef(false);
   useEffect(() => {
     // At startup, the unread mentions at the top take priority over scrolling to the open conversation.
-    if (hasBegun.current || mentioned.length === 0)
+    if (hasStarted.current || mentioned.length === 0)
       list.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
-    hasBegun.current ||= state.isLoaded && open !== null;
+    hasStarted.current ||= state.isLoaded && open !== null;
   }, [open, state.isLoaded]);
   const hasDraft = (conversation: Conversation): boolean =>
     !isOpen(conversation) && drafts.hasDraft(conversation.name);
@@ -270,15 +271,15 @@ function useMentioned(
 /** Moves from the search field through the list with the arrow keys. Enter in the search field opens the first result. */
 function moveInList(event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void {
   const { key, target, currentTarget } = event;
-  const stops = [
+  const focusable = [
     ...currentTarget.querySelectorAll<HTMLElement>('input, .list:not([hidden]) a.entry, .above a.entry'),
   ];
-  const index = stops.indexOf(target as HTMLElement);
+  const index = focusable.indexOf(target as HTMLElement);
   if (index === -1 || isImeKey(event)) return;
-  if (key === 'ArrowDown') stops[index + 1]?.focus();
-  else if (key === 'ArrowUp') stops[index - 1]?.focus();
-  else if (key === 'Enter' && index === 0 && stops[0]?.matches(':placeholder-shown') === false)
-    stops[1]?.click();
+  if (key === 'ArrowDown') focusable[index + 1]?.focus();
+  else if (key === 'ArrowUp') focusable[index - 1]?.focus();
+  else if (key === 'Enter' && index === 0 && focusable[0]?.matches(':placeholder-shown') === false)
+    focusable[1]?.click();
   else return;
   event.preventDefault();
 }
@@ -307,7 +308,8 @@ function Invitations({ state }: { readonly state: ChatState }): JSX.Element | nu
   );
 }
 
-const FOLDED = 'conclave.folded.';
+/** Prefix of the storage keys that record whether a section is collapsed. */
+const COLLAPSED_KEY = 'conclave.folded.';
 
 interface ConversationListProps {
   /** The key under which the browser stores whether the list is collapsed. */
@@ -329,24 +331,24 @@ function ConversationList({
   link,
   children,
 }: ConversationListProps): JSX.Element {
-  const [isFolded, setIsFolded] = useState(
+  const [isCollapsed, setIsCollapsed] = useState(
     () =>
-      (browserStorage('localStorage').getItem(FOLDED + name) ?? (name === 'Archived' ? 'yes' : 'no')) ===
-      'yes',
+      (browserStorage('localStorage').getItem(COLLAPSED_KEY + name) ??
+        (name === 'Archived' ? 'yes' : 'no')) === 'yes',
   );
-  const fold = (): void => {
-    browserStorage('localStorage').setItem(FOLDED + name, isFolded ? 'no' : 'yes');
-    setIsFolded(!isFolded);
+  const toggle = (): void => {
+    browserStorage('localStorage').setItem(COLLAPSED_KEY + name, isCollapsed ? 'no' : 'yes');
+    setIsCollapsed(!isCollapsed);
   };
   const hasUnread = ({ unread, notify }: Conversation): boolean => unread > 0 && notify !== 'none';
-  const shown = isFolded
+  const shown = isCollapsed
     ? conversations.filter((conversation) => isOpen(conversation) || hasUnread(conversation))
     : conversations;
   return (
     <>
       <div class="heading">
         <h2>
-          <button class="fold" type="button" aria-expanded={!isFolded} onClick={fold}>
+          <button class="fold" type="button" aria-expanded={!isCollapsed} onClick={toggle}>
             <Icon name="fold" />
             {title}
           </button>
@@ -392,7 +394,7 @@ const RoomLink = memo(
     const { name } = conversation;
     return (
       <a
-        class={`entry room ${stateOf(conversation)}`}
+        class={`entry room ${unreadClass(conversation)}`}
         href={`./${conversationAddress(name)}`}
         aria-current={isOpen ? 'page' : undefined}
       >
@@ -423,7 +425,7 @@ const PersonLink = memo(
     const time = lastMessageTime(conversation);
     return (
       <a
-        class={`entry person ${stateOf(conversation)}`}
+        class={`entry person ${unreadClass(conversation)}`}
         href={`./${conversationAddress(name)}`}
         aria-current={isOpen ? 'page' : undefined}
       >
@@ -456,5 +458,7 @@ const DraftSign = (): JSX.Element => (
   </span>
 );
 
-const stateOf = ({ unread, notify }: Conversation): string =>
-  notify === 'none' ? 'muted' : unread > 0 ? 'unread' : '';
+function unreadClass({ unread, notify }: Conversation): string {
+  if (notify === 'none') return 'muted';
+  return unread > 0 ? 'unread' : '';
+}

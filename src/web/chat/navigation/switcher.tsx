@@ -1,3 +1,8 @@
+/*
+ * Keyboard navigation: the Ctrl+K dialog for switching conversations, the global shortcuts, and the dialog
+ * that lists them.
+ */
+
 import type { JSX } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import type { ChatState } from '../model/chat-state.ts';
@@ -31,15 +36,15 @@ interface SwitcherButtonProps {
 /** The hint in the search field. It also listens for Ctrl+K and Ctrl+/. */
 export function SwitcherButton({ isShown, onOpen }: SwitcherButtonProps): JSX.Element | null {
   useEffect(() => {
-    const press = (event: KeyboardEvent): void => {
+    const onKeyDown = (event: KeyboardEvent): void => {
       const key = event.ctrlKey || event.metaKey ? event.key.toLowerCase() : '';
       if ((key !== 'k' && key !== '/') || event.altKey) return;
       event.preventDefault();
       if (document.querySelector('dialog[open]') === null) onOpen(key === 'k' ? 'switcher' : 'shortcuts');
       else document.querySelector<HTMLInputElement>('.switcher input')?.select();
     };
-    addEventListener('keydown', press);
-    return () => removeEventListener('keydown', press);
+    addEventListener('keydown', onKeyDown);
+    return () => removeEventListener('keydown', onKeyDown);
   }, [onOpen]);
   if (!isShown || !hasKeyboard()) return null;
   return (
@@ -102,7 +107,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
     (it) => it.name,
   );
   const names = (query === '' ? recent : conversationsMatching(state, query, people)).slice(0, MAX_SHOWN);
-  const options = names.length + (query === '' ? 0 : 1);
+  const optionCount = names.length + (query === '' ? 0 : 1);
   const choose = (index: number): void => {
     const name = names[index];
     // The page behind an open dialog cannot take the focus.
@@ -111,15 +116,15 @@ export function Switcher(props: SwitcherProps): JSX.Element {
     if (name !== undefined) openConversation(name);
     else if (query !== '') onSearch(query);
   };
-  const press = (event: KeyboardEvent): void => {
-    if (isImeKey(event) || options === 0) return;
+  const onKeyDown = (event: KeyboardEvent): void => {
+    if (isImeKey(event) || optionCount === 0) return;
     if (event.key === 'Enter') choose(selected);
-    else if (event.key === 'ArrowDown') setSelected((selected + 1) % options);
-    else if (event.key === 'ArrowUp') setSelected((selected + options - 1) % options);
+    else if (event.key === 'ArrowDown') setSelected((selected + 1) % optionCount);
+    else if (event.key === 'ArrowUp') setSelected((selected + optionCount - 1) % optionCount);
     else return;
     event.preventDefault();
   };
-  const option = (index: number) =>
+  const optionAttributes = (index: number) =>
     ({
       id: `${id}-${index}`,
       role: 'option',
@@ -146,7 +151,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
             setTyped(currentTarget.value);
             setSelected(0);
           }}
-          onKeyDown={press}
+          onKeyDown={onKeyDown}
         />
       </label>
       <ul ref={list} id={id} class="meant destinations" role="listbox" aria-label={say('talks')}>
@@ -154,7 +159,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
           const conversation = state.conversations.get(keyOf(name));
           const shown = conversationName(state, name);
           return (
-            <li key={name} {...option(index)}>
+            <li key={name} {...optionAttributes(index)}>
               <Avatar name={name} shown={shown} letters={groupInitials(state, name)} />
               <span class="name">{shown}</span>
               {conversation !== undefined && <UnreadCount conversation={conversation} />}
@@ -162,7 +167,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
           );
         })}
         {query !== '' && (
-          <li {...option(names.length)}>
+          <li {...optionAttributes(names.length)}>
             <Icon name="search" />
             <span class="name">{say('searchFor', { words: query })}</span>
           </li>

@@ -1,3 +1,5 @@
+/* The details dialogs of a room, a group conversation and a direct conversation. */
+
 import type { JSX } from 'preact';
 import { useCallback, useContext, useEffect, useState } from 'preact/hooks';
 import { escapeText } from '../../../chat/text/visible-text.ts';

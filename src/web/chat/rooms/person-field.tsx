@@ -33,7 +33,7 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
   const [highlighted, setHighlighted] = useState(-1);
   const [isOpen, setIsOpen] = useState(false);
   const id = useId();
-  const word = wordIn(current);
+  const word = withoutAtSign(current);
   useEffect(() => {
     if (word === '') return setPeople([]);
     let isWanted = true;
@@ -46,7 +46,7 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
       clearTimeout(timer);
     };
   }, [word, session]);
-  const shown =
+  const suggestions =
     isOpen && word !== ''
       ? findNames(
           people.filter(({ name }) => !exclude.includes(name)),
@@ -54,23 +54,28 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
           MAX_SHOWN,
         )
       : [];
-  /** The suggestion that Enter chooses if none is highlighted. There is none if the text is already somebody's full name. */
-  const best = onEnter !== undefined && matchPerson(people, word).kind === 'nobody' ? shown[0] : undefined;
+  /**
+   * The suggestion that Enter chooses if none is highlighted. There is none if the text is already a person's
+   * full name.
+   */
+  const best =
+    onEnter !== undefined && matchPerson(people, word).kind === 'nobody' ? suggestions[0] : undefined;
   const choose = (person: Mentionable): void => {
     // Two people may have the same display name.
     const isUnique = matchPerson(people, person.displayName).kind === 'one';
     setIsOpen(false);
     onChoose(person, person.displayName !== '' && isUnique ? person.displayName : person.name);
   };
-  const press = (event: KeyboardEvent): void => {
+  const onKeyDown = (event: KeyboardEvent): void => {
     if (isImeKey(event)) return;
     const { key } = event;
-    const person = shown[highlighted] ?? (key === 'Enter' ? best : undefined);
+    const person = suggestions[highlighted] ?? (key === 'Enter' ? best : undefined);
     if (key === 'Enter' && person !== undefined) choose(person);
     else if (key === 'Enter' && onEnter !== undefined) onEnter();
-    else if (shown.length === 0) return;
-    else if (key === 'ArrowDown') setHighlighted((highlighted + 1) % shown.length);
-    else if (key === 'ArrowUp') setHighlighted((Math.max(highlighted, 0) + shown.length - 1) % shown.length);
+    else if (suggestions.length === 0) return;
+    else if (key === 'ArrowDown') setHighlighted((highlighted + 1) % suggestions.length);
+    else if (key === 'ArrowUp')
+      setHighlighted((Math.max(highlighted, 0) + suggestions.length - 1) % suggestions.length);
     else if (key === 'Escape') setIsOpen(false);
     else return;
     event.preventDefault();
@@ -87,20 +92,26 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
           autocapitalize="none"
           spellcheck={false}
           aria-autocomplete="list"
-          aria-expanded={shown.length > 0}
+          aria-expanded={suggestions.length > 0}
           aria-controls={id}
-          aria-activedescendant={shown[highlighted] === undefined ? undefined : `${id}-${highlighted}`}
+          aria-activedescendant={suggestions[highlighted] === undefined ? undefined : `${id}-${highlighted}`}
           value={typed}
           onInput={({ currentTarget }) => {
             onType(currentTarget.value);
             setHighlighted(-1);
             setIsOpen(true);
           }}
-          onKeyDown={press}
+          onKeyDown={onKeyDown}
         />
       </label>
-      <ul id={id} class="meant" role="listbox" aria-label={say('peopleCalled')} hidden={shown.length === 0}>
-        {shown.map((person, index) => (
+      <ul
+        id={id}
+        class="meant"
+        role="listbox"
+        aria-label={say('peopleCalled')}
+        hidden={suggestions.length === 0}
+      >
+        {suggestions.map((person, index) => (
           <li
             key={person.name}
             id={`${id}-${index}`}
@@ -121,7 +132,7 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
 }
 
 /** Returns the typed text without a leading `@`. */
-const wordIn = (typed: string): string => typed.trim().replace(/^@/, '');
+const withoutAtSign = (typed: string): string => typed.trim().replace(/^@/, '');
 
 /** The person that a typed name resolves to. `one` is an exact match, and `perhaps` a partial one. */
 type ResolvedPerson =
@@ -130,7 +141,7 @@ type ResolvedPerson =
 
 /** Resolves a typed account name or display name to an account. */
 export async function resolvePerson(session: ChatSession, typed: string): Promise<ResolvedPerson> {
-  const word = wordIn(typed);
+  const word = withoutAtSign(typed);
   const people = await session.findPeople(word);
   const match = matchPerson(people, word);
   if (match.kind === 'several')
@@ -175,22 +186,22 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
   const inList = (shown: string, name: string): string => (shown.includes(',') ? name : shown);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
-    const wanted = [...new Set(parts.map(wordIn))].filter((part) => part !== '');
+    const wanted = [...new Set(parts.map(withoutAtSign))].filter((part) => part !== '');
     if (wanted.length === 0 || form.isBusy) return;
     form.isBusy = true;
     const remaining: string[] = [];
     const problems: string[] = [];
     for (const part of wanted) {
-      const named = await resolvePerson(session, part);
-      const outcome = named.kind === 'one' ? await onSubmit(named.name) : named;
+      const person = await resolvePerson(session, part);
+      const outcome = person.kind === 'one' ? await onSubmit(person.name) : person;
       if (outcome.kind === 'done') continue;
       remaining.push('why' in outcome ? part : inList(outcome.shown, outcome.name));
       if ('why' in outcome) problems.push(outcome.why);
     }
     form.isBusy = false;
     // The user may have begun another name meanwhile.
-    const since = form.typed.startsWith(typed) ? form.typed.slice(typed.length) : form.typed;
-    setTyped([...remaining, since].filter((part) => part !== '').join(', '));
+    const typedSince = form.typed.startsWith(typed) ? form.typed.slice(typed.length) : form.typed;
+    setTyped([...remaining, typedSince].filter((part) => part !== '').join(', '));
     if (problems.length > 0) setResult({ kind: 'refused', why: problems.join(' ') });
     else setResult(remaining.length === 0 ? { kind: 'done' } : null);
     onDone();
@@ -215,7 +226,7 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
       />
       <Button type="submit">{button}</Button>
       <p class={result?.kind === 'refused' ? 'problem' : 'soft'} role="status">
-        {result === null ? '' : result.kind === 'done' ? say('done') : result.why}
+        {outcomeText(result)}
       </p>
     </form>
   );

@@ -1,6 +1,7 @@
 /*
- * Creating and renaming rooms. A room has a restricted name, such as `#sales-eu`. Since version 6 of the rules, it can also have a display name.
- * The form then shows the restricted name in a second field, which this file calls the address.
+ * Creating and renaming rooms. A room has a restricted name, such as `#sales-eu`. On clusters that support
+ * it, a room can also have a free-form display name. The form then shows the restricted name in a second
+ * field, which this file calls the address.
  */
 
 import type { JSX } from 'preact';
@@ -36,7 +37,7 @@ function displayNameProblem(typed: string): string {
 }
 
 /** Validates a display name, and returns a refusal or null. The page must check it, because a `|` would end the field in the command. */
-function refusalOf(typed: string): Outcome | null {
+function validateDisplayName(typed: string): Outcome | null {
   const why = typedName(typed) === '' ? say('nameMissing') : displayNameProblem(typed);
   return why === '' ? null : { kind: 'refused', why };
 }
@@ -52,7 +53,7 @@ interface NewRoomDialogProps {
 export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialogProps): JSX.Element {
   const { hasVersion6 } = state;
   const [entry, setEntry] = useState<Room['entry']>('open');
-  const early = useEarlyText(session, drafts, onClose);
+  const firstMessage = useEarlyText(session, drafts, onClose);
   /** The address that the user has typed; null while it follows the display name. */
   const [address, setAddress] = useState<string | null>(null);
   /** The content of the address field; null if the typed name is its own address. */
@@ -74,14 +75,15 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
     );
   };
   const create = async (typed: string): Promise<Outcome> => {
-    const refusal = hasVersion6 ? refusalOf(typed) : null;
+    const refusal = hasVersion6 ? validateDisplayName(typed) : null;
     if (refusal !== null) return refusal;
     const wanted = hasVersion6 ? `#${typedName(typed)}` : roomName(typed);
+    // `all` lets new members read the earlier history.
     const option = entry === 'open' ? 'all' : 'invited|all';
     const chosen = addressFor(typed);
     const nameOption = chosen === null ? '' : `|name=${roomName(chosen)}`;
     let outcome: Outcome = { kind: 'refused', why: '' };
-    await early.open(async () => {
+    await firstMessage.open(async () => {
       const { code, text, lines } = await session.request(`create|${wanted}|${option}${nameOption}`);
       outcome = code === 'ok' ? { kind: 'done' } : { kind: 'refused', why: session.explain(text) };
       if (code !== 'ok') return null;
@@ -117,7 +119,7 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
           ]}
           onChoose={setEntry}
         />
-        {early.field}
+        {firstMessage.field}
       </FieldForm>
     </Dialog>
   );
@@ -144,7 +146,7 @@ export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.
     const next = typedName(typed);
     if (`#${next}` === name) return session.command(`room|${name}|display|`);
     if (nameFault(next) === null) return rename(`#${next}`);
-    return refusalOf(typed) ?? session.command(`room|${name}|display|${next}`);
+    return validateDisplayName(typed) ?? session.command(`room|${name}|display|${next}`);
   };
   return (
     <>

@@ -12,7 +12,7 @@ import { Avatar } from '../ui/elements.tsx';
 import { say } from '../i18n/say.ts';
 
 /** A search field is shown if the room has more members than this. */
-const MANY = 15;
+const SEARCH_ABOVE_MEMBERS = 15;
 const MAX_SHOWN = 100;
 
 interface RoomPeopleProps {
@@ -68,7 +68,7 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
           scope={name}
           session={session}
           exclude={[me, ...(members ?? []).map((member) => member.name)]}
-          onSubmit={(who) => session.command(`invite|${name}|${who}`)}
+          onSubmit={(account) => session.command(`invite|${name}|${account}`)}
           onDone={() => void load()}
         />
       )}
@@ -76,7 +76,7 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
         {problem}
       </p>
       <h3>{members === null ? say('loading') : memberCountText(members, isBot)}</h3>
-      {(members?.length ?? 0) > MANY && (
+      {(members?.length ?? 0) > SEARCH_ABOVE_MEMBERS && (
         <label class="field">
           {say('findMember')}
           <input type="search" value={query} onInput={({ currentTarget }) => setQuery(currentTarget.value)} />
@@ -123,7 +123,7 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
           scope={name}
           session={session}
           exclude={[me]}
-          onSubmit={(who) => session.command(`rank|${name}|${who}|banned`)}
+          onSubmit={(account) => session.command(`rank|${name}|${account}|banned`)}
           onDone={() => void load()}
         />
       )}
@@ -150,7 +150,8 @@ function MemberRow({ member, room, me, onChange, onOpen }: MemberRowProps): JSX.
   const labels = [
     isBot(name) ? say('bot') : '',
     displayName === '' ? '' : name,
-    rank === 'member' ? (member.isSpeaker && room.writes === 'operators' ? say('speaker') : '') : say(rank),
+    rank === 'member' ? '' : say(rank),
+    rank === 'member' && member.isSpeaker && room.writes === 'operators' ? say('speaker') : '',
     isOnline ? say('online').toLowerCase() : '',
   ];
   return (

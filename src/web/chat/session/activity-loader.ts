@@ -185,15 +185,11 @@ export class ActivityLoader {
   }
 
   /** Requests pages until one has lines, because a node that is still scanning the history returns none. On a refusal, returns its code. */
-  async #fetchPage(
-    question: string,
-    below: number,
-    parseEntry: typeof readEntry,
-  ): Promise<EntryPage | string> {
-    const { code, lines, text } = await this.#request(below === 0 ? question : `${question}|${below}`);
+  async #fetchPage(query: string, below: number, parseEntry: typeof readEntry): Promise<EntryPage | string> {
+    const { code, lines, text } = await this.#request(below === 0 ? query : `${query}|${below}`);
     if (code !== 'ok') return code;
     const downTo = Number(/^more\|(\d+)/.exec(text)?.[1] ?? 0);
-    if (lines.length === 0 && downTo > 0) return this.#fetchPage(question, downTo, parseEntry);
+    if (lines.length === 0 && downTo > 0) return this.#fetchPage(query, downTo, parseEntry);
     return { lines: lines.flatMap((fields) => parseEntry(fields) ?? []), downTo };
   }
 

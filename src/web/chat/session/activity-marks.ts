@@ -37,7 +37,8 @@ export class MarkStorage {
 
   /** The cluster's marks, together with those that the browser stored before an upgrade. `done` is null if there are none yet. */
   load(account: string): { readonly done: Marks['done'] | null; readonly muted: Marks['muted'] } {
-    const [inBrowser, inCluster] = [this.#readFromBrowser(account), this.#clusterMarks];
+    const inBrowser = this.#readFromBrowser(account);
+    const inCluster = this.#clusterMarks;
     // Empty marks in the cluster mean that none have been stored yet.
     const done =
       inCluster === null || inCluster.done.upTo + inCluster.done.also.length === 0 ? null : inCluster.done;

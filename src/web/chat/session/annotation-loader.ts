@@ -44,7 +44,10 @@ export class AnnotationLoader {
     if (this.#openConversation !== null) this.load(this.#openConversation);
   }
 
-  /** Loads the message that a new line replies to. It may decide whether the line counts as a mention. */
+  /**
+   * Loads the message that a new line replies to, whose ID is `about`. It may decide whether the line counts
+   * as a mention.
+   */
   async loadQuote({
     kind,
     about,
@@ -79,9 +82,9 @@ export class AnnotationLoader {
   }
 
   async #loadReactions(name: string, pages: readonly Page[]): Promise<void> {
-    const unknown = pages.filter(({ key }) => this.#markRequested(`${keyOf(name)} ${key}`));
-    let from = firstId(unknown);
-    const to = lastId(unknown) ?? 0;
+    const newPages = pages.filter(({ key }) => this.#markRequested(`${keyOf(name)} ${key}`));
+    let from = firstId(newPages);
+    const to = lastId(newPages) ?? 0;
     while (from !== undefined) {
       const reply: ClientReply = await this.#request(`reactions|${name}|${from}|${to}`);
       if (reply.code !== 'ok') return;

@@ -1,3 +1,5 @@
+/* Connects the client library to the cluster's nodes over WebSockets. */
+
 import type {
   ClientPlatform,
   Connection,
@@ -60,7 +62,7 @@ const normalizeOrigin = (url: string): string =>
   url.replace('://127.0.0.1', '://localhost').replace('://[::1]', '://localhost');
 
 /** A node accepts WebSocket messages of up to 64 KiB, and a UTF-16 code unit takes at most 3 bytes. */
-const MAX_CHARACTERS = 20_000;
+const MAX_MESSAGE_LENGTH = 20_000;
 
 /** The reason for every closed connection, because browsers do not report the real one. */
 export const NOT_REACHED = 'the connection ended';
@@ -107,7 +109,7 @@ export function messagesOf(text: string): readonly string[] {
   const messages: string[] = [];
   for (const line of text.split(/(?<=\n)/)) {
     const last = messages.at(-1);
-    if (last === undefined || last.length + line.length > MAX_CHARACTERS) messages.push(line);
+    if (last === undefined || last.length + line.length > MAX_MESSAGE_LENGTH) messages.push(line);
     else messages[messages.length - 1] = last + line;
   }
   return messages;

@@ -23,8 +23,8 @@ export interface Device {
   readonly holder: { readonly tab: string; readonly leftAtMs: number | null } | null;
 }
 
-const DEVICE = 'conclave.device.';
-const HOLDER = 'conclave.holder.';
+const DEVICE_KEY = 'conclave.device.';
+const HOLDER_KEY = 'conclave.holder.';
 
 /** The devices of this browser, in its storage. A tab writes only to the one that it holds. */
 export class DeviceStorage {
@@ -39,7 +39,7 @@ export class DeviceStorage {
 
   all(): readonly Device[] {
     const keys = Array.from({ length: this.#storage.length }, (_, index) => this.#storage.key(index) ?? '');
-    return keys.flatMap((key) => (key.startsWith(DEVICE) ? this.read(key.slice(DEVICE.length)) : []));
+    return keys.flatMap((key) => (key.startsWith(DEVICE_KEY) ? this.read(key.slice(DEVICE_KEY.length)) : []));
   }
 
   /** The devices of all tabs, open and closed, in which this account is signed in. */
@@ -48,12 +48,12 @@ export class DeviceStorage {
   }
 
   read(name: string): Device {
-    const kept = this.#json<{ account?: Account | null; state?: string; places?: ConversationsById }>(
-      DEVICE + name,
+    const stored = this.#json<{ account?: Account | null; state?: string; places?: ConversationsById }>(
+      DEVICE_KEY + name,
     );
-    const { account = null, state = '', places = {} } = kept;
+    const { account = null, state = '', places = {} } = stored;
     const saved = parseSavedState(state) ?? null;
-    const holder = this.#json<Partial<NonNullable<Device['holder']>>>(HOLDER + name);
+    const holder = this.#json<Partial<NonNullable<Device['holder']>>>(HOLDER_KEY + name);
     return {
       name,
       account,
@@ -82,7 +82,10 @@ export class DeviceStorage {
       waiting: saved.waiting.filter((line) => !holdsPassword(line)),
     };
     try {
-      this.#storage.setItem(DEVICE + name, JSON.stringify({ account, state: JSON.stringify(state), places }));
+      this.#storage.setItem(
+        DEVICE_KEY + name,
+        JSON.stringify({ account, state: JSON.stringify(state), places }),
+      );
     } catch (cause) {
       throw new ClientError('STATE_FILE', say('browserFull'), { cause });
     }
@@ -98,12 +101,12 @@ export class DeviceStorage {
   }
 
   remove(name: string): void {
-    this.#storage.removeItem(DEVICE + name);
-    this.#storage.removeItem(HOLDER + name);
+    this.#storage.removeItem(DEVICE_KEY + name);
+    this.#storage.removeItem(HOLDER_KEY + name);
   }
 
   #hold(name: string, leftAtMs: number | null): void {
-    this.#storage.setItem(HOLDER + name, JSON.stringify({ tab: this.tab, leftAtMs }));
+    this.#storage.setItem(HOLDER_KEY + name, JSON.stringify({ tab: this.tab, leftAtMs }));
   }
 
   /** Parses a stored JSON object. Returns an empty one for missing or invalid data. */
@@ -197,7 +200,7 @@ export class MemoryStorage implements BrowserStorage {
   }
 }
 
-const DRAFT = 'conclave.draft.';
+const DRAFT_KEY = 'conclave.draft.';
 /** Key suffixes. They cannot collide, because no conversation's name contains a bar. */
 const REFUSED = '|refused';
 const REPLY = '|reply';
@@ -230,7 +233,7 @@ export class Drafts {
 
   constructor(storage: BrowserStorage, account: string) {
     this.#storage = storage;
-    this.#prefix = `${DRAFT}${keyOf(account)}.`;
+    this.#prefix = `${DRAFT_KEY}${keyOf(account)}.`;
   }
 
   /** Returns the text for a conversation's composer. */
@@ -301,9 +304,9 @@ export class Drafts {
   move(from: string, to: string): void {
     this.restore(to, this.of(from));
     this.save(from, '');
-    for (const what of [REPLY, EDIT]) {
-      this.#write(to + what, this.#read(from + what));
-      this.#write(from + what, '');
+    for (const suffix of [REPLY, EDIT]) {
+      this.#write(to + suffix, this.#read(from + suffix));
+      this.#write(from + suffix, '');
     }
   }
 
@@ -359,12 +362,12 @@ export class Drafts {
     }
   }
 
-  /** Parses a stored JSON value. Returns `otherwise` for missing or invalid data. */
-  #json<Value>(name: string, otherwise: Value): Value {
+  /** Parses a stored JSON value. Returns `fallback` for missing or invalid data. */
+  #json<Value>(name: string, fallback: Value): Value {
     try {
-      return (JSON.parse(this.#read(name)) as Value) ?? otherwise;
+      return (JSON.parse(this.#read(name)) as Value) ?? fallback;
     } catch {
-      return otherwise;
+      return fallback;
     }
   }
 }

@@ -1,3 +1,8 @@
+/*
+ * The classes that load lists, history and profiles from the cluster into the page's state. They send lines
+ * of the pipe protocol (docs/protocol.md).
+ */
+
 import type { ClientReply } from '../../../client/client-types.ts';
 import { withBlocked, withChats, withConversation, type ChatState } from '../model/chat-state.ts';
 import {
@@ -144,7 +149,7 @@ const MAX_LINES = 100;
 /** Maximum number of requests to reach the first unread line. Beyond that, the conversation opens as an excerpt. */
 const MAX_REQUESTS = 10;
 /** Lines to load on each side of a line that the user jumps to. */
-const AROUND = 50;
+const CONTEXT_LINES = 50;
 
 /** Loads the history of a conversation as it is needed. */
 export class HistoryLoader {
@@ -189,7 +194,8 @@ export class HistoryLoader {
       if (this.#conversation(name) === conversation) return conversation;
     }
     const loaded = this.#conversation(name);
-    // Only comments may be left between the read mark and the loaded lines.
+    // The lines between the read mark and the loaded ones may all be comments (replies that appear only in
+    // their thread).
     if (hasUnreadBefore(loaded, firstId(loaded.pages) ?? 0, this.#state.value.account?.name ?? ''))
       await this.open(name, loaded.readUpTo);
     return this.#conversation(name);
@@ -236,10 +242,10 @@ export class HistoryLoader {
     if (hasLine(pages, id)) return this.showNewest(name);
     this.#jumpTargets.set(keyOf(name), id);
     const load = async (): Promise<readonly [HistoryRange, HistoryRange] | null> => {
-      const before = await this.#fetchRange(name, 'before', id + 1, AROUND);
+      const before = await this.#fetchRange(name, 'before', id + 1, CONTEXT_LINES);
       // It may have expired, or be in a room that the account has left.
       if (before === null || before.lines.length === 0) return null;
-      const after = await this.#fetchRange(name, 'after', id, AROUND);
+      const after = await this.#fetchRange(name, 'after', id, CONTEXT_LINES);
       return after && [before, after];
     };
     await this.#apply(name, load, (conversation, [before, after]) =>
@@ -273,24 +279,24 @@ export class HistoryLoader {
    * Runs `load`, and applies its result to the conversation. Drops a stale result: one that follows a gap, leaving the conversation, or a change of
    * account.
    */
-  async #apply<Answer>(
+  async #apply<Result>(
     name: string,
-    load: () => Promise<Answer | null>,
-    change: (conversation: Conversation, answer: Answer) => Conversation,
+    load: () => Promise<Result | null>,
+    change: (conversation: Conversation, result: Result) => Conversation,
   ): Promise<'done' | 'outdated' | 'no-answer'> {
     const stateAtRequest = this.#state.value;
     const before = stateAtRequest.conversations.get(keyOf(name));
-    const answer = await load();
+    const result = await load();
     const { account, conversations } = this.#state.value;
     const now = conversations.get(keyOf(name));
     if (
-      answer === null ||
+      result === null ||
       account?.id !== stateAtRequest.account?.id ||
       (before !== undefined && now === undefined)
     )
       return 'no-answer';
     if ((now?.gaps ?? 0) !== (before?.gaps ?? 0)) return 'outdated';
-    this.#change(name, (conversation) => change(conversation, answer));
+    this.#change(name, (conversation) => change(conversation, result));
     return 'done';
   }
 
@@ -353,9 +359,9 @@ export class ProfileLoader {
   async load(): Promise<void> {
     if (this.#isLoaded) return;
     const generation = this.#generation;
-    let rest = '';
+    let cursor = '';
     for (let page = 0; page < MAX_PAGES; page += 1) {
-      const reply = await this.#request(`people|${rest}`);
+      const reply = await this.#request(`people|${cursor}`);
       if (reply.code !== 'ok') {
         if (reply.code === 'invalid') this.#state.change((state) => ({ ...state, features: 'basics' }));
         return;
@@ -364,7 +370,7 @@ export class ProfileLoader {
       this.#isLoaded = generation === this.#generation;
       const next = /^more\|(\d+)/.exec(reply.text)?.[1];
       if (next === undefined) return;
-      rest = `|${next}`;
+      cursor = `|${next}`;
     }
   }
 

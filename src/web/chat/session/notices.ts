@@ -1,3 +1,5 @@
+/* Parses the notices that nodes push, and derives the state of the connection from the client's events. */
+
 import { pageSetting } from '../account/arrival.ts';
 import { readReactions, type Reaction } from '../../../client/messages.ts';
 import type { ConnectionState, QueuePlace } from '../model/chat-state.ts';

@@ -6,7 +6,11 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { isForMe, keyOf, loadedLine, type Conversation } from '../model/conversation.ts';
 import type { Store } from './store.ts';
 
-/** Moves the account's read marks, and keeps the unread counts in step with them. A read mark is the last line that the user has read in a conversation. */
+/**
+ * Moves the account's read marks, and keeps the unread counts in step with them. A read mark is the last line
+ * that the user has read in a conversation. The user can also mark a conversation as unread from an earlier
+ * message, which `unreadFrom` records.
+ */
 export class ReadMarks {
   readonly #state: Store<ChatState>;
   readonly #request: (line: string) => Promise<ClientReply>;
@@ -56,7 +60,7 @@ export class ReadMarks {
 
   /** Applies a read mark that the cluster has reported. Any device may have moved it. */
   onNotice(name: string, id: number): void {
-    // A notice about a conversation that has been left must not bring it back.
+    // Ignores a notice about a conversation that the user has left, which would otherwise reappear.
     const conversation = this.#conversation(name);
     // The read mark does not cover messages that were marked as unread again.
     if (conversation === undefined || conversation.unreadFrom > 0) return;
@@ -68,7 +72,8 @@ export class ReadMarks {
   onChange({ kind, conversation: name, about }: ConversationLine): void {
     const state = this.#state.value;
     if (this.recount(name) || kind !== 'deletion' || !state.hasVersion6) return;
-    // A deleted line that is not loaded may be a comment, which was never counted.
+    // A deleted line that is not loaded may be a comment (a reply that appears only in its thread), which was
+    // never counted.
     const isUnread = about > (this.#conversation(name)?.readUpTo ?? Infinity);
     if (isUnread && loadedLine(state, name, about) === undefined) void this.#loadCounts();
   }
@@ -109,13 +114,11 @@ export class ReadMarks {
    * not delayed.
    */
   async #send(name: string): Promise<void> {
-    for (
-      let line = this.#queuedCommands.get(name);
-      typeof line === 'string';
-      line = this.#queuedCommands.get(name)
-    ) {
+    let line = this.#queuedCommands.get(name);
+    while (typeof line === 'string') {
       this.#queuedCommands.set(name, null);
       await this.#request(line);
+      line = this.#queuedCommands.get(name);
     }
     this.#queuedCommands.delete(name);
   }

@@ -8,21 +8,25 @@ import type { AnnotationLoader } from './annotation-loader.ts';
 import type { ChatSession, Outcome } from './chat-session.ts';
 import type { Store } from './store.ts';
 
-/** The most requests for following a chain of replies. */
+/** The maximum number of requests for following a chain of replies. */
 const MAX_REQUESTS = 100;
 
-/** The first message of a line's thread that the account can see. */
+/**
+ * Returns the first message of a line's thread that the account can see. It follows `about`, the ID of the
+ * message that a line replies to.
+ */
 export async function threadRootOf(
   { state, annotations }: { readonly state: Store<ChatState>; readonly annotations: AnnotationLoader },
   line: ConversationLine,
 ): Promise<ConversationLine> {
   let first = line;
-  for (let requests = 0; first.about > 0 && requests < MAX_REQUESTS;) {
+  let requests = 0;
+  while (first.about > 0 && requests < MAX_REQUESTS) {
     const known = loadedLine(state.value, first.conversation, first.about);
     if (known === undefined) requests += 1;
-    const above = known ?? (await annotations.find(first.about));
-    if (above === null) break;
-    first = above;
+    const parent = known ?? (await annotations.find(first.about));
+    if (parent === null) break;
+    first = parent;
   }
   return first;
 }

@@ -3,21 +3,21 @@ import { browserStorage } from './device-storage.ts';
 /** Empty to follow the operating system. */
 export type Theme = 'light' | 'dark' | '';
 
-const CHOSEN = 'conclave.theme';
+const THEME_KEY = 'conclave.theme';
 
-export const chosenTheme = (): Theme => (browserStorage('localStorage').getItem(CHOSEN) ?? '') as Theme;
+export const chosenTheme = (): Theme => (browserStorage('localStorage').getItem(THEME_KEY) ?? '') as Theme;
 
-function show(theme: Theme): void {
+function applyTheme(theme: Theme): void {
   document.documentElement.dataset['theme'] = theme;
 }
 
 /** Applies this browser's theme, now and whenever another tab changes it. */
 export function followTheme(): void {
-  show(chosenTheme());
-  addEventListener('storage', ({ key }) => key === CHOSEN && show(chosenTheme()));
+  applyTheme(chosenTheme());
+  addEventListener('storage', ({ key }) => key === THEME_KEY && applyTheme(chosenTheme()));
 }
 
 export function chooseTheme(theme: Theme): void {
-  show(theme);
-  browserStorage('localStorage').setItem(CHOSEN, theme);
+  applyTheme(theme);
+  browserStorage('localStorage').setItem(THEME_KEY, theme);
 }

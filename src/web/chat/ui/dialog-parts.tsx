@@ -61,6 +61,12 @@ export function ConfirmButton(props: ConfirmButtonProps): JSX.Element {
   );
 }
 
+/** Returns the status text below a form; empty before the first outcome. */
+export function outcomeText(outcome: Outcome | null): string {
+  if (outcome === null) return '';
+  return outcome.kind === 'done' ? say('done') : outcome.why;
+}
+
 interface FieldFormProps {
   readonly label: string;
   readonly button: string;
@@ -92,15 +98,15 @@ export function FieldForm({
   onSubmit,
   children,
 }: FieldFormProps): JSX.Element {
-  const [text, setText, forget] = useDraftText(`${scope} ${label}`, value);
+  const [text, setText, discardDraft] = useDraftText(`${scope} ${label}`, value);
   const [outcome, setOutcome] = useState<Outcome | null>(null);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     if (text.trim() === '' && empty === 'not-sent') return;
-    const answer = await onSubmit(text.trim());
-    setOutcome(answer);
-    if (answer.kind === 'refused') return;
-    forget();
+    const result = await onSubmit(text.trim());
+    setOutcome(result);
+    if (result.kind === 'refused') return;
+    discardDraft();
     if (empty === 'not-sent') setText('');
   };
   return (
@@ -129,7 +135,7 @@ export function FieldForm({
         {button}
       </Button>
       <p class={outcome?.kind === 'refused' ? 'problem' : 'soft'} role="status">
-        {outcome === null ? '' : outcome.kind === 'done' ? say('done') : outcome.why}
+        {outcomeText(outcome)}
       </p>
     </form>
   );
@@ -167,18 +173,18 @@ export function useDraftText(
   value: string,
 ): readonly [string, (text: string) => void, () => void] {
   const [text, setText] = useState(draftTexts.get(name) ?? value);
-  const type = (typed: string): void => {
+  const onType = (typed: string): void => {
     setText(typed);
     if (typed === value) draftTexts.delete(name);
     else draftTexts.set(name, typed);
   };
-  return [text, type, () => void draftTexts.delete(name)];
+  return [text, onType, () => void draftTexts.delete(name)];
 }
 
 interface RadioGroupProps<Value extends string> {
   readonly legend: string;
   readonly chosen: Value;
-  readonly options: readonly (readonly [value: Value, says: string])[];
+  readonly options: readonly (readonly [value: Value, label: string])[];
   /** The error from the last attempt to change the value; empty if there was none. */
   readonly problem?: string;
   readonly onChoose: (value: Value) => void;
@@ -191,10 +197,10 @@ export function RadioGroup<Value extends string>(props: RadioGroupProps<Value>):
   return (
     <fieldset class="options">
       <legend>{legend}</legend>
-      {options.map(([value, says]) => (
+      {options.map(([value, label]) => (
         <label key={value}>
           <input type="radio" name={name} checked={value === chosen} onChange={() => onChoose(value)} />{' '}
-          {says}
+          {label}
         </label>
       ))}
       <p class="problem" role="alert">
@@ -285,10 +291,14 @@ export function Popup({ label, anchor, onClose, children }: PopupProps): JSX.Ele
   useEffect(() => {
     const popup = element.current;
     if (popup === null) return;
-    const [at, popupBox] = [anchor.getBoundingClientRect(), popup.getBoundingClientRect()];
-    const isAbove = at.bottom + popupBox.height + MARGIN_PX > innerHeight;
-    const top = isAbove ? at.top - popupBox.height - 4 : at.bottom + 4;
-    const left = at.left + at.width / 2 > innerWidth / 2 ? at.right - popupBox.width : at.left;
+    const anchorBox = anchor.getBoundingClientRect();
+    const popupBox = popup.getBoundingClientRect();
+    const isAbove = anchorBox.bottom + popupBox.height + MARGIN_PX > innerHeight;
+    const top = isAbove ? anchorBox.top - popupBox.height - 4 : anchorBox.bottom + 4;
+    const left =
+      anchorBox.left + anchorBox.width / 2 > innerWidth / 2
+        ? anchorBox.right - popupBox.width
+        : anchorBox.left;
     const clamp = (position: number, size: number, available: number): string =>
       `${Math.max(MARGIN_PX, Math.min(position, available - size - MARGIN_PX))}px`;
     popup.style.setProperty('--top', clamp(top, popupBox.height, innerHeight));
@@ -311,33 +321,34 @@ export function Popup({ label, anchor, onClose, children }: PopupProps): JSX.Ele
 /** Moves the focus with the arrow keys through a grid of buttons and the field above it. */
 export function moveInGrid(event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void {
   const { key, target, currentTarget } = event;
-  const stops = [...currentTarget.querySelectorAll<HTMLElement>('input, button')];
-  const at = stops.indexOf(target as HTMLElement);
-  const from = stops[at];
+  const elements = [...currentTarget.querySelectorAll<HTMLElement>('input, button')];
+  const at = elements.indexOf(target as HTMLElement);
+  const from = elements[at];
   if (from === undefined || (from.tagName === 'INPUT' && key !== 'ArrowDown')) return;
-  const next = nextStop(stops, at, from, key);
+  const next = nextElement(elements, at, from, key);
   if (next === undefined) return;
   event.preventDefault();
   next.focus();
 }
 
 /** Returns the element that an arrow key moves to. Up and down choose the horizontally nearest element of the adjacent row. */
-function nextStop(
-  stops: readonly HTMLElement[],
+function nextElement(
+  elements: readonly HTMLElement[],
   at: number,
   from: HTMLElement,
   key: string,
 ): HTMLElement | undefined {
-  if (key === 'ArrowRight') return stops[at + 1];
-  if (key === 'ArrowLeft') return stops[at - 1];
+  if (key === 'ArrowRight') return elements[at + 1];
+  if (key === 'ArrowLeft') return elements[at - 1];
+  if (key !== 'ArrowDown' && key !== 'ArrowUp') return undefined;
   const here = from.getBoundingClientRect();
-  const rows =
-    key === 'ArrowDown' ? stops.slice(at + 1) : key === 'ArrowUp' ? stops.slice(0, at).toReversed() : [];
-  const isInOtherRow = (stop: HTMLElement): boolean =>
-    Math.abs(stop.getBoundingClientRect().top - here.top) > here.height / 2;
+  const rows = key === 'ArrowDown' ? elements.slice(at + 1) : elements.slice(0, at).toReversed();
+  const isInOtherRow = (element: HTMLElement): boolean =>
+    Math.abs(element.getBoundingClientRect().top - here.top) > here.height / 2;
   const first = rows.findIndex(isInOtherRow);
   const row = rows[first]?.getBoundingClientRect().top;
-  const inRow = rows.slice(first).filter((stop) => stop.getBoundingClientRect().top === row);
-  const distance = (stop: HTMLElement): number => Math.abs(stop.getBoundingClientRect().left - here.left);
+  const inRow = rows.slice(first).filter((element) => element.getBoundingClientRect().top === row);
+  const distance = (element: HTMLElement): number =>
+    Math.abs(element.getBoundingClientRect().left - here.left);
   return inRow.sort((a, b) => distance(a) - distance(b))[0];
 }

@@ -1,3 +1,8 @@
+/*
+ * The basic elements of the chat page (icons, avatars, dialogs and fields), and helpers that detect the kind
+ * of keyboard.
+ */
+
 import { createContext, type ComponentChildren, type JSX, type RefObject } from 'preact';
 import { useContext, useLayoutEffect, useRef } from 'preact/hooks';
 import { initialOf } from '../model/names.ts';
@@ -77,7 +82,8 @@ export const PortraitContext = createContext<(name: string) => JSX.Element | nul
 export function Avatar({ name, shown = name, letters = '', presence = 'offline' }: AvatarProps): JSX.Element {
   const isBot = useContext(IsBotContext);
   const portrait = useContext(PortraitContext);
-  const shape = isRoom(name) ? 'room' : isBot(name) ? 'square' : '';
+  const accountShape = isBot(name) ? 'square' : '';
+  const shape = isRoom(name) ? 'room' : accountShape;
   return (
     <span class={`avatar tint-${tintOf(name)} ${shape}`} aria-hidden="true">
       {letters || (isRoom(name) ? '#' : initialOf(shown))}
@@ -212,9 +218,9 @@ const heights = new Map<number, number>();
 /** Records the viewport's height, and returns how many pixels of it are covered, usually by an on-screen keyboard. */
 export const measureCoveredHeight = (): number => {
   const { width, height } = visualViewport ?? { width: innerWidth, height: innerHeight };
-  const most = Math.max(height, heights.get(Math.round(width)) ?? 0);
-  heights.set(Math.round(width), most);
-  return most - height;
+  const maxHeight = Math.max(height, heights.get(Math.round(width)) ?? 0);
+  heights.set(Math.round(width), maxHeight);
+  return maxHeight - height;
 };
 
 // Tests import this file without a DOM.

@@ -1,8 +1,10 @@
 import { Component, type ComponentChild, type FunctionComponent } from 'preact';
 
 /** Wraps a component so that it renders again only if one of its props has changed. It is meant for the items of long lists. */
-export function memo<Props extends object>(part: (props: Props) => ComponentChild): FunctionComponent<Props> {
-  const render = part as FunctionComponent<Props>;
+export function memo<Props extends object>(
+  component: (props: Props) => ComponentChild,
+): FunctionComponent<Props> {
+  const render = component as FunctionComponent<Props>;
   return class extends Component<Props> {
     override shouldComponentUpdate(next: Readonly<Props>): boolean {
       const before = this.props as Readonly<Record<string, unknown>>;

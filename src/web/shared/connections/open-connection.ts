@@ -28,11 +28,11 @@ export async function refreshNodes(): Promise<void> {
 export const openSocket = (url: string): WebSocket =>
   isAllowed(url.replace(/^ws/, 'http'))
     ? new WebSocket(url)
-    : (relayed({ kind: 'socket', url }) as unknown as WebSocket);
+    : (openRelayed({ kind: 'socket', url }) as unknown as WebSocket);
 
 /** Opens a stream of server-sent events from a node, through the worker if necessary. */
 export const openEvents = (url: string): EventSource =>
-  isAllowed(url) ? new EventSource(url) : (relayed({ kind: 'events', url }) as unknown as EventSource);
+  isAllowed(url) ? new EventSource(url) : (openRelayed({ kind: 'events', url }) as unknown as EventSource);
 
 /** Whether the page's Content Security Policy allows a direct connection to this URL. */
 function isAllowed(url: string): boolean {
@@ -41,7 +41,7 @@ function isAllowed(url: string): boolean {
 }
 
 /** Opens a connection through the worker. The result imitates a WebSocket or an EventSource. */
-function relayed(opening: OpenRequest): EventTarget {
+function openRelayed(request: OpenRequest): EventTarget {
   const { port1: port, port2 } = new MessageChannel();
   const connection = Object.assign(new EventTarget(), {
     readyState: 0,
@@ -54,14 +54,14 @@ function relayed(opening: OpenRequest): EventTarget {
   };
   const end = (): void => {
     for (const type of ['error', 'close'] as const)
-      dispatch({ type, data: null, readyState: CLOSED[opening.kind] });
+      dispatch({ type, data: null, readyState: CLOSED[request.kind] });
   };
   port.addEventListener('message', ({ data }: MessageEvent<RelayEvent>) => dispatch(data));
   port.start();
   // Closes the connection if the worker's script fails to load.
   worker?.addEventListener('error', end);
   if (worker === null) queueMicrotask(end);
-  else worker.postMessage(opening, [port2]);
+  else worker.postMessage(request, [port2]);
   return connection;
 }
 
