@@ -12,7 +12,10 @@ import { Store } from '../session/store.ts';
 export const pageSetting = (name: 'registration' | 'invitations' | 'company' | 'mail'): string | null =>
   globalThis.document?.querySelector(`meta[name="conclave-${name}"]`)?.getAttribute('content') ?? null;
 
-/** A password reset link from an email. The ticket serves as a one-time password. */
+/** The display name of the single sign-on provider; null if there is none. */
+export const ssoProviderName = (): string | null => pageSetting('company');
+
+/** A password reset link from an email. Its login ticket serves as a one-time password. */
 export interface ResetLink {
   readonly name: string;
   readonly ticket: string;

@@ -5,9 +5,12 @@ import { Button } from '../../shared/controls.tsx';
 import type { ChatSession, SignInOutcome } from '../session/chat-session.ts';
 import { browserStorage } from '../session/device-storage.ts';
 import { say } from '../i18n/say.ts';
-import { pageSetting, takeSsoTicket } from './arrival.ts';
+import { takeSsoTicket } from './arrival.ts';
 
-/** Storage key for a random code that ties a single sign-on to this tab. The ticket that the browser returns with is only valid with this code. */
+/**
+ * Storage key for a random code that ties a single sign-on to this tab. The login ticket that the browser
+ * returns with is only valid with this code.
+ */
 const CODE_KEY = 'conclave.company-code';
 
 /** Storage key that is set from a sign-out until the next single sign-on. Without it, the provider would sign the last user in again without a prompt. */
@@ -20,33 +23,30 @@ export function forceSsoPrompt(isWanted: boolean): void {
   else storage.removeItem(PROMPT_KEY);
 }
 
-/** The display name of the single sign-on provider; null if there is none. */
-export const ssoProviderName = (): string | null => pageSetting('company');
-
 interface SsoButtonProps {
   /** The display name of the single sign-on provider. */
-  readonly company: string;
-  readonly look?: 'plain' | 'primary';
+  readonly provider: string;
+  readonly variant?: 'plain' | 'primary';
   /** Replaces the default label. */
   readonly label?: string;
 }
 
 /** Starts single sign-on. The provider redirects the browser back to this page. */
-export function SsoButton({ company: provider, look = 'primary', label }: SsoButtonProps): JSX.Element {
+export function SsoButton({ provider, variant = 'primary', label }: SsoButtonProps): JSX.Element {
   const [isLeaving, setIsLeaving] = useState(false);
   // The browser may restore the page from its back/forward cache with the old state.
   useEffect(() => {
-    const back = (): void => setIsLeaving(false);
-    addEventListener('pageshow', back);
-    return () => removeEventListener('pageshow', back);
+    const onPageShow = (): void => setIsLeaving(false);
+    addEventListener('pageshow', onPageShow);
+    return () => removeEventListener('pageshow', onPageShow);
   }, []);
-  if (!isSecureContext) return <p class="soft">{say('companyInsecure', { name: provider })}</p>;
-  const leave = (): void => {
+  if (!isSecureContext) return <p class="soft">{say('ssoInsecure', { name: provider })}</p>;
+  const startLogin = (): void => {
     setIsLeaving(true);
     void redirectToProvider();
   };
   return (
-    <Button variant={look} disabled={isLeaving} onClick={leave}>
+    <Button variant={variant} disabled={isLeaving} onClick={startLogin}>
       {label ?? say('signInWith', { name: provider })}
     </Button>
   );
@@ -64,7 +64,10 @@ async function redirectToProvider(): Promise<void> {
   );
 }
 
-/** Completes single sign-on with the ticket that the browser returned with. */
+/**
+ * Completes single sign-on, by sending the `vouch` command with the login ticket that the browser returned
+ * with.
+ */
 export async function completeSsoLogin(session: ChatSession): Promise<SignInOutcome> {
   const code = sessionStorage.getItem(CODE_KEY) ?? 'none';
   sessionStorage.removeItem(CODE_KEY);

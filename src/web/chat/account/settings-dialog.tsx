@@ -204,13 +204,15 @@ interface AccountSettingsProps {
 function AccountSettings({ state, session, drafts, onSignOut }: AccountSettingsProps): JSX.Element {
   // The number of unsent texts that signing out would discard.
   const unsentCount = state.outgoing.length + state.refused.length + drafts + session.unsentElsewhere;
-  const { link } = state;
+  const { connection } = state;
   return (
     <>
       <LoginSettings state={state} session={session} />
       <h3>{say('servers')}</h3>
       <p class="soft">
-        {link.kind === 'connected' ? say('connectedTo', { node: link.node }) : say('notConnected')}{' '}
+        {connection.kind === 'connected'
+          ? say('connectedTo', { node: connection.node })
+          : say('notConnected')}{' '}
         <a href="/cluster">{say('seeCluster')}</a>
       </p>
       <h3>{say('signOut')}</h3>
@@ -304,7 +306,7 @@ function DoNotDisturbSettings({ state, session }: SettingsProps): JSX.Element {
             <Button onClick={() => void pauseUntil(nextMorning())}>{say('quietMorning')}</Button>
           </div>
           <form
-            class="ask"
+            class="field-form"
             onSubmit={(event) => {
               event.preventDefault();
               void pauseUntil(new Date(chosen));
@@ -406,7 +408,7 @@ function BlockedPeople({ names, shown, session }: BlockedPeopleProps): JSX.Eleme
         <li key={name}>
           <Avatar name={name} shown={shown(name)} />
           <span class="grows">{shown(name)}</span>
-          <span class="answers">
+          <span class="actions">
             <button type="button" onClick={() => void session.command(`unblock|${name}`)}>
               {say('unblock', { name: shown(name) })}
             </button>

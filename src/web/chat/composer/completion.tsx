@@ -177,7 +177,7 @@ function useChoices(
     const groups = [...groupsIn(state, conversation)].filter(
       ([name]) => word !== '' && name.startsWith(word.toLowerCase()),
     );
-    const note = say(isDirectOrGroup(state, conversation) ? 'notInTalk' : 'notInRoom');
+    const note = say(isDirectOrGroup(state, conversation) ? 'notInConversation' : 'notInRoom');
     const found = [
       ...findMentions(mentionables, word).map(personChoice),
       ...groups.map(groupChoice),
@@ -279,7 +279,7 @@ const roomChoice = ({ name, displayName }: Mentionable): Choice => ({
 export const withKnownEmoji = (text: string): string => expandEmojiCodes(text, cachedEmoji() ?? []);
 
 /** Replaces `:tada:` with its emoji as soon as the second colon is typed. Undo brings the name back. */
-export function writeEmoji(field: HTMLTextAreaElement): void {
+export function expandTypedEmoji(field: HTMLTextAreaElement): void {
   const before = field.value.slice(0, field.selectionEnd);
   const last = lastEmoji(before, cachedEmoji() ?? []);
   if (last !== null) typeInto(field, last.start, before.length, last.emoji);
@@ -407,7 +407,7 @@ function onGlobalKey(event: KeyboardEvent): void {
     event.preventDefault();
     nextEntry(key === 'ArrowDown' ? 1 : -1, shiftKey ? '.unread' : '')?.click();
   } else if (isForField(event)) {
-    const conversation = event.target instanceof Element ? event.target.closest('.talk') : null;
+    const conversation = event.target instanceof Element ? event.target.closest('.conversation') : null;
     (conversation ?? document).querySelector<HTMLElement>('.composer textarea')?.focus();
   }
 }

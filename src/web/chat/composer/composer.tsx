@@ -6,7 +6,14 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { FileButton, pasteFiles, withItsFile, withoutFile, type FileField } from '../files/file-field.tsx';
 import type { Mentionable } from '../model/names.ts';
 import type { Drafts, Edit, RecentEmoji } from '../session/device-storage.ts';
-import { Completion, pasteLink, surround, typeInto, withKnownEmoji, writeEmoji } from './completion.tsx';
+import {
+  Completion,
+  pasteLink,
+  surround,
+  typeInto,
+  withKnownEmoji,
+  expandTypedEmoji,
+} from './completion.tsx';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
 import { EmojiPicker } from './emoji.tsx';
 import { MentionedOutsiders } from './mentioned.tsx';
@@ -44,20 +51,20 @@ interface ComposerProps {
   /** Loads the people who can be mentioned here. */
   readonly people: () => Promise<readonly Mentionable[]>;
   /** The message that is being replied to. */
-  readonly answering: ConversationLine | null;
-  readonly onStopAnswering: () => void;
+  readonly replyingTo: ConversationLine | null;
+  readonly onCancelReply: () => void;
   /** The message that is being edited. */
   readonly editing: ConversationLine | null;
   /** The attached files, shown above the field; null if files cannot be sent here. */
   readonly files: FileField | null;
   readonly onSend: (text: string) => void;
-  readonly onChange: (line: ConversationLine, text: string) => void;
+  readonly onSaveEdit: (line: ConversationLine, text: string) => void;
   readonly onDelete: (line: ConversationLine) => void;
   readonly onStopEditing: () => void;
   /** Resumes an unfinished edit; null if there is none. */
-  readonly onResume: (() => void) | null;
+  readonly onResumeEdit: (() => void) | null;
   /** Called for the Up key in an empty field. Edits the user's last message, or the one before the message being edited. */
-  readonly onEarlier: () => void;
+  readonly onEditPrevious: () => void;
   /** Shown below the field. */
   readonly children?: ComponentChildren;
 }
@@ -73,11 +80,11 @@ export function Composer(props: ComposerProps): JSX.Element {
     drafts,
     recentEmoji,
     people,
-    answering,
+    replyingTo,
     editing,
     files,
   } = props;
-  const { onSend, onStopAnswering, onChange, onDelete, onStopEditing, onResume, onEarlier } = props;
+  const { onSend, onCancelReply, onSaveEdit, onDelete, onStopEditing, onResumeEdit, onEditPrevious } = props;
   const field = useRef<HTMLTextAreaElement>(null);
   const [text, setText] = useState(() => drafts.of(draftKey));
   const [caret, setCaret] = useState(0);
@@ -110,8 +117,8 @@ export function Composer(props: ComposerProps): JSX.Element {
     if (editing !== null || hasKeyboard()) field.current?.focus();
   }, [draftKey, editing]);
   useEffect(() => {
-    if (answering !== null) field.current?.focus();
-  }, [answering]);
+    if (replyingTo !== null) field.current?.focus();
+  }, [replyingTo]);
   useLayoutEffect(() => fitHeight(field.current), [text]);
 
   const changeText = (typed: string): void => {
@@ -122,7 +129,7 @@ export function Composer(props: ComposerProps): JSX.Element {
   const trackCaret = ({ selectionEnd }: HTMLTextAreaElement): void => setCaret(selectionEnd);
   const post = (typed: string): void => {
     const withEmoji = withKnownEmoji(typed);
-    if (editing !== null) return onChange(editing, withEmoji);
+    if (editing !== null) return onSaveEdit(editing, withEmoji);
     onSend(withEmoji);
     if (withEmoji.includes('@')) setSent({ text: withEmoji });
     changeText('');
@@ -143,11 +150,11 @@ export function Composer(props: ComposerProps): JSX.Element {
       event.preventDefault();
       submit();
     } else if (event.key === 'Escape' && editing !== null) onStopEditing();
-    else if (event.key === 'Escape' && answering !== null) onStopAnswering();
+    else if (event.key === 'Escape' && replyingTo !== null) onCancelReply();
     else if (event.key === 'Escape') focusMessages(event.currentTarget);
     else if (event.key === 'ArrowUp' && (text === '' || editing?.text === text)) {
       event.preventDefault();
-      onEarlier();
+      onEditPrevious();
     }
   };
 
@@ -173,16 +180,16 @@ export function Composer(props: ComposerProps): JSX.Element {
         }}
         onRestore={(typed) => drafts.restore(draftKey, typed)}
       />
-      {answering !== null && editing === null && (
+      {replyingTo !== null && editing === null && (
         <div class="editing">
           <span class="for-readers">{say('replyingTo')}</span>
-          <Quote line={answering} />
-          <button type="button" onClick={onStopAnswering}>
+          <Quote line={replyingTo} />
+          <button type="button" onClick={onCancelReply}>
             {say('cancel')}
           </button>
         </div>
       )}
-      {answering !== null && hasFiles && !files.canReply && (
+      {replyingTo !== null && hasFiles && !files.canReply && (
         <p class="hint" role="status">
           {say(text.trim() === '' ? 'fileNoReply' : 'wordsReply')}
         </p>
@@ -204,10 +211,10 @@ export function Composer(props: ComposerProps): JSX.Element {
           </button>
         </div>
       )}
-      {onResume !== null && (
+      {onResumeEdit !== null && (
         <div class="editing" role="status">
           <span>{say('staysAsItWas')}</span>
-          <button type="button" onClick={onResume}>
+          <button type="button" onClick={onResumeEdit}>
             {say('goOnChanging')}
           </button>
         </div>
@@ -235,7 +242,7 @@ export function Composer(props: ComposerProps): JSX.Element {
             onInput={({ currentTarget }) => {
               changeText(currentTarget.value);
               trackCaret(currentTarget);
-              writeEmoji(currentTarget);
+              expandTypedEmoji(currentTarget);
             }}
             onKeyUp={({ currentTarget }) => trackCaret(currentTarget)}
             onClick={({ currentTarget }) => trackCaret(currentTarget)}
@@ -318,7 +325,7 @@ function EmojiButton({
 
 /** Moves the keyboard focus from the composer to the messages above it. */
 const focusMessages = (field: Element): void =>
-  field.closest('.talk')?.querySelector<HTMLElement>('.scroller')?.focus();
+  field.closest('.conversation')?.querySelector<HTMLElement>('.scroller')?.focus();
 
 /** Resizes the field to fit its text. The style sheet sets the maximum height. */
 function fitHeight(field: HTMLTextAreaElement | null): void {
@@ -328,28 +335,32 @@ function fitHeight(field: HTMLTextAreaElement | null): void {
 }
 
 /** The composer's target, if any: the message being replied to, or the user's own message being edited. */
-export interface Subject {
-  readonly answering: ConversationLine | null;
+export interface ComposerTarget {
+  readonly replyingTo: ConversationLine | null;
   readonly editing: ConversationLine | null;
   /** Whether the user has left an edit unfinished. */
-  readonly hasStopped: boolean;
-  readonly answer: (line: ConversationLine | null) => void;
+  readonly hasUnfinishedEdit: boolean;
+  readonly replyTo: (line: ConversationLine | null) => void;
   readonly edit: (line: ConversationLine) => void;
   /** Resumes the unfinished edit. */
-  readonly resume: () => void;
+  readonly resumeEdit: () => void;
   /** Ends the edit. With `unfinished`, the typed text is kept so that it can be resumed. */
-  readonly stop: (how: 'unfinished' | 'done') => void;
+  readonly stopEditing: (how: 'unfinished' | 'done') => void;
 }
 
 /** Tracks the message being replied to or edited in a conversation. Like the draft, it survives a reload. */
-export function useSubject(conversation: Conversation, session: ChatSession, drafts: Drafts): Subject {
+export function useComposerTarget(
+  conversation: Conversation,
+  session: ChatSession,
+  drafts: Drafts,
+): ComposerTarget {
   const { name } = conversation;
   const [repliedTo, setRepliedTo] = useState<ConversationLine | null>(null);
   const [edited, setEdited] = useState<ConversationLine | null>(null);
   const [parkedEdit, setParkedEdit] = useState<(Edit & { readonly line: ConversationLine }) | null>(null);
   // Either message may have been deleted on another device.
   const editing = edited !== null && isNotDeleted(conversation, edited) ? edited : null;
-  const answering = repliedTo !== null && isNotDeleted(conversation, repliedTo) ? repliedTo : null;
+  const replyingTo = repliedTo !== null && isNotDeleted(conversation, repliedTo) ? repliedTo : null;
 
   /** Moves the typed text into the draft when the message being edited is gone. */
   const moveEditToDraft = (): void => {
@@ -388,7 +399,7 @@ export function useSubject(conversation: Conversation, session: ChatSession, dra
     if (editing !== null && isChanged) setParkedEdit({ ...savedEdit, line: editing });
     drafts.saveEdit(name, null);
   };
-  const answer = useCallback(
+  const replyTo = useCallback(
     (line: ConversationLine | null): void => {
       drafts.saveReply(name, line?.id ?? 0);
       setRepliedTo(line);
@@ -396,21 +407,21 @@ export function useSubject(conversation: Conversation, session: ChatSession, dra
     [drafts, name],
   );
   return {
-    answering,
+    replyingTo,
     editing,
-    hasStopped: parkedEdit !== null && editing === null,
-    answer,
+    hasUnfinishedEdit: parkedEdit !== null && editing === null,
+    replyTo,
     edit: (line) => {
       if (line.id !== editing?.id) parkEdit();
       setEdited(line);
     },
-    resume: () => {
+    resumeEdit: () => {
       if (parkedEdit === null) return;
       drafts.saveEdit(name, parkedEdit);
       setEdited(parkedEdit.line);
       setParkedEdit(null);
     },
-    stop: (how) => {
+    stopEditing: (how) => {
       if (how === 'unfinished') parkEdit();
       else setParkedEdit(null);
       drafts.saveEdit(name, null);
@@ -419,43 +430,43 @@ export function useSubject(conversation: Conversation, session: ChatSession, dra
   };
 }
 
-type SubjectProps = Pick<
+type TargetProps = Pick<
   ComposerProps,
   | 'conversation'
-  | 'answering'
-  | 'onStopAnswering'
+  | 'replyingTo'
+  | 'onCancelReply'
   | 'editing'
-  | 'onChange'
+  | 'onSaveEdit'
   | 'onDelete'
   | 'onStopEditing'
-  | 'onResume'
+  | 'onResumeEdit'
 >;
 
 /** Returns the composer's props for replying and editing. `conversation` is the message's conversation, even in a thread view. */
-export function useSubjectProps(
-  subject: Subject,
+export function useTargetProps(
+  target: ComposerTarget,
   conversation: string,
   session: ChatSession,
   onOutcome: (outcome: Outcome) => void,
-): SubjectProps {
-  const { answering, editing } = subject;
+): TargetProps {
+  const { replyingTo, editing } = target;
   // Editing a message with a file changes only the text.
   const changed = useMemo(() => withoutFile(editing), [editing]);
   return {
     conversation,
-    answering,
-    onStopAnswering: () => subject.answer(null),
+    replyingTo,
+    onCancelReply: () => target.replyTo(null),
     editing: changed,
-    onChange: (line, text) => {
-      subject.stop('done');
+    onSaveEdit: (line, text) => {
+      target.stopEditing('done');
       session.send({ to: conversation, text: withItsFile(editing, text), about: 0, changes: line.id });
     },
     onDelete: (line) => {
-      subject.stop('done');
+      target.stopEditing('done');
       void deleteMessage(session, line).then(onOutcome);
     },
-    onStopEditing: () => subject.stop('unfinished'),
-    onResume: subject.hasStopped ? subject.resume : null,
+    onStopEditing: () => target.stopEditing('unfinished'),
+    onResumeEdit: target.hasUnfinishedEdit ? target.resumeEdit : null,
   };
 }
 

@@ -14,7 +14,7 @@ export function openConversation(conversation: string): void {
   dispatchEvent(new HashChangeEvent('hashchange'));
 }
 
-interface EarlyText {
+interface FirstMessage {
   /** The text area for the first message; null until `open` is first called. Enter in it submits the surrounding form. */
   readonly field: JSX.Element | null;
   /** Marks the text typed so far as a message, to be sent when the conversation opens. */
@@ -27,7 +27,7 @@ interface EarlyText {
 }
 
 /** Lets the user type the first message in a dialog while the cluster is still creating the conversation. */
-export function useEarlyText(session: ChatSession, drafts: Drafts, onClose: () => void): EarlyText {
+export function useFirstMessage(session: ChatSession, drafts: Drafts, onClose: () => void): FirstMessage {
   // Counts the calls of `open`. Each one focuses the field again.
   const [openCount, setOpenCount] = useState(0);
   const [text, setText, discardDraft] = useDraftText('first message', '');
@@ -40,7 +40,7 @@ export function useEarlyText(session: ChatSession, drafts: Drafts, onClose: () =
   const send = (): void => {
     typing.sentLength = typing.text.length;
   };
-  const open: EarlyText['open'] = async (prepare) => {
+  const open: FirstMessage['open'] = async (prepare) => {
     if (typing.isBusy) return;
     typing.isBusy = true;
     setOpenCount((now) => now + 1);

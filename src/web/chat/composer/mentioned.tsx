@@ -75,7 +75,7 @@ export function useGroups(text: string, conversation: string, session: ChatSessi
   return {
     isLoading: key !== '' && loaded.key !== key,
     problem:
-      tooLarge === undefined ? null : say('groupTooLarge', { room: roomTitle(tooLarge), most: MAX_GROUP }),
+      tooLarge === undefined ? null : say('groupTooLarge', { room: roomTitle(tooLarge), limit: MAX_GROUP }),
     expand: (typed) =>
       withMentions(typed, (name) => {
         const room = mentionedRooms.get(name);

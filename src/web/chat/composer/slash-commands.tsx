@@ -71,7 +71,7 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
   const sendDirectMessage = async (to: string, words: string): Promise<void> => {
     const { rooms, conversations } = session.state.value;
     const isKnown = rooms.has(keyOf(to)) || conversations.has(keyOf(to)) || isPerson(to);
-    if (!isKnown && !(await session.exists(to))) return fail(say('noSuchTalk', { name: to }));
+    if (!isKnown && !(await session.exists(to))) return fail(say('noSuchConversation', { name: to }));
     if (words !== '') session.send({ to, text: normalizeAllMentions(words, isPerson), about: 0 });
     location.hash = conversationAddress(to);
   };
@@ -83,7 +83,7 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
     else if (effect.kind === 'leave') {
       const room = session.state.value.rooms.get(keyOf(conversation));
       setFeedback({
-        text: room?.talk === null ? leaveWarning(room) : say('leavingTalk'),
+        text: room?.talk === null ? leaveWarning(room) : say('leavingGroup'),
         button: [say('leave'), () => void sendCommands([`leave|${conversation}`], '')],
       });
     }
@@ -91,7 +91,7 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
   /** Runs the submitted command, after the field has been cleared. */
   const runCommand = async (): Promise<void> => {
     // The page may not have all profiles. Without a working connection, it uses those that it has.
-    const words = session.state.value.link.kind === 'connected' ? personWordsIn(text) : [];
+    const words = session.state.value.connection.kind === 'connected' ? personWordsIn(text) : [];
     if (words.length > 0) await Promise.all(words.map((word) => session.findPeople(word)));
     const command = readSlashCommand(text, conversation, session.state.value);
     if (command === null) return;

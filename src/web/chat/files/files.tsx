@@ -105,7 +105,7 @@ function FileLine({ file, address, status = 'shown' }: FileLineProps): JSX.Eleme
   const extension = /\.(\w{1,5})$/.exec(name)?.[1] ?? say('file');
   const content = (
     <>
-      <span class="ending">{extension}</span>
+      <span class="extension">{extension}</span>
       <span class="name" dir="auto">
         {name}
       </span>
@@ -237,7 +237,7 @@ export interface Attachment {
   readonly original: Blob;
   /** A smaller version of a photo; null if there is none. */
   readonly smaller: Blob | null;
-  readonly sends: 'smaller' | 'original';
+  readonly version: 'smaller' | 'original';
   /** The caption, set once the file is being sent. */
   readonly caption: string;
   /** The message that it replies to, if any. */
@@ -261,11 +261,11 @@ export interface Attachment {
 }
 
 /** Returns the version of the file that is sent. */
-export const contentOf = ({ sends, smaller, original }: Attachment): Blob =>
-  sends === 'smaller' ? (smaller ?? original) : original;
+export const contentOf = ({ version, smaller, original }: Attachment): Blob =>
+  version === 'smaller' ? (smaller ?? original) : original;
 
 /** Few browsers show HEIC, so recipients may only see its name. */
-export const isHardToShow = (file: Attachment): boolean =>
+export const isPoorlySupported = (file: Attachment): boolean =>
   contentOf(file) === file.original && /\.hei[cf]$/i.test(file.name);
 
 /** Whether the file will be sent with the next message. */

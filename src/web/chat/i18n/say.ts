@@ -79,7 +79,7 @@ let answerTexts: Readonly<Record<string, string>> = answers;
 declare const WORDS: Readonly<Record<string, string>>;
 
 /** Loads the texts of the user's language from any node that is up. If that fails, the page stays in English. */
-export async function loadWords(): Promise<void> {
+export async function loadTranslations(): Promise<void> {
   const address = language === 'en' ? undefined : WORDS[language];
   if (address === undefined) return;
   const found = (await fetchJsonFromAnyNode(address)) as Language | null;

@@ -24,7 +24,7 @@ import {
 import type { VisibleRange } from '../model/reading.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
-import { Composer, useSubject, useSubjectProps } from '../composer/composer.tsx';
+import { Composer, useComposerTarget, useTargetProps } from '../composer/composer.tsx';
 import { JoinRoom, ReadOnlyNotice } from '../navigation/join-room.tsx';
 import { PersonDialog, RoomDialog } from '../rooms/conversation-dialogs.tsx';
 import { PinnedList } from './message-menu.tsx';
@@ -59,8 +59,8 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const room = state.rooms.get(keyOf(name));
   const me = state.account?.name ?? '';
   // The message that the user is replying to or editing, if any.
-  const subject = useSubject(conversation, session, drafts);
-  const { answering, editing } = subject;
+  const target = useComposerTarget(conversation, session, drafts);
+  const { replyingTo, editing } = target;
   const [problem, setProblem] = useState('');
   // The tab on which the details dialog opens; null while it is closed.
   const [detailsTab, setDetailsTab] = useState<'about' | 'people' | null>(null);
@@ -86,11 +86,11 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const people = useCallback(() => session.mentionable(name), [session, name]);
   const showOutcome = (outcome: Outcome): void =>
     setProblem(outcome.kind === 'done' ? '' : say('notChangedWhy', { why: outcome.why }));
-  const subjectProps = useSubjectProps(subject, conversation.name, session, showOutcome);
+  const targetProps = useTargetProps(target, conversation.name, session, showOutcome);
   const thread = useOpenThread();
   const replyInThread = useCallback(
     (line: ConversationLine): void =>
-      void threadRootOf(session, line).then(({ id }) => thread.open(id, { isToWrite: true })),
+      void threadRootOf(session, line).then(({ id }) => thread.open(id, { shouldFocusComposer: true })),
     [session],
   );
   const { actions, sheet } = useMessageSheets({
@@ -98,8 +98,8 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     state,
     session,
     recentEmoji,
-    onReply: hasComments(state, name) ? replyInThread : subject.answer,
-    onEdit: subject.edit,
+    onReply: hasComments(state, name) ? replyInThread : target.replyTo,
+    onEdit: target.edit,
     onThread: thread.open,
     onOutcome: (outcome) => setProblem(outcome.kind === 'done' ? '' : outcome.why),
   });
@@ -145,10 +145,10 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const files = useFiles(conversation.name, session, state.features === 'all' && !isNonMember, setProblem);
   const send = (text: string): void => {
     history.showNewest(name);
-    subject.answer(null);
-    subject.stop('done');
+    target.replyTo(null);
+    target.stopEditing('done');
     const hasFiles = files.field?.hasFiles === true;
-    const replyTo = answering === null ? null : { id: answering.id, to: conversation.name };
+    const replyTo = replyingTo === null ? null : { id: replyingTo.id, to: conversation.name };
     if (hasFiles && (replyTo === null || state.hasVersion5))
       return session.files.send(conversation.name, text, replyTo);
     // Before version 5 of the rules, a file cannot be a reply. The text is then sent as the reply, and the files follow.
@@ -168,7 +168,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
       // A refused comment returns to its thread's composer, whose draft key is `/` and the ID of the thread's first message.
       const first = message.isComment === true ? message.about : 0;
       drafts.restore(first > 0 ? `/${first}` : conversation.name, text);
-      if (first > 0) thread.open(first, { isToWrite: true });
+      if (first > 0) thread.open(first, { shouldFocusComposer: true });
     },
     onDismiss: (message) => session.dismiss(message),
   };
@@ -176,16 +176,16 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const editPrevious = (): void => {
     const mine = linesOf(conversation).filter((line) => isCountable(line) && keyOf(line.from) === keyOf(me));
     const earlier = mine.findLast(({ id }) => id < (editing?.id ?? Infinity));
-    if (earlier !== undefined) subject.edit(earlier);
+    if (earlier !== undefined) target.edit(earlier);
   };
   const mayPin = isDirectOrGroup(state, name) || room?.rank === 'owner' || room?.rank === 'operator';
   const unpin = ({ id }: ConversationLine): void => void session.command(`unpin|${id}`).then(showOutcome);
 
   const panel = (
     <section
-      class={`talk ${files.isDropping ? 'dropping' : ''} ${thread.first > 0 ? 'beside' : ''}`}
-      aria-label={say('talkWith', { name: conversationName(state, name) })}
-      data-talk={name}
+      class={`conversation ${files.isDropping ? 'dropping' : ''} ${thread.rootId > 0 ? 'beside-thread' : ''}`}
+      aria-label={say('conversationWith', { name: conversationName(state, name) })}
+      data-conversation={name}
       data-drop={say('dropFiles')}
       {...files.dropping}
     >
@@ -193,7 +193,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
         conversation={conversation}
         state={state}
         session={session}
-        onMore={isMember(room?.role) || isOtherPerson ? setDetailsTab : null}
+        onDetails={isMember(room?.role) || isOtherPerson ? setDetailsTab : null}
       />
       {isNonMember ? (
         <JoinRoom
@@ -213,7 +213,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
               <Messages
                 conversation={conversation}
                 me={me}
-                readPos={readPosition}
+                readPosition={readPosition}
                 waiting={unconfirmedIn(state, conversation).filter(({ isComment }) => isComment !== true)}
                 edits={edits}
                 refusals={refusals}
@@ -245,9 +245,9 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
               recentEmoji={recentEmoji}
               people={people}
               files={files.field}
-              {...subjectProps}
+              {...targetProps}
               onSend={send}
-              onEarlier={editPrevious}
+              onEditPrevious={editPrevious}
             />
           )}
           {sheet}
@@ -277,10 +277,10 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   return (
     <>
       {panel}
-      {thread.first > 0 && !isNonMember && (
+      {thread.rootId > 0 && !isNonMember && (
         <ThreadView
-          key={thread.first}
-          first={thread.first}
+          key={thread.rootId}
+          rootId={thread.rootId}
           purpose={thread.purpose}
           conversation={conversation}
           state={state}
@@ -323,23 +323,28 @@ interface ConversationHeaderProps {
   readonly state: ChatState;
   readonly session: ChatSession;
   /** Opens the details dialog on the given tab; null if there is no such dialog. */
-  readonly onMore: ((tab: 'about' | 'people') => void) | null;
+  readonly onDetails: ((tab: 'about' | 'people') => void) | null;
 }
 
 /** The header of a conversation, with the name and status of the other person, or the name, member count and topic of the room. */
-function ConversationHeader({ conversation, state, session, onMore }: ConversationHeaderProps): JSX.Element {
+function ConversationHeader({
+  conversation,
+  state,
+  session,
+  onDetails,
+}: ConversationHeaderProps): JSX.Element {
   const { name } = conversation;
   const shown = conversationName(state, name);
   const groupMembers = groupMembersOf(state, name);
   // The account name is always shown beside the title.
   const title = isRoom(name) ? shown : displayName(state.people, name);
-  const roomLabel = say(groupMembers === null ? 'aboutRoom' : 'aboutTalk');
+  const roomLabel = say(groupMembers === null ? 'aboutRoom' : 'aboutConversation');
   const detailsLabel = isRoom(name) ? roomLabel : say('aboutPerson', { name: shown });
   const isUnknown = useIsUnknownAccount(conversation, session);
   const room = state.rooms.get(keyOf(name));
   return (
     <header>
-      <a class="back" href="#" aria-label={say('allTalks')}>
+      <a class="back" href="#" aria-label={say('allConversations')}>
         <Icon name="back" />
       </a>
       <Avatar
@@ -356,15 +361,15 @@ function ConversationHeader({ conversation, state, session, onMore }: Conversati
         </h2>
         <p class="soft" dir="auto">
           {room !== undefined && (
-            <button type="button" disabled={onMore === null} onClick={() => onMore?.('people')}>
+            <button type="button" disabled={onDetails === null} onClick={() => onDetails?.('people')}>
               {say('members', { n: room.members })}
             </button>
           )}
           {isUnknown ? say('nobodyCalled') : subtitleOf(name, state)}
         </p>
       </div>
-      {onMore !== null && (
-        <button class="round" type="button" title={detailsLabel} onClick={() => onMore('about')}>
+      {onDetails !== null && (
+        <button class="round" type="button" title={detailsLabel} onClick={() => onDetails('about')}>
           <Icon name="more" />
           <span class="for-readers">{detailsLabel}</span>
         </button>
@@ -418,7 +423,7 @@ function Pinned({ pins, onUnpin }: PinnedProps): JSX.Element | null {
       <button class="pinned" type="button" onClick={() => setIsOpen(true)}>
         <Icon name="pin" />
         <span class="for-readers">{say('pinnedLast', { n: pins.length })} </span>
-        <span class="said" dir="auto">
+        <span class="snippet" dir="auto">
           <strong>{shown(last.from)}</strong> {plainTextWithNames(textOf(last), shown)}
         </span>
         {pins.length > 1 && <span class="soft">{say('pinnedOf', { n: pins.length })}</span>}

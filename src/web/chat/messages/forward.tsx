@@ -63,7 +63,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
       <form class="stack forward" onSubmit={forward}>
         <Quote line={line} />
         <Field label={say('forwardTo')} autocomplete="off" value={typed} onInput={setTyped} />
-        <div class="targets" role="radiogroup" aria-label={say('talks')}>
+        <div class="targets" role="radiogroup" aria-label={say('conversations')}>
           {matches.map((name) => (
             <label key={name}>
               <input type="radio" name="to" checked={name === to} onChange={() => setChosen(name)} />

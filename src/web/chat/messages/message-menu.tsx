@@ -107,7 +107,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
           <Item icon="answer" label={say('reply')} onClick={closeAndRun(onReply)} />
         )}
         {onThread !== null && (
-          <Item icon="list" label={say('showAllAnswers')} onClick={closeAndRun(onThread)} />
+          <Item icon="list" label={say('showAllReplies')} onClick={closeAndRun(onThread)} />
         )}
         <Item icon="copy" label={say('copyText')} onClick={() => copy(say('copied'), line.text)} />
         {tier === 'everything' && (
@@ -228,7 +228,7 @@ export function moveAmongMessages(
     event.preventDefault();
     return onMenu(row);
   }
-  if (key === 'Escape') currentTarget.closest('.talk')?.querySelector('textarea')?.focus();
+  if (key === 'Escape') currentTarget.closest('.conversation')?.querySelector('textarea')?.focus();
   if (key !== 'ArrowUp' && key !== 'ArrowDown') return;
   const rows = [...currentTarget.querySelectorAll<HTMLElement>('.message[data-id]')];
   const next = row === null ? rows.at(-1) : rows[rows.indexOf(row) + (key === 'ArrowUp' ? -1 : 1)];
@@ -253,7 +253,7 @@ export function PinnedList({
               <strong>{shown(line.from)}</strong> {shortTime(line.time)}
             </p>
             <Text text={line.text} from={line.from} />
-            <p class="answers">
+            <p class="actions">
               <a href={lineAddress(line.conversation, line.id)} onClick={onClose}>
                 {say('showWhereSaid')}
               </a>
@@ -291,7 +291,7 @@ export function RefusedMessages({ refusals }: { readonly refusals: Refusals }): 
             <p class="problem">
               {say(message.changes === undefined ? 'notSent' : 'notChanged', { why: message.why })}
             </p>
-            <span class="answers">
+            <span class="actions">
               <button type="button" onClick={() => onRetry(message)}>
                 {say('tryAgain')}
               </button>

@@ -85,7 +85,7 @@ export function Gallery({ lines, children }: GalleryProps): JSX.Element {
     <GalleryContext.Provider value={open}>
       {children}
       {shown !== null && (
-        <Lightbox shown={shown} pictures={pictures} onTurn={setShown} onClose={() => setShown(null)} />
+        <Lightbox shown={shown} pictures={pictures} onShow={setShown} onClose={() => setShown(null)} />
       )}
     </GalleryContext.Provider>
   );

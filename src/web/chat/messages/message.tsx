@@ -222,7 +222,7 @@ interface MessageProps {
 /** One line of a conversation. If rendering fails, the raw text is shown. */
 const Message = (props: MessageProps): JSX.Element => (
   <ErrorBoundary
-    of={props.line}
+    value={props.line}
     fallback={
       <li class="message other first" data-id={props.line.id}>
         <span class="gutter" />
@@ -344,7 +344,7 @@ export function Quote({ line }: { readonly line: ConversationLine | null | undef
       <span class="for-readers">{say('inReplyTo')} </span>
       <span class="author">{shown(line.from)}</span>
       <span class="for-readers">: </span>
-      <span class="said" dir="auto">
+      <span class="snippet" dir="auto">
         {line.kind === 'deleted'
           ? say('deletedMessage')
           : firstGraphemes(plainTextWithNames(textOf(line), shown), MAX_CHARACTERS)}
@@ -398,10 +398,10 @@ function RepliesButton({ id }: Pick<ConversationLine, 'id'>): JSX.Element | null
   if (replies === undefined) return null;
   const { count, time } = replies;
   return (
-    <button class="answered" type="button" onClick={() => onThread(id)}>
+    <button class="reply-count" type="button" onClick={() => onThread(id)}>
       {isSameDay(time, new Date().toISOString())
-        ? say('answersToday', { n: count, time: formatTime(time) })
-        : say('answersOn', { n: count, day: shortDay(time) })}
+        ? say('repliesToday', { n: count, time: formatTime(time) })
+        : say('repliesOn', { n: count, day: shortDay(time) })}
     </button>
   );
 }

@@ -46,7 +46,7 @@ export function highlight(row: Element): void {
 interface MessagesProps {
   readonly conversation: Conversation;
   readonly me: string;
-  readonly readPos: ReadPosition;
+  readonly readPosition: ReadPosition;
   /** The user's messages that the cluster has not confirmed yet. */
   readonly waiting: readonly Outgoing[];
   /** The new texts of pending edits, by message ID. */
@@ -75,9 +75,9 @@ interface MessagesProps {
  * user at the bottom stays there.
  */
 export function Messages(props: MessagesProps): JSX.Element {
-  const { conversation, me, readPos, waiting, edits, refusals, intro, route } = props;
+  const { conversation, me, readPosition, waiting, edits, refusals, intro, route } = props;
   const { quoted, onMenu, onOlder, onNewer, onNewest, onSeen, onUnread, onReadAll } = props;
-  const { firstUnread } = readPos;
+  const { firstUnread } = readPosition;
   const { shown: shownName } = useContext(NamesContext);
   // An excerpt is a range of older history, which is shown instead of the newest lines after a jump.
   const { pages, older } = conversation.excerpt ?? conversation;
@@ -157,14 +157,14 @@ export function Messages(props: MessagesProps): JSX.Element {
     visibleRows.from !== null &&
     (hasUnreadBefore(conversation, visibleRows.from, me) || (conversation.unreadFrom > 0 && isAtNewest));
   // On opening, the view scrolls to the first unread message, unless the route names a line.
-  const isSeekingUnread = readPos.isKnown && !isPositioned && firstUnread > 0 && route.line === null;
+  const isSeekingUnread = readPosition.isKnown && !isPositioned && firstUnread > 0 && route.line === null;
   useLayoutEffect(() => {
-    if (!readPos.isKnown || isSeekingUnread) return;
+    if (!readPosition.isKnown || isSeekingUnread) return;
     // While the user is away, the view stays at the first unread message.
     if (isPositioned && isAway()) showUnread(scroller.current);
     updateIsAtEnd();
     setIsPositioned(true);
-  }, [readPos.isKnown, isSeekingUnread, firstUnread, pages]);
+  }, [readPosition.isKnown, isSeekingUnread, firstUnread, pages]);
   const scrollToEnd = (): void => {
     markScrolled();
     onNewest();

@@ -5,14 +5,14 @@ export interface ThreadPurpose {
   /** The ID of the reply to scroll to. */
   readonly replyId?: number;
   /** Set if the user wants to reply. The composer then takes the focus, even on a phone. */
-  readonly isToWrite?: true;
+  readonly shouldFocusComposer?: true;
 }
 
 interface OpenThread {
   /** The ID of the thread's first message; 0 if no thread is open. */
-  readonly first: number;
+  readonly rootId: number;
   readonly purpose: ThreadPurpose;
-  readonly open: (first: number, purpose?: ThreadPurpose) => void;
+  readonly open: (rootId: number, purpose?: ThreadPurpose) => void;
   readonly close: () => void;
 }
 
@@ -26,8 +26,8 @@ export interface ThreadEntry {
 
 export const threadEntry = (): ThreadEntry => (history.state as ThreadEntry | null) ?? {};
 
-const currentThread = (): Pick<OpenThread, 'first' | 'purpose'> => ({
-  first: threadEntry().thread ?? 0,
+const currentThread = (): Pick<OpenThread, 'rootId' | 'purpose'> => ({
+  rootId: threadEntry().thread ?? 0,
   purpose: {},
 });
 
@@ -39,10 +39,10 @@ export function useOpenThread(): OpenThread {
     addEventListener('popstate', onPopState);
     return () => removeEventListener('popstate', onPopState);
   }, []);
-  const open = useCallback((first: number, purpose: ThreadPurpose = {}): void => {
-    if (currentThread().first > 0) history.replaceState({ ...threadEntry(), thread: first }, '');
-    else history.pushState({ thread: first }, '');
-    setThread({ first, purpose });
+  const open = useCallback((rootId: number, purpose: ThreadPurpose = {}): void => {
+    if (currentThread().rootId > 0) history.replaceState({ ...threadEntry(), thread: rootId }, '');
+    else history.pushState({ thread: rootId }, '');
+    setThread({ rootId, purpose });
   }, []);
   return { ...thread, open, close: () => history.back() };
 }

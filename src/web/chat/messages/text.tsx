@@ -66,7 +66,7 @@ interface TextProps {
 
 /** A message's text with its markup. If rendering fails, the raw text is shown. */
 export const Text = ({ text, from }: TextProps): JSX.Element => (
-  <ErrorBoundary of={text} fallback={<RawText text={text} />}>
+  <ErrorBoundary value={text} fallback={<RawText text={text} />}>
     <FormattedText text={text} from={from} />
   </ErrorBoundary>
 );
@@ -291,7 +291,7 @@ function Name({ name }: { readonly name: string }): JSX.Element {
 
 interface ErrorBoundaryProps {
   /** The value being rendered. Rendering is retried when it changes. */
-  readonly of: unknown;
+  readonly value: unknown;
   /** What is shown in its place if it fails. */
   readonly fallback: ComponentChildren;
   readonly children: ComponentChildren;
@@ -307,12 +307,12 @@ export class ErrorBoundary extends Component<ErrorBoundaryProps, ErrorBoundarySt
   override state: ErrorBoundaryState = { failed: null };
 
   override componentDidCatch(): void {
-    this.setState({ failed: [this.props.of] });
+    this.setState({ failed: [this.props.value] });
   }
 
-  override render({ of, fallback, children }: ErrorBoundaryProps): ComponentChildren {
+  override render({ value, fallback, children }: ErrorBoundaryProps): ComponentChildren {
     const { failed } = this.state;
-    return failed !== null && failed[0] === of ? fallback : children;
+    return failed !== null && failed[0] === value ? fallback : children;
   }
 }
 

@@ -20,7 +20,7 @@ import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
 import { loadFurtherFiles } from '../session/related-lines.ts';
 import { hasUserFocus } from '../session/tab.ts';
-import { Composer, useSubject, useSubjectProps } from '../composer/composer.tsx';
+import { Composer, useComposerTarget, useTargetProps } from '../composer/composer.tsx';
 import { Icon, hasKeyboard } from '../ui/elements.tsx';
 import { RepliesContext, MessageActionsContext, MessagePage } from './message.tsx';
 import { highlight } from './messages.tsx';
@@ -36,7 +36,7 @@ import { say } from '../i18n/say.ts';
 
 interface ThreadViewProps {
   /** The ID of the thread's first message. */
-  readonly first: number;
+  readonly rootId: number;
   readonly purpose: ThreadPurpose;
   readonly conversation: Conversation;
   readonly state: ChatState;
@@ -53,49 +53,49 @@ const watchNothing = () => (): void => undefined;
 
 /** The thread panel beside the conversation. It shows a message, all its replies, and a composer. */
 export function ThreadView(props: ThreadViewProps): JSX.Element {
-  const { first, purpose, conversation, state, session, drafts, recentEmoji, refusals, onClose } = props;
+  const { rootId, purpose, conversation, state, session, drafts, recentEmoji, refusals, onClose } = props;
   const { shown, me } = useContext(NamesContext);
-  const { known, isLoaded } = useThread(first, conversation, state, session);
+  const { known, isLoaded } = useThread(rootId, conversation, state, session);
   const { pages, excerpt } = conversation;
   const lines = useMemo(
     () => threadNow(known, [...(excerpt?.pages ?? []), ...pages]),
     [known, pages, excerpt],
   );
   const page = useMemo(
-    (): Page => ({ key: -first, lines: lines.map((line) => withoutRootQuote(line, first)) }),
+    (): Page => ({ key: -rootId, lines: lines.map((line) => withoutRootQuote(line, rootId)) }),
     [lines],
   );
-  const ids = new Set([first, ...lines.map(({ id }) => id)]);
+  const ids = new Set([rootId, ...lines.map(({ id }) => id)]);
   // `about` is the ID of the message that a line replies to.
   const isInThread = ({ about }: { readonly about: number }): boolean => ids.has(about);
   const edits = useMemo(() => pendingEdits(state), [state.outgoing]);
   const [problem, setProblem] = useState('');
   const showOutcome = (outcome: Outcome): void => setProblem(outcome.kind === 'done' ? '' : outcome.why);
   // The thread has its own draft key, so that its draft and files are separate from the conversation's.
-  const draftKey = `/${first}`;
-  const subject = useSubject({ ...conversation, name: draftKey }, session, drafts);
-  const { answering } = subject;
-  const subjectProps = useSubjectProps(subject, conversation.name, session, showOutcome);
+  const draftKey = `/${rootId}`;
+  const target = useComposerTarget({ ...conversation, name: draftKey }, session, drafts);
+  const { replyingTo } = target;
+  const targetProps = useTargetProps(target, conversation.name, session, showOutcome);
   const files = useFiles(draftKey, session, state.hasVersion5, setProblem);
   // Whether a reply is sent as a comment, which appears only in the thread. A checkbox also sends it to the room.
-  const staysInThread = useHasComments(first, conversation.name, state);
+  const staysInThread = useHasComments(rootId, conversation.name, state);
   const [alsoSendsToRoom, setAlsoSendsToRoom] = useState(false);
   const send = (text: string): void => {
-    const about = answering?.id ?? first;
-    const target = {
+    const about = replyingTo?.id ?? rootId;
+    const destination = {
       to: conversation.name,
       ...(staysInThread && !alsoSendsToRoom && ({ isComment: true } as const)),
     };
-    if (files.field?.hasFiles === true) session.files.send(draftKey, text, { ...target, id: about });
-    else session.send({ ...target, text, about });
-    subject.answer(null);
+    if (files.field?.hasFiles === true) session.files.send(draftKey, text, { ...destination, id: about });
+    else session.send({ ...destination, text, about });
+    target.replyTo(null);
     setAlsoSendsToRoom(false);
     scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
   };
   const editPrevious = (): void => {
     const mine = lines.filter((line) => isText(line) && !line.isContinued && keyOf(line.from) === keyOf(me));
-    const earlier = mine.findLast(({ id }) => id < (subject.editing?.id ?? Infinity));
-    if (earlier !== undefined) subject.edit(earlier);
+    const earlier = mine.findLast(({ id }) => id < (target.editing?.id ?? Infinity));
+    if (earlier !== undefined) target.edit(earlier);
   };
   const room = state.rooms.get(keyOf(conversation.name));
   const { actions, sheet } = useMessageSheets({
@@ -103,8 +103,8 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     state,
     session,
     recentEmoji,
-    onReply: subject.answer,
-    onEdit: subject.edit,
+    onReply: target.replyTo,
+    onEdit: target.edit,
     onThread: null,
     onOutcome: showOutcome,
   });
@@ -133,7 +133,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     };
   }, []);
   useLayoutEffect(() => {
-    if (purpose.isToWrite === true) panel.current?.querySelector('textarea')?.focus();
+    if (purpose.shouldFocusComposer === true) panel.current?.querySelector('textarea')?.focus();
   }, [purpose]);
   /** The last `purpose` whose target reply has been scrolled to, so that it is scrolled to only once. */
   const [scrolledFor, setScrolledFor] = useState<ThreadPurpose | null>(null);
@@ -145,24 +145,24 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const author = lines[0] === undefined ? '' : shown(lines[0].from);
   return (
     <section
-      class={`talk thread ${files.isDropping ? 'dropping' : ''}`}
+      class={`conversation thread ${files.isDropping ? 'dropping' : ''}`}
       ref={panel}
       tabIndex={-1}
-      aria-label={say('answersTo', { name: author })}
+      aria-label={say('repliesTo', { name: author })}
       data-drop={say('dropFiles')}
       {...files.dropping}
     >
       <header>
         <div class="who">
-          <h2 dir="auto">{say('answers')}</h2>
+          <h2 dir="auto">{say('replies')}</h2>
           <p class="soft" dir="auto">
             {say('toPerson', { name: author })}
           </p>
         </div>
-        {isRoom(conversation.name) && <MuteThread first={first} state={state} session={session} />}
-        <button class="round" type="button" title={say('closeAnswers')} onClick={onClose}>
+        {isRoom(conversation.name) && <MuteThread first={rootId} state={state} session={session} />}
+        <button class="round" type="button" title={say('closeReplies')} onClick={onClose}>
           <Icon name="close" />
-          <span class="for-readers">{say('closeAnswers')}</span>
+          <span class="for-readers">{say('closeReplies')}</span>
         </button>
       </header>
       <MessageActionsContext.Provider value={actions}>
@@ -175,7 +175,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                 onScroll={visibleRows.checkSoon}
                 tabIndex={0}
                 role="region"
-                aria-label={say('answers')}
+                aria-label={say('replies')}
                 onKeyDown={(event) => {
                   if (event.key === 'Escape') onClose();
                   else moveAmongMessages(event, openMenu);
@@ -196,7 +196,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                     firstUnread={0}
                     targetId={isLoaded && scrolledFor !== purpose ? (purpose.replyId ?? null) : null}
                     isThread
-                    keptId={first}
+                    keptId={rootId}
                     watch={watchNothing}
                     quoted={state.quoted}
                     edits={edits}
@@ -214,7 +214,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                         <WaitingMessage
                           key={at}
                           text={text}
-                          quoted={about === first ? null : state.quoted.get(about)}
+                          quoted={about === rootId ? null : state.quoted.get(about)}
                           repeatsQuote={at === 0 && sharesQuote(lines.at(-1), about)}
                           follows={
                             at > 0 ||
@@ -239,16 +239,16 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
             draftKey={draftKey}
             room={isDirectOrGroup(state, conversation.name) ? null : conversation.name}
             session={session}
-            label={say('yourAnswer')}
+            label={say('yourReply')}
             drafts={drafts}
             recentEmoji={recentEmoji}
             people={() => session.mentionable(conversation.name)}
             files={files.field}
-            {...subjectProps}
+            {...targetProps}
             onSend={send}
-            onEarlier={editPrevious}
+            onEditPrevious={editPrevious}
           >
-            {staysInThread && subject.editing === null && (
+            {staysInThread && target.editing === null && (
               <label class="also">
                 <input
                   type="checkbox"
@@ -298,7 +298,7 @@ function useThread(
 ): { readonly known: readonly ConversationLine[]; readonly isLoaded: boolean } {
   const [loaded, setLoaded] = useState(() => [loadedLine(state, conversation.name, first) ?? []].flat());
   const [isLoaded, setIsLoaded] = useState(false);
-  const isConnected = state.link.kind === 'connected';
+  const isConnected = state.connection.kind === 'connected';
   useEffect(() => {
     if (!isConnected) return undefined;
     let isWanted = true;

@@ -44,16 +44,16 @@ export type ConnectionState =
   | { readonly kind: 'stopped'; readonly why: string };
 
 /** The user's position in a node's queue of password checks, and the estimated wait in seconds. */
-export interface QueuePlace {
-  readonly place: number;
+export interface QueuePosition {
+  readonly position: number;
   readonly seconds: number;
 }
 
 /** Everything that the page shows. It is immutable. Each change creates a new value, and unchanged parts keep their identity. */
 export interface ChatState {
-  readonly link: ConnectionState;
+  readonly connection: ConnectionState;
   /** The user's position in the login queue; null if the user is not waiting to sign in. */
-  readonly queue: QueuePlace | null;
+  readonly queue: QueuePosition | null;
   /** The account that is signed in; null if there is none. */
   readonly account: Account | null;
   /** All conversations, by `keyOf` their names. `keyOf` converts a name to lower case. */
@@ -79,7 +79,7 @@ export interface ChatState {
   readonly quietUntil: string;
   /** The daily quiet hours, such as `22:00-07:00 Europe/Berlin`; empty if there are none. */
   readonly quietHours: string;
-  readonly own: OwnAccount;
+  readonly ownAccount: OwnAccount;
   /** Search results, with their current text; null if there is no search, or no reply yet. */
   readonly found: readonly ConversationLine[] | null;
   /** Older results may exist below this message ID; 0 if there are none. */
@@ -96,7 +96,7 @@ export interface ChatState {
    * The IDs of the account's own lines that were pushed before their confirmation arrived. They are matched with `outgoing` by text, so that they are
    * not shown twice.
    */
-  readonly early: ReadonlySet<number>;
+  readonly pushedEarly: ReadonlySet<number>;
   /** A message for the user: `Your account has been deleted.` */
   readonly notice: string | null;
 }
@@ -106,15 +106,15 @@ export interface OwnAccount {
   /** The email address; empty if there is none. */
   readonly mail: string;
   /** The last single sign-on, as an ISO-8601 time; empty if there was none, or it does not expire. */
-  readonly company: string;
+  readonly lastSsoLogin: string;
   /** When all logins expire without another single sign-on, as an ISO-8601 time; empty for never. */
-  readonly lapses: string;
+  readonly ssoExpiry: string;
   /** `none` if the account only uses single sign-on. */
   readonly password: 'own' | 'none';
 }
 
 export const emptyState: ChatState = {
-  link: { kind: 'connecting' },
+  connection: { kind: 'connecting' },
   queue: null,
   account: null,
   conversations: new Map(),
@@ -129,14 +129,14 @@ export const emptyState: ChatState = {
   hasVersion6: false,
   quietUntil: '',
   quietHours: '',
-  own: { mail: '', company: '', lapses: '', password: 'own' },
+  ownAccount: { mail: '', lastSsoLogin: '', ssoExpiry: '', password: 'own' },
   found: null,
   foundDownTo: 0,
   activity: null,
   isLoaded: false,
   outgoing: [],
   refused: [],
-  early: new Set(),
+  pushedEarly: new Set(),
   notice: null,
 };
 
@@ -161,13 +161,13 @@ export function withNewLine(
   const isEarly =
     isMine &&
     state.outgoing.some(({ to, text }) => text === line.text && keyOf(to) === keyOf(line.conversation));
-  const early = isEarly ? new Set([...state.early, line.id]) : state.early;
+  const pushedEarly = isEarly ? new Set([...state.pushedEarly, line.id]) : state.pushedEarly;
   const next = withRoomChange(state, line);
   const found =
     state.found && applyChange([{ key: 0, lines: state.found }], line).flatMap(({ lines }) => lines);
   const quoted = withQuotesChanged(state.quoted, line);
   const isMention = isForMe(state, line);
-  return withConversation({ ...next, early, found, quoted }, line.conversation, (conversation) => {
+  return withConversation({ ...next, pushedEarly, found, quoted }, line.conversation, (conversation) => {
     const unread = unreadAfter(conversation, line, { isMine, where });
     const mentions = conversation.mentions + (isMention && unread > conversation.unread ? 1 : 0);
     return { ...withLine(conversation, line), unread, mentions: Math.min(mentions, unread) };
@@ -266,10 +266,10 @@ export const pendingEdits = ({ outgoing }: Pick<ChatState, 'outgoing'>): Readonl
 
 /** Returns the unconfirmed messages to a person or room. Omits those whose line has been pushed already, which can happen before the confirmation. */
 export function unconfirmedIn(state: ChatState, { name, pages }: Conversation): readonly Outgoing[] {
-  const { outgoing, early } = state;
+  const { outgoing, pushedEarly } = state;
   const waiting = outgoing.filter((one) => one.changes === undefined && isTo(one, name, state));
-  if (waiting.length === 0 || early.size === 0) return waiting;
-  const arrived = pages.slice(-2).flatMap(({ lines }) => lines.filter(({ id }) => early.has(id)));
+  if (waiting.length === 0 || pushedEarly.size === 0) return waiting;
+  const arrived = pages.slice(-2).flatMap(({ lines }) => lines.filter(({ id }) => pushedEarly.has(id)));
   return waiting.filter(({ text }) => {
     const index = arrived.findIndex((line) => line.text === text);
     if (index !== -1) arrived.splice(index, 1);

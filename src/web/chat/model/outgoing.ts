@@ -92,6 +92,6 @@ export function refusedBy(
 
 function sendFailureText({ code, line }: ClientReply, to: string): string | null {
   if (code === 'expired') return say('mayHaveArrived');
-  if (code === 'not-found' && line.startsWith('3|')) return say('noSuchTalk', { name: to });
+  if (code === 'not-found' && line.startsWith('3|')) return say('noSuchConversation', { name: to });
   return null;
 }

@@ -44,7 +44,7 @@ export function ActivityEntry({ state, isOpen }: ActivityEntryProps): JSX.Elemen
       </span>
       <span class="name">{say('activity')}</span>
       {length > 0 && (
-        <span class="count calls">
+        <span class="count alerts">
           {length}
           {mayBeMore && '+'}
           <span class="for-readers"> {say('unreadCounted')}</span>
@@ -93,9 +93,9 @@ export function ActivityView({ state, session }: ActivityViewProps): JSX.Element
     }
   }, [session, groups, state.features]);
   return (
-    <section class="talk" aria-label={say('activity')}>
+    <section class="conversation" aria-label={say('activity')}>
       <header>
-        <a class="back" href="#" aria-label={say('allTalks')}>
+        <a class="back" href="#" aria-label={say('allConversations')}>
           <Icon name="back" />
         </a>
         <div class="who">
@@ -147,7 +147,7 @@ export function ActivityView({ state, session }: ActivityViewProps): JSX.Element
 
 /** The user's threads. While they are shown, the newest are loaded again whenever Activity changes. */
 function useThreads(
-  { activity, link }: ChatState,
+  { activity, connection }: ChatState,
   session: ChatSession,
   isShown: boolean,
 ): EntryPage & { readonly loadOlder: () => Promise<void> } {
@@ -160,7 +160,7 @@ function useThreads(
     return () => {
       isCurrent = false;
     };
-  }, [session, isShown, link.kind, activity?.lines[0]?.id]);
+  }, [session, isShown, connection.kind, activity?.lines[0]?.id]);
   const loadOlder = async (): Promise<void> => {
     const older = await session.activity.threads(threadPage.downTo);
     if (older !== null)

@@ -9,21 +9,21 @@ const LONG_MS = 5_000;
 
 /** A thin line that reports problems with the connection to the cluster. It disappears by itself. */
 export function ConnectionBanner({
-  link,
+  connection,
   waiting,
 }: {
-  readonly link: ConnectionState;
+  readonly connection: ConnectionState;
   readonly waiting: number;
 }): JSX.Element {
-  const isElecting = link.kind === 'held' && link.trouble.kind === 'electing';
-  const isLong = useIsLong(isElecting || link.kind === 'moving');
-  const text = bannerText(link, waiting, isLong);
+  const isElecting = connection.kind === 'held' && connection.trouble.kind === 'electing';
+  const isLong = useHasLastedLong(isElecting || connection.kind === 'moving');
+  const text = bannerText(connection, waiting, isLong);
   return (
     <div
-      class={`link-line ${link.kind}`}
+      class={`link-line ${connection.kind}`}
       role="status"
-      data-link={link.kind}
-      data-node={'node' in link ? link.node : ''}
+      data-link={connection.kind}
+      data-node={'node' in connection ? connection.node : ''}
     >
       {text !== null && <p>{text}</p>}
     </div>
@@ -31,7 +31,7 @@ export function ConnectionBanner({
 }
 
 /** Whether a condition has been true for `LONG_MS`. */
-export function useIsLong(condition: boolean): boolean {
+export function useHasLastedLong(condition: boolean): boolean {
   const [isLong, setIsLong] = useState(false);
   useEffect(() => {
     setIsLong(false);
@@ -46,9 +46,9 @@ export function useIsLong(condition: boolean): boolean {
  * Returns the banner's text, or null if there is nothing to report. `waiting` is the number of unsent
  * messages.
  */
-function bannerText(link: ConnectionState, waiting: number, isLong: boolean): string | null {
+function bannerText(connection: ConnectionState, waiting: number, isLong: boolean): string | null {
   const sendLaterText = waiting === 0 ? say('kept') : say('keptMessages', { n: waiting });
-  switch (link.kind) {
+  switch (connection.kind) {
     case 'connecting':
     case 'connected':
     case 'stopped':
@@ -56,14 +56,14 @@ function bannerText(link: ConnectionState, waiting: number, isLong: boolean): st
     case 'moving':
       if (!navigator.onLine) return `${say('offline')} ${sendLaterText}`;
       return isLong
-        ? `${say('serverGoneLong', { node: link.from })} ${sendLaterText}`
-        : say('serverGone', { node: link.from });
+        ? `${say('serverGoneLong', { node: connection.from })} ${sendLaterText}`
+        : say('serverGone', { node: connection.from });
     case 'alone':
       return `${say(navigator.onLine ? 'noServer' : 'offline')} ${sendLaterText}`;
     case 'held':
-      return troubleText(isLong ? { kind: 'too-few' } : link.trouble, sendLaterText);
+      return troubleText(isLong ? { kind: 'too-few' } : connection.trouble, sendLaterText);
     default:
-      return link satisfies never;
+      return connection satisfies never;
   }
 }
 

@@ -41,26 +41,27 @@ const DEBOUNCE_MS = 200;
 const MAX_SHOWN = 200;
 
 interface DirectoryProps {
-  readonly of: 'people' | 'rooms';
+  readonly kind: 'people' | 'rooms';
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly onClose: () => void;
 }
 
 /** The dialog that lists all people, including those who are offline, or all visible rooms. It filters by any part of a name. */
-export function Directory({ of, state, session, onClose }: DirectoryProps): JSX.Element {
+export function Directory({ kind, state, session, onClose }: DirectoryProps): JSX.Element {
   const [query, setQuery] = useState('');
   useEffect(() => void session.lists.load(), [session]);
   useEffect(() => {
     // Asks the cluster, because the page may not have loaded all profiles.
-    if (of === 'rooms' || query.trim() === '') return undefined;
+    if (kind === 'rooms' || query.trim() === '') return undefined;
     const timer = setTimeout(() => void session.people.find(query.trim()), DEBOUNCE_MS);
     return () => clearTimeout(timer);
-  }, [of, query, session]);
-  const label = say(of === 'people' ? 'findPeople' : 'findRooms');
-  const entries = of === 'people' ? personEntries(state, query, onClose) : roomEntries(state, query, onClose);
+  }, [kind, query, session]);
+  const label = say(kind === 'people' ? 'findPeople' : 'findRooms');
+  const entries =
+    kind === 'people' ? personEntries(state, query, onClose) : roomEntries(state, query, onClose);
   return (
-    <Dialog title={say(of)} onClose={onClose}>
+    <Dialog title={say(kind)} onClose={onClose}>
       <label class="field">
         {label}
         <input
@@ -76,7 +77,7 @@ export function Directory({ of, state, session, onClose }: DirectoryProps): JSX.
           {say(state.isLoaded ? 'nothingCalled' : 'loading')}
         </p>
       )}
-      {of === 'people' && <InviteColleague session={session} />}
+      {kind === 'people' && <InviteColleague session={session} />}
     </Dialog>
   );
 }
@@ -95,7 +96,7 @@ function personEntries(state: ChatState, query: string, onOpen: () => void): rea
       <PersonEntry
         name={name}
         state={state}
-        otherwise={say(presenceRank({ name }) === 0 ? 'online' : 'offlineNow')}
+        fallbackText={say(presenceRank({ name }) === 0 ? 'online' : 'offlineNow')}
         onOpen={onOpen}
       />
     </li>
@@ -332,7 +333,7 @@ export function Suggestions({
       <ul>
         {people.map((name) => (
           <li key={name}>
-            <PersonEntry name={name} state={state} otherwise={say('sayHello')} />
+            <PersonEntry name={name} state={state} fallbackText={say('sayHello')} />
           </li>
         ))}
       </ul>
@@ -344,12 +345,12 @@ interface PersonEntryProps {
   readonly name: string;
   readonly state: ChatState;
   /** The text to show if the person has no status. */
-  readonly otherwise?: string;
+  readonly fallbackText?: string;
   readonly onOpen?: () => void;
 }
 
 /** A list entry for a person, with names and status, or for a group conversation. */
-function PersonEntry({ name, state, otherwise = '', onOpen }: PersonEntryProps): JSX.Element {
+function PersonEntry({ name, state, fallbackText = '', onOpen }: PersonEntryProps): JSX.Element {
   const shown = isRoom(name) ? conversationName(state, name) : displayName(state.people, name);
   const isOnline = state.online.has(keyOf(name));
   const { away = '', status = '', isBot = false } = state.people.get(keyOf(name)) ?? {};
@@ -371,7 +372,7 @@ function PersonEntry({ name, state, otherwise = '', onOpen }: PersonEntryProps):
           {isOnline && <span class="for-readers">, {say('online')}</span>}
         </span>
         <span class="preview" dir="auto">
-          {details === '' ? otherwise : details}
+          {details === '' ? fallbackText : details}
         </span>
       </span>
     </a>

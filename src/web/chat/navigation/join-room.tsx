@@ -23,7 +23,7 @@ export function ReadOnlyNotice({
   readonly draft: string;
 }): JSX.Element {
   return (
-    <div class="silence soft">
+    <div class="read-only soft">
       <p role="status">{say(room.writes === 'nobody' ? 'archivedHere' : 'fewWriteHere')}</p>
       {draft !== '' && <ReadOnlyDraft text={draft} />}
     </div>
@@ -63,9 +63,9 @@ export function RoomByDisplayName({ typed, state, session }: RoomByDisplayNamePr
   // A display name has at most 64 characters, so a link cannot put a long text on the page.
   const room = `#${firstGraphemes(typedName(typed), 64)}`;
   return (
-    <div class="nobody">
+    <div class="placeholder">
       <p role="status">{say(isMissing ? 'noSuchRoom' : 'lookingFor', { room })}</p>
-      <a href="#">{say('allTalks')}</a>
+      <a href="#">{say('allConversations')}</a>
     </div>
   );
 }
@@ -108,7 +108,7 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
     location.hash = '';
   };
   return (
-    <div class="doorstep" ref={element}>
+    <div class="join-prompt" ref={element}>
       <p>{explanation()}</p>
       {mayJoin && room.topic !== '' && <p dir="auto">{room.topic}</p>}
       <div class="buttons">

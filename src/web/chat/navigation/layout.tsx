@@ -27,13 +27,13 @@ import { Sidebar } from './sidebar.tsx';
 import { ConversationView } from '../messages/conversation-view.tsx';
 import { say } from '../i18n/say.ts';
 
-export interface InsideProps {
+export interface LayoutProps {
   readonly tab: Tab;
   readonly state: ChatState;
 }
 
 /** The signed-in view, with the list of conversations and the open one. */
-export function Inside({ tab, state }: InsideProps): JSX.Element {
+export function Layout({ tab, state }: LayoutProps): JSX.Element {
   const { session } = tab;
   useEffect(listenForShortcuts, []);
   // The incoming message to announce to screen readers.
@@ -93,15 +93,15 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
   const onSeen = useCallback((seen: VisibleRange) => tab.setView(open, seen), [tab, open, state.isLoaded]);
 
   const app = (
-    <div class={`app ${showsList ? 'shows-list' : 'shows-talk'}`}>
-      <ConnectionBanner link={state.link} waiting={state.outgoing.length} />
+    <div class={`app ${showsList ? 'shows-list' : 'shows-conversation'}`}>
+      <ConnectionBanner connection={state.connection} waiting={state.outgoing.length} />
       <Sidebar
         state={state}
         session={session}
         open={open}
         showsActivity={showsActivity}
         drafts={drafts}
-        hasStopped={hasPushStopped}
+        hasPushStopped={hasPushStopped}
         onAccount={() => setShowsAccount(true)}
       />
       <main>
@@ -110,9 +110,9 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
         ) : displayName !== undefined ? (
           <RoomByDisplayName key={displayName} typed={displayName} state={state} session={session} />
         ) : open === null ? (
-          <div class="nobody">
-            <p role="status">{linkStatus ?? say('chooseTalk')}</p>
-            {linkStatus !== null && <a href="#">{say('allTalks')}</a>}
+          <div class="placeholder">
+            <p role="status">{linkStatus ?? say('chooseConversation')}</p>
+            {linkStatus !== null && <a href="#">{say('allConversations')}</a>}
           </div>
         ) : (
           <NamesContext.Provider value={names}>

@@ -6,7 +6,7 @@ import { displayName } from '../model/names.ts';
 import { keyOf } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
-import { useEarlyText } from '../composer/early-text.tsx';
+import { useFirstMessage } from '../composer/early-text.tsx';
 import { Avatar, Dialog } from '../ui/elements.tsx';
 import { PersonField, resolvePerson } from '../rooms/person-field.tsx';
 import { say } from '../i18n/say.ts';
@@ -47,7 +47,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
     return person.kind === 'unclear' ? null : add(person.name);
   };
   /** Lets the user type the first message in this dialog, before the conversation is open. */
-  const firstMessage = useEarlyText(session, drafts, onClose);
+  const firstMessage = useFirstMessage(session, drafts, onClose);
   /** Resolves with the name of the conversation to open; null if there is none. */
   const prepare = async (hasMessage: () => boolean): Promise<string | null> => {
     const all = await addTyped();
@@ -72,7 +72,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
     <Dialog title={say('newMessage')} onClose={onClose}>
       <form class="stack" onSubmit={submit}>
         {members.length > 0 && <p class="soft">{say('addingStartsAnew')}</p>}
-        <div class="ask">
+        <div class="field-form">
           <PersonField
             label={say('toWhom')}
             typed={typed}
@@ -99,7 +99,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
               <li key={name}>
                 <Avatar name={name} shown={displayName(state.people, name)} />
                 <span class="grows">{displayName(state.people, name)}</span>
-                <span class="answers">
+                <span class="actions">
                   <button type="button" onClick={() => setChosen(chosen.filter((one) => one !== name))}>
                     {say('remove')}
                     <span class="for-readers"> {displayName(state.people, name)}</span>

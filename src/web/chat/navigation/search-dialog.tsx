@@ -87,7 +87,7 @@ export function SearchDialog({
             ))}
         </datalist>
         <label class="field">
-          {say('inTalk')}
+          {say('inConversation')}
           <select
             value={keyOf(fields.within)}
             onChange={({ currentTarget }) => set({ within: currentTarget.value })}

@@ -37,13 +37,13 @@ interface SidebarProps {
   readonly showsActivity: boolean;
   readonly drafts: Drafts;
   /** Whether push notifications have stopped working in this browser. */
-  readonly hasStopped: boolean;
+  readonly hasPushStopped: boolean;
   readonly onAccount: () => void;
 }
 
 /** The list of conversations, with the search. New messages do not reorder the rooms. */
 export function Sidebar(props: SidebarProps): JSX.Element {
-  const { state, session, open, showsActivity, drafts, hasStopped, onAccount } = props;
+  const { state, session, open, showsActivity, drafts, hasPushStopped, onAccount } = props;
   const [query, setQuery] = useState('');
   /** Whether the search results are hidden. That is the case after a click on a message, until the user returns to the search field. */
   const [isSearchHidden, setIsSearchHidden] = useState(false);
@@ -112,7 +112,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   const close = (): void => setDialog(null);
   return (
     <>
-      <nav class="sidebar" aria-label={say('talks')} onKeyDown={moveInList}>
+      <nav class="sidebar" aria-label={say('conversations')} onKeyDown={moveInList}>
         <header>
           <h1>Conclave</h1>
           <button class="account" type="button" onClick={onAccount}>
@@ -145,7 +145,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
         )}
         {showsList && (
           <div class="list" ref={list}>
-            {hasStopped && (
+            {hasPushStopped && (
               <button class="notice" type="button" onClick={onAccount}>
                 {say('pushStopped')}
               </button>
@@ -198,7 +198,9 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             {state.isLoaded && conversations.length < 4 && (
               <Suggestions state={state} conversations={conversations} />
             )}
-            {!state.isLoaded && conversations.length === 0 && <p class="soft hint">{say('loadingTalks')}</p>}
+            {!state.isLoaded && conversations.length === 0 && (
+              <p class="soft hint">{say('loadingConversations')}</p>
+            )}
           </div>
         )}
         {query.trim() !== '' && (
@@ -239,7 +241,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
         <NewRoomDialog drafts={drafts} state={state} session={session} onClose={close} />
       )}
       {(dialog === 'rooms' || dialog === 'people') && (
-        <Directory of={dialog} state={state} session={session} onClose={close} />
+        <Directory kind={dialog} state={state} session={session} onClose={close} />
       )}
     </>
   );

@@ -154,7 +154,13 @@ export function Switcher(props: SwitcherProps): JSX.Element {
           onKeyDown={onKeyDown}
         />
       </label>
-      <ul ref={list} id={id} class="meant destinations" role="listbox" aria-label={say('talks')}>
+      <ul
+        ref={list}
+        id={id}
+        class="option-list destinations"
+        role="listbox"
+        aria-label={say('conversations')}
+      >
         {names.map((name, index) => {
           const conversation = state.conversations.get(keyOf(name));
           const shown = conversationName(state, name);
@@ -182,7 +188,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
 
 const SHORTCUTS = [
   ['goTo', 'Ctrl+K'],
-  ['keyNextTalk', 'Alt+↑', 'Alt+↓'],
+  ['keyNextConversation', 'Alt+↑', 'Alt+↓'],
   ['keyNextUnread', 'Alt+Shift+↑', 'Alt+Shift+↓'],
   ['send', 'Enter'],
   ['keyNewLine', 'Shift+Enter'],

@@ -136,12 +136,12 @@ function RoomAbout({ room, conversation, session, tier, hasStars, onClose }: Roo
       )}
       <ConfirmButton
         variant="button danger"
-        question={room.talk === null ? leaveWarning(room) : say('leavingTalk')}
+        question={room.talk === null ? leaveWarning(room) : say('leavingGroup')}
         yes={say('leave')}
         no={say('stay')}
         onYes={() => void leave()}
       >
-        {room.talk === null ? say('leaveRoom', { room: roomTitle(room) }) : say('leaveTalk')}
+        {room.talk === null ? say('leaveRoom', { room: roomTitle(room) }) : say('leaveGroup')}
       </ConfirmButton>
       <p class="problem" role="alert">
         {problem}
@@ -287,7 +287,7 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
                 ? say('hookNeverUsed', { by: shown(hook.by) })
                 : say('hookLastUsed', { by: shown(hook.by), time: formatDateTime(hook.used) })}
             </span>
-            <span class="answers">
+            <span class="actions">
               <ConfirmButton
                 variant=""
                 question={say('hookReplaceAsk', { name: hook.name })}

@@ -1,12 +1,12 @@
 import type { JSX } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
-import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import { say } from '../i18n/say.ts';
 import { matchPerson } from '../model/match-person.ts';
 import { findNames, type Mentionable } from '../model/names.ts';
+import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import { useDraftText, outcomeText } from '../ui/dialog-parts.tsx';
 import { Avatar, isImeKey } from '../ui/elements.tsx';
-import { useDraftText } from '../ui/dialog-parts.tsx';
-import { say } from '../i18n/say.ts';
 
 const MAX_SHOWN = 6;
 const DEBOUNCE_MS = 150;
@@ -106,7 +106,7 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
       </label>
       <ul
         id={id}
-        class="meant"
+        class="option-list"
         role="listbox"
         aria-label={say('peopleCalled')}
         hidden={suggestions.length === 0}
@@ -167,7 +167,7 @@ interface PersonFormProps extends Pick<PersonFieldProps, 'label' | 'session' | '
   /** The room's name, which is part of the key for the field's unsent text. */
   readonly scope: string;
   /** Whether the field accepts one name, or several separated by commas. */
-  readonly takes: 'one' | 'several';
+  readonly accepts: 'one' | 'several';
   /** Called with the account name of each person. */
   readonly onSubmit: (name: string) => Promise<Outcome>;
   /** Called after all names have been processed. */
@@ -176,12 +176,12 @@ interface PersonFormProps extends Pick<PersonFieldProps, 'label' | 'session' | '
 
 /** A form that runs a command for each person named in its field. Refused names stay in the field. A partial name is completed, and must be submitted again. */
 export function PersonForm(props: PersonFormProps): JSX.Element {
-  const { label, button, scope, takes, session, exclude, onSubmit, onDone } = props;
+  const { label, button, scope, accepts, session, exclude, onSubmit, onDone } = props;
   const [typed, setTyped] = useDraftText(`${scope} ${label}`, '');
   const [result, setResult] = useState<Outcome | null>(null);
   const { current: form } = useRef({ typed, isBusy: false });
   form.typed = typed;
-  const parts = takes === 'one' ? [typed] : typed.split(',').map((part) => part.trim());
+  const parts = accepts === 'one' ? [typed] : typed.split(',').map((part) => part.trim());
   // A display name with a comma would be split, so the list uses the account name instead.
   const inList = (shown: string, name: string): string => (shown.includes(',') ? name : shown);
   const submit = async (event: Event): Promise<void> => {
@@ -207,7 +207,7 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
     onDone();
   };
   return (
-    <form class="ask" onSubmit={(event) => void submit(event)}>
+    <form class="field-form" onSubmit={(event) => void submit(event)}>
       <PersonField
         label={label}
         typed={typed}
@@ -220,7 +220,7 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
         exclude={exclude}
         onChoose={({ name }, uniqueName) =>
           setTyped(
-            takes === 'one' ? uniqueName : [...parts.slice(0, -1), inList(uniqueName, name), ''].join(', '),
+            accepts === 'one' ? uniqueName : [...parts.slice(0, -1), inList(uniqueName, name), ''].join(', '),
           )
         }
       />

@@ -16,7 +16,7 @@ import type { Drafts } from '../session/device-storage.ts';
 import { say } from '../i18n/say.ts';
 import { answerText } from '../i18n/say.ts';
 import { FieldForm, RadioGroup } from '../ui/dialog-parts.tsx';
-import { useEarlyText } from '../composer/early-text.tsx';
+import { useFirstMessage } from '../composer/early-text.tsx';
 import { Dialog, Field } from '../ui/elements.tsx';
 
 /** The maximum length of a display name, including the `#`. */
@@ -53,7 +53,7 @@ interface NewRoomDialogProps {
 export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialogProps): JSX.Element {
   const { hasVersion6 } = state;
   const [entry, setEntry] = useState<Room['entry']>('open');
-  const firstMessage = useEarlyText(session, drafts, onClose);
+  const firstMessage = useFirstMessage(session, drafts, onClose);
   /** The address that the user has typed; null while it follows the display name. */
   const [address, setAddress] = useState<string | null>(null);
   /** The content of the address field; null if the typed name is its own address. */

@@ -62,7 +62,7 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
         <Button onClick={onAdd}>{say('addPeople')}</Button>
       ) : (
         <PersonForm
-          takes="several"
+          accepts="several"
           label={say('invitePerson')}
           button={say('invite')}
           scope={name}
@@ -105,7 +105,7 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
                 : say('isInvitedBy', { name: shown(outsider.invitedBy) })}
             </span>
             {(outsider.is === 'invited' || isOperator) && (
-              <span class="answers">
+              <span class="actions">
                 <button type="button" onClick={() => void change(`rank|${name}|${outsider.name}|none`)}>
                   {say(outsider.is === 'invited' ? 'withdraw' : 'letBack')}
                   <span class="for-readers"> {shown(outsider.name)}</span>
@@ -117,7 +117,7 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
       </ul>
       {isOperator && (
         <PersonForm
-          takes="one"
+          accepts="one"
           label={say('banPerson')}
           button={say('ban')}
           scope={name}
@@ -162,7 +162,7 @@ function MemberRow({ member, room, me, onChange, onOpen }: MemberRowProps): JSX.
       </a>
       <span class="soft">{labels.filter(Boolean).join(', ')}</span>
       {mayManage && (
-        <span class="answers">
+        <span class="actions">
           <button type="button" aria-expanded={isOpen} onClick={() => setIsOpen(!isOpen)}>
             {say(isOpen ? 'close' : 'change')}
             <span class="for-readers"> {displayName || name}</span>
@@ -183,7 +183,7 @@ function MemberActions({
   const { name, rank } = member;
   const shown = member.displayName || name;
   return (
-    <div class="answers deeds">
+    <div class="actions member-actions">
       {room.writes === 'operators' && rank === 'member' && (
         <button
           type="button"

@@ -20,7 +20,7 @@ import { browserStorage } from './device-storage.ts';
 import type { Store } from './store.ts';
 
 /** Whether the page is connected and has loaded the rooms' unread counts. */
-const isReady = ({ link, isLoaded }: ChatState): boolean => link.kind === 'connected' && isLoaded;
+const isReady = ({ connection, isLoaded }: ChatState): boolean => connection.kind === 'connected' && isLoaded;
 
 /** A page of entries or threads. */
 export interface EntryPage {

@@ -18,7 +18,7 @@ export interface Device {
   /** Its unsent messages. */
   readonly outgoing: readonly Outgoing[];
   /** The conversations of the messages that its pending commands reply to or edit. */
-  readonly places: ConversationsById;
+  readonly conversationById: ConversationsById;
   /** The tab that holds the device, and when that tab was closed. `leftAtMs` is null if the tab may still be open. */
   readonly holder: { readonly tab: string; readonly leftAtMs: number | null } | null;
 }
@@ -51,15 +51,16 @@ export class DeviceStorage {
     const stored = this.#json<{ account?: Account | null; state?: string; places?: ConversationsById }>(
       DEVICE_KEY + name,
     );
-    const { account = null, state = '', places = {} } = stored;
+    // `places` is the stored name of `conversationById`.
+    const { account = null, state = '', places: conversationById = {} } = stored;
     const saved = parseSavedState(state) ?? null;
     const holder = this.#json<Partial<NonNullable<Device['holder']>>>(HOLDER_KEY + name);
     return {
       name,
       account,
       saved,
-      outgoing: saved === null ? [] : outgoingOf(saved, places),
-      places,
+      outgoing: saved === null ? [] : outgoingOf(saved, conversationById),
+      conversationById,
       holder: holder.tab === undefined ? null : { tab: holder.tab, leftAtMs: holder.leftAtMs ?? null },
     };
   }
@@ -74,7 +75,7 @@ export class DeviceStorage {
    * Saves the client's state, without passwords. A user who closes the tab while signing in, or while changing the password, has to repeat that.
    * @throws {ClientError} if another tab has taken it, or if nothing can be saved: commands must be saved before they are sent.
    */
-  save(name: string, account: Account | null, saved: SavedState, places: ConversationsById): void {
+  save(name: string, account: Account | null, saved: SavedState, conversationById: ConversationsById): void {
     if (!this.holds(name)) throw new ClientError('STATE_FILE', say('otherTab'));
     const state: SavedState = {
       ...saved,
@@ -84,7 +85,7 @@ export class DeviceStorage {
     try {
       this.#storage.setItem(
         DEVICE_KEY + name,
-        JSON.stringify({ account, state: JSON.stringify(state), places }),
+        JSON.stringify({ account, state: JSON.stringify(state), places: conversationById }),
       );
     } catch (cause) {
       throw new ClientError('STATE_FILE', say('browserFull'), { cause });

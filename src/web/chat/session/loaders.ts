@@ -96,7 +96,10 @@ export class ListLoader {
     void this.#loadPreviews();
   }
 
-  /** Loads the account's private details. */
+  /**
+   * Loads the account's private details. The protocol calls the last single sign-on `company`, and its expiry
+   * `lapses`.
+   */
   async loadOwnAccount(): Promise<void> {
     const { hasVersion5, account } = this.#state.value;
     if (!hasVersion5 || account === null) return;
@@ -110,13 +113,13 @@ export class ListLoader {
         .find((it) => it.startsWith(`${name}=`))
         ?.slice(name.length + 1) ?? '';
     const password = field('password') === 'none' ? 'none' : 'own';
-    const own = {
+    const ownAccount = {
       mail: field('mail'),
-      company: field('company'),
-      lapses: field('lapses'),
+      lastSsoLogin: field('company'),
+      ssoExpiry: field('lapses'),
       password,
     } as const;
-    this.#set({ quietUntil: field('quiet'), quietHours: field('hours'), own });
+    this.#set({ quietUntil: field('quiet'), quietHours: field('hours'), ownAccount });
   }
 
   /** Loads the last messages for the list, in the background. */

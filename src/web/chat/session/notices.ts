@@ -1,8 +1,8 @@
 /* Parses the notices that nodes push, and derives the state of the connection from the client's events. */
 
-import { pageSetting } from '../account/arrival.ts';
+import { ssoProviderName } from '../account/arrival.ts';
 import { readReactions, type Reaction } from '../../../client/messages.ts';
-import type { ConnectionState, QueuePlace } from '../model/chat-state.ts';
+import type { ConnectionState, QueuePosition } from '../model/chat-state.ts';
 import type { ClientStatus } from '../../../client/client-types.ts';
 import { NOT_REACHED } from './connection.ts';
 import { keyOf, refusalSentence } from '../model/conversation.ts';
@@ -24,7 +24,7 @@ export type Notice =
       readonly reactions: readonly Reaction[];
     }
   | { readonly kind: 'gap' | 'changed' | 'nodes' | 'other' }
-  | ({ readonly kind: 'place' } & QueuePlace)
+  | ({ readonly kind: 'queue' } & QueuePosition)
   | { readonly kind: 'logged-out'; readonly why: string };
 
 /** The translation key for each reason in a `!logged-out` notice. */
@@ -63,15 +63,16 @@ export function readNotice(name: string, text: string): Notice {
     case 'nodes':
       return { kind: name };
     case 'place': {
-      const [place = '', seconds = ''] = text.split('|');
-      return { kind: 'place', place: Number(place), seconds: Number(seconds) };
+      // `!place` reports the position in the login queue.
+      const [position = '', seconds = ''] = text.split('|');
+      return { kind: 'queue', position: Number(position), seconds: Number(seconds) };
     }
     case 'logged-out':
       return {
         kind: 'logged-out',
         why:
           text === 'lapsed'
-            ? say('signedOutLapsed', { name: pageSetting('company') ?? '' })
+            ? say('signedOutLapsed', { name: ssoProviderName() ?? '' })
             : say(LOGOUT_REASONS[text as keyof typeof LOGOUT_REASONS] ?? 'signedOut'),
       };
     default:
@@ -92,11 +93,11 @@ export function withPresence(
 }
 
 /** The state of the connection after an event of the client. */
-export function connectionAfter(link: ConnectionState, status: ClientStatus): ConnectionState {
+export function connectionAfter(connection: ConnectionState, status: ClientStatus): ConnectionState {
   switch (status.kind) {
     case 'connecting':
     case 'resting':
-      return link;
+      return connection;
     case 'connected':
       return { kind: 'connected', node: status.node.id };
     case 'lost':
@@ -109,7 +110,7 @@ export function connectionAfter(link: ConnectionState, status: ClientStatus): Co
     case 'held':
       return {
         kind: 'held',
-        node: 'node' in link ? link.node : '',
+        node: 'node' in connection ? connection.node : '',
         trouble: troubleOf(status.code, status.text),
       };
     case 'stopped':

@@ -19,7 +19,7 @@ export function UnreadCount({ conversation }: { readonly conversation: Conversat
   if (unread === 0 || notify === 'none') return null;
   const shown = mentions > 0 ? mentions : unread;
   return (
-    <span class={`count ${mentions > 0 ? 'calls' : ''}`}>
+    <span class={`count ${mentions > 0 ? 'alerts' : ''}`}>
       {shown >= 100 ? '99+' : shown}
       <span class="for-readers">
         {' '}

@@ -42,7 +42,7 @@ export function ConfirmButton(props: ConfirmButtonProps): JSX.Element {
       </button>
     );
   return (
-    <div class="ask-first" role="group" aria-label={question}>
+    <div class="confirmation" role="group" aria-label={question}>
       <p>{question}</p>
       <button
         type="button"
@@ -110,7 +110,7 @@ export function FieldForm({
     if (empty === 'not-sent') setText('');
   };
   return (
-    <form class="ask" onSubmit={(event) => void submit(event)}>
+    <form class="field-form" onSubmit={(event) => void submit(event)}>
       <label class="field">
         {label}
         <input
