@@ -39,7 +39,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
 } {
   const { conversation, state, session, recentEmoji, onReply, onThread, onOutcome } = props;
   const [open, setOpen] = useState<Sheet | null>(null);
-  const tier = state.features === 'all' ? 'everything' : 'basics';
+  const hasRepliesAndReactions = state.features === 'all';
   const me = state.account?.name ?? '';
   const react = async ({ id }: ConversationLine, emoji: string): Promise<void> => {
     const given = session.state.value.conversations.get(keyOf(conversation.name))?.reactions.get(id) ?? [];
@@ -49,14 +49,14 @@ export function useMessageSheets(props: MessageSheetsProps): {
   };
   const actions = useMemo(
     (): MessageActions => ({
-      tier,
+      hasRepliesAndReactions,
       onMenu: (line, anchor) => setOpen({ kind: 'menu', line, anchor }),
       onPickEmoji: (line, anchor) => setOpen({ kind: 'emoji', line, anchor }),
       onReact: (line, emoji) => void react(line, emoji),
       onReply: state.rooms.get(keyOf(conversation.name))?.mayWrite === false ? null : onReply,
       onThread: onThread ?? (() => undefined),
     }),
-    [tier, conversation.name, me, onReply, onThread, state.rooms],
+    [hasRepliesAndReactions, conversation.name, me, onReply, onThread, state.rooms],
   );
   if (open === null) return { actions, sheet: null };
   // Leaves the state alone if another sheet has already replaced this one.

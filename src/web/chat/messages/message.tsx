@@ -1,3 +1,8 @@
+/*
+ * The rows of a conversation's history. Each line is a message or an event. A line's `about` is the ID of the
+ * message that it replies to, or 0.
+ */
+
 import { Fragment, createContext, type JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Reaction } from '../../../client/messages.ts';
@@ -33,7 +38,7 @@ import {
   runsOf,
   sharesQuote,
   shownText,
-  type Run,
+  type RowMessages,
   type WholeMessage,
 } from '../model/rows.ts';
 import { Avatar, Icon, tintOf } from '../ui/elements.tsx';
@@ -94,27 +99,39 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
   useLayoutEffect(() => setHeight(null), [before?.id]);
   const last = page.lines.at(-1)?.id ?? 0;
   const received = Math.min(receivedUpTo, last);
-  const unread = page.lines.some(({ id }) => id === firstUnread) ? firstUnread : 0;
+  const firstUnreadHere = page.lines.some(({ id }) => id === firstUnread) ? firstUnread : 0;
   const isFar = height !== null;
   const { shown } = useContext(NamesContext);
-  const joinText = useMemo(() => joinTexts(page.lines, shown), [page.lines, shown]);
+  const joinSentences = useMemo(() => joinTexts(page.lines, shown), [page.lines, shown]);
   // Memoized rows let Preact skip diffing them.
   const rows = useMemo(
     () =>
       isFar
         ? null
-        : runsOf(lines, unread).map((run, position, runs) => (
+        : runsOf(lines, firstUnreadHere).map((messages, index, allRows) => (
             <Row
-              key={run[0].id}
-              run={run}
-              before={runs[position - 1]?.at(-1) ?? before}
-              isFirstUnread={run[0].id === unread}
-              isFirstReply={isThread === true && position === 1}
-              joinText={joinText.get(run[0].id)}
+              key={messages[0].id}
+              messages={messages}
+              before={allRows[index - 1]?.at(-1) ?? before}
+              isFirstUnread={messages[0].id === firstUnreadHere}
+              isFirstReply={isThread === true && index === 1}
+              joinSentences={joinSentences}
               shared={{ me, received, edits, quoted, reactions }}
             />
           )),
-    [isFar, page.lines, lines.length, before, me, received, unread, quoted, edits, reactions, joinText],
+    [
+      isFar,
+      page.lines,
+      lines.length,
+      before,
+      me,
+      received,
+      firstUnreadHere,
+      quoted,
+      edits,
+      reactions,
+      joinSentences,
+    ],
   );
   const targetLine = page.lines.find(({ id }) => id === targetId);
   useLayoutEffect(() => {
@@ -131,42 +148,53 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
 }
 
 interface RowProps {
-  /** One message, or several files or pictures that are shown together as tiles. */
-  readonly run: Run;
+  /** The row's messages. There are several if files or pictures are shown together as tiles. */
+  readonly messages: RowMessages;
   readonly before: ConversationLine | undefined;
   readonly isFirstUnread: boolean;
   /** Whether this is a thread's first reply, which is never grouped with the message above it. */
   readonly isFirstReply: boolean;
-  /** The text for a join event; null if it is merged into a later one, and undefined for other lines. */
-  readonly joinText: string | null | undefined;
+  /** The sentences for join events, by line ID. Consecutive joins share one, which the last of them shows. */
+  readonly joinSentences: ReadonlyMap<number, string | null>;
   readonly shared: Pick<MessagePageProps, 'me' | 'edits' | 'quoted' | 'reactions'> & {
     /** Messages up to this ID have been delivered. */
     readonly received: number;
   };
 }
 
-function Row({ run, before, isFirstUnread, isFirstReply, joinText, shared }: RowProps): JSX.Element {
-  const [first] = run;
+function Row({
+  messages,
+  before,
+  isFirstUnread,
+  isFirstReply,
+  joinSentences,
+  shared,
+}: RowProps): JSX.Element {
+  const [first] = messages;
+  const joinSentence = joinSentences.get(first.id);
+  const isTiled = messages.length > 1;
+  const isReply = first.about > 0;
   const isNewDay = before === undefined || !isSameDay(before.time, first.time);
   const follows =
     !isNewDay &&
     !isFirstUnread &&
     !isFirstReply &&
     continuesGroup(before, first.from, Date.parse(first.time));
-  const by = keyOf(first.from) === keyOf(shared.me) ? 'me' : 'other';
+  const author = keyOf(first.from) === keyOf(shared.me) ? 'me' : 'other';
   const position = follows ? 'follows' : 'first';
   const repeatsQuote = !isNewDay && !isFirstUnread && sharesQuote(before, first.about);
-  const caption = run.length > 1 ? (fileIn(shared.edits.get(first.id) ?? first.text)?.caption ?? '') : '';
-  const messages = run.map((line) => {
-    const change = shared.edits.get(line.id);
+  const caption = isTiled ? (fileIn(shared.edits.get(first.id) ?? first.text)?.caption ?? '') : '';
+  const items = messages.map((line) => {
+    const pendingText = shared.edits.get(line.id);
+    const savedState = line.id <= shared.received ? 'delivered' : 'saved';
     return (
       <Message
         key={line.id}
-        line={change === undefined ? line : { ...line, text: change }}
-        by={by}
-        position={run.length > 1 ? 'tile' : position}
-        state={change !== undefined ? 'sending' : line.id <= shared.received ? 'delivered' : 'saved'}
-        quoted={shared.quoted.get(line.about)}
+        line={pendingText === undefined ? line : { ...line, text: pendingText }}
+        author={author}
+        position={isTiled ? 'tile' : position}
+        state={pendingText === undefined ? savedState : 'sending'}
+        quoted={quotedBy(line, shared.quoted)}
         repeatsQuote={repeatsQuote}
         reactions={shared.reactions}
       />
@@ -184,21 +212,19 @@ function Row({ run, before, isFirstUnread, isFirstReply, joinText, shared }: Row
           <span>{say('new')}</span>
         </li>
       )}
-      {run.length > 1 ? (
+      {isTiled && (
         <li class={`tiles ${position}`}>
           <Gutter line={first} position={position} />
-          <div class={first.about > 0 ? 'body reply' : 'body'}>
+          <div class={isReply ? 'body reply' : 'body'}>
             {position === 'first' && <MessageHeader line={first} isShown />}
-            {first.about > 0 && !repeatsQuote && <Quote line={shared.quoted.get(first.about)} />}
+            {isReply && !repeatsQuote && <Quote line={quotedBy(first, shared.quoted)} />}
             {caption !== '' && <Text text={caption} from={first.from} />}
-            <ol>{messages}</ol>
-          </div>
+            <ol>{items}</ol>{' '}
+          </div>{' '}
         </li>
-      ) : joinText === undefined ? (
-        messages
-      ) : (
-        joinText !== null && <li class="event">{joinText}</li>
       )}
+      {!isTiled && first.kind !== 'joined' && items}
+      {joinSentence && <li class="event">{joinSentence}</li>}
     </>
   );
 }
@@ -208,12 +234,12 @@ const CAN_HOVER = matchMedia('(hover: hover)').matches;
 
 interface MessageProps {
   readonly line: WholeMessage;
-  readonly by: 'me' | 'other';
+  readonly author: 'me' | 'other';
   /** `follows` omits the author, because the message above has the same one. A `tile` is shown in a grid with other files. */
   readonly position: 'first' | 'follows' | 'tile';
   readonly state: 'sending' | 'saved' | 'delivered';
-  /** The message that this one replies to; undefined while it is loading, and null if the account cannot see it. */
-  readonly quoted: ConversationLine | null | undefined;
+  /** The message that this one replies to. */
+  readonly quoted: QuotedLine;
   /** Whether the message above replies to the same message, so that the quote is omitted. */
   readonly repeatsQuote: boolean;
   readonly reactions: Conversation['reactions'];
@@ -233,11 +259,19 @@ const Message = (props: MessageProps): JSX.Element => (
       </li>
     }
   >
-    <Line {...props} />
+    <MessageContent {...props} />
   </ErrorBoundary>
 );
 
-function Line({ line, by, position, state, quoted, repeatsQuote, reactions }: MessageProps): JSX.Element {
+function MessageContent({
+  line,
+  author,
+  position,
+  state,
+  quoted,
+  repeatsQuote,
+  reactions,
+}: MessageProps): JSX.Element {
   const [isHovered, setIsHovered] = useState(false);
   const { shown } = useContext(NamesContext);
   const textOf = useEmojiCodes([line]);
@@ -253,7 +287,7 @@ function Line({ line, by, position, state, quoted, repeatsQuote, reactions }: Me
   const text = parts.length > 1 ? captionOf(parts) : shownText({ ...line, text: textOf(line) });
   return (
     <li
-      class={`message ${by} ${position}`}
+      class={`message ${author} ${position}`}
       data-id={line.id}
       tabIndex={-1}
       onMouseEnter={() => setIsHovered(CAN_HOVER)}
@@ -281,14 +315,12 @@ function Line({ line, by, position, state, quoted, repeatsQuote, reactions }: Me
       </div>
       <span class="meta">
         {line.kind === 'edited' && <span>{say('edited')}</span>}
-        {by === 'me' && line.kind !== 'deleted' && (
+        {author === 'me' && line.kind !== 'deleted' && (
           // Rooms do not report when all members have received a message.
           <MessageState name={inRoom && state === 'delivered' ? 'saved' : state} />
         )}
       </span>
-      {line.kind !== 'deleted' && (isHovered || !CAN_HOVER) && (
-        <MessageTools line={line} tier={CAN_HOVER ? 'everything' : 'menu'} />
-      )}
+      {line.kind !== 'deleted' && (isHovered || !CAN_HOVER) && <MessageTools line={line} />}
     </li>
   );
 }
@@ -331,14 +363,21 @@ function MessageHeader({
   );
 }
 
-const MAX_CHARACTERS = 160;
+/** The message that a reply quotes. `hidden` means that the account cannot see it. */
+type QuotedLine = ConversationLine | 'loading' | 'hidden';
 
-/** The quoted message, as a link to it. `line` is undefined while it is loading, and null if the account cannot see it. */
-export function Quote({ line }: { readonly line: ConversationLine | null | undefined }): JSX.Element {
+/** Looks up the message that a line replies to. */
+const quotedBy = ({ about }: ConversationLine, quoted: ChatState['quoted']): QuotedLine =>
+  quoted.has(about) ? (quoted.get(about) ?? 'hidden') : 'loading';
+
+const MAX_QUOTE_CHARACTERS = 160;
+
+/** The quoted message, as a link to it. */
+export function Quote({ line }: { readonly line: QuotedLine }): JSX.Element {
   const { shown } = useContext(NamesContext);
-  const textOf = useEmojiCodes([line]);
-  if (line === undefined) return <span class="quote soft">{say('loading')}</span>;
-  if (line === null) return <span class="quote soft">{say('hiddenMessage')}</span>;
+  const textOf = useEmojiCodes([typeof line === 'string' ? null : line]);
+  if (line === 'loading') return <span class="quote soft">{say('loading')}</span>;
+  if (line === 'hidden') return <span class="quote soft">{say('hiddenMessage')}</span>;
   return (
     <a class={`quote tint-${tintOf(line.from)}`} href={lineAddress(line.conversation, line.id)}>
       <span class="for-readers">{say('inReplyTo')} </span>
@@ -347,7 +386,7 @@ export function Quote({ line }: { readonly line: ConversationLine | null | undef
       <span class="snippet" dir="auto">
         {line.kind === 'deleted'
           ? say('deletedMessage')
-          : firstGraphemes(plainTextWithNames(textOf(line), shown), MAX_CHARACTERS)}
+          : firstGraphemes(plainTextWithNames(textOf(line), shown), MAX_QUOTE_CHARACTERS)}
       </span>
     </a>
   );
@@ -408,8 +447,8 @@ function RepliesButton({ id }: Pick<ConversationLine, 'id'>): JSX.Element | null
 
 /** What the user can do with a message. */
 export interface MessageActions {
-  /** `basics` if the cluster is too old for replies, reactions and pins. */
-  readonly tier: 'everything' | 'basics';
+  /** Whether the cluster supports replies and reactions. */
+  readonly hasRepliesAndReactions: boolean;
   readonly onMenu: (line: ConversationLine, anchor: Element) => void;
   /** Starts a reply; null if the user may not write here. */
   readonly onReply: ((line: ConversationLine) => void) | null;
@@ -419,29 +458,23 @@ export interface MessageActions {
   readonly onPickEmoji: (line: ConversationLine, anchor: Element) => void;
 }
 
-const nothing = (): void => undefined;
+const noop = (): void => undefined;
 
 export const MessageActionsContext = createContext<MessageActions>({
-  tier: 'basics',
-  onMenu: nothing,
-  onReply: nothing,
-  onThread: nothing,
-  onReact: nothing,
-  onPickEmoji: nothing,
+  hasRepliesAndReactions: false,
+  onMenu: noop,
+  onReply: noop,
+  onThread: noop,
+  onReact: noop,
+  onPickEmoji: noop,
 });
 
 /** The toolbar with the most common actions, shown on hover. On touch screens, it has only the button for the menu. */
-function MessageTools({
-  line,
-  tier,
-}: {
-  readonly line: ConversationLine;
-  readonly tier: 'menu' | 'everything';
-}): JSX.Element {
+function MessageTools({ line }: { readonly line: ConversationLine }): JSX.Element {
   const actions = useContext(MessageActionsContext);
   return (
     <span class="tools">
-      {tier === 'everything' && actions.tier === 'everything' && (
+      {CAN_HOVER && actions.hasRepliesAndReactions && (
         <>
           <Tool icon="smile" label={say('react')} onClick={(anchor) => actions.onPickEmoji(line, anchor)} />
           {actions.onReply !== null && (

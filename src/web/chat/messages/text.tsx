@@ -405,8 +405,8 @@ export const continuesGroup = (before: ConversationLine | undefined, from: strin
 const MAX_NAMED = 3;
 
 /**
- * Merges consecutive joins on one day into one sentence, such as `ann, ben and carla joined`. Returns a map by line ID, with the sentence for the
- * last line of each run and null for the others.
+ * Merges consecutive joins on one day into one sentence, such as `ann, ben and carla joined`. Returns the
+ * sentences by the ID of each group's last line. The other joins map to null.
  */
 export function joinTexts(
   lines: readonly ConversationLine[],

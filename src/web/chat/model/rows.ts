@@ -77,31 +77,31 @@ export const captionOf = (lines: readonly ConversationLine[]): string =>
  * The messages of one row: a single message, or several files that one person sent separately. The caption of
  * the first applies to all of them.
  */
-export type Run = readonly [WholeMessage, ...WholeMessage[]];
+export type RowMessages = readonly [WholeMessage, ...WholeMessage[]];
 
 /**
  * Groups lines into rows. A row combines pictures that one person sent one after another. It also combines
  * files that were sent together without `isContinued`, even if others wrote in between.
  */
-export function runsOf(lines: readonly ConversationLine[], firstUnread: number): readonly Run[] {
-  const runs: [WholeMessage, ...WholeMessage[]][] = [];
-  const lastRunOf = new Map<string, (typeof runs)[number]>();
+export function runsOf(lines: readonly ConversationLine[], firstUnread: number): readonly RowMessages[] {
+  const rows: [WholeMessage, ...WholeMessage[]][] = [];
+  const lastRowByAuthor = new Map<string, (typeof rows)[number]>();
   for (const line of wholeMessages(lines)) {
-    if (line.id === firstUnread) lastRunOf.clear();
-    const authorsRun = lastRunOf.get(keyOf(line.from));
-    const last = authorsRun?.at(-1);
-    if (last !== undefined && belongsToRun(last, line, authorsRun === runs.at(-1))) authorsRun?.push(line);
+    if (line.id === firstUnread) lastRowByAuthor.clear();
+    const authorsRow = lastRowByAuthor.get(keyOf(line.from));
+    const last = authorsRow?.at(-1);
+    if (last !== undefined && belongsToRow(last, line, authorsRow === rows.at(-1))) authorsRow?.push(line);
     else {
-      const run: (typeof runs)[number] = [line];
-      runs.push(run);
-      lastRunOf.set(keyOf(line.from), run);
+      const row: (typeof rows)[number] = [line];
+      rows.push(row);
+      lastRowByAuthor.set(keyOf(line.from), row);
     }
   }
-  return runs;
+  return rows;
 }
 
-/** Whether `line` is a file without a caption that belongs in one run with `last`, the same author's previous message. */
-function belongsToRun(last: WholeMessage, line: WholeMessage, isAdjacent: boolean): boolean {
+/** Whether `line` is a file without a caption that belongs in one row with `last`, the same author's previous message. */
+function belongsToRow(last: WholeMessage, line: WholeMessage, isAdjacent: boolean): boolean {
   if (last.further !== undefined || line.further !== undefined) return false;
   if (!isText(last) || !isText(line) || last.file === undefined || line.file?.caption !== '') return false;
   // A forwarded message with several files has its own grid.

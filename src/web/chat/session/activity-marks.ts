@@ -1,18 +1,26 @@
+/*
+ * Stores the user's marks in Activity, which is their list of mentions and thread replies. The marks record
+ * which entries are read, and which threads are muted.
+ */
+
 import { mergeReadEntries, type Activity } from '../model/activity.ts';
 import { keyOf } from '../model/conversation.ts';
 import type { BrowserStorage } from './device-storage.ts';
 
-/** What the user has read of Activity, and which threads are muted. */
+/** `done` is the set of read entries, and `muted` lists the IDs of the muted threads. */
 export type Marks = Pick<Activity, 'done' | 'muted'>;
 
 /** Prefix of the storage key. The account name follows. */
-const KEY = 'conclave.activity.';
-/** The cluster keeps this many opened entries, and as many muted threads. */
+const KEY_PREFIX = 'conclave.activity.';
+/** The cluster keeps this many individually read entries, and as many muted threads. */
 export const MAX_MARKS = 200;
 
-const idsIn = (list = ''): readonly number[] => list.split(',').filter(Boolean).map(Number);
+const parseIds = (list = ''): readonly number[] => list.split(',').filter(Boolean).map(Number);
 
-/** Stores the marks in the cluster from version 6 of the rules on, and in the browser before that. */
+/** Whether nothing is marked as read. The cluster reports such marks for an account that has not stored any. */
+const isEmpty = ({ upTo, also }: Marks['done']): boolean => upTo === 0 && also.length === 0;
+
+/** Stores the marks in the cluster if it supports that, and otherwise in the browser. */
 export class MarkStorage {
   readonly #storage: BrowserStorage;
   readonly #send: (line: string) => unknown;
@@ -31,17 +39,19 @@ export class MarkStorage {
 
   /** Records the cluster's marks from the text of an `!activity-marks` notice. */
   onNotice(text: string): void {
+    // The fields are the ID up to which all entries are read, the IDs read above it, and the muted threads.
     const [upTo, also, muted] = text.split('|');
-    this.#clusterMarks = { done: { upTo: Number(upTo), also: idsIn(also) }, muted: idsIn(muted) };
+    this.#clusterMarks = { done: { upTo: Number(upTo), also: parseIds(also) }, muted: parseIds(muted) };
   }
 
-  /** The cluster's marks, together with those that the browser stored before an upgrade. `done` is null if there are none yet. */
+  /**
+   * Returns the cluster's marks, merged with those that the browser stored before an upgrade. `done` is null
+   * if neither has any read marks yet.
+   */
   load(account: string): { readonly done: Marks['done'] | null; readonly muted: Marks['muted'] } {
     const inBrowser = this.#readFromBrowser(account);
     const inCluster = this.#clusterMarks;
-    // Empty marks in the cluster mean that none have been stored yet.
-    const done =
-      inCluster === null || inCluster.done.upTo + inCluster.done.also.length === 0 ? null : inCluster.done;
+    const done = inCluster === null || isEmpty(inCluster.done) ? null : inCluster.done;
     return {
       done: inBrowser === null ? done : mergeReadEntries(inBrowser.done, done ?? inBrowser.done),
       muted: [...new Set([...(inCluster?.muted ?? []), ...(inBrowser?.muted ?? [])])],
@@ -62,13 +72,14 @@ export class MarkStorage {
     for (const id of before.muted) if (!muted.includes(id)) this.#send(`mute|${id}|no`);
   }
 
+  /** Removes the account's marks from the browser's storage. */
   forget(account: string): void {
-    this.#storage.removeItem(KEY + keyOf(account));
+    this.#storage.removeItem(KEY_PREFIX + keyOf(account));
   }
 
   #writeToBrowser(account: string, json: string): void {
     try {
-      this.#storage.setItem(KEY + keyOf(account), json);
+      this.#storage.setItem(KEY_PREFIX + keyOf(account), json);
     } catch {
       // The browser's storage is full, so some entries are unread again after a reload.
     }
@@ -76,7 +87,7 @@ export class MarkStorage {
 
   #readFromBrowser(account: string): Marks | null {
     try {
-      const json = this.#storage.getItem(KEY + keyOf(account)) ?? '{}';
+      const json = this.#storage.getItem(KEY_PREFIX + keyOf(account)) ?? '{}';
       const { upTo, also, muted = [] } = JSON.parse(json) as Partial<Marks['done'] & Marks>;
       const isValid = typeof upTo === 'number' && Array.isArray(also) && Array.isArray(muted);
       return isValid ? { done: { upTo, also }, muted } : null;
@@ -87,4 +98,4 @@ export class MarkStorage {
 }
 
 /** Whether a key of the browser's storage holds marks. */
-export const isMarksKey = (key: string | null): boolean => key?.startsWith(KEY) === true;
+export const isMarksKey = (key: string | null): boolean => key?.startsWith(KEY_PREFIX) === true;
