@@ -2,11 +2,10 @@ import type { JSX } from 'preact';
 import { useCallback, useContext, useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { fileIn } from '../../../chat/text/file-address.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
+import { Composer, useComposerTarget, useTargetProps } from '../composer/composer.tsx';
 import { useFiles } from '../files/file-field.tsx';
+import { say, sayWith } from '../i18n/say.ts';
 import { pendingEdits, unconfirmedIn, type ChatState } from '../model/chat-state.ts';
-import { summarizeReplies } from '../model/history.ts';
-import { displayName, groupInitials, conversationName } from '../model/names.ts';
-import { NamesContext, plainTextWithNames } from './text.tsx';
 import {
   hasComments,
   isCountable,
@@ -21,24 +20,25 @@ import {
   type Route,
   type Conversation,
 } from '../model/conversation.ts';
+import { summarizeReplies } from '../model/history.ts';
+import { plainTextWithNames } from '../model/mentions.ts';
+import { displayName, groupInitials, conversationName } from '../model/names.ts';
 import type { VisibleRange } from '../model/reading.ts';
-import type { ChatSession, Outcome } from '../session/chat-session.ts';
-import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
-import { Composer, useComposerTarget, useTargetProps } from '../composer/composer.tsx';
 import { JoinRoom, ReadOnlyNotice } from '../navigation/join-room.tsx';
 import { PersonDialog, RoomDialog } from '../rooms/conversation-dialogs.tsx';
-import { PinnedList } from './message-menu.tsx';
-import { ThreadView } from './thread-view.tsx';
+import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
 import { threadRootOf } from '../session/related-lines.ts';
-import { RepliesContext, MessageActionsContext } from './message.tsx';
-import { Gallery, useMessageSheets } from './message-sheets.tsx';
-import { Messages, useReadPosition } from './messages.tsx';
-import type { Refusals } from './message-menu.tsx';
-import { useOpenThread } from './open-thread.ts';
+import { Lock } from '../ui/badges.tsx';
 import { Avatar, Icon } from '../ui/elements.tsx';
 import { useEmojiCodes } from './emoji-codes.ts';
-import { Lock } from '../ui/badges.tsx';
-import { say, sayWith } from '../i18n/say.ts';
+import { PinnedList, type Refusals } from './message-menu.tsx';
+import { Gallery, useMessageSheets } from './message-sheets.tsx';
+import { RepliesContext, MessageActionsContext } from './message.tsx';
+import { Messages, useReadPosition } from './messages.tsx';
+import { useOpenThread } from './open-thread.ts';
+import { NamesContext } from './text.tsx';
+import { ThreadView } from './thread-view.tsx';
 
 interface ConversationViewProps {
   readonly name: string;

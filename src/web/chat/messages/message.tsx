@@ -5,10 +5,13 @@
 
 import { Fragment, createContext, type JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { fileIn } from '../../../chat/text/file-address.ts';
+import { firstGraphemes } from '../../../chat/text/letters.ts';
 import type { Reaction } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
+import { FileTiles } from '../files/files.tsx';
+import { formatList, say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import type { ReplySummaries, Page } from '../model/history.ts';
 import {
   hasReacted,
   isRoom,
@@ -18,6 +21,20 @@ import {
   conversationAddress,
   type Conversation,
 } from '../model/conversation.ts';
+import type { ReplySummaries, Page } from '../model/history.ts';
+import { plainTextWithNames } from '../model/mentions.ts';
+import {
+  captionOf,
+  isLineShown,
+  runsOf,
+  sharesQuote,
+  shownText,
+  type RowMessages,
+  type WholeMessage,
+} from '../model/rows.ts';
+import { Avatar, Icon, tintOf } from '../ui/elements.tsx';
+import { useEmojiCodes } from './emoji-codes.ts';
+import { EventText } from './event-text.tsx';
 import {
   RawText,
   ErrorBoundary,
@@ -29,25 +46,8 @@ import {
   isSameDay,
   continuesGroup,
   shortDay,
-  plainTextWithNames,
   type Names,
 } from './text.tsx';
-import {
-  captionOf,
-  isLineShown,
-  runsOf,
-  sharesQuote,
-  shownText,
-  type RowMessages,
-  type WholeMessage,
-} from '../model/rows.ts';
-import { Avatar, Icon, tintOf } from '../ui/elements.tsx';
-import { firstGraphemes } from '../../../chat/text/letters.ts';
-import { fileIn } from '../../../chat/text/file-address.ts';
-import { FileTiles } from '../files/files.tsx';
-import { useEmojiCodes } from './emoji-codes.ts';
-import { EventText } from './event-text.tsx';
-import { formatList, say } from '../i18n/say.ts';
 
 /** Observes whether an element is near the viewport. Returns a function that stops observing. */
 export type Watch = (element: Element, onMove: (near: boolean, height: number) => void) => () => void;

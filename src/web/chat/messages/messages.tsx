@@ -1,9 +1,12 @@
 import type { JSX } from 'preact';
 import { useCallback, useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ConversationLine } from '../../../client/server-line.ts';
+import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import type { Outgoing } from '../model/outgoing.ts';
+import { MAX_COUNTED, type Route, type Conversation } from '../model/conversation.ts';
 import { lastId, type Page } from '../model/history.ts';
+import { plainTextWithNames } from '../model/mentions.ts';
+import type { Outgoing } from '../model/outgoing.ts';
 import {
   NOTHING_VISIBLE,
   hasUnreadBefore,
@@ -12,16 +15,13 @@ import {
   type VisibleRange,
 } from '../model/reading.ts';
 import { lineBefore, sharesQuote } from '../model/rows.ts';
-import { RefusedMessages, copyMessages, moveAmongMessages, rowOf } from './message-menu.tsx';
-import { MAX_COUNTED, type Route, type Conversation } from '../model/conversation.ts';
-import { Icon, hasKeyboard } from '../ui/elements.tsx';
-import { RepliesContext, MessagePage, type Watch } from './message.tsx';
-import { WaitingMessage } from './waiting-message.tsx';
-import type { Refusals } from './message-menu.tsx';
-import { useVisibleRows } from './visible-rows.ts';
-import { NamesContext, continuesGroup, plainTextWithNames } from './text.tsx';
 import type { HistoryLoader } from '../session/loaders.ts';
-import { say } from '../i18n/say.ts';
+import { Icon, hasKeyboard } from '../ui/elements.tsx';
+import { RefusedMessages, copyMessages, moveAmongMessages, rowOf, type Refusals } from './message-menu.tsx';
+import { RepliesContext, MessagePage, type Watch } from './message.tsx';
+import { NamesContext, continuesGroup } from './text.tsx';
+import { useVisibleRows } from './visible-rows.ts';
+import { WaitingMessage } from './waiting-message.tsx';
 
 /** Pages within this margin of the viewport are rendered. The others are empty placeholders. */
 const RENDER_MARGIN = '1200px 0px';

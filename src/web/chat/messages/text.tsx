@@ -17,24 +17,6 @@ import { roomLinker, type RoomLinker } from '../model/room-links.ts';
 import { roomTitle, shownName, type Mentionable } from '../model/names.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 
-const MENTIONED_NAME = /(^|[^\w.-])@(\w[\w.-]*)/g;
-
-/**
- * Replaces the account names in mentions with display names.
- * @param shown returns an account's display name.
- */
-export const withNames = (text: string, shown: (name: string) => string): string =>
-  text.replaceAll(MENTIONED_NAME, (_, before: string, mentioned: string) => {
-    // Trailing dots and hyphens are punctuation, and not part of the name.
-    let end = mentioned.length;
-    while ('.-'.includes(mentioned.charAt(end - 1))) end -= 1;
-    return `${before}@${shown(mentioned.slice(0, end))}${mentioned.slice(end)}`;
-  });
-
-/** Returns a message as one line of plain text, with display names in its mentions. */
-export const plainTextWithNames = (text: string, shown: (name: string) => string): string =>
-  withNames(plainText(text).replaceAll(HERE, '@here'), shown);
-
 /** Returns the newest loaded message of a conversation. */
 function newestIn({ pages }: Conversation): ConversationLine | undefined {
   for (const { lines } of pages.toReversed()) {
@@ -138,7 +120,7 @@ const WithRoomLinks = ({ parts }: PartsProps): JSX.Element => (
 const HERE_SUFFIX = HERE.slice('@all'.length);
 
 /** Turns `@all (here)`, the stored form of `@here`, back into one mention. The parser reads it as a mention of everyone, followed by words. */
-export function withHere(parts: readonly Markup[]): readonly Markup[] {
+function withHere(parts: readonly Markup[]): readonly Markup[] {
   const isHere = (mention?: Markup, words?: Markup): boolean =>
     mention?.type === 'mention' &&
     mention.name === '@all' &&

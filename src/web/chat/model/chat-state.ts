@@ -4,11 +4,12 @@
  * deletes.
  */
 
-import type { Account } from '../../../client/requests.ts';
-import type { ConversationLine } from '../../../client/server-line.ts';
+import { roomEventIn } from '../../../chat/text/room-events.ts';
+import type { Reaction } from '../../../client/messages.ts';
 import type { Person } from '../../../client/people.ts';
+import type { Account } from '../../../client/requests.ts';
 import type { Chat, NotifyLevel, Room } from '../../../client/rooms.ts';
-import type { Trouble } from '../session/notices.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
 import { newActivity, withMentionCounts, type Activity } from './activity.ts';
 import {
   MAX_COUNTED,
@@ -23,8 +24,6 @@ import {
   type Conversation,
 } from './conversation.ts';
 import { notifiedCount, applyChange, unreadIn, withGap, withLine } from './history.ts';
-import { roomEventIn } from '../../../chat/text/room-events.ts';
-import type { Reaction } from '../../../client/messages.ts';
 import type { Outgoing, Refused } from './outgoing.ts';
 
 /** The state of the connection to the cluster. */
@@ -309,7 +308,7 @@ export function withBlocked(state: ChatState, blocked: ChatState['blocked']): Ch
 }
 
 /** Renames a room, and keeps everything that is loaded for it. */
-export function withRename(state: ChatState, from: string, to: string): ChatState {
+function withRename(state: ChatState, from: string, to: string): ChatState {
   const conversations = new Map(state.conversations);
   const rooms = new Map(state.rooms);
   const conversation = conversations.get(keyOf(from));
@@ -458,3 +457,12 @@ const withoutPurged = (quoted: ChatState['quoted'], line: ConversationLine): Cha
       quote === null ? null : (applyChange([{ key: 0, lines: [quote] }], line)[0]?.lines[0] ?? null),
     ]),
   );
+
+/** Why the reachable servers cannot save anything at the moment. */
+export type Trouble =
+  /** The servers are electing a leader. That takes a moment, unless too few are running. */
+  | { readonly kind: 'electing' }
+  /** Fewer than a majority of the servers are running. */
+  | { readonly kind: 'too-few' }
+  /** Anything else, as a sentence. */
+  | { readonly kind: 'other'; readonly why: string };

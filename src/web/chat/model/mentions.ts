@@ -1,4 +1,7 @@
-import { splitProse } from '../../../chat/text/mentions.ts';
+/* Rewrites the mentions in a message's text, such as `@ann`. */
+
+import { splitProse, HERE } from '../../../chat/text/mentions.ts';
+import { plainText } from '../../../chat/text/markup.ts';
 import { keyOf } from './conversation.ts';
 
 const MENTION = /(?<![\w.-])@(\w(?:[\w.-]*\w)?)/g;
@@ -13,3 +16,21 @@ export const withMentions = (text: string, replace: (name: string) => string | u
       at % 2 === 1 ? part : part.replaceAll(MENTION, (typed, name: string) => replace(keyOf(name)) ?? typed),
     )
     .join('');
+
+const MENTIONED_NAME = /(^|[^\w.-])@(\w[\w.-]*)/g;
+
+/**
+ * Replaces the account names in mentions with display names.
+ * @param shown returns an account's display name.
+ */
+export const withNames = (text: string, shown: (name: string) => string): string =>
+  text.replaceAll(MENTIONED_NAME, (_, before: string, mentioned: string) => {
+    // Trailing dots and hyphens are punctuation, and not part of the name.
+    let end = mentioned.length;
+    while ('.-'.includes(mentioned.charAt(end - 1))) end -= 1;
+    return `${before}@${shown(mentioned.slice(0, end))}${mentioned.slice(end)}`;
+  });
+
+/** Returns a message as one line of plain text, with display names in its mentions. */
+export const plainTextWithNames = (text: string, shown: (name: string) => string): string =>
+  withNames(plainText(text).replaceAll(HERE, '@here'), shown);

@@ -8,18 +8,18 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import { mentions } from '../../../chat/text/mentions.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { Button } from '../../shared/controls.tsx';
+import { say, sayWith, formatList } from '../i18n/say.ts';
+import { useEmojiCodes } from '../messages/emoji-codes.ts';
+import { formatTime, dayName, isSameDay } from '../messages/text.tsx';
 import { groupsOf, type Group } from '../model/activity-groups.ts';
 import { entriesOf, isUnreadEntry, newActivity, type Entry } from '../model/activity.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { shownName, conversationName } from '../model/names.ts';
 import { ACTIVITY_ADDRESS, keyOf, lineAddress, conversationAddress } from '../model/conversation.ts';
+import { plainTextWithNames } from '../model/mentions.ts';
+import { shownName, conversationName } from '../model/names.ts';
 import type { EntryPage } from '../session/activity-loader.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Icon } from '../ui/elements.tsx';
-import { useEmojiCodes } from '../messages/emoji-codes.ts';
-import { formatTime, dayName, isSameDay, plainTextWithNames } from '../messages/text.tsx';
-import { say, sayWith } from '../i18n/say.ts';
-import { formatList } from '../i18n/say.ts';
 
 interface ActivityEntryProps {
   readonly state: ChatState;

@@ -1,8 +1,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { ConnectionState } from '../model/chat-state.ts';
-import type { Trouble } from '../session/notices.ts';
 import { say } from '../i18n/say.ts';
+import type { ConnectionState, Trouble } from '../model/chat-state.ts';
 
 /** After this time without a leader, the page assumes that too few servers are running. */
 const LONG_MS = 5_000;

@@ -5,6 +5,13 @@
 
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { folded } from '../../../chat/text/search-terms.ts';
+import type { Room } from '../../../client/rooms.ts';
+import { Button } from '../../shared/controls.tsx';
+import { InviteColleague } from '../account/invite-colleague.tsx';
+import { say, sayWith } from '../i18n/say.ts';
+import { useEmojiCodes } from '../messages/emoji-codes.ts';
+import { shortTime } from '../messages/text.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import {
   isDirectOrGroup,
@@ -16,6 +23,7 @@ import {
   conversationAddress,
   type Conversation,
 } from '../model/conversation.ts';
+import { plainTextWithNames } from '../model/mentions.ts';
 import {
   displayName,
   findNames,
@@ -24,18 +32,10 @@ import {
   shownName,
   conversationName,
 } from '../model/names.ts';
-import { folded } from '../../../chat/text/search-terms.ts';
-import { shortTime, plainTextWithNames } from '../messages/text.tsx';
-import { InviteColleague } from '../account/invite-colleague.tsx';
-import { search } from './search-dialog.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
-import { Avatar, Dialog } from '../ui/elements.tsx';
-import { useEmojiCodes } from '../messages/emoji-codes.ts';
 import { Lock } from '../ui/badges.tsx';
-import type { Room } from '../../../client/rooms.ts';
-import { Button } from '../../shared/controls.tsx';
-import { say } from '../i18n/say.ts';
-import { sayWith } from '../i18n/say.ts';
+import { Avatar, Dialog } from '../ui/elements.tsx';
+import { search } from './search-dialog.tsx';
 
 const DEBOUNCE_MS = 200;
 const MAX_SHOWN = 200;

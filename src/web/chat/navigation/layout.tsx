@@ -1,5 +1,10 @@
 import type { JSX } from 'preact';
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { SettingsDialog } from '../account/settings-dialog.tsx';
+import { listenForShortcuts } from '../composer/completion.tsx';
+import { say } from '../i18n/say.ts';
+import { ConversationView } from '../messages/conversation-view.tsx';
+import { NamesContext, namesOf } from '../messages/text.tsx';
 import { unreadTotals, type ChatState, type UnreadTotals } from '../model/chat-state.ts';
 import {
   ACTIVITY,
@@ -10,22 +15,18 @@ import {
   conversationAddress,
   type Route,
 } from '../model/conversation.ts';
-import { NamesContext, namesOf, plainTextWithNames } from '../messages/text.tsx';
+import { plainTextWithNames } from '../model/mentions.ts';
 import { NOTHING_VISIBLE, type VisibleRange } from '../model/reading.ts';
+import { nextStatusEnd, withoutEndedStatuses } from '../model/schedules.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import type { Tab } from '../session/tab.ts';
 import { useStore } from '../session/store.ts';
+import type { Tab } from '../session/tab.ts';
+import { IsBotContext, PortraitContext } from '../ui/elements.tsx';
+import { Portrait } from '../ui/portrait.tsx';
 import { ActivityView } from './activity.tsx';
 import { ConnectionBanner } from './connection-banner.tsx';
 import { RoomByDisplayName } from './join-room.tsx';
-import { listenForShortcuts } from '../composer/completion.tsx';
-import { SettingsDialog } from '../account/settings-dialog.tsx';
-import { nextStatusEnd, withoutEndedStatuses } from '../model/schedules.ts';
-import { IsBotContext, PortraitContext } from '../ui/elements.tsx';
-import { Portrait } from '../ui/portrait.tsx';
 import { Sidebar } from './sidebar.tsx';
-import { ConversationView } from '../messages/conversation-view.tsx';
-import { say } from '../i18n/say.ts';
 
 export interface LayoutProps {
   readonly tab: Tab;

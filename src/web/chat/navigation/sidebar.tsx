@@ -1,5 +1,9 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { SsoReminder } from '../account/account-settings.tsx';
+import { locale, say } from '../i18n/say.ts';
+import { previewOf, lastMessageTime, shortTime } from '../messages/text.tsx';
+import type { ChatState } from '../model/chat-state.ts';
 import {
   isDirectOrGroup,
   keyOf,
@@ -8,23 +12,20 @@ import {
   type Conversation,
 } from '../model/conversation.ts';
 import { notifiedCount } from '../model/history.ts';
-import type { ChatState } from '../model/chat-state.ts';
+import { withNames } from '../model/mentions.ts';
+import { groupInitials, shownName, conversationName } from '../model/names.ts';
+import { NewRoomDialog } from '../rooms/room-naming.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
-import { Avatar, Icon, hasKeyboard, isImeKey, type IconName } from '../ui/elements.tsx';
-import { ActivityEntry } from './activity.tsx';
+import { browserStorage, type Drafts } from '../session/device-storage.ts';
 import { UnreadCount } from '../ui/badges.tsx';
+import { Avatar, Icon, hasKeyboard, isImeKey, type IconName } from '../ui/elements.tsx';
+import { memo } from '../ui/memo.ts';
+import { QuietSign } from '../ui/quiet-sign.tsx';
+import { ActivityEntry } from './activity.tsx';
 import { Directory, SearchResults, Suggestions } from './directory.tsx';
 import { NewMessageDialog } from './new-message.tsx';
-import { NewRoomDialog } from '../rooms/room-naming.tsx';
 import { SearchDialog } from './search-dialog.tsx';
 import { ShortcutList, Switcher, SwitcherButton } from './switcher.tsx';
-import { SsoReminder } from '../account/account-settings.tsx';
-import { groupInitials, shownName, conversationName } from '../model/names.ts';
-import { previewOf, lastMessageTime, shortTime, withNames } from '../messages/text.tsx';
-import { browserStorage, type Drafts } from '../session/device-storage.ts';
-import { QuietSign } from '../ui/quiet-sign.tsx';
-import { memo } from '../ui/memo.ts';
-import { locale, say } from '../i18n/say.ts';
 
 const BY_NAME = new Intl.Collator(locale);
 

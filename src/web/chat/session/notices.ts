@@ -1,13 +1,13 @@
 /* Parses the notices that nodes push, and derives the state of the connection from the client's events. */
 
-import { ssoProviderName } from '../account/arrival.ts';
-import { readReactions, type Reaction } from '../../../client/messages.ts';
-import type { ConnectionState, QueuePosition } from '../model/chat-state.ts';
-import type { ClientStatus } from '../../../client/client-types.ts';
-import { NOT_REACHED } from './connection.ts';
-import { keyOf, refusalSentence } from '../model/conversation.ts';
-import { say } from '../i18n/say.ts';
 import { refusalIn, type Reason } from '../../../chat/text/refusals.ts';
+import type { ClientStatus } from '../../../client/client-types.ts';
+import { readReactions, type Reaction } from '../../../client/messages.ts';
+import { say } from '../i18n/say.ts';
+import type { ConnectionState, QueuePosition, Trouble } from '../model/chat-state.ts';
+import { keyOf, refusalSentence } from '../model/conversation.ts';
+import { NOT_REACHED } from './connection.ts';
+import { ssoProviderName } from './page-parameters.ts';
 
 /** A parsed notice, which is a line starting with `!` that a node pushes to report a change (docs/protocol.md, "Notices for devices"). */
 export type Notice =
@@ -119,15 +119,6 @@ export function connectionAfter(connection: ConnectionState, status: ClientStatu
       return status satisfies never;
   }
 }
-
-/** Why the reachable servers cannot save anything at the moment. */
-export type Trouble =
-  /** The servers are electing a leader. That takes a moment, unless too few are running. */
-  | { readonly kind: 'electing' }
-  /** Fewer than a majority of the servers are running. */
-  | { readonly kind: 'too-few' }
-  /** Anything else, as a sentence. */
-  | { readonly kind: 'other'; readonly why: string };
 
 /** Refusals that mean that the servers are overloaded. The page retries the command automatically. */
 const OVERLOADS: ReadonlySet<Reason | undefined> = new Set([

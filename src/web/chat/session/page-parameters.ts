@@ -3,7 +3,7 @@
  * expiring token) in the URL's hash.
  */
 
-import { Store } from '../session/store.ts';
+import { Store } from './store.ts';
 
 /**
  * Reads a setting that the server put into a `<meta>` element of the page, or null if it is absent. `company`

@@ -1,11 +1,12 @@
-import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+/*
+ * The browser's side of single sign-on (SSO). The page redirects to the identity provider, and the browser
+ * returns with a login ticket in the URL.
+ */
+
 import { newSecretCode } from '../../../client/saved-state.ts';
-import { Button } from '../../shared/controls.tsx';
-import type { ChatSession, SignInOutcome } from '../session/chat-session.ts';
-import { browserStorage } from '../session/device-storage.ts';
-import { say } from '../i18n/say.ts';
-import { takeSsoTicket } from './arrival.ts';
+import type { ChatSession, SignInOutcome } from './chat-session.ts';
+import { browserStorage } from './device-storage.ts';
+import { takeSsoTicket } from './page-parameters.ts';
 
 /**
  * Storage key for a random code that ties a single sign-on to this tab. The login ticket that the browser
@@ -23,37 +24,8 @@ export function forceSsoPrompt(isWanted: boolean): void {
   else storage.removeItem(PROMPT_KEY);
 }
 
-interface SsoButtonProps {
-  /** The display name of the single sign-on provider. */
-  readonly provider: string;
-  readonly variant?: 'plain' | 'primary';
-  /** Replaces the default label. */
-  readonly label?: string;
-}
-
-/** Starts single sign-on. The provider redirects the browser back to this page. */
-export function SsoButton({ provider, variant = 'primary', label }: SsoButtonProps): JSX.Element {
-  const [isLeaving, setIsLeaving] = useState(false);
-  // The browser may restore the page from its back/forward cache with the old state.
-  useEffect(() => {
-    const onPageShow = (): void => setIsLeaving(false);
-    addEventListener('pageshow', onPageShow);
-    return () => removeEventListener('pageshow', onPageShow);
-  }, []);
-  if (!isSecureContext) return <p class="soft">{say('ssoInsecure', { name: provider })}</p>;
-  const startLogin = (): void => {
-    setIsLeaving(true);
-    void redirectToProvider();
-  };
-  return (
-    <Button variant={variant} disabled={isLeaving} onClick={startLogin}>
-      {label ?? say('signInWith', { name: provider })}
-    </Button>
-  );
-}
-
 /** Redirects to the login route with the SHA-256 hash of a new code, in base64url. The code itself stays in this tab. */
-async function redirectToProvider(): Promise<void> {
+export async function redirectToProvider(): Promise<void> {
   const code = newSecretCode();
   sessionStorage.setItem(CODE_KEY, code);
   const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(code)));

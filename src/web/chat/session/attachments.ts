@@ -2,14 +2,14 @@
 
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
-import { keyOf } from '../model/conversation.ts';
-import type { Drafts, HeldText } from '../session/device-storage.ts';
-import { Store } from '../session/store.ts';
-import { contentOf, isAttached, type ReplyTarget, type Attachment } from './files.tsx';
 import { removePhotoLocation } from '../../../client/location-metadata/photo.ts';
 import { withoutVideoLocation } from '../../../client/location-metadata/video.ts';
-import { webNodes } from '../session/connection.ts';
 import { say } from '../i18n/say.ts';
+import { contentOf, isAttached, type ReplyTarget, type Attachment } from '../model/attachment.ts';
+import { keyOf } from '../model/conversation.ts';
+import { webNodes } from './connection.ts';
+import type { Drafts, HeldText } from './device-storage.ts';
+import { Store } from './store.ts';
 
 /** The part of the session that sending files needs. */
 export interface FileSession {
