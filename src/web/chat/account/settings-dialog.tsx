@@ -1,18 +1,18 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { Button } from '../../shared/controls.tsx';
+import { say, LANGUAGES, chooseLanguage, chosenLanguage, type LanguageCode } from '../i18n/say.ts';
 import { isQuiet, type ChatState } from '../model/chat-state.ts';
+import { keyOf } from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
+import { shownName } from '../model/names.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
 import type { Notifier, PushNotifications, PushState } from '../session/notifications.ts';
 import { chooseTheme, chosenTheme, type Theme } from '../session/theme.ts';
-import { LoginSettings } from './account-settings.tsx';
-import { Avatar, Dialog, Field } from '../ui/elements.tsx';
-import { shownName } from '../model/names.ts';
 import { ConfirmButton, Sections, useDraftText, type Section } from '../ui/dialog-parts.tsx';
-import { Button } from '../../shared/controls.tsx';
-import { keyOf } from '../model/conversation.ts';
-import { say } from '../i18n/say.ts';
-import { LANGUAGES, chooseLanguage, chosenLanguage, type LanguageCode } from '../i18n/say.ts';
+import { Avatar, Dialog, Field } from '../ui/elements.tsx';
+import { LoginSettings } from './account-settings.tsx';
 import { PictureSettings } from './picture-settings.tsx';
 import { QuietHoursSettings, StatusEndChoice, expiryText, expiryTime, type StatusEnd } from './schedules.tsx';
 
@@ -33,7 +33,7 @@ export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
     title: say('yourself'),
     content: (
       <>
-        {state.hasVersion6 && <PictureSettings state={state} session={session} />}
+        {supports(state, 'profilePictures') && <PictureSettings state={state} session={session} />}
         <ProfileForm state={state} session={session} />
         <LanguageChoice />
         <ThemeChoice />
@@ -41,15 +41,17 @@ export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
     ),
   };
   const sections: readonly Section[] = [
-    ...(state.features === 'all' ? [profile] : []),
+    ...(supports(state, 'profiles') ? [profile] : []),
     {
       title: say('notifications'),
       content: (
         <>
           <NotificationSettings notifier={notifier} />
-          {state.hasVersion5 && <DoNotDisturbSettings state={state} session={session} />}
-          {state.hasVersion6 && <QuietHoursSettings state={state} session={session} />}
-          {state.features === 'all' && <PushSettings push={push} account={state.account?.name ?? ''} />}
+          {supports(state, 'doNotDisturb') && <DoNotDisturbSettings state={state} session={session} />}
+          {supports(state, 'quietHours') && <QuietHoursSettings state={state} session={session} />}
+          {supports(state, 'pushNotifications') && (
+            <PushSettings push={push} account={state.account?.name ?? ''} />
+          )}
           <MarkAllReadButton state={state} session={session} />
         </>
       ),
@@ -137,7 +139,7 @@ function ProfileForm({ state, session }: SettingsProps): JSX.Element {
     <form class="stack" onSubmit={(event) => void save(event)}>
       {field('name', say('nameField'), 64)}
       {field('status', say('statusField'), 100)}
-      {state.hasVersion6 && status !== '' && (
+      {supports(state, 'statusExpiry') && status !== '' && (
         <StatusEndChoice chosen={expiryChoice} current={savedExpiry} onChoose={setExpiryChoice} />
       )}
       {field('away', say('awayField'), 100)}

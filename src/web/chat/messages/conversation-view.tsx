@@ -20,6 +20,7 @@ import {
   type Route,
   type Conversation,
 } from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
 import { summarizeReplies } from '../model/history.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
 import { displayName, groupInitials, conversationName } from '../model/names.ts';
@@ -139,17 +140,17 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   useEffect(() => {
     annotations.load(name);
     void session.people.ensure(pages.flatMap(({ lines }) => lines.map(({ from }) => from)));
-  }, [session, name, pages, state.features]);
+  }, [session, name, pages, state.rules]);
   // After leaving the conversation, it opens with the newest lines again.
   useEffect(() => () => history.showNewest(name), [history, name]);
-  const files = useFiles(conversation.name, session, state.features === 'all' && !isNonMember, setProblem);
+  const files = useFiles(conversation.name, session, supports(state, 'files') && !isNonMember, setProblem);
   const send = (text: string): void => {
     history.showNewest(name);
     target.replyTo(null);
     target.stopEditing('done');
     const hasFiles = files.field?.hasFiles === true;
     const replyTo = replyingTo === null ? null : { id: replyingTo.id, to: conversation.name };
-    if (hasFiles && (replyTo === null || state.hasVersion5))
+    if (hasFiles && (replyTo === null || supports(state, 'fileReplies')))
       return session.files.send(conversation.name, text, replyTo);
     // Before version 5 of the rules, a file cannot be a reply. The text is then sent as the reply, and the files follow.
     const isReply = replyTo !== null && text.trim() !== '';

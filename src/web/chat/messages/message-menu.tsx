@@ -9,17 +9,17 @@ import type { JSX } from 'preact';
 import { useContext, useState } from 'preact/hooks';
 import type { Reaction } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
+import { say, locale } from '../i18n/say.ts';
 import { hasReacted, lineAddress, messageAddress } from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
 import { forwardedFiles, forwardedText } from '../model/forward.ts';
+import type { Refused } from '../model/outgoing.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/device-storage.ts';
 import { ConfirmButton, Popup, moveInGrid } from '../ui/dialog-parts.tsx';
 import { Dialog, Icon, type IconName } from '../ui/elements.tsx';
-import { NamesContext, Text, shortTime } from './text.tsx';
 import type { PinnedProps } from './conversation-view.tsx';
-import type { Refused } from '../model/outgoing.ts';
-import { say } from '../i18n/say.ts';
-import { locale } from '../i18n/say.ts';
+import { NamesContext, Text, shortTime } from './text.tsx';
 
 const MAX_EMOJI = 6;
 
@@ -34,8 +34,7 @@ interface MessageMenuProps {
   readonly reactions: readonly Reaction[];
   /** Whether the message is pinned; null if the user may not pin messages here. */
   readonly pin: 'pinned' | 'not-pinned' | null;
-  /** `basics` if the cluster is too old for replies, reactions and pins. */
-  readonly tier: 'everything' | 'basics';
+
   readonly onReact: (emoji: string) => void;
   readonly onPickEmoji: () => void;
   /** Starts a reply; null if the user may not write here. */
@@ -55,9 +54,9 @@ interface MessageMenuProps {
 
 /** The popup menu with all actions for a message. */
 export function MessageMenu(props: MessageMenuProps): JSX.Element {
-  const { line, anchor, isMine, mayDelete, me, recentEmoji, reactions, pin, tier, onReact, onPickEmoji } =
-    props;
+  const { line, anchor, isMine, mayDelete, me, recentEmoji, reactions, pin, onReact, onPickEmoji } = props;
   const { onReply, onThread, onEdit, onForward, onDelete, onUnread, onCommand, session, onClose } = props;
+  const hasRepliesAndReactions = supports(session.state.value, 'repliesAndReactions');
   const [notice, setNotice] = useState('');
   const copy = (confirmation: string, text: string): void => {
     void copyText(text).then((isDone) => {
@@ -85,7 +84,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
   return (
     <Popup label={say('whatToDo')} anchor={anchor} onClose={onClose}>
       <div class="menu" onKeyDown={moveInGrid}>
-        {tier === 'everything' && (
+        {hasRepliesAndReactions && (
           <div class="quick" role="group" aria-label={say('react')}>
             {recentEmoji.last.slice(0, MAX_EMOJI).map((emoji) => (
               <button
@@ -103,22 +102,21 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
             </button>
           </div>
         )}
-        {tier === 'everything' && onReply !== null && (
+        {hasRepliesAndReactions && onReply !== null && (
           <Item icon="answer" label={say('reply')} onClick={closeAndRun(onReply)} />
         )}
         {onThread !== null && (
           <Item icon="list" label={say('showAllReplies')} onClick={closeAndRun(onThread)} />
         )}
         <Item icon="copy" label={say('copyText')} onClick={() => copy(say('copied'), line.text)} />
-        {tier === 'everything' && (
-          <Item
-            icon="link"
-            label={say('copyLink')}
-            onClick={() => copy(say('linkCopied'), location.origin + messageAddress(line.id))}
-          />
-        )}
-        {tier === 'everything' && (
+        {hasRepliesAndReactions && (
           <>
+            {' '}
+            <Item
+              icon="link"
+              label={say('copyLink')}
+              onClick={() => copy(say('linkCopied'), location.origin + messageAddress(line.id))}
+            />{' '}
             <Item icon="forward" label={say('forward')} onClick={onForward} />
             <Item icon="bookmark" label={say('saveToNotes')} onClick={save} />
           </>

@@ -3,14 +3,15 @@ import { useCallback, useMemo, useState } from 'preact/hooks';
 import { filesIn } from '../../../chat/text/file-address.ts';
 import type { SentFile } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { GalleryContext, isPicture } from '../files/files.tsx';
 import { Lightbox } from '../files/attached.tsx';
-import { OpenSheet } from './open-sheet.tsx';
+import { GalleryContext, isPicture } from '../files/files.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { hasReacted, keyOf, type Conversation } from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/device-storage.ts';
 import type { MessageActions } from './message.tsx';
+import { OpenSheet } from './open-sheet.tsx';
 
 export interface MessageSheetsProps {
   readonly conversation: Conversation;
@@ -39,7 +40,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
 } {
   const { conversation, state, session, recentEmoji, onReply, onThread, onOutcome } = props;
   const [open, setOpen] = useState<Sheet | null>(null);
-  const hasRepliesAndReactions = state.features === 'all';
+  const hasRepliesAndReactions = supports(state, 'repliesAndReactions');
   const me = state.account?.name ?? '';
   const react = async ({ id }: ConversationLine, emoji: string): Promise<void> => {
     const given = session.state.value.conversations.get(keyOf(conversation.name))?.reactions.get(id) ?? [];

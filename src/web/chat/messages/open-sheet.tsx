@@ -1,8 +1,9 @@
 import type { JSX } from 'preact';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { isDirectOrGroup, keyOf } from '../model/conversation.ts';
-import { deleteMessage, threadRootOf } from '../session/related-lines.ts';
 import { EmojiPicker } from '../composer/emoji.tsx';
+import { isDirectOrGroup, keyOf } from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
+import { deleteMessage, threadRootOf } from '../session/related-lines.ts';
 import { ForwardDialog } from './forward.tsx';
 import { MessageMenu } from './message-menu.tsx';
 import type { MessageSheetsProps, Sheet } from './message-sheets.tsx';
@@ -20,7 +21,7 @@ export function OpenSheet(props: OpenSheetProps): JSX.Element {
   const { conversation, state, session, recentEmoji, onReply, onEdit, onThread, onOutcome } = props;
   const { onReact, onSwitch, onClose } = props;
   const { kind, line, anchor } = props.sheet;
-  const tier = state.features === 'all' ? 'everything' : 'basics';
+
   const me = state.account?.name ?? '';
   if (kind === 'forward')
     return <ForwardDialog line={line} state={state} session={session} onClose={onClose} />;
@@ -40,18 +41,17 @@ export function OpenSheet(props: OpenSheetProps): JSX.Element {
   const { rank, mayWrite = true } = state.rooms.get(keyOf(conversation.name)) ?? {};
   const isOperator = rank === 'owner' || rank === 'operator';
   const isMine = keyOf(line.from) === keyOf(me);
-  const mayPin = tier === 'everything' && (isDirectOrGroup(state, conversation.name) || isOperator);
+  const mayPin = supports(state, 'pins') && (isDirectOrGroup(state, conversation.name) || isOperator);
   return (
     <MessageMenu
       line={line}
       anchor={anchor}
       isMine={isMine}
-      mayDelete={isMine || (state.hasVersion5 && isOperator)}
+      mayDelete={isMine || (supports(state, 'deletionByOperators') && isOperator)}
       me={me}
       recentEmoji={recentEmoji}
       reactions={conversation.reactions.get(line.id) ?? []}
       pin={mayPin ? (isPinned ? 'pinned' : 'not-pinned') : null}
-      tier={tier}
       onReact={(emoji) => void onReact(line, emoji)}
       onPickEmoji={() => onSwitch({ kind: 'emoji', line, anchor })}
       onReply={mayWrite ? () => onReply(line) : null}
@@ -65,7 +65,7 @@ export function OpenSheet(props: OpenSheetProps): JSX.Element {
       onDelete={() => void deleteMessage(session, line).then(onOutcome)}
       session={session}
       onUnread={
-        state.hasVersion5 && line.isComment !== true
+        supports(state, 'markAsUnread') && line.isComment !== true
           ? () => void session.command(`unread|${line.id}`).then(onOutcome)
           : null
       }

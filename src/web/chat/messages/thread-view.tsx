@@ -1,12 +1,10 @@
 import type { JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
+import { Composer, useComposerTarget, useTargetProps } from '../composer/composer.tsx';
 import { useFiles } from '../files/file-field.tsx';
+import { say } from '../i18n/say.ts';
 import { pendingEdits, unconfirmedIn, type ChatState } from '../model/chat-state.ts';
-import type { Page } from '../model/history.ts';
-import { threadNow } from '../model/threads.ts';
-import { sharesQuote } from '../model/rows.ts';
-import { conversationName } from '../model/names.ts';
 import {
   hasComments,
   isDirectOrGroup,
@@ -16,23 +14,26 @@ import {
   loadedLine,
   type Conversation,
 } from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
+import type { Page } from '../model/history.ts';
+import { conversationName } from '../model/names.ts';
+import { sharesQuote } from '../model/rows.ts';
+import { threadNow } from '../model/threads.ts';
+import { MuteThread } from '../navigation/activity.tsx';
+import { ReadOnlyNotice } from '../navigation/join-room.tsx';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
 import { loadFurtherFiles } from '../session/related-lines.ts';
 import { hasUserFocus } from '../session/tab.ts';
-import { Composer, useComposerTarget, useTargetProps } from '../composer/composer.tsx';
 import { Icon, hasKeyboard } from '../ui/elements.tsx';
+import { RefusedMessages, moveAmongMessages, rowOf, type Refusals } from './message-menu.tsx';
+import { Gallery, useMessageSheets } from './message-sheets.tsx';
 import { RepliesContext, MessageActionsContext, MessagePage } from './message.tsx';
 import { highlight } from './messages.tsx';
 import { threadEntry, type ThreadPurpose } from './open-thread.ts';
-import { WaitingMessage } from './waiting-message.tsx';
-import { RefusedMessages, moveAmongMessages, rowOf, type Refusals } from './message-menu.tsx';
-import { MuteThread } from '../navigation/activity.tsx';
-import { ReadOnlyNotice } from '../navigation/join-room.tsx';
-import { Gallery, useMessageSheets } from './message-sheets.tsx';
-import { useVisibleRows } from './visible-rows.ts';
 import { NamesContext, continuesGroup } from './text.tsx';
-import { say } from '../i18n/say.ts';
+import { useVisibleRows } from './visible-rows.ts';
+import { WaitingMessage } from './waiting-message.tsx';
 
 interface ThreadViewProps {
   /** The ID of the thread's first message. */
@@ -76,7 +77,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const target = useComposerTarget({ ...conversation, name: draftKey }, session, drafts);
   const { replyingTo } = target;
   const targetProps = useTargetProps(target, conversation.name, session, showOutcome);
-  const files = useFiles(draftKey, session, state.hasVersion5, setProblem);
+  const files = useFiles(draftKey, session, supports(state, 'fileReplies'), setProblem);
   // Whether a reply is sent as a comment, which appears only in the thread. A checkbox also sends it to the room.
   const staysInThread = useHasComments(rootId, conversation.name, state);
   const [alsoSendsToRoom, setAlsoSendsToRoom] = useState(false);

@@ -68,12 +68,8 @@ export interface ChatState {
   readonly quoted: ReadonlyMap<number, ConversationLine | null>;
   /** The new names of rooms that were renamed while the page was open, by `keyOf` the old names. */
   readonly renamed: ReadonlyMap<string, string>;
-  /** What the cluster supports. With `basics`, it has no replies, reactions, pins, notification levels or display names. */
-  readonly features: 'unknown' | 'basics' | 'all';
-  /** Whether the cluster runs version 5 of the rules or later, which adds mark-as-unread, favourites, and rooms with restricted posting. */
-  readonly hasVersion5: boolean;
-  /** Whether the cluster runs version 6 of the rules or later. */
-  readonly hasVersion6: boolean;
+  /** The highest version of the chat's rules that the cluster is known to run; 0 if unknown. Test it with `supports`. */
+  readonly rules: number;
   /** The end of do-not-disturb, as an ISO-8601 time; empty if it is off. */
   readonly quietUntil: string;
   /** The daily quiet hours, such as `22:00-07:00 Europe/Berlin`; empty if there are none. */
@@ -123,9 +119,7 @@ export const emptyState: ChatState = {
   people: new Map(),
   quoted: new Map(),
   renamed: new Map(),
-  features: 'unknown',
-  hasVersion5: false,
-  hasVersion6: false,
+  rules: 0,
   quietUntil: '',
   quietHours: '',
   ownAccount: { mail: '', lastSsoLogin: '', ssoExpiry: '', password: 'own' },

@@ -3,14 +3,15 @@
  * history, either a message or an event. A line's `about` is the ID of the message that it replies to, or 0.
  */
 
-import type { NotifyLevel } from '../../../client/rooms.ts';
-import type { Reaction } from '../../../client/messages.ts';
-import type { ConversationLine } from '../../../client/server-line.ts';
-import type { Excerpt, Page } from './history.ts';
-import type { ChatState } from './chat-state.ts';
 import { mentions } from '../../../chat/text/mentions.ts';
 import { reasonText, refusalIn } from '../../../chat/text/refusals.ts';
+import type { Reaction } from '../../../client/messages.ts';
+import type { NotifyLevel } from '../../../client/rooms.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
 import { answerText } from '../i18n/say.ts';
+import type { ChatState } from './chat-state.ts';
+import { supports } from './features.ts';
+import type { Excerpt, Page } from './history.ts';
 
 /** A conversation, as far as this tab has loaded it. */
 export interface Conversation {
@@ -98,7 +99,7 @@ export const isCountable = (line: ConversationLine): boolean =>
 
 /** Whether replies stay in their thread, unless the writer also sends them to the room. */
 export const hasComments = (state: ChatState, name: string): boolean =>
-  state.hasVersion6 && !isDirectOrGroup(state, name);
+  supports(state, 'comments') && !isDirectOrGroup(state, name);
 
 /** Whether a line marks its conversation as read, because the user wrote it. A reply does not, because its author may have seen only the thread. */
 export const marksAllRead = ({ unreadFrom }: Conversation, line: ConversationLine, me: string): boolean =>

@@ -91,7 +91,7 @@ export function ActivityView({ state, session }: ActivityViewProps): JSX.Element
       const about = kind === 'replies' ? newest.thread : newest.about;
       void session.annotations.loadQuote({ kind: 'text', about, conversation: newest.conversation });
     }
-  }, [session, groups, state.features]);
+  }, [session, groups, state.rules]);
   return (
     <section class="conversation" aria-label={say('activity')}>
       <header>

@@ -11,6 +11,7 @@ import {
   conversationAddress,
   type Conversation,
 } from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
 import { notifiedCount } from '../model/history.ts';
 import { withNames } from '../model/mentions.ts';
 import { groupInitials, shownName, conversationName } from '../model/names.ts';
@@ -183,7 +184,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               link={link}
             >
               <ListButton icon="person" label={say('allPeople')} onClick={() => setDialog('people')} />
-              {state.hasVersion5 && (
+              {supports(state, 'groupConversations') && (
                 <ListButton icon="plus" label={say('newMessage')} onClick={() => setDialog('new-message')} />
               )}
             </ConversationList>

@@ -4,14 +4,18 @@ import type { JSX } from 'preact';
 import { useCallback, useContext, useEffect, useState } from 'preact/hooks';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import { readHook, type Hook, type NotifyLevel, type Room } from '../../../client/rooms.ts';
+import { Button } from '../../shared/controls.tsx';
+import { statusText } from '../account/schedules.tsx';
+import { say, locale } from '../i18n/say.ts';
+import { NamesContext } from '../messages/text.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf, conversationAddress, type Conversation } from '../model/conversation.ts';
-import type { ChatSession, Outcome } from '../session/chat-session.ts';
-import type { Drafts } from '../session/device-storage.ts';
-import { Avatar, Dialog } from '../ui/elements.tsx';
-import { NamesContext } from '../messages/text.tsx';
+import { supports } from '../model/features.ts';
+import { roomTitle, shownName, conversationName } from '../model/names.ts';
 import { NewMessageDialog } from '../navigation/new-message.tsx';
-import { RoomPeople } from './room-people.tsx';
+import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import { randomName } from '../session/connection.ts';
+import type { Drafts } from '../session/device-storage.ts';
 import {
   FieldForm,
   ConfirmButton,
@@ -20,13 +24,9 @@ import {
   Sections,
   type Section,
 } from '../ui/dialog-parts.tsx';
-import { randomName } from '../session/connection.ts';
-import { Button } from '../../shared/controls.tsx';
+import { Avatar, Dialog } from '../ui/elements.tsx';
 import { RoomNameSettings } from './room-naming.tsx';
-import { statusText } from '../account/schedules.tsx';
-import { roomTitle, shownName, conversationName } from '../model/names.ts';
-import { say } from '../i18n/say.ts';
-import { locale } from '../i18n/say.ts';
+import { RoomPeople } from './room-people.tsx';
 
 interface RoomDialogProps {
   readonly room: Room;
@@ -47,7 +47,7 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
   if (isAdding)
     return <NewMessageDialog {...{ state, session, drafts, onClose }} members={room.talk ?? []} />;
   const me = state.account?.name ?? '';
-  const tier = state.features === 'all' ? 'everything' : 'basics';
+
   const isOperator = isOperatorIn(room);
   const sections: Section[] = [
     {
@@ -57,8 +57,7 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
           room={room}
           conversation={conversation}
           session={session}
-          tier={tier}
-          hasStars={state.hasVersion5}
+          state={state}
           onClose={onClose}
         />
       ),
@@ -70,11 +69,13 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
       ),
     },
   ];
-  if (isOperator && tier === 'everything')
+  if (isOperator && supports(state, 'roomSettings'))
     sections.push(
       {
         title: say('settings'),
-        content: <RoomSettings room={room} session={session} hasWriters={state.hasVersion5} />,
+        content: (
+          <RoomSettings room={room} session={session} hasPostingRights={supports(state, 'postingRights')} />
+        ),
       },
       { title: say('webhooks'), content: <RoomHooks room={room} session={session} /> },
     );
@@ -91,15 +92,12 @@ interface RoomAboutProps {
   readonly room: Room;
   readonly conversation: Conversation;
   readonly session: ChatSession;
-  /** `basics` if the cluster is too old for notification levels. */
-  readonly tier: 'everything' | 'basics';
-  /** Whether the cluster supports favourites. */
-  readonly hasStars: boolean;
+  readonly state: ChatState;
   readonly onClose: () => void;
 }
 
 /** The About tab, with the room's topic and link, the user's preferences for the room, and the button for leaving it. */
-function RoomAbout({ room, conversation, session, tier, hasStars, onClose }: RoomAboutProps): JSX.Element {
+function RoomAbout({ room, conversation, session, state, onClose }: RoomAboutProps): JSX.Element {
   const { name, topic } = room;
   const [problem, setProblem] = useState('');
   const leave = async (): Promise<void> => {
@@ -123,8 +121,10 @@ function RoomAbout({ room, conversation, session, tier, hasStars, onClose }: Roo
       ) : (
         topic !== '' && <p dir="auto">{topic}</p>
       )}
-      {hasStars && <StarChoice conversation={conversation} session={session} />}
-      {tier === 'everything' && <NotifyChoice conversation={conversation} session={session} />}
+      {supports(state, 'favourites') && <StarChoice conversation={conversation} session={session} />}
+      {supports(state, 'notificationLevels') && (
+        <NotifyChoice conversation={conversation} session={session} />
+      )}
       {Boolean(room.displayName) && <p class="soft">{say('shortNameIs', { room: name })}</p>}
       {room.entry === 'open' && (
         <p class="soft address">
@@ -168,7 +168,7 @@ interface RoomSettingsProps {
   readonly room: Room;
   readonly session: ChatSession;
   /** Whether the cluster lets room operators restrict who may write. */
-  readonly hasWriters: boolean;
+  readonly hasPostingRights: boolean;
 }
 
 /** The protocol's names for who may join, whether new members see earlier history, who may write, and who may set the topic. */
@@ -176,7 +176,7 @@ type Setting = 'entry' | 'shows' | 'writes' | 'topics';
 const NO_PROBLEM = { entry: '', shows: '', writes: '', topics: '' };
 
 /** The Settings tab, where the owner and room operators change the room's name and permissions. */
-function RoomSettings({ room, session, hasWriters }: RoomSettingsProps): JSX.Element {
+function RoomSettings({ room, session, hasPostingRights }: RoomSettingsProps): JSX.Element {
   const { name, entry, past } = room;
   const [problem, setProblem] = useState(NO_PROBLEM);
   const change = async (setting: Setting, value: string): Promise<void> => {
@@ -207,7 +207,7 @@ function RoomSettings({ room, session, hasWriters }: RoomSettingsProps): JSX.Ele
         onChoose={(value) => void change('shows', value)}
       />
       <p class="soft">{say('staysClosed')}</p>
-      {hasWriters && (
+      {hasPostingRights && (
         <>
           <RadioGroup
             legend={say('whoWrites')}
@@ -365,8 +365,10 @@ export function PersonDialog({ conversation, state, session, onClose }: PersonDi
             .join(' · ')}
         </p>
       )}
-      {state.hasVersion5 && <StarChoice conversation={conversation} session={session} />}
-      {state.features === 'all' && <NotifyChoice conversation={conversation} session={session} />}
+      {supports(state, 'favourites') && <StarChoice conversation={conversation} session={session} />}
+      {supports(state, 'notificationLevels') && (
+        <NotifyChoice conversation={conversation} session={session} />
+      )}
       <p class="soft" role="status">
         {say(isBlocked ? 'blockedNow' : 'blockMeans', { name: shown })}
       </p>

@@ -8,15 +8,15 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 import { fieldReader, type Room } from '../../../client/rooms.ts';
+import { useFirstMessage } from '../composer/early-text.tsx';
+import { say, answerText } from '../i18n/say.ts';
 import { withCommandApplied, type ChatState } from '../model/chat-state.ts';
 import { conversationAddress } from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
 import { MAX_NAME, roomName, suggestedName, typedName } from '../model/room-name.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
-import { say } from '../i18n/say.ts';
-import { answerText } from '../i18n/say.ts';
 import { FieldForm, RadioGroup } from '../ui/dialog-parts.tsx';
-import { useFirstMessage } from '../composer/early-text.tsx';
 import { Dialog, Field } from '../ui/elements.tsx';
 
 /** The maximum length of a display name, including the `#`. */
@@ -51,14 +51,14 @@ interface NewRoomDialogProps {
 
 /** Creates a room, and opens it. New members can read the earlier history. */
 export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialogProps): JSX.Element {
-  const { hasVersion6 } = state;
+  const hasDisplayNames = supports(state, 'roomDisplayNames');
   const [entry, setEntry] = useState<Room['entry']>('open');
   const firstMessage = useFirstMessage(session, drafts, onClose);
   /** The address that the user has typed; null while it follows the display name. */
   const [address, setAddress] = useState<string | null>(null);
   /** The content of the address field; null if the typed name is its own address. */
   const addressFor = (typed: string): string | null =>
-    hasVersion6 && typedName(typed) !== '' && nameFault(typedName(typed)) !== null
+    hasDisplayNames && typedName(typed) !== '' && nameFault(typedName(typed)) !== null
       ? (address ?? suggestedName(typed))
       : null;
   const addressField = (typed: string): JSX.Element | null => {
@@ -75,9 +75,9 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
     );
   };
   const create = async (typed: string): Promise<Outcome> => {
-    const refusal = hasVersion6 ? validateDisplayName(typed) : null;
+    const refusal = hasDisplayNames ? validateDisplayName(typed) : null;
     if (refusal !== null) return refusal;
-    const wanted = hasVersion6 ? `#${typedName(typed)}` : roomName(typed);
+    const wanted = hasDisplayNames ? `#${typedName(typed)}` : roomName(typed);
     // `all` lets new members read the earlier history.
     const option = entry === 'open' ? 'all' : 'invited|all';
     const chosen = addressFor(typed);
@@ -105,8 +105,8 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
       <FieldForm
         label={say('name')}
         button={say('create')}
-        maxLength={hasVersion6 ? MAX_DISPLAY_NAME : MAX_NAME}
-        hintFor={hasVersion6 ? displayNameProblem : nameHint}
+        maxLength={hasDisplayNames ? MAX_DISPLAY_NAME : MAX_NAME}
+        hintFor={hasDisplayNames ? displayNameProblem : nameHint}
         fieldFor={addressField}
         onSubmit={create}
       >
@@ -133,7 +133,7 @@ interface RoomNameSettingsProps {
 /** Renames a room. A text that is not a valid name becomes the display name, and the name then gets a field of its own. */
 export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.Element {
   const { name, displayName = '' } = room;
-  const { hasVersion6 } = session.state.value;
+  const hasDisplayNames = supports(session.state.value, 'roomDisplayNames');
   /** @param keptDisplayName the display name to set again, because a rename clears it. */
   const rename = async (next: string, keptDisplayName = ''): Promise<Outcome> => {
     const outcome = await session.command(`room|${name}|name|${next}`);
@@ -142,7 +142,7 @@ export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.
     return keptDisplayName === '' ? outcome : session.command(`room|${next}|display|${keptDisplayName}`);
   };
   const setName = async (typed: string): Promise<Outcome> => {
-    if (!hasVersion6) return rename(roomName(typed));
+    if (!hasDisplayNames) return rename(roomName(typed));
     const next = typedName(typed);
     if (`#${next}` === name) return session.command(`room|${name}|display|`);
     if (nameFault(next) === null) return rename(`#${next}`);
@@ -155,9 +155,9 @@ export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.
         button={say('rename')}
         scope={name}
         value={displayName === '' ? name : `#${displayName}`}
-        maxLength={hasVersion6 ? MAX_DISPLAY_NAME : MAX_NAME}
+        maxLength={hasDisplayNames ? MAX_DISPLAY_NAME : MAX_NAME}
         empty="allowed"
-        hintFor={hasVersion6 ? displayNameProblem : nameHint}
+        hintFor={hasDisplayNames ? displayNameProblem : nameHint}
         onSubmit={setName}
       />
       {displayName !== '' && (

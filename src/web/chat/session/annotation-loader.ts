@@ -1,10 +1,11 @@
 import type { ClientReply } from '../../../client/client-types.ts';
+import { readReactions } from '../../../client/messages.ts';
+import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import { unknownQuotes, withReactions, withConversation, type ChatState } from '../model/chat-state.ts';
 import { keyOf, linesOf } from '../model/conversation.ts';
-import type { Store } from './store.ts';
-import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
+import { supports } from '../model/features.ts';
 import { firstId, lastId, type Page } from '../model/history.ts';
-import { readReactions } from '../../../client/messages.ts';
+import type { Store } from './store.ts';
 
 /** Loads reactions, pins and quoted messages for the messages that are shown. Notices report changes, but not those during a disconnection. */
 export class AnnotationLoader {
@@ -24,9 +25,8 @@ export class AnnotationLoader {
   /** Loads the annotations of a conversation when it is opened, or when more of its lines are loaded. */
   load(name: string): void {
     this.#openConversation = name;
-    const { conversations, features } = this.#state.value;
-    const conversation = conversations.get(keyOf(name));
-    if (conversation === undefined || features !== 'all') return;
+    const conversation = this.#state.value.conversations.get(keyOf(name));
+    if (conversation === undefined || !this.#isSupported) return;
     const { pages } = conversation.excerpt ?? conversation;
     void this.#loadPinsOnce(name);
     this.loadPages(name, pages);
@@ -53,8 +53,8 @@ export class AnnotationLoader {
     about,
     conversation,
   }: Pick<ConversationLine, 'kind' | 'about' | 'conversation'>): Promise<void> {
-    const { features, quoted, conversations } = this.#state.value;
-    if (kind !== 'text' || about === 0 || features !== 'all' || quoted.has(about)) return;
+    const { quoted, conversations } = this.#state.value;
+    if (kind !== 'text' || about === 0 || !this.#isSupported || quoted.has(about)) return;
     // A message that is already loaded is used at once, so that the layout does not shift.
     const target = conversations.get(keyOf(conversation));
     await this.#loadQuote(about, (target && linesOf(target).findLast(({ id }) => id === about)) ?? null);
@@ -75,6 +75,10 @@ export class AnnotationLoader {
   async find(id: number): Promise<ConversationLine | null> {
     const reply = await this.#request(`show|${id}`);
     return reply.code === 'ok' ? (parseConversationLine(reply.lines[0] ?? '') ?? null) : null;
+  }
+
+  get #isSupported(): boolean {
+    return supports(this.#state.value, 'repliesAndReactions');
   }
 
   async #loadPinsOnce(name: string): Promise<void> {

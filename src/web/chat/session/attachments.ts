@@ -7,6 +7,7 @@ import { withoutVideoLocation } from '../../../client/location-metadata/video.ts
 import { say } from '../i18n/say.ts';
 import { contentOf, isAttached, type ReplyTarget, type Attachment } from '../model/attachment.ts';
 import { keyOf } from '../model/conversation.ts';
+import type { Feature } from '../model/features.ts';
 import { webNodes } from './connection.ts';
 import type { Drafts, HeldText } from './device-storage.ts';
 import { Store } from './store.ts';
@@ -17,8 +18,8 @@ export interface FileSession {
   readonly request: (line: string, replyTo?: ReplyTarget | null) => Promise<ClientReply>;
   /** Turns a node's refusal into a sentence for the user. */
   readonly explain: (text: string) => string;
-  /** Whether the cluster stores several files as one message. */
-  readonly hasVersion6?: () => boolean;
+  /** Whether the cluster supports a feature. */
+  readonly supports: (feature: Feature) => boolean;
   /** Returns the drafts of the signed-in account. */
   readonly drafts: () => Drafts;
 }
@@ -180,7 +181,7 @@ export class Attachments {
     if (!files.every((file) => file.state.kind === 'uploaded' || hasFailedPermanently(file))) return;
     // All commands are queued at once, so that the user's next message follows them, and they survive a reload.
     const uploaded = files.filter((file) => !hasFailedPermanently(file));
-    const maxFiles = this.#session.hasVersion6?.() === true ? MAX_FILES : 1;
+    const maxFiles = this.#session.supports('multiFileMessages') ? MAX_FILES : 1;
     for (let at = 0; at < uploaded.length; at += maxFiles) void this.#post(uploaded.slice(at, at + maxFiles));
   }
 

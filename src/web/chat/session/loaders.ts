@@ -4,6 +4,9 @@
  */
 
 import type { ClientReply } from '../../../client/client-types.ts';
+import { readPerson, type Person } from '../../../client/people.ts';
+import { readChat, readRoom } from '../../../client/rooms.ts';
+import { parseConversationLine } from '../../../client/server-line.ts';
 import { withBlocked, withChats, withConversation, type ChatState } from '../model/chat-state.ts';
 import {
   isDirectOrGroup,
@@ -12,9 +15,7 @@ import {
   newConversation,
   type Conversation,
 } from '../model/conversation.ts';
-import { readChat, readRoom } from '../../../client/rooms.ts';
-import type { Store } from './store.ts';
-import { parseConversationLine } from '../../../client/server-line.ts';
+import { supports, withSupportFor } from '../model/features.ts';
 import {
   firstId,
   hasRow,
@@ -29,7 +30,7 @@ import {
   type HistoryRange,
 } from '../model/history.ts';
 import { hasUnreadBefore, lastReadId, textsAfter } from '../model/reading.ts';
-import { readPerson, type Person } from '../../../client/people.ts';
+import type { Store } from './store.ts';
 
 /** Maximum number of direct and group conversations whose last lines are preloaded for the list. */
 const MAX_PREVIEWS = 12;
@@ -89,9 +90,9 @@ export class ListLoader {
     if (who.code === 'ok') this.#set({ online: byKey(who.lines) });
     const blocked = await this.#request('blocked');
     if (blocked.code === 'ok') this.#state.change((state) => withBlocked(state, byKey(blocked.lines)));
-    // Only the reply to `apps` reveals whether the cluster runs version 5 of the rules.
-    if (!this.#state.value.hasVersion5)
-      this.#set({ hasVersion5: (await this.#request('apps')).code === 'ok' });
+    // Version 5 of the rules is not announced, so this probes for it by listing the app passwords.
+    if (!supports(this.#state.value, 'loginSettings') && (await this.#request('apps')).code === 'ok')
+      this.#state.change((state) => withSupportFor(state, 'loginSettings'));
     await this.loadOwnAccount();
     void this.#loadPreviews();
   }
@@ -101,8 +102,8 @@ export class ListLoader {
    * `lapses`.
    */
   async loadOwnAccount(): Promise<void> {
-    const { hasVersion5, account } = this.#state.value;
-    if (!hasVersion5 || account === null) return;
+    const { account } = this.#state.value;
+    if (!supports(this.#state.value, 'loginSettings') || account === null) return;
     const { code, lines } = await this.#request(`people|@${account.name}`);
     // The request fails without a majority. The known values are kept.
     if (code !== 'ok') return;
@@ -365,10 +366,7 @@ export class ProfileLoader {
     let cursor = '';
     for (let page = 0; page < MAX_PAGES; page += 1) {
       const reply = await this.#request(`people|${cursor}`);
-      if (reply.code !== 'ok') {
-        if (reply.code === 'invalid') this.#state.change((state) => ({ ...state, features: 'basics' }));
-        return;
-      }
+      if (reply.code !== 'ok') return;
       this.#cache(reply.lines.map(readPerson));
       this.#isLoaded = generation === this.#generation;
       const next = /^more\|(\d+)/.exec(reply.text)?.[1];
@@ -401,8 +399,8 @@ export class ProfileLoader {
   /** Loads the profiles of these people, unless they are cached. */
   async ensure(names: readonly string[]): Promise<void> {
     for (const name of new Set(names.map(keyOf))) {
-      const { people, features } = this.#state.value;
-      if (features !== 'all' || people.has(name) || this.#requested.has(name) || name.includes('~')) continue;
+      if (!supports(this.#state.value, 'profiles')) return;
+      if (this.#state.value.people.has(name) || this.#requested.has(name) || name.includes('~')) continue;
       this.#requested.add(name);
       await this.refresh(name);
     }
@@ -412,7 +410,7 @@ export class ProfileLoader {
     this.#state.change((state) => {
       const people = new Map(state.people);
       for (const person of found) people.set(keyOf(person.name), person);
-      return { ...state, people, features: 'all' };
+      return withSupportFor({ ...state, people }, 'profiles');
     });
   }
 }

@@ -1,9 +1,10 @@
 import type { ClientReply } from '../../../client/client-types.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
 import { withConversation, type ChatState } from '../model/chat-state.ts';
+import { isForMe, keyOf, loadedLine, type Conversation } from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
 import { unreadLines, withRead } from '../model/history.ts';
 import { hasUnreadBefore, textsAfter, type VisibleRange } from '../model/reading.ts';
-import type { ConversationLine } from '../../../client/server-line.ts';
-import { isForMe, keyOf, loadedLine, type Conversation } from '../model/conversation.ts';
 import type { Store } from './store.ts';
 
 /**
@@ -71,7 +72,7 @@ export class ReadMarks {
   /** Handles an edit or a deletion, which may add or remove a mention. */
   onChange({ kind, conversation: name, about }: ConversationLine): void {
     const state = this.#state.value;
-    if (this.recount(name) || kind !== 'deletion' || !state.hasVersion6) return;
+    if (this.recount(name) || kind !== 'deletion' || !supports(state, 'comments')) return;
     // A deleted line that is not loaded may be a comment (a reply that appears only in its thread), which was
     // never counted.
     const isUnread = about > (this.#conversation(name)?.readUpTo ?? Infinity);

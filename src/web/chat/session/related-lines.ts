@@ -3,6 +3,7 @@
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { loadedLine } from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
 import { furtherFiles } from '../model/forward.ts';
 import type { AnnotationLoader } from './annotation-loader.ts';
 import type { ChatSession, Outcome } from './chat-session.ts';
@@ -36,7 +37,8 @@ export async function loadFurtherFiles(
   session: ChatSession,
   line: ConversationLine,
 ): Promise<readonly ConversationLine[]> {
-  if (!session.state.value.hasVersion6 || line.file === undefined || line.about > 0) return [];
+  if (!supports(session.state.value, 'multiFileMessages') || line.file === undefined || line.about > 0)
+    return [];
   const next = await session.annotations.find(line.id + 1);
   return next?.isContinued === true ? [next, ...(await loadFurtherFiles(session, next))] : [];
 }
