@@ -7,11 +7,17 @@ import { keyOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { shownName } from '../model/names.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
-import type { Drafts } from '../session/device-storage.ts';
+import type { Drafts } from '../session/drafts.ts';
 import type { Notifier, PushNotifications, PushState } from '../session/notifications.ts';
 import { chooseTheme, chosenTheme, type Theme } from '../session/theme.ts';
-import { ConfirmButton, Sections, useDraftText, type Section } from '../ui/dialog-parts.tsx';
-import { Avatar, Dialog, Field } from '../ui/elements.tsx';
+import {
+  type StatusMessage,
+  ConfirmButton,
+  Sections,
+  useDraftText,
+  type Section,
+} from '../ui/dialog-parts.tsx';
+import { Avatar, Dialog, Field, Problem } from '../ui/elements.tsx';
 import { LoginSettings } from './account-settings.tsx';
 import { PictureSettings } from './picture-settings.tsx';
 import { QuietHoursSettings, StatusEndChoice, expiryText, expiryTime, type StatusEnd } from './schedules.tsx';
@@ -102,9 +108,7 @@ function ProfileForm({ state, session }: SettingsProps): JSX.Element {
   const [expiryChoice, setExpiryChoice] = useState<StatusEnd>('same');
   const savedExpiry = person?.statusUntil ?? '';
   const status = parts.status[0].trim();
-  const [result, setResult] = useState<{ readonly kind: 'done' | 'refused'; readonly text: string } | null>(
-    null,
-  );
+  const [result, setResult] = useState<StatusMessage | null>(null);
   const save = async (event: Event): Promise<void> => {
     event.preventDefault();
     setResult(null);
@@ -327,9 +331,7 @@ function DoNotDisturbSettings({ state, session }: SettingsProps): JSX.Element {
           </form>
         </>
       )}
-      <p class="problem" role="alert">
-        {problem}
-      </p>
+      <Problem text={problem} />
     </>
   );
 }
@@ -386,9 +388,7 @@ function PushSettings({ push, account }: PushSettingsProps): JSX.Element {
           {say(state === 'on' ? 'pushStop' : 'pushStart')}
         </Button>
       )}
-      <p class="problem" role="alert">
-        {problem}
-      </p>
+      <Problem text={problem} />
     </>
   );
 }

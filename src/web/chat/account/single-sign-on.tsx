@@ -1,8 +1,16 @@
+/* The components for single sign-on (SSO) through an OpenID Connect provider. */
+
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
-import { say } from '../i18n/say.ts';
-import { redirectToProvider } from '../session/sso-login.ts';
+import { daysAgo } from '../i18n/dates.ts';
+import { say, locale } from '../i18n/say.ts';
+import type { ChatState, OwnAccount } from '../model/chat-state.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { hasSsoTicket, ssoProviderName } from '../session/page-parameters.ts';
+import { redirectToProvider, completeSsoLogin } from '../session/sso-login.ts';
+import type { StatusMessage } from '../ui/dialog-parts.tsx';
+import { Icon } from '../ui/elements.tsx';
 
 interface SsoButtonProps {
   /** The display name of the single sign-on provider. */
@@ -31,4 +39,85 @@ export function SsoButton({ provider, variant = 'primary', label }: SsoButtonPro
       {label ?? say('signInWith', { name: provider })}
     </Button>
   );
+}
+
+interface SsoSettingsProps {
+  /** The display name of the single sign-on provider. */
+  readonly provider: string;
+  /** When the single sign-on expires, as an ISO-8601 time. Empty if the user has not used it yet. */
+  readonly expiry: string;
+}
+
+/** The user's single sign-on settings. */
+export function SsoSettings({ provider, expiry }: SsoSettingsProps): JSX.Element {
+  const day = new Date(expiry || 0).toLocaleDateString(locale, { day: 'numeric', month: 'long' });
+  return (
+    <details>
+      <summary>{say('signInWith', { name: provider })}</summary>
+      <div class="passwords">
+        <p class="soft">
+          {expiry === '' ? say('ssoOffer', { name: provider }) : say('ssoAbout', { name: provider, day })}
+        </p>
+        <SsoButton provider={provider} variant="plain" />
+      </div>
+    </details>
+  );
+}
+
+const REMINDER_LEAD_MS = 7 * 86_400_000;
+
+/** Whether the single sign-on should be renewed: in its last week, or in the last quarter of its lifetime if that is shorter. */
+function isRenewalDue({ lastSsoLogin, ssoExpiry }: OwnAccount): boolean {
+  const untilMs = Date.parse(ssoExpiry);
+  return Date.now() > untilMs - Math.min(REMINDER_LEAD_MS, (untilMs - Date.parse(lastSsoLogin)) / 4);
+}
+
+/** Reminds a signed-in user to renew the single sign-on before it expires, and shows the outcome. */
+export function SsoReminder({
+  state,
+  session,
+}: {
+  readonly state: ChatState;
+  readonly session: ChatSession;
+}): JSX.Element | null {
+  const [result, setResult] = useState<StatusMessage | null>(null);
+  const provider = ssoProviderName();
+  useEffect(() => {
+    if (provider === null || !hasSsoTicket()) return;
+    void completeSsoLogin(session).then((outcome) =>
+      setResult(
+        outcome.kind === 'refused'
+          ? { kind: 'refused', text: outcome.why }
+          : { kind: 'done', text: say('signedInWith', { name: provider }) },
+      ),
+    );
+  }, []);
+  if (provider === null) return null;
+  return (
+    <>
+      <div role="status">
+        {result !== null && (
+          <button class={`notice closes ${result.kind}`} type="button" onClick={() => setResult(null)}>
+            {result.text}
+            <Icon name="close" />
+            <span class="for-readers">{say('close')}</span>
+          </button>
+        )}
+      </div>
+      {isRenewalDue(state.ownAccount) && (
+        <SsoButton
+          provider={provider}
+          label={say('signInAgain', { name: provider, day: deadlineText(state.ownAccount.ssoExpiry) })}
+        />
+      )}
+    </>
+  );
+}
+
+/** Formats a deadline: `14:30` for today, `Friday` within the next six days, and `Friday, 25 December` after that. */
+function deadlineText(time: string, now = new Date()): string {
+  const daysLeft = -daysAgo(time, now);
+  const format = (options: Intl.DateTimeFormatOptions) => new Date(time).toLocaleString(locale, options);
+  if (daysLeft < 1) return format({ hour: 'numeric', minute: '2-digit' });
+  return format(daysLeft < 7 ? { weekday: 'long' } : { weekday: 'long', day: 'numeric', month: 'long' });
 }

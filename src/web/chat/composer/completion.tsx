@@ -1,27 +1,19 @@
 import type { JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useState } from 'preact/hooks';
-import { findNames, roomTitle, type Mentionable } from '../model/names.ts';
-import {
-  findEmoji,
-  cachedEmoji,
-  lastEmoji,
-  loadEmoji,
-  expandEmojiCodes,
-  type EmojiCategory,
-} from './emoji.tsx';
-import { Avatar } from '../ui/elements.tsx';
-import { NamesContext } from '../messages/text.tsx';
+import { ALL_ALIASES } from '../../../chat/text/all-mentions.ts';
 import { folded } from '../../../chat/text/search-terms.ts';
-import { markup } from '../../../chat/text/markup.ts';
-import { splitProse } from '../../../chat/text/mentions.ts';
 import type { Room } from '../../../client/rooms.ts';
-import { SLASH_COMMANDS } from '../model/slash-commands.ts';
+import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isDirectOrGroup, isRoom, keyOf } from '../model/conversation.ts';
+import { findNames, roomTitle, type Mentionable } from '../model/names.ts';
+import { SLASH_COMMANDS } from '../model/slash-commands.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { ALL_ALIASES } from '../../../chat/text/all-mentions.ts';
+import { Avatar } from '../ui/elements.tsx';
+import { NamesContext } from '../ui/names-context.ts';
+import { findEmoji, cachedEmoji, loadEmoji, type EmojiCategory } from './emoji.tsx';
 import { groupsIn } from './mentioned.tsx';
-import { say } from '../i18n/say.ts';
+import { typeInto } from './text-editing.ts';
 
 const MAX_SHOWN = 7;
 const LIST_ID = 'completion';
@@ -39,12 +31,14 @@ interface Choice {
   readonly names: readonly string[];
 }
 
-/** @returns whether the list handled the key. */
-export type PressKey = (event: KeyboardEvent) => boolean;
+interface Completion {
+  /** The list to render; null while it is closed. */
+  readonly list: JSX.Element | null;
+  /** Must get each key press before the composer handles it. Returns whether the list used the key. */
+  readonly handleKey: (event: KeyboardEvent) => boolean;
+}
 
 interface CompletionProps {
-  /** Receives the list's key handler, which the composer calls first. */
-  readonly keys: { current: PressKey | null };
   readonly field: { readonly current: HTMLTextAreaElement | null };
   readonly text: string;
   readonly caret: number;
@@ -59,8 +53,8 @@ const RETRY_AFTER_MS = 2_000;
 const DEBOUNCE_MS = 200;
 
 /** The autocomplete list above the composer for `@name`, `#room`, `:emoji:` and `/command`. */
-export function Completion(props: CompletionProps): JSX.Element | null {
-  const { keys, field, text, caret } = props;
+export function useCompletion(props: CompletionProps): Completion {
+  const { field, text, caret } = props;
   const partial = partialWordAt(text, caret);
   /** The option that the user has selected with the arrow keys, and the word that was being completed then. */
   const [selection, setSelection] = useState<{ readonly wordKey: string; readonly index: number } | null>(
@@ -88,7 +82,7 @@ export function Completion(props: CompletionProps): JSX.Element | null {
     typeInto(field.current, partial.start, partial.end, next.text.slice(partial.start, next.caret));
     field.current.setSelectionRange(next.caret, next.caret);
   };
-  keys.current = ({ key, shiftKey, ctrlKey, metaKey }) => {
+  const handleKey = ({ key, shiftKey, ctrlKey, metaKey }: KeyboardEvent): boolean => {
     if (!isOpen || (key === 'Enter' && (shiftKey || ctrlKey || metaKey))) return false;
     // A name that was typed to its end needs no second Enter.
     const isFullyTyped =
@@ -110,13 +104,7 @@ export function Completion(props: CompletionProps): JSX.Element | null {
     setAttribute('aria-activedescendant', isOpen && activeIndex !== -1 ? `${LIST_ID}-${activeIndex}` : '');
     document.getElementById(`${LIST_ID}-${activeIndex}`)?.scrollIntoView({ block: 'nearest' });
   }, [isOpen, activeIndex]);
-  useEffect(
-    () => () => {
-      keys.current = null;
-    },
-    [],
-  );
-  return isOpen ? (
+  const list = (
     <ul id={LIST_ID} class="completion" role="listbox" aria-label={say('suggestions')}>
       {choices.map((choice, index) => (
         <li
@@ -135,7 +123,8 @@ export function Completion(props: CompletionProps): JSX.Element | null {
         </li>
       ))}
     </ul>
-  ) : null;
+  );
+  return { list: isOpen ? list : null, handleKey };
 }
 
 /** Returns the options for the word that is being typed, and loads the people or emoji that they need. */
@@ -275,16 +264,6 @@ const roomChoice = ({ name, displayName }: Mentionable): Choice => ({
   names: [name, displayName],
 });
 
-/** Replaces each `:name:` by its emoji, if the emoji list has been loaded. */
-export const withKnownEmoji = (text: string): string => expandEmojiCodes(text, cachedEmoji() ?? []);
-
-/** Replaces `:tada:` with its emoji as soon as the second colon is typed. Undo brings the name back. */
-export function expandTypedEmoji(field: HTMLTextAreaElement): void {
-  const before = field.value.slice(0, field.selectionEnd);
-  const last = lastEmoji(before, cachedEmoji() ?? []);
-  if (last !== null) typeInto(field, last.start, before.length, last.emoji);
-}
-
 /** The word at the caret that can be completed from a list: `@an`, `#lob`, `:ta` or `/jo`. */
 interface PartialWord {
   readonly kind: 'person' | 'room' | 'emoji' | 'command';
@@ -344,88 +323,3 @@ export const isPrefixMatch = ({ kind, word }: PartialWord, names: readonly strin
       folded(part).startsWith(folded(word)),
     ),
   );
-
-/** Replaces part of a field's text as if it had been typed, so that undo works. */
-export function typeInto(field: HTMLTextAreaElement, start: number, end: number, text: string): void {
-  field.focus();
-  field.setSelectionRange(start, end);
-  // `execCommand` is deprecated, but every browser has it, and nothing else preserves the undo history.
-  if (document.execCommand('insertText', false, text)) return;
-  field.setRangeText(text, start, end, 'end');
-  field.dispatchEvent(new InputEvent('input', { bubbles: true }));
-}
-
-/** Adds or removes markup around the selection, as for `**bold**`. */
-export function surround(field: HTMLTextAreaElement, marker: string): void {
-  const { selectionStart: start, selectionEnd: end, value } = field;
-  const before = start - marker.length;
-  const after = end + marker.length;
-  const isSurrounded =
-    value.slice(Math.max(0, before), start) === marker && value.slice(end, after) === marker;
-  const selected = value.slice(start, end);
-  if (isSurrounded) {
-    typeInto(field, before, after, selected);
-    field.setSelectionRange(before, before + selected.length);
-  } else {
-    typeInto(field, start, end, marker + selected + marker);
-    field.setSelectionRange(start + marker.length, end + marker.length);
-  }
-}
-
-/** `[words](URL)` for a URL that is pasted over selected words; null if the paste should replace them, as in code or in another link. */
-export function linkOver(text: string, start: number, end: number, pasted: string): string | null {
-  const selected = text.slice(start, end);
-  const words = selected.trim();
-  if (words === '' || !/^https?:\/\/\S+$/.test(pasted.trim())) return null;
-  // The selection must lie within one stretch of prose. The odd parts of `splitProse` are code and URLs.
-  let partEnd = 0;
-  const part = splitProse(text).findIndex(({ length }) => (partEnd += length) > start);
-  const isLabel = /^[^[\n]*\]\(http/.test(text.slice(end));
-  if (part % 2 === 1 || partEnd < end || isLabel) return null;
-  const link = `[${words}](${pasted.trim().replaceAll('(', '%28').replaceAll(')', '%29')})`;
-  const [first, second] = markup(link);
-  const isLink = first?.type === 'link' && second === undefined;
-  return isLink ? selected.replace(words, () => link) : null;
-}
-
-/** Handles a paste. If a URL is pasted over selected words, they become a link. */
-export function pasteLink(event: ClipboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void {
-  const { value, selectionStart: start, selectionEnd: end } = event.currentTarget;
-  const link = linkOver(value, start, end, event.clipboardData?.getData('text/plain') ?? '');
-  if (link === null) return;
-  event.preventDefault();
-  typeInto(event.currentTarget, start, end, link);
-}
-
-/** Installs the global keys. Typing goes to the composer. Alt+Up and Alt+Down switch conversations, and with Shift only among unread ones. */
-export const listenForShortcuts = (): void => addEventListener('keydown', onGlobalKey);
-
-function onGlobalKey(event: KeyboardEvent): void {
-  const { key, altKey, shiftKey } = event;
-  if (document.querySelector('dialog[open]') !== null) return;
-  if (altKey && (key === 'ArrowDown' || key === 'ArrowUp')) {
-    event.preventDefault();
-    nextEntry(key === 'ArrowDown' ? 1 : -1, shiftKey ? '.unread' : '')?.click();
-  } else if (isForField(event)) {
-    const conversation = event.target instanceof Element ? event.target.closest('.conversation') : null;
-    (conversation ?? document).querySelector<HTMLElement>('.composer textarea')?.focus();
-  }
-}
-
-/** Whether a key press types or pastes outside any field, and so should go to the composer. */
-function isForField({ key, altKey, ctrlKey, metaKey, target }: KeyboardEvent): boolean {
-  if (target instanceof Element && target.closest('input, textarea, select') !== null) return false;
-  const hasModifier = ctrlKey || metaKey;
-  return hasModifier ? key.toLowerCase() === 'v' : !altKey && key !== ' ' && Array.from(key).length === 1;
-}
-
-/** Returns the sidebar entry after or before the open one, wrapping around. `which` is a CSS selector that filters the entries. */
-function nextEntry(step: 1 | -1, which: string): HTMLElement | undefined {
-  const entries = [
-    ...document.querySelectorAll<HTMLElement>(
-      `.list:not([hidden]) .entry${which}, .list .entry[aria-current]`,
-    ),
-  ];
-  const at = entries.findIndex((entry) => entry.hasAttribute('aria-current'));
-  return entries.at((Math.max(at, step === 1 ? -1 : 0) + step) % entries.length);
-}

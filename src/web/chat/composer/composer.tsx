@@ -4,28 +4,21 @@ import { escapeText } from '../../../chat/text/visible-text.ts';
 import { defaultLimits } from '../../../client/client-types.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { FileButton, pasteFiles, withItsFile, withoutFile, type FileField } from '../files/file-field.tsx';
-import type { Mentionable } from '../model/names.ts';
-import type { Drafts, Edit, RecentEmoji } from '../session/device-storage.ts';
-import {
-  Completion,
-  pasteLink,
-  surround,
-  typeInto,
-  withKnownEmoji,
-  expandTypedEmoji,
-} from './completion.tsx';
-import { ConfirmButton } from '../ui/dialog-parts.tsx';
-import { EmojiPicker } from './emoji.tsx';
-import { MentionedOutsiders } from './mentioned.tsx';
-import { SlashCommands } from './slash-commands.tsx';
-import { deleteMessage } from '../session/related-lines.ts';
-import type { PressKey } from './completion.tsx';
-import { Icon, hasKeyboard, isImeKey, isHardwareKey } from '../ui/elements.tsx';
-import { useStore } from '../session/store.ts';
+import { say } from '../i18n/say.ts';
 import { Quote } from '../messages/message.tsx';
 import { linesOf, type Conversation } from '../model/conversation.ts';
+import type { Mentionable } from '../model/names.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
-import { say } from '../i18n/say.ts';
+import type { Drafts, Edit, RecentEmoji } from '../session/drafts.ts';
+import { deleteMessage } from '../session/related-lines.ts';
+import { useStore } from '../session/store.ts';
+import { ConfirmButton } from '../ui/dialog-parts.tsx';
+import { Icon, hasKeyboard, isImeKey, isHardwareKey, IconButton } from '../ui/elements.tsx';
+import { useCompletion } from './completion.tsx';
+import { withKnownEmoji, expandTypedEmoji, EmojiPicker } from './emoji.tsx';
+import { MentionedOutsiders } from './mentioned.tsx';
+import { useSlashCommands } from './slash-commands.tsx';
+import { pasteLink, surround, typeInto } from './text-editing.ts';
 
 /** Bytes of a command besides its text: the command name, the longest conversation name, and a file ID. */
 const OVERHEAD_BYTES = 96;
@@ -71,19 +64,8 @@ interface ComposerProps {
 
 /** The field for writing messages. Enter sends. With Shift, or on an on-screen keyboard, it starts a new line. Ctrl+Enter always sends. */
 export function Composer(props: ComposerProps): JSX.Element {
-  const {
-    draftKey,
-    conversation,
-    room,
-    session,
-    label,
-    drafts,
-    recentEmoji,
-    people,
-    replyingTo,
-    editing,
-    files,
-  } = props;
+  const { draftKey, conversation, room, session, label, drafts, recentEmoji, people } = props;
+  const { replyingTo, editing, files } = props;
   const { onSend, onCancelReply, onSaveEdit, onDelete, onStopEditing, onResumeEdit, onEditPrevious } = props;
   const field = useRef<HTMLTextAreaElement>(null);
   const [text, setText] = useState(() => drafts.of(draftKey));
@@ -93,10 +75,7 @@ export function Composer(props: ComposerProps): JSX.Element {
    * counts as a change.
    */
   const [sent, setSent] = useState<{ readonly text: string } | null>(null);
-  /** Set by `SlashCommands`. It runs the text as a command, or posts it. */
-  const submitText = useRef<(() => void) | null>(null);
-  /** The key handler of the autocomplete list, which gets each key first. */
-  const keys = useRef<PressKey | null>(null);
+  const completion = useCompletion({ field, text, caret, people, conversation, session });
   const isNewOrChanged = editing === null || editing.text !== text;
   const hasFiles = editing === null && files?.hasFiles === true;
   const bytesLeft =
@@ -135,20 +114,29 @@ export function Composer(props: ComposerProps): JSX.Element {
     changeText('');
     field.current?.focus();
   };
-  const submit = (): void => {
-    if (isSendable) submitText.current?.();
-  };
+  const commands = useSlashCommands({
+    text,
+    isEdit: editing !== null,
+    conversation,
+    session,
+    onPost: post,
+    onType: (typed) => {
+      changeText(typed);
+      setCaret(typed.length);
+    },
+    onRestore: (typed) => drafts.restore(draftKey, typed),
+  });
   const onKeyDown = (event: KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void => {
     if (isImeKey(event)) return;
     const hasModifier = event.ctrlKey || event.metaKey;
     const marker = hasModifier ? MARKUP_KEYS[event.key] : undefined;
-    if (!hasModifier && keys.current?.(event) === true) event.preventDefault();
+    if (!hasModifier && completion.handleKey(event)) event.preventDefault();
     else if (marker !== undefined) {
       event.preventDefault();
       surround(event.currentTarget, marker);
     } else if (event.key === 'Enter' && (hasModifier || (!event.shiftKey && isHardwareKey(event)))) {
       event.preventDefault();
-      submit();
+      if (isSendable) commands.submit();
     } else if (event.key === 'Escape' && editing !== null) onStopEditing();
     else if (event.key === 'Escape' && replyingTo !== null) onCancelReply();
     else if (event.key === 'Escape') focusMessages(event.currentTarget);
@@ -163,23 +151,11 @@ export function Composer(props: ComposerProps): JSX.Element {
       class="composer"
       onSubmit={(event) => {
         event.preventDefault();
-        submit();
+        if (isSendable) commands.submit();
       }}
     >
       {room !== null && sent !== null && <MentionedOutsiders room={room} sent={sent} session={session} />}
-      <SlashCommands
-        submit={submitText}
-        text={text}
-        isEdit={editing !== null}
-        conversation={conversation}
-        session={session}
-        onPost={post}
-        onType={(typed) => {
-          changeText(typed);
-          setCaret(typed.length);
-        }}
-        onRestore={(typed) => drafts.restore(draftKey, typed)}
-      />
+      {commands.statusLine}
       {replyingTo !== null && editing === null && (
         <div class="editing">
           <span class="for-readers">{say('replyingTo')}</span>
@@ -221,15 +197,7 @@ export function Composer(props: ComposerProps): JSX.Element {
       )}
       {editing === null && files?.attached}
       <div class="row">
-        <Completion
-          keys={keys}
-          field={field}
-          text={text}
-          caret={caret}
-          people={people}
-          conversation={conversation}
-          session={session}
-        />
+        {completion.list}
         <div class="field-and-tools">
           {files !== null && editing === null && <FileButton onFiles={files.onFiles} />}
           <textarea
@@ -298,15 +266,11 @@ function EmojiButton({
   const [anchor, setAnchor] = useState<Element | null>(null);
   return (
     <>
-      <button
-        class="round"
-        type="button"
-        title={say('emoji')}
+      <IconButton
+        icon="smile"
+        label={say('emoji')}
         onClick={({ currentTarget }) => setAnchor(currentTarget)}
-      >
-        <Icon name="smile" />
-        <span class="for-readers">{say('emoji')}</span>
-      </button>
+      />
       {anchor !== null && (
         <EmojiPicker
           anchor={anchor}

@@ -1,11 +1,11 @@
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { say } from '../i18n/say.ts';
 import { conversationAddress } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import type { Drafts } from '../session/device-storage.ts';
+import type { Drafts } from '../session/drafts.ts';
 import { useDraftText } from '../ui/dialog-parts.tsx';
 import { isImeKey, isHardwareKey } from '../ui/elements.tsx';
-import { say } from '../i18n/say.ts';
 
 /** Opens a conversation synchronously, so that the next keystroke goes to its composer. */
 export function openConversation(conversation: string): void {

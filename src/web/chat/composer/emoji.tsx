@@ -2,15 +2,16 @@
 
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { Button } from '../../shared/controls.tsx';
-import type { RecentEmoji } from '../session/device-storage.ts';
-import { hasKeyboard } from '../ui/elements.tsx';
-import { Popup, moveInGrid } from '../ui/dialog-parts.tsx';
-import { fetchJsonFromAnyNode } from '../../shared/connections/open-connection.ts';
-import { splitProse } from '../../../chat/text/mentions.ts';
 import { isWordChar, visibleAfter, visibleBefore } from '../../../chat/text/letters.ts';
-import { say } from '../i18n/say.ts';
-import { answerText, language, type LanguageCode } from '../i18n/say.ts';
+import { splitProse } from '../../../chat/text/links.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import { fetchJsonFromAnyNode } from '../../shared/connections/open-connection.ts';
+import { Button } from '../../shared/controls.tsx';
+import { say, answerText, language, type LanguageCode } from '../i18n/say.ts';
+import type { RecentEmoji } from '../session/drafts.ts';
+import { Popup, moveInGrid } from '../ui/dialog-parts.tsx';
+import { hasKeyboard } from '../ui/elements.tsx';
+import { typeInto } from './text-editing.ts';
 
 const MAX_FOUND = 80;
 
@@ -236,4 +237,32 @@ export function lastEmoji(
   // Earlier names may be replaced, too, so offsets in the result differ from those in the text.
   if (expandEmojiCodes(text, categories).endsWith(typed)) return null;
   return { start: text.length - typed.length, emoji: expandEmojiCodes(typed, categories) };
+}
+
+const CODE = /(?<!\w):[\w+-]+:/;
+
+/** Whether a line is a webhook's or bot's notice that may contain a code such as `:tada:`. The composer replaces codes before it sends a message. */
+const hasCodes = (line: ConversationLine | null | undefined): boolean =>
+  line?.kind === 'notice' && CODE.test(line.text);
+
+/** Returns a function that gives a line's text with emoji in place of their codes. Loads the emoji list only if one of these lines needs it. */
+export function useEmojiCodes(
+  lines: readonly (ConversationLine | null | undefined)[],
+): (line: ConversationLine) => string {
+  const isNeeded = lines.some(hasCodes);
+  const [, setIsLoaded] = useState(false);
+  useEffect(() => {
+    if (isNeeded) void loadEmoji().then(() => setIsLoaded(true));
+  }, [isNeeded]);
+  return (line) => (hasCodes(line) ? withKnownEmoji(line.text) : line.text);
+}
+
+/** Replaces each `:name:` by its emoji, if the emoji list has been loaded. */
+export const withKnownEmoji = (text: string): string => expandEmojiCodes(text, cachedEmoji() ?? []);
+
+/** Replaces `:tada:` with its emoji as soon as the second colon is typed. Undo brings the name back. */
+export function expandTypedEmoji(field: HTMLTextAreaElement): void {
+  const before = field.value.slice(0, field.selectionEnd);
+  const last = lastEmoji(before, cachedEmoji() ?? []);
+  if (last !== null) typeInto(field, last.start, before.length, last.emoji);
 }

@@ -5,14 +5,13 @@ import { useContext, useEffect, useState } from 'preact/hooks';
 import { ALL_ALIASES } from '../../../chat/text/all-mentions.ts';
 import { mentions, namesIn } from '../../../chat/text/mentions.ts';
 import type { Member, Room } from '../../../client/rooms.ts';
+import { say, formatList } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
 import { withMentions } from '../model/mentions.ts';
 import { roomTitle } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { NamesContext } from '../messages/text.tsx';
-import { say } from '../i18n/say.ts';
-import { formatList } from '../i18n/say.ts';
+import { NamesContext } from '../ui/names-context.ts';
 
 /** A room with more members cannot be mentioned as a group, because their names would fill the screen. */
 const MAX_GROUP = 50;

@@ -1,19 +1,17 @@
 import type { JSX } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
-import { personWordsIn, readSlashCommand, type Effect, type CommandError } from '../model/slash-commands.ts';
-import { keyOf, conversationAddress } from '../model/conversation.ts';
-import type { ChatSession } from '../session/chat-session.ts';
 import { normalizeAllMentions } from '../../../chat/text/all-mentions.ts';
-import { useGroups } from './mentioned.tsx';
-import { leaveWarning } from '../rooms/conversation-dialogs.tsx';
-import { NamesContext } from '../messages/text.tsx';
 import { language, say } from '../i18n/say.ts';
+import { keyOf, conversationAddress } from '../model/conversation.ts';
+import { personWordsIn, readSlashCommand, type Effect, type CommandError } from '../model/slash-commands.ts';
+import { leaveWarning } from '../rooms/conversation-dialogs.tsx';
+import type { ChatSession } from '../session/chat-session.ts';
+import { NamesContext } from '../ui/names-context.ts';
+import { useGroups } from './mentioned.tsx';
 
 const OR_LIST = new Intl.ListFormat(language, { type: 'disjunction' });
 
 interface SlashCommandsProps {
-  /** Receives the function that the composer calls to submit its text. */
-  readonly submit: { current: (() => void) | null };
   readonly text: string;
   /** Whether the user is editing a message. The text is then never treated as a command. */
   readonly isEdit: boolean;
@@ -36,8 +34,11 @@ interface Feedback {
 }
 
 /** Submits the composer's text as a message or a slash command, and shows the outcome. The text of a failed command is put back into the field. */
-export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
-  const { submit, text, isEdit, conversation, session, onPost, onType, onRestore } = props;
+export function useSlashCommands(props: SlashCommandsProps): {
+  readonly submit: () => void;
+  readonly statusLine: JSX.Element | null;
+} {
+  const { text, isEdit, conversation, session, onPost, onType, onRestore } = props;
   const { isPerson } = useContext(NamesContext);
   const groups = useGroups(text, conversation, session);
   const [feedback, setFeedback] = useState<Feedback | null>(null);
@@ -46,7 +47,7 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
   useEffect(() => {
     if (heldText === null || (heldText === text && groups.isLoading)) return;
     setHeldText(null);
-    if (heldText === text) submit.current?.();
+    if (heldText === text) submit();
   }, [heldText, text, groups.isLoading]);
 
   const post = (typed: string): void => {
@@ -101,7 +102,7 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
     if ('name' in command) fail(commandErrorText(command));
     else run(command);
   };
-  submit.current = () => {
+  const submit = (): void => {
     const command = isEdit ? null : readSlashCommand(text, conversation, session.state.value);
     if (command === null) post(text);
     else if (command.kind === 'post') post(command.text);
@@ -119,8 +120,8 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
   };
 
   const shown: Feedback | null = heldText === null ? feedback : { text: say('oneMoment') };
-  if (shown === null || (shown.forText ?? text) !== text) return null;
-  return (
+  if (shown === null || (shown.forText ?? text) !== text) return { submit, statusLine: null };
+  const statusLine = (
     <div class="editing" role="status">
       <span>{shown.text}</span>
       {shown.button !== undefined && (
@@ -136,9 +137,10 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
         }}
       >
         {say('close')}
-      </button>
+      </button>{' '}
     </div>
   );
+  return { submit, statusLine };
 }
 
 function commandErrorText(error: CommandError): string {

@@ -219,3 +219,21 @@ async function isServedByAny(addresses: readonly string[]): Promise<boolean> {
 /** Returns a file's URL on every node, starting with the node that served this page. */
 const addressesOf = (file: Pick<SentFile, 'id' | 'name'>): readonly string[] =>
   webNodes().map(({ url }) => url + pathOf(file));
+
+/** A person's picture. It covers the initial, which stays visible while the picture loads or if no node serves it. */
+export function Portrait({ id }: { readonly id: string }): JSX.Element | null {
+  const { address, status, onError } = useSource({ id, name: 'picture' });
+  if (status !== 'shown') return null;
+  return (
+    <img
+      key={address}
+      src={address}
+      alt=""
+      loading="lazy"
+      draggable={false}
+      crossOrigin="anonymous"
+      onLoad={({ currentTarget }) => currentTarget.classList.add('loaded')}
+      onError={onError}
+    />
+  );
+}

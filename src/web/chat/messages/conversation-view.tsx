@@ -1,9 +1,10 @@
 import type { JSX } from 'preact';
-import { useCallback, useContext, useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { useCallback, useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { fileIn } from '../../../chat/text/file-address.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { Composer, useComposerTarget, useTargetProps } from '../composer/composer.tsx';
 import { useFiles } from '../files/file-field.tsx';
+import { Gallery } from '../files/gallery.tsx';
 import { say, sayWith } from '../i18n/say.ts';
 import { pendingEdits, unconfirmedIn, type ChatState } from '../model/chat-state.ts';
 import {
@@ -22,24 +23,22 @@ import {
 } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { summarizeReplies } from '../model/history.ts';
-import { plainTextWithNames } from '../model/mentions.ts';
 import { displayName, groupInitials, conversationName } from '../model/names.ts';
 import type { VisibleRange } from '../model/reading.ts';
 import { JoinRoom, ReadOnlyNotice } from '../navigation/join-room.tsx';
 import { PersonDialog, RoomDialog } from '../rooms/conversation-dialogs.tsx';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
-import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
+import type { Drafts, RecentEmoji } from '../session/drafts.ts';
 import { threadRootOf } from '../session/related-lines.ts';
 import { Lock } from '../ui/badges.tsx';
-import { Avatar, Icon } from '../ui/elements.tsx';
-import { useEmojiCodes } from './emoji-codes.ts';
-import { PinnedList, type Refusals } from './message-menu.tsx';
-import { Gallery, useMessageSheets } from './message-sheets.tsx';
+import { Avatar, Icon, IconButton, Problem } from '../ui/elements.tsx';
+import { useMessageSheets } from './message-sheets.tsx';
 import { RepliesContext, MessageActionsContext } from './message.tsx';
 import { Messages, useReadPosition } from './messages.tsx';
 import { useOpenThread } from './open-thread.ts';
-import { NamesContext } from './text.tsx';
+import { Pinned } from './pinned.tsx';
 import { ThreadView } from './thread-view.tsx';
+import type { Refusals } from './unsent-messages.tsx';
 
 interface ConversationViewProps {
   readonly name: string;
@@ -231,9 +230,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
               />
             </RepliesContext.Provider>
           </Gallery>
-          <p class="problem" role="alert">
-            {problem}
-          </p>
+          <Problem text={problem} />
           {isReadOnly ? (
             <ReadOnlyNotice room={room} draft={drafts.of(conversation.name)} />
           ) : (
@@ -370,10 +367,7 @@ function ConversationHeader({
         </p>
       </div>
       {onDetails !== null && (
-        <button class="round" type="button" title={detailsLabel} onClick={() => onDetails('about')}>
-          <Icon name="more" />
-          <span class="for-readers">{detailsLabel}</span>
-        </button>
+        <IconButton icon="more" label={detailsLabel} onClick={() => onDetails('about')} />
       )}
     </header>
   );
@@ -404,32 +398,4 @@ function useIsUnknownAccount({ name, last }: Conversation, session: ChatSession)
     };
   }, [name, last, session]);
   return isUnknown;
-}
-
-export interface PinnedProps {
-  readonly pins: readonly ConversationLine[];
-  /** Null if the user may not unpin messages. */
-  readonly onUnpin: ((line: ConversationLine) => void) | null;
-}
-
-/** The bar above the conversation that shows the last pinned message. A click opens the list of all pins. */
-function Pinned({ pins, onUnpin }: PinnedProps): JSX.Element | null {
-  const [isOpen, setIsOpen] = useState(false);
-  const { shown } = useContext(NamesContext);
-  const last = pins.at(-1);
-  const textOf = useEmojiCodes([last]);
-  if (last === undefined) return null;
-  return (
-    <>
-      <button class="pinned" type="button" onClick={() => setIsOpen(true)}>
-        <Icon name="pin" />
-        <span class="for-readers">{say('pinnedLast', { n: pins.length })} </span>
-        <span class="snippet" dir="auto">
-          <strong>{shown(last.from)}</strong> {plainTextWithNames(textOf(last), shown)}
-        </span>
-        {pins.length > 1 && <span class="soft">{say('pinnedOf', { n: pins.length })}</span>}
-      </button>
-      {isOpen && <PinnedList pins={pins} onUnpin={onUnpin} onClose={() => setIsOpen(false)} />}
-    </>
-  );
 }

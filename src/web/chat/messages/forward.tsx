@@ -1,17 +1,17 @@
 import type { JSX } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
+import { normalizeAllMentions } from '../../../chat/text/all-mentions.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { Button } from '../../shared/controls.tsx';
+import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
+import { keyOf, listedConversations, conversationAddress } from '../model/conversation.ts';
 import { MAX_COMMENT, forwardedFiles, forwardedText } from '../model/forward.ts';
 import { findNames, groupInitials, conversationName } from '../model/names.ts';
-import { keyOf, listedConversations, conversationAddress } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Dialog, Field } from '../ui/elements.tsx';
-import { normalizeAllMentions } from '../../../chat/text/all-mentions.ts';
+import { NamesContext } from '../ui/names-context.ts';
 import { Quote } from './message.tsx';
-import { NamesContext } from './text.tsx';
-import { say } from '../i18n/say.ts';
 
 const MAX_SHOWN = 6;
 const DEBOUNCE_MS = 150;

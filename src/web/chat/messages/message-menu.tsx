@@ -6,20 +6,17 @@
  * up one of its texts in `i18n/en.ts`, and search for the key.
  */
 import type { JSX } from 'preact';
-import { useContext, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import type { Reaction } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { say, locale } from '../i18n/say.ts';
-import { hasReacted, lineAddress, messageAddress } from '../model/conversation.ts';
+import { say } from '../i18n/say.ts';
+import { hasReacted, messageAddress } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { forwardedFiles, forwardedText } from '../model/forward.ts';
-import type { Refused } from '../model/outgoing.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import type { RecentEmoji } from '../session/device-storage.ts';
+import type { RecentEmoji } from '../session/drafts.ts';
 import { ConfirmButton, Popup, moveInGrid } from '../ui/dialog-parts.tsx';
-import { Dialog, Icon, type IconName } from '../ui/elements.tsx';
-import type { PinnedProps } from './conversation-view.tsx';
-import { NamesContext, Text, shortTime } from './text.tsx';
+import { Icon, type IconName } from '../ui/elements.tsx';
 
 const MAX_EMOJI = 6;
 
@@ -180,135 +177,4 @@ async function copyText(text: string): Promise<boolean> {
     field.remove();
     return isDone;
   }
-}
-
-const DATE_TIME = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
-
-/**
- * Copies a selection of several messages with their authors and times. A selection within one message is left to the browser.
- * @param me the user's display name.
- */
-export function copyMessages(
-  event: ClipboardEvent & { readonly currentTarget: HTMLElement },
-  me: string,
-): void {
-  const selection = getSelection();
-  const rows = [...event.currentTarget.querySelectorAll<HTMLElement>('.message[data-id]')].filter(
-    (row) => selection?.containsNode(row, true) === true,
-  );
-  if (rows.length < 2) return;
-  const texts = rows.map((row) => {
-    const time = DATE_TIME.format(new Date(row.querySelector('time')?.dateTime ?? ''));
-    const author = row.querySelector('.author:not(.quote *)')?.firstChild?.textContent ?? me;
-    const contents = [...row.querySelectorAll<HTMLElement>('.text, .file .name, .picture img')].map((part) =>
-      part instanceof HTMLImageElement ? (part.closest('button')?.title ?? part.alt) : part.innerText,
-    );
-    return `[${time}] ${author}: ${contents.join('\n')}`;
-  });
-  event.clipboardData?.setData('text/plain', texts.join('\n'));
-  event.preventDefault();
-}
-
-/** Returns the message row that contains an event's target. */
-export const rowOf = (target: EventTarget | null): HTMLElement | null =>
-  target instanceof Element ? target.closest<HTMLElement>('.message[data-id]') : null;
-
-/** Moves between messages with the arrow keys. Enter opens a message's menu. */
-export function moveAmongMessages(
-  event: KeyboardEvent & { readonly currentTarget: HTMLElement },
-  onMenu: (row: HTMLElement) => void,
-): void {
-  const { key, target, currentTarget } = event;
-  const row = rowOf(target);
-  // A focused link or button in the message handles its own keys.
-  if (target !== row && target !== currentTarget) return;
-  if (row !== null && (key === 'Enter' || key === 'ContextMenu')) {
-    event.preventDefault();
-    return onMenu(row);
-  }
-  if (key === 'Escape') currentTarget.closest('.conversation')?.querySelector('textarea')?.focus();
-  if (key !== 'ArrowUp' && key !== 'ArrowDown') return;
-  const rows = [...currentTarget.querySelectorAll<HTMLElement>('.message[data-id]')];
-  const next = row === null ? rows.at(-1) : rows[rows.indexOf(row) + (key === 'ArrowUp' ? -1 : 1)];
-  if (next === undefined || (row === null && key === 'ArrowDown')) return;
-  event.preventDefault();
-  next.focus();
-}
-
-/** The dialog that lists all pinned messages of a conversation. */
-export function PinnedList({
-  pins,
-  onUnpin,
-  onClose,
-}: PinnedProps & { readonly onClose: () => void }): JSX.Element {
-  const { shown } = useContext(NamesContext);
-  return (
-    <Dialog title={say('pinned')} onClose={onClose}>
-      <ul class="pins">
-        {pins.toReversed().map((line) => (
-          <li key={line.id}>
-            <p class="soft">
-              <strong>{shown(line.from)}</strong> {shortTime(line.time)}
-            </p>
-            <Text text={line.text} from={line.from} />
-            <p class="actions">
-              <a href={lineAddress(line.conversation, line.id)} onClick={onClose}>
-                {say('showWhereSaid')}
-              </a>
-              {onUnpin !== null && (
-                <button type="button" onClick={() => onUnpin(line)}>
-                  {say('unpin')}
-                </button>
-              )}
-            </p>
-          </li>
-        ))}
-      </ul>
-    </Dialog>
-  );
-}
-
-/** The messages of a conversation that the cluster refused, with callbacks to retry, edit or discard them. */
-export interface Refusals {
-  readonly all: readonly Refused[];
-  readonly onRetry: (message: Refused) => void;
-  /** Puts the text back into the composer. */
-  readonly onEdit: (message: Refused) => void;
-  readonly onDismiss: (message: Refused) => void;
-}
-
-export function RefusedMessages({ refusals }: { readonly refusals: Refusals }): JSX.Element {
-  const { all, onRetry, onEdit, onDismiss } = refusals;
-  return (
-    <>
-      {all.map((message, index) => (
-        <li key={`${index} ${message.text}`} class="message me first refused">
-          <span class="gutter" />
-          <div class="body">
-            <Text text={message.text} />
-            <p class="problem">
-              {say(message.changes === undefined ? 'notSent' : 'notChanged', { why: message.why })}
-            </p>
-            <span class="actions">
-              <button type="button" onClick={() => onRetry(message)}>
-                {say('tryAgain')}
-              </button>
-              <button type="button" onClick={() => onEdit(message)}>
-                {say('rewrite')}
-              </button>
-              <ConfirmButton
-                variant=""
-                question={say('throwAway')}
-                yes={say('remove')}
-                no={say('keepIt')}
-                onYes={() => onDismiss(message)}
-              >
-                {say('remove')}
-              </ConfirmButton>
-            </span>
-          </div>
-        </li>
-      ))}
-    </>
-  );
 }

@@ -1,19 +1,18 @@
-import type { ComponentChildren, JSX } from 'preact';
-import { useCallback, useMemo, useState } from 'preact/hooks';
-import { filesIn } from '../../../chat/text/file-address.ts';
-import type { SentFile } from '../../../client/messages.ts';
+import type { JSX } from 'preact';
+import { useMemo, useState } from 'preact/hooks';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { Lightbox } from '../files/attached.tsx';
-import { GalleryContext, isPicture } from '../files/files.tsx';
+import { EmojiPicker } from '../composer/emoji.tsx';
 import type { ChatState } from '../model/chat-state.ts';
-import { hasReacted, keyOf, type Conversation } from '../model/conversation.ts';
+import { hasReacted, keyOf, type Conversation, isDirectOrGroup } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
-import type { RecentEmoji } from '../session/device-storage.ts';
+import type { RecentEmoji } from '../session/drafts.ts';
+import { deleteMessage, threadRootOf } from '../session/related-lines.ts';
+import { ForwardDialog } from './forward.tsx';
+import { MessageMenu } from './message-menu.tsx';
 import type { MessageActions } from './message.tsx';
-import { OpenSheet } from './open-sheet.tsx';
 
-export interface MessageSheetsProps {
+interface MessageSheetsProps {
   readonly conversation: Conversation;
   readonly state: ChatState;
   readonly session: ChatSession;
@@ -27,7 +26,7 @@ export interface MessageSheetsProps {
 }
 
 /** A sheet is the popup that is open for one message: its menu, the emoji picker or the forward dialog. */
-export interface Sheet {
+interface Sheet {
   readonly kind: 'menu' | 'emoji' | 'forward';
   readonly line: ConversationLine;
   readonly anchor: Element;
@@ -38,7 +37,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
   readonly actions: MessageActions;
   readonly sheet: JSX.Element | null;
 } {
-  const { conversation, state, session, recentEmoji, onReply, onThread, onOutcome } = props;
+  const { conversation, state, session, recentEmoji, onReply, onEdit, onThread, onOutcome } = props;
   const [open, setOpen] = useState<Sheet | null>(null);
   const hasRepliesAndReactions = supports(state, 'repliesAndReactions');
   const me = state.account?.name ?? '';
@@ -60,34 +59,61 @@ export function useMessageSheets(props: MessageSheetsProps): {
     [hasRepliesAndReactions, conversation.name, me, onReply, onThread, state.rooms],
   );
   if (open === null) return { actions, sheet: null };
+
+  const { kind, line, anchor } = open;
   // Leaves the state alone if another sheet has already replaced this one.
-  const close = (): void => setOpen((now) => (now === open ? null : now));
-  return {
-    actions,
-    sheet: <OpenSheet {...props} sheet={open} onReact={react} onSwitch={setOpen} onClose={close} />,
-  };
-}
+  const onClose = (): void => setOpen((now) => (now === open ? null : now));
+  if (kind === 'forward')
+    return {
+      actions,
+      sheet: <ForwardDialog line={line} state={state} session={session} onClose={onClose} />,
+    };
+  if (kind === 'emoji') {
+    const onPick = (emoji: string): void => {
+      onClose();
+      void react(line, emoji);
+    };
+    return {
+      actions,
+      sheet: <EmojiPicker anchor={anchor} recentEmoji={recentEmoji} onPick={onPick} onClose={onClose} />,
+    };
+  }
 
-interface GalleryProps {
-  /** The loaded lines. The user can step through their pictures. */
-  readonly lines: readonly ConversationLine[];
-  readonly children: ComponentChildren;
-}
-
-/** Lets its children open a picture of the conversation at full size. */
-export function Gallery({ lines, children }: GalleryProps): JSX.Element {
-  const [shown, setShown] = useState<SentFile | null>(null);
-  const open = useCallback((file: SentFile) => setShown(file), []);
-  const pictures = (shown === null ? [] : lines).flatMap(({ text }) => {
-    const { caption, files } = filesIn(text);
-    return files.map((file) => ({ ...file, caption })).filter(isPicture);
-  });
-  return (
-    <GalleryContext.Provider value={open}>
-      {children}
-      {shown !== null && (
-        <Lightbox shown={shown} pictures={pictures} onShow={setShown} onClose={() => setShown(null)} />
-      )}
-    </GalleryContext.Provider>
+  const pinState = conversation.pins.some(({ id }) => id === line.id) ? 'pinned' : 'not-pinned';
+  const { rank, mayWrite = true } = state.rooms.get(keyOf(conversation.name)) ?? {};
+  const isOperator = rank === 'owner' || rank === 'operator';
+  const isMine = keyOf(line.from) === keyOf(me);
+  const mayPin = supports(state, 'pins') && (isDirectOrGroup(state, conversation.name) || isOperator);
+  const menu = (
+    <MessageMenu
+      line={line}
+      anchor={anchor}
+      isMine={isMine}
+      mayDelete={isMine || (supports(state, 'deletionByOperators') && isOperator)}
+      me={me}
+      recentEmoji={recentEmoji}
+      reactions={conversation.reactions.get(line.id) ?? []}
+      pin={mayPin ? pinState : null}
+      onReact={(emoji) => void react(line, emoji)}
+      onPickEmoji={() => setOpen({ kind: 'emoji', line, anchor })}
+      onReply={mayWrite ? () => onReply(line) : null}
+      onThread={
+        line.about > 0 && onThread !== null
+          ? () => void threadRootOf(session, line).then((first) => onThread(first.id))
+          : null
+      }
+      onEdit={mayWrite ? () => onEdit(line) : null}
+      onForward={() => setOpen({ kind: 'forward', line, anchor })}
+      onDelete={() => void deleteMessage(session, line).then(onOutcome)}
+      session={session}
+      onUnread={
+        supports(state, 'markAsUnread') && line.isComment !== true
+          ? () => void session.command(`unread|${line.id}`).then(onOutcome)
+          : null
+      }
+      onCommand={(typed) => void session.command(typed).then(onOutcome)}
+      onClose={onClose}
+    />
   );
+  return { actions, sheet: menu };
 }

@@ -3,14 +3,17 @@
  * message that it replies to, or 0.
  */
 
-import { Fragment, createContext, type JSX } from 'preact';
+import { Fragment, createContext, type JSX, type ComponentChildren } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { fileIn } from '../../../chat/text/file-address.ts';
 import { firstGraphemes } from '../../../chat/text/letters.ts';
 import type { Reaction } from '../../../client/messages.ts';
-import type { ConversationLine } from '../../../client/server-line.ts';
+import { type ConversationLine, clearingIn } from '../../../client/server-line.ts';
+import { useEmojiCodes } from '../composer/emoji.tsx';
 import { FileTiles } from '../files/files.tsx';
-import { formatList, say } from '../i18n/say.ts';
+import { formatTime, dayName, isSameDay, shortDay } from '../i18n/dates.ts';
+import { displayNameText, roomEventText } from '../i18n/room-events.ts';
+import { formatList, say, sayWith } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import {
   hasReacted,
@@ -31,23 +34,12 @@ import {
   shownText,
   type RowMessages,
   type WholeMessage,
+  joinTexts,
+  continuesGroup,
 } from '../model/rows.ts';
 import { Avatar, Icon, tintOf } from '../ui/elements.tsx';
-import { useEmojiCodes } from './emoji-codes.ts';
-import { EventText } from './event-text.tsx';
-import {
-  RawText,
-  ErrorBoundary,
-  NamesContext,
-  Text,
-  joinTexts,
-  formatTime,
-  dayName,
-  isSameDay,
-  continuesGroup,
-  shortDay,
-  type Names,
-} from './text.tsx';
+import { NamesContext, type Names } from '../ui/names-context.ts';
+import { RawText, ErrorBoundary, Text } from './text.tsx';
 
 /** Observes whether an element is near the viewport. Returns a function that stops observing. */
 export type Watch = (element: Element, onMove: (near: boolean, height: number) => void) => () => void;
@@ -516,4 +508,41 @@ export function MessageState({ name }: { readonly name: keyof typeof ICONS }): J
       <span class="for-readers">{say(name)}</span>
     </span>
   );
+}
+
+/** The text of a line that is not a message, such as a topic change. */
+function EventText({ line }: { readonly line: ConversationLine }): JSX.Element {
+  return <>{eventText(line, useContext(NamesContext))}</>;
+}
+
+function eventText(line: ConversationLine, { shown, title }: Names): ComponentChildren {
+  const { kind, text, conversation } = line;
+  const name = shown(line.from);
+  const room = <a href={conversationAddress(text)}>{title(text)}</a>;
+  // A direct conversation is named after the other person, so this is true if they caused the event.
+  const isFromThem = conversation === line.from;
+  switch (kind) {
+    case 'left':
+      return text === '' ? say('left', { name }) : say('removed', { name: shown(text), other: name });
+    case 'topic':
+      return text === '' ? say('clearedTopic', { name }) : say('setTopic', { name, topic: text });
+    case 'owner':
+      return say('ownsRoom', { name: shown(text) });
+    case 'invitation':
+      return isFromThem
+        ? sayWith('invitedYou', { name, room })
+        : sayWith('youInvited', { name: shown(conversation), room });
+    case 'removal':
+      return isFromThem
+        ? say('removedYou', { name, room: title(text) })
+        : say('youRemoved', { name: shown(conversation), room: title(text) });
+    case 'clearing': {
+      const cleared = clearingIn(line)?.name;
+      return cleared === undefined ? text : say('clearedWords', { name: shown(cleared) });
+    }
+    case 'room':
+      return displayNameText(name, text, conversation) ?? roomEventText(name, text, shown);
+    default:
+      return text;
+  }
 }

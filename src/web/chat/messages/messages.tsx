@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useCallback, useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { say } from '../i18n/say.ts';
+import { say, locale } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { MAX_COUNTED, type Route, type Conversation } from '../model/conversation.ts';
 import { lastId, type Page } from '../model/history.ts';
@@ -14,14 +14,13 @@ import {
   textsAfter,
   type VisibleRange,
 } from '../model/reading.ts';
-import { lineBefore, sharesQuote } from '../model/rows.ts';
+import { lineBefore, sharesQuote, continuesGroup } from '../model/rows.ts';
 import type { HistoryLoader } from '../session/loaders.ts';
 import { Icon, hasKeyboard } from '../ui/elements.tsx';
-import { RefusedMessages, copyMessages, moveAmongMessages, rowOf, type Refusals } from './message-menu.tsx';
+import { NamesContext } from '../ui/names-context.ts';
 import { RepliesContext, MessagePage, type Watch } from './message.tsx';
-import { NamesContext, continuesGroup } from './text.tsx';
+import { RefusedMessages, type Refusals, WaitingMessage } from './unsent-messages.tsx';
 import { useVisibleRows } from './visible-rows.ts';
-import { WaitingMessage } from './waiting-message.tsx';
 
 /** Pages within this margin of the viewport are rendered. The others are empty placeholders. */
 const RENDER_MARGIN = '1200px 0px';
@@ -442,3 +441,53 @@ for (const eventType of ['pointermove', 'pointerdown', 'keydown', 'wheel', 'focu
 /** Whether the user is away, and so does not see new messages. */
 const isAway = (): boolean =>
   document.visibilityState === 'hidden' || (!document.hasFocus() && Date.now() - lastInputMs > IDLE_MS);
+
+const DATE_TIME = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
+
+/**
+ * Copies a selection of several messages with their authors and times. A selection within one message is left to the browser.
+ * @param me the user's display name.
+ */
+function copyMessages(event: ClipboardEvent & { readonly currentTarget: HTMLElement }, me: string): void {
+  const selection = getSelection();
+  const rows = [...event.currentTarget.querySelectorAll<HTMLElement>('.message[data-id]')].filter(
+    (row) => selection?.containsNode(row, true) === true,
+  );
+  if (rows.length < 2) return;
+  const texts = rows.map((row) => {
+    const time = DATE_TIME.format(new Date(row.querySelector('time')?.dateTime ?? ''));
+    const author = row.querySelector('.author:not(.quote *)')?.firstChild?.textContent ?? me;
+    const contents = [...row.querySelectorAll<HTMLElement>('.text, .file .name, .picture img')].map((part) =>
+      part instanceof HTMLImageElement ? (part.closest('button')?.title ?? part.alt) : part.innerText,
+    );
+    return `[${time}] ${author}: ${contents.join('\n')}`;
+  });
+  event.clipboardData?.setData('text/plain', texts.join('\n'));
+  event.preventDefault();
+}
+
+/** Returns the message row that contains an event's target. */
+export const rowOf = (target: EventTarget | null): HTMLElement | null =>
+  target instanceof Element ? target.closest<HTMLElement>('.message[data-id]') : null;
+
+/** Moves between messages with the arrow keys. Enter opens a message's menu. */
+export function moveAmongMessages(
+  event: KeyboardEvent & { readonly currentTarget: HTMLElement },
+  onMenu: (row: HTMLElement) => void,
+): void {
+  const { key, target, currentTarget } = event;
+  const row = rowOf(target);
+  // A focused link or button in the message handles its own keys.
+  if (target !== row && target !== currentTarget) return;
+  if (row !== null && (key === 'Enter' || key === 'ContextMenu')) {
+    event.preventDefault();
+    return onMenu(row);
+  }
+  if (key === 'Escape') currentTarget.closest('.conversation')?.querySelector('textarea')?.focus();
+  if (key !== 'ArrowUp' && key !== 'ArrowDown') return;
+  const rows = [...currentTarget.querySelectorAll<HTMLElement>('.message[data-id]')];
+  const next = row === null ? rows.at(-1) : rows[rows.indexOf(row) + (key === 'ArrowUp' ? -1 : 1)];
+  if (next === undefined || (row === null && key === 'ArrowDown')) return;
+  event.preventDefault();
+  next.focus();
+}

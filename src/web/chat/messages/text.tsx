@@ -1,41 +1,16 @@
-/* Renders the markup of messages, and formats the names, times and previews around them. */
+/* Renders the text of a message, with its markup, mentions and files. */
 
-import { Component, createContext, type ComponentChildren, type JSX } from 'preact';
+import { Component, type ComponentChildren, type JSX } from 'preact';
 import { useContext, useMemo } from 'preact/hooks';
-import { ME, markup, plainText } from '../../../chat/text/markup.ts';
-import { formatList, locale, say } from '../i18n/say.ts';
-import { isText, keyOf, parseRoute, conversationAddress, type Conversation } from '../model/conversation.ts';
-import { clusterLinkHash } from '../session/connection.ts';
-import { HERE } from '../../../chat/text/mentions.ts';
-import { countOnlyEmoji } from '../../../chat/text/letters.ts';
 import { filesIn } from '../../../chat/text/file-address.ts';
-import { FileView } from '../files/files.tsx';
+import { countOnlyEmoji } from '../../../chat/text/letters.ts';
+import { HERE } from '../../../chat/text/links.ts';
 import type { Markup } from '../../../chat/text/marks.ts';
-import type { ChatState } from '../model/chat-state.ts';
-import { GROUPING_MS } from '../model/rows.ts';
-import { roomLinker, type RoomLinker } from '../model/room-links.ts';
-import { roomTitle, shownName, type Mentionable } from '../model/names.ts';
-import type { ConversationLine } from '../../../client/server-line.ts';
-
-/** Returns the newest loaded message of a conversation. */
-function newestIn({ pages }: Conversation): ConversationLine | undefined {
-  for (const { lines } of pages.toReversed()) {
-    const line = lines.findLast((one) => isText(one) || one.kind === 'deleted');
-    if (line !== undefined) return line;
-  }
-  return undefined;
-}
-
-/** Returns the conversation's preview text for the sidebar. */
-export function previewOf(conversation: Conversation): string {
-  const line = newestIn(conversation);
-  if (line === undefined) return '';
-  return line.kind === 'deleted' ? say('deletedMessage') : plainText(line.text);
-}
-
-/** Returns the time of the newest message. Later events, such as invitations and edits, do not count. */
-export const lastMessageTime = (conversation: Conversation): string =>
-  newestIn(conversation)?.time ?? conversation.time;
+import { ME, markup } from '../../../chat/text/markup.ts';
+import { FileView } from '../files/files.tsx';
+import { keyOf, parseRoute, conversationAddress } from '../model/conversation.ts';
+import { clusterLinkHash } from '../session/connection.ts';
+import { NamesContext } from '../ui/names-context.ts';
 
 /** A message of more emoji than this is shown at normal size. */
 const MAX_LARGE_EMOJI = 3;
@@ -296,121 +271,4 @@ export class ErrorBoundary extends Component<ErrorBoundaryProps, ErrorBoundarySt
     const { failed } = this.state;
     return failed !== null && failed[0] === value ? fallback : children;
   }
-}
-
-/** The name lookups that rendering a message needs. */
-export interface Names {
-  /** The user's account. */
-  readonly me: string;
-  /** The display name of an account. */
-  readonly shown: (name: string) => string;
-  readonly isPerson: (name: string) => boolean;
-  readonly isBot: (name: string) => boolean;
-  readonly isRoom: (name: string) => boolean;
-  /** The display name of a room, with its `#`. */
-  readonly title: (room: string) => string;
-  readonly linkRooms: RoomLinker;
-  /** All rooms that the user can see, without the `#`. */
-  readonly rooms: readonly Mentionable[];
-}
-
-export const namesOf = ({ account, people, online, conversations, rooms }: ChatState): Names => ({
-  me: account?.name ?? '',
-  shown: (name) => shownName(people, name),
-  isPerson: (name) => people.has(keyOf(name)) || online.has(keyOf(name)) || conversations.has(keyOf(name)),
-  isBot: (name) => people.get(keyOf(name))?.isBot === true,
-  isRoom: (name) => rooms.has(keyOf(name)),
-  title: (name) => roomTitle(rooms.get(keyOf(name)) ?? { name }),
-  linkRooms: roomLinker(rooms.values()),
-  rooms: [...rooms.values()].flatMap(({ name, displayName = '', talk: groupMembers }) =>
-    groupMembers === null ? { name: name.slice(1), displayName } : [],
-  ),
-});
-
-export const NamesContext = createContext<Names>({
-  me: '',
-  shown: (name) => name,
-  isPerson: () => false,
-  isBot: () => false,
-  isRoom: () => false,
-  title: (name) => name,
-  linkRooms: (parts) => parts,
-  rooms: [],
-});
-
-/** Date and time formats for the user's region, in the page's language. */
-const CLOCK = new Intl.DateTimeFormat(locale, { hour: 'numeric', minute: '2-digit' });
-const WEEKDAY = new Intl.DateTimeFormat(locale, { weekday: 'long' });
-const DAY = new Intl.DateTimeFormat(locale, { weekday: 'long', day: 'numeric', month: 'long' });
-const DAY_AND_YEAR = new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'long', year: 'numeric' });
-const SHORT_DAY = new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'short' });
-const DAY_MS = 86_400_000;
-
-export const formatTime = (time: string): string => CLOCK.format(new Date(time));
-
-export const shortDay = (time: string): string => SHORT_DAY.format(new Date(time));
-
-/** Returns the number of calendar days between a time and now, in the user's time zone. */
-export const daysAgo = (time: string, now: Date): number =>
-  Math.round((startOfDay(now) - startOfDay(new Date(time))) / DAY_MS);
-
-const startOfDay = (date: Date): number =>
-  new Date(date.getFullYear(), date.getMonth(), date.getDate()).getTime();
-
-export const isSameDay = (a: string, b: string): boolean =>
-  startOfDay(new Date(a)) === startOfDay(new Date(b));
-
-/** Returns the date label above the first message of a day. */
-export function dayName(time: string, now = new Date()): string {
-  const ago = daysAgo(time, now);
-  if (ago === 0) return say('today');
-  if (ago === 1) return say('yesterday');
-  return (ago < 300 ? DAY : DAY_AND_YEAR).format(new Date(time));
-}
-
-/** Returns the sidebar's timestamp, which is the time for today, and otherwise the day. */
-export function shortTime(time: string): string {
-  if (time === '') return '';
-  const ago = daysAgo(time, new Date());
-  if (ago === 0) return formatTime(time);
-  if (ago === 1) return say('yesterday');
-  return ago < 7 ? WEEKDAY.format(new Date(time)) : shortDay(time);
-}
-
-/** Whether the previous line is a recent message by the same author, so that the name is not repeated. */
-export const continuesGroup = (before: ConversationLine | undefined, from: string, atMs: number): boolean =>
-  before !== undefined &&
-  isText(before) &&
-  keyOf(before.from) === keyOf(from) &&
-  atMs - Date.parse(before.time) < GROUPING_MS;
-
-const MAX_NAMED = 3;
-
-/**
- * Merges consecutive joins on one day into one sentence, such as `ann, ben and carla joined`. Returns the
- * sentences by the ID of each group's last line. The other joins map to null.
- */
-export function joinTexts(
-  lines: readonly ConversationLine[],
-  shown: (name: string) => string = (name) => name,
-): ReadonlyMap<number, string | null> {
-  const texts = new Map<number, string | null>();
-  let names: string[] = [];
-  for (const [index, { id, kind, from, time }] of lines.entries()) {
-    if (kind !== 'joined') continue;
-    names.push(shown(from));
-    const next = lines[index + 1];
-    const isLast = next?.kind !== 'joined' || !isSameDay(next.time, time);
-    texts.set(id, isLast ? joinSentence(names) : null);
-    if (isLast) names = [];
-  }
-  return texts;
-}
-
-function joinSentence(names: readonly string[]): string {
-  const unique = [...new Set(names)];
-  const unnamedCount = unique.length - MAX_NAMED;
-  const shown =
-    unnamedCount > 1 ? [...unique.slice(0, MAX_NAMED), say('others', { n: unnamedCount })] : unique;
-  return say('joined', { n: unique.length, names: formatList(shown) });
 }

@@ -3,6 +3,7 @@ import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } fro
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import { Composer, useComposerTarget, useTargetProps } from '../composer/composer.tsx';
 import { useFiles } from '../files/file-field.tsx';
+import { Gallery } from '../files/gallery.tsx';
 import { say } from '../i18n/say.ts';
 import { pendingEdits, unconfirmedIn, type ChatState } from '../model/chat-state.ts';
 import {
@@ -17,23 +18,22 @@ import {
 import { supports } from '../model/features.ts';
 import type { Page } from '../model/history.ts';
 import { conversationName } from '../model/names.ts';
-import { sharesQuote } from '../model/rows.ts';
+import { sharesQuote, continuesGroup } from '../model/rows.ts';
 import { threadNow } from '../model/threads.ts';
 import { MuteThread } from '../navigation/activity.tsx';
 import { ReadOnlyNotice } from '../navigation/join-room.tsx';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
-import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
+import type { Drafts, RecentEmoji } from '../session/drafts.ts';
 import { loadFurtherFiles } from '../session/related-lines.ts';
 import { hasUserFocus } from '../session/tab.ts';
-import { Icon, hasKeyboard } from '../ui/elements.tsx';
-import { RefusedMessages, moveAmongMessages, rowOf, type Refusals } from './message-menu.tsx';
-import { Gallery, useMessageSheets } from './message-sheets.tsx';
+import { hasKeyboard, IconButton, Problem } from '../ui/elements.tsx';
+import { NamesContext } from '../ui/names-context.ts';
+import { useMessageSheets } from './message-sheets.tsx';
 import { RepliesContext, MessageActionsContext, MessagePage } from './message.tsx';
-import { highlight } from './messages.tsx';
+import { moveAmongMessages, rowOf, highlight } from './messages.tsx';
 import { threadEntry, type ThreadPurpose } from './open-thread.ts';
-import { NamesContext, continuesGroup } from './text.tsx';
+import { RefusedMessages, type Refusals, WaitingMessage } from './unsent-messages.tsx';
 import { useVisibleRows } from './visible-rows.ts';
-import { WaitingMessage } from './waiting-message.tsx';
 
 interface ThreadViewProps {
   /** The ID of the thread's first message. */
@@ -161,10 +161,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
           </p>
         </div>
         {isRoom(conversation.name) && <MuteThread first={rootId} state={state} session={session} />}
-        <button class="round" type="button" title={say('closeReplies')} onClick={onClose}>
-          <Icon name="close" />
-          <span class="for-readers">{say('closeReplies')}</span>
-        </button>
+        <IconButton icon="close" label={say('closeReplies')} onClick={onClose} />
       </header>
       <MessageActionsContext.Provider value={actions}>
         <RepliesContext.Provider value={NO_REPLIES}>
@@ -230,9 +227,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
             </div>
           </Gallery>
         </RepliesContext.Provider>
-        <p class="problem" role="alert">
-          {problem}
-        </p>
+        <Problem text={problem} />
         {room?.mayWrite === false ? (
           <ReadOnlyNotice room={room} draft={drafts.of(draftKey)} />
         ) : (

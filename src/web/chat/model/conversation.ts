@@ -4,11 +4,12 @@
  */
 
 import { mentions } from '../../../chat/text/mentions.ts';
+import { plainText } from '../../../chat/text/markup.ts';
 import { reasonText, refusalIn } from '../../../chat/text/refusals.ts';
 import type { Reaction } from '../../../client/messages.ts';
 import type { NotifyLevel } from '../../../client/rooms.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { answerText } from '../i18n/say.ts';
+import { answerText, say } from '../i18n/say.ts';
 import type { ChatState } from './chat-state.ts';
 import { supports } from './features.ts';
 import type { Excerpt, Page } from './history.ts';
@@ -222,3 +223,23 @@ export function refusalSentence(text: string, shown = (name: string): string => 
   const plain = reasonText(text);
   return `${plain.charAt(0).toUpperCase()}${plain.slice(1)}${/[.!?]$/.test(plain) ? '' : '.'}`;
 }
+
+/** Returns the newest loaded message of a conversation. */
+function newestIn({ pages }: Conversation): ConversationLine | undefined {
+  for (const { lines } of pages.toReversed()) {
+    const line = lines.findLast((one) => isText(one) || one.kind === 'deleted');
+    if (line !== undefined) return line;
+  }
+  return undefined;
+}
+
+/** Returns the conversation's preview text for the sidebar. */
+export function previewOf(conversation: Conversation): string {
+  const line = newestIn(conversation);
+  if (line === undefined) return '';
+  return line.kind === 'deleted' ? say('deletedMessage') : plainText(line.text);
+}
+
+/** Returns the time of the newest message. Later events, such as invitations and edits, do not count. */
+export const lastMessageTime = (conversation: Conversation): string =>
+  newestIn(conversation)?.time ?? conversation.time;

@@ -5,11 +5,13 @@
 
 import { fileIn } from '../../../chat/text/file-address.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import type { ReplySummaries, Page } from './history.ts';
+import { isSameDay } from '../i18n/dates.ts';
+import { formatList, say } from '../i18n/say.ts';
 import { isText, keyOf } from './conversation.ts';
+import type { ReplySummaries, Page } from './history.ts';
 
 /** Messages of one person within this time are shown under one name. */
-export const GROUPING_MS = 5 * 60_000;
+const GROUPING_MS = 5 * 60_000;
 /** The files of one message follow each other within this time, even across a failover. */
 const ONE_MESSAGE_MS = 10_000;
 /** Members can see for this long that an operator deleted a message. */
@@ -117,3 +119,41 @@ const ALERT_TITLE = /^(?=\[?(?:FIRING|RESOLVED)\b)/m;
 /** The text to show. An alert's title becomes a heading here, and not when it is posted, because bots match its beginning. */
 export const shownText = ({ kind, text }: ConversationLine): string =>
   kind === 'notice' && !text.includes('```') ? text.replace(ALERT_TITLE, '# ') : text;
+
+/** Whether the previous line is a recent message by the same author, so that the name is not repeated. */
+export const continuesGroup = (before: ConversationLine | undefined, from: string, atMs: number): boolean =>
+  before !== undefined &&
+  isText(before) &&
+  keyOf(before.from) === keyOf(from) &&
+  atMs - Date.parse(before.time) < GROUPING_MS;
+
+const MAX_NAMED = 3;
+
+/**
+ * Merges consecutive joins on one day into one sentence, such as `ann, ben and carla joined`. Returns the
+ * sentences by the ID of each group's last line. The other joins map to null.
+ */
+export function joinTexts(
+  lines: readonly ConversationLine[],
+  shown: (name: string) => string = (name) => name,
+): ReadonlyMap<number, string | null> {
+  const texts = new Map<number, string | null>();
+  let names: string[] = [];
+  for (const [index, { id, kind, from, time }] of lines.entries()) {
+    if (kind !== 'joined') continue;
+    names.push(shown(from));
+    const next = lines[index + 1];
+    const isLast = next?.kind !== 'joined' || !isSameDay(next.time, time);
+    texts.set(id, isLast ? joinSentence(names) : null);
+    if (isLast) names = [];
+  }
+  return texts;
+}
+
+function joinSentence(names: readonly string[]): string {
+  const unique = [...new Set(names)];
+  const unnamedCount = unique.length - MAX_NAMED;
+  const shown =
+    unnamedCount > 1 ? [...unique.slice(0, MAX_NAMED), say('others', { n: unnamedCount })] : unique;
+  return say('joined', { n: unique.length, names: formatList(shown) });
+}

@@ -8,18 +8,24 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 import { mentions } from '../../../chat/text/mentions.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { Button } from '../../shared/controls.tsx';
+import { useEmojiCodes } from '../composer/emoji.tsx';
+import { formatTime, dayName, isSameDay } from '../i18n/dates.ts';
 import { say, sayWith, formatList } from '../i18n/say.ts';
-import { useEmojiCodes } from '../messages/emoji-codes.ts';
-import { formatTime, dayName, isSameDay } from '../messages/text.tsx';
-import { groupsOf, type Group } from '../model/activity-groups.ts';
-import { entriesOf, isUnreadEntry, newActivity, type Entry } from '../model/activity.ts';
+import {
+  groupsOf,
+  type Group,
+  entriesOf,
+  isUnreadEntry,
+  newActivity,
+  type Entry,
+} from '../model/activity.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { ACTIVITY_ADDRESS, keyOf, lineAddress, conversationAddress } from '../model/conversation.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
 import { shownName, conversationName } from '../model/names.ts';
 import type { EntryPage } from '../session/activity-loader.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { Avatar, Icon } from '../ui/elements.tsx';
+import { Avatar, Icon, IconButton } from '../ui/elements.tsx';
 
 interface ActivityEntryProps {
   readonly state: ChatState;
@@ -259,9 +265,10 @@ export function MuteThread({
   const isMuted = state.activity.muted.includes(first);
   const label = say(isMuted ? 'unmuteThread' : 'muteThread');
   return (
-    <button class="round" type="button" title={label} onClick={() => session.activity.mute(first, !isMuted)}>
-      <Icon name={isMuted ? 'muted' : 'bell'} />
-      <span class="for-readers">{label}</span>
-    </button>
+    <IconButton
+      icon={isMuted ? 'muted' : 'bell'}
+      label={label}
+      onClick={() => session.activity.mute(first, !isMuted)}
+    />
   );
 }

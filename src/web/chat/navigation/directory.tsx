@@ -9,9 +9,9 @@ import { folded } from '../../../chat/text/search-terms.ts';
 import type { Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
 import { InviteColleague } from '../account/invite-colleague.tsx';
+import { useEmojiCodes } from '../composer/emoji.tsx';
+import { shortTime } from '../i18n/dates.ts';
 import { say, sayWith } from '../i18n/say.ts';
-import { useEmojiCodes } from '../messages/emoji-codes.ts';
-import { shortTime } from '../messages/text.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import {
   isDirectOrGroup,

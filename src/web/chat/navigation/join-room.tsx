@@ -6,13 +6,14 @@ import { firstGraphemes } from '../../../chat/text/letters.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 import type { Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
+import { say } from '../i18n/say.ts';
+import { RefusedMessages, type Refusals } from '../messages/unsent-messages.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { conversationAddress, keyOf } from '../model/conversation.ts';
 import { conversationName, shownName } from '../model/names.ts';
 import { findRoomByName, typedName } from '../model/room-name.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { RefusedMessages, type Refusals } from '../messages/message-menu.tsx';
-import { say } from '../i18n/say.ts';
+import { Problem } from '../ui/elements.tsx';
 
 /** Replaces the composer in a read-only room. An earlier draft can still be copied. */
 export function ReadOnlyNotice({
@@ -120,9 +121,7 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
         {room?.role === 'invited' && <Button onClick={decline}>{say('noThanks')}</Button>}
         {mayCreate && <Button onClick={() => onEnter(`create|${name}|all`)}>{say('createIt')}</Button>}
       </div>
-      <p class="problem" role="alert">
-        {problem}
-      </p>
+      <Problem text={problem} />
       <ol class="lines">
         <RefusedMessages refusals={refusals} />
       </ol>

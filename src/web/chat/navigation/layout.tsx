@@ -1,10 +1,9 @@
 import type { JSX } from 'preact';
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { SettingsDialog } from '../account/settings-dialog.tsx';
-import { listenForShortcuts } from '../composer/completion.tsx';
+import { Portrait } from '../files/files.tsx';
 import { say } from '../i18n/say.ts';
 import { ConversationView } from '../messages/conversation-view.tsx';
-import { NamesContext, namesOf } from '../messages/text.tsx';
 import { unreadTotals, type ChatState, type UnreadTotals } from '../model/chat-state.ts';
 import {
   ACTIVITY,
@@ -22,11 +21,12 @@ import type { ChatSession } from '../session/chat-session.ts';
 import { useStore } from '../session/store.ts';
 import type { Tab } from '../session/tab.ts';
 import { IsBotContext, PortraitContext } from '../ui/elements.tsx';
-import { Portrait } from '../ui/portrait.tsx';
+import { NamesContext, namesOf } from '../ui/names-context.ts';
 import { ActivityView } from './activity.tsx';
 import { ConnectionBanner } from './connection-banner.tsx';
 import { RoomByDisplayName } from './join-room.tsx';
 import { Sidebar } from './sidebar.tsx';
+import { listenForShortcuts } from './switcher.tsx';
 
 export interface LayoutProps {
   readonly tab: Tab;
@@ -39,7 +39,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   useEffect(listenForShortcuts, []);
   // The incoming message to announce to screen readers.
   const announcement = useStore(tab.announced);
-  const hasPushStopped = useStore(tab.hasPushStopped);
+  const hasPushStopped = useStore(tab.push.hasStopped);
   const route = useRoute();
   const open = route.conversation;
   const showsActivity = route === ACTIVITY;

@@ -1,15 +1,15 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
-import type { ChatState } from '../model/chat-state.ts';
-import { displayName } from '../model/names.ts';
-import { keyOf } from '../model/conversation.ts';
-import type { ChatSession } from '../session/chat-session.ts';
-import type { Drafts } from '../session/device-storage.ts';
 import { useFirstMessage } from '../composer/early-text.tsx';
-import { Avatar, Dialog } from '../ui/elements.tsx';
-import { PersonField, resolvePerson } from '../rooms/person-field.tsx';
 import { say } from '../i18n/say.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import { keyOf } from '../model/conversation.ts';
+import { displayName } from '../model/names.ts';
+import { PersonField, resolvePerson } from '../rooms/person-field.tsx';
+import type { ChatSession } from '../session/chat-session.ts';
+import type { Drafts } from '../session/drafts.ts';
+import { Avatar, Dialog, Problem } from '../ui/elements.tsx';
 
 interface NewMessageDialogProps {
   readonly state: ChatState;
@@ -110,9 +110,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
           </ul>
         )}
         {firstMessage.field}
-        <p class="problem" role="alert">
-          {problem}
-        </p>
+        <Problem text={problem} />
         {firstMessage.field !== null && (
           <Button variant="primary" type="submit" onClick={firstMessage.send}>
             {say('send')}

@@ -5,16 +5,16 @@
 
 import type { JSX } from 'preact';
 import { useId, useState } from 'preact/hooks';
-import { Button } from '../../shared/controls.tsx';
-import type { ChatState } from '../model/chat-state.ts';
-import { displayName, findNames, conversationName } from '../model/names.ts';
-import { keyOf, listedConversations } from '../model/conversation.ts';
-import { findRoomByName } from '../model/room-name.ts';
-import type { ChatSession } from '../session/chat-session.ts';
-import { Dialog } from '../ui/elements.tsx';
-import { resolvePerson } from '../rooms/person-field.tsx';
-import { say } from '../i18n/say.ts';
 import { parseConversationLine } from '../../../client/server-line.ts';
+import { Button } from '../../shared/controls.tsx';
+import { say } from '../i18n/say.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import { keyOf, listedConversations } from '../model/conversation.ts';
+import { displayName, findNames, conversationName } from '../model/names.ts';
+import { findRoomByName } from '../model/room-name.ts';
+import { resolvePerson } from '../rooms/person-field.tsx';
+import type { ChatSession } from '../session/chat-session.ts';
+import { Dialog, Problem } from '../ui/elements.tsx';
 
 interface SearchDialogProps {
   readonly state: ChatState;
@@ -126,9 +126,7 @@ export function SearchDialog({
           />{' '}
           {say('onlyFiles')}
         </label>
-        <p class="problem" role="alert">
-          {problem}
-        </p>
+        <Problem text={problem} />
         <Button variant="primary" type="submit">
           {say('search')}
         </Button>

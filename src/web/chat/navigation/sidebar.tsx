@@ -1,10 +1,12 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { SsoReminder } from '../account/account-settings.tsx';
+import { SsoReminder } from '../account/single-sign-on.tsx';
+import { shortTime } from '../i18n/dates.ts';
 import { locale, say } from '../i18n/say.ts';
-import { previewOf, lastMessageTime, shortTime } from '../messages/text.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import {
+  previewOf,
+  lastMessageTime,
   isDirectOrGroup,
   keyOf,
   listedConversations,
@@ -17,11 +19,11 @@ import { withNames } from '../model/mentions.ts';
 import { groupInitials, shownName, conversationName } from '../model/names.ts';
 import { NewRoomDialog } from '../rooms/room-naming.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
-import { browserStorage, type Drafts } from '../session/device-storage.ts';
-import { UnreadCount } from '../ui/badges.tsx';
-import { Avatar, Icon, hasKeyboard, isImeKey, type IconName } from '../ui/elements.tsx';
+import { browserStorage } from '../session/device-storage.ts';
+import type { Drafts } from '../session/drafts.ts';
+import { UnreadCount, QuietSign } from '../ui/badges.tsx';
+import { Avatar, Icon, hasKeyboard, isImeKey, IconButton } from '../ui/elements.tsx';
 import { memo } from '../ui/memo.ts';
-import { QuietSign } from '../ui/quiet-sign.tsx';
 import { ActivityEntry } from './activity.tsx';
 import { Directory, SearchResults, Suggestions } from './directory.tsx';
 import { NewMessageDialog } from './new-message.tsx';
@@ -138,7 +140,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             />
           </label>
           <SwitcherButton isShown={query === ''} onOpen={setDialog} />
-          <ListButton icon="filter" label={say('findMessages')} onClick={() => setDialog('search')} />
+          <IconButton icon="filter" label={say('findMessages')} onClick={() => setDialog('search')} />
         </div>
         {showsList && (
           <div class="above">
@@ -173,8 +175,8 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               isOpen={isOpen}
               link={link}
             >
-              <ListButton icon="list" label={say('allRooms')} onClick={() => setDialog('rooms')} />
-              <ListButton icon="plus" label={say('newRoom')} onClick={() => setDialog('new-room')} />
+              <IconButton icon="list" label={say('allRooms')} onClick={() => setDialog('rooms')} />
+              <IconButton icon="plus" label={say('newRoom')} onClick={() => setDialog('new-room')} />
             </ConversationList>
             <ConversationList
               name="People"
@@ -183,9 +185,9 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               isOpen={isOpen}
               link={link}
             >
-              <ListButton icon="person" label={say('allPeople')} onClick={() => setDialog('people')} />
+              <IconButton icon="person" label={say('allPeople')} onClick={() => setDialog('people')} />
               {supports(state, 'groupConversations') && (
-                <ListButton icon="plus" label={say('newMessage')} onClick={() => setDialog('new-message')} />
+                <IconButton icon="plus" label={say('newMessage')} onClick={() => setDialog('new-message')} />
               )}
             </ConversationList>
             {archived.length > 0 && (
@@ -363,19 +365,6 @@ function ConversationList({
     </>
   );
 }
-
-interface ListButtonProps {
-  readonly icon: IconName;
-  readonly label: string;
-  readonly onClick: () => void;
-}
-
-const ListButton = ({ icon, label, onClick }: ListButtonProps): JSX.Element => (
-  <button class="round" type="button" title={label} onClick={onClick}>
-    <Icon name={icon} />
-    <span class="for-readers">{label}</span>
-  </button>
-);
 
 interface RoomLinkProps {
   readonly conversation: Conversation;

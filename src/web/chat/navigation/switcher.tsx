@@ -61,7 +61,7 @@ export function SwitcherButton({ isShown, onOpen }: SwitcherButtonProps): JSX.El
 }
 
 /** The conversations that the user visited last, then those with the newest messages. The open one is left out, so Enter returns to the previous one. */
-export function recentConversations(
+function recentConversations(
   state: ChatState,
   visited: readonly string[],
   open: string | null,
@@ -216,3 +216,36 @@ export const ShortcutList = ({ onClose }: { readonly onClose: () => void }): JSX
     </dl>
   </Dialog>
 );
+
+/** Installs the global keys. Typing goes to the composer. Alt+Up and Alt+Down switch conversations, and with Shift only among unread ones. */
+export const listenForShortcuts = (): void => addEventListener('keydown', onGlobalKey);
+
+function onGlobalKey(event: KeyboardEvent): void {
+  const { key, altKey, shiftKey } = event;
+  if (document.querySelector('dialog[open]') !== null) return;
+  if (altKey && (key === 'ArrowDown' || key === 'ArrowUp')) {
+    event.preventDefault();
+    nextEntry(key === 'ArrowDown' ? 1 : -1, shiftKey ? '.unread' : '')?.click();
+  } else if (isForField(event)) {
+    const conversation = event.target instanceof Element ? event.target.closest('.conversation') : null;
+    (conversation ?? document).querySelector<HTMLElement>('.composer textarea')?.focus();
+  }
+}
+
+/** Whether a key press types or pastes outside any field, and so should go to the composer. */
+function isForField({ key, altKey, ctrlKey, metaKey, target }: KeyboardEvent): boolean {
+  if (target instanceof Element && target.closest('input, textarea, select') !== null) return false;
+  const hasModifier = ctrlKey || metaKey;
+  return hasModifier ? key.toLowerCase() === 'v' : !altKey && key !== ' ' && Array.from(key).length === 1;
+}
+
+/** Returns the sidebar entry after or before the open one, wrapping around. `which` is a CSS selector that filters the entries. */
+function nextEntry(step: 1 | -1, which: string): HTMLElement | undefined {
+  const entries = [
+    ...document.querySelectorAll<HTMLElement>(
+      `.list:not([hidden]) .entry${which}, .list .entry[aria-current]`,
+    ),
+  ];
+  const at = entries.findIndex((entry) => entry.hasAttribute('aria-current'));
+  return entries.at((Math.max(at, step === 1 ? -1 : 0) + step) % entries.length);
+}

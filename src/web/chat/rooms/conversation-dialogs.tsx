@@ -7,7 +7,6 @@ import { readHook, type Hook, type NotifyLevel, type Room } from '../../../clien
 import { Button } from '../../shared/controls.tsx';
 import { statusText } from '../account/schedules.tsx';
 import { say, locale } from '../i18n/say.ts';
-import { NamesContext } from '../messages/text.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf, conversationAddress, type Conversation } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
@@ -15,7 +14,7 @@ import { roomTitle, shownName, conversationName } from '../model/names.ts';
 import { NewMessageDialog } from '../navigation/new-message.tsx';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import { randomName } from '../session/connection.ts';
-import type { Drafts } from '../session/device-storage.ts';
+import type { Drafts } from '../session/drafts.ts';
 import {
   FieldForm,
   ConfirmButton,
@@ -24,7 +23,8 @@ import {
   Sections,
   type Section,
 } from '../ui/dialog-parts.tsx';
-import { Avatar, Dialog } from '../ui/elements.tsx';
+import { Avatar, Dialog, Problem } from '../ui/elements.tsx';
+import { NamesContext } from '../ui/names-context.ts';
 import { RoomNameSettings } from './room-naming.tsx';
 import { RoomPeople } from './room-people.tsx';
 
@@ -143,9 +143,7 @@ function RoomAbout({ room, conversation, session, state, onClose }: RoomAboutPro
       >
         {room.talk === null ? say('leaveRoom', { room: roomTitle(room) }) : say('leaveGroup')}
       </ConfirmButton>
-      <p class="problem" role="alert">
-        {problem}
-      </p>
+      <Problem text={problem} />
     </>
   );
 }
@@ -275,9 +273,7 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
         onSubmit={(name) => createHook(name.replaceAll(' ', '-'))}
       />
       {created !== null && <NewWebhookUrl key={created.address} {...created} />}
-      <p class="problem" role="alert">
-        {problem}
-      </p>
+      <Problem text={problem} />
       <ul class="members webhooks">
         {hooks?.map((hook) => (
           <li key={hook.name}>
@@ -372,9 +368,7 @@ export function PersonDialog({ conversation, state, session, onClose }: PersonDi
       <p class="soft" role="status">
         {say(isBlocked ? 'blockedNow' : 'blockMeans', { name: shown })}
       </p>
-      <p class="problem" role="alert">
-        {problem}
-      </p>
+      <Problem text={problem} />
       <Button variant={isBlocked ? 'plain' : 'danger'} onClick={() => void change()}>
         {say(isBlocked ? 'unblock' : 'block', { name: shown })}
       </Button>

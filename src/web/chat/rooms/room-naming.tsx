@@ -15,7 +15,7 @@ import { conversationAddress } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { MAX_NAME, roomName, suggestedName, typedName } from '../model/room-name.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
-import type { Drafts } from '../session/device-storage.ts';
+import type { Drafts } from '../session/drafts.ts';
 import { FieldForm, RadioGroup } from '../ui/dialog-parts.tsx';
 import { Dialog, Field } from '../ui/elements.tsx';
 

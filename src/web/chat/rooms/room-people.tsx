@@ -2,14 +2,14 @@ import type { JSX } from 'preact';
 import { useCallback, useContext, useEffect, useState } from 'preact/hooks';
 import type { Member, Outsider, Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
+import { say } from '../i18n/say.ts';
+import { keyOf, conversationAddress } from '../model/conversation.ts';
 import { findNames, roomTitle } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
+import { Avatar, Problem } from '../ui/elements.tsx';
+import { NamesContext } from '../ui/names-context.ts';
 import { PersonForm } from './person-field.tsx';
-import { NamesContext } from '../messages/text.tsx';
-import { keyOf, conversationAddress } from '../model/conversation.ts';
-import { Avatar } from '../ui/elements.tsx';
-import { say } from '../i18n/say.ts';
 
 /** A search field is shown if the room has more members than this. */
 const SEARCH_ABOVE_MEMBERS = 15;
@@ -72,9 +72,7 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
           onDone={() => void load()}
         />
       )}
-      <p class="problem" role="alert">
-        {problem}
-      </p>
+      <Problem text={problem} />
       <h3>{members === null ? say('loading') : memberCountText(members, isBot)}</h3>
       {(members?.length ?? 0) > SEARCH_ABOVE_MEMBERS && (
         <label class="field">

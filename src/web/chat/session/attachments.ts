@@ -9,7 +9,7 @@ import { contentOf, isAttached, type ReplyTarget, type Attachment } from '../mod
 import { keyOf } from '../model/conversation.ts';
 import type { Feature } from '../model/features.ts';
 import { webNodes } from './connection.ts';
-import type { Drafts, HeldText } from './device-storage.ts';
+import type { Drafts, HeldText } from './drafts.ts';
 import { Store } from './store.ts';
 
 /** The part of the session that sending files needs. */

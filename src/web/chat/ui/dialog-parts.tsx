@@ -3,10 +3,9 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
-import type { Outcome } from '../session/chat-session.ts';
-import { TEXT_FIELD_SELECTOR, hasKeyboard } from './elements.tsx';
-import { useModal } from './elements.tsx';
 import { say } from '../i18n/say.ts';
+import type { Outcome } from '../session/chat-session.ts';
+import { TEXT_FIELD_SELECTOR, hasKeyboard, useModal, Problem } from './elements.tsx';
 
 interface ConfirmButtonProps {
   /** The content of the button before it is pressed. */
@@ -203,9 +202,7 @@ export function RadioGroup<Value extends string>(props: RadioGroupProps<Value>):
           {label}
         </label>
       ))}
-      <p class="problem" role="alert">
-        {problem}
-      </p>
+      <Problem text={problem} />
     </fieldset>
   );
 }
@@ -351,4 +348,10 @@ function nextElement(
   const distance = (element: HTMLElement): number =>
     Math.abs(element.getBoundingClientRect().left - here.left);
   return inRow.sort((a, b) => distance(a) - distance(b))[0];
+}
+
+/** A success or error message for the user. */
+export interface StatusMessage {
+  readonly kind: 'done' | 'refused';
+  readonly text: string;
 }

@@ -3,7 +3,13 @@
  * of keyboard.
  */
 
-import { createContext, type ComponentChildren, type JSX, type RefObject } from 'preact';
+import {
+  createContext,
+  type ComponentChildren,
+  type JSX,
+  type MouseEventHandler,
+  type RefObject,
+} from 'preact';
 import { useContext, useLayoutEffect, useRef } from 'preact/hooks';
 import { initialOf } from '../model/names.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
@@ -53,6 +59,27 @@ export function Icon({ name }: { readonly name: IconName }): JSX.Element {
     </svg>
   );
 }
+
+interface IconButtonProps {
+  readonly icon: IconName;
+  readonly label: string;
+  readonly onClick: MouseEventHandler<HTMLButtonElement>;
+}
+
+/** A round button that shows only an icon. Its label is a tooltip, and is read by screen readers. */
+export const IconButton = ({ icon, label, onClick }: IconButtonProps): JSX.Element => (
+  <button class="round" type="button" title={label} onClick={onClick}>
+    <Icon name={icon} />
+    <span class="for-readers">{label}</span>
+  </button>
+);
+
+/** An error message. It is rendered even while empty, so that screen readers announce the text when it appears. */
+export const Problem = ({ text }: { readonly text: string }): JSX.Element => (
+  <p class="problem" role="alert">
+    {text}
+  </p>
+);
 
 const TINTS = 8;
 
@@ -162,10 +189,7 @@ export function Dialog({ title, onClose, children }: DialogProps): JSX.Element {
       <div class="dialog">
         <header>
           <h2 dir="auto">{title}</h2>
-          <button class="round" type="button" title={say('close')} onClick={() => element.current?.close()}>
-            <Icon name="close" />
-            <span class="for-readers">{say('close')}</span>
-          </button>
+          <IconButton icon="close" label={say('close')} onClick={() => element.current?.close()} />
         </header>
         {children}
       </div>

@@ -1,0 +1,56 @@
+/* Edits the composer's text in ways that the browser's undo can revert. */
+
+import { splitProse } from '../../../chat/text/links.ts';
+import { markup } from '../../../chat/text/markup.ts';
+
+/** Replaces part of a field's text as if it had been typed, so that undo works. */
+export function typeInto(field: HTMLTextAreaElement, start: number, end: number, text: string): void {
+  field.focus();
+  field.setSelectionRange(start, end);
+  // `execCommand` is deprecated, but every browser has it, and nothing else preserves the undo history.
+  if (document.execCommand('insertText', false, text)) return;
+  field.setRangeText(text, start, end, 'end');
+  field.dispatchEvent(new InputEvent('input', { bubbles: true }));
+}
+
+/** Adds or removes markup around the selection, as for `**bold**`. */
+export function surround(field: HTMLTextAreaElement, marker: string): void {
+  const { selectionStart: start, selectionEnd: end, value } = field;
+  const before = start - marker.length;
+  const after = end + marker.length;
+  const isSurrounded =
+    value.slice(Math.max(0, before), start) === marker && value.slice(end, after) === marker;
+  const selected = value.slice(start, end);
+  if (isSurrounded) {
+    typeInto(field, before, after, selected);
+    field.setSelectionRange(before, before + selected.length);
+  } else {
+    typeInto(field, start, end, marker + selected + marker);
+    field.setSelectionRange(start + marker.length, end + marker.length);
+  }
+}
+
+/** `[words](URL)` for a URL that is pasted over selected words; null if the paste should replace them, as in code or in another link. */
+export function linkOver(text: string, start: number, end: number, pasted: string): string | null {
+  const selected = text.slice(start, end);
+  const words = selected.trim();
+  if (words === '' || !/^https?:\/\/\S+$/.test(pasted.trim())) return null;
+  // The selection must lie within one stretch of prose. The odd parts of `splitProse` are code and URLs.
+  let partEnd = 0;
+  const part = splitProse(text).findIndex(({ length }) => (partEnd += length) > start);
+  const isLabel = /^[^[\n]*\]\(http/.test(text.slice(end));
+  if (part % 2 === 1 || partEnd < end || isLabel) return null;
+  const link = `[${words}](${pasted.trim().replaceAll('(', '%28').replaceAll(')', '%29')})`;
+  const [first, second] = markup(link);
+  const isLink = first?.type === 'link' && second === undefined;
+  return isLink ? selected.replace(words, () => link) : null;
+}
+
+/** Handles a paste. If a URL is pasted over selected words, they become a link. */
+export function pasteLink(event: ClipboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void {
+  const { value, selectionStart: start, selectionEnd: end } = event.currentTarget;
+  const link = linkOver(value, start, end, event.clipboardData?.getData('text/plain') ?? '');
+  if (link === null) return;
+  event.preventDefault();
+  typeInto(event.currentTarget, start, end, link);
+}

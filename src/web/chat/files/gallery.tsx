@@ -1,0 +1,105 @@
+/* The full-size view of the pictures in a conversation. */
+
+import type { ComponentChildren, JSX } from 'preact';
+import { useCallback, useState } from 'preact/hooks';
+import { filesIn } from '../../../chat/text/file-address.ts';
+import type { SentFile } from '../../../client/messages.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import { say } from '../i18n/say.ts';
+import { useModal } from '../ui/elements.tsx';
+import { GalleryContext, isPicture, sizeText, useSource } from './files.tsx';
+
+interface GalleryProps {
+  /** The loaded lines. The user can step through their pictures. */
+  readonly lines: readonly ConversationLine[];
+  readonly children: ComponentChildren;
+}
+
+/** Lets its children open a picture of the conversation at full size. */
+export function Gallery({ lines, children }: GalleryProps): JSX.Element {
+  const [shown, setShown] = useState<SentFile | null>(null);
+  const open = useCallback((file: SentFile) => setShown(file), []);
+  const pictures = (shown === null ? [] : lines).flatMap(({ text }) => {
+    const { caption, files } = filesIn(text);
+    return files.map((file) => ({ ...file, caption })).filter(isPicture);
+  });
+  return (
+    <GalleryContext.Provider value={open}>
+      {children}
+      {shown !== null && (
+        <Lightbox shown={shown} pictures={pictures} onShow={setShown} onClose={() => setShown(null)} />
+      )}
+    </GalleryContext.Provider>
+  );
+}
+
+interface LightboxProps {
+  readonly shown: SentFile;
+  readonly pictures: readonly SentFile[];
+  readonly onShow: (file: SentFile) => void;
+  readonly onClose: () => void;
+}
+
+/** A full-size picture above the page. The arrow keys show the previous and next one. */
+function Lightbox({ shown: picture, pictures, onShow, onClose }: LightboxProps): JSX.Element {
+  const dialog = useModal(onClose);
+  const index = pictures.findIndex(({ id }) => id === picture.id);
+  const previous = pictures[index - 1];
+  const next = pictures[index + 1];
+  const { address, status, onError } = useSource(picture);
+  const show = (to: SentFile | undefined): void => {
+    if (to !== undefined) onShow(to);
+  };
+  return (
+    <dialog
+      ref={dialog}
+      class="gallery"
+      aria-label={picture.name}
+      onKeyDown={({ key }) => {
+        if (key === 'ArrowLeft') show(previous);
+        else if (key === 'ArrowRight') show(next);
+      }}
+      onClick={({ target }) => {
+        if (!(target instanceof Element) || target.closest('img, a, button') === null)
+          dialog.current?.close();
+      }}
+    >
+      <header>
+        <span class="name" dir="auto">
+          {picture.name}
+        </span>
+        <small>{sizeText(picture.bytes)}</small>
+        <a href={address} target="_blank" rel="noopener" download={picture.name}>
+          {say('saveFile')}
+        </a>
+        <button type="button" onClick={() => dialog.current?.close()}>
+          {say('close')}
+        </button>
+      </header>
+      <div class="stage">
+        <button type="button" class="turn" disabled={previous === undefined} onClick={() => show(previous)}>
+          <span aria-hidden="true">‹</span>
+          <span class="for-readers">{say('earlierPicture')}</span>
+        </button>
+        {status === 'shown' ? (
+          <img
+            key={address}
+            src={address}
+            alt={picture.caption === '' ? picture.name : picture.caption}
+            width={picture.width ?? undefined}
+            height={picture.height ?? undefined}
+            crossOrigin="anonymous"
+            onError={onError}
+          />
+        ) : (
+          <p role="status">{say('notReachableNow')}</p>
+        )}
+        <button type="button" class="turn" disabled={next === undefined} onClick={() => show(next)}>
+          <span aria-hidden="true">›</span>
+          <span class="for-readers">{say('laterPicture')}</span>
+        </button>
+      </div>
+      {picture.caption !== '' && <p dir="auto">{picture.caption}</p>}
+    </dialog>
+  );
+}

@@ -1,0 +1,42 @@
+/* Formats dates and times for the user's locale. Times are passed as ISO-8601 strings. */
+
+import { locale, say } from './say.ts';
+
+/** Date and time formats for the user's region, in the page's language. */
+const CLOCK = new Intl.DateTimeFormat(locale, { hour: 'numeric', minute: '2-digit' });
+const WEEKDAY = new Intl.DateTimeFormat(locale, { weekday: 'long' });
+const DAY = new Intl.DateTimeFormat(locale, { weekday: 'long', day: 'numeric', month: 'long' });
+const DAY_AND_YEAR = new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'long', year: 'numeric' });
+const SHORT_DAY = new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'short' });
+const DAY_MS = 86_400_000;
+
+export const formatTime = (time: string): string => CLOCK.format(new Date(time));
+
+export const shortDay = (time: string): string => SHORT_DAY.format(new Date(time));
+
+/** Returns the number of calendar days between a time and now, in the user's time zone. */
+export const daysAgo = (time: string, now: Date): number =>
+  Math.round((startOfDay(now) - startOfDay(new Date(time))) / DAY_MS);
+
+const startOfDay = (date: Date): number =>
+  new Date(date.getFullYear(), date.getMonth(), date.getDate()).getTime();
+
+export const isSameDay = (a: string, b: string): boolean =>
+  startOfDay(new Date(a)) === startOfDay(new Date(b));
+
+/** Returns the date label above the first message of a day. */
+export function dayName(time: string, now = new Date()): string {
+  const ago = daysAgo(time, now);
+  if (ago === 0) return say('today');
+  if (ago === 1) return say('yesterday');
+  return (ago < 300 ? DAY : DAY_AND_YEAR).format(new Date(time));
+}
+
+/** Returns the sidebar's timestamp, which is the time for today, and otherwise the day. */
+export function shortTime(time: string): string {
+  if (time === '') return '';
+  const ago = daysAgo(time, new Date());
+  if (ago === 0) return formatTime(time);
+  if (ago === 1) return say('yesterday');
+  return ago < 7 ? WEEKDAY.format(new Date(time)) : shortDay(time);
+}

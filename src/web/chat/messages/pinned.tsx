@@ -1,0 +1,68 @@
+import type { JSX } from 'preact';
+import { useContext, useState } from 'preact/hooks';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import { useEmojiCodes } from '../composer/emoji.tsx';
+import { shortTime } from '../i18n/dates.ts';
+import { say } from '../i18n/say.ts';
+import { lineAddress } from '../model/conversation.ts';
+import { plainTextWithNames } from '../model/mentions.ts';
+import { Icon, Dialog } from '../ui/elements.tsx';
+import { NamesContext } from '../ui/names-context.ts';
+import { Text } from './text.tsx';
+
+interface PinnedProps {
+  readonly pins: readonly ConversationLine[];
+  /** Null if the user may not unpin messages. */
+  readonly onUnpin: ((line: ConversationLine) => void) | null;
+}
+
+/** The bar above the conversation that shows the last pinned message. A click opens the list of all pins. */
+export function Pinned({ pins, onUnpin }: PinnedProps): JSX.Element | null {
+  const [isOpen, setIsOpen] = useState(false);
+  const { shown } = useContext(NamesContext);
+  const last = pins.at(-1);
+  const textOf = useEmojiCodes([last]);
+  if (last === undefined) return null;
+  return (
+    <>
+      <button class="pinned" type="button" onClick={() => setIsOpen(true)}>
+        <Icon name="pin" />
+        <span class="for-readers">{say('pinnedLast', { n: pins.length })} </span>
+        <span class="snippet" dir="auto">
+          <strong>{shown(last.from)}</strong> {plainTextWithNames(textOf(last), shown)}
+        </span>
+        {pins.length > 1 && <span class="soft">{say('pinnedOf', { n: pins.length })}</span>}
+      </button>
+      {isOpen && <PinnedList pins={pins} onUnpin={onUnpin} onClose={() => setIsOpen(false)} />}
+    </>
+  );
+}
+
+/** The dialog that lists all pinned messages of a conversation. */
+function PinnedList({ pins, onUnpin, onClose }: PinnedProps & { readonly onClose: () => void }): JSX.Element {
+  const { shown } = useContext(NamesContext);
+  return (
+    <Dialog title={say('pinned')} onClose={onClose}>
+      <ul class="pins">
+        {pins.toReversed().map((line) => (
+          <li key={line.id}>
+            <p class="soft">
+              <strong>{shown(line.from)}</strong> {shortTime(line.time)}
+            </p>
+            <Text text={line.text} from={line.from} />
+            <p class="actions">
+              <a href={lineAddress(line.conversation, line.id)} onClick={onClose}>
+                {say('showWhereSaid')}
+              </a>
+              {onUnpin !== null && (
+                <button type="button" onClick={() => onUnpin(line)}>
+                  {say('unpin')}
+                </button>
+              )}
+            </p>
+          </li>
+        ))}
+      </ul>
+    </Dialog>
+  );
+}

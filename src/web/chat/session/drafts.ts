@@ -1,0 +1,208 @@
+/* Stores in the browser what the user has typed but not sent, and the emoji that they used last. */
+
+import { keyOf } from '../model/conversation.ts';
+import type { Refused } from '../model/outgoing.ts';
+import type { BrowserStorage } from './device-storage.ts';
+import { Store } from './store.ts';
+
+const DRAFT_KEY = 'conclave.draft.';
+/** Key suffixes. They cannot collide, because no conversation's name contains a bar. */
+const REFUSED = '|refused';
+const REPLY = '|reply';
+const EDIT = '|edit';
+
+/** An unfinished edit of one of the user's messages. */
+export interface Edit {
+  readonly id: number;
+  readonly text: string;
+}
+
+/** A text that is held back until its file is uploaded. */
+export interface HeldText {
+  /** Drops the text after it has been sent. */
+  readonly release: () => void;
+  /** Puts the text back into this conversation's composer. */
+  readonly restore: (conversation: string) => void;
+}
+
+/** Stores an account's unsent text for each conversation, on every key press. Also stores the messages that the cluster refused. */
+export class Drafts {
+  /** Incremented when a draft changes outside its composer, which then reloads the text. */
+  readonly revision = new Store(0);
+  readonly #storage: BrowserStorage;
+  readonly #prefix: string;
+  /** The values written since the page was opened. The browser's storage may be full, or another tab may overwrite the same draft. */
+  readonly #written = new Map<string, string>();
+  /** Texts that wait for a file, by conversation. */
+  readonly #held = new Map<string, readonly { readonly text: string }[]>();
+
+  constructor(storage: BrowserStorage, account: string) {
+    this.#storage = storage;
+    this.#prefix = `${DRAFT_KEY}${keyOf(account)}.`;
+  }
+
+  /** Returns the text for a conversation's composer. */
+  of(conversation: string): string {
+    const all = this.#read(conversation);
+    const held = this.#heldIn(conversation);
+    return (all.startsWith(held) ? all.slice(held.length) : all).replace(/\n$/, '');
+  }
+
+  save(conversation: string, text: string): void {
+    this.#write(conversation, this.#heldIn(conversation) + text);
+  }
+
+  /** Holds a text until its file is uploaded. It is stored in front of the draft, so that a reload puts it back into the composer. */
+  hold(conversation: string, text: string): HeldText {
+    const one = { text };
+    this.#changeHeld(conversation, (held) => [...held, one]);
+    const release = (): void =>
+      this.#changeHeld(conversation, (held) => held.filter((other) => other !== one));
+    return {
+      release,
+      restore: (to) => {
+        release();
+        this.restore(to, text);
+      },
+    };
+  }
+
+  /** Puts a text back into its field, above what was typed since. */
+  restore(conversation: string, text: string): void {
+    if (text.trim() === '') return;
+    this.save(conversation, [text, this.of(conversation)].filter(Boolean).join('\n'));
+    this.revision.change((times) => times + 1);
+  }
+
+  /** Handles a storage change by another tab. The composer takes the new draft, unless the user has typed something else here. */
+  changedElsewhere(key: string, before: string): void {
+    const name = key.slice(this.#prefix.length);
+    if (!key.startsWith(this.#prefix) || name.includes('|') || this.#heldIn(name) !== '') return;
+    if ((this.#written.get(name) ?? before) !== before) return;
+    this.#written.delete(name);
+    this.revision.change((times) => times + 1);
+  }
+
+  /** Returns the ID of the message that the draft replies to; 0 if none. */
+  replyIn(conversation: string): number {
+    return Number(this.#read(conversation + REPLY)) || 0;
+  }
+
+  saveReply(conversation: string, id: number): void {
+    this.#write(conversation + REPLY, id > 0 ? String(id) : '');
+  }
+
+  editIn(conversation: string): Edit | null {
+    return this.#json<Edit | null>(conversation + EDIT, null);
+  }
+
+  /** Whether the conversation has an unsent draft or edit. */
+  hasDraft(conversation: string): boolean {
+    return (this.of(conversation).trim() || this.#read(conversation + EDIT)) !== '';
+  }
+
+  saveEdit(conversation: string, edit: Edit | null): void {
+    this.#write(conversation + EDIT, edit === null ? '' : JSON.stringify(edit));
+  }
+
+  /** Moves the drafts of a room that was renamed. */
+  move(from: string, to: string): void {
+    this.restore(to, this.of(from));
+    this.save(from, '');
+    for (const suffix of [REPLY, EDIT]) {
+      this.#write(to + suffix, this.#read(from + suffix));
+      this.#write(from + suffix, '');
+    }
+  }
+
+  refused(): readonly Refused[] {
+    return this.#json<readonly Refused[]>(REFUSED, []);
+  }
+
+  saveRefused(messages: readonly Refused[]): void {
+    this.#write(REFUSED, messages.length === 0 ? '' : JSON.stringify(messages));
+  }
+
+  /** The number of stored drafts and edits. */
+  get count(): number {
+    return this.#keys().filter((key) => !key.endsWith(REPLY) && !key.endsWith(REFUSED)).length;
+  }
+
+  /** Deletes all drafts of the account at sign-out. */
+  forget(): void {
+    for (const key of this.#keys()) this.#storage.removeItem(key);
+    this.#written.clear();
+  }
+
+  #heldIn(conversation: string): string {
+    return (this.#held.get(keyOf(conversation)) ?? []).map(({ text }) => `${text}\n`).join('');
+  }
+
+  #changeHeld(
+    conversation: string,
+    change: (held: readonly { readonly text: string }[]) => readonly { readonly text: string }[],
+  ): void {
+    const typed = this.of(conversation);
+    this.#held.set(keyOf(conversation), change(this.#held.get(keyOf(conversation)) ?? []));
+    this.save(conversation, typed);
+  }
+
+  #keys(): readonly string[] {
+    return Array.from({ length: this.#storage.length }, (_, index) => this.#storage.key(index) ?? '').filter(
+      (key) => key.startsWith(this.#prefix),
+    );
+  }
+
+  #read(name: string): string {
+    return this.#written.get(keyOf(name)) ?? this.#storage.getItem(this.#prefix + keyOf(name)) ?? '';
+  }
+
+  #write(name: string, text: string): void {
+    this.#written.set(keyOf(name), text);
+    try {
+      if (text === '') this.#storage.removeItem(this.#prefix + keyOf(name));
+      else this.#storage.setItem(this.#prefix + keyOf(name), text);
+    } catch {
+      // The storage is full, so the text lasts only until the page is closed.
+    }
+  }
+
+  /** Parses a stored JSON value. Returns `fallback` for missing or invalid data. */
+  #json<Value>(name: string, fallback: Value): Value {
+    try {
+      return (JSON.parse(this.#read(name)) as Value) ?? fallback;
+    } catch {
+      return fallback;
+    }
+  }
+}
+
+const EMOJI_KEY = 'conclave.emoji';
+const MAX_EMOJI = 16;
+const DEFAULT_EMOJI = ['👍', '❤️', '😂', '🎉', '😮', '🙏', '👀', '✅'];
+
+/** The emoji that the user has chosen, the most recent first. */
+export class RecentEmoji {
+  readonly #storage: BrowserStorage;
+
+  constructor(storage: BrowserStorage) {
+    this.#storage = storage;
+  }
+
+  get last(): readonly string[] {
+    const used = (this.#storage.getItem(EMOJI_KEY) ?? '').split(' ').filter(Boolean);
+    return [...new Set([...used, ...DEFAULT_EMOJI])].slice(0, MAX_EMOJI);
+  }
+
+  forget(): void {
+    this.#storage.removeItem(EMOJI_KEY);
+  }
+
+  use(emoji: string): void {
+    try {
+      this.#storage.setItem(EMOJI_KEY, [...new Set([emoji, ...this.last])].slice(0, MAX_EMOJI).join(' '));
+    } catch {
+      // The browser's storage is full. This is only a convenience.
+    }
+  }
+}

@@ -1,0 +1,49 @@
+import { createContext } from 'preact';
+import type { ChatState } from '../model/chat-state.ts';
+import { keyOf } from '../model/conversation.ts';
+import { roomTitle, shownName, type Mentionable } from '../model/names.ts';
+import { roomLinker, type RoomLinker } from '../model/room-links.ts';
+
+/** The name lookups that rendering a message needs. */
+export interface Names {
+  /** The user's account. */
+  readonly me: string;
+  /** The display name of an account. */
+  readonly shown: (name: string) => string;
+  readonly isPerson: (name: string) => boolean;
+  readonly isBot: (name: string) => boolean;
+  readonly isRoom: (name: string) => boolean;
+  /** The display name of a room, with its `#`. */
+  readonly title: (room: string) => string;
+  readonly linkRooms: RoomLinker;
+  /** All rooms that the user can see, without the `#`. */
+  readonly rooms: readonly Mentionable[];
+}
+
+/**
+ * Builds the lookups from the page's state. A room's `talk` field is null unless it is a group conversation.
+ */
+export const namesOf = ({ account, people, online, conversations, rooms }: ChatState): Names => ({
+  me: account?.name ?? '',
+  shown: (name) => shownName(people, name),
+  isPerson: (name) => people.has(keyOf(name)) || online.has(keyOf(name)) || conversations.has(keyOf(name)),
+  isBot: (name) => people.get(keyOf(name))?.isBot === true,
+  isRoom: (name) => rooms.has(keyOf(name)),
+  title: (name) => roomTitle(rooms.get(keyOf(name)) ?? { name }),
+  linkRooms: roomLinker(rooms.values()),
+  rooms: [...rooms.values()].flatMap(({ name, displayName = '', talk: groupMembers }) =>
+    groupMembers === null ? { name: name.slice(1), displayName } : [],
+  ),
+});
+
+/** Provides the lookups to the components of a conversation. */
+export const NamesContext = createContext<Names>({
+  me: '',
+  shown: (name) => name,
+  isPerson: () => false,
+  isBot: () => false,
+  isRoom: () => false,
+  title: (name) => name,
+  linkRooms: (parts) => parts,
+  rooms: [],
+});
