@@ -6,7 +6,7 @@ import { isQuiet, type ChatState } from '../model/chat-state.ts';
 import { keyOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { shownName } from '../model/names.ts';
-import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import type { ChatSession, Outcome, ChatProps } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
 import type { Notifier, PushNotifications, PushState } from '../session/notifications.ts';
 import { chooseTheme, chosenTheme, type Theme } from '../session/theme.ts';
@@ -17,7 +17,7 @@ import {
   useDraftText,
   type Section,
 } from '../ui/dialog-parts.tsx';
-import { Avatar, Dialog, Field, Problem } from '../ui/elements.tsx';
+import { Avatar, Dialog, Field, Problem, InputField } from '../ui/elements.tsx';
 import { LoginSettings } from './account-settings.tsx';
 import { PictureSettings } from './picture-settings.tsx';
 import { QuietHoursSettings, StatusEndChoice, expiryText, expiryTime, type StatusEnd } from './schedules.tsx';
@@ -89,13 +89,8 @@ export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
 /** The text fields of a profile, as the `profile` command names them. */
 const PROFILE_FIELDS = ['name', 'status', 'away'] as const;
 
-interface SettingsProps {
-  readonly state: ChatState;
-  readonly session: ChatSession;
-}
-
 /** The user's profile: display name, status and away message. */
-function ProfileForm({ state, session }: SettingsProps): JSX.Element {
+function ProfileForm({ state, session }: ChatProps): JSX.Element {
   const account = state.account?.name ?? '';
   const person = state.people.get(keyOf(account));
   const saved = { name: person?.displayName ?? '', status: person?.status ?? '', away: person?.away ?? '' };
@@ -286,7 +281,7 @@ function nextMorning(): Date {
 }
 
 /** Pauses notifications until a chosen time, on all devices. */
-function DoNotDisturbSettings({ state, session }: SettingsProps): JSX.Element {
+function DoNotDisturbSettings({ state, session }: ChatProps): JSX.Element {
   const [problem, setProblem] = useState('');
   const pauseUntil = async (end: Date | null): Promise<void> => {
     const outcome = await session.command(`profile|quiet|${end?.toISOString() ?? ''}`);
@@ -318,15 +313,13 @@ function DoNotDisturbSettings({ state, session }: SettingsProps): JSX.Element {
               void pauseUntil(new Date(chosen));
             }}
           >
-            <label class="field">
-              {say('quietOther')}
-              <input
-                type="datetime-local"
-                required
-                value={chosen}
-                onInput={({ currentTarget }) => setChosen(currentTarget.value)}
-              />
-            </label>
+            <InputField
+              label={say('quietOther')}
+              type="datetime-local"
+              required
+              value={chosen}
+              onText={setChosen}
+            />
             <Button type="submit">{say('set')}</Button>
           </form>
         </>
@@ -337,7 +330,7 @@ function DoNotDisturbSettings({ state, session }: SettingsProps): JSX.Element {
 }
 
 /** The button that marks all conversations as read. */
-function MarkAllReadButton({ state, session }: SettingsProps): JSX.Element | null {
+function MarkAllReadButton({ state, session }: ChatProps): JSX.Element | null {
   const unread = [...state.conversations.values()].filter((conversation) => conversation.unread > 0);
   if (unread.length === 0) return null;
   const read = (): void => {

@@ -5,8 +5,8 @@ import { useEffect, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
 import { daysAgo } from '../i18n/dates.ts';
 import { say, locale } from '../i18n/say.ts';
-import type { ChatState, OwnAccount } from '../model/chat-state.ts';
-import type { ChatSession } from '../session/chat-session.ts';
+import type { OwnAccount } from '../model/chat-state.ts';
+import type { ChatProps } from '../session/chat-session.ts';
 import { hasSsoTicket, ssoProviderName } from '../session/page-parameters.ts';
 import { redirectToProvider, completeSsoLogin } from '../session/sso-login.ts';
 import type { StatusMessage } from '../ui/dialog-parts.tsx';
@@ -73,13 +73,7 @@ function isRenewalDue({ lastSsoLogin, ssoExpiry }: OwnAccount): boolean {
 }
 
 /** Reminds a signed-in user to renew the single sign-on before it expires, and shows the outcome. */
-export function SsoReminder({
-  state,
-  session,
-}: {
-  readonly state: ChatState;
-  readonly session: ChatSession;
-}): JSX.Element | null {
+export function SsoReminder({ state, session }: ChatProps): JSX.Element | null {
   const [result, setResult] = useState<StatusMessage | null>(null);
   const provider = ssoProviderName();
   useEffect(() => {

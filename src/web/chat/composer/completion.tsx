@@ -1,3 +1,8 @@
+/*
+ * Autocompletion in the composer: finds the word at the caret, and offers matching people, rooms, emoji or
+ * commands.
+ */
+
 import type { JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { ALL_ALIASES } from '../../../chat/text/all-mentions.ts';
@@ -9,6 +14,7 @@ import { isDirectOrGroup, isRoom, keyOf } from '../model/conversation.ts';
 import { findNames, roomTitle, type Mentionable } from '../model/names.ts';
 import { SLASH_COMMANDS } from '../model/slash-commands.ts';
 import type { ChatSession } from '../session/chat-session.ts';
+import { useAsyncEffect, usePeopleSearch } from '../ui/async-effect.ts';
 import { Avatar } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { findEmoji, cachedEmoji, loadEmoji, type EmojiCategory } from './emoji.tsx';
@@ -136,28 +142,19 @@ function useChoices(
   const [emoji, setEmoji] = useState<readonly EmojiCategory[]>(cachedEmoji() ?? []);
   const { rooms } = useContext(NamesContext);
   const kind = partial?.kind;
-  useEffect(() => {
-    let isCurrent = true;
-    if (kind === 'person') void people().then((found) => isCurrent && setMentionables(found));
+  // `people` is not a dependency. Loading re-renders the page, which may create a new function and load again.
+  useAsyncEffect([kind], async (isCurrent) => {
+    if (kind === 'person') await people().then((found) => isCurrent() && setMentionables(found));
     const loadList = async (): Promise<void> => {
-      const found = isCurrent ? await loadEmoji() : null;
-      if (!isCurrent) return;
+      const found = isCurrent() ? await loadEmoji() : null;
+      if (!isCurrent()) return;
       if (found === null) setTimeout(() => void loadList(), RETRY_AFTER_MS);
       else setEmoji(found);
     };
-    if (kind === 'emoji') void loadList();
-    return () => {
-      isCurrent = false;
-    };
-    // `people` is not a dependency. Loading re-renders the page, which may create a new function and load again.
-  }, [kind]);
+    if (kind === 'emoji') await loadList();
+  });
   const typedName = kind === 'person' ? (partial?.word ?? '') : '';
-  useEffect(() => {
-    // Asks the cluster, because the page may not have loaded all profiles.
-    if (typedName.length < 2) return undefined;
-    const timer = setTimeout(() => void session.findPeople(typedName), DEBOUNCE_MS);
-    return () => clearTimeout(timer);
-  }, [typedName, session]);
+  usePeopleSearch(session, typedName.length < 2 ? '' : typedName, DEBOUNCE_MS);
   if (partial === null) return [];
   const { word } = partial;
   if (kind === 'command') return commandChoices(word.toLowerCase(), conversation);

@@ -12,6 +12,7 @@ import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, Edit, RecentEmoji } from '../session/drafts.ts';
 import { deleteMessage } from '../session/related-lines.ts';
 import { useStore } from '../session/store.ts';
+import { useAsyncEffect } from '../ui/async-effect.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
 import { Icon, hasKeyboard, isImeKey, isHardwareKey, IconButton } from '../ui/elements.tsx';
 import { useCompletion } from './completion.tsx';
@@ -332,24 +333,20 @@ export function useComposerTarget(
     drafts.saveEdit(name, null);
     drafts.restore(name, text);
   };
-  useEffect(() => {
-    let isCurrent = true;
+  useAsyncEffect([name], async (isCurrent) => {
     const find = async (id: number): Promise<ConversationLine | null> => {
       const line = linesOf(conversation).find((one) => one.id === id) ?? (await session.annotations.find(id));
       return line?.kind === 'deleted' ? null : line;
     };
     const replyId = drafts.replyIn(name);
     const edit = drafts.editIn(name);
-    if (replyId > 0) void find(replyId).then((line) => isCurrent && setRepliedTo(line));
-    if (edit !== null)
-      void find(edit.id).then((line) => {
-        if (isCurrent && line === null) moveEditToDraft();
-        else if (isCurrent) setEdited(line);
-      });
-    return () => {
-      isCurrent = false;
-    };
-  }, [name]);
+    if (replyId > 0) void find(replyId).then((line) => isCurrent() && setRepliedTo(line));
+    if (edit === null) return;
+    const line = await find(edit.id);
+    if (!isCurrent()) return;
+    if (line === null) moveEditToDraft();
+    else setEdited(line);
+  });
   useEffect(() => {
     if (edited === null || editing !== null) return;
     setEdited(null);

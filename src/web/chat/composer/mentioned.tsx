@@ -1,7 +1,7 @@
 /* Handles mentions in the composer: rooms mentioned as groups, and offers to invite mentioned non-members. */
 
 import type { JSX } from 'preact';
-import { useContext, useEffect, useState } from 'preact/hooks';
+import { useContext, useState } from 'preact/hooks';
 import { ALL_ALIASES } from '../../../chat/text/all-mentions.ts';
 import { mentions, namesIn } from '../../../chat/text/mentions.ts';
 import type { Member, Room } from '../../../client/rooms.ts';
@@ -11,6 +11,7 @@ import { isRoom, keyOf } from '../model/conversation.ts';
 import { withMentions } from '../model/mentions.ts';
 import { roomTitle } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
+import { useAsyncEffect } from '../ui/async-effect.ts';
 import { NamesContext } from '../ui/names-context.ts';
 
 /** A room with more members cannot be mentioned as a group, because their names would fill the screen. */
@@ -58,16 +59,11 @@ export function useGroups(text: string, conversation: string, session: ChatSessi
   // The members are loaded again when the mentioned rooms or their sizes change.
   const key = otherRooms.map(({ name, members }) => `${name} ${members}`).join();
   const [loaded, setLoaded] = useState({ key: '', members: new Map<string, readonly Member[]>() });
-  useEffect(() => {
-    let isWanted = true;
+  useAsyncEffect([key, session], async (isCurrent) => {
     const load = async ({ name }: Room) => [name, await session.members(name)] as const;
-    void Promise.all(otherRooms.map(load)).then(
-      (found) => isWanted && setLoaded({ key, members: new Map(found) }),
-    );
-    return () => {
-      isWanted = false;
-    };
-  }, [key, session]);
+    const found = await Promise.all(otherRooms.map(load));
+    if (isCurrent()) setLoaded({ key, members: new Map(found) });
+  });
   const tooLarge = otherRooms.find(({ members }) => members > MAX_GROUP);
   const shouldMention = (name: string): boolean =>
     keyOf(name) !== keyOf(state.account?.name ?? '') && state.people.get(keyOf(name))?.isBot !== true;
@@ -101,17 +97,12 @@ export function MentionedOutsiders({ room, sent, session }: MentionedOutsidersPr
   const { shown } = useContext(NamesContext);
   const [names, setNames] = useState<readonly string[]>([]);
   const [problem, setProblem] = useState('');
-  useEffect(() => {
-    let isWanted = true;
-    void outsidersIn(sent.text, room, session).then((found) => {
-      if (!isWanted || found.length === 0) return;
-      setNames(found);
-      setProblem('');
-    });
-    return () => {
-      isWanted = false;
-    };
-  }, [room, sent, session]);
+  useAsyncEffect([room, sent, session], async (isCurrent) => {
+    const found = await outsidersIn(sent.text, room, session);
+    if (!isCurrent() || found.length === 0) return;
+    setNames(found);
+    setProblem('');
+  });
   const invite = async (): Promise<void> => {
     const outcomes = await Promise.all(names.map((name) => session.command(`invite|${room}|${name}`)));
     setProblem(outcomes.flatMap((outcome) => (outcome.kind === 'refused' ? outcome.why : [])).join(' '));

@@ -2,16 +2,17 @@
 
 import { locale, say } from './say.ts';
 
-/** Date and time formats for the user's region, in the page's language. */
 const CLOCK = new Intl.DateTimeFormat(locale, { hour: 'numeric', minute: '2-digit' });
 const WEEKDAY = new Intl.DateTimeFormat(locale, { weekday: 'long' });
 const DAY = new Intl.DateTimeFormat(locale, { weekday: 'long', day: 'numeric', month: 'long' });
 const DAY_AND_YEAR = new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'long', year: 'numeric' });
 const SHORT_DAY = new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'short' });
+const DATE_TIME = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
 const DAY_MS = 86_400_000;
 
 export const formatTime = (time: string): string => CLOCK.format(new Date(time));
 
+export const formatDateTime = (time: string): string => DATE_TIME.format(new Date(time));
 export const shortDay = (time: string): string => SHORT_DAY.format(new Date(time));
 
 /** Returns the number of calendar days between a time and now, in the user's time zone. */

@@ -30,6 +30,7 @@ import { PersonDialog, RoomDialog } from '../rooms/conversation-dialogs.tsx';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/drafts.ts';
 import { threadRootOf } from '../session/related-lines.ts';
+import { useAsyncEffect } from '../ui/async-effect.ts';
 import { Lock } from '../ui/badges.tsx';
 import { Avatar, Icon, IconButton, Problem } from '../ui/elements.tsx';
 import { useMessageSheets } from './message-sheets.tsx';
@@ -114,25 +115,20 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   };
   /** A link to a comment (a reply that appears only in its thread) opens the thread. The room then scrolls to `to` instead of `from`. */
   const [redirect, setRedirect] = useState<{ readonly from: Route; readonly to: Route } | null>(null);
-  useEffect(() => {
-    let isWanted = true;
-    const show = async (id: number): Promise<void> => {
-      await history.open(name, id);
-      const line = loadedLine(session.state.value, name, id);
-      const first = line?.isComment === true ? await threadRootOf(session, line) : null;
-      if (first === null || !isWanted) return;
-      thread.open(first.id, { replyId: id });
-      setRedirect({
-        from: route,
-        to: { conversation: name, line: first.isComment === true ? null : first.id },
-      });
-      if (first.isComment !== true) await history.open(name, first.id);
-    };
-    if (route.line !== null) void show(route.line);
-    return () => {
-      isWanted = false;
-    };
-  }, [route]);
+  useAsyncEffect([route], async (isCurrent) => {
+    const id = route.line;
+    if (id === null) return;
+    await history.open(name, id);
+    const line = loadedLine(session.state.value, name, id);
+    const root = line?.isComment === true ? await threadRootOf(session, line) : null;
+    if (root === null || !isCurrent()) return;
+    thread.open(root.id, { replyId: id });
+    setRedirect({
+      from: route,
+      to: { conversation: name, line: root.isComment === true ? null : root.id },
+    });
+    if (root.isComment !== true) await history.open(name, root.id);
+  });
   // An excerpt is a range of older history, which is shown instead of the newest lines after a jump.
   const { pages } = conversation.excerpt ?? conversation;
   const replies = useMemo(() => summarizeReplies(pages), [pages]);
@@ -388,14 +384,9 @@ function subtitleOf(name: string, { account, rooms, people, online, blocked }: C
 /** Whether no account has this name, because it was mistyped or the link is outdated. */
 function useIsUnknownAccount({ name, last }: Conversation, session: ChatSession): boolean {
   const [isUnknown, setIsUnknown] = useState(false);
-  useEffect(() => {
-    let isWanted = true;
+  useAsyncEffect([name, last, session], async (isCurrent) => {
     if (last > 0) setIsUnknown(false);
-    else if (!isRoom(name)) void session.exists(name).then((exists) => isWanted && setIsUnknown(!exists));
-    // Ignores a late result, for example if a message has arrived meanwhile.
-    return () => {
-      isWanted = false;
-    };
-  }, [name, last, session]);
+    else if (!isRoom(name)) await session.exists(name).then((exists) => isCurrent() && setIsUnknown(!exists));
+  });
   return isUnknown;
 }

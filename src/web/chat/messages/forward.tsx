@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { useContext, useEffect, useState } from 'preact/hooks';
+import { useContext, useState } from 'preact/hooks';
 import { normalizeAllMentions } from '../../../chat/text/all-mentions.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { Button } from '../../shared/controls.tsx';
@@ -9,7 +9,8 @@ import { keyOf, listedConversations, conversationAddress } from '../model/conver
 import { MAX_COMMENT, forwardedFiles, forwardedText } from '../model/forward.ts';
 import { findNames, groupInitials, conversationName } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { Avatar, Dialog, Field } from '../ui/elements.tsx';
+import { usePeopleSearch } from '../ui/async-effect.ts';
+import { Avatar, Dialog, Field, InputField } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { Quote } from './message.tsx';
 
@@ -30,11 +31,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
   const [chosen, setChosen] = useState('');
   const [comment, setComment] = useState('');
   const word = typed.trim().replace(/^[@#]/, '');
-  useEffect(() => {
-    // The search adds the people that it finds to the state.
-    const timer = setTimeout(() => void (word !== '' && session.findPeople(word)), DEBOUNCE_MS);
-    return () => clearTimeout(timer);
-  }, [word, session]);
+  usePeopleSearch(session, word, DEBOUNCE_MS);
   const names = new Map(
     [...listedConversations(state), ...state.people.values()].map(({ name }) => [keyOf(name), name]),
   );
@@ -77,15 +74,13 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
           ))}
           {matches.length === 0 && <p class="soft">{say('nothingCalled')}</p>}
         </div>
-        <label class="field">
-          {say('forwardComment')}
-          <input
-            dir="auto"
-            maxLength={MAX_COMMENT}
-            value={comment}
-            onInput={({ currentTarget }) => setComment(currentTarget.value)}
-          />
-        </label>
+        <InputField
+          label={say('forwardComment')}
+          dir="auto"
+          maxLength={MAX_COMMENT}
+          value={comment}
+          onText={setComment}
+        />
         <Button variant="primary" type="submit" disabled={to === undefined}>
           {say('forward')}
         </Button>

@@ -1,7 +1,13 @@
+/*
+ * The scrolling list of a conversation's messages. It loads history on demand, reports which lines the user
+ * has seen, and handles keys and copying.
+ */
+
 import type { JSX } from 'preact';
 import { useCallback, useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { say, locale } from '../i18n/say.ts';
+import { formatDateTime } from '../i18n/dates.ts';
+import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { MAX_COUNTED, type Route, type Conversation } from '../model/conversation.ts';
 import { lastId, type Page } from '../model/history.ts';
@@ -16,6 +22,7 @@ import {
 } from '../model/reading.ts';
 import { lineBefore, sharesQuote, continuesGroup } from '../model/rows.ts';
 import type { HistoryLoader } from '../session/loaders.ts';
+import { useAsyncEffect } from '../ui/async-effect.ts';
 import { Icon, hasKeyboard } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { RepliesContext, MessagePage, type Watch } from './message.tsx';
@@ -204,10 +211,12 @@ export function Messages(props: MessagesProps): JSX.Element {
   const targetLine =
     reachedTarget && pages.flatMap(({ lines }) => lines).find(({ id }) => id === reachedTarget.id);
 
-  const openMenu = (row: HTMLElement): void => {
-    const line = pages.flatMap(({ lines }) => lines).find(({ id }) => id === Number(row.dataset['id']));
-    if (line !== undefined && line.kind !== 'deleted') onMenu(line, row.querySelector('.body') ?? row);
-  };
+  const openMenu = (row: HTMLElement): void =>
+    openRowMenu(
+      row,
+      pages.flatMap(({ lines }) => lines),
+      onMenu,
+    );
 
   return (
     <div class="messages">
@@ -225,13 +234,7 @@ export function Messages(props: MessagesProps): JSX.Element {
           moveAmongMessages(event, openMenu);
         }}
         onCopy={(event) => copyMessages(event, shownName(me))}
-        onContextMenu={(event) => {
-          // A long press on a touch screen opens the message's menu. With a mouse, the browser's own menu opens.
-          const row = hasKeyboard() ? null : rowOf(event.target);
-          if (!row || !getSelection()?.isCollapsed) return;
-          event.preventDefault();
-          openMenu(row);
-        }}
+        onContextMenu={(event) => onLongPress(event, openMenu)}
       >
         <div class="content">
           <div ref={top} class="top">
@@ -395,20 +398,13 @@ export function useReadPosition(
   const [readUpTo, setReadUpTo] = useState<number | null>(null);
   const { name } = conversation;
   const hasUnread = conversation.unread > 0;
-  useEffect(() => {
-    if (!isLoaded || isKnown) return undefined;
-    let isWanted = true;
-    const update = async (): Promise<void> => {
-      const now = hasUnread ? await history.loadUnread(name) : null;
-      if (!isWanted) return;
-      if (now !== null) setReadUpTo(lastReadId(now, me));
-      setIsKnown(true);
-    };
-    void update();
-    return () => {
-      isWanted = false;
-    };
-  }, [isLoaded]);
+  useAsyncEffect([isLoaded], async (isCurrent) => {
+    if (!isLoaded || isKnown) return;
+    const now = hasUnread ? await history.loadUnread(name) : null;
+    if (!isCurrent()) return;
+    if (now !== null) setReadUpTo(lastReadId(now, me));
+    setIsKnown(true);
+  });
   useEffect(() => {
     if (isKnown && hasUnread) setReadUpTo(lastReadId(conversation, me));
   }, [isKnown && hasUnread]);
@@ -442,8 +438,6 @@ for (const eventType of ['pointermove', 'pointerdown', 'keydown', 'wheel', 'focu
 const isAway = (): boolean =>
   document.visibilityState === 'hidden' || (!document.hasFocus() && Date.now() - lastInputMs > IDLE_MS);
 
-const DATE_TIME = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
-
 /**
  * Copies a selection of several messages with their authors and times. A selection within one message is left to the browser.
  * @param me the user's display name.
@@ -455,7 +449,7 @@ function copyMessages(event: ClipboardEvent & { readonly currentTarget: HTMLElem
   );
   if (rows.length < 2) return;
   const texts = rows.map((row) => {
-    const time = DATE_TIME.format(new Date(row.querySelector('time')?.dateTime ?? ''));
+    const time = formatDateTime(row.querySelector('time')?.dateTime ?? '');
     const author = row.querySelector('.author:not(.quote *)')?.firstChild?.textContent ?? me;
     const contents = [...row.querySelectorAll<HTMLElement>('.text, .file .name, .picture img')].map((part) =>
       part instanceof HTMLImageElement ? (part.closest('button')?.title ?? part.alt) : part.innerText,
@@ -467,7 +461,7 @@ function copyMessages(event: ClipboardEvent & { readonly currentTarget: HTMLElem
 }
 
 /** Returns the message row that contains an event's target. */
-export const rowOf = (target: EventTarget | null): HTMLElement | null =>
+const rowOf = (target: EventTarget | null): HTMLElement | null =>
   target instanceof Element ? target.closest<HTMLElement>('.message[data-id]') : null;
 
 /** Moves between messages with the arrow keys. Enter opens a message's menu. */
@@ -490,4 +484,22 @@ export function moveAmongMessages(
   if (next === undefined || (row === null && key === 'ArrowDown')) return;
   event.preventDefault();
   next.focus();
+}
+
+/** Opens the menu of the message in a row, unless the message was deleted. */
+export function openRowMenu(
+  row: HTMLElement,
+  lines: readonly ConversationLine[],
+  onMenu: MessagesProps['onMenu'],
+): void {
+  const line = lines.find(({ id }) => id === Number(row.dataset['id']));
+  if (line !== undefined && line.kind !== 'deleted') onMenu(line, row.querySelector('.body') ?? row);
+}
+
+/** Handles `contextmenu`. A long press on a touch screen opens the message's menu. With a mouse, the browser's own menu opens. */
+export function onLongPress(event: MouseEvent, openMenu: (row: HTMLElement) => void): void {
+  const row = hasKeyboard() ? null : rowOf(event.target);
+  if (row === null || getSelection()?.isCollapsed !== true) return;
+  event.preventDefault();
+  openMenu(row);
 }

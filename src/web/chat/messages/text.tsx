@@ -249,7 +249,7 @@ function Name({ name }: { readonly name: string }): JSX.Element {
 interface ErrorBoundaryProps {
   /** The value being rendered. Rendering is retried when it changes. */
   readonly value: unknown;
-  /** What is shown in its place if it fails. */
+  /** Shown instead of the children if rendering fails. */
   readonly fallback: ComponentChildren;
   readonly children: ComponentChildren;
 }

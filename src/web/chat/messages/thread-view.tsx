@@ -26,11 +26,12 @@ import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/drafts.ts';
 import { loadFurtherFiles } from '../session/related-lines.ts';
 import { hasUserFocus } from '../session/tab.ts';
+import { useAsyncEffect } from '../ui/async-effect.ts';
 import { hasKeyboard, IconButton, Problem } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { useMessageSheets } from './message-sheets.tsx';
 import { RepliesContext, MessageActionsContext, MessagePage } from './message.tsx';
-import { moveAmongMessages, rowOf, highlight } from './messages.tsx';
+import { moveAmongMessages, highlight, openRowMenu, onLongPress } from './messages.tsx';
 import { threadEntry, type ThreadPurpose } from './open-thread.ts';
 import { RefusedMessages, type Refusals, WaitingMessage } from './unsent-messages.tsx';
 import { useVisibleRows } from './visible-rows.ts';
@@ -138,11 +139,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   }, [purpose]);
   /** The last `purpose` whose target reply has been scrolled to, so that it is scrolled to only once. */
   const [scrolledFor, setScrolledFor] = useState<ThreadPurpose | null>(null);
-  const openMenu = (row: HTMLElement): void => {
-    const line = lines.find(({ id }) => id === Number(row.dataset['id']));
-    if (line !== undefined && line.kind !== 'deleted')
-      actions.onMenu(line, row.querySelector('.body') ?? row);
-  };
+  const openMenu = (row: HTMLElement): void => openRowMenu(row, lines, actions.onMenu);
   const author = lines[0] === undefined ? '' : shown(lines[0].from);
   return (
     <section
@@ -178,12 +175,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                   if (event.key === 'Escape') onClose();
                   else moveAmongMessages(event, openMenu);
                 }}
-                onContextMenu={(event) => {
-                  const row = hasKeyboard() ? null : rowOf(event.target);
-                  if (row === null || getSelection()?.isCollapsed !== true) return;
-                  event.preventDefault();
-                  openMenu(row);
-                }}
+                onContextMenu={(event) => onLongPress(event, openMenu)}
               >
                 <div class="content">
                   <MessagePage
@@ -295,36 +287,29 @@ function useThread(
   const [loaded, setLoaded] = useState(() => [loadedLine(state, conversation.name, first) ?? []].flat());
   const [isLoaded, setIsLoaded] = useState(false);
   const isConnected = state.connection.kind === 'connected';
-  useEffect(() => {
-    if (!isConnected) return undefined;
-    let isWanted = true;
-    const load = async (): Promise<void> => {
-      const lines: ConversationLine[] = [];
-      const track = (page: readonly ConversationLine[]): void => {
-        const tracked = page.map((line) => [line.id, line] as const);
-        session.state.change((now) => ({ ...now, quoted: new Map([...now.quoted, ...tracked]) }));
-        lines.push(...page);
-        setLoaded([...lines]);
-      };
-      // `cursor` is empty for the first page, `|ID` for later ones, and undefined after the last.
-      let cursor: string | undefined = '';
-      while (cursor !== undefined) {
-        const reply = await session.request(`thread|${first}${cursor}`);
-        if (reply.code !== 'ok' || !isWanted) return;
-        track(reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []));
-        cursor = /^more(\|\d+)/.exec(reply.text)?.[1];
-      }
-      const furtherFiles = lines[0] === undefined ? [] : await loadFurtherFiles(session, lines[0]);
-      if (!isWanted) return;
-      track(furtherFiles);
-      setIsLoaded(true);
+  // Reloads after a reconnection or a gap, because lines may have been missed.
+  useAsyncEffect([first, session, isConnected, conversation.gaps], async (isCurrent) => {
+    if (!isConnected) return;
+    const lines: ConversationLine[] = [];
+    const track = (page: readonly ConversationLine[]): void => {
+      const tracked = page.map((line) => [line.id, line] as const);
+      session.state.change((now) => ({ ...now, quoted: new Map([...now.quoted, ...tracked]) }));
+      lines.push(...page);
+      setLoaded([...lines]);
     };
-    void load();
-    return () => {
-      isWanted = false;
-    };
-    // Reloads after a reconnection or a gap, because lines may have been missed.
-  }, [first, session, isConnected, conversation.gaps]);
+    // `cursor` is empty for the first page, `|ID` for later ones, and undefined after the last.
+    let cursor: string | undefined = '';
+    while (cursor !== undefined) {
+      const reply = await session.request(`thread|${first}${cursor}`);
+      if (reply.code !== 'ok' || !isCurrent()) return;
+      track(reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []));
+      cursor = /^more(\|\d+)/.exec(reply.text)?.[1];
+    }
+    const furtherFiles = lines[0] === undefined ? [] : await loadFurtherFiles(session, lines[0]);
+    if (!isCurrent()) return;
+    track(furtherFiles);
+    setIsLoaded(true);
+  });
   // Prefers the copies in `state.quoted`, which receive edits and deletions even if the room has not loaded these lines.
   const known = useMemo(
     () => loaded.flatMap((line) => (state.quoted.has(line.id) ? (state.quoted.get(line.id) ?? []) : line)),

@@ -1,3 +1,8 @@
+/*
+ * The rows for the user's own messages that the cluster has not saved, because they are still pending or were
+ * refused.
+ */
+
 import type { JSX } from 'preact';
 import { useContext } from 'preact/hooks';
 import type { ConversationLine } from '../../../client/server-line.ts';

@@ -1,10 +1,15 @@
+/*
+ * Activity is the user's list of mentions, and of replies in their threads. These pure functions track which
+ * of its entries are read, and group them into rows.
+ */
+
 import { mentions } from '../../../chat/text/mentions.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from './chat-state.ts';
 import { applyChange } from './history.ts';
 import { isForMe, isText, keyOf } from './conversation.ts';
 
-/** One item of Activity, the user's list of mentions and of replies in their threads. */
+/** One item of Activity. As in every line, `about` is the ID of the message that it replies to, or 0. */
 export interface Entry extends ConversationLine {
   /** The first message of its thread; 0 if it is not a reply. */
   readonly thread: number;

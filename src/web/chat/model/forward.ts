@@ -5,11 +5,11 @@ import { splitProse } from '../../../chat/text/mentions.ts';
 import { ME } from '../../../chat/text/markup.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { locale } from '../i18n/say.ts';
+import { formatDateTime } from '../i18n/dates.ts';
 import type { ChatState } from './chat-state.ts';
+import { isText, keyOf, loadedLine, messageAddress, groupMembersOf } from './conversation.ts';
 import { withMentions } from './mentions.ts';
 import { shownName } from './names.ts';
-import { isText, keyOf, loadedLine, messageAddress, groupMembersOf } from './conversation.ts';
 
 /** A longer quote is cut. The link leads to the rest. */
 const MAX_QUOTE_BYTES = 5_000;
@@ -18,8 +18,6 @@ const MAX_TEXT_BYTES = 7_900;
 /** Files with very long names can exceed this, and then continue in another message. */
 const MAX_ADDRESSES_BYTES = 4_000;
 export const MAX_COMMENT = 500;
-
-const DATE_FORMAT = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
 
 /**
  * Inserts an invisible word joiner after each `@`, so that a quoted mention does not notify anybody again.
@@ -65,7 +63,7 @@ export function forwardedText(
     groupMembersOf(state, line.conversation) === null ? state.rooms.get(keyOf(line.conversation)) : undefined;
   const mayNameRoom = room?.entry === 'open' || keyOf(to) === keyOf(state.account?.name ?? '');
   const roomSuffix = room !== undefined && mayNameRoom ? ` · ${room.name}` : '';
-  const source = `**${author}**${roomSuffix} · [${DATE_FORMAT.format(new Date(line.time))}](${origin}${messageAddress(line.id)})`;
+  const source = `**${author}**${roomSuffix} · [${formatDateTime(line.time)}](${origin}${messageAddress(line.id)})`;
   const [files = ''] = fileAddresses(state, line, origin);
   const maxBytes = Math.min(MAX_QUOTE_BYTES, MAX_TEXT_BYTES - encodedBytes(comment + files));
   const quote = quoteOf(body === '' ? source : `${source}\n${body}`, maxBytes);

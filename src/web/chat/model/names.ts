@@ -1,3 +1,8 @@
+/*
+ * Formats, finds and derives the names of people and conversations. An account has a restricted ASCII name,
+ * and may also have a free-form display name.
+ */
+
 import type { Room } from '../../../client/rooms.ts';
 import type { ChatState } from './chat-state.ts';
 import { keyOf, groupMembersOf } from './conversation.ts';

@@ -24,7 +24,8 @@ import { ACTIVITY_ADDRESS, keyOf, lineAddress, conversationAddress } from '../mo
 import { plainTextWithNames } from '../model/mentions.ts';
 import { shownName, conversationName } from '../model/names.ts';
 import type { EntryPage } from '../session/activity-loader.ts';
-import type { ChatSession } from '../session/chat-session.ts';
+import type { ChatSession, ChatProps } from '../session/chat-session.ts';
+import { useAsyncEffect } from '../ui/async-effect.ts';
 import { Avatar, Icon, IconButton } from '../ui/elements.tsx';
 
 interface ActivityEntryProps {
@@ -65,13 +66,8 @@ const MAX_REPLIES = 3;
 /** A row names at most this many authors. */
 const MAX_NAMED = 3;
 
-interface ActivityViewProps {
-  readonly state: ChatState;
-  readonly session: ChatSession;
-}
-
 /** The user's mentions and thread replies from all rooms, by day. Users who have written in a thread can also list their threads. */
-export function ActivityView({ state, session }: ActivityViewProps): JSX.Element {
+export function ActivityView({ state, session }: ChatProps): JSX.Element {
   const { activity } = state;
   const [view, setView] = useState<'activity' | 'threads'>('activity');
   const threads = useThreads(state, session, view === 'threads');
@@ -159,14 +155,10 @@ function useThreads(
 ): EntryPage & { readonly loadOlder: () => Promise<void> } {
   const [threadPage, setThreadPage] = useState<EntryPage>({ lines: [], downTo: 0 });
   const shouldLoad = isShown || threadPage.lines.length === 0;
-  useEffect(() => {
-    let isCurrent = shouldLoad;
-    if (isCurrent)
-      void session.activity.threads().then((found) => isCurrent && found && setThreadPage(found));
-    return () => {
-      isCurrent = false;
-    };
-  }, [session, isShown, connection.kind, activity?.lines[0]?.id]);
+  useAsyncEffect([session, isShown, connection.kind, activity?.lines[0]?.id], async (isCurrent) => {
+    const found = shouldLoad ? await session.activity.threads() : null;
+    if (isCurrent() && found !== null) setThreadPage(found);
+  });
   const loadOlder = async (): Promise<void> => {
     const older = await session.activity.threads(threadPage.downTo);
     if (older !== null)
@@ -177,7 +169,7 @@ function useThreads(
   return { ...threadPage, loadOlder };
 }
 
-interface ActivityRowProps extends ActivityViewProps {
+interface ActivityRowProps extends ChatProps {
   readonly group: Group;
   readonly quote: ConversationLine | null | undefined;
 }
@@ -260,7 +252,7 @@ export function MuteThread({
   first,
   state,
   session,
-}: ActivityViewProps & { readonly first: number }): JSX.Element | null {
+}: ChatProps & { readonly first: number }): JSX.Element | null {
   if (state.activity === null) return null;
   const isMuted = state.activity.muted.includes(first);
   const label = say(isMuted ? 'unmuteThread' : 'muteThread');

@@ -33,8 +33,9 @@ import {
   conversationName,
 } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
+import { useDebouncedEffect } from '../ui/async-effect.ts';
 import { Lock } from '../ui/badges.tsx';
-import { Avatar, Dialog } from '../ui/elements.tsx';
+import { Avatar, Dialog, InputField } from '../ui/elements.tsx';
 import { search } from './search-dialog.tsx';
 
 const DEBOUNCE_MS = 200;
@@ -62,15 +63,7 @@ export function Directory({ kind, state, session, onClose }: DirectoryProps): JS
     kind === 'people' ? personEntries(state, query, onClose) : roomEntries(state, query, onClose);
   return (
     <Dialog title={say(kind)} onClose={onClose}>
-      <label class="field">
-        {label}
-        <input
-          type="search"
-          autocapitalize="none"
-          value={query}
-          onInput={({ currentTarget }) => setQuery(currentTarget.value)}
-        />
-      </label>
+      <InputField label={label} type="search" autocapitalize="none" value={query} onText={setQuery} />
       <ul class="directory">{entries}</ul>
       {entries.length === 0 && (
         <p class="soft" role="status">
@@ -205,20 +198,12 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
   const [people, setPeople] = useState<readonly string[]>([]);
   const lines = state.found?.filter(({ kind }) => kind !== 'deleted') ?? null;
   const textOf = useEmojiCodes(lines ?? []);
-  useEffect(() => {
-    let isCurrent = true;
-    const runSearch = async (): Promise<void> => {
-      const names = query.length >= MIN_QUERY_LENGTH ? await session.findPeople(query) : [];
-      const found = names.map(({ name }) => name);
-      if (isCurrent) setPeople(found);
-      if (isCurrent) await search(session, query);
-    };
-    const timer = setTimeout(() => void runSearch(), DEBOUNCE_MS);
-    return () => {
-      isCurrent = false;
-      clearTimeout(timer);
-    };
-  }, [query, session]);
+  useDebouncedEffect([query, session], DEBOUNCE_MS, async (isCurrent) => {
+    const found = query.length >= MIN_QUERY_LENGTH ? await session.findPeople(query) : [];
+    if (!isCurrent()) return;
+    setPeople(found.map(({ name }) => name));
+    await search(session, query);
+  });
   useEffect(() => () => void search(session, ''), [session]);
 
   return (

@@ -20,6 +20,7 @@ import { nextStatusEnd, withoutEndedStatuses } from '../model/schedules.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useStore } from '../session/store.ts';
 import type { Tab } from '../session/tab.ts';
+import { useAsyncEffect } from '../ui/async-effect.ts';
 import { IsBotContext, PortraitContext } from '../ui/elements.tsx';
 import { NamesContext, namesOf } from '../ui/names-context.ts';
 import { ActivityView } from './activity.tsx';
@@ -190,18 +191,13 @@ function useMessageLink(
 ): string | null {
   const [missing, setMissing] = useState<number | null>(null);
   const id = conversation === null ? line : null;
-  useEffect(() => {
-    if (id === null || !isSignedIn) return undefined;
-    let isWanted = true;
-    void session.annotations.find(id).then((found) => {
-      if (!isWanted) return;
-      if (found === null) setMissing(id);
-      else location.replace(lineAddress(found.conversation, found.id));
-    });
-    return () => {
-      isWanted = false;
-    };
-  }, [id, session, isSignedIn]);
+  useAsyncEffect([id, session, isSignedIn], async (isCurrent) => {
+    if (id === null || !isSignedIn) return;
+    const found = await session.annotations.find(id);
+    if (!isCurrent()) return;
+    if (found === null) setMissing(id);
+    else location.replace(lineAddress(found.conversation, found.id));
+  });
   if (id === null) return null;
   return say(missing === id ? 'messageGone' : 'messageSought');
 }

@@ -14,7 +14,7 @@ import { displayName, findNames, conversationName } from '../model/names.ts';
 import { findRoomByName } from '../model/room-name.ts';
 import { resolvePerson } from '../rooms/person-field.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
-import { Dialog, Problem } from '../ui/elements.tsx';
+import { Dialog, Problem, InputField } from '../ui/elements.tsx';
 
 interface SearchDialogProps {
   readonly state: ChatState;
@@ -58,27 +58,23 @@ export function SearchDialog({
   return (
     <Dialog title={say('findTitle')} onClose={onClose}>
       <form class="stack" onSubmit={(event) => void submit(event)}>
-        <label class="field">
-          {say('withWords')}
-          <input
-            type="search"
-            dir="auto"
-            value={fields.words}
-            onInput={({ currentTarget }) => set({ words: currentTarget.value })}
-          />
-        </label>
-        <label class="field">
-          {say('writtenBy')}
-          <input
-            dir="auto"
-            list={id}
-            autocomplete="off"
-            autocapitalize="none"
-            spellcheck={false}
-            value={fields.from}
-            onInput={({ currentTarget }) => set({ from: currentTarget.value })}
-          />
-        </label>
+        <InputField
+          label={say('withWords')}
+          type="search"
+          dir="auto"
+          value={fields.words}
+          onText={(text) => set({ words: text })}
+        />
+        <InputField
+          label={say('writtenBy')}
+          dir="auto"
+          list={id}
+          autocomplete="off"
+          autocapitalize="none"
+          spellcheck={false}
+          value={fields.from}
+          onText={(text) => set({ from: text })}
+        />
         <datalist id={id}>
           {[...new Set(people)]
             .sort((a, b) => a.localeCompare(b))
@@ -101,22 +97,18 @@ export function SearchDialog({
           </select>
         </label>
         <div class="days">
-          <label class="field">
-            {say('fromDay')}
-            <input
-              type="date"
-              value={fields.after}
-              onInput={({ currentTarget }) => set({ after: currentTarget.value })}
-            />
-          </label>
-          <label class="field">
-            {say('beforeDay')}
-            <input
-              type="date"
-              value={fields.before}
-              onInput={({ currentTarget }) => set({ before: currentTarget.value })}
-            />
-          </label>
+          <InputField
+            label={say('fromDay')}
+            type="date"
+            value={fields.after}
+            onText={(text) => set({ after: text })}
+          />
+          <InputField
+            label={say('beforeDay')}
+            type="date"
+            value={fields.before}
+            onText={(text) => set({ before: text })}
+          />
         </div>
         <label class="check">
           <input

@@ -5,14 +5,15 @@
 
 import type { JSX } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
-import type { ChatState } from '../model/chat-state.ts';
-import { findNames, groupInitials, conversationName } from '../model/names.ts';
-import { keyOf, listedConversations } from '../model/conversation.ts';
-import type { ChatSession } from '../session/chat-session.ts';
 import { openConversation } from '../composer/early-text.tsx';
-import { Avatar, Dialog, Icon, hasKeyboard, isImeKey } from '../ui/elements.tsx';
-import { UnreadCount } from '../ui/badges.tsx';
 import { say } from '../i18n/say.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import { keyOf, listedConversations } from '../model/conversation.ts';
+import { findNames, groupInitials, conversationName } from '../model/names.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { usePeopleSearch } from '../ui/async-effect.ts';
+import { UnreadCount } from '../ui/badges.tsx';
+import { Avatar, Dialog, Icon, hasKeyboard, isImeKey } from '../ui/elements.tsx';
 import { conversationsMatching } from './directory.tsx';
 
 const MAX_SHOWN = 8;
@@ -96,12 +97,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
   // The list is computed once, so that a new message cannot reorder it just before the user presses Enter.
   const [recent] = useState(() => recentConversations(state, visited, open));
   const query = typed.trim();
-  useEffect(() => {
-    // Asks the cluster, because the page may not have loaded all profiles.
-    if (query === '') return undefined;
-    const timer = setTimeout(() => void session.findPeople(query), DEBOUNCE_MS);
-    return () => clearTimeout(timer);
-  }, [query, session]);
+  usePeopleSearch(session, query, DEBOUNCE_MS);
   useEffect(() => list.current?.children[selected]?.scrollIntoView({ block: 'nearest' }), [selected]);
   const people = findNames([...state.people.values()], query.replace(/^@/, ''), MAX_SHOWN).map(
     (it) => it.name,

@@ -6,7 +6,8 @@ import { escapeText } from '../../../chat/text/visible-text.ts';
 import { readHook, type Hook, type NotifyLevel, type Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
 import { statusText } from '../account/schedules.tsx';
-import { say, locale } from '../i18n/say.ts';
+import { formatDateTime } from '../i18n/dates.ts';
+import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf, conversationAddress, type Conversation } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
@@ -309,9 +310,6 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
     </>
   );
 }
-
-const formatDateTime = (time: string): string =>
-  new Date(time).toLocaleString(locale, { dateStyle: 'medium', timeStyle: 'short' });
 
 /** Shows a new webhook's URL, which cannot be retrieved later. */
 function NewWebhookUrl({ name, address }: { readonly name: string; readonly address: string }): JSX.Element {

@@ -4,6 +4,7 @@ import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import { matchPerson, findNames, type Mentionable } from '../model/names.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import { useDebouncedEffect } from '../ui/async-effect.ts';
 import { useDraftText, outcomeText } from '../ui/dialog-parts.tsx';
 import { Avatar, isImeKey } from '../ui/elements.tsx';
 
@@ -34,17 +35,11 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
   const id = useId();
   const word = withoutAtSign(current);
   useEffect(() => {
-    if (word === '') return setPeople([]);
-    let isWanted = true;
-    const timer = setTimeout(
-      () => void session.findPeople(word).then((found) => isWanted && setPeople(found)),
-      DEBOUNCE_MS,
-    );
-    return () => {
-      isWanted = false;
-      clearTimeout(timer);
-    };
-  }, [word, session]);
+    if (word === '') setPeople([]);
+  }, [word]);
+  useDebouncedEffect([word, session], DEBOUNCE_MS, async (isCurrent) => {
+    if (word !== '') await session.findPeople(word).then((found) => isCurrent() && setPeople(found));
+  });
   const suggestions =
     isOpen && word !== ''
       ? findNames(

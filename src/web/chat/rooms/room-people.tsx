@@ -7,7 +7,7 @@ import { keyOf, conversationAddress } from '../model/conversation.ts';
 import { findNames, roomTitle } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
-import { Avatar, Problem } from '../ui/elements.tsx';
+import { Avatar, Problem, InputField } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { PersonForm } from './person-field.tsx';
 
@@ -75,10 +75,7 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
       <Problem text={problem} />
       <h3>{members === null ? say('loading') : memberCountText(members, isBot)}</h3>
       {(members?.length ?? 0) > SEARCH_ABOVE_MEMBERS && (
-        <label class="field">
-          {say('findMember')}
-          <input type="search" value={query} onInput={({ currentTarget }) => setQuery(currentTarget.value)} />
-        </label>
+        <InputField label={say('findMember')} type="search" value={query} onText={setQuery} />
       )}
       <ul class="members">
         {found.map((member) => (

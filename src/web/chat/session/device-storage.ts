@@ -1,3 +1,8 @@
+/*
+ * Stores the chat clients of this browser's tabs in `localStorage`, so that their logins and unsent messages
+ * outlive a tab.
+ */
+
 import { holdsPassword } from '../../../client/outbox.ts';
 import { ClientError, type Account } from '../../../client/requests.ts';
 import { parseSavedState, type SavedState } from '../../../client/saved-state.ts';

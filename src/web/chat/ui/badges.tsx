@@ -1,3 +1,5 @@
+/* The small indicators beside a name in the list of conversations. */
+
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { say } from '../i18n/say.ts';

@@ -6,6 +6,7 @@
 import {
   createContext,
   type ComponentChildren,
+  type ComponentProps,
   type JSX,
   type MouseEventHandler,
   type RefObject,
@@ -197,6 +198,19 @@ export function Dialog({ title, onClose, children }: DialogProps): JSX.Element {
   );
 }
 
+type InputFieldProps = ComponentProps<'input'> & {
+  readonly label: string;
+  readonly onText: (text: string) => void;
+};
+
+/** An `<input>` with its label. All other props become attributes of the input. */
+export const InputField = ({ label, onText, ...attributes }: InputFieldProps): JSX.Element => (
+  <label class="field">
+    {label}
+    <input {...attributes} onInput={({ currentTarget }) => onText(currentTarget.value)} />
+  </label>
+);
+
 interface FieldProps {
   readonly label: string;
   readonly value: string;
@@ -210,29 +224,15 @@ interface FieldProps {
 
 /** A labelled input for a name, a password or a code. */
 export function Field(props: FieldProps): JSX.Element {
-  const { label, value, onInput, type, autocomplete, required = false, maxLength } = props;
-  const attributes = {
-    name: autocomplete,
-    autocomplete,
-    autocapitalize: 'none',
-    spellcheck: false,
-    required,
-    maxLength,
-    value,
-    onInput: ({ currentTarget }: { readonly currentTarget: HTMLInputElement }) =>
-      onInput(currentTarget.value),
-  } as const;
+  const { onInput, ...attributes } = props;
   return (
-    <label class="field">
-      {label}
-      {type === 'password' ? (
-        <input type="password" {...attributes} />
-      ) : type === 'email' ? (
-        <input type="email" {...attributes} />
-      ) : (
-        <input {...attributes} />
-      )}
-    </label>
+    <InputField
+      {...(attributes as InputFieldProps)}
+      name={props.autocomplete}
+      autocapitalize="none"
+      spellcheck={false}
+      onText={onInput}
+    />
   );
 }
 
