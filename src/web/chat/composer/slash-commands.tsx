@@ -137,7 +137,7 @@ export function useSlashCommands(props: SlashCommandsProps): {
         }}
       >
         {say('close')}
-      </button>{' '}
+      </button>
     </div>
   );
   return { submit, statusLine };

@@ -31,7 +31,6 @@ interface MessageMenuProps {
   readonly reactions: readonly Reaction[];
   /** Whether the message is pinned; null if the user may not pin messages here. */
   readonly pin: 'pinned' | 'not-pinned' | null;
-
   readonly onReact: (emoji: string) => void;
   readonly onPickEmoji: () => void;
   /** Starts a reply; null if the user may not write here. */
@@ -108,12 +107,11 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
         <Item icon="copy" label={say('copyText')} onClick={() => copy(say('copied'), line.text)} />
         {hasRepliesAndReactions && (
           <>
-            {' '}
             <Item
               icon="link"
               label={say('copyLink')}
               onClick={() => copy(say('linkCopied'), location.origin + messageAddress(line.id))}
-            />{' '}
+            />
             <Item icon="forward" label={say('forward')} onClick={onForward} />
             <Item icon="bookmark" label={say('saveToNotes')} onClick={save} />
           </>

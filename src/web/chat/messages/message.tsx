@@ -211,8 +211,8 @@ function Row({
             {position === 'first' && <MessageHeader line={first} isShown />}
             {isReply && !repeatsQuote && <Quote line={quotedBy(first, shared.quoted)} />}
             {caption !== '' && <Text text={caption} from={first.from} />}
-            <ol>{items}</ol>{' '}
-          </div>{' '}
+            <ol>{items}</ol>
+          </div>
         </li>
       )}
       {!isTiled && first.kind !== 'joined' && items}

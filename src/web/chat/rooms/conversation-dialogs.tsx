@@ -48,7 +48,6 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
   if (isAdding)
     return <NewMessageDialog {...{ state, session, drafts, onClose }} members={room.talk ?? []} />;
   const me = state.account?.name ?? '';
-
   const isOperator = isOperatorIn(room);
   const sections: Section[] = [
     {
