@@ -1,0 +1,47 @@
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { RealCluster } from '../support/real-cluster.ts';
+import { findChromium, startChromium } from './browsers/installed.ts';
+import { Person } from './person.ts';
+
+const chromium = findChromium();
+
+describe.skipIf(chromium === null)('slash commands on the chat page (needs Chromium)', () => {
+  let cluster: RealCluster;
+  let browser: Browser;
+  beforeAll(async () => {
+    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(chromium ?? '')]);
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await cluster?.remove();
+  });
+
+  it('never posts /msg to the room, even if it is typed right after sign-in', async () => {
+    const ben = await cluster.connect('n1');
+    for (const line of ['1|ben', 'welcome']) await ben.askAll(line);
+    const ann = await Person.come(cluster, 'n1', 'ann', browser);
+    // Submits the command as soon as the first composer exists, sooner than any user could.
+    await ann.page.evaluate(() => {
+      const observer = new MutationObserver(() => {
+        const field = document.querySelector<HTMLTextAreaElement>('.composer textarea');
+        if (field === null) return;
+        observer.disconnect();
+        document.body.dataset['typedInto'] = field.placeholder;
+        field.value = '/msg ben a secret';
+        field.dispatchEvent(new InputEvent('input', { bubbles: true }));
+        queueMicrotask(() => field.form?.requestSubmit());
+      });
+      observer.observe(document.body, { childList: true, subtree: true });
+    });
+    await ann.createAccount();
+    await ann.page.locator('.message[data-id]', { hasText: 'a secret' }).waitFor();
+
+    const history = async (name: string) => (await ben.askAll(`history|${name}`)).join('\n');
+    expect(await ann.page.locator('body').getAttribute('data-typed-into')).toBe('Message to #general');
+    expect(await history('ann')).toContain('ann: a secret');
+    expect(await history('#general')).toContain('ann joined');
+    expect(await history('#general')).not.toContain('secret');
+    expect(ann.problems).toEqual([]);
+  });
+});
