@@ -68,7 +68,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       const user = await Person.come(cluster, 'n1', name, browser, options);
       await user.createAccount();
       const { page } = user;
-      await page.locator('[data-talk="#general"]').waitFor();
+      await page.locator('[data-conversation="#general"]').waitFor();
       // The link to Activity appears when the page has finished loading.
       await page.locator('a[href$="/activity"]').waitFor({ state: 'attached' });
       const [other, own] = [await connectRaw(), await connectRaw()];
@@ -83,7 +83,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       };
       const firstMessage = await write(`3|${room}|Who has the stove?`);
       await user.turnTo(room);
-      const [main, thread] = [page.locator('.talk:not(.thread)'), page.locator('.thread')];
+      const [main, thread] = [page.locator('.conversation:not(.thread)'), page.locator('.thread')];
       await savedMessage(main, 'the stove').waitFor();
       await main.getByText('2 members').waitFor();
       const use = async (row: Locator, item: string): Promise<void> => {

@@ -127,7 +127,7 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
         await ann.reads('Who can join?');
         await ann.hands.type(`Team ${name}`);
         await ann.hands.press('Enter');
-        await ann.reads(`#Team ${name}`, '.talk header');
+        await ann.reads(`#Team ${name}`, '.conversation header');
         await ann.use('About this room');
         await ann.use('People');
         await ann.enter('Invite people');
@@ -163,7 +163,7 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
         await ann.reads(`Ben Yılmaz ${fourth}`, 'dialog .members');
         await ann.hands.type('Hello');
         await ann.hands.press('Enter');
-        await ann.reads(`Ben Yılmaz ${third} and Ben Yılmaz ${fourth}`, '.talk header');
+        await ann.reads(`Ben Yılmaz ${third} and Ben Yılmaz ${fourth}`, '.conversation header');
         const conversation = await ann.hands.run(() => decodeURIComponent(location.hash.slice(1)), null);
         await friend.ask(`3|${conversation}|Where is the hut?`);
         await ann.reads('Where is the hut?', '.message');

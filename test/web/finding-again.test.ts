@@ -72,7 +72,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await ann.page.getByRole('option', { name: /ben/ }).waitFor();
       await field.fill('');
       // Beside an open thread the room is narrow, and the toolbar of a long message must stay clickable.
-      const long = ann.page.locator('.talk:not(.thread) .message', { hasText: 'so long' });
+      const long = ann.page.locator('.conversation:not(.thread) .message', { hasText: 'so long' });
       await long.hover();
       await long.getByRole('button', { name: 'More' }).click({ trial: true });
       await ann.page.keyboard.press('Escape');

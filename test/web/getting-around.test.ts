@@ -88,7 +88,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     await button(fay, 'New room').click();
     await page.keyboard.type('Büro 2');
     await page.keyboard.press('Enter');
-    await page.locator('[data-talk="#buero-2"]').getByRole('heading', { name: '#Büro 2' }).waitFor();
+    await page.locator('[data-conversation="#buero-2"]').getByRole('heading', { name: '#Büro 2' }).waitFor();
     await button(fay, '1 member').click();
     const field = page.getByRole('combobox', { name: /^Invite people/ });
     await field.fill('ben yilmaz, nobody, @carla');
@@ -105,7 +105,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     await goTo('%23Küche');
     await page.getByText('#Küche does not exist').waitFor();
     await goTo('%23日本語');
-    await page.locator('[data-talk="#nihongo"]').getByRole('heading', { name: '#日本語' }).waitFor();
+    await page.locator('[data-conversation="#nihongo"]').getByRole('heading', { name: '#日本語' }).waitFor();
     expect(problems).toEqual([]);
   });
 
@@ -121,7 +121,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     await page.getByRole('region', { name: 'Conversation with Ben Yılmaz' }).waitFor();
     await savedMessage(gus, 'hi').waitFor();
     await go('');
-    await page.locator('[data-talk="#general"]').waitFor();
+    await page.locator('[data-conversation="#general"]').waitFor();
     for (const words of ['coffee', '"gas stove"']) await go(words);
     const results = page.getByRole('region', { name: 'Search results' });
     await results.locator('mark').waitFor();

@@ -67,7 +67,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await page.locator('dialog input:invalid').fill('nihongo');
       await button(ann, 'Create').click();
       await page
-        .locator('[data-talk="#nihongo"]')
+        .locator('[data-conversation="#nihongo"]')
         .getByRole('textbox', { name: 'Message to #日本語' })
         .waitFor();
       await page.getByRole('navigation').getByRole('link', { name: '日本語' }).waitFor();
@@ -90,7 +90,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await cleo.page.getByText('ann named the room #<b>Büro</b>').waitFor();
       await page.getByLabel('Address, for links and IRC').fill('office');
       await button(ann, 'Change').click();
-      const renamed = cleo.page.locator('[data-talk="#office"]');
+      const renamed = cleo.page.locator('[data-conversation="#office"]');
       await renamed.getByRole('heading', { name: '#<b>Büro</b>', exact: true }).waitFor();
       expect([...ann.problems, ...cleo.problems]).toEqual([]);
     });
@@ -103,7 +103,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await pia.askAll('invite|#leads|mia');
       for (const room of ['#sales', '#leads']) {
         await mia.say(`/join ${room}`);
-        await mia.page.locator(`[data-talk="${room}"]`).getByRole('textbox').waitFor();
+        await mia.page.locator(`[data-conversation="${room}"]`).getByRole('textbox').waitFor();
       }
       const field = mia.page.getByRole('textbox', { name: 'Message to #Sales Leads' });
       await mia.say('/msg #Sales Leads is typed out');
@@ -259,7 +259,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await page.getByLabel('Name', { exact: true }).fill('Büro 2');
       await page.getByText('The room will be called #Buero-2.').waitFor();
       await button(jan, 'Create').click();
-      await page.locator('[data-talk="#Buero-2"]').waitFor();
+      await page.locator('[data-conversation="#Buero-2"]').waitFor();
       await jan.settings('You');
       await page.getByLabel('Status', { exact: true }).fill('At lunch');
       expect(await page.getByRole('dialog').innerText()).not.toMatch(/picture|Clear status/);

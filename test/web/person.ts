@@ -72,7 +72,7 @@ export class Person {
     await this.page.evaluate((hash) => {
       location.hash = hash;
     }, encodeURIComponent(conversation));
-    await this.page.locator(`[data-talk="${conversation}" i]`).waitFor();
+    await this.page.locator(`[data-conversation="${conversation}" i]`).waitFor();
   }
 
   async say(text: string): Promise<void> {

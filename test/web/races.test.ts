@@ -102,7 +102,7 @@ describe.runIf(IS_DEEP && chromium !== null)('races in the chat page (needs Chro
       addEventListener('hashchange', () => void (location.hash = 'dan'), { once: true });
       location.hash = hash;
     }, `%23general/${id}`);
-    await dan.page.locator('[data-talk="dan"]').waitFor();
+    await dan.page.locator('[data-conversation="dan"]').waitFor();
     expect(await dan.page.evaluate(() => location.hash)).toBe('#dan');
   });
 

@@ -60,8 +60,8 @@ async function takeLanguage(
   await page.locator('dialog input:not([type=radio])').fill(`Hut ${name}`);
   await shoot(page, `${name}-7-new-room`);
   await page.keyboard.press('Enter');
-  await page.locator('.talk header .round').waitFor();
-  await open(page.locator('.talk header .round'), '8-room');
+  await page.locator('.conversation header .round').waitFor();
+  await open(page.locator('.conversation header .round'), '8-room');
   await page.locator('.composer textarea').fill('**1**');
   await page.locator('.composer .send').click();
   await page.locator('.message .state').waitFor();

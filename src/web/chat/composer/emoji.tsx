@@ -3,7 +3,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { isWordChar, visibleAfter, visibleBefore } from '../../../chat/text/letters.ts';
-import { splitProse } from '../../../chat/text/links.ts';
+import { splitProse } from '../../../chat/text/mentions.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { fetchJsonFromAnyNode } from '../../shared/connections/open-connection.ts';
 import { Button } from '../../shared/controls.tsx';

@@ -1,6 +1,6 @@
 /* Edits the composer's text in ways that the browser's undo can revert. */
 
-import { splitProse } from '../../../chat/text/links.ts';
+import { splitProse } from '../../../chat/text/mentions.ts';
 import { markup } from '../../../chat/text/markup.ts';
 
 /** Replaces part of a field's text as if it had been typed, so that undo works. */

@@ -4,7 +4,7 @@ import { Component, type ComponentChildren, type JSX } from 'preact';
 import { useContext, useMemo } from 'preact/hooks';
 import { filesIn } from '../../../chat/text/file-address.ts';
 import { countOnlyEmoji } from '../../../chat/text/letters.ts';
-import { HERE } from '../../../chat/text/links.ts';
+import { HERE } from '../../../chat/text/mentions.ts';
 import type { Markup } from '../../../chat/text/marks.ts';
 import { ME, markup } from '../../../chat/text/markup.ts';
 import { FileView } from '../files/files.tsx';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { linkOver } from '../../../../src/web/chat/composer/completion.tsx';
+import { linkOver } from '../../../../src/web/chat/composer/text-editing.ts';
 
 describe('pasting a URL over a selection (linkOver)', () => {
   /**

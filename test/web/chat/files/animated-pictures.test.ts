@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import { prepare } from '../../../../src/web/chat/files/attachments.ts';
+import { prepare } from '../../../../src/web/chat/session/attachments.ts';
 
 it('an animated WebP is sent unchanged, and only a still one is redrawn', async () => {
   const chunk = (name: string, ...bytes: readonly number[]): readonly number[] => [

@@ -5,11 +5,12 @@
 
 import { describe, expect, it } from 'vitest';
 import type { ClientReply } from '../../../../src/client/client-types.ts';
-import type { Attachment, ReplyTarget } from '../../../../src/web/chat/files/files.tsx';
-import { Attachments } from '../../../../src/web/chat/files/attachments.ts';
+import type { Attachment, ReplyTarget } from '../../../../src/web/chat/model/attachment.ts';
+import { Attachments } from '../../../../src/web/chat/session/attachments.ts';
 import { outgoingOf, refusedBy, formatSendLine } from '../../../../src/web/chat/model/outgoing.ts';
 import { refusalSentence } from '../../../../src/web/chat/model/conversation.ts';
-import { Drafts, MemoryStorage } from '../../../../src/web/chat/session/device-storage.ts';
+import { Drafts } from '../../../../src/web/chat/session/drafts.ts';
+import { MemoryStorage } from '../../../../src/web/chat/session/device-storage.ts';
 import { until } from '../../../support/until.ts';
 
 const reply = (line: string, code: string, text = ''): ClientReply => ({
@@ -43,7 +44,7 @@ class FakeComposer {
         return this.refusal === '' ? reply(line, 'ok') : reply(line, 'denied', this.refusal);
       },
       explain: refusalSentence,
-      hasVersion6: () => this.hasVersion6,
+      supports: () => this.hasVersion6,
       drafts: () => this.drafts,
     },
     {

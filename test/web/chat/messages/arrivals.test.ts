@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
-import { joinTexts } from '../../../../src/web/chat/messages/text.tsx';
+import { joinTexts } from '../../../../src/web/chat/model/rows.ts';
 
 /**
  * The "joined" text of each line, for a history in which these users join. 'speaker' writes a message

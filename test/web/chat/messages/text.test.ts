@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { plainTextWithNames } from '../../../../src/web/chat/messages/text.tsx';
+import { plainTextWithNames } from '../../../../src/web/chat/model/mentions.ts';
 
 it('plainTextWithNames replaces mentions with display names, for previews and notifications', () => {
   const shown = (name: string): string => (name.toLowerCase() === 'ben.yilmaz' ? 'Ben Yılmaz' : name);

@@ -6,8 +6,8 @@
 import { describe, expect, it } from 'vitest';
 import type { ClientReply } from '../../../../src/client/client-types.ts';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
-import { groupsOf } from '../../../../src/web/chat/model/activity-groups.ts';
 import {
+  groupsOf,
   initialReadEntries,
   newActivity,
   withMentionCounts,

@@ -45,10 +45,8 @@ const deletion = (id: number, about: number): ConversationLine => line(id, { kin
  */
 function stateAfter(...lines: readonly ConversationLine[]): ChatState {
   const account = { name: 'ann', id: 'ann123' };
-  const start = withConversation(
-    { ...emptyState, isLoaded: true, hasVersion6: true, account },
-    '#g',
-    (conversation) => withHistory({ ...conversation, last: 10, readUpTo: 10 }, [line(10)], 'more'),
+  const start = withConversation({ ...emptyState, isLoaded: true, rules: 6, account }, '#g', (conversation) =>
+    withHistory({ ...conversation, last: 10, readUpTo: 10 }, [line(10)], 'more'),
   );
   return lines.reduce((state, one) => withNewLine(state, one, 'elsewhere'), start);
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { matchPerson } from '../../../../src/web/chat/model/match-person.ts';
+import { matchPerson } from '../../../../src/web/chat/model/names.ts';
 import { findNames } from '../../../../src/web/chat/model/names.ts';
 
 describe('finding a user by name', () => {

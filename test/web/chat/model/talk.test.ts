@@ -14,6 +14,8 @@ import {
   listedConversations,
   newConversation,
   type Conversation,
+  previewOf,
+  lastMessageTime,
 } from '../../../../src/web/chat/model/conversation.ts';
 import {
   withExcerpt,
@@ -25,7 +27,6 @@ import {
   withRead,
   type HistoryRange,
 } from '../../../../src/web/chat/model/history.ts';
-import { previewOf, lastMessageTime } from '../../../../src/web/chat/messages/text.tsx';
 import type { Chat } from '../../../../src/client/rooms.ts';
 
 const line = (id: number, more: Partial<ConversationLine> = {}): ConversationLine => ({

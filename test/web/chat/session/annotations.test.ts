@@ -22,7 +22,7 @@ const line = (id: number, more: Partial<ConversationLine> = {}): ConversationLin
   text: `line ${id}`,
   ...more,
 });
-const empty: ChatState = { ...emptyState, features: 'all', account: { name: 'ann', id: 'ann123' } };
+const empty: ChatState = { ...emptyState, rules: 4, account: { name: 'ann', id: 'ann123' } };
 const reply = (code: string, text: string, lines: readonly string[] = []): ClientReply => ({
   ticket: null,
   number: null,

@@ -83,7 +83,7 @@ describe('DeviceStorage', () => {
     storage.setItem('conclave.device.d1', '{"state":');
     storage.setItem('conclave.holder.d1', 'null');
     expect(new DeviceStorage(storage, 'tab-1').all()).toEqual([
-      { name: 'd1', account: null, saved: null, outgoing: [], places: {}, holder: null },
+      { name: 'd1', account: null, saved: null, outgoing: [], conversationById: {}, holder: null },
     ]);
   });
 });

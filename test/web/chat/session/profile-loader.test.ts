@@ -30,14 +30,14 @@ it('ProfileLoader loads all pages of users, and queries an unknown name only onc
   await profiles.ensure(['mia', 'Zoe', 'zoe']);
   expect([...store.value.people.values()].map((one) => one.displayName)).toEqual(['Mia Q.', '', 'Zoë']);
   expect(queries).toEqual(Object.keys(replies));
-  expect(store.value.features).toBe('all');
+  expect(store.value.rules).toBe(4);
 });
 
 it('ProfileLoader falls back to basic features if the cluster rejects the people query', async () => {
   const store = new Store<ChatState>(state);
   const invalid: ClientReply = { ticket: null, number: null, line: '', code: 'invalid', lines: [], text: '' };
   await new ProfileLoader(store, () => Promise.resolve(invalid)).load();
-  expect(store.value.features).toBe('basics');
+  expect(store.value.rules).toBe(0);
 });
 
 it('a profile that changes just before the page subscribes to changes is up to date', async () => {
