@@ -36,7 +36,7 @@ export const adapter = {
     const [first] = nodes;
     if (first === undefined) throw new Error('a cluster has nodes');
     const chat = await LineConnection.open(first.client);
-    for (let index = 0; index < MAILBOXES; index += 1) await chat.create(`a${run}m${index}`);
+    for (let index = 0; index < MAILBOXES; index += 1) await chat.createAccount(`a${run}m${index}`);
     chat.close();
     let clients = 0;
     return {
@@ -51,7 +51,7 @@ export const adapter = {
       async connect(index: number): Promise<AdaptedClient> {
         clients += 1;
         const connection = await LineConnection.open(processOf(index).node.client);
-        await connection.create(`a${run}t${clients}`);
+        await connection.createAccount(`a${run}t${clients}`);
         return adaptedClient(connection, (serial) => `a${run}m${serial % MAILBOXES}`);
       },
       killNow: (index: number) => processOf(index).process.signal('SIGKILL'),

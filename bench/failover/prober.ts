@@ -30,7 +30,7 @@ export class Prober {
     if (first === undefined) throw new Error('there is nobody to probe');
     const mailbox = `probe${randomBytes(4).toString('hex')}`;
     const chat = await LineConnection.open(first);
-    await chat.create(mailbox);
+    await chat.createAccount(mailbox);
     chat.close();
     return new Prober(addresses, mailbox);
   }
@@ -74,7 +74,7 @@ class ProbeConnection {
     try {
       const chat = await LineConnection.open(this.#address);
       this.#close = () => chat.close();
-      await chat.create(`prober${randomBytes(6).toString('hex')}`);
+      await chat.createAccount(`prober${randomBytes(6).toString('hex')}`);
       this.#startProbing(chat);
     } catch {
       this.#closed();

@@ -27,10 +27,10 @@ export class Uploader {
 
   static async come(client: Address): Promise<Uploader> {
     const recipient = await LineConnection.open(client);
-    await recipient.create(RECIPIENT);
+    await recipient.createAccount(RECIPIENT);
     recipient.close();
     const chat = await LineConnection.open(client);
-    await chat.create('uploader');
+    await chat.createAccount('uploader');
     return new Uploader(chat);
   }
 

@@ -148,7 +148,7 @@ async function makeAccounts(system: ClusterSystem, count: number): Promise<void>
     const chat = await LineConnection.open(node.client);
     while (next < count) {
       next += 1;
-      await chat.create(`grown${next}x`);
+      await chat.createAccount(`grown${next}x`);
     }
     chat.close();
   };

@@ -16,8 +16,8 @@ export class Talker {
 
   static async at(node: Address, name: string): Promise<Talker> {
     const connection = await LineConnection.open(node);
-    await connection.create(`${name}-post`);
-    await connection.create(name);
+    await connection.createAccount(`${name}-post`);
+    await connection.createAccount(name);
     return new Talker(connection, name);
   }
 

@@ -47,10 +47,10 @@ async function measureFanOut(
 ): Promise<Omit<RoomsResult, 'firstPageMs'>> {
   const { nodes } = system.config;
   const speaker = await openLeader(system);
-  await speaker.create('speaker');
+  await speaker.createAccount('speaker');
   await expectAnswer(speaker, 'create|#crowd', '[you created #crowd]');
   await inParallel(system, members, async (chat, index) => {
-    await chat.create(`m${index}`);
+    await chat.createAccount(`m${index}`);
     await expectAnswer(chat, 'join|#crowd', '[you are in #crowd]');
   });
   say(`${members} members`);
@@ -94,17 +94,17 @@ async function measureCatchUp(
   { conversations, missed, say }: RoomsOptions,
 ): Promise<readonly number[]> {
   const away = await openLeader(system);
-  await away.create('away');
+  await away.createAccount('away');
   const rooms = Math.floor(conversations * ROOMS_SHARE);
   for (let index = 0; index < rooms; index += 1)
     await expectAnswer(away, `create|#r${index}`, `[you created #r${index}]`);
   away.close();
   await inParallel(system, conversations - rooms, async (chat, index) => {
-    await chat.create(`f${index}`);
+    await chat.createAccount(`f${index}`);
     await chat.request('3|away|hello');
   });
   await inParallel(system, rooms, async (chat, index) => {
-    await chat.create(`r${index}`);
+    await chat.createAccount(`r${index}`);
     await chat.request(`join|#r${index}`);
     for (let line = 0; line < missed / rooms; line += 1)
       await expectAnswer(chat, `3|#r${index}|line ${line}`, `[sent to #r${index}]`);

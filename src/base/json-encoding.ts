@@ -2,7 +2,7 @@
  * Detects the encoding of a JSON text from its first bytes. JSON begins with an ASCII character, so a zero in
  * the first two bytes indicates UTF-16 without a byte order mark.
  */
-export function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
+export function detectJsonEncoding([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be';
   return 'utf-8';

@@ -150,7 +150,10 @@ export class ReusedSlabs {
 }
 
 /** Copies `old` into the newly allocated `larger`, and returns `larger`. */
-export function grown<Numbers extends Uint32Array | Float64Array>(old: Numbers, larger: Numbers): Numbers {
+export function copyIntoLarger<Numbers extends Uint32Array | Float64Array>(
+  old: Numbers,
+  larger: Numbers,
+): Numbers {
   larger.set(old);
   return larger;
 }

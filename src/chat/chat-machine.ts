@@ -21,7 +21,7 @@ import {
 import type { ChatResult } from './state/result.ts';
 import type { AccountIndex, ClientKey, ConnectionNumber, NodeId } from './ids.ts';
 import { PeopleViews } from './views/people-views.ts';
-import { FileViews, OutsideViews } from './views/outside-views.ts';
+import { FileViews, IntegrationViews } from './views/outside-views.ts';
 import { ConversationViews } from './views/conversation-views.ts';
 import { historyStats, type HistoryStats } from './views/history-figures.ts';
 import { deletionsByLimit } from './views/limit-deletions.ts';
@@ -60,7 +60,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   readonly #cold: ColdStore | null;
   #state: ChatState;
   #conversations: ConversationViews | null = null;
-  #integrations: OutsideViews | null = null;
+  #integrations: IntegrationViews | null = null;
   #lastSentMs = 0;
   /** The cluster time at which the last message was applied. */
   #lastSentClusterMs = 0;
@@ -95,7 +95,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /** Views of everything that is currently stored, for exports and imports. */
-  whole(): ExportViews {
+  exportViews(): ExportViews {
     return new ExportViews(this.#state);
   }
 
@@ -364,10 +364,10 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   /**
    * Views of webhooks and push notifications. Null before version 4 of the rules, which sets `metadataFrom`.
    */
-  outside(): OutsideViews | null {
+  integrations(): IntegrationViews | null {
     if (this.#state.conversations.metadataFrom === 0) return null;
     if (this.#integrations?.isViewOf(this.#state) !== true)
-      this.#integrations = new OutsideViews(this.#state);
+      this.#integrations = new IntegrationViews(this.#state);
     return this.#integrations;
   }
 
@@ -384,7 +384,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /** The memory that the state uses, and its limit. */
-  room(): ReturnType<ChatViews['room']> {
+  memoryUse(): ReturnType<ChatViews['memoryUse']> {
     return { usedBytes: this.#state.limitedBytes, limitBytes: this.#state.limits.stateBytes };
   }
 

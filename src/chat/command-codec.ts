@@ -1,6 +1,6 @@
 import { ByteReader, UnreadableBytesError } from './bytes/byte-reader.ts';
 import { ByteWriter } from './bytes/byte-writer.ts';
-import { LOGGED, type ChatCommand, type CommandBody } from './commands/index.ts';
+import { LOGGED_COMMANDS, type ChatCommand, type CommandBody } from './commands/index.ts';
 import type { ClientRequest } from './rules/command.ts';
 import type { Codec } from './schema/field.ts';
 import { connectionNumber } from './ids.ts';
@@ -21,7 +21,7 @@ interface CodecEntry {
 
 const BY_KIND = new Map<string, CodecEntry>();
 const BY_CODE: (CodecEntry | undefined)[] = Array.from({ length: WITH_REQUEST });
-for (const { kind, code, codec } of LOGGED) {
+for (const { kind, code, codec } of LOGGED_COMMANDS) {
   if (code >= WITH_REQUEST || BY_CODE[code] !== undefined)
     throw new Error(`The command ${kind} needs another code than ${code}.`);
   const entry = { code, codec: codec as unknown as Codec<CommandBody> };

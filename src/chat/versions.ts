@@ -1,4 +1,4 @@
-import { LOGGED, type ChatCommand, type CommandBody } from './commands/index.ts';
+import { LOGGED_COMMANDS, type ChatCommand, type CommandBody } from './commands/index.ts';
 import {
   changeNothing,
   sourceOf,
@@ -38,7 +38,7 @@ const UNREADABLE = changeNothing({ kind: 'unreadable' });
 /** Builds the rules of one version from the declarations of all commands. Exported for tests, which also build the version after `NEWEST`. */
 export function rulesOfVersion(version: number): Rules {
   const deciders = new Map<string, Decide>();
-  for (const command of LOGGED as readonly unknown[] as readonly Command[]) {
+  for (const command of LOGGED_COMMANDS as readonly unknown[] as readonly Command[]) {
     // Use the command's newest rule that this version includes.
     const ruleVersion = Math.max(...[...command.rules.keys()].filter((it) => it <= version));
     const rule = command.rules.get(ruleVersion);

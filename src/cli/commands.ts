@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { ReplayOptions } from './replay/replay.ts';
-import type { OrderKind } from '../chat/operator/order.ts';
+import type { DeclaredOperatorCommand } from '../chat/operator/order.ts';
 import { programFile } from '../config/folders.ts';
 import type { Release } from '../node/release.ts';
 import type { LimitsOptions } from './admin/limits.ts';
@@ -40,7 +40,7 @@ const ASK_OPTION = [
 /** Declares all commands and their options. Each command loads its code only when it is run. */
 export function buildProgram(
   finish: Finish,
-  operatorCommands: readonly OrderKind[],
+  operatorCommands: readonly DeclaredOperatorCommand[],
   release?: Release,
 ): Command {
   const program = new Command('conclave')

@@ -184,7 +184,7 @@ function commandLineOf(pid: number): readonly string[] {
  * - 2 s to close connections, and 2 s more for those that do not read
  * - 1 s each to retry the transfer, to finish pending commands, and to record the shutdown
  */
-export const STOP_WITHIN_MS = 8_000;
+export const STOP_TIMEOUT_MS = 8_000;
 
 /**
  * Waits for a clean shutdown, with a timeout, so that an unresponsive disk cannot keep a node from exiting. Acknowledged data is durable either way.
@@ -192,7 +192,7 @@ export const STOP_WITHIN_MS = 8_000;
  */
 export async function stopInTime(
   stop: Promise<void>,
-  timeoutMs: number = STOP_WITHIN_MS,
+  timeoutMs: number = STOP_TIMEOUT_MS,
 ): Promise<'in-order' | 'out-of-time'> {
   const cancelTimeout = new AbortController();
   try {

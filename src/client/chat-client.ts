@@ -201,7 +201,7 @@ export class ChatShell implements AccountClient {
   }
 
   /** The interface through which the methods in other files (rooms, messages, files, people) send commands. */
-  get carrier(): CommandSender {
+  get commandSender(): CommandSender {
     return {
       runCommand: (line, options) => this.#run(line, options),
       escapeField: (text) => this.#escape(text),

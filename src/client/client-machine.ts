@@ -110,7 +110,7 @@ export class ClientMachine {
       case 'command':
         return this.#acceptCommand(input);
       case 'give-up':
-        return this.#applyAction(this.#session.giveUp(input.ticket, this.#nowMs));
+        return this.#applyAction(this.#session.giveUp(input.requestId, this.#nowMs));
       case 'read':
         return this.#session.shown.markRead(input.id, this.#nowMs);
       case 'backlog':
@@ -139,7 +139,7 @@ export class ClientMachine {
   #acceptCommand(input: CommandInput): void {
     if (this.#link.kind === 'stopped') {
       const text = 'The client is closed.';
-      this.#events.push({ kind: 'refused', ticket: input.ticket, reason: 'closed', text });
+      this.#events.push({ kind: 'refused', ticket: input.requestId, reason: 'closed', text });
       return;
     }
     if (this.#session.enqueue(input) === 'taken' && input.answers !== undefined)

@@ -89,7 +89,7 @@ export class ClientSession {
 
   /** Validates a user's command and queues it, or emits `refused`. */
   enqueue(command: CommandInput): 'taken' | 'refused' {
-    const { ticket: requestId, line } = command;
+    const { requestId, line } = command;
     const problem = validateLine(line, this.#options.maxCommandBytes);
     if (problem !== undefined) {
       this.#emit({ kind: 'refused', ticket: requestId, reason: 'invalid', text: problem });
@@ -187,7 +187,7 @@ export class ClientSession {
 
   /** Gives up the command with this request ID, if it is unanswered. */
   giveUp(requestId: number, nowMs: number): LinkAction {
-    return this.#giveUpMatching((command) => command.ticket === requestId, nowMs);
+    return this.#giveUpMatching((command) => command.requestId === requestId, nowMs);
   }
 
   /** Reports the unanswered commands when the client closes. */
@@ -358,7 +358,7 @@ export class ClientSession {
   }
 
   #emitReply(
-    { ticket: requestId, line }: WaitingCommand,
+    { requestId, line }: WaitingCommand,
     number: ClientReply['number'],
     code: string,
     lines: readonly string[],

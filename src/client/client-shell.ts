@@ -190,10 +190,10 @@ export class ClientShell {
           reject,
           stopListening: () => undefined,
         });
-        this.#handle({ kind: 'give-up', ticket: requestId });
+        this.#handle({ kind: 'give-up', requestId });
       });
       this.#pendingRequests.set(requestId, { resolve, reject, stopListening });
-      this.#handle({ kind: 'command', ticket: requestId, line, deadlineMs, answers });
+      this.#handle({ kind: 'command', requestId, line, deadlineMs, answers });
     });
   }
 

@@ -116,7 +116,7 @@ export const defaultLimits: ClientLimits = {
 export interface CommandInput {
   readonly kind: 'command';
   /** Chosen by the caller. It comes back as `ticket` in the one `reply` or `refused` event for this command. */
-  readonly ticket: number;
+  readonly requestId: number;
   readonly line: string;
   /** When to give the command up, on the clock passed to `handle`; null for never. */
   readonly deadlineMs: number | null;
@@ -127,7 +127,7 @@ export interface CommandInput {
 /** The caller no longer waits for this command. It is given up as if its deadline had passed. */
 interface GiveUpInput {
   readonly kind: 'give-up';
-  readonly ticket: number;
+  readonly requestId: number;
 }
 
 /** An input to the client machine. `attempt` identifies the `connect` effect that opened the connection, so that events of an abandoned one are ignored. */

@@ -34,7 +34,7 @@ export function kindOfError({ code = '' }: NodeJS.ErrnoException): 'tls' | 'unre
   return UNREACHED.has(code) ? 'unreached' : 'broken';
 }
 
-export function explain({ code, message }: NodeJS.ErrnoException): string {
+export function describeConnectionError({ code, message }: NodeJS.ErrnoException): string {
   if (code === undefined) return message;
   if (code === 'ECONNRESET' || code === 'EPIPE') return 'the connection broke';
   return TLS_ERRORS.get(code) ?? UNREACHED.get(code) ?? code;

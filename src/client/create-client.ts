@@ -16,7 +16,7 @@ import {
 import { ClientError } from './requests.ts';
 import type { ClientLimits, ClientNode, ClientReply } from './client-types.ts';
 import { parseNodeList, assertUniformTls } from './nodes.ts';
-import { explain } from './connection-errors.ts';
+import { describeConnectionError } from './connection-errors.ts';
 import { fileMethods } from './file-methods.ts';
 import { messageMethods } from './messages.ts';
 import { peopleMethods } from './people.ts';
@@ -65,7 +65,7 @@ export function createClient(options: ChatClientOptions): ChatClient {
     nodePlatform(stateFile),
     callbacks,
   );
-  const sender = client.carrier;
+  const sender = client.commandSender;
   return Object.assign(
     client,
     roomMethods(sender),
@@ -210,7 +210,7 @@ export class NodeConnection implements Connection {
       this.#listener?.received(bytes);
     });
     this.#socket.on('error', (error) => {
-      this.#error = explain(error);
+      this.#error = describeConnectionError(error);
     });
     this.#socket.on('close', () => this.#listener?.ended(this.#error ?? explainEnd(this.#firstBytes)));
   }

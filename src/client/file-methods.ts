@@ -2,8 +2,8 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pathOf } from '../chat/text/file-address.ts';
-import { explain, kindOfError } from './connection-errors.ts';
+import { fileUrlPath } from '../chat/text/file-address.ts';
+import { describeConnectionError, kindOfError } from './connection-errors.ts';
 import {
   ClientError,
   assertConversation,
@@ -13,7 +13,7 @@ import {
   type CommandOptions,
   type ClientErrorCode,
 } from './requests.ts';
-import { idOf, type FileClient, type FileContent } from './messages.ts';
+import { messageIdOf, type FileClient, type FileContent } from './messages.ts';
 
 const MAX_FILES = 10;
 const MAX_ATTEMPTS = 5;
@@ -69,7 +69,7 @@ export function fileMethods({ runCommand, escapeField }: CommandSender): FileCli
       if (replyTo !== undefined) assertMessageRef(replyTo);
       const escapedCaption = caption === '' ? '' : escapeField(caption);
       const id = await upload(file, options);
-      const prefix = replyTo === undefined ? `file|${to}` : `answer|${idOf(replyTo)}`;
+      const prefix = replyTo === undefined ? `file|${to}` : `answer|${messageIdOf(replyTo)}`;
       return readSent(await runCommand(`${prefix}|${id}|${escapedCaption}`, options));
     },
     async sendFiles(to, files, { caption = '', replyTo, inThread = false, ...options } = {}) {
@@ -80,7 +80,7 @@ export function fileMethods({ runCommand, escapeField }: CommandSender): FileCli
       const escapedCaption = caption === '' ? '' : escapeField(caption);
       const ids: string[] = [];
       for (const file of files as readonly (string | FileContent)[]) ids.push(await upload(file, options));
-      const target = replyTo === undefined ? to : `${inThread ? 'comment' : 'reply'}=${idOf(replyTo)}`;
+      const target = replyTo === undefined ? to : `${inThread ? 'comment' : 'reply'}=${messageIdOf(replyTo)}`;
       return readSent(await runCommand(`files|${target}|${ids.join()}|${escapedCaption}`, options));
     },
     async setPicture(file, options = {}) {
@@ -88,7 +88,7 @@ export function fileMethods({ runCommand, escapeField }: CommandSender): FileCli
     },
     readFile: (file, options = {}) =>
       withRetries(options, async () => {
-        const url = new URL(pathOf(file), await requestUploadUrl(0, options));
+        const url = new URL(fileUrlPath(file), await requestUploadUrl(0, options));
         return new Uint8Array(await (await httpRequest(url, options, {})).arrayBuffer());
       }),
   };
@@ -124,7 +124,11 @@ async function httpRequest(url: URL, { signal }: CommandOptions, init: object): 
     (cause: unknown) => {
       const failure = connectionErrorOf(cause);
       if (failure === null || kindOfError(failure) !== 'tls') throw cause;
-      throw new ClientError('NOT_DONE', `Cannot connect to ${url.origin}: ${explain(failure)}.`, { cause });
+      throw new ClientError(
+        'NOT_DONE',
+        `Cannot connect to ${url.origin}: ${describeConnectionError(failure)}.`,
+        { cause },
+      );
     },
   );
   if (response.ok) return response;
@@ -145,7 +149,7 @@ async function withRetries<Value>({ signal }: CommandOptions, work: () => Promis
       if (cause instanceof ClientError) throw cause;
       if (tries === MAX_ATTEMPTS || signal?.aborted === true) {
         const failure = connectionErrorOf(cause);
-        const why = failure === null ? (cause as Error).message : explain(failure);
+        const why = failure === null ? (cause as Error).message : describeConnectionError(failure);
         throw new ClientError('NOT_DONE', `The file was not transferred: ${why}`, { cause });
       }
       await sleep(RETRY_DELAY_MS);

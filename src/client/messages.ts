@@ -10,7 +10,7 @@ import {
   assertEmoji,
   assertMessageRef,
   assertText,
-  assertWhole,
+  assertWholeNumber,
   readSent,
   type CommandSender,
   type CommandOptions,
@@ -77,7 +77,7 @@ export type MessageRef =
   number | { readonly id: number; readonly kind?: string | undefined; readonly about?: number | undefined };
 
 /** The ID of the message that a `MessageRef` refers to. */
-export function idOf(message: MessageRef): number {
+export function messageIdOf(message: MessageRef): number {
   if (typeof message === 'number') return message;
   return message.kind === 'edit' ? (message.about ?? message.id) : message.id;
 }
@@ -146,7 +146,7 @@ export const readReactions = (fields: string): readonly Reaction[] =>
       : [{ emoji, count: Number(count), by: names.split(',').filter((it) => it !== '') }];
   });
 
-export const linesOf = ({ lines }: ClientReply): readonly ConversationLine[] =>
+export const conversationLinesOf = ({ lines }: ClientReply): readonly ConversationLine[] =>
   lines.flatMap((line) => parseConversationLine(line) ?? []);
 
 /**
@@ -162,7 +162,7 @@ export async function fetchPages(
   let next = from === undefined ? '' : `${from}`;
   for (;;) {
     const reply = await fetchPage(next);
-    found.push(...linesOf(reply));
+    found.push(...conversationLinesOf(reply));
     const [, more] = /^more\|(\d+)$/.exec(reply.text) ?? [];
     if (more === undefined || found.length >= limit) return found.slice(0, limit);
     next = more;
@@ -179,7 +179,7 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
     options: CommandOptions,
   ): Promise<ClientReply> => {
     assertMessageRef(message);
-    return runCommand(`${verb}|${idOf(message)}${rest}`, options);
+    return runCommand(`${verb}|${messageIdOf(message)}${rest}`, options);
   };
   const withText = async (
     verb: string,
@@ -200,8 +200,9 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
     await sendForMessage(verb, message, `|${emoji}`, options);
   };
   const show = async (message: MessageRef, options: CommandOptions = {}): Promise<ConversationLine> => {
-    const [line] = linesOf(await sendForMessage('show', message, '', options));
-    if (line === undefined) throw new ClientError('NOT_FOUND', `There is no message ${idOf(message)}.`);
+    const [line] = conversationLinesOf(await sendForMessage('show', message, '', options));
+    if (line === undefined)
+      throw new ClientError('NOT_FOUND', `There is no message ${messageIdOf(message)}.`);
     return line;
   };
 
@@ -234,7 +235,7 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
     unreact: (message, emoji, options = {}) => withEmoji('unreact', message, emoji, options),
     async reactions(message, options = {}) {
       assertMessageRef(message);
-      const id = idOf(message);
+      const id = messageIdOf(message);
       const { conversation } = await show(id, options);
       const { lines } = await runCommand(`reactions|${conversation}|${id}`, options);
       return lines.flatMap((line) => readReactions(line.slice(line.indexOf('|') + 1)));
@@ -247,7 +248,7 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
     },
     async pins(conversation, options = {}) {
       assertConversation(conversation);
-      return linesOf(await runCommand(`pins|${conversation}`, options));
+      return conversationLinesOf(await runCommand(`pins|${conversation}`, options));
     },
     async muteThread(message, isMuted, options = {}) {
       await sendForMessage('mute', message, isMuted ? '|yes' : '|no', options);
@@ -258,8 +259,8 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
     show,
     async thread(message, options = {}) {
       const { after, limit = THREAD_LIMIT } = options;
-      if (after !== undefined) assertWhole('after', after, 1);
-      assertWhole('limit', limit, 1);
+      if (after !== undefined) assertWholeNumber('after', after, 1);
+      assertWholeNumber('limit', limit, 1);
       return fetchPages((from) => sendForMessage('thread', message, `|${from}`, options), after, limit);
     },
   };

@@ -79,7 +79,7 @@ export function needsConfirmedReplies(line: string): boolean {
 /** A user command that was never sent, and so has no number yet. */
 export interface WaitingCommand {
   /** The caller's ID for the request; null for a command restored from an earlier run. */
-  readonly ticket: number | null;
+  readonly requestId: number | null;
   readonly line: string;
   /** When to give it up; null: never. */
   readonly deadlineMs: number | null;
@@ -141,11 +141,11 @@ export class Outbox {
       const acknowledged = /^6\|(\d+)$/.exec(line)?.[1];
       const purpose: Purpose =
         acknowledged === undefined
-          ? { kind: 'user', command: { ticket: null, line, deadlineMs: null } }
+          ? { kind: 'user', command: { requestId: null, line, deadlineMs: null } }
           : { kind: 'acknowledge', what: { id: Number(acknowledged), covers: [] } };
       this.#numbered.set(number, { ...newCommand(number, line, purpose), doubt: 'possible' });
     }
-    this.#waiting = saved.waiting.map((line) => ({ ticket: null, line, deadlineMs: null }));
+    this.#waiting = saved.waiting.map((line) => ({ requestId: null, line, deadlineMs: null }));
   }
 
   /** The lowest command number without a final reply. The next `hello` sends it, to confirm all replies below it. */

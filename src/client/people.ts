@@ -11,7 +11,7 @@ import {
   assertConversation,
   assertOneOf,
   assertText,
-  assertWhole,
+  assertWholeNumber,
   type CommandSender,
   type CommandOptions,
 } from './requests.ts';
@@ -128,7 +128,7 @@ export function peopleMethods({ runCommand }: CommandSender, account: () => stri
     async people(words = '', options = {}) {
       assertText('words', words);
       const { limit = PEOPLE_LIMIT } = options;
-      assertWhole('limit', limit, 1);
+      assertWholeNumber('limit', limit, 1);
       const query = words.replaceAll(/[|\r\n]/g, ' ').trim();
       const found: Person[] = [];
       for (let after = ''; ;) {

@@ -114,7 +114,7 @@ export function assertConversation(value: unknown): void {
     );
 }
 
-export function assertWhole(argument: string, value: unknown, min: number): void {
+export function assertWholeNumber(argument: string, value: unknown, min: number): void {
   if (!Number.isSafeInteger(value) || Number(value) < min)
     throw badArgument(`${argument} must be a whole number from ${min}, not ${describeValue(value)}.`);
 }
@@ -149,7 +149,7 @@ export function assertLine(value: unknown): void {
 
 /** Checks that a value is a message or a message ID. */
 export function assertMessageRef(value: unknown): void {
-  if (typeof value === 'number') assertWhole('the ID of a message', value, 1);
+  if (typeof value === 'number') assertWholeNumber('the ID of a message', value, 1);
   else assertMessage(value, 'needed');
 }
 

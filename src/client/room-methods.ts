@@ -1,4 +1,4 @@
-import { idOf, fetchPages, linesOf, type MessageRef } from './messages.ts';
+import { messageIdOf, fetchPages, conversationLinesOf, type MessageRef } from './messages.ts';
 import {
   assertAccount,
   assertConversation,
@@ -7,7 +7,7 @@ import {
   assertOneOf,
   assertRoom,
   assertText,
-  assertWhole,
+  assertWholeNumber,
   type CommandSender,
   type CommandOptions,
 } from './requests.ts';
@@ -254,9 +254,9 @@ export function roomMethods({ runCommand, escapeField }: CommandSender): RoomCli
     async history(conversation, options = {}) {
       assertConversation(conversation);
       const { before, after, limit = HISTORY_LIMIT } = options;
-      if (before !== undefined) assertWhole('before', before, 0);
-      if (after !== undefined) assertWhole('after', after, 0);
-      assertWhole('limit', limit, 1);
+      if (before !== undefined) assertWholeNumber('before', before, 0);
+      if (after !== undefined) assertWholeNumber('after', after, 0);
+      assertWholeNumber('limit', limit, 1);
       return after === undefined
         ? linesBefore(runCommand, conversation, before, limit, options)
         : linesAfter(runCommand, conversation, after, before ?? Infinity, limit, options);
@@ -265,8 +265,8 @@ export function roomMethods({ runCommand, escapeField }: CommandSender): RoomCli
       assertText('words', words);
       const { in: conversation, before, limit = SEARCH_LIMIT } = options;
       if (conversation !== undefined) assertConversation(conversation);
-      if (before !== undefined) assertWhole('before', before, 1);
-      assertWhole('limit', limit, 1);
+      if (before !== undefined) assertWholeNumber('before', before, 1);
+      assertWholeNumber('limit', limit, 1);
       // A `|` would end the field.
       const wanted = words.replaceAll(/[|\r\n]/g, ' ');
       const fetchPage = (below: string) =>
@@ -285,7 +285,7 @@ export function roomMethods({ runCommand, escapeField }: CommandSender): RoomCli
     },
     async markUnread(message, options = {}) {
       assertMessageRef(message);
-      await runCommand(`unread|${idOf(message)}`, options);
+      await runCommand(`unread|${messageIdOf(message)}`, options);
     },
     async star(conversation, options = {}) {
       assertConversation(conversation);
@@ -312,7 +312,7 @@ async function linesBefore(
     const count = Math.min(remaining, PAGE_SIZE);
     const where = from === undefined ? `${count}` : `before|${from}|${count}`;
     const reply = await runCommand(`history|${conversation}|${where}`, options);
-    const page = linesOf(reply);
+    const page = conversationLinesOf(reply);
     pages.unshift(page);
     remaining -= page.length;
     from = page[0]?.id;
@@ -333,7 +333,7 @@ async function linesAfter(
   for (;;) {
     const count = Math.min(limit - lines.length, PAGE_SIZE);
     const reply = await runCommand(`history|${conversation}|after|${from}|${count}`, options);
-    const page = linesOf(reply);
+    const page = conversationLinesOf(reply);
     const wanted = page.filter(({ id }) => id < before);
     lines.push(...wanted);
     from = page.at(-1)?.id;

@@ -6,7 +6,7 @@
 
 import { LineSplitter } from '../base/line-splitter.ts';
 import { decodeDeviceText } from '../chat/text/visible-text.ts';
-import { fileIn } from '../chat/text/file-address.ts';
+import { parseFileText } from '../chat/text/file-address.ts';
 import { parseClearingText } from '../chat/text/room-events.ts';
 import type { SentFile } from './messages.ts';
 
@@ -170,11 +170,11 @@ function parsePositive(digits: string): number | undefined {
 }
 
 function withFile<Message extends PushedMessage>(message: Message): Message {
-  const found = fileIn(message.text);
+  const found = parseFileText(message.text);
   return found === null ? message : { ...message, file: { ...found.file, caption: found.caption } };
 }
 
-export type SplitAnswer =
+export type DecodeResult =
   | { readonly kind: 'lines'; readonly lines: readonly string[] }
   /** The current line exceeds the limit, so nothing after it can be trusted. */
   | { readonly kind: 'too-long' };
@@ -189,7 +189,7 @@ export class LineDecoder {
   }
 
   /** The lines that these bytes complete, without their endings. The caller may reuse the buffer. */
-  push(bytes: Uint8Array): SplitAnswer {
+  push(bytes: Uint8Array): DecodeResult {
     this.#splitter.push(bytes);
     const lines: string[] = [];
     for (let line = this.#splitter.next(); line !== null; line = this.#splitter.next()) {

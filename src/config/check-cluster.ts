@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { formatAddress, isWildcardHost, parseAddress, type Address } from './address.ts';
 import { ClusterFileSchema, type ClusterFile } from './cluster-schema.ts';
 import { formatKeyPath, valueAt, type KeyPath } from './config-error.ts';
-import { echo } from '../chat/text/visible-text.ts';
+import { quoteInput } from '../chat/text/visible-text.ts';
 
 /** `what` is the error message without the key. */
 interface Contradiction {
@@ -190,7 +190,7 @@ function explainUnknownKey(path: KeyPath, key: string): Explanation {
   const suggestion = near ?? elsewhere?.join('.');
   const hint =
     suggestion === undefined ? `valid keys here: ${known.join(', ')}.` : `did you mean "${suggestion}"?`;
-  return { key: formatKeyPath([...path, echo(key)]), what: `is not a known key; ${hint}` };
+  return { key: formatKeyPath([...path, quoteInput(key)]), what: `is not a known key; ${hint}` };
 }
 
 /** The keys that the schema knows at a path. */

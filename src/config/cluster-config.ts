@@ -10,7 +10,7 @@ export interface ClusterConfig {
   /** Absolute path. */
   readonly dataDir: string;
   /** The source of `dataDir`: the configuration, the option `--data`, or the working directory. */
-  readonly dataDirBy: 'file' | 'option' | 'folder';
+  readonly dataDirSource: 'file' | 'option' | 'folder';
   /** Notices for the operator about how the file was interpreted, one sentence each. */
   readonly notices?: readonly string[];
   readonly nodes: readonly NodeConfig[];

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import {
   LimitsSchema,
-  StrangersSchema,
+  AbuseLimitsSchema,
   TimingsSchema,
   addressText,
   oneOf,
@@ -140,7 +140,7 @@ export const ClusterFileSchema = z
     timings: TimingsSchema.prefault({}),
     limits: LimitsSchema.prefault({}),
     // The abuse limits.
-    strangers: StrangersSchema.prefault({}),
+    strangers: AbuseLimitsSchema.prefault({}),
     log: LogSchema.prefault({}),
     storage: StorageSchema.prefault({}),
     secretFile: SecretFileSchema,

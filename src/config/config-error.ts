@@ -5,8 +5,8 @@
 
 import { readFileSync } from 'node:fs';
 import { parse, printParseErrorCode, visit, type ParseError } from 'jsonc-parser';
-import { echo, visibleText } from '../chat/text/visible-text.ts';
-import { encodingOf } from '../base/json-encoding.ts';
+import { quoteInput, visibleText } from '../chat/text/visible-text.ts';
+import { detectJsonEncoding } from '../base/json-encoding.ts';
 
 /**
  * The configuration is unusable. The message is one sentence that names the file and, if there is one, the key. Control characters from the file are
@@ -65,7 +65,7 @@ export function valueAt(root: unknown, path: KeyPath): unknown {
 }
 
 /** The character that replaces invalid UTF-8. */
-export const UNREADABLE = '\uFFFD';
+export const REPLACEMENT_CHARACTER = '\uFFFD';
 
 /**
  * Reads a file that a person may have saved with any editor or shell.
@@ -88,7 +88,7 @@ export function readText(file: string): string {
 
 /** Decodes UTF-8 or UTF-16 (which PowerShell's `>` writes), and removes a byte order mark. */
 export function decodeText(bytes: Uint8Array): string {
-  return new TextDecoder(encodingOf(bytes)).decode(bytes);
+  return new TextDecoder(detectJsonEncoding(bytes)).decode(bytes);
 }
 
 /** The messages for the parser's error codes. */
@@ -138,7 +138,7 @@ function rejectRepeatedKeys(text: string, file: string): void {
       linesOfKeys.at(-1)?.set(name, line);
       if (first === undefined) return;
       const lines = first === line ? `line ${line + 1}` : `lines ${first + 1} and ${line + 1}`;
-      const key = formatKeyPath([...path(), echo(name)]);
+      const key = formatKeyPath([...path(), quoteInput(name)]);
       throw new RepeatedKeyError({ file, key, what: `appears twice (${lines}). Merge the two into one.` });
     },
   });
@@ -173,6 +173,6 @@ function explain(problem: ParseError | null, text: string): string {
 function explainSymbol(symbol: string): string {
   const blank = /^\s/.test(symbol) ? symbol.codePointAt(0) : undefined;
   return blank === undefined
-    ? `${echo(symbol)} is not valid here; keys and strings need double quotes (")`
+    ? `${quoteInput(symbol)} is not valid here; keys and strings need double quotes (")`
     : `this is the character U+${blank.toString(16).toUpperCase().padStart(4, '0')}, not a plain space; retype it`;
 }

@@ -5,7 +5,7 @@ import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'nod
 import { fileURLToPath } from 'node:url';
 import { homedir } from 'node:os';
 import { IDENTITY_FILE } from '../disk/disk.ts';
-import { UNREADABLE } from './config-error.ts';
+import { REPLACEMENT_CHARACTER } from './config-error.ts';
 
 /** The folder of Conclave's `package.json`. It is searched for, because this code may run from source or from a bundle. */
 export const PROGRAM_FOLDER = findPackageRoot(dirname(fileURLToPath(import.meta.url)));
@@ -65,7 +65,7 @@ export function findDataFolder(configuredPath: string, baseFolder: string): Data
       kind: 'unclear',
       why: `${word} is not expanded; only a leading ~ or $HOME is. Write the full path`,
     };
-  if (configuredPath.includes(UNREADABLE) && !existsSync(literal))
+  if (configuredPath.includes(REPLACEMENT_CHARACTER) && !existsSync(literal))
     return {
       kind: 'unclear',
       why: 'the file is not saved as UTF-8, so this path cannot be read; save it as UTF-8',

@@ -69,9 +69,9 @@ export function lastValidConfig(fault: ConfigError, search: SearchOptions = {}):
     newestSaved(fault.file, dataDirs, search.node) ??
     (fault instanceof RepeatedKeyError ? withLastOfRepeated(text, fault.file, search) : null);
   if (config === null) return null;
-  const dataDirBy = search.dataDir === undefined ? 'file' : 'option';
+  const dataDirSource = search.dataDir === undefined ? 'file' : 'option';
   // A node that joined has its own `joined.json`, and needs the broken file only to find its folder. It gets no `fault`.
-  return { ...config, dataDirBy, ...(config.file === fault.file && { fault: fault.message }) };
+  return { ...config, dataDirSource, ...(config.file === fault.file && { fault: fault.message }) };
 }
 
 /** The settings that a node saved in the data folder of this valid configuration. */

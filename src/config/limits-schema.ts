@@ -303,7 +303,7 @@ const proxies = z.array(
  * The abuse limits, for clients that connect from another machine. Their key in the configuration file is
  * `strangers`.
  */
-export const StrangersSchema = z
+export const AbuseLimitsSchema = z
   .strictObject({
     trustedProxies: proxies
       .default([])

@@ -24,7 +24,7 @@ import { ConfigError, decodeText, formatKeyPath, parseJson, readText } from './c
 import { findDataFolder, programFile } from './folders.ts';
 import { JOINED_FILE } from '../disk/disk.ts';
 import { makeFolder, replaceFile } from '../disk/durable-files.ts';
-import { LimitsSchema, StrangersSchema, TimingsSchema } from './limits-schema.ts';
+import { LimitsSchema, AbuseLimitsSchema, TimingsSchema } from './limits-schema.ts';
 
 const FILE_NAME = 'cluster.config.json';
 /** The configuration that ships with Conclave. */
@@ -73,7 +73,7 @@ function resolved(data: ClusterFile, file: string): ClusterConfig {
   return {
     file,
     dataDir: folder.path,
-    dataDirBy: 'file',
+    dataDirSource: 'file',
     notices: folder.notice === null ? [] : [folder.notice],
     nodes: data.nodes.map((node, index) => resolveNode(node, `nodes[${index}]`, file)),
     openAccounts: data.openAccounts,
@@ -138,7 +138,7 @@ export const SettingsSchema = z.object({
   openAccounts: OpenAccountsSchema,
   timings: TimingsSchema.prefault({}),
   limits: LimitsSchema.prefault({}),
-  strangers: StrangersSchema.prefault({}),
+  strangers: AbuseLimitsSchema.prefault({}),
   log: LogSchema.prefault({}),
   storage: StorageSchema.prefault({}),
 });
@@ -187,7 +187,17 @@ export function saveJoined({ dataDir, self, nodes, settings, keys = {} }: JoinDe
   makeFolder(dirname(file));
   const text = `${JSON.stringify({ about: JOINED_FILE_NOTE, nodes: written, ...ownFiles, ...settings }, null, 2)}\n`;
   replaceFile(file, text);
-  return { file, dataDir, dataDirBy: 'file', nodes, ...settings, secretFile, tls, origin: 'joined', text };
+  return {
+    file,
+    dataDir,
+    dataDirSource: 'file',
+    nodes,
+    ...settings,
+    secretFile,
+    tls,
+    origin: 'joined',
+    text,
+  };
 }
 
 /** Whether the node has joined a cluster, even if it now starts from a configuration file. Such a node never creates a cluster. */
@@ -215,7 +225,16 @@ export function resolveJoined(text: string, file: string, dataDir: string): Clus
   const { about: _, nodes, secretFile, tls, ...settings } = checked.data;
   const resolved = nodes.map((entry, index) => resolveNode(entry, `nodes[${index}]`, file));
   const keys = keyFiles({ secretFile, tls }, file);
-  return { file, dataDir, dataDirBy: 'file', nodes: resolved, ...settings, ...keys, origin: 'joined', text };
+  return {
+    file,
+    dataDir,
+    dataDirSource: 'file',
+    nodes: resolved,
+    ...settings,
+    ...keys,
+    origin: 'joined',
+    text,
+  };
 }
 
 /**
@@ -223,13 +242,13 @@ export function resolveJoined(text: string, file: string, dataDir: string): Clus
  * @throws {ConfigError}
  */
 export function reloadConfig(
-  { file, origin, dataDir, dataDirBy }: ClusterConfig,
+  { file, origin, dataDir, dataDirSource }: ClusterConfig,
   bytes: Uint8Array,
 ): ClusterConfig {
   const text = decodeText(bytes);
-  if (origin === 'joined') return { ...resolveJoined(text, file, dataDir), dataDirBy };
+  if (origin === 'joined') return { ...resolveJoined(text, file, dataDir), dataDirSource };
   const config = resolveConfig(text, file);
-  return dataDirBy === 'file' ? config : { ...config, dataDir, dataDirBy };
+  return dataDirSource === 'file' ? config : { ...config, dataDir, dataDirSource };
 }
 
 /** The settings that another node may copy from this configuration. */

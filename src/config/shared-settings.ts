@@ -11,7 +11,7 @@ import { MAX_SHARED_CHARACTERS } from '../chat/state/settings-and-hooks.ts';
 import { longestFrame, nearestKey } from './check-cluster.ts';
 import type { ClusterConfig } from './cluster-config.ts';
 import { ClusterFileSchema, NODE_ID_PATTERN, NodeSchema, OpenAccountsSchema } from './cluster-schema.ts';
-import { LimitsSchema, StrangersSchema } from './limits-schema.ts';
+import { LimitsSchema, AbuseLimitsSchema } from './limits-schema.ts';
 
 /** Values by their key in the file, such as `strangers.httpProxies`. A missing setting has its default. */
 export type SharedValues = Readonly<Record<string, unknown>>;
@@ -36,18 +36,18 @@ const SCHEMAS: ReadonlyMap<string, z.ZodType> = new Map<string, z.ZodType>([
   ['openAccounts', OpenAccountsSchema],
   // Only the chat's rules read this setting, so it has no key in the file.
   ['invitationsPerUser', z.number().int().min(0).max(100).default(0)],
-  ...inGroup<z.ZodType>('strangers', StrangersSchema.shape),
+  ...inGroup<z.ZodType>('strangers', AbuseLimitsSchema.shape),
   ...inGroup<z.ZodType>('limits', ClientLimitsSchema.shape),
 ]);
 
 /** Returns the node ID in a setting name such as `n1.publicUrl`; null for any other name. */
-export function nodeIn(name: string): string | null {
+export function nodeInSettingName(name: string): string | null {
   const node = name.slice(0, -`.${PUBLIC_URL}`.length);
   return name === `${node}.${PUBLIC_URL}` && NODE_ID_PATTERN.test(node) ? node : null;
 }
 
 const schemaOf = (name: string): z.ZodType | undefined =>
-  SCHEMAS.get(nodeIn(name) === null ? name : PUBLIC_URL);
+  SCHEMAS.get(nodeInSettingName(name) === null ? name : PUBLIC_URL);
 
 export const isShared = (name: string): boolean => schemaOf(name) !== undefined;
 
@@ -94,7 +94,7 @@ export function withShared(config: ClusterConfig, shared: SharedValues | null): 
     shared,
     limits,
     openAccounts: OpenAccountsSchema.parse(all['openAccounts']),
-    strangers: StrangersSchema.parse(groupOf('strangers', StrangersSchema)),
+    strangers: AbuseLimitsSchema.parse(groupOf('strangers', AbuseLimitsSchema)),
     nodes: config.nodes.map((configured) => {
       const { publicUrl: _, ...node } = configured;
       const publicUrl = publicUrlIn(shared, node.id);
@@ -124,22 +124,22 @@ function allSharedValues({
 const isDefault = (name: string, value: unknown): boolean => valueText(value) === valueText(defaultOf(name));
 
 /** The shared settings for which a file has a non-default value. */
-export const sharedIn = (config: ClusterConfig): SharedValues =>
+export const nonDefaultSharedValues = (config: ClusterConfig): SharedValues =>
   Object.fromEntries(allSharedValues(config).filter(([name, value]) => !isDefault(name, value)));
 
 /** The changes that make a file's settings win over those of a backup. Null resets a setting. A file with any URL replaces all of them. */
 export function overridesOf(config: ClusterConfig, stored: SharedValues): SharedValues {
-  const inFile = sharedIn(config);
-  const isUrl = (name: string): boolean => name === PUBLIC_URL || nodeIn(name) !== null;
+  const inFile = nonDefaultSharedValues(config);
+  const isUrl = (name: string): boolean => name === PUBLIC_URL || nodeInSettingName(name) !== null;
   const replacedUrls = Object.keys(inFile).some(isUrl) ? Object.keys(stored).filter(isUrl) : [];
   // A default that the file spells out also overrides the backup.
-  const namedInFile = ignoredIn(config, stored).map(({ name }) => name);
+  const namedInFile = ignoredSettings(config, stored).map(({ name }) => name);
   const resets = Object.fromEntries([...replacedUrls, ...namedInFile].map((name) => [name, null]));
   return { ...resets, ...inFile };
 }
 
 /** Returns the settings whose value `overrides` changes, with both values formatted by `valueText`. */
-export const replacedBy = (
+export const changedByOverrides = (
   overrides: SharedValues,
   stored: SharedValues,
 ): readonly Readonly<Record<'name' | 'before' | 'after', string>>[] =>
@@ -160,13 +160,13 @@ export interface IgnoredSetting {
  * Returns the settings in a file that have no effect, because the cluster stores them. `joined.json` lists every default, so only its non-default
  * values count. Pure.
  */
-export function ignoredIn(config: ClusterConfig, shared: SharedValues): readonly IgnoredSetting[] {
+export function ignoredSettings(config: ClusterConfig, shared: SharedValues): readonly IgnoredSetting[] {
   const fileJson: unknown = config.origin === 'file' ? parse(config.text ?? '{}') : {};
   const isWritten = (name: string): boolean =>
     name.split('.').reduce((group, key) => Object(group)[key], fileJson) !== undefined;
   const all = withDefaults(shared);
   const valueInForce = (name: string): unknown => {
-    const node = nodeIn(name);
+    const node = nodeInSettingName(name);
     if (node !== null) return publicUrlIn(shared, node);
     // The nodes may have different URLs, although the file gives them all the same one.
     if (name === PUBLIC_URL) return [...new Set(config.nodes.map(({ id }) => publicUrlIn(shared, id)))];
@@ -202,7 +202,7 @@ export function reportWithShared(settings: object, fileConfig: ClusterConfig, sh
       group,
       Object.fromEntries(Object.entries(values).filter(([key]) => !isShared(`${group}.${key}`))),
     ]);
-  return { ...Object.fromEntries(own), shared, ignored: ignoredIn(fileConfig, shared) };
+  return { ...Object.fromEntries(own), shared, ignored: ignoredSettings(fileConfig, shared) };
 }
 
 /** Validates a setting's value, and returns an error message or null. A value of null resets the setting. */

@@ -5,7 +5,7 @@ import type { Gap } from './earlier-import.ts';
 import { NOTHING_LOST, lostRightsReport, type LostRights } from './lost-rights.ts';
 import type { NewMembers } from './new-members.ts';
 import type { Plan } from './plan.ts';
-import { counted, dayOf, section, truncatedList, type Commands } from './report.ts';
+import { countWithNoun, dayOf, section, truncatedList, type CommandFormatter } from './report.ts';
 
 /*
  * The sections of the report of `conclave import` that compare an export (`Archive`) with the cluster: who
@@ -29,7 +29,7 @@ export function accessReport(
   archive: Archive,
   plan: Plan,
   differences: Differences | null,
-  commands: Commands,
+  commands: CommandFormatter,
 ): readonly string[] {
   return [
     ...section('access', [
@@ -50,9 +50,9 @@ const indented = (command: string): string => `  ${command}`;
 
 function peopleWithoutAccount({ people }: Archive, plan: Plan): readonly string[] {
   const planned = new Set(plan.people.map(({ source }) => source.id));
-  const listPeople = (category: ArchivePerson['standing'], title: string): readonly string[] => {
+  const listPeople = (category: ArchivePerson['category'], title: string): readonly string[] => {
     const names = people
-      .filter((it) => it.standing === category && !planned.has(it.id))
+      .filter((it) => it.category === category && !planned.has(it.id))
       .map(({ name }) => name);
     // The operator chooses among them, so the list is complete.
     return names.length === 0 ? [] : [`${title}: ${visibleText(names.join(', '))}`];
@@ -102,7 +102,7 @@ function roomAccess(plan: Plan): readonly string[] {
   ];
 }
 
-function sharedMail({ people }: Plan, { cluster }: Commands): readonly string[] {
+function sharedMail({ people }: Plan, { cluster }: CommandFormatter): readonly string[] {
   const shared = people.filter(({ status, hasSharedMail }) => status !== 'known' && hasSharedMail === true);
   if (shared.length === 0) return [];
   const names = shared.map(({ name, source }) => `${name} (${visibleText(source.mail)})`);
@@ -126,7 +126,7 @@ function memberLines(newMembers: readonly NewMembers[], { format }: Archive): re
  * Why an account should not exist, by the person's category in the export. A regular member (`here`) is never
  * reported.
  */
-const STALE_ACCOUNT_TEXT: Readonly<Record<StaleAccount['standing'], string>> = {
+const STALE_ACCOUNT_TEXT: Readonly<Record<StaleAccount['category'], string>> = {
   left: 'is deactivated in the export, but can log in here',
   guest: 'is a guest in the export, but can join every open room here',
   external: 'is from outside the workspace, but can join every open room here',
@@ -139,7 +139,7 @@ const STALE_ACCOUNT_TEXT: Readonly<Record<StaleAccount['standing'], string>> = {
 function accessFixes(
   { format }: Archive,
   { review, joined }: Differences,
-  commands: Commands,
+  commands: CommandFormatter,
 ): readonly string[] {
   const { vanished, accounts, owners, isIncomplete } = review;
   // Rooms whose only difference is members who were invited or joined in the cluster. That may be intended, so they get a separate command.
@@ -153,16 +153,16 @@ function accessFixes(
   );
   const exposures = review.exposures.filter((it) => !withExtraMembers.includes(it));
   const restrict = (rooms: readonly Exposure[]): string =>
-    indented(commands.again(`--restrict=${rooms.map(({ room }) => room.name.slice(1)).join(',')}`));
+    indented(commands.importAgain(`--restrict=${rooms.map(({ room }) => room.name.slice(1)).join(',')}`));
   return [
     ...(isIncomplete
       ? ['Access was not checked. Upgrade all nodes to this version, then run this command again.']
       : []),
-    ...accounts.flatMap(({ name, standing }) => [
-      `${name} ${STALE_ACCOUNT_TEXT[standing]}:`,
+    ...accounts.flatMap(({ name, category }) => [
+      `${name} ${STALE_ACCOUNT_TEXT[category]}:`,
       indented(commands.cluster('people ban', name)),
     ]),
-    ...(accounts.some(({ standing }) => standing === 'guest' || standing === 'external')
+    ...(accounts.some(({ category }) => category === 'guest' || category === 'external')
       ? ['To keep such an account instead, add --guests NAME.']
       : []),
     ...exposures.flatMap((it) => describeExposure(it, format, joined.get(it.room.origin) ?? [])),
@@ -223,13 +223,13 @@ function gapLines(gaps: readonly Gap[], adjective: string): readonly string[] {
     const count = selected.reduce((sum, gap) => sum + gap.count, 0);
     const first = dayOf(selected.reduce((ms, gap) => Math.min(ms, gap.firstMs), Infinity));
     const last = dayOf(selected.reduce((ms, gap) => Math.max(ms, gap.lastMs), 0));
-    return `${where}: ${counted(count, `${adjective} message`)} (${first === last ? first : `${first} to ${last}`})`;
+    return `${where}: ${countWithNoun(count, `${adjective} message`)} (${first === last ? first : `${first} to ${last}`})`;
   };
   const isNamed = ({ room }: Gap): boolean => room !== '' && !room.includes('~');
   const others = gaps.filter((gap) => !isNamed(gap));
   return [
     ...gaps.filter(isNamed).map((gap) => line(gap.room, [gap])),
-    ...(others.length > 0 ? [line(counted(others.length, 'private conversation'), others)] : []),
+    ...(others.length > 0 ? [line(countWithNoun(others.length, 'private conversation'), others)] : []),
   ];
 }
 
@@ -243,7 +243,7 @@ function lateMessageLines(gaps: readonly Gap[]): readonly string[] {
       ];
 }
 
-function skippedMessageLines(gaps: readonly Gap[], { again }: Commands): readonly string[] {
+function skippedMessageLines(gaps: readonly Gap[], { importAgain }: CommandFormatter): readonly string[] {
   const group = (
     selected: readonly Gap[],
     adjective: string,
@@ -256,8 +256,8 @@ function skippedMessageLines(gaps: readonly Gap[], { again }: Commands): readonl
       'older',
       'Messages can only be added at the end of a room.',
       'If this export has the entire history and fits the limits, remove the earlier import and start again:',
-      indented(again('--undo --yes')),
-      indented(again('--yes')),
+      indented(importAgain('--undo --yes')),
+      indented(importAgain('--yes')),
     ),
     ...group(
       older.filter(({ isRemovable }) => !isRemovable),
@@ -273,7 +273,7 @@ function skippedMessageLines(gaps: readonly Gap[], { again }: Commands): readonl
       gaps.filter(({ reason }) => reason === 'exposed'),
       'newer',
       'People without access in the export could read them. Fix access first, then import again:',
-      indented(again('--yes')),
+      indented(importAgain('--yes')),
     ),
   ];
 }

@@ -27,7 +27,7 @@ export interface Exposure {
 export interface StaleAccount {
   readonly name: string;
   /** `missing`: the export does not list them. */
-  readonly standing: ArchivePerson['standing'] | 'missing';
+  readonly category: ArchivePerson['category'] | 'missing';
 }
 
 export interface AccessReview {
@@ -52,7 +52,7 @@ const listsMembers = ({ kind, members }: ArchiveRoom): boolean => kind === 'open
 
 /** Finds the imported rooms and accounts that have more access in the cluster than in the export. `facts` is the cluster's current state. */
 export function reviewAccess(
-  archive: Pick<Archive, 'origin' | 'storedIds' | 'people' | 'rooms'>,
+  archive: Pick<Archive, 'origin' | 'replacementIds' | 'people' | 'rooms'>,
   plan: Plan,
   facts: Pick<ImportFacts, 'people' | 'rooms'>,
 ): AccessReview {
@@ -77,7 +77,7 @@ export function reviewAccess(
     const memberIds = new Set(source.members);
     const personHasAccess = (person: ArchivePerson | undefined): boolean =>
       person !== undefined &&
-      person.standing !== 'left' &&
+      person.category !== 'left' &&
       (memberIds.has(person.id) || (source.kind === 'open' && source.team?.members?.has(person.id) === true));
     const accountHasAccess = (account: number): boolean =>
       personHasAccess(peopleByOrigin.get(accounts.get(account)?.origin ?? ''));
@@ -110,7 +110,7 @@ export function reviewAccess(
       if (!isFromThisExport(account) || account.isBanned === true || peopleByOrigin.size === 0) return [];
       const person = peopleByOrigin.get(account.origin);
       if (person !== undefined && plan.admitted.has(person.id)) return [];
-      return [{ name: account.name, standing: person?.standing ?? 'missing' }];
+      return [{ name: account.name, category: person?.category ?? 'missing' }];
     }),
     vanished: rooms
       .filter(({ access, plannedRoom }) => plannedRoom === undefined && access.entry === 'open')

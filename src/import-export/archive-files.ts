@@ -39,16 +39,18 @@ export async function openFiles(path: string): Promise<ArchiveFiles> {
   if (stats.isDirectory()) return folderFiles(path);
   if (/\.(?:z\d\d|zip\.\d{3}|\d{3})$/i.test(path)) throw splitZipError(path);
   if (/\.(?:jsonl?|txt)$/i.test(path)) return singleFile(path, stats.size);
-  if (/\.(?:sqlite|db)$/i.test(path)) throw slackdumpArchive(path);
+  if (/\.(?:sqlite|db)$/i.test(path)) throw slackdumpFormatError(path);
   if (/\.(?:tar|t?gz|bz2|xz|zst|7z|rar)$/i.test(path))
-    throw new ArchiveError(`${path} is not a zip file. Unpack it, and import the folder. ${CONVERT_OTHERS}`);
+    throw new ArchiveError(
+      `${path} is not a zip file. Unpack it, and import the folder. ${OTHER_CHATS_ADVICE}`,
+    );
   return zipFiles(path);
 }
 
-export const CONVERT_OTHERS =
+export const OTHER_CHATS_ADVICE =
   "Exports of Zulip, Rocket.Chat and other chats must be converted to Mattermost's bulk format first.";
 
-export const slackdumpArchive = (path: string): ArchiveError =>
+export const slackdumpFormatError = (path: string): ArchiveError =>
   new ArchiveError(
     `${path} is in one of slackdump's own formats. Convert it with "slackdump convert -f export -o slack.zip", followed by its path, and import slack.zip.`,
   );

@@ -23,7 +23,7 @@ export interface ArchivePerson {
    * `here` is an active, regular member, who gets an account. A `guest` or `external` person gets one only if
    * the operator names them. A person who has `left` is deactivated.
    */
-  readonly standing: 'here' | 'guest' | 'external' | 'left' | 'bot';
+  readonly category: 'here' | 'guest' | 'external' | 'left' | 'bot';
 }
 
 /** A Mattermost team, or a workspace of Slack's Enterprise Grid. */
@@ -112,7 +112,7 @@ export interface LineSink {
 }
 
 /** Maps the export's IDs of people and rooms to their names in the cluster, for rewriting mentions. */
-export interface Names {
+export interface NameLookup {
   person(id: string): string | undefined;
   room(id: string): string | undefined;
 }
@@ -125,7 +125,7 @@ export interface Archive {
   /** Whether an earlier import of the same workspace can have used this origin. */
   couldHaveOrigin(origin: string): boolean;
   /** Replacement IDs for people whose own ID belonged to another person in an earlier import. */
-  readonly storedIds?: ReadonlyMap<string, string>;
+  readonly replacementIds?: ReadonlyMap<string, string>;
   readonly people: readonly ArchivePerson[];
   /** The names of people who appear only in messages, by ID. They get no account. */
   readonly unlistedNames?: ReadonlyMap<string, string>;
@@ -133,7 +133,7 @@ export interface Archive {
   /** The malformed and unsupported content found so far. */
   readonly notes: ArchiveNotes;
   /** Reads all lines, a day or a file at a time. */
-  readLines(into: LineSink, names: Names): Promise<void>;
+  readLines(into: LineSink, names: NameLookup): Promise<void>;
   /** Opens an attachment that is stored inside the export. */
   openFile(file: ArchiveFile): Promise<NodeJS.ReadableStream>;
   close(): Promise<void>;
@@ -226,7 +226,7 @@ export const textOf = (value: unknown): string => (typeof value === 'string' ? v
 
 /** Names are truncated, because they are repeated in each of their owner's lines and in every mention. */
 const MAX_NAME_LENGTH = 100;
-export const nameOf = (value: unknown): string => textOf(value).slice(0, MAX_NAME_LENGTH);
+export const truncatedName = (value: unknown): string => textOf(value).slice(0, MAX_NAME_LENGTH);
 
 export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 

@@ -55,16 +55,16 @@ export function withReusedNames(
   if (archive.format === 'Slack') return archive;
   const accountsByOrigin = new Map(facts.people.map((person) => [person.origin, person]));
   const confirmedNames = new Set(samePersonNames.map((name) => name.toLowerCase()));
-  const storedIds = new Map<string, string>();
+  const replacementIds = new Map<string, string>();
   for (const { id, mail } of archive.people) {
     const { name = '', mail: earlierMail = '' } = accountsByOrigin.get(originOf(archive, { id })) ?? {};
     const hasOtherMail = mail !== '' && earlierMail !== '' && mailKey(mail) !== mailKey(earlierMail);
     const isOtherPerson = hasOtherMail && !confirmedNames.has(name.toLowerCase());
     const replacementId = `${id}@${createHash('sha256').update(mailKey(mail)).digest('hex').slice(0, 12)}`;
     const wasReplacedBefore = accountsByOrigin.has(originOf(archive, { id: replacementId }));
-    if (isOtherPerson || wasReplacedBefore) storedIds.set(id, replacementId);
+    if (isOtherPerson || wasReplacedBefore) replacementIds.set(id, replacementId);
   }
-  return { ...archive, storedIds };
+  return { ...archive, replacementIds };
 }
 
 /** How far imported times can run ahead of the export's, because messages of the same millisecond get consecutive times. */

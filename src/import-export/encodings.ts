@@ -1,4 +1,4 @@
-import { encodingOf } from '../base/json-encoding.ts';
+import { detectJsonEncoding } from '../base/json-encoding.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import { ArchiveError } from './archive.ts';
 
@@ -15,7 +15,7 @@ export async function* utf8Chunks(chunks: AsyncIterable<Buffer>, name: string): 
       const utf32 = UTF_32.exec(chunk.toString('hex', 0, 4));
       const encoding = utf32?.groups?.['little'] === undefined ? 'UTF-32BE' : 'UTF-32LE';
       if (utf32 !== null) throw new ArchiveError(`${visibleText(name)} is UTF-32. ${iconvAdvice(encoding)}`);
-      decoder = new TextDecoder(encodingOf(chunk));
+      decoder = new TextDecoder(detectJsonEncoding(chunk));
     }
     yield decoder.encoding === 'utf-8' ? chunk : Buffer.from(decoder.decode(chunk, { stream: true }));
   }

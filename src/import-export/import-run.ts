@@ -37,7 +37,7 @@ export type BatchResult =
 /** The cluster that an export is imported into. Every operation is safe to repeat. */
 export interface ImportTarget {
   /** Reads the cluster's current accounts, rooms and limits. */
-  facts(): Promise<ImportFacts>;
+  readFacts(): Promise<ImportFacts>;
   /** Creates accounts, and records which person of the export each belongs to. */
   createAccounts(
     people: readonly PlannedPerson[],
@@ -154,7 +154,7 @@ export class ImportRun {
       await this.#target.createAccounts(newcomers, this.#archive.origin, (people) =>
         this.#onProgress({ people }),
       );
-    const facts = await this.#target.facts();
+    const facts = await this.#target.readFacts();
     this.#supportsUpdates = facts.takesUpdates === true;
     const byOrigin = new Map(facts.people.map(({ origin, account }) => [origin, account]));
     for (const person of this.#archive.people) {
@@ -199,7 +199,7 @@ export class ImportRun {
       ),
       desertedRooms: this.#rooms.filter(({ state }) => state === 'deserted').length,
       missingFiles: this.#missingFiles,
-      unaddedMembers: unaddedMembers(this.#rooms, await this.#target.facts()),
+      unaddedMembers: unaddedMembers(this.#rooms, await this.#target.readFacts()),
     };
   }
 
@@ -370,7 +370,7 @@ export class ImportRun {
         progress.needsSetup = true;
         return this.#send(progress, { ...batch, beginning: progress.beginning });
       case 'full':
-        throw new FullError();
+        throw new HistoryFullError();
       default:
         return response satisfies never;
     }
@@ -472,7 +472,7 @@ export async function addMembers(
 }
 
 /** The cluster has no space for more history. */
-export class FullError extends Error {
+export class HistoryFullError extends Error {
   override readonly name = 'FullError';
 }
 
@@ -491,10 +491,14 @@ function renamedRoomSpec({ beginning, planned }: RoomProgress, plan: Plan): Conv
 
 /** How many of the oldest lines do not fit beside the cluster's history from other sources. */
 const excessLines = (lines: number, origin: string, facts: ImportFacts): number =>
-  Math.max(0, lines - Math.floor(facts.limits.storedMessages * HISTORY_SHARE - otherLines(origin, facts)));
+  Math.max(
+    0,
+    lines -
+      Math.floor(facts.limits.storedMessages * HISTORY_SHARE - countLinesFromOtherSources(origin, facts)),
+  );
 
 /** The number of lines in the cluster's history that did not come from this origin. */
-export function otherLines(origin: string, { history, rooms }: ImportFacts): number {
+export function countLinesFromOtherSources(origin: string, { history, rooms }: ImportFacts): number {
   const importedRooms = rooms.filter((room) => room.origin.startsWith(`${origin} `));
   return Math.max(0, history - importedRooms.reduce((sum, room) => sum + room.lines, 0));
 }

@@ -6,7 +6,7 @@ import type { Archive } from './archive.ts';
 import { endsBeforeEarlierImport, type ReadClusterLines } from './earlier-import.ts';
 import { endsWithImport } from './imported-times.ts';
 import { originOf, type Plan, type PlannedRoom } from './plan.ts';
-import { counted, truncatedList } from './report.ts';
+import { countWithNoun, truncatedList } from './report.ts';
 import type { Survey } from './survey.ts';
 
 /*
@@ -36,7 +36,7 @@ export interface LostRights {
   /** The accounts of people who were deactivated. */
   readonly banned: readonly string[];
   /** A sentence that explains why nothing is revoked, although the export grants less. */
-  readonly doubt?: string;
+  readonly skipReason?: string;
 }
 
 export const NOTHING_LOST: LostRights = { rooms: [], banned: [] };
@@ -95,15 +95,18 @@ export async function findLostRights(
     if (closes || archives || members.length > 0) rooms.push({ room, members, closes, archives });
   }
 
-  const banned = review.accounts.filter(({ standing }) => standing === 'left').map(({ name }) => name);
+  const banned = review.accounts.filter(({ category }) => category === 'left').map(({ name }) => name);
   if (rooms.length + banned.length === 0) return NOTHING_LOST;
   if (endsBeforeEarlierImport(archive, survey, facts))
-    return { ...NOTHING_LOST, doubt: 'This export ends before an earlier one, so no access is taken away.' };
+    return {
+      ...NOTHING_LOST,
+      skipReason: 'This export ends before an earlier one, so no access is taken away.',
+    };
   const activeAccounts = facts.people.filter((it) => isFromThisExport(it) && it.isBanned !== true).length;
   if (2 * banned.length > activeAccounts)
     return {
       ...NOTHING_LOST,
-      doubt: 'Most people are deactivated in this export, so no access is taken away.',
+      skipReason: 'Most people are deactivated in this export, so no access is taken away.',
     };
   return { rooms, banned };
 }
@@ -192,7 +195,7 @@ export function afterRevoking(facts: ImportFacts, { rooms, banned }: LostRights)
 
 /** One sentence for each revocation, worded to fit both a dry run and a finished import. */
 export function lostRightsReport(
-  { rooms, banned, doubt }: LostRights,
+  { rooms, banned, skipReason }: LostRights,
   format: Archive['format'],
 ): readonly string[] {
   const list = (title: string, names: readonly string[]): readonly string[] =>
@@ -202,8 +205,11 @@ export function lostRightsReport(
   const closed = roomNames((it) => it.closes);
   const archived = roomNames((it) => it.archives);
   return [
-    ...(doubt === undefined ? [] : [doubt]),
-    ...list(`Ban ${counted(banned.length, 'account')} of people who are deactivated in ${format}`, banned),
+    ...(skipReason === undefined ? [] : [skipReason]),
+    ...list(
+      `Ban ${countWithNoun(banned.length, 'account')} of people who are deactivated in ${format}`,
+      banned,
+    ),
     ...(closed.length === 0 ? [] : [`Close rooms that are private in ${format}: ${truncatedList(closed)}`]),
     ...(archived.length === 0
       ? []

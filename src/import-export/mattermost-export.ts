@@ -5,7 +5,7 @@ import {
   ROOM_DEFAULTS,
   fieldsOf,
   listOf,
-  nameOf,
+  truncatedName,
   textOf,
   textsOf,
   type Archive,
@@ -60,17 +60,17 @@ export async function openMattermost(files: ArchiveFiles, name: string, maxBytes
       `${visibleText(name)} has neither people nor rooms. Mattermost's bulk format has one JSON object a line, such as {"type":"version","version":1}.`,
     );
   const roomIndexes = new Map(rooms.map(({ id }, at) => [id, at]));
-  const { isOurs, team } = directory;
+  const { isConclaveExport, firstTeam } = directory;
   return {
-    format: isOurs ? 'Conclave' : 'Mattermost',
-    origin: `${isOurs ? 'conclave' : 'mattermost'} ${team}`,
+    format: isConclaveExport ? 'Conclave' : 'Mattermost',
+    origin: `${isConclaveExport ? 'conclave' : 'mattermost'} ${firstTeam}`,
     // The export does not identify its server, and any team can come first.
-    couldHaveOrigin: (origin) => !isOurs && origin.startsWith('mattermost '),
+    couldHaveOrigin: (origin) => !isConclaveExport && origin.startsWith('mattermost '),
     people: [...people.values()],
     rooms,
     notes,
     async readLines(into, names) {
-      const reader = new PostReader(files, { people, isOurs, folder }, notes, into, names);
+      const reader = new PostReader(files, { people, isConclaveExport, folder }, notes, into, names);
       await records.each((kind, record, lineNumber) => {
         if (kind !== 'post' && kind !== 'direct_post') return;
         const room = roomIndexes.get(kind === 'post' ? roomKey(record) : directKey(membersIn(record)));
@@ -165,9 +165,9 @@ const emptyRoster = (): Roster => ({ owners: [], admins: [], others: [], ranks: 
 /** Collects people and rooms from records in any order. */
 class DirectoryBuilder {
   /** Whether `conclave export` wrote the file. */
-  isOurs = false;
+  isConclaveExport = false;
   /** The name of the first team. */
-  team = '';
+  firstTeam = '';
   readonly #people = new Map<string, ArchivePerson>();
   readonly #rooms = new Map<string, ArchiveRoom>();
   /** The records of channels, by room ID. */
@@ -181,7 +181,7 @@ class DirectoryBuilder {
   addRecord(kind: string, record: Fields): void {
     switch (kind) {
       case 'version':
-        this.isOurs = fieldsOf(record['info'])['generator'] === GENERATOR;
+        this.isConclaveExport = fieldsOf(record['info'])['generator'] === GENERATOR;
         return;
       case 'scheme': {
         const { permissions } = fieldsOf(record['default_channel_user_role']);
@@ -190,7 +190,7 @@ class DirectoryBuilder {
         return;
       }
       case 'team':
-        this.team ||= textOf(record['name']);
+        this.firstTeam ||= textOf(record['name']);
         // A team that is created in Mattermost's UI has the type O even if it is private.
         this.#getOrAddTeam(record['name']).isOpen =
           record['type'] === OPEN_TYPE && (record['allow_open_invite'] ?? true) === true;
@@ -223,7 +223,7 @@ class DirectoryBuilder {
     return new Map(
       Array.from(this.#people, ([id, person]) => [
         id,
-        person.standing === 'here' && !hasAccess(id) ? { ...person, standing: 'external' } : person,
+        person.category === 'here' && !hasAccess(id) ? { ...person, category: 'external' } : person,
       ]),
     );
   }
@@ -269,16 +269,16 @@ class DirectoryBuilder {
     const channelName = textOf(record['name']);
     if (channelName === '') return;
     // Tools that convert other chats to this format write no team record, because they import into an existing team.
-    this.team ||= textOf(record['team']);
+    this.firstTeam ||= textOf(record['team']);
     const id = `${this.#getOrAddTeam(record['team']).name}/${channelName.toLowerCase()}`;
-    const title = nameOf(record['display_name']);
+    const title = truncatedName(record['display_name']);
     const conclaveProps = fieldsOf(record['conclave']);
     // `conclave export` writes a group conversation as a channel with the property `talk`.
     const isGroup = conclaveProps['talk'] === true;
     const isArchived = Number(record['deleted_at'] ?? record['delete_at'] ?? 0) > 0;
     // The name is part of a URL. Mattermost generates one if the display name has no Latin letters.
-    const usesTitle = title !== '' && (this.isOurs || /^[a-z0-9]{26}$/.test(channelName));
-    const conclaveName = this.isOurs ? nameOf(conclaveProps['name']) : '';
+    const usesTitle = title !== '' && (this.isConclaveExport || /^[a-z0-9]{26}$/.test(channelName));
+    const conclaveName = this.isConclaveExport ? truncatedName(conclaveProps['name']) : '';
     const name = conclaveName || (usesTitle ? title : channelName);
     const channelKind = record['type'] === OPEN_TYPE ? 'open' : 'invited';
     const writers = conclaveProps['writes'] === 'operators' ? 'operators' : 'all';
@@ -301,16 +301,16 @@ class DirectoryBuilder {
     const name = textOf(record['username']);
     if (name === '') return;
     const id = name.toLowerCase();
-    const conclaveProps = this.isOurs ? fieldsOf(record['conclave']) : {};
-    const fullName = `${nameOf(record['first_name'])} ${nameOf(record['last_name'])}`.trim();
+    const conclaveProps = this.isConclaveExport ? fieldsOf(record['conclave']) : {};
+    const fullName = `${truncatedName(record['first_name'])} ${truncatedName(record['last_name'])}`.trim();
     const mail = textOf(record['email']);
     const teams = listOf(record['teams']).map(fieldsOf);
     this.#people.set(id, {
       id,
-      name: nameOf(conclaveProps['name']) || nameOf(name),
-      displayName: nameOf(record['nickname']) || fullName || nameOf(record['display_name']),
+      name: truncatedName(conclaveProps['name']) || truncatedName(name),
+      displayName: truncatedName(record['nickname']) || fullName || truncatedName(record['display_name']),
       mail: mail.endsWith(PLACEHOLDER_DOMAIN) ? '' : mail,
-      standing: kind === 'bot' || conclaveProps['bot'] === true ? 'bot' : categoryOf(record, teams),
+      category: kind === 'bot' || conclaveProps['bot'] === true ? 'bot' : categoryOf(record, teams),
     });
     if (hasRole(record, 'system_admin')) this.#systemAdmins.push(id);
     for (const membership of teams) this.#addMembership(id, membership);
@@ -345,7 +345,7 @@ class DirectoryBuilder {
 }
 
 /** Classifies a user as deactivated (`left`), a guest, external, or a regular member (`here`). */
-function categoryOf(user: Fields, teams: readonly Fields[]): ArchivePerson['standing'] {
+function categoryOf(user: Fields, teams: readonly Fields[]): ArchivePerson['category'] {
   if (Number(user['delete_at'] ?? 0) > 0) return 'left';
   const isTeamGuest = teams.length > 0 && teams.every((team) => hasRole(team, 'team_guest'));
   if (isTeamGuest || hasRole(user, 'system_guest')) return 'guest';

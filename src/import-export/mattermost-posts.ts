@@ -1,4 +1,4 @@
-import { emojiOf } from '../chat/text/letters.ts';
+import { normalizeEmoji } from '../chat/text/letters.ts';
 import { splitProse } from '../chat/text/mentions.ts';
 import { slackText } from '../chat/text/slack-text.ts';
 import {
@@ -17,7 +17,7 @@ import {
   type ArchiveReaction,
   type Fields,
   type LineSink,
-  type Names,
+  type NameLookup,
 } from './archive.ts';
 import type { ArchiveFiles } from './archive-files.ts';
 import { emojiByName } from './emoji-names.ts';
@@ -32,7 +32,7 @@ import { proseTest } from './markdown-prose.ts';
 interface PostSource {
   readonly people: ReadonlyMap<string, ArchivePerson>;
   /** Whether `conclave export` wrote it. */
-  readonly isOurs: boolean;
+  readonly isConclaveExport: boolean;
   /** The folder of the file with the records. */
   readonly folder: string;
 }
@@ -42,7 +42,7 @@ const MENTION_OR_EMOJI =
   /(?<![\w@./])@([a-z0-9._-]{1,64})|(?<![\w~/])~([a-z0-9_-]{1,64})(?![\w~])|:([a-z0-9_+-]{1,100}):/gi;
 
 /** Converts the mentions and emoji codes in a Mattermost text, except in code and URLs. */
-function convertMattermostText(text: string, names: Names, team: string): string {
+function convertMattermostText(text: string, names: NameLookup, team: string): string {
   let isProse: ((index: number) => boolean) | undefined;
   return text.replace(
     MENTION_OR_EMOJI,
@@ -62,7 +62,7 @@ function convertMattermostText(text: string, names: Names, team: string): string
 }
 
 /** Converts a text from `conclave export`. Only mentions of people who get another name are changed. */
-function convertConclaveText(text: string, names: Names): string {
+function convertConclaveText(text: string, names: NameLookup): string {
   const rename = (all: string, person = ''): string => {
     const [name, end] = splitMention(person);
     const newName = name === '' ? undefined : names.person(name.toLowerCase());
@@ -99,9 +99,15 @@ export class PostReader {
   readonly #source: PostSource;
   readonly #notes: ArchiveNotes;
   readonly #sink: LineSink;
-  readonly #names: Names;
+  readonly #names: NameLookup;
 
-  constructor(files: ArchiveFiles, source: PostSource, notes: ArchiveNotes, into: LineSink, names: Names) {
+  constructor(
+    files: ArchiveFiles,
+    source: PostSource,
+    notes: ArchiveNotes,
+    into: LineSink,
+    names: NameLookup,
+  ) {
     this.#files = files;
     this.#source = source;
     this.#notes = notes;
@@ -138,7 +144,7 @@ export class PostReader {
       this.#notes.addMalformed(where, 'has no time');
       return -1;
     }
-    if (atMs < MIN_TIME_MS && !this.#source.isOurs) {
+    if (atMs < MIN_TIME_MS && !this.#source.isConclaveExport) {
       this.#notes.addMalformed(where, 'has a time before 1990: create_at must be in milliseconds');
       return -1;
     }
@@ -154,7 +160,7 @@ export class PostReader {
     const person = this.#source.people.get(user);
     const isAutomated =
       [props['from_webhook'], props['from_bot']].some((it) => it === 'true' || it === true) ||
-      person?.standing === 'bot';
+      person?.category === 'bot';
     const from =
       textOf(this.#conclaveProps(post)['from']) ||
       (isAutomated ? textOf(props['override_username']) || textOf(props['webhook_display_name']) : '') ||
@@ -166,7 +172,7 @@ export class PostReader {
     const texts = [...splitText(this.#textOf(post, props, team))].filter((text) => text.trim() !== '');
     if (texts.length === 0 && files.length === 0) return [];
     // A comment is a reply that appears only in its thread, as all replies do in Mattermost.
-    const isComment = this.#source.isOurs ? this.#conclaveProps(post)['comment'] === true : isReply;
+    const isComment = this.#source.isConclaveExport ? this.#conclaveProps(post)['comment'] === true : isReply;
     return linesOfMessage({
       atMs,
       by: isAutomated ? '' : user,
@@ -185,7 +191,7 @@ export class PostReader {
     const message = textOf(post['message']).slice(0, MAX_CHARACTERS);
     if (message !== textOf(post['message']))
       this.#notes.addUnsupported(`ends of messages above ${MAX_CHARACTERS.toLocaleString('en')} characters`);
-    if (this.#source.isOurs) return convertConclaveText(message, this.#names);
+    if (this.#source.isConclaveExport) return convertConclaveText(message, this.#names);
     const context = { convert: convertAttachedText };
     const attached = slackText({ attachments: props['attachments'] }, MAX_CHARACTERS, context);
     const both = [message, attached].filter((it) => it !== '').join('\n');
@@ -195,7 +201,7 @@ export class PostReader {
 
   /** The properties that `conclave export` adds to a post. They are ignored in other exports, because a Mattermost author can set any property. */
   #conclaveProps(post: Fields): Fields {
-    return this.#source.isOurs ? fieldsOf(fieldsOf(post['props'])['conclave']) : {};
+    return this.#source.isConclaveExport ? fieldsOf(fieldsOf(post['props'])['conclave']) : {};
   }
 
   #fileAt(path: string): readonly ArchiveFile[] {
@@ -217,7 +223,7 @@ export class PostReader {
 function reactionsIn(post: Fields, conclaveProps: Fields, notes: ArchiveNotes): readonly ArchiveReaction[] {
   const conclaveReactions = listOf(conclaveProps['reactions']).flatMap((it) => {
     const { emoji, by } = fieldsOf(it);
-    const validEmoji = emojiOf(textOf(emoji));
+    const validEmoji = normalizeEmoji(textOf(emoji));
     return validEmoji === undefined
       ? []
       : [{ emoji: validEmoji, by: textsOf(by).map((name) => name.toLowerCase()) }];

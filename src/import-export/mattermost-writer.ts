@@ -10,7 +10,7 @@ import type { AccountIndex, ConversationIndex, MessageId } from '../chat/ids.ts'
 import { memberOf, type Pair, type Room } from '../chat/state/conversation.ts';
 import { FLAG } from '../chat/state/messages/message-codec.ts';
 import { nameKey } from '../chat/state/people.ts';
-import { fileIn } from '../chat/text/file-address.ts';
+import { parseFileText } from '../chat/text/file-address.ts';
 import type { LineForExport, PersonForExport, ExportViews } from '../chat/views/export-views.ts';
 import { publishFile } from '../disk/durable-files.ts';
 import { ArchiveError, splitText } from './archive.ts';
@@ -66,7 +66,7 @@ export async function writeMattermost(source: ExportSource, path: string): Promi
     zip.end();
     await pipeline(out, into);
     publishFile(part, path);
-    return writer.exported;
+    return writer.summary;
   } finally {
     await rm(part, { force: true });
   }
@@ -175,7 +175,7 @@ class RecordWriter {
     this.#addFormerUsers();
   }
 
-  get exported(): ExportSummary {
+  get summary(): ExportSummary {
     const namedRooms = this.#rooms.filter((room) => room.groupAccounts === null);
     const roomNames = (test: (room: Readonly<Room>) => boolean): readonly string[] =>
       namedRooms.filter(test).map(({ name }) => name);
@@ -365,7 +365,7 @@ class RecordWriter {
     this.#messages += 1;
     const { text, metadata, wallTimeMs } = line;
     const hasFile = this.#source.existingFileIds.has(metadata?.file?.id ?? '');
-    return messagesOf(hasFile ? (fileIn(text)?.caption ?? text) : text).map((part, at) =>
+    return messagesOf(hasFile ? (parseFileText(text)?.caption ?? text) : text).map((part, at) =>
       this.#post(
         at === 0
           ? { ...line, text: part }

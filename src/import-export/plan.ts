@@ -6,12 +6,12 @@
 import { accountName, displayNameFault } from '../chat/text/visible-text.ts';
 import { idOfName, mailKey } from '../chat/state/people.ts';
 import type { ImportFacts, KnownPerson, KnownRoom } from '../chat/views/export-views.ts';
-import type { Archive, ArchivePerson, ArchiveRoom, Names } from './archive.ts';
+import type { Archive, ArchivePerson, ArchiveRoom, NameLookup } from './archive.ts';
 
 /** The operator's choices for name conflicts and guests. */
 export interface Choices {
   /** Existing accounts that belong to the people of the same name in the export; null if the operator has not decided. */
-  readonly same: readonly string[] | null;
+  readonly samePersonNames: readonly string[] | null;
   /** Whether imported rooms keep their names, so that existing rooms with those names are renamed. */
   readonly takeNames: boolean;
   /** Guests and external people who get an account, by their names in the export. `all` admits every one. */
@@ -56,13 +56,13 @@ export interface PlannedRoom extends Planned<ArchiveRoom>, RoomMembers {
 }
 
 /** What an import will create or reuse, and under which names. `planFor` computes it before anything is changed. */
-export interface Plan extends Names {
+export interface Plan extends NameLookup {
   readonly people: readonly PlannedPerson[];
   /** The IDs of the people who are put into rooms. Others may still have an account from an earlier import. */
   readonly admitted: ReadonlySet<string>;
   readonly rooms: readonly PlannedRoom[];
   /** Whether the cluster supports repeated imports, display names and reactions without an account. */
-  readonly takesUpdates?: boolean;
+  readonly supportsUpdates?: boolean;
   /** Existing accounts that have the name of a person in the export, and may or may not belong to that person. */
   readonly ambiguousNames: readonly string[];
   /** The accounts in `ambiguousNames` that were imported before, with another email address. */
@@ -82,32 +82,32 @@ export interface Plan extends Names {
  * its members' IDs.
  */
 export const originOf = (
-  { origin, storedIds }: Pick<Archive, 'origin' | 'storedIds'>,
+  { origin, replacementIds }: Pick<Archive, 'origin' | 'replacementIds'>,
   { id }: { readonly id: string },
-): string => [origin, ...id.split(' ').map((it) => storedIds?.get(it) ?? it)].join(' ');
+): string => [origin, ...id.split(' ').map((it) => replacementIds?.get(it) ?? it)].join(' ');
 
 /**
  * Plans an import by choosing a name for every person and room, without side effects. `facts` is the cluster's current state. A matching name alone
  * never links a person to an existing account.
  */
 export function planFor(
-  archive: Pick<Archive, 'origin' | 'storedIds' | 'people' | 'unlistedNames' | 'rooms'>,
+  archive: Pick<Archive, 'origin' | 'replacementIds' | 'people' | 'unlistedNames' | 'rooms'>,
   facts: Pick<ImportFacts, 'people' | 'rooms' | 'takesUpdates'>,
   choices: Choices,
 ): Plan {
   const guests = new Set(choices.guests?.map((name) => name.toLowerCase()));
-  const isInvited = ({ name, standing }: ArchivePerson): boolean =>
-    (standing === 'guest' || standing === 'external') &&
+  const isInvited = ({ name, category }: ArchivePerson): boolean =>
+    (category === 'guest' || category === 'external') &&
     (guests.has('all') || guests.has(name.toLowerCase()));
   // `here` marks the active, regular members of the workspace.
-  const regulars = archive.people.filter(({ standing }) => standing === 'here').map(({ id }) => id);
+  const regulars = archive.people.filter(({ category }) => category === 'here').map(({ id }) => id);
   const admitted = new Set([...regulars, ...archive.people.filter(isInvited).map(({ id }) => id)]);
   const banned = new Set(facts.people.filter(({ isBanned }) => isBanned).map(({ origin }) => origin));
   const trusted = new Set(regulars.filter((id) => !banned.has(originOf(archive, { id }))));
   const { people, ambiguousNames, mailChanges } = planPeople(
     archive,
     facts.people,
-    choices.same ?? [],
+    choices.samePersonNames ?? [],
     admitted,
   );
   const accounts = new Map(people.map(({ source, name }) => [source.id, name]));
@@ -132,7 +132,7 @@ export function planFor(
     people: withSharedMail(people, facts.people),
     admitted,
     rooms: facts.takesUpdates === true ? withDisplayNames(rooms, facts.rooms) : rooms,
-    takesUpdates: facts.takesUpdates === true,
+    supportsUpdates: facts.takesUpdates === true,
     ambiguousNames,
     mailChanges,
     conflictingRooms,
@@ -249,7 +249,7 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
 }
 
 function planPeople(
-  archive: Pick<Archive, 'origin' | 'storedIds' | 'people'>,
+  archive: Pick<Archive, 'origin' | 'replacementIds' | 'people'>,
   known: readonly KnownPerson[],
   samePersonNames: readonly string[],
   admitted: ReadonlySet<string>,
@@ -281,7 +281,7 @@ function planPeople(
 
 /** Chooses the name and form of every room. @param membersOf builds a name from the members, for a room that has none. */
 function planRooms(
-  archive: Pick<Archive, 'origin' | 'storedIds' | 'rooms'>,
+  archive: Pick<Archive, 'origin' | 'replacementIds' | 'rooms'>,
   known: readonly KnownRoom[],
   takeNames: boolean,
   shapeOf: (room: ArchiveRoom) => RoomMembers & { readonly form: RoomForm },

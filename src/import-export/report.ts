@@ -3,7 +3,7 @@ import { visibleText } from '../chat/text/visible-text.ts';
 import type { Archive } from './archive.ts';
 import type { ImportFacts } from '../chat/views/export-views.ts';
 import { IMPORT_SHARE, MAX_EXEMPT_FACTOR } from '../chat/state/retention.ts';
-import { HISTORY_SHARE, otherLines } from './import-run.ts';
+import { HISTORY_SHARE, countLinesFromOtherSources } from './import-run.ts';
 import type { Plan } from './plan.ts';
 import type { Survey } from './survey.ts';
 
@@ -14,14 +14,16 @@ import type { Survey } from './survey.ts';
  */
 
 /** Formats commands with the options that the operator passed, so that they work as printed. */
-export interface Commands {
+export interface CommandFormatter {
   /** Formats a command for the cluster that is being imported into. */
   readonly cluster: (words: string, argument?: string) => string;
   /** Formats a `conclave import` command for this export, with additional options. */
-  readonly again: (options: string) => string;
+  readonly importAgain: (options: string) => string;
 }
 
-const DEFAULT_COMMANDS: Pick<Commands, 'cluster'> = { cluster: (words) => `npx --no conclave ${words}` };
+const DEFAULT_COMMANDS: Pick<CommandFormatter, 'cluster'> = {
+  cluster: (words) => `npx --no conclave ${words}`,
+};
 
 const TITLE_WIDTH = 16;
 /** How many names one sentence lists. */
@@ -43,13 +45,13 @@ const HEADROOM = 1.5;
 const NEARLY_FULL = 1.1;
 
 /** Returns the lines of the whole report. `facts` is the cluster's current state, or null if no cluster responds. */
-export function reportOn(
+export function dryRunReport(
   archive: Archive,
   survey: Survey,
   plan: Plan,
   facts: ImportFacts | null,
   nowMs: number,
-  { cluster }: Pick<Commands, 'cluster'> = DEFAULT_COMMANDS,
+  { cluster }: Pick<CommandFormatter, 'cluster'> = DEFAULT_COMMANDS,
 ): readonly string[] {
   return [
     `${headline(archive, survey, plan)}.`,
@@ -80,7 +82,7 @@ export function section(title: string, sentences: readonly string[]): readonly s
   return sentences.map((sentence, at) => `  ${(at === 0 ? title : '').padEnd(TITLE_WIDTH)}${sentence}`);
 }
 
-export const counted = (count: number, one: string, many = `${one}s`): string =>
+export const countWithNoun = (count: number, one: string, many = `${one}s`): string =>
   `${count.toLocaleString('en')} ${count === 1 ? one : many}`;
 
 export const dayOf = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
@@ -92,12 +94,12 @@ function headline(
 ): string {
   const namedRooms = rooms.filter(({ name }) => name !== '').length;
   const parts = [
-    counted(admitted.size, 'person', 'people'),
-    counted(namedRooms, 'room'),
-    ...(rooms.length > namedRooms ? [counted(rooms.length - namedRooms, 'private conversation')] : []),
-    counted(lines.size, 'message'),
+    countWithNoun(admitted.size, 'person', 'people'),
+    countWithNoun(namedRooms, 'room'),
+    ...(rooms.length > namedRooms ? [countWithNoun(rooms.length - namedRooms, 'private conversation')] : []),
+    countWithNoun(lines.size, 'message'),
     ...(files > 0
-      ? [`${counted(files, 'file')}${fileBytes > 0 ? ` (${fileSizeText(fileBytes)})` : ''}`]
+      ? [`${countWithNoun(files, 'file')}${fileBytes > 0 ? ` (${fileSizeText(fileBytes)})` : ''}`]
       : []),
   ];
   const when = lines.size === 0 ? '' : `, ${dayOf(firstMs)} to ${dayOf(lastMs)}`;
@@ -129,7 +131,7 @@ function conversions(
   // The form `talk` is a group conversation.
   const groups = plan.rooms.filter(({ form, status }) => form === 'talk' && status === 'new').length;
   const planned = new Set(plan.people.map(({ source }) => source.id));
-  const deactivated = people.filter(({ id, standing }) => standing === 'left' && !planned.has(id)).length;
+  const deactivated = people.filter(({ id, category }) => category === 'left' && !planned.has(id)).length;
   const rooms = plan.rooms.filter(({ displayName }) => displayName === undefined);
   const renamed = [...rooms, ...plan.people].flatMap(({ source, name, status }) =>
     status !== 'new' || name === '' || source.name === '' || sameName(source.name, name)
@@ -142,12 +144,12 @@ function conversions(
       : []),
     ...(groups > 0
       ? [
-          `${counted(groups, 'conversation')} with several people, or with a person without an account, ${groups === 1 ? 'becomes a group conversation' : 'become group conversations'}.`,
+          `${countWithNoun(groups, 'conversation')} with several people, or with a person without an account, ${groups === 1 ? 'becomes a group conversation' : 'become group conversations'}.`,
         ]
       : []),
     ...(deactivated > 0
       ? [
-          `${counted(deactivated, 'deactivated person gets', 'deactivated people get')} no account. Their messages keep their names.`,
+          `${countWithNoun(deactivated, 'deactivated person gets', 'deactivated people get')} no account. Their messages keep their names.`,
         ]
       : []),
     ...(renamed.length > 0 ? [`Names: ${truncatedList(renamed)}`] : []),
@@ -166,13 +168,13 @@ export function truncatedList(names: readonly string[]): string {
 function unsupportedContent(
   { notes }: Archive,
   { reactions }: Survey,
-  { people, takesUpdates }: Plan,
+  { people, supportsUpdates }: Plan,
 ): readonly string[] {
   const accounts = new Set(people.map(({ source }) => source.id));
   const orphans = [...reactions].reduce((sum, [id, count]) => sum + (accounts.has(id) ? 0 : count), 0);
   return [
     ...notes.unsupported,
-    ['reactions by people without an account', takesUpdates === true ? 0 : orphans] as const,
+    ['reactions by people without an account', supportsUpdates === true ? 0 : orphans] as const,
   ]
     .filter(([, count]) => count > 0)
     .map(([label, count]) => `${label}: ${count.toLocaleString('en')}`);
@@ -189,7 +191,7 @@ function malformedRecords({ notes }: Archive): readonly string[] {
   if (malformedCount === 0) return [];
   const first = malformedCount > malformedSamples.length ? ` The first ${malformedSamples.length}:` : '';
   return [
-    `${counted(malformedCount, 'record is', 'records are')} skipped.${first}`,
+    `${countWithNoun(malformedCount, 'record is', 'records are')} skipped.${first}`,
     ...malformedSamples.map((it) => `- ${visibleText(it)}`),
   ];
 }
@@ -219,16 +221,16 @@ function* historyExcesses(
   const maxLines = linesPerRoom.reduce((largest, count) => Math.max(largest, count), 0);
   if (maxLines > limits.historyLines) {
     const name = plan.rooms[linesPerRoom.indexOf(maxLines)]?.name || 'A private conversation';
-    const problem = `${name} has ${counted(maxLines, 'message')}, but each conversation keeps only ${formatCount(limits.historyLines)}.`;
+    const problem = `${name} has ${countWithNoun(maxLines, 'message')}, but each conversation keeps only ${formatCount(limits.historyLines)}.`;
     yield excess(problem, 'historyLines', maxLines);
   }
   const capacity = Math.floor(limits.storedMessages * HISTORY_SHARE);
-  const existingLines = otherLines(archive.origin, facts);
+  const existingLines = countLinesFromOtherSources(archive.origin, facts);
   const totalLines = lines.size + existingLines;
   if (totalLines > capacity / NEARLY_FULL) {
     const effect =
       totalLines > capacity ? 'The oldest are skipped.' : 'New messages will soon displace the oldest ones.';
-    const problem = `The export has ${counted(lines.size, 'message')}, and the cluster has space for ${formatCount(capacity - existingLines)}. ${effect}`;
+    const problem = `The export has ${countWithNoun(lines.size, 'message')}, and the cluster has space for ${formatCount(capacity - existingLines)}. ${effect}`;
     yield excess(problem, 'storedMessages', (HEADROOM * totalLines) / HISTORY_SHARE, supportsImports);
   }
   // Newer clusters keep old texts on disk. They are exempt from the memory limit, up to a multiple of it.
@@ -249,19 +251,19 @@ function* accountAndRoomExcesses(plan: Plan, facts: ImportFacts): Generator<Exce
   const { limits, people, rooms, takes: supportsImports } = facts;
   const newAccounts = plan.people.filter(({ status }) => status === 'new').length;
   if (people.length + newAccounts > limits.accounts) {
-    const problem = `The import adds ${counted(newAccounts, 'account')}, but the cluster has space for ${formatCount(limits.accounts - people.length)}.`;
+    const problem = `The import adds ${countWithNoun(newAccounts, 'account')}, but the cluster has space for ${formatCount(limits.accounts - people.length)}.`;
     yield excess(problem, 'accounts', people.length + newAccounts, supportsImports);
   }
   const newRooms = plan.rooms.filter(({ form, status }) => form === 'room' && status === 'new');
   // Direct conversations (no name) and group conversations (a name with `~`) do not count.
   const existingRooms = rooms.filter(({ name }) => name !== '' && !name.includes('~')).length;
   if (existingRooms + newRooms.length > limits.rooms) {
-    const problem = `The import adds ${counted(newRooms.length, 'room')}, but the cluster has space for ${formatCount(limits.rooms - existingRooms)}.`;
+    const problem = `The import adds ${countWithNoun(newRooms.length, 'room')}, but the cluster has space for ${formatCount(limits.rooms - existingRooms)}.`;
     yield excess(problem, 'rooms', existingRooms + newRooms.length);
   }
   const [largest] = newRooms.toSorted((a, b) => b.members.length - a.members.length);
   if (largest !== undefined && largest.members.length > (limits.roomMembers ?? Infinity)) {
-    const problem = `${largest.name} has ${counted(largest.members.length, 'member')}, but a room can have only ${formatCount(limits.roomMembers ?? 0)}.`;
+    const problem = `${largest.name} has ${countWithNoun(largest.members.length, 'member')}, but a room can have only ${formatCount(limits.roomMembers ?? 0)}.`;
     yield excess(problem, 'roomMembers', largest.members.length);
   }
 }
@@ -293,7 +295,7 @@ function exceededLimits(
   plan: Plan,
   facts: ImportFacts,
   nowMs: number,
-  cluster: Commands['cluster'],
+  cluster: CommandFormatter['cluster'],
 ): readonly string[] {
   const excesses = [
     ...historyExcesses(archive, survey, plan, facts),
@@ -302,7 +304,7 @@ function exceededLimits(
   ];
   const { historyDays } = facts.limits;
   if (historyDays < LONG_RETENTION_DAYS && survey.lines.size > 0) {
-    const problem = `Messages are kept for ${counted(historyDays, 'day')}, so those imported today are deleted on ${dayOf(nowMs + historyDays * DAY_MS)}.`;
+    const problem = `Messages are kept for ${countWithNoun(historyDays, 'day')}, so those imported today are deleted on ${dayOf(nowMs + historyDays * DAY_MS)}.`;
     excesses.push({ problem, fix: 'history=keep' });
   }
   return excesses.flatMap(({ problem, fix }) =>
@@ -314,7 +316,7 @@ function exceededLimits(
 const LONG_RETENTION_DAYS = 3_650;
 
 /** Asks the operator whether existing accounts belong to the people with the same names in the export. */
-export const sameNameQuestion = ({ ambiguousNames, mailChanges }: Plan): string =>
+export const sameNamePrompt = ({ ambiguousNames, mailChanges }: Plan): string =>
   [
     `Accounts here have the same names as people in the export: ${truncatedList(ambiguousNames)}.`,
     ...mailChanges.map(({ name, clusterMail, exportMail }) =>
@@ -327,10 +329,10 @@ function nameConflicts(plan: Plan): readonly string[] {
   const { ambiguousNames, conflictingRooms, roomRenames } = plan;
   const rooms = conflictingRooms.filter(({ name }) => !roomRenames.has(name));
   return [
-    ...(ambiguousNames.length > 0 ? [sameNameQuestion(plan)] : []),
+    ...(ambiguousNames.length > 0 ? [sameNamePrompt(plan)] : []),
     ...rooms.map(
       ({ name, lines }) =>
-        `${name} exists here, with ${counted(lines, 'message')}. With --take-names, it becomes ${name}.old, and the imported room gets the name.`,
+        `${name} exists here, with ${countWithNoun(lines, 'message')}. With --take-names, it becomes ${name}.old, and the imported room gets the name.`,
     ),
   ];
 }

@@ -89,8 +89,8 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
     else if (person.id !== HIDDEN_USER_ID && !people.has(person.id)) {
       // The export of one workspace also lists the rest of its organization. Those people are not regular
       // members (`here`).
-      const isInOtherWorkspace = !isOrganization && at >= topUsers.length && person.standing === 'here';
-      people.set(person.id, isInOtherWorkspace ? { ...person, standing: 'external' } : person);
+      const isInOtherWorkspace = !isOrganization && at >= topUsers.length && person.category === 'here';
+      people.set(person.id, isInOtherWorkspace ? { ...person, category: 'external' } : person);
     }
   }
 
@@ -118,7 +118,7 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
     origin: `slack ${classifier.team || firstRoom}`,
     couldHaveOrigin: (origin) => origins.has(origin),
     people: [...people.values()],
-    unlistedNames: await messages.learnNames([...days.values()].flat()),
+    unlistedNames: await messages.findUnlistedNames([...days.values()].flat()),
     rooms: [...rooms.values()],
     notes,
     async readLines(into, names) {

@@ -7,7 +7,7 @@ import {
   fieldsOf,
   linesOfMessage,
   listOf,
-  nameOf,
+  truncatedName,
   splitText,
   textOf,
   textsOf,
@@ -17,7 +17,7 @@ import {
   type ArchiveReaction,
   type Fields,
   type LineSink,
-  type Names,
+  type NameLookup,
 } from './archive.ts';
 import { readList, type ArchiveFiles } from './archive-files.ts';
 import { emojiByName } from './emoji-names.ts';
@@ -42,7 +42,7 @@ const EMOJI = /:([a-z0-9_+'-]{1,100}(?:::skin-tone-[2-6](?:-[2-6])?)?):/g;
  * Converts Slack's markup: `*bold*` becomes `**bold**`, `<https://…|words>` becomes `[words](https://…)`, and
  * IDs become names. NUL stands in for code and links meanwhile, because they may contain markup characters.
  */
-export function convertSlackText(text: string, names: Names): string {
+export function convertSlackText(text: string, names: NameLookup): string {
   const parts: string[] = [];
   const masked = text.replaceAll('\0', '').replace(VERBATIM, (all, code?: string, link?: string) => {
     // Slack encodes links and a few characters even inside code.
@@ -63,7 +63,7 @@ export function convertSlackText(text: string, names: Names): string {
 
 const linkInCode = (_: string, inside: string): string => inside.split('|').at(-1) ?? '';
 
-function convertLink(inside: string, names: Names): string {
+function convertLink(inside: string, names: NameLookup): string {
   const { kind, target, words } = referenceIn(inside);
   if (kind === 'person') return `@${names.person(target) ?? words}`;
   if (kind === 'room') return `#${names.room(target) ?? words.replace(/^#/, '')}`;
@@ -122,7 +122,7 @@ export class SlackMessages {
   }
 
   /** Reads all day files for the names of users whom the export does not list. Returns them by ID. */
-  async learnNames(days: readonly string[]): Promise<ReadonlyMap<string, string>> {
+  async findUnlistedNames(days: readonly string[]): Promise<ReadonlyMap<string, string>> {
     const learn = (id: string, name: string): void => {
       const isKnown = id === '' || this.#people.has(id) || this.#unlistedNames.has(id);
       if (!isKnown && name !== '') this.#unlistedNames.set(id, name);
@@ -136,7 +136,7 @@ export class SlackMessages {
     return this.#unlistedNames;
   }
 
-  async readRoom(roomIndex: number, room: RoomDays, into: LineSink, names: Names): Promise<void> {
+  async readRoom(roomIndex: number, room: RoomDays, into: LineSink, names: NameLookup): Promise<void> {
     /** The line number of each thread's root, by the thread's timestamp. */
     const threadRoots = new Map<string, number>();
     /** The number of the line that shared each file, by file ID. */
@@ -223,7 +223,7 @@ export class SlackMessages {
     message: Fields,
     time: string,
     room: RoomDays,
-    names: Names,
+    names: NameLookup,
     where: string,
   ): readonly ArchiveLine[] {
     const { type, subtype, hidden } = message;
@@ -253,7 +253,7 @@ export class SlackMessages {
     const person = this.#people.get(textOf(user));
     // An app that posts for a person adds its `bot_id` to that person's message.
     const isApp = textOf(message['bot_id']) !== '' && person === undefined;
-    const isBot = subtype === 'bot_message' || user === SLACKBOT || person?.standing === 'bot' || isApp;
+    const isBot = subtype === 'bot_message' || user === SLACKBOT || person?.category === 'bot' || isApp;
     const userKind = isObject(message['edited']) ? 'edited' : 'text';
     return linesOfMessage({
       atMs: millisecondsOf(time),
@@ -270,7 +270,7 @@ export class SlackMessages {
     });
   }
 
-  #textOf(message: Fields, names: Names): string {
+  #textOf(message: Fields, names: NameLookup): string {
     const text = typedText(message);
     const all = listOf(message['attachments']).map(fieldsOf);
     const attachments = text === '' ? all : all.filter((it) => !isLinkPreview(it));
@@ -344,5 +344,5 @@ function botName(message: Fields, person: ArchivePerson | undefined): string {
 /** The author's name from the message itself. Empty if it has none. */
 function profileName(message: Fields): string {
   const { name, display_name: displayName, real_name: realName } = fieldsOf(message['user_profile']);
-  return nameOf(name) || nameOf(displayName) || nameOf(realName);
+  return truncatedName(name) || truncatedName(displayName) || truncatedName(realName);
 }

@@ -1,4 +1,4 @@
-import { fieldsOf, nameOf, textOf, textsOf, type ArchivePerson, type Fields } from './archive.ts';
+import { fieldsOf, truncatedName, textOf, textsOf, type ArchivePerson, type Fields } from './archive.ts';
 
 export const SLACKBOT = 'USLACKBOT';
 
@@ -26,13 +26,13 @@ export class UserClassifier {
     const id = textOf(user['id']);
     const profile = fieldsOf(user['profile']);
     const nameCandidates = [profile['display_name'], profile['real_name'], user['real_name']];
-    const displayName = nameCandidates.map(nameOf).find((it) => it.trim() !== '') ?? '';
-    const name = nameOf(user['name']) || displayName;
+    const displayName = nameCandidates.map(truncatedName).find((it) => it.trim() !== '') ?? '';
+    const name = truncatedName(user['name']) || displayName;
     if (id === '' || name === '') return null;
-    return { id, name, displayName, mail: textOf(profile['email']), standing: this.#categoryOf(user) };
+    return { id, name, displayName, mail: textOf(profile['email']), category: this.#categoryOf(user) };
   }
 
-  #categoryOf(user: Fields): ArchivePerson['standing'] {
+  #categoryOf(user: Fields): ArchivePerson['category'] {
     if (user['id'] === SLACKBOT || hasFlag(user, 'is_bot', 'is_app_user', 'is_workflow_bot')) return 'bot';
     if (hasFlag(user, 'deleted', 'is_forgotten', 'suspended')) return 'left';
     if (isGuest(user)) return 'guest';

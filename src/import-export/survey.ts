@@ -1,11 +1,11 @@
 import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ArchiveError, type Archive, type ArchiveLine, type LineSink, type Names } from './archive.ts';
-import { CONVERT_OTHERS, openFiles, slackdumpArchive } from './archive-files.ts';
+import { ArchiveError, type Archive, type ArchiveLine, type LineSink, type NameLookup } from './archive.ts';
+import { OTHER_CHATS_ADVICE, openFiles, slackdumpFormatError } from './archive-files.ts';
 import { mattermostFile, openMattermost } from './mattermost-export.ts';
 import { openSlack, slackFolder } from './slack-export.ts';
-import { grown } from '../base/memory.ts';
+import { copyIntoLarger } from '../base/memory.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 
 /*
@@ -23,7 +23,7 @@ export async function openArchive(path: string, maxBytes: number): Promise<Archi
   try {
     const names = [...files.names];
     const hasDays = names.some((name) => /\d{4}-\d\d-\d\d\.json$|\.jsonl$/.test(name));
-    if (!hasDays && names.some((name) => SLACKDUMP.test(name))) throw slackdumpArchive(path);
+    if (!hasDays && names.some((name) => SLACKDUMP.test(name))) throw slackdumpFormatError(path);
     const folder = slackFolder(files);
     const file = mattermostFile(files);
     // The shallower match wins. Deeper files are attachments, which may be named like a file of the other format.
@@ -33,7 +33,7 @@ export async function openArchive(path: string, maxBytes: number): Promise<Archi
     const [inner] = names.filter((name) => /\.(?:zip|tar|t?gz)$/i.test(name));
     throw new ArchiveError(
       inner === undefined
-        ? `${path} is not a Slack or Mattermost export: it has neither channels.json nor a file that ends with .jsonl. ${CONVERT_OTHERS}`
+        ? `${path} is not a Slack or Mattermost export: it has neither channels.json nor a file that ends with .jsonl. ${OTHER_CHATS_ADVICE}`
         : `${path} contains another archive. Unpack ${path}, and import ${visibleText(inner)}.`,
     );
   } catch (error) {
@@ -281,11 +281,11 @@ export class LineStore implements LineSink {
 
   #grow(): void {
     const size = 2 * this.#rooms.length;
-    this.#rooms = grown(this.#rooms, new Uint32Array(size));
-    this.#times = grown(this.#times, new Float64Array(size));
-    this.#parents = grown(this.#parents, new Uint32Array(size));
-    this.#starts = grown(this.#starts, new Float64Array(size));
-    this.#sizes = grown(this.#sizes, new Uint32Array(size));
+    this.#rooms = copyIntoLarger(this.#rooms, new Uint32Array(size));
+    this.#times = copyIntoLarger(this.#times, new Float64Array(size));
+    this.#parents = copyIntoLarger(this.#parents, new Uint32Array(size));
+    this.#starts = copyIntoLarger(this.#starts, new Float64Array(size));
+    this.#sizes = copyIntoLarger(this.#sizes, new Uint32Array(size));
   }
 }
 
@@ -320,7 +320,7 @@ const PROGRESS_INTERVAL_MS = 1_000;
 /** Reads all lines of an export. @param onProgress called about once a second with the number of lines read. */
 export async function survey(
   archive: Archive,
-  names: Names,
+  names: NameLookup,
   onProgress: (lines: number) => void,
 ): Promise<Survey> {
   const collector = new SurveyCollector(archive.rooms.length, onProgress);

@@ -28,7 +28,7 @@ export class InitialUpgrade {
   }
 
   /** Call this when the cluster has been bootstrapped. */
-  founded(): void {
+  onBootstrap(): void {
     this.#phase = 'due';
   }
 

@@ -17,7 +17,7 @@ import type { PipeServer } from '../transport/pipe/pipe-server.ts';
 import type { Alarms } from './monitoring/operator-log.ts';
 import type { SettingsFile } from './settings/settings-file.ts';
 import { ListenError } from '../transport/listen-error.ts';
-import { SECURED } from '../secrets/cluster-keys.ts';
+import { SECURED_SOCKET_CHANNEL } from '../secrets/cluster-keys.ts';
 import { addressesOf } from '../transport/peers/outgoing-connection.ts';
 
 /** Returns a cached lookup of the addresses to listen on for a host. It logs each host's notice once. */
@@ -181,7 +181,7 @@ async function openTlsListener(options: TlsListenerOptions): Promise<TlsListener
     if (handshaking.size > MAX_HANDSHAKES) oldest?.destroy();
     tcp.on('error', () => undefined).once('close', endHandshake);
     const socket = new TLSSocket(tcp, { isServer: true, secureContext: context() });
-    channel(SECURED).publish({ socket });
+    channel(SECURED_SOCKET_CHANNEL).publish({ socket });
     // A failed handshake closes the connection.
     socket.on('error', () => tcp.destroy());
     socket.once('secure', () => {

@@ -3,14 +3,14 @@ import type { Logger } from 'pino';
 import type { ChatViews } from '../chat/views/chat-views.ts';
 import { SingleSignOn } from '../transport/sso/single-sign-on.ts';
 import { ProviderClient } from '../transport/sso/provider.ts';
-import { AccountMail, linkless } from '../transport/mail/mail.ts';
+import { AccountMail, preventAutolink } from '../transport/mail/mail.ts';
 import { CHECK_MS, Mailer, type Email } from '../transport/mail/mailer.ts';
-import { fillPlaceholders, type MailWords } from '../transport/mail/mail-words.ts';
+import { fillPlaceholders, type MailTexts } from '../transport/mail/mail-words.ts';
 import { MissedMail } from '../transport/mail/missed-mail.ts';
 import type { ResetPeers } from '../transport/mail/pending-resets.ts';
-import type { OutsideCommand, TaskDone } from '../transport/pipe/submissions.ts';
+import type { ExternalCommand, TaskDone } from '../transport/pipe/submissions.ts';
 
-interface LoginsAndMailParts {
+interface SsoAndMailParts {
   /** This node's ID. */
   readonly node: string;
   readonly views: ChatViews;
@@ -19,7 +19,7 @@ interface LoginsAndMailParts {
   readonly wallTimeMs: () => number;
   /** This node's URL for browsers; null while it is unknown. */
   readonly site: () => string | null;
-  readonly submit: (body: OutsideCommand, done: TaskDone) => void;
+  readonly submit: (body: ExternalCommand, done: TaskDone) => void;
   readonly peers?: ResetPeers;
 }
 
@@ -34,17 +34,17 @@ const WARNING_INTERVAL_MS = { waits: 600_000, lost: 600_000, 'sign-in': 1_000 } 
 type Warning = keyof typeof WARNING_INTERVAL_MS;
 
 /** Sets up single sign-on and email for a node, and runs their periodic work. */
-export class LoginsAndMail {
+export class SsoAndMail {
   readonly logins: SingleSignOn;
   readonly accountMail: AccountMail;
   readonly #mailer: Mailer;
   readonly #missedMail: MissedMail;
-  readonly #parts: LoginsAndMailParts;
+  readonly #parts: SsoAndMailParts;
   #expireAtMs = 0;
   #keyRetryAtMs = 0;
   readonly #warnedAtMs = new Map<Warning, number>();
 
-  constructor(parts: LoginsAndMailParts) {
+  constructor(parts: SsoAndMailParts) {
     this.#parts = parts;
     const { views, site, wallTimeMs, submit } = parts;
     const key = (): string | null => views.files()?.uploadKey ?? null;
@@ -108,7 +108,7 @@ export class LoginsAndMail {
   }
 
   /** Submits the command of a confirmed email link. */
-  submitLinkCommand(body: OutsideCommand, done: TaskDone): void {
+  submitLinkCommand(body: ExternalCommand, done: TaskDone): void {
     if (body.kind !== 'set-mail') {
       this.#parts.submit(body, done);
       return;
@@ -127,15 +127,15 @@ export class LoginsAndMail {
    * Returns the confirmation page and the command for an email link, or null if the link is invalid or expired. A `confirm` link confirms an address,
    * and an `end` link unsubscribes.
    */
-  resolveLink(purpose: 'confirm' | 'end', linkToken: string, words: MailWords) {
+  resolveLink(purpose: 'confirm' | 'end', linkToken: string, words: MailTexts) {
     if (purpose === 'end') {
       const account = this.accountMail.verifyUnsubscribeTicket(linkToken);
       return account === null
         ? null
         : {
-            question: words.endAsk,
-            button: words.endYes,
-            done: words.endDone,
+            confirmText: words.unsubscribePrompt,
+            button: words.unsubscribeButton,
+            doneText: words.unsubscribeDone,
             body: { kind: 'mailed', account, upTo: 0 } as const,
           };
     }
@@ -144,9 +144,9 @@ export class LoginsAndMail {
     if (found === null || name === undefined) return null;
     const { account, mail } = found;
     return {
-      question: fillPlaceholders(words.confirmAsk, { name, mail }),
-      button: words.confirmYes,
-      done: fillPlaceholders(words.confirmDone, { name, mail }),
+      confirmText: fillPlaceholders(words.confirmPrompt, { name, mail }),
+      button: words.confirmButton,
+      doneText: fillPlaceholders(words.confirmDone, { name, mail }),
       body: { kind: 'set-mail', account, mail } as const,
     };
   }
@@ -208,7 +208,7 @@ const certificateHint = (reason: string): string =>
 const addressChangedEmail = (to: string, name: string): Email => ({
   to,
   subject: 'Your email address in the chat was changed',
-  text: `Email for ${linkless(name)} now goes to a different address. If you did not make this change, change your password in the chat and enter your address again.`,
+  text: `Email for ${preventAutolink(name)} now goes to a different address. If you did not make this change, change your password in the chat and enter your address again.`,
 });
 
 /** The subject names the node, because nodes may share a URL, and mail programs group emails with the same subject. */

@@ -210,7 +210,7 @@ export function streamMembers(
 }
 
 /** A member's HTTP address from the log, or from the configuration if the log does not list it. */
-export function httpOf(
+export function httpAddressOf(
   id: string,
   members: readonly MemberAddresses[],
   config: ClusterConfig,

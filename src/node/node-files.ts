@@ -6,7 +6,7 @@ import type { ChatViews } from '../chat/views/chat-views.ts';
 import type { AccountIndex } from '../chat/ids.ts';
 import { FileFolder } from '../uploads/file-folder.ts';
 import { FileInspector } from '../uploads/file-inspector.ts';
-import { SENT_WITHIN_MS } from '../uploads/file-keeper.ts';
+import { SENDABLE_FOR_MS } from '../uploads/file-keeper.ts';
 import { FileStore } from '../uploads/file-store.ts';
 import type { Upload } from '../uploads/upload.ts';
 import type { Credentials } from '../secrets/cluster-keys.ts';
@@ -14,8 +14,8 @@ import type { NodeId } from '../base/ordered-log.ts';
 import type { NodeSnapshot } from '../raft/driver/node-status.ts';
 import type { NodeStatus } from '../status/node-status.ts';
 import { HttpPeers, PeerFilesServer } from '../transport/http/peer-files.ts';
-import { writeTicket } from '../transport/http/file-routes.ts';
-import type { FileService, TicketAnswer } from '../transport/pipe/files.ts';
+import { signUploadTicket } from '../transport/http/file-routes.ts';
+import type { FileService, UploadTicketAnswer } from '../transport/pipe/files.ts';
 import { startThread } from './start-thread.ts';
 
 interface NodeFilesParts {
@@ -71,12 +71,12 @@ export class NodeFiles implements FileService {
       folder: new FileFolder(filesFolder(folderPath)),
       peers: this.peers,
       // The files that the chat's messages refer to. The store fetches those that it lacks.
-      named: () => this.#context?.views.files() ?? null,
+      referencedFiles: () => this.#context?.views.files() ?? null,
       members,
       isCurrent: () => this.#context?.isCurrent() ?? false,
       inspect: (path) => this.#inspector.inspect(path),
       warn: (sentence) => this.#warn(sentence),
-      lookEveryMs: IDLE_POLL_MS,
+      checkEveryMs: IDLE_POLL_MS,
     });
     this.peerServer = new PeerFilesServer(this.store, clusterId);
   }
@@ -112,7 +112,7 @@ export class NodeFiles implements FileService {
   }
 
   /** Issues an upload ticket, a signed token that lets this account upload one file under a new ID. Or returns the reason for refusing it. */
-  ticketFor(account: AccountIndex, bytes: number, done: (answer: TicketAnswer) => void): void {
+  issueUploadTicket(account: AccountIndex, bytes: number, done: (answer: UploadTicketAnswer) => void): void {
     const key = this.#context?.views.files()?.uploadKey ?? null;
     if (key === null)
       return done({
@@ -121,19 +121,21 @@ export class NodeFiles implements FileService {
       });
     void this.store.uploadRefusal(account, bytes).then((why) => {
       const id = randomBytes(16).toString('hex');
-      const untilMs = Date.now() + SENT_WITHIN_MS;
-      done(why === null ? { ticket: writeTicket(key, { id, account, untilMs }) } : { why, code: 'full' });
+      const untilMs = Date.now() + SENDABLE_FOR_MS;
+      done(
+        why === null ? { ticket: signUploadTicket(key, { id, account, untilMs }) } : { why, code: 'full' },
+      );
     });
   }
 
   /** Returns an upload ticket for an import, which chooses its own IDs so that no file is uploaded twice. Null if this node accepts no files yet. */
-  importTicket(id: string, account: number): string | null {
+  importUploadTicket(id: string, account: number): string | null {
     // An import that was undone and is repeated needs new IDs, because those of deleted files are refused.
     if (this.store.wasDeleted(id))
-      return this.importTicket(createHash('sha256').update(id).digest('hex').slice(0, 32), account);
+      return this.importUploadTicket(createHash('sha256').update(id).digest('hex').slice(0, 32), account);
     const key = this.#context?.views.files()?.uploadKey ?? null;
-    const untilMs = Date.now() + SENT_WITHIN_MS;
-    return key === null ? null : writeTicket(key, { id, account, untilMs });
+    const untilMs = Date.now() + SENDABLE_FOR_MS;
+    return key === null ? null : signUploadTicket(key, { id, account, untilMs });
   }
 
   /** Ensures that a majority has the upload. Passes null to `done` if that fails, or if the account cannot send this upload. */

@@ -1,13 +1,13 @@
 import packageJson from '../../package.json' with { type: 'json' };
 import { RULES, type Rules } from '../chat/versions.ts';
-import { PROGRAM, type Program } from '../raft/driver/versions.ts';
+import { DEFAULT_SUPPORTED_VERSIONS, type SupportedVersions } from '../raft/driver/versions.ts';
 
 /** What differs between releases of Conclave during a rolling upgrade. */
 export interface Release {
   /** The version that `status` shows. */
   readonly version: string;
   /** The data formats that it reads and writes. */
-  readonly program: Program;
+  readonly program: SupportedVersions;
   /** All versions of the chat rules that it supports, oldest first. */
   readonly rules: readonly Rules[];
 }
@@ -18,6 +18,10 @@ export interface Release {
  */
 export const THIS_RELEASE: Release = {
   version: packageJson.version,
-  program: { ...PROGRAM, reads: { lowest: 1, highest: RULES.length }, behaviour: RULES.length },
+  program: {
+    ...DEFAULT_SUPPORTED_VERSIONS,
+    reads: { lowest: 1, highest: RULES.length },
+    behaviour: RULES.length,
+  },
   rules: RULES,
 };

@@ -29,7 +29,7 @@ import { InitialUpgrade } from './initial-upgrade.ts';
 import { LogPurge } from './history/log-purge.ts';
 import { NodeHistory } from './history/node-history.ts';
 import type { Release } from './release.ts';
-import { LoginsAndMail } from './logins-and-mail.ts';
+import { SsoAndMail } from './logins-and-mail.ts';
 import { PushSender, PushNotices, mayPushTo } from '../transport/push-notices.ts';
 import type { FilesStatus } from '../status/cluster-events.ts';
 import type { ResetPeers } from '../transport/mail/pending-resets.ts';
@@ -88,7 +88,7 @@ export class Replication {
   readonly #raftLog: RaftLogLines;
   readonly #pushNotices: PushNotices;
   /** Single sign-on and email. */
-  readonly loginsAndMail: LoginsAndMail;
+  readonly ssoAndMail: SsoAndMail;
   readonly #parts: ReplicationParts;
   readonly #initialUpgrade: InitialUpgrade;
   readonly #purge: LogPurge;
@@ -148,7 +148,7 @@ export class Replication {
       nowMs: () => performance.now(),
       wallTimeMs: () => this.clock.nowMs(),
     });
-    this.loginsAndMail = new LoginsAndMail({
+    this.ssoAndMail = new SsoAndMail({
       node: self.id,
       views: this.machine,
       logger,
@@ -204,8 +204,8 @@ export class Replication {
           clock: { nowMs: () => performance.now(), wallTimeMs: () => this.clock.nowMs() },
           nodes: reachableNodes(config.nodes.map(memberAddresses), config.nodes),
           files: parts.files,
-          sso: this.loginsAndMail.logins,
-          accountMail: this.loginsAndMail.accountMail,
+          sso: this.ssoAndMail.logins,
+          accountMail: this.ssoAndMail.accountMail,
           mayPushTo,
           report: reportTo(logger),
           onMessage: (id) => this.#pushNotices.onMessage(id),
@@ -289,7 +289,7 @@ export class Replication {
    * The steps are sequential, because all clients wait while there is no leader, and other work would slow
    * the election.
    */
-  async leave(): Promise<void> {
+  async shutDown(): Promise<void> {
     this.#isShuttingDown = true;
     await handOver(this.#handoverSource(), this.#handOverTimeoutMs);
     this.#parts.logger.info({ connections: this.#service.connections }, 'closing connections');
@@ -368,8 +368,7 @@ export class Replication {
     this.history.poll(nowMs);
     this.#purge.poll(nowMs);
     this.#parts.alarms.clients((problem) => this.#service.hasProblem(problem));
-    if (!this.#isShuttingDown)
-      this.loginsAndMail.poll(this.node.core?.role === 'leader' ? 'leader' : 'other');
+    if (!this.#isShuttingDown) this.ssoAndMail.poll(this.node.core?.role === 'leader' ? 'leader' : 'other');
     this.#clockLog.check();
     this.membershipMonitor.warnIfRemoved();
     if (this.node.core !== null && !this.#isShuttingDown) this.#raftLog.checkLeader(this.node.leader());
@@ -407,7 +406,7 @@ export class Replication {
         return;
       case 'cluster-founded':
         this.#shouldCheckMembers = true;
-        this.#initialUpgrade.founded();
+        this.#initialUpgrade.onBootstrap();
         return this.membershipMonitor.onEvent(event);
       case 'snapshot-taken':
       case 'snapshot-installed':

@@ -5,7 +5,7 @@ import type { NodeId } from '../base/ordered-log.ts';
 import type { AdminSource } from '../transport/http/admin/admin-answers.ts';
 import type { SiteNode } from '../transport/http/http-gate.ts';
 import type { Replication } from './replication.ts';
-import { httpOf } from './members.ts';
+import { httpAddressOf } from './members.ts';
 import type { OpenedBackup } from './backups/open-backup.ts';
 import type { NodeFiles } from './node-files.ts';
 import type { SettingsFile } from './settings/settings-file.ts';
@@ -40,7 +40,7 @@ export function adminSource(parts: NodeParts, openBackup: () => Promise<OpenedBa
     administer: (request, done) => node.administer(request, done),
     recording: () => node.recording,
     replayPage: () => replayPage(config),
-    httpAddressOf: (id) => httpOf(id, node.snapshot().members, config),
+    httpAddressOf: (id) => httpAddressOf(id, node.snapshot().members, config),
     conversationLimits: () => replication.machine.conversations()?.limits ?? null,
     limitConversations: (limits, done) => service.nodeCommands.limitConversations(limits, done),
     fileLimits: () => replication.machine.files()?.limits ?? null,
@@ -56,8 +56,8 @@ export function adminSource(parts: NodeParts, openBackup: () => Promise<OpenedBa
         heapOf: (id) => files.peers.heapOf(id),
       }),
     ...settingsSource(parts.settings, replication, parts.release),
-    checkExternalServices: (mailTo) => replication.loginsAndMail.check(mailTo),
-    signInProblems: () => replication.loginsAndMail.logins.recentProblems(),
+    checkExternalServices: (mailTo) => replication.ssoAndMail.check(mailTo),
+    signInProblems: () => replication.ssoAndMail.logins.recentProblems(),
     async openBackup() {
       const backup = await openBackup();
       return backup.kind === 'opened' ? backup.file : `Nothing was saved: ${backup.why}.`;
@@ -65,7 +65,7 @@ export function adminSource(parts: NodeParts, openBackup: () => Promise<OpenedBa
     people: {
       page: site,
       pages: () => [...new Set(nodesOfSite().map(({ url }) => url))],
-      mail: (to, subject, text) => replication.loginsAndMail.accountMail.send({ to, subject, text }),
+      mail: (to, subject, text) => replication.ssoAndMail.accountMail.send({ to, subject, text }),
       operatorKeyOf: parts.operatorKeyOf,
       views: () => replication.machine.people(),
       conversations: () => replication.machine.conversations(),
@@ -77,18 +77,19 @@ export function adminSource(parts: NodeParts, openBackup: () => Promise<OpenedBa
       },
     },
     imports: importSource(parts),
-    note: (operator, request) => logger.info({ operator, request }, `${operator} requested: ${request}`),
+    logRequest: (operator, request) =>
+      logger.info({ operator, request }, `${operator} requested: ${request}`),
   };
 }
 
 /** Implements what the import routes need from the node. */
 const importSource = ({ replication, files, site }: NodeParts): ImportSource => ({
   page: site,
-  whole: () => replication.machine.whole(),
+  exportViews: () => replication.machine.exportViews(),
   isCurrentWithin: (ms) => replication.isCurrentWithin(ms),
   importBatch: (command, done) => replication.service.nodeCommands.submit(command, done),
-  ticket(id, account) {
-    const uploadTicket = files.importTicket(id, account);
+  uploadTicket(id, account) {
+    const uploadTicket = files.importUploadTicket(id, account);
     // There is no upload key until the first client has connected.
     if (uploadTicket === null)
       replication.service.nodeCommands.submit(

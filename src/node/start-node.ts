@@ -253,7 +253,7 @@ async function openServices(
     health: () => ({
       disk: disk.status,
       slowSyncMs: replication.raftCounts.syncs.p99Ms,
-      certificateEndsAt: certificate?.endsAt.toISOString() ?? null,
+      certificateEndsAt: certificate?.expiresAt.toISOString() ?? null,
       certificateDoubt: certificate?.chainWarning ?? null,
       openFiles: { limit: filesLimit, clients: bounds().clients },
       backupAt: backupNotes.lastAt,
@@ -280,7 +280,7 @@ async function openServices(
     operatorKeyOf: (account) => keys?.operatorKeyOf(account),
   };
   files.peerServer.messageHandlers.set(RESETS_PATH, (body) =>
-    replication.loginsAndMail.accountMail.resets.receive(body),
+    replication.ssoAndMail.accountMail.resets.receive(body),
   );
   // The IRC, HTTP and TLS listeners.
   const ircContext = ircContextOf(parts);
@@ -296,7 +296,7 @@ async function openServices(
   const http = await startHttpServer({
     address: self.http,
     listenHosts: await listenHosts(self.http),
-    alsoOn: self.https === undefined ? [] : await listenHosts(self.https),
+    extraHosts: self.https === undefined ? [] : await listenHosts(self.https),
     source,
     admin: {
       ...adminSource(parts, () => openBackup(replication, folder, backupNotes)),
@@ -312,7 +312,7 @@ async function openServices(
     }),
     events: replication.events,
     hooks: {
-      views: () => replication.machine.outside(),
+      views: () => replication.machine.integrations(),
       isCurrentWithin: (ms) => replication.isCurrentWithin(ms),
       nodeCommands: service.nodeCommands,
     },
@@ -322,10 +322,10 @@ async function openServices(
       untilCurrent: () => replication.isCurrentWithin(CATCH_UP_TIMEOUT_MS),
       mayUpload: (account) => replication.machine.people()?.at(account)?.ban === null,
     },
-    logins: replication.loginsAndMail.logins,
-    mail: replication.loginsAndMail,
+    logins: replication.ssoAndMail.logins,
+    mail: replication.ssoAndMail,
     findOperator: (keys ?? folderKey)?.findOperator,
-    operatorsBy: keys === null ? 'folder' : 'secret',
+    operatorKeySource: keys === null ? 'folder' : 'secret',
     maxConnections: bounds().http,
     nodes: nodesOfSite,
     origins: () => [
@@ -384,7 +384,7 @@ async function openServices(
 
   let stopping: Promise<void> | null = null;
   const stop = async (): Promise<void> => {
-    if (!halt.halted) await replication.leave();
+    if (!halt.halted) await replication.shutDown();
     await closeAll(resources);
   };
   return {

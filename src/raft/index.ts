@@ -7,7 +7,7 @@
  */
 export { startReplica } from './library/start-replica.ts';
 export type { RunningReplica } from './library/start-replica.ts';
-export { foundCluster, recoverReplica } from './library/new-cluster.ts';
+export { bootstrapCluster as foundCluster, recoverReplica } from './library/new-cluster.ts';
 export type { RecoverOptions, RecoveredReplica } from './library/new-cluster.ts';
 export type { ReplicaCounters } from './library/monitor.ts';
 export { AdminError, PromisedLog, ProposalError } from './library/promises.ts';
@@ -32,11 +32,16 @@ export { ClusterNode, openRaftFolder, Raft } from './released.ts';
 export type { ClusterNodeParts, Effect, RaftFolder, RaftOptions } from './released.ts';
 export { Ticker, Turns } from './runtime/ticks-and-turns.ts';
 export type { RaftSettings } from './driver/cluster-node.ts';
-export type { AdminAnswer, AdminDone, AdminWish, NewMember } from './driver/membership-policy.ts';
+export type {
+  AdminAnswer,
+  AdminDone,
+  AdminRequest as AdminWish,
+  NewMember,
+} from './driver/membership-policy.ts';
 export type { ClusterMember, MemberAddresses } from './driver/members-payload.ts';
-export type { Program } from './driver/versions.ts';
+export type { SupportedVersions as Program } from './driver/versions.ts';
 export { BatchFormats, FIRST_BATCH_FORMAT } from './driver/command-batch.ts';
-export { PROGRAM, VersionError } from './driver/versions.ts';
+export { DEFAULT_SUPPORTED_VERSIONS as PROGRAM, VersionError } from './driver/versions.ts';
 export type { SnapshotSettings } from './driver/snapshots.ts';
 export type { NodeSnapshot, Observer, PeerSnapshot, RaftEvent } from './driver/node-status.ts';
 export type { Greeting, PeerAddress, PeerNetwork, PeerNetworkListener } from './driver/peers.ts';
@@ -44,9 +49,9 @@ export type { Input } from './core/input.ts';
 export type { HardState, RoleChangeReason, RoleName } from './core/effect.ts';
 export type { Message } from './core/messages.ts';
 export type { Entry, EntryKind, Proposal } from './core/entry.ts';
-export { NO_INDEX, NO_TERM, logIndex, term, ticket } from './core/ids.ts';
-export type { LogIndex, Term, Ticket } from './core/ids.ts';
-export type { Member, Membership, Standing } from './core/membership.ts';
+export { NO_INDEX, NO_TERM, logIndex, term, writeSeq as ticket } from './core/ids.ts';
+export type { LogIndex, Term, WriteSeq as Ticket } from './core/ids.ts';
+export type { Member, Membership, VotingStatus as Standing } from './core/membership.ts';
 export { seededRandom } from './core/random.ts';
 export type { Random } from './core/random.ts';
 export type { LogPosition, SnapshotMeta } from './core/snapshot-meta.ts';
@@ -99,10 +104,10 @@ export type {
 } from './core/messages.ts';
 export type { Progress } from './core/progress.ts';
 export type { PeerProgress } from './core/raft.ts';
-export type { MembersWish } from './driver/membership-policy.ts';
+export type { MembershipRequest as MembersWish } from './driver/membership-policy.ts';
 export type { BatchLimits, SubmitterLimits } from './driver/submitter.ts';
 export type { Admission } from './driver/founding.ts';
-export type { Room } from './driver/frames.ts';
+export type { DiskSpaceStatus as Room } from './driver/frames.ts';
 export type { BatchFormat, CommandBatch } from './driver/command-batch.ts';
 export type { MembersPayload } from './driver/members-payload.ts';
 export type { Versions } from './driver/versions.ts';
@@ -116,7 +121,7 @@ export type {
   DiskLogStore,
   LogBatch,
   LogOptions,
-  LogPlace,
+  LogLocation as LogPlace,
   LogStore,
   LogStoreAlarm,
   PiecesDone,

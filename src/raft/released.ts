@@ -6,7 +6,7 @@ import type { LogListener, OrderedLog } from '../base/ordered-log.ts';
 import type { Effect as CoreEffect } from './core/effect.ts';
 import type { LogIndex } from './core/ids.ts';
 import type { Input } from './core/input.ts';
-import type { Standing } from './core/membership.ts';
+import type { VotingStatus } from './core/membership.ts';
 import type { RaftOptions as CoreOptions } from './core/options.ts';
 import { Raft as Core } from './core/raft.ts';
 import { ClusterNode as Node, type ClusterNodeParts as NodeParts } from './driver/cluster-node.ts';
@@ -22,7 +22,7 @@ import type { OpenedFolder as Opened } from './storage/open-folder.ts';
 export type Effect =
   | CoreEffect
   /** A change of the voting status. Obsolete, and never emitted. */
-  | { readonly kind: 'standing-changed'; readonly standing: Standing };
+  | { readonly kind: 'standing-changed'; readonly standing: VotingStatus };
 
 /** The settings and initial state of a core. Times are in ticks. */
 export interface RaftOptions extends CoreOptions {

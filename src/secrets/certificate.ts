@@ -65,7 +65,7 @@ export class Certificate {
   }
 
   /** The expiry time. */
-  get endsAt(): Date {
+  get expiresAt(): Date {
     return this.#inUse.expiresAt;
   }
 

@@ -141,7 +141,10 @@ export function readFolderKey(file: string): string | null {
 export const FOLDER_HOST = 'folder';
 
 /** Returns the credentials to try with `node`, which excludes the folder keys of other nodes. */
-export const credentialsTo = (node: string, credentials: readonly Credentials[]): readonly Credentials[] =>
+export const credentialsForNode = (
+  node: string,
+  credentials: readonly Credentials[],
+): readonly Credentials[] =>
   credentials.filter(
     (credential) =>
       credential.kind === 'plain' ||
@@ -176,7 +179,7 @@ export const credentialName = (credential: Credentials): string =>
   credential.kind === 'plain' ? 'plain' : credential.key.identity;
 
 /** Returns the key with this identity among the credentials, or null. */
-export const keyIn = (credentials: readonly Credentials[], identity: string): Buffer | null =>
+export const findKey = (credentials: readonly Credentials[], identity: string): Buffer | null =>
   credentials
     .flatMap((credential) =>
       credential.kind === 'proved' && credential.key.identity === identity ? [credential.key.key] : [],
@@ -198,10 +201,10 @@ const PSK_OPTIONS: SecureContextOptions = {
 const SERVER_CONTEXT = createSecureContext(PSK_OPTIONS);
 
 /** The diagnostics channel that publishes each TLS socket wrapped around another socket, like Node's `net.client.socket` for plain ones. */
-export const SECURED = 'conclave.secured.socket';
+export const SECURED_SOCKET_CHANNEL = 'conclave.secured.socket';
 
 /** A connection whose other end has proved that it holds the key named `identity`. */
-export interface Proof {
+export interface AuthenticatedConnection {
   /** The TLS socket, which carries the decrypted stream. */
   readonly socket: Socket;
   readonly identity: string;
@@ -215,7 +218,7 @@ export interface Proof {
 export function acceptPsk(
   socket: Socket,
   keyOf: (identity: string) => Buffer | null,
-  onAuthenticated: (connection: Proof) => void,
+  onAuthenticated: (connection: AuthenticatedConnection) => void,
 ): void {
   let acceptedIdentity = '';
   const secured = new TLSSocket(socket, {
@@ -228,7 +231,7 @@ export function acceptPsk(
       return key;
     },
   } as ConstructorParameters<typeof TLSSocket>[1]);
-  channel(SECURED).publish({ socket: secured });
+  channel(SECURED_SOCKET_CHANNEL).publish({ socket: secured });
   secured.on('error', () => socket.destroy());
   secured.once('secure', () => {
     // TLS 1.3 reports a handshake with a pre-shared key as a resumed session.
@@ -250,7 +253,7 @@ export function connectPsk(socket: Socket, { identity, key }: SharedKey): TLSSoc
     checkServerIdentity: () => undefined,
     pskCallback: () => ({ identity, psk: key }),
   });
-  channel(SECURED).publish({ socket: secured });
+  channel(SECURED_SOCKET_CHANNEL).publish({ socket: secured });
   return secured.prependOnceListener('secureConnect', () => {
     if (!secured.isSessionReused())
       secured.destroy(new Error('the other end has not proved that it holds the key'));

@@ -11,15 +11,15 @@ import { runView } from '../base/run-view.ts';
 import type { AccountIndex, MessageId } from '../chat/ids.ts';
 import type { Subscription } from '../chat/state/settings-and-hooks.ts';
 import type { ChatViews } from '../chat/views/chat-views.ts';
-import type { OutsideCommand } from './pipe/submissions.ts';
+import type { ExternalCommand } from './pipe/submissions.ts';
 import { firstGraphemes } from '../chat/text/letters.ts';
 import type { PushNotice } from '../chat/views/outside-views.ts';
 import { publicLookup } from './public-addresses.ts';
 
 interface PushNoticesParts {
-  readonly views: Pick<ChatViews, 'outside' | 'conversations'>;
+  readonly views: Pick<ChatViews, 'integrations' | 'conversations'>;
   readonly sender: Pick<PushSender, 'send'>;
-  readonly submit: (body: OutsideCommand) => void;
+  readonly submit: (body: ExternalCommand) => void;
   /** Logs that a user could not be notified. */
   readonly warn: (why: string) => void;
   readonly nowMs: () => number;
@@ -80,9 +80,9 @@ export class PushNotices {
   /** Schedules the notifications for a message that this node received. */
   onMessage(id: MessageId): void {
     const { views, nowMs } = this.#parts;
-    const integrations = views.outside();
+    const integrations = views.integrations();
     if (integrations?.isPushEnabled !== true) return;
-    for (const account of integrations.reachable(id)) {
+    for (const account of integrations.pushCandidates(id)) {
       const isOnline = views.conversations()?.isOnline(account) === true;
       const dueMs = nowMs() + (isOnline ? ONLINE_DELAY_MS : 0);
       this.#enqueue({ account, id, browser: null, dueMs, untilMs: dueMs + RETRY_WINDOW_MS });
@@ -91,7 +91,7 @@ export class PushNotices {
 
   /** Sends the notifications that are due. Call it periodically. */
   poll(): void {
-    const integrations = this.#parts.views.outside();
+    const integrations = this.#parts.views.integrations();
     if (integrations?.isPushEnabled !== true) {
       this.#waiting = [];
       this.#deferred.clear();
@@ -122,7 +122,7 @@ export class PushNotices {
   }
 
   #queueSends(pending: PendingNotification): void {
-    for (const browser of this.#parts.views.outside()?.subscriptions(pending.account) ?? [])
+    for (const browser of this.#parts.views.integrations()?.subscriptions(pending.account) ?? [])
       if (pending.browser === null || pending.browser === browser.address)
         this.#jobs.push(() => this.#send(pending, browser));
   }
@@ -154,7 +154,7 @@ export class PushNotices {
     const conversations = views.conversations();
     if (conversations === null) return null;
     const activityMatch = await runView(conversations.activityMatch(account, id));
-    const integrations = views.outside();
+    const integrations = views.integrations();
     return integrations?.isPushEnabled === true ? integrations.noticeFor(account, id, activityMatch) : null;
   }
 
@@ -180,7 +180,7 @@ export class PushNotices {
     const { views, sender, submit, nowMs } = this.#parts;
     // Checked just before sending, because the message may have been read, deleted or muted meanwhile.
     const notice = await this.#noticeFor(account, id);
-    const integrations = views.outside();
+    const integrations = views.integrations();
     if (notice === null || integrations === null || integrations.key === null) return;
     const { key, contact, services } = integrations;
     const sent = await sender.send(browser, notice, { key, contact, services });

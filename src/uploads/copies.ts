@@ -8,8 +8,8 @@ import {
   type FileInfo,
   type FilePeers,
   type FileSource,
-  type NamedFile,
-  type NamedFiles,
+  type ReferencedFile,
+  type ReferencedFiles,
   type Upload,
 } from './upload.ts';
 import type { Arrival } from './arrivals.ts';
@@ -19,7 +19,7 @@ export interface FileStoreOptions {
   readonly folder: FileFolder;
   readonly peers: FilePeers;
   /** Returns the files that messages refer to. Null while the cluster's rules do not support files. */
-  readonly named: () => NamedFiles | null;
+  readonly referencedFiles: () => ReferencedFiles | null;
   readonly members: () => readonly FileMember[];
   /** Whether this node has applied everything that the log held when it started. */
   readonly isCurrent: () => boolean;
@@ -31,7 +31,7 @@ export interface FileStoreOptions {
    * The interval of background checks, 250 ms by default. With a longer one, call `FileStore.tickIfDue`
    * whenever the process wakes.
    */
-  readonly lookEveryMs?: number;
+  readonly checkEveryMs?: number;
 }
 
 /** Access to the files that this node is receiving. */
@@ -43,7 +43,7 @@ interface Uploads {
 }
 
 /** Replicates uploaded files, by sending them to other nodes and fetching them from there. `FileKeeper` decides what to copy, and receives the results. */
-export class Copies {
+export class FileCopier {
   readonly #options: FileStoreOptions;
   readonly #keeper: FileKeeper;
   readonly #uploads: Uploads;
@@ -74,7 +74,7 @@ export class Copies {
   async fetch(id: string, from: NodeId): Promise<void> {
     const { folder, warn } = this.#options;
     try {
-      await folder.checkRoom(this.#findReferenced(id)?.bytes ?? 0);
+      await folder.checkFreeSpace(this.#findReferenced(id)?.bytes ?? 0);
       if (await this.#fetchFrom(from, id)) this.#keeper.onFetched(id, Date.now());
       else this.#keeper.onFetchFailed(id, 'absent', Date.now());
     } catch (error) {
@@ -118,7 +118,7 @@ export class Copies {
   }
 
   /** Replaces a corrupt file with another node's copy. The corrupt file is still served until then. */
-  async repair({ id, name }: NamedFile): Promise<void> {
+  async repair({ id, name }: ReferencedFile): Promise<void> {
     const { members, self, warn } = this.#options;
     for (const { id: from } of members()) {
       // It may have been deleted meanwhile.
@@ -148,8 +148,8 @@ export class Copies {
     return (await this.#options.folder.storedChecksum(id)) === referenced.checksum;
   }
 
-  #findReferenced(id: string): NamedFile | null {
-    return this.#options.named()?.find(id) ?? null;
+  #findReferenced(id: string): ReferencedFile | null {
+    return this.#options.referencedFiles()?.find(id) ?? null;
   }
 }
 

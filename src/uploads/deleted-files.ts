@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeAtomically, type FileFolder } from './file-folder.ts';
-import { UNNAMED_FOR_MS } from './file-keeper.ts';
+import { KEEP_UNREFERENCED_MS } from './file-keeper.ts';
 import { isFileId, rethrowAsFolderError } from './upload.ts';
 
 export const MAX_DELETED = 50_000;
@@ -32,7 +32,7 @@ export class DeletedFiles {
   }
 
   has(id: string): boolean {
-    return (this.#deletedAtMs.get(id) ?? 0) > Date.now() - UNNAMED_FOR_MS;
+    return (this.#deletedAtMs.get(id) ?? 0) > Date.now() - KEEP_UNREFERENCED_MS;
   }
 
   /**
@@ -42,7 +42,7 @@ export class DeletedFiles {
   isCompleteSince(sinceMs: number): boolean {
     // A full list may have dropped deletions from before its oldest entry.
     const [oldestMs = 0] = this.#deletedAtMs.size < MAX_DELETED ? [] : this.#deletedAtMs.values();
-    return sinceMs > Math.max(oldestMs, Date.now() - UNNAMED_FOR_MS);
+    return sinceMs > Math.max(oldestMs, Date.now() - KEEP_UNREFERENCED_MS);
   }
 
   /** Records deletions. They reach the disk before any removal that is queued after this call. */

@@ -15,7 +15,7 @@ export interface HeldFile {
   readonly id: string;
   readonly bytes: number;
   /** The file's modification time. */
-  readonly sinceMs: number;
+  readonly modifiedAtMs: number;
 }
 
 /**
@@ -67,7 +67,7 @@ export class FileFolder {
   async statFile(id: string): Promise<HeldFile | null> {
     try {
       const { size, mtimeMs } = await stat(this.pathOf(id));
-      return { id, bytes: size, sinceMs: mtimeMs };
+      return { id, bytes: size, modifiedAtMs: mtimeMs };
     } catch {
       return null;
     }
@@ -105,12 +105,12 @@ export class FileFolder {
   /** Creates a temporary file. @throws {FileFolderError} `full` if the disk lacks space for `bytes`. */
   async begin(id: string, bytes = 0): Promise<IncomingFile> {
     await this.make();
-    await this.checkRoom(bytes);
+    await this.checkFreeSpace(bytes);
     return IncomingFile.begin(this, id);
   }
 
   /** @throws {FileFolderError} `full` */
-  async checkRoom(bytes: number): Promise<void> {
+  async checkFreeSpace(bytes: number): Promise<void> {
     const folder = existsSync(this.path) ? this.path : dirname(this.path);
     if (diskSpace(folder, await statfs(folder)).freeBytes - bytes < this.#reserveBytes)
       throw new FileFolderError('full', 'this node has no disk space for more files');
@@ -121,7 +121,7 @@ export class FileFolder {
     this.#bytesSinceCheck += bytes;
     if (this.#bytesSinceCheck < CHECK_SPACE_EVERY_BYTES) return;
     // On a full disk the counter is not reset, so every later write fails too.
-    await this.checkRoom(bytes);
+    await this.checkFreeSpace(bytes);
     this.#bytesSinceCheck = 0;
   }
 

@@ -61,9 +61,9 @@ export const RECENT_MS = 60_000;
 /** The longest pause between two rounds of fetching a missing file. */
 const LONGEST_WAIT_MS = 60_000;
 /** How long a file without a message is kept, because its message may still come. */
-export const UNNAMED_FOR_MS = 24 * 3_600_000;
+export const KEEP_UNREFERENCED_MS = 24 * 3_600_000;
 /** How long an upload can be attached to a message. Later, a node may have removed it. */
-export const SENT_WITHIN_MS = UNNAMED_FOR_MS / 2;
+export const SENDABLE_FOR_MS = KEEP_UNREFERENCED_MS / 2;
 
 /**
  * Decides which files this node copies, fetches and removes. File contents are not in the Raft log: an upload
@@ -114,7 +114,7 @@ export class FileKeeper {
     return this.#held.has(id);
   }
 
-  isNamed(id: string): boolean {
+  isReferenced(id: string): boolean {
     return this.#referenced.has(id);
   }
 
@@ -171,7 +171,7 @@ export class FileKeeper {
   // ---- the log ----
 
   /** Replaces the set of files that messages refer to. Returns the IDs that are no longer in it. */
-  setNamed(ids: Iterable<string>): readonly string[] {
+  setReferenced(ids: Iterable<string>): readonly string[] {
     const before = this.#referenced;
     this.#referenced = new Set(ids);
     for (const id of this.#missing.keys()) if (!this.#referenced.has(id)) this.#forgetMissing(id);
@@ -180,14 +180,14 @@ export class FileKeeper {
   }
 
   /** A message refers to the file. @param recentUntilMs set if it was sent recently. */
-  addNamed(id: string, recentUntilMs: number | null = null): void {
+  addReferenced(id: string, recentUntilMs: number | null = null): void {
     this.#referenced.add(id);
     if (recentUntilMs !== null) this.#recent.set(id, recentUntilMs);
     this.#markMissing(id);
   }
 
   /** The file's message was deleted, or the file was evicted to free space. */
-  removeNamed(id: string): void {
+  removeReferenced(id: string): void {
     this.#referenced.delete(id);
     this.#recent.delete(id);
     this.#forgetMissing(id);
@@ -287,7 +287,7 @@ export class FileKeeper {
   /** Removes files that have had no message for a day. Call it periodically. */
   sweep(nowMs: number): void {
     for (const [id, sinceMs] of this.#held) {
-      if (this.#referenced.has(id) || this.#replications.has(id) || nowMs - sinceMs < UNNAMED_FOR_MS)
+      if (this.#referenced.has(id) || this.#replications.has(id) || nowMs - sinceMs < KEEP_UNREFERENCED_MS)
         continue;
       this.#held.delete(id);
       this.#emitTask({ kind: 'remove', id });

@@ -6,12 +6,18 @@ import { Arrival, FileWaiters, admitUpload, type Arrivals } from './arrivals.ts'
 import { DeletedFiles } from './deleted-files.ts';
 import { UnsentUploads } from './unsent-uploads.ts';
 import { Throttle } from './throttle.ts';
-import { Copies, type FileStoreOptions } from './copies.ts';
-import { FileFolderError, UploadError, type Incoming, type NamedFile, type Upload } from './upload.ts';
+import { FileCopier, type FileStoreOptions } from './copies.ts';
+import {
+  FileFolderError,
+  UploadError,
+  type IncomingUpload,
+  type ReferencedFile,
+  type Upload,
+} from './upload.ts';
 import {
   FileKeeper,
-  SENT_WITHIN_MS,
-  UNNAMED_FOR_MS,
+  SENDABLE_FOR_MS,
+  KEEP_UNREFERENCED_MS,
   type FileTask,
   type MissingCounts,
   recentUntil,
@@ -44,7 +50,7 @@ const BYTES_PER_SECOND = 5_000_000;
 export class FileStore {
   readonly #options: FileStoreOptions;
   readonly #keeper: FileKeeper;
-  readonly #copier: Copies;
+  readonly #copier: FileCopier;
   readonly #scrubber: Scrubber;
   readonly #deleted: DeletedFiles;
   readonly #arrivals: Arrivals = new Map();
@@ -70,7 +76,7 @@ export class FileStore {
     this.#options = options;
     this.#deleted = new DeletedFiles(options.folder);
     this.#keeper = new FileKeeper(options.self, (task) => this.#runTask(task));
-    this.#copier = new Copies(options, this.#keeper, {
+    this.#copier = new FileCopier(options, this.#keeper, {
       arrivalOf: (id) => this.#arrivals.get(id)?.arrival,
       receiveCopy: (id, body, metadata) => this.#receiveCopy(id, body, metadata),
     });
@@ -86,7 +92,7 @@ export class FileStore {
     const { folder, warn } = this.#options;
     await folder.clean().catch((error: Error) => warn(error.message));
     await this.#countUnsent(await this.#list());
-    this.#ticker = setInterval(() => this.#tick(), this.#options.lookEveryMs ?? TICK_MS);
+    this.#ticker = setInterval(() => this.#tick(), this.#options.checkEveryMs ?? TICK_MS);
   }
 
   /** Runs the background checks, unless they ran a moment ago. */
@@ -124,7 +130,7 @@ export class FileStore {
    * Stores a client's upload. Resolves once a majority has it on disk.
    * @throws {UploadError | FileFolderError} after removing the partial file.
    */
-  async receive(incoming: Incoming): Promise<Upload> {
+  async receive(incoming: IncomingUpload): Promise<Upload> {
     const { id, account } = incoming;
     this.#assertUnused(incoming);
     // A repeated upload replaces the first attempt.
@@ -159,15 +165,15 @@ export class FileStore {
   }
 
   /** Refuses an upload ticket whose file was sent, even if it was deleted since. */
-  #assertUnused({ id, issuedAtMs }: Incoming): void {
+  #assertUnused({ id, issuedAtMs }: IncomingUpload): void {
     if (this.#findReferenced(id) !== null || this.wasDeleted(id))
       throw new UploadError('sent-already', ALREADY_SENT);
     if (!this.#deleted.isCompleteSince(issuedAtMs))
       throw new UploadError('sent-already', UPLOAD_TICKET_TOO_OLD);
   }
 
-  async #receive(arrival: Arrival, incoming: Incoming): Promise<Upload> {
-    const { id, account, name, body, expectedBytes, mostBytes: maxBytes } = incoming;
+  async #receive(arrival: Arrival, incoming: IncomingUpload): Promise<Upload> {
+    const { id, account, name, body, expectedBytes, maxBytes } = incoming;
     const file = await this.#options.folder.begin(id, expectedBytes);
     this.#keeper.beginArrival(id);
     try {
@@ -176,7 +182,7 @@ export class FileStore {
       arrival.begin(file);
       const settled = this.#waitForReplication(id);
       this.#keeper.replicate(id, Date.now());
-      await this.#write(file, arrival, { account, body, mostBytes: maxBytes });
+      await this.#write(file, arrival, { account, body, maxBytes });
       const upload = {
         id,
         name,
@@ -196,7 +202,7 @@ export class FileStore {
       if (outcome === 'safe') return upload;
       // The upload cannot be sent, and must not count against the account's limit. An earlier upload with
       // this ID stays.
-      if (!wasHeld) this.#keeper.removeNamed(id);
+      if (!wasHeld) this.#keeper.removeReferenced(id);
       throw new UploadError('not-spread', 'the file could not be copied to a majority of the nodes');
     } catch (error) {
       await file.drop();
@@ -210,7 +216,7 @@ export class FileStore {
   async uploadRefusal(account: number, bytes: number): Promise<string | null> {
     if (!this.#unsent.hasRoom(account)) return TOO_MANY_UNSENT;
     try {
-      await this.#options.folder.checkRoom(bytes);
+      await this.#options.folder.checkFreeSpace(bytes);
       return null;
     } catch (error) {
       return error instanceof FileFolderError ? error.message : null;
@@ -239,7 +245,7 @@ export class FileStore {
     return this.#track(this.#receiveCopy(id, body, metadata));
   }
 
-  async #receiveCopy(id: string, body: Incoming['body'], metadata: () => Upload | null): Promise<void> {
+  async #receiveCopy(id: string, body: IncomingUpload['body'], metadata: () => Upload | null): Promise<void> {
     const { folder } = this.#options;
     const file = await folder.begin(id, metadata()?.bytes);
     this.#keeper.beginArrival(id);
@@ -271,7 +277,7 @@ export class FileStore {
     const upload = await folder.readMetadata(id);
     const held = upload === null ? null : await folder.statFile(id);
     if (upload === null || held === null || upload.account !== account) return null;
-    if (Date.now() - held.sinceMs > SENT_WITHIN_MS || this.wasDeleted(id)) return null;
+    if (Date.now() - held.modifiedAtMs > SENDABLE_FOR_MS || this.wasDeleted(id)) return null;
     const settled = this.#waitForReplication(id);
     this.#keeper.replicate(id, Date.now());
     return (await settled) === 'safe' ? upload : null;
@@ -279,7 +285,7 @@ export class FileStore {
 
   /** Whether this node has the file, and no message refers to it. @param checksum the expected one, if known. */
   async holdsUnsent(id: string, checksum: string | null): Promise<boolean> {
-    if (this.wasDeleted(id) || !this.#keeper.has(id) || this.#keeper.isNamed(id)) return false;
+    if (this.wasDeleted(id) || !this.#keeper.has(id) || this.#keeper.isReferenced(id)) return false;
     return checksum === null || checksum === (await this.#options.folder.storedChecksum(id));
   }
 
@@ -288,7 +294,7 @@ export class FileStore {
     const path = this.#options.folder.pathOf(id);
     const held = await this.#options.folder.statFile(id);
     // Just after a start, the scan of the folder may not have reached this file.
-    if (held !== null && !this.#keeper.has(id)) this.#recordHeld(id, held.sinceMs);
+    if (held !== null && !this.#keeper.has(id)) this.#recordHeld(id, held.modifiedAtMs);
     if (held !== null) return (await this.#track(this.#copier.repairIfDifferent(id))) ? path : null;
     if (this.#keeper.has(id)) this.#keeper.removeHeld(id);
     this.#readLogChanges();
@@ -313,12 +319,12 @@ export class FileStore {
   }
 
   /** Returns the file if a message in the log refers to it, otherwise null. */
-  #findReferenced(id: string): NamedFile | null {
-    return this.#options.named()?.find(id) ?? null;
+  #findReferenced(id: string): ReferencedFile | null {
+    return this.#options.referencedFiles()?.find(id) ?? null;
   }
 
   /** The files on this disk that messages refer to. */
-  *#heldAndReferenced(): Generator<NamedFile> {
+  *#heldAndReferenced(): Generator<ReferencedFile> {
     // Files that arrive meanwhile are checked in the next round.
     const ids = Array.from(this.#keeper.held);
     for (const id of ids) {
@@ -352,7 +358,7 @@ export class FileStore {
 
   /** Passes the log's new and deleted files to the keeper. */
   #readLogChanges(): void {
-    const referenced = this.#options.named();
+    const referenced = this.#options.referencedFiles();
     const changes = referenced?.takeChanges();
     if (referenced === null || changes === undefined) return;
     // Files sent before this node caught up never count as recent, because the node may lack them after losing its disk.
@@ -361,13 +367,13 @@ export class FileStore {
     if (changes.kind === 'everything') {
       const ids = Array.from(referenced.all(), ({ id }) => id);
       for (const id of ids) this.#unsent.forget(id);
-      this.#inBackground(this.#deleted.add(this.#keeper.setNamed(ids)));
+      this.#inBackground(this.#deleted.add(this.#keeper.setReferenced(ids)));
     } else {
       this.#inBackground(this.#deleted.add(changes.removed));
-      for (const id of changes.removed) this.#keeper.removeNamed(id);
+      for (const id of changes.removed) this.#keeper.removeReferenced(id);
       for (const id of changes.added) {
         this.#unsent.forget(id);
-        this.#keeper.addNamed(id, wasCaughtUp ? recentUntil(referenced.sentMs(id), Date.now()) : null);
+        this.#keeper.addReferenced(id, wasCaughtUp ? recentUntil(referenced.sentMs(id), Date.now()) : null);
         this.#inBackground(this.#copier.repairIfDifferent(id));
       }
     }
@@ -390,17 +396,17 @@ export class FileStore {
     // A file that arrived during the listing is not in it, so each is checked again.
     for (const id of this.#keeper.held)
       if (!listedIds.has(id) && (await folder.statFile(id)) === null) this.#keeper.removeHeld(id);
-    for (const { id, bytes, sinceMs } of files) {
+    for (const { id, bytes, modifiedAtMs } of files) {
       if ((this.#findReferenced(id)?.bytes ?? bytes) !== bytes) this.#repair(id);
-      if (!this.#keeper.has(id)) this.#recordHeld(id, sinceMs);
+      if (!this.#keeper.has(id)) this.#recordHeld(id, modifiedAtMs);
     }
     return files;
   }
 
   /** Counts the unsent uploads that an earlier process left. */
   async #countUnsent(files: readonly HeldFile[]): Promise<void> {
-    for (const { id, sinceMs } of files) {
-      if (Date.now() - sinceMs > UNNAMED_FOR_MS || this.#findReferenced(id) !== null) continue;
+    for (const { id, modifiedAtMs } of files) {
+      if (Date.now() - modifiedAtMs > KEEP_UNREFERENCED_MS || this.#findReferenced(id) !== null) continue;
       const metadata = await this.#options.folder.readMetadata(id);
       if (metadata !== null) this.#unsent.add(id, metadata.account, metadata.bytes);
     }
@@ -432,7 +438,7 @@ export class FileStore {
   async #write(
     file: IncomingFile,
     arrival: Arrival,
-    { account, body, mostBytes: maxBytes }: Pick<Incoming, 'account' | 'body' | 'mostBytes'>,
+    { account, body, maxBytes }: Pick<IncomingUpload, 'account' | 'body' | 'maxBytes'>,
   ): Promise<void> {
     const { folder } = this.#options;
     const pieces = body[Symbol.asyncIterator]();
@@ -461,7 +467,7 @@ export class FileStore {
     if (this.#findReferenced(id) === null) this.#unsent.add(id, account, bytes);
     this.#recordHeld(id, Date.now());
     // Its message was deleted during the write.
-    if (this.wasDeleted(id)) this.#keeper.removeNamed(id);
+    if (this.wasDeleted(id)) this.#keeper.removeReferenced(id);
   }
 
   #recordHeld(id: string, sinceMs: number): void {

@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises';
 import { createHash } from 'node:crypto';
-import type { NamedFile } from './upload.ts';
+import type { ReferencedFile } from './upload.ts';
 import type { FileFolder } from './file-folder.ts';
 
 /** The bytes read in each step. Four steps a second read 10 GB in a day. */
@@ -9,8 +9,8 @@ const STEP_BYTES = 32 * 1_024;
 /** Slowly verifies the checksums of all stored files, to find corruption while another node still has a good copy. */
 export class Scrubber {
   readonly #folder: FileFolder;
-  readonly #listFiles: () => Iterable<NamedFile>;
-  readonly #onDamaged: (file: NamedFile) => void;
+  readonly #listFiles: () => Iterable<ReferencedFile>;
+  readonly #onDamaged: (file: ReferencedFile) => void;
   readonly #buffer = Buffer.alloc(STEP_BYTES);
   #round: AsyncGenerator<void, void> | null = null;
   #isRunning = false;
@@ -21,8 +21,8 @@ export class Scrubber {
    */
   constructor(
     folder: FileFolder,
-    listFiles: () => Iterable<NamedFile>,
-    onDamaged: (file: NamedFile) => void,
+    listFiles: () => Iterable<ReferencedFile>,
+    onDamaged: (file: ReferencedFile) => void,
   ) {
     this.#folder = folder;
     this.#listFiles = listFiles;

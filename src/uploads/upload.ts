@@ -24,7 +24,7 @@ export interface Upload extends FileInfo {
 }
 
 /** A client's upload, before its bytes are read. */
-export interface Incoming {
+export interface IncomingUpload {
   readonly id: string;
   readonly account: number;
   /** When its upload ticket (the signed permission to upload) was issued, in milliseconds since 1970. */
@@ -33,7 +33,7 @@ export interface Incoming {
   readonly body: AsyncIterable<Uint8Array>;
   /** The announced length; 0 if there is none. */
   readonly expectedBytes: number;
-  readonly mostBytes: number;
+  readonly maxBytes: number;
 }
 
 const ID = /^[0-9a-f]{32}$/;
@@ -106,12 +106,12 @@ export function rethrowAsFolderError(cause: unknown): never {
 }
 
 /** A file that a message in the log refers to. */
-export type NamedFile = Pick<Upload, 'id' | 'name' | 'type' | 'bytes' | 'checksum'>;
+export type ReferencedFile = Pick<Upload, 'id' | 'name' | 'type' | 'bytes' | 'checksum'>;
 
 /** The files that messages refer to, according to the applied log. */
-export interface NamedFiles {
-  find(id: string): NamedFile | null;
-  all(): Iterable<NamedFile>;
+export interface ReferencedFiles {
+  find(id: string): ReferencedFile | null;
+  all(): Iterable<ReferencedFile>;
   /** When its message was sent, in milliseconds since 1970; 0 if that is not known. */
   sentMs(id: string): number;
   /** Returns the IDs that were added and removed since the last call. `everything` means that the caller must reread `all`. */

@@ -8,7 +8,7 @@ import { expect, it } from 'vitest';
 import { ByteWriter } from '../../src/chat/bytes/byte-writer.ts';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { encodeCommand } from '../../src/chat/command-codec.ts';
-import { LOGGED } from '../../src/chat/commands/index.ts';
+import { LOGGED_COMMANDS } from '../../src/chat/commands/index.ts';
 import { recomputeBytes } from '../../src/chat/state/chat-state.ts';
 import { AuditEntry, Invitation } from '../../src/chat/state/people.ts';
 import { Setting } from '../../src/chat/state/settings-and-hooks.ts';
@@ -32,12 +32,14 @@ const SMALL_LIMITS = {
   stateBytes: 500_000,
 };
 const STEPS = 800;
-const NODE_COMMANDS = new Set(LOGGED.flatMap(({ kind, sender }) => (sender === 'node' ? [kind] : [])));
+const NODE_COMMANDS = new Set(
+  LOGGED_COMMANDS.flatMap(({ kind, sender }) => (sender === 'node' ? [kind] : [])),
+);
 
 /** Asserts that the incrementally maintained hash and size equal the recomputed ones. */
 function expectHashAndSize(machine: ChatMachine): void {
   expect(machine.recomputeHash()).toBe(machine.stateHash());
-  expect(recomputeBytes(machine.freeze())).toBe(machine.room().usedBytes);
+  expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
 }
 
 /**
@@ -64,7 +66,7 @@ const NODE = { node: n1, number: 0 };
 /** Undoes all imports, deletes all accounts, and runs the incremental cleanup to its end. */
 function deleteAllAccounts(chat: Chat): void {
   const origins = chat.machine
-    .whole()
+    .exportViews()
     .facts()
     .rooms.map(({ origin }) => origin);
   chat.do(NODE, { kind: 'unbring', operator: 'root', from: '', origins: origins.filter((it) => it !== '') });
@@ -118,7 +120,7 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
         expectHashAndSize(chat.machine);
         // Replace the second replica with one that is restored from a snapshot.
         other = chat.with(copyOf(chat.machine, NEXT_RULES));
-        expect(other.machine.room()).toEqual(chat.machine.room());
+        expect(other.machine.memoryUse()).toEqual(chat.machine.memoryUse());
         expect(other.machine.counts()).toEqual(chat.machine.counts());
         if (random.below(4) > 0) continue;
         for (const { machine } of [chat, other]) {

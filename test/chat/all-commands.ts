@@ -9,7 +9,7 @@ import {
   type AccountIndex,
   type MessageId,
 } from '../../src/chat/ids.ts';
-import type { Order } from '../../src/chat/operator/index.ts';
+import type { OperatorCommand } from '../../src/chat/operator/index.ts';
 import type { seededRandom } from '../../src/raft/core/random.ts';
 import { n1, n2, type Chat, type Seat } from './harness.ts';
 import type { Step } from './random-log.ts';
@@ -41,7 +41,7 @@ export class AllCommands {
   readonly #chat: Chat;
   readonly #random: Random;
   readonly #bodies: Makers<CommandBody>;
-  readonly #operatorCommands: Makers<Order>;
+  readonly #operatorCommands: Makers<OperatorCommand>;
   readonly #nodeKinds: readonly CommandBody['kind'][];
   readonly #userKinds: readonly CommandBody['kind'][];
   readonly #connections = new Map([
@@ -125,7 +125,7 @@ export class AllCommands {
 
   #room = (): string => {
     const groups = this.#chat.machine
-      .whole()
+      .exportViews()
       .rooms()
       .filter(({ groupAccounts }) => groupAccounts !== null);
     return groups.length > 0 && this.#oneIn(4) ? this.#pick(...groups).name : this.#pick(...ROOMS);
@@ -171,7 +171,7 @@ export class AllCommands {
   #importBatch(): Fields<CommandBody, 'bring'> {
     const origin = this.#origin();
     const known = this.#chat.machine
-      .whole()
+      .exportViews()
       .facts()
       .rooms.find((it) => it.origin === origin);
     const beginning = origin.includes('C')
@@ -355,8 +355,8 @@ export class AllCommands {
         mailboxMessages: pick(null, 10, 30),
       }),
       operate: () => {
-        const kind = pick(...(Object.keys(this.#operatorCommands) as readonly Order['kind'][]));
-        return { operator: 'root', command: { kind, ...this.#operatorCommands[kind]() } as Order };
+        const kind = pick(...(Object.keys(this.#operatorCommands) as readonly OperatorCommand['kind'][]));
+        return { operator: 'root', command: { kind, ...this.#operatorCommands[kind]() } as OperatorCommand };
       },
       unsay: () => ({
         account: this.#account(),
@@ -400,7 +400,7 @@ export class AllCommands {
     };
   }
 
-  #operatorCommandMakers(): Makers<Order> {
+  #operatorCommandMakers(): Makers<OperatorCommand> {
     const pick = this.#pick.bind(this);
     const named = () => ({ name: this.#name() });
     const forMs = () => ({ forMs: pick(1, HOUR_MS, 1e12) });

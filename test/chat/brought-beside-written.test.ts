@@ -41,8 +41,9 @@ function nativeMessages(
   machine: ChatMachine,
   imported: ReadonlySet<MessageId>,
 ): ReadonlyMap<MessageId, object> {
-  const state = machine.whole();
-  const exists = ({ account }: { readonly account: AccountIndex }) => state.nameOf(account) !== undefined;
+  const state = machine.exportViews();
+  const exists = ({ account }: { readonly account: AccountIndex }) =>
+    state.accountName(account) !== undefined;
   const readable = new Set([
     ...state.rooms().flatMap(({ index, members }) => (members > 0 ? [index] : [])),
     ...state.pairs().flatMap(({ index, first, second }) => ([first, second].some(exists) ? [index] : [])),
@@ -91,7 +92,7 @@ it('importing and undoing an import never change messages that users wrote', () 
         expect(nativeMessages(chat.machine, imported), JSON.stringify(step)).toEqual(before);
         if (kind !== 'unbring') continue;
         if (result?.kind === 'ordered') undone += result.count;
-        expect(copyOf(chat.machine, NEXT_RULES).room()).toEqual(chat.machine.room());
+        expect(copyOf(chat.machine, NEXT_RULES).memoryUse()).toEqual(chat.machine.memoryUse());
       }
     }),
     { numRuns: randomRuns(24), endOnFailure: true },

@@ -34,7 +34,7 @@ describe('message text in history', () => {
     const machine = machineWithLines(1_000, 6, 8_000);
     expect((machine.counts().messages * 8_000) / STATE_BYTES).toBeCloseTo(8.4, 0);
     expect(machine.historyFigures()?.linesLeft).toBeLessThan(100);
-    expect(recomputeBytes(machine.freeze())).toBe(machine.room().usedBytes);
+    expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
   });
 
   it('does not count toward the memory limit in version 6, also after a snapshot', () => {
@@ -42,14 +42,14 @@ describe('message text in history', () => {
     expect(machine.counts().messages).toBeGreaterThanOrEqual(2_000);
     const copy = new ChatMachine({ rules: NEXT_RULES });
     restore(copy, piecesOf(machine));
-    expect(copy.room()).toEqual(machine.room());
-    expect(copy.room().usedBytes).toBeLessThan(STATE_BYTES / 2);
+    expect(copy.memoryUse()).toEqual(machine.memoryUse());
+    expect(copy.memoryUse().usedBytes).toBeLessThan(STATE_BYTES / 2);
   });
 
   it('is trimmed in version 6 when its index fills the memory, without refusing messages', () => {
     const machine = machineWithLines(10_000, 6);
     expect(machine.counts().messages).toBeGreaterThan(5_000);
-    expect(machine.room().usedBytes).toBeLessThan(STATE_BYTES);
+    expect(machine.memoryUse().usedBytes).toBeLessThan(STATE_BYTES);
   });
 
   it('can be imported in version 6 until its index nearly fills the memory', () => {
@@ -85,8 +85,8 @@ describe('message text in history', () => {
 
   it('stops counting toward the memory limit on an upgrade from version 5', () => {
     const machine = machineWithLines(200, 5);
-    const before = machine.room().usedBytes;
+    const before = machine.memoryUse().usedBytes;
     machine.behaviourChanged(6);
-    expect(machine.room().usedBytes).toBeLessThan(before - 200 * 200);
+    expect(machine.memoryUse().usedBytes).toBeLessThan(before - 200 * 200);
   });
 });

@@ -1,9 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { ByteReader } from '../../src/chat/bytes/byte-reader.ts';
-import { COMMANDS, LOGGED, QUESTIONS, type CommandBody } from '../../src/chat/commands/index.ts';
+import { COMMANDS, LOGGED_COMMANDS, QUERIES, type CommandBody } from '../../src/chat/commands/index.ts';
 import type { Command, CommandExtension } from '../../src/chat/rules/command.ts';
 import { commandWordOf } from '../../src/chat/schema/line.ts';
-import { ORDERS, order, type Order } from '../../src/chat/operator/index.ts';
+import {
+  OPERATOR_COMMANDS,
+  operatorCommandCodec,
+  type OperatorCommand,
+} from '../../src/chat/operator/index.ts';
 import { AUDIT_KINDS } from '../../src/chat/state/people.ts';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { seededRandom } from '../../src/raft/core/random.ts';
@@ -21,7 +25,7 @@ import { Chat, loggedIn, n1, type Seat } from './harness.ts';
 /** The oldest version of the rules from which a rolling upgrade is possible. */
 const OLDEST = 4;
 
-const COMMANDS_IN_LOG = LOGGED as readonly unknown[] as readonly Command<CommandBody>[];
+const COMMANDS_IN_LOG = LOGGED_COMMANDS as readonly unknown[] as readonly Command<CommandBody>[];
 
 /** Decodes the bytes, or returns null if they are invalid. */
 function tryDecode<Value>(read: (reader: ByteReader) => Value, bytes: readonly number[]): Value | null {
@@ -70,10 +74,10 @@ function exampleWithExtension(
   throw new Error(`Found no bytes that use the extension of ${kind}.`);
 }
 
-const operatorCommandOf = (kind: Order['kind']): CommandBody => ({
+const operatorCommandOf = (kind: OperatorCommand['kind']): CommandBody => ({
   kind: 'operate',
   operator: 'root',
-  command: decodePadded((reader) => order.read(reader), [AUDIT_KINDS.indexOf(kind)]),
+  command: decodePadded((reader) => operatorCommandCodec.read(reader), [AUDIT_KINDS.indexOf(kind)]),
 });
 
 const isNodeCommand = (kind: string): boolean =>
@@ -88,7 +92,7 @@ const ADDITIONS: readonly Addition[] = [
     `the command ${it.kind}`,
     exampleOf(it),
   ]),
-  ...Object.values(ORDERS)
+  ...Object.values(OPERATOR_COMMANDS)
     .filter(({ sinceVersion }) => sinceVersion > OLDEST)
     .map(({ sinceVersion, kind }): Addition => [
       sinceVersion,
@@ -136,7 +140,7 @@ describe.each(ADDITIONS)('added in rules version %i: %s', (since, _what, body) =
   });
 });
 
-const NEW_REQUESTS = [...COMMANDS, ...QUESTIONS]
+const NEW_REQUESTS = [...COMMANDS, ...QUERIES]
   .filter(({ sinceVersion }) => sinceVersion > OLDEST)
   .map(({ sinceVersion, protocol }) => ({
     since: sinceVersion,

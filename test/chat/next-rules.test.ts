@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
-import { LOGGED } from '../../src/chat/commands/index.ts';
+import { LOGGED_COMMANDS } from '../../src/chat/commands/index.ts';
 import { NEWEST } from '../../src/chat/newest-version.ts';
-import { ORDERS } from '../../src/chat/operator/index.ts';
+import { OPERATOR_COMMANDS } from '../../src/chat/operator/index.ts';
 import { RULES } from '../../src/chat/versions.ts';
 import { NEXT, NEXT_RULES } from '../support/next-rules.ts';
 import { Chat, nextChat, send } from './harness.ts';
@@ -14,7 +14,9 @@ describe('the next, unreleased version of the rules', () => {
     expect(() => new Chat().machine.behaviourChanged(NEXT)).toThrowError(
       'start this node with a newer program',
     );
-    const later = [...LOGGED, ...Object.values(ORDERS)].filter(({ sinceVersion }) => sinceVersion > NEXT);
+    const later = [...LOGGED_COMMANDS, ...Object.values(OPERATOR_COMMANDS)].filter(
+      ({ sinceVersion }) => sinceVersion > NEXT,
+    );
     expect(later).toEqual([]);
   });
 

@@ -52,7 +52,7 @@ describe('memory accounting', () => {
         for (const raw of log) {
           const step = fitter.fit(raw);
           if (step !== null) take(chat, step);
-          expect(recomputeBytes(chat.machine.freeze())).toBe(chat.machine.room().usedBytes);
+          expect(recomputeBytes(chat.machine.freeze())).toBe(chat.machine.memoryUse().usedBytes);
         }
       }),
       { numRuns: 50 },
@@ -61,15 +61,15 @@ describe('memory accounting', () => {
 
   it('returns to about its initial value when the chat is emptied', () => {
     const chat = new Chat();
-    const empty = chat.machine.room().usedBytes;
+    const empty = chat.machine.memoryUse().usedBytes;
     const ann = chat.person('ann');
     for (let i = 0; i < 90; i++) chat.do(ann, send('ann', TEXT));
-    expect(chat.machine.room().usedBytes).toBeGreaterThan(empty + 90 * TEXT.length);
+    expect(chat.machine.memoryUse().usedBytes).toBeGreaterThan(empty + 90 * TEXT.length);
     chat.do(ann, delivered(90));
     chat.do(ann, remove('ann123'));
     chat.do(ann, logout);
     // The chunks for the next message and the next account stay allocated.
-    expect(chat.machine.room().usedBytes).toBeLessThan(empty + 5_000);
+    expect(chat.machine.memoryUse().usedBytes).toBeLessThan(empty + 5_000);
   });
 
   it('counts at least two bytes for a non-ASCII letter', () => {
@@ -81,7 +81,9 @@ describe('memory accounting', () => {
       const ann = chat.person('ann');
       chat.do(ann, send('ann', letter.repeat(1_000)));
     }
-    expect(wide.machine.room().usedBytes - ascii.machine.room().usedBytes).toBeGreaterThanOrEqual(1_000);
+    expect(wide.machine.memoryUse().usedBytes - ascii.machine.memoryUse().usedBytes).toBeGreaterThanOrEqual(
+      1_000,
+    );
   });
 });
 
@@ -90,8 +92,8 @@ describe('a chat at its memory limit', () => {
     const chat = new Chat({ stateBytes: LIMIT });
     const ann = chat.person('ann');
     fill(chat, ann, 'ann');
-    expect(chat.machine.room().usedBytes).toBeGreaterThanOrEqual(LIMIT);
-    expect(chat.machine.room().usedBytes).toBeLessThan(LIMIT + 2_000);
+    expect(chat.machine.memoryUse().usedBytes).toBeGreaterThanOrEqual(LIMIT);
+    expect(chat.machine.memoryUse().usedBytes).toBeLessThan(LIMIT + 2_000);
     const hash = chat.machine.stateHash();
     expect(chat.do(ann, send('ann', ''))).toEqual(FULL);
     expect(chat.do(chat.seat(), create('bob'))).toEqual(FULL);
@@ -134,17 +136,17 @@ describe('a chat at its memory limit', () => {
     fill(chat, ann, 'ann');
     expect(chat.do(chat.seat(), hello('new'))).toEqual({ kind: 'hello' });
     const last = fillReserve(chat, bot);
-    expect(chat.machine.room().usedBytes).toBeGreaterThanOrEqual(LIMIT + RESERVE);
+    expect(chat.machine.memoryUse().usedBytes).toBeGreaterThanOrEqual(LIMIT + RESERVE);
     expect(chat.do(chat.seat(), hello('newer'))).toEqual(FULL);
-    const before = chat.machine.room().usedBytes;
+    const before = chat.machine.memoryUse().usedBytes;
     for (let number = last + 1; number < last + 20; number++) {
       expect(chat.ask(bot, number, collect('nobody123'))).toEqual(FULL);
     }
-    expect(chat.machine.room().usedBytes).toBe(before);
+    expect(chat.machine.memoryUse().usedBytes).toBe(before);
     // These still work: a command that frees more than it uses, a repeated request, and raising the floor.
     expect(chat.ask(bot, last + 1, acknowledge(1))).toEqual({ kind: 'acknowledged' });
     expect(chat.ask(bot, last, collect('nobody123')).kind).toBe('no-account');
     expect(chat.do(bot, hello('k', last + 2))).toEqual({ kind: 'hello' });
-    expect(chat.machine.room().usedBytes).toBeLessThan(before - RESERVE / 2);
+    expect(chat.machine.memoryUse().usedBytes).toBeLessThan(before - RESERVE / 2);
   });
 });

@@ -19,7 +19,7 @@ describe('ChatMachine.skipMessageNumbers', () => {
     chat.machine.skipMessageNumbers(SKIPPED);
     const restored = chat.with(copyOf(chat.machine));
     expect(restored.machine.stateHash()).toBe(chat.machine.stateHash());
-    expect(restored.machine.room()).toEqual(chat.machine.room());
+    expect(restored.machine.memoryUse()).toEqual(chat.machine.memoryUse());
     return restored;
   };
 

@@ -107,7 +107,7 @@ export class DrivenClient {
     this.read.push(message.text);
     this.handle({
       kind: 'command',
-      ticket: this.#nextRequestId++,
+      requestId: this.#nextRequestId++,
       line,
       deadlineMs: null,
       answers: message.id,
@@ -116,7 +116,7 @@ export class DrivenClient {
   }
 
   command(line: string, deadlineMs: number | null = null): void {
-    this.handle({ kind: 'command', ticket: this.#nextRequestId++, line, deadlineMs });
+    this.handle({ kind: 'command', requestId: this.#nextRequestId++, line, deadlineMs });
   }
 
   tick(ms: number): void {

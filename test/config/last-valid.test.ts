@@ -87,7 +87,7 @@ describe('fallback to the last valid configuration', () => {
     writeFileSync(file, '{');
     expect(configToRun({ config: file, data: 'elsewhere' }, folder, 'n1')).toMatchObject({
       dataDir: join(folder, 'elsewhere'),
-      dataDirBy: 'option',
+      dataDirSource: 'option',
     });
   });
 

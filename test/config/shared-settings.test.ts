@@ -8,12 +8,12 @@ import { expect, it } from 'vitest';
 import { parseChanges } from '../../src/cli/admin/settings.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import {
-  ignoredIn,
+  ignoredSettings,
   overridesOf,
-  replacedBy,
+  changedByOverrides,
   settingError,
   settingsArguments,
-  sharedIn,
+  nonDefaultSharedValues,
   validOnly,
   withShared,
 } from '../../src/config/shared-settings.ts';
@@ -69,7 +69,7 @@ it('gives a node the migrated settings regardless of its own file', () => {
   const file = configWith(extraKeys, undefined, 'https://b.example');
   const other = configWith({ limits: { connections: 5 } }, 'https://a.example');
   const { nodes, openAccounts, strangers, limits } = file;
-  expect(withShared(other, sharedIn(file))).toEqual(
+  expect(withShared(other, nonDefaultSharedValues(file))).toEqual(
     expect.objectContaining({ nodes, openAccounts, strangers, limits }),
   );
 });
@@ -91,9 +91,9 @@ it('skips stored values that this release does not accept', () => {
 
 it('reports a default value as ignored only if the file sets it and it is overridden', () => {
   const shared = { openAccounts: 'nowhere', 'limits.connections': 5, publicUrl: 'https://a.example' };
-  expect(ignoredIn(configWith({ openAccounts: 'loopback', limits: { lineBytes: 8_192 } }), shared)).toEqual([
-    { name: 'openAccounts', inFile: 'loopback', inForce: 'nowhere' },
-  ]);
+  expect(
+    ignoredSettings(configWith({ openAccounts: 'loopback', limits: { lineBytes: 8_192 } }), shared),
+  ).toEqual([{ name: 'openAccounts', inFile: 'loopback', inForce: 'nowhere' }]);
 });
 
 it('lets the file of a restored cluster override the backup, and keeps the other settings', () => {
@@ -111,7 +111,7 @@ it('lists each backup value that the file replaces, including defaults and per-n
   const stored = { 'n1.publicUrl': 'https://old.example', openAccounts: 'nowhere', 'limits.connections': 5 };
   const url = 'https://new.example';
   const file = { openAccounts: 'loopback', limits: { connections: 5 }, strangers: { wrongPasswords: 7 } };
-  expect(replacedBy(overridesOf(configWith(file, url, url), stored), stored)).toEqual([
+  expect(changedByOverrides(overridesOf(configWith(file, url, url), stored), stored)).toEqual([
     { name: 'n1.publicUrl', before: 'https://old.example', after: '' },
     { name: 'publicUrl', before: '', after: url },
     { name: 'openAccounts', before: 'nowhere', after: 'loopback' },

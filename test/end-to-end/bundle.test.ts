@@ -6,7 +6,7 @@
 import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { recordingsIn } from '../../src/cli/replay/recordings.ts';
+import { parseRecordings } from '../../src/cli/replay/recordings.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import { Command } from '../support/command.ts';
@@ -29,7 +29,7 @@ async function conclave(...args: readonly string[]): Promise<string> {
 async function bundle(variables: Readonly<Record<string, string>> = {}): Promise<string> {
   expect((await Command.run(['doctor', '--bundle'], cluster.folder, '', variables)).code).toBe(0);
   const text = readFileSync(join(cluster.folder, 'conclave-bundle.txt'), 'utf8');
-  const all = text + (text.includes('<script') ? JSON.stringify(recordingsIn(text, 'bundle')) : '');
+  const all = text + (text.includes('<script') ? JSON.stringify(parseRecordings(text, 'bundle')) : '');
   expect(all).not.toMatch(/planted/i);
   for (const it of secrets) expect(all).not.toContain(it);
   expect(text).toContain(`Node.js ${process.version}`);

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { COMMANDS, QUESTIONS } from '../../src/chat/commands/index.ts';
+import { COMMANDS, QUERIES } from '../../src/chat/commands/index.ts';
 import { commandWordOf } from '../../src/chat/schema/line.ts';
 import { RULES } from '../../src/chat/versions.ts';
 import { requestHttp } from '../../src/cli/api/query-node.ts';
@@ -55,7 +55,7 @@ describe.runIf(IS_DEEP)('a cluster in which one node supports newer rules', () =
   }
 
   it('refuses commands of the newer rules on every node, and keeps the states equal', async () => {
-    const newRequests = [...COMMANDS, ...QUESTIONS].filter(
+    const newRequests = [...COMMANDS, ...QUERIES].filter(
       ({ sinceVersion }) => sinceVersion > OLD_RULES_VERSION,
     );
     for (const id of cluster.ids) {

@@ -11,7 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { FileViews } from '../../src/chat/views/outside-views.ts';
 import type { FileStore } from '../../src/uploads/file-store.ts';
-import { writeTicket } from '../../src/transport/http/file-routes.ts';
+import { signUploadTicket } from '../../src/transport/http/file-routes.ts';
 import { startHttpServer, type HttpServer } from '../../src/transport/http/http-server.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
@@ -141,7 +141,7 @@ describe.runIf(IS_DEEP)('documented proxy configurations', () => {
           () => false,
         );
       });
-      const uploadTicket = writeTicket('a key', {
+      const uploadTicket = signUploadTicket('a key', {
         id: 'b'.repeat(32),
         account: 1,
         untilMs: Date.now() + 600_000,

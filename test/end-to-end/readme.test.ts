@@ -217,7 +217,7 @@ describe('README', () => {
       {
         config,
         nodes: config.nodes.map((addresses, index) => ({ id: addresses.id, pid: 28160 + index, addresses })),
-        outsiders: [],
+        nonMembers: [],
         verdict: 'leader n1, term 2, can lose 1 more node',
         clusterPage: 'http://localhost:41777/cluster#Zk0cUu2Tn1LrGx8yQdW4Fg',
         folder: repository.replace(/\/$/, ''),

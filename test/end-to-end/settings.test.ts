@@ -6,9 +6,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { sendOrder } from '../../src/cli/admin/people.ts';
+import { sendOperatorCommand } from '../../src/cli/admin/people.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
-import { sharedIn } from '../../src/config/shared-settings.ts';
+import { nonDefaultSharedValues } from '../../src/config/shared-settings.ts';
 import { raiseUnderVersion5 } from '../releases/version-5-cluster.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { BIN, Command } from '../support/command.ts';
@@ -64,10 +64,12 @@ async function changeShared(
 ): Promise<void> {
   const logStart = cluster.linesOf('n1').length;
   const config = cluster.config.file;
-  const values = sharedIn(resolveConfig(JSON.stringify({ ...originalConfig, ...differences }), config));
+  const values = nonDefaultSharedValues(
+    resolveConfig(JSON.stringify({ ...originalConfig, ...differences }), config),
+  );
   const body = { ...Object.fromEntries(changedNames.map((name) => [name, null])), ...values };
   changedNames = Object.keys(values);
-  expect(await sendOrder({ config }, { method: 'POST', path: '/settings', body })).toMatchObject({
+  expect(await sendOperatorCommand({ config }, { method: 'POST', path: '/settings', body })).toMatchObject({
     code: 'done',
   });
   await editFile(log === undefined ? {} : { log });

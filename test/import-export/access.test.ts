@@ -5,7 +5,7 @@ import { accessReport } from '../../src/import-export/access-report.ts';
 import { reviewAccess } from '../../src/import-export/access.ts';
 import { withReusedNames } from '../../src/import-export/earlier-import.ts';
 import { planFor } from '../../src/import-export/plan.ts';
-import { sameNameQuestion } from '../../src/import-export/report.ts';
+import { sameNamePrompt } from '../../src/import-export/report.ts';
 import { openArchive } from '../../src/import-export/survey.ts';
 import { n1, send, type Chat } from '../chat/harness.ts';
 import { chatOfVersion5, dryRunIn, importInto, type ImportChoices } from './import-target.ts';
@@ -27,19 +27,19 @@ const runImport = (contents: Contents, choices?: ImportChoices) =>
 
 /** For each room, its entry rule ("open" or "invited") followed by its members, the owner first. */
 function rooms(): Readonly<Record<string, string>> {
-  const view = chat.machine.whole();
+  const view = chat.machine.exportViews();
   return Object.fromEntries(
     view
       .rooms()
       .map((room) => [
         room.name,
-        [room.entry, ...view.membersOf(room).map((it) => view.nameOf(it))].join(' '),
+        [room.entry, ...view.membersOf(room).map((it) => view.accountName(it))].join(' '),
       ]),
   );
 }
 
 function texts(name: string): readonly string[] {
-  const view = chat.machine.whole();
+  const view = chat.machine.exportViews();
   const room = view.rooms().find((it) => it.name === name);
   return room === undefined
     ? []
@@ -90,7 +90,7 @@ describe('importing from Slack', () => {
     ];
     await runImport(slack(channels, USERS, { ...day('D1', 13, 'one'), ...day('mpdm', 13, 'two') }));
     expect(Object.values(rooms())).toEqual(['invited ann cem']);
-    expect(chat.machine.whole().pairs()).toHaveLength(1);
+    expect(chat.machine.exportViews().pairs()).toHaveLength(1);
   });
 
   it('treats a channel listed twice as private, and gives a shared folder to the private one', async () => {
@@ -187,7 +187,7 @@ describe('importing from Slack', () => {
   it('keeps an announcement channel read-only', async () => {
     const properties = { posting_restricted_to: { type: ['admin'], user: ['ben'] } };
     await runImport(slack([channel('news', ['ann', 'ben'], { properties })]));
-    expect(chat.machine.whole().rooms()).toMatchObject([{ writes: 'operators' }]);
+    expect(chat.machine.exportViews().rooms()).toMatchObject([{ writes: 'operators' }]);
   });
 
   it('imports every Enterprise Grid workspace, each closed to members of the others', async () => {
@@ -231,7 +231,7 @@ describe('importing from Slack', () => {
     await runImport(contents);
     expect(
       chat.machine
-        .whole()
+        .exportViews()
         .facts()
         .people.map(({ mail }) => mail),
     ).toEqual(['', '', 'cem@example.org']);
@@ -296,7 +296,7 @@ describe('importing from Mattermost', () => {
         member('ann', 'acme', ['news', 'town-square']),
       ),
     );
-    expect(chat.machine.whole().rooms()).toMatchObject([
+    expect(chat.machine.exportViews().rooms()).toMatchObject([
       { writes: 'operators', topic: '営業: Read this' },
       { writes: 'all', topic: '' },
     ]);
@@ -328,7 +328,7 @@ describe('a username that has another email address in a later export', () => {
     directPost('two', 2),
   );
   const directMessages = (): readonly string[] => {
-    const view = chat.machine.whole();
+    const view = chat.machine.exportViews();
     return view
       .pairs()
       .map(({ index, first: one, second: other }) =>
@@ -346,9 +346,9 @@ describe('a username that has another email address in a later export', () => {
 
   it('keeps its account if the operator passes --same', async () => {
     await runImport(first);
-    const facts = chat.machine.whole().facts();
+    const facts = chat.machine.exportViews().facts();
     const archive = withReusedNames(await openArchive(folderWith(second), READ_BYTES), facts, []);
-    expect(sameNameQuestion(planFor(archive, facts, { same: null, takeNames: false }))).toMatch(
+    expect(sameNamePrompt(planFor(archive, facts, { samePersonNames: null, takeNames: false }))).toMatch(
       /max has the address max@example.org here, but new@example.org in the export.*--same max\./,
     );
     await runImport(second, { same: ['max'] });
@@ -361,16 +361,16 @@ describe('importing again', () => {
   it('suggests a separate --restrict for a room with members who were invited locally', async () => {
     const closed = { is_private: true };
     await runImport(slack([channel('den', ['ann'], closed), channel('pay', ['ann'])]));
-    const facts = chat.machine.whole().facts();
+    const facts = chat.machine.exportViews().facts();
     const archive = await openArchive(
       folderWith(slack([channel('den', ['ann'], closed), channel('pay', ['ann'], closed)])),
       READ_BYTES,
     );
     const ben = facts.people.filter(({ name }) => name === 'ben').map(({ account }) => account);
     const withBen = facts.rooms.map((it) => ({ ...it, access: { ...it.access!, invited: ben } }));
-    const plan = planFor(archive, facts, { same: null, takeNames: false });
+    const plan = planFor(archive, facts, { samePersonNames: null, takeNames: false });
     const review = reviewAccess(archive, plan, { ...facts, rooms: withBen });
-    const commands = { cluster: String, again: String };
+    const commands = { cluster: String, importAgain: String };
     const text = accessReport(archive, plan, { review, gaps: [], joined: new Map() }, commands).join('\n');
     expect(text).toMatch(
       /--restrict=pay\n.*#den has members who were invited here.*: ben\n[^]*--restrict=den$/,
@@ -455,8 +455,8 @@ describe('importing again', () => {
       ts: `${1_600_000_000 + at}`,
     }));
     await runImport(slack([channel('a1', ['ann'])], USERS, { 'a1/2020-09-13.json': messages }));
-    const first = chat.machine.whole().importedLines('slack T1 C-a1', 0);
-    const second = chat.machine.whole().importedLines('slack T1 C-a1', first.next ?? 0);
+    const first = chat.machine.exportViews().importedLines('slack T1 C-a1', 0);
+    const second = chat.machine.exportViews().importedLines('slack T1 C-a1', first.next ?? 0);
     expect([...first.times, ...second.times]).toEqual(messages.map(({ ts }) => 1_000 * Number(ts)));
     expect(second.next).toBeNull();
   });

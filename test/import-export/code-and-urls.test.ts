@@ -4,7 +4,7 @@
  */
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Names } from '../../src/import-export/archive.ts';
+import type { NameLookup } from '../../src/import-export/archive.ts';
 import { openArchive } from '../../src/import-export/survey.ts';
 import { codeIn } from '../../src/chat/text/code-spans.ts';
 import {
@@ -21,7 +21,7 @@ let scratch: Workplace;
 beforeEach(() => (scratch = new Workplace()));
 afterEach(() => scratch.remove());
 
-const NAMES: Names = { person: (id) => `${id}2`, room: () => 'lobby' };
+const NAMES: NameLookup = { person: (id) => `${id}2`, room: () => 'lobby' };
 
 async function textOf(contents: Contents): Promise<string> {
   const archive = await openArchive(scratch.unpacked('export', contents), READ_BYTES);

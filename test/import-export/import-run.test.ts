@@ -41,7 +41,7 @@ function messagesSeenBy(
 ): readonly (readonly [string, string])[] | string {
   const account =
     source.machine
-      .whole()
+      .exportViews()
       .facts()
       .people.find((it) => it.name === name)?.account ?? 0;
   const page = source.machine.conversations()?.page(accountIndex(account), conversation, ALL) ?? 'no-room';
@@ -51,7 +51,7 @@ function messagesSeenBy(
 /** The full name of the group conversation that starts with `prefix`. */
 const groupName = (prefix: string): string =>
   chat.machine
-    .whole()
+    .exportViews()
     .rooms()
     .find(({ name }) => name.startsWith(prefix))?.name ?? '';
 
@@ -177,7 +177,7 @@ describe('ImportRun', () => {
       messagesSeenBy('ben', groupName('#ann-ben-cem~')),
     ]).toEqual([PSST, PSST, PSST]);
     expect(messagesSeenBy('ben', groupName('#ann-cem~'))).toBe('no-room');
-    const rooms = chat.machine.whole().rooms();
+    const rooms = chat.machine.exportViews().rooms();
     expect(rooms.toSorted((a, b) => (a.name < b.name ? -1 : 1))).toMatchObject([
       { topic: 'from Slack, with cem~', talk: [1, 2] },
       { topic: 'from Slack, with cem~', talk: [1] },
@@ -197,7 +197,7 @@ describe('ImportRun', () => {
       'loud/2020-09-13.json': [{ user: 'U1', text: 'psst', ts: '1600000000.1' }],
     });
     await runImport(path);
-    expect(chat.machine.whole().rooms()).toMatchObject([{ talk: null, entry: 'invited', members: 21 }]);
+    expect(chat.machine.exportViews().rooms()).toMatchObject([{ talk: null, entry: 'invited', members: 21 }]);
   });
 
   it('adds new workspace members to their rooms, but not users who left a room here', async () => {
@@ -247,7 +247,7 @@ describe('ImportRun', () => {
     await expect(runImport(await scratch.zip('a.zip', slackWith()))).rejects.toThrow(
       /no account could be created for ben.*"accounts"/,
     );
-    expect(chat.machine.whole().rooms()).toEqual([]);
+    expect(chat.machine.exportViews().rooms()).toEqual([]);
   });
 
   it.each([
@@ -268,7 +268,7 @@ describe('ImportRun', () => {
   it('restores the same chat from its own export', async () => {
     await runImport(await scratch.zip('a.zip', slackWith(day(['U3', '*bye* :tada:', 1]))));
     const path = `${scratch.folder}/out.zip`;
-    const view = chat.machine.whole();
+    const view = chat.machine.exportViews();
     await writeMattermost(
       { chat: view, identity: 'f00d', version: '1', files: '', existingFileIds: new Set() },
       path,
@@ -277,7 +277,7 @@ describe('ImportRun', () => {
     other.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
     await runImport(path, { into: other });
     expect(messagesSeenBy('ben', '#general', other)).toEqual(messagesSeenBy('ben', '#general'));
-    const [before, after] = [chat, other].map((it) => it.machine.whole().rooms()[0]);
+    const [before, after] = [chat, other].map((it) => it.machine.exportViews().rooms()[0]);
     expect(after).toMatchObject({
       name: before?.name,
       topic: before?.topic,

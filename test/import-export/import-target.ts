@@ -45,7 +45,7 @@ const importTargetFor = (
 ): ImportTarget => {
   let batches = 0;
   return {
-    facts: async () => chat.machine.whole().facts(),
+    readFacts: async () => chat.machine.exportViews().facts(),
     linesOf: linesOf(chat),
     async createAccounts(people, from) {
       const accounts = people.map(({ source, name, status, hasSharedMail }) => ({
@@ -53,7 +53,7 @@ const importTargetFor = (
         account: accountIndex(
           status === 'same'
             ? (chat.machine
-                .whole()
+                .exportViews()
                 .facts()
                 .people.find((it) => it.name === name)?.account ?? 0)
             : 0,
@@ -82,14 +82,14 @@ const importTargetFor = (
   };
 };
 
-const linesOf = (chat: Chat) => async (origin: string) => chat.machine.whole().importedLines(origin, 0);
+const linesOf = (chat: Chat) => async (origin: string) => chat.machine.exportViews().importedLines(origin, 0);
 
 /** The report on access and earlier imports that a dry run prints. */
 export async function dryRunIn(chat: Chat, path: string): Promise<string> {
-  const view = chat.machine.whole();
+  const view = chat.machine.exportViews();
   const facts = view.facts();
   const archive = withEarlierOrigin(await openArchive(path, READ_BYTES), facts);
-  const plan = planFor(archive, facts, { same: null, takeNames: false });
+  const plan = planFor(archive, facts, { samePersonNames: null, takeNames: false });
   const found = await survey(archive, plan, () => undefined);
   const lost = await findLostRights(archive, found, plan, facts, linesOf(chat));
   const after = afterRevoking(facts, lost);
@@ -99,7 +99,7 @@ export async function dryRunIn(chat: Chat, path: string): Promise<string> {
   const joined = new Map(facts.rooms.map(({ origin }) => [origin, view.importedLines(origin, 0).joined]));
   const commands = {
     cluster: (words: string, name = '') => `$ ${words} ${name}`,
-    again: (more: string) => `$ import ${more}`,
+    importAgain: (more: string) => `$ import ${more}`,
   };
   const newMembers = findNewMembers(archive, found, plan, after, review);
   return accessReport(archive, plan, { review, gaps, lost, newMembers, joined }, commands).join('\n');
@@ -118,14 +118,14 @@ export async function importInto(
   path: string,
   choices: ImportChoices = {},
 ): Promise<ImportResult> {
-  const facts = chat.machine.whole().facts();
-  const { same = null, guests = [] } = choices;
+  const facts = chat.machine.exportViews().facts();
+  const { same: samePersonNames = null, guests = [] } = choices;
   const archive = withReusedNames(
     withEarlierOrigin(await openArchive(path, READ_BYTES), facts),
     facts,
-    same ?? [],
+    samePersonNames ?? [],
   );
-  const plan = planFor(archive, facts, { same, guests, takeNames: false });
+  const plan = planFor(archive, facts, { samePersonNames, guests, takeNames: false });
   const found = await survey(archive, plan, () => undefined);
   try {
     const lost = await findLostRights(archive, found, plan, facts, linesOf(chat));

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { planFor } from '../../src/import-export/plan.ts';
-import { reportOn } from '../../src/import-export/report.ts';
+import { dryRunReport } from '../../src/import-export/report.ts';
 import { openArchive, survey } from '../../src/import-export/survey.ts';
 import { n1, nextChat, type Chat } from '../chat/harness.ts';
 import { chatOfVersion5, importInto } from './import-target.ts';
@@ -12,10 +12,10 @@ afterEach(() => scratch.remove());
 
 async function reportFor(contents: Contents, chat: Chat = nextChat()): Promise<string> {
   const archive = await openArchive(await scratch.zip('export.zip', contents), READ_BYTES);
-  const facts = chat.machine.whole().facts();
-  const plan = planFor(archive, facts, { same: null, takeNames: false });
+  const facts = chat.machine.exportViews().facts();
+  const plan = planFor(archive, facts, { samePersonNames: null, takeNames: false });
   const found = await survey(archive, plan, () => undefined);
-  const lines = reportOn(archive, found, plan, facts, 0);
+  const lines = dryRunReport(archive, found, plan, facts, 0);
   found.lines.close();
   await archive.close();
   return lines.join('\n');
@@ -87,7 +87,7 @@ describe('import of a Slack user who is missing from users.json', () => {
     const chat = nextChat();
     chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.now() });
     await importInto(chat, scratch.unpacked('export', slackWith(contents)), { guests: ['all'] });
-    const view = chat.machine.whole();
+    const view = chat.machine.exportViews();
     const general = view.rooms().find(({ name }) => name === '#general')!;
     const lines = Array.from(view.textsIn(general.index), ({ from, text }) => `${from}: ${text}`);
     return { lines, topics: view.rooms().map(({ topic }) => topic), accounts: chat.names() };

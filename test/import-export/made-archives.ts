@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import yazl from 'yazl';
-import type { Archive, ArchiveLine, Names } from '../../src/import-export/archive.ts';
+import type { Archive, ArchiveLine, NameLookup } from '../../src/import-export/archive.ts';
 import { LineStore, type SortedLine } from '../../src/import-export/survey.ts';
 
 /** File contents by path. Buffers and strings are written as they are, anything else as JSON. */
@@ -49,10 +49,13 @@ export interface ReadLine extends SortedLine {
   readonly room: string;
 }
 
-const NO_RENAMES: Names = { person: () => undefined, room: () => undefined };
+const NO_RENAMES: NameLookup = { person: () => undefined, room: () => undefined };
 
 /** All lines of an export, in the order of an import. */
-export async function linesIn(archive: Archive, names: Names = NO_RENAMES): Promise<readonly ReadLine[]> {
+export async function linesIn(
+  archive: Archive,
+  names: NameLookup = NO_RENAMES,
+): Promise<readonly ReadLine[]> {
   const store = new LineStore();
   try {
     await archive.readLines(store, names);

@@ -70,7 +70,7 @@ beforeAll(async () => {
   driver.node({ kind: 'operate', operator: 'root', command: { kind: 'ban', name: 'spammer', note: '' } });
 
   const zip = join(scratch.folder, 'out.zip');
-  const source = { chat: driver.chat.machine.whole(), identity: 'f00d', version: '1', files: '' };
+  const source = { chat: driver.chat.machine.exportViews(), identity: 'f00d', version: '1', files: '' };
   exported = await writeMattermost({ ...source, existingFileIds: new Set() }, zip);
   const files = await openFiles(zip);
   const text = await readText(files, 'import.jsonl', READ_BYTES);

@@ -70,9 +70,9 @@ describe('reading a Mattermost export', () => {
     );
     expect(origin).toBe('mattermost crew');
     expect(people).toMatchObject([
-      { id: 'ann', displayName: 'Ann Lee', mail: 'ann@example.org', standing: 'here' },
-      { id: 'ben', standing: 'here' },
-      { id: 'cem', standing: 'left' },
+      { id: 'ann', displayName: 'Ann Lee', mail: 'ann@example.org', category: 'here' },
+      { id: 'ben', category: 'here' },
+      { id: 'cem', category: 'left' },
     ]);
     expect(rooms).toMatchObject([
       { name: 'town-square', kind: 'open', topic: 'Everything', members: ['ben', 'ann', 'cem'] },
@@ -222,7 +222,7 @@ describe("exporting a chat in Mattermost's format", () => {
     const path = join(scratch.folder, 'chat.zip');
     await writeMattermost(
       {
-        chat: driver.chat.machine.whole(),
+        chat: driver.chat.machine.exportViews(),
         identity: 'f00d',
         version: '1',
         files,
@@ -237,7 +237,7 @@ describe("exporting a chat in Mattermost's format", () => {
     const driver = sampleChat();
     sendCat(driver);
     mkdirSync(join(scratch.folder, 'saved.files', ID), { recursive: true });
-    const source = { chat: driver.chat.machine.whole(), identity: 'f00d', version: '1' };
+    const source = { chat: driver.chat.machine.exportViews(), identity: 'f00d', version: '1' };
     const path = join(scratch.folder, 'chat.zip');
     const files = { files: join(scratch.folder, 'saved.files'), existingFileIds: new Set([ID]) };
     await expect(writeMattermost({ ...source, ...files }, path)).rejects.toThrow(/cannot be read/);
@@ -269,9 +269,9 @@ describe("exporting a chat in Mattermost's format", () => {
     openedArchive = await openArchive(await exportChat(driver), READ_BYTES);
     expect(openedArchive.format).toBe('Conclave');
     expect(openedArchive.people).toMatchObject([
-      { name: 'ann', standing: 'here', mail: '' },
-      { name: 'Ben.B', standing: 'here' },
-      { name: 'cem', standing: 'left' },
+      { name: 'ann', category: 'here', mail: '' },
+      { name: 'Ben.B', category: 'here' },
+      { name: 'cem', category: 'left' },
     ]);
     expect(openedArchive.rooms).toMatchObject([
       { name: 'Lobby', kind: 'open', topic: 'all things', members: ['ann', 'ben.b'] },

@@ -31,7 +31,7 @@ const folderWith = (contents: Contents): string => scratch.unpacked(`export${(ex
 const runImport = (contents: Contents) => importInto(driver.chat, folderWith(contents), { same: EVERYONE });
 const dryRun = (contents: Contents): Promise<string> => dryRunIn(driver.chat, folderWith(contents));
 
-const view = () => driver.chat.machine.whole();
+const view = () => driver.chat.machine.exportViews();
 const den = () =>
   view()
     .rooms()
@@ -39,7 +39,7 @@ const den = () =>
 const members = () =>
   view()
     .membersOf(den())
-    .map((it) => view().nameOf(it));
+    .map((it) => view().accountName(it));
 const lines = () => [...view().textsIn(den().index)];
 const texts = () => lines().map(({ text }) => text);
 

@@ -10,7 +10,7 @@ import { writeMattermost } from '../../src/import-export/mattermost-writer.ts';
 import type { ChatMachine } from '../../src/chat/chat-machine.ts';
 import type { AccountIndex, ConversationIndex } from '../../src/chat/ids.ts';
 import { memberOf } from '../../src/chat/state/conversation.ts';
-import { fileIn, textWithFile } from '../../src/chat/text/file-address.ts';
+import { parseFileText, textWithFile } from '../../src/chat/text/file-address.ts';
 import { Typed } from '../chat/conversations/typed.ts';
 import { n1, nextChat } from '../chat/harness.ts';
 import { importInto } from './import-target.ts';
@@ -27,14 +27,14 @@ afterEach(() => scratch.remove());
 
 /** Everything that users can see, with names in place of internal IDs, so that two chats can be compared. */
 function visibleState(machine: ChatMachine) {
-  const view = machine.whole();
-  const accountName = (account: AccountIndex): string => view.nameOf(account) ?? 'nobody';
+  const view = machine.exportViews();
+  const accountName = (account: AccountIndex): string => view.accountName(account) ?? 'nobody';
   const linesOf = (index: ConversationIndex) =>
     Array.from(view.textsIn(index), ({ about, from, kind, text, wallTimeMs, metadata, isPinned, flags }) => ({
       flags,
       from,
       kind,
-      text: fileIn(text)?.caption ?? text,
+      text: parseFileText(text)?.caption ?? text,
       wallTimeMs,
       answers: about === 0 ? '' : (view.text(about)?.text ?? ''),
       reactions: (metadata?.reactions ?? []).map(({ emoji, by }) => [emoji, by.map(accountName)]),
@@ -117,7 +117,7 @@ it('restores the same chat from its own export', async () => {
   driver.all('ann', 'rank|#Lobby|Ben.B|operator', 'rank|#Lobby|cem|speaker', 'room|#Lobby|writes|operators');
   driver.all('ann', 'room|#Lobby|topics|operators', 'room|#Lobby|shows|all');
   driver.all('ann', '3|Ben.B|just us', '3|ann|a note', 'talk|Ben.B,cem');
-  const groupName = driver.chat.machine.whole().rooms().at(-1)?.name ?? '';
+  const groupName = driver.chat.machine.exportViews().rooms().at(-1)?.name ?? '';
   driver.all('ann', `3|${groupName}|the three of us`);
   const before = visibleState(driver.chat.machine);
 
@@ -125,7 +125,7 @@ it('restores the same chat from its own export', async () => {
   mkdirSync(files);
   writeFileSync(join(files, ID), 'a cat');
   const path = join(scratch.folder, 'chat.zip');
-  const source = { chat: driver.chat.machine.whole(), identity: 'f00d', version: '1', files };
+  const source = { chat: driver.chat.machine.exportViews(), identity: 'f00d', version: '1', files };
   await writeMattermost({ ...source, existingFileIds: new Set([ID]) }, path);
   const other = nextChat();
   other.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: AT + 3_600_000 });

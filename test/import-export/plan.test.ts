@@ -14,7 +14,7 @@ const person = (name: string, more: Partial<ArchivePerson> = {}): ArchivePerson 
   name,
   displayName: '',
   mail: '',
-  standing: 'here',
+  category: 'here',
   ...more,
 });
 const room = (name: string, more: Partial<ArchiveRoom> = {}): ArchiveRoom => ({
@@ -29,12 +29,12 @@ const room = (name: string, more: Partial<ArchiveRoom> = {}): ArchiveRoom => ({
 
 const ARCHIVE = {
   origin: 'slack T1',
-  people: [person('ann'), person('Zoë Weiß'), person('cem', { standing: 'left' })],
+  people: [person('ann'), person('Zoë Weiß'), person('cem', { category: 'left' })],
   rooms: [room('general'), room('büro'), room('', { id: 'D1', kind: 'direct' })],
 };
 const EARLIER_IMPORT = { lastMs: 1, broughtMs: 1, isComing: false };
 const EMPTY_CLUSTER = { people: [], rooms: [] };
-const NO_CHOICE = { same: null, takeNames: false };
+const NO_CHOICE = { samePersonNames: null, takeNames: false };
 const namesWithStatus = (entries: readonly { readonly name: string; readonly status: string }[]) =>
   entries.map(({ name, status }) => `${name} ${status}`);
 
@@ -67,7 +67,7 @@ describe('planFor', () => {
     const plan = planFor(ARCHIVE, facts, NO_CHOICE);
     expect(plan.ambiguousNames).toEqual(['Ann']);
     expect(namesWithStatus(plan.people)[0]).toBe('ann2 new');
-    const decided = planFor(ARCHIVE, facts, { ...NO_CHOICE, same: ['ann'] });
+    const decided = planFor(ARCHIVE, facts, { ...NO_CHOICE, samePersonNames: ['ann'] });
     expect(decided.ambiguousNames).toEqual([]);
     expect(namesWithStatus(decided.people)[0]).toBe('Ann same');
   });

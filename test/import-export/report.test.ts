@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { planFor } from '../../src/import-export/plan.ts';
-import { reportOn } from '../../src/import-export/report.ts';
+import { dryRunReport } from '../../src/import-export/report.ts';
 import { openArchive, survey, type Survey } from '../../src/import-export/survey.ts';
 import { nextChat } from '../chat/harness.ts';
 import { READ_BYTES, Workplace, slackWith } from './made-archives.ts';
@@ -17,10 +17,10 @@ afterEach(() => scratch.remove());
  */
 async function reportFor(storedMessages: number, size: Partial<Survey> = {}): Promise<string> {
   const archive = await openArchive(await scratch.zip('a.zip', slackWith()), READ_BYTES);
-  const facts = nextChat({ storedMessages }).machine.whole().facts();
-  const plan = planFor(archive, facts, { same: null, takeNames: false });
+  const facts = nextChat({ storedMessages }).machine.exportViews().facts();
+  const plan = planFor(archive, facts, { samePersonNames: null, takeNames: false });
   const found = await survey(archive, plan, () => undefined);
-  const lines = reportOn(archive, { ...found, ...size }, plan, facts, 0);
+  const lines = dryRunReport(archive, { ...found, ...size }, plan, facts, 0);
   found.lines.close();
   await archive.close();
   return lines.join('\n');

@@ -46,10 +46,10 @@ describe('reading a Slack export', () => {
     });
     expect(origin).toBe('slack T0001');
     expect(people).toMatchObject([
-      { id: 'U1', name: 'ann', displayName: 'ann there', mail: 'ann@example.org', standing: 'here' },
-      { id: 'U2', standing: 'here' },
-      { id: 'U3', standing: 'left' },
-      { id: 'B9', standing: 'bot' },
+      { id: 'U1', name: 'ann', displayName: 'ann there', mail: 'ann@example.org', category: 'here' },
+      { id: 'U2', category: 'here' },
+      { id: 'U3', category: 'left' },
+      { id: 'B9', category: 'bot' },
     ]);
     expect(rooms).toMatchObject([
       { kind: 'open', name: 'general', topic: 'Everything', members: ['U2', 'U1'] },

@@ -20,7 +20,7 @@ afterEach(() => scratch.remove());
 async function runImport(contents: Contents): Promise<readonly string[]> {
   chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.now() });
   await importInto(chat, scratch.unpacked(`export${(exportCount += 1)}`, contents));
-  const view = chat.machine.whole();
+  const view = chat.machine.exportViews();
   return Array.from(view.textsIn(view.rooms()[0]!.index), ({ text, about, flags }) => {
     const link = about === 0 ? '' : ` ${flags === FLAG.thread ? 'in' : 'to'} ${view.text(about)?.text}`;
     return `${text.slice(0, 7)}${link}`;

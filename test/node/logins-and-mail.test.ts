@@ -1,6 +1,6 @@
 import { pino } from 'pino';
 import { expect, test, vi } from 'vitest';
-import { LoginsAndMail } from '../../src/node/logins-and-mail.ts';
+import { SsoAndMail } from '../../src/node/logins-and-mail.ts';
 import type { Email } from '../../src/transport/mail/mail.ts';
 import { TestMailServer } from '../support/mail-server.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
@@ -9,7 +9,7 @@ import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
 test('notifies the old email address when an account changes to a different one', () => {
   const chat = new PipeHarness({}, {}, NEXT_RULES);
   const { nodeCommands } = chat.n1.service;
-  const node = new LoginsAndMail({
+  const node = new SsoAndMail({
     node: 'n1',
     views: chat.cluster.machine,
     logger: pino({ enabled: false }),
@@ -42,12 +42,12 @@ test('records a reminder email in the log before the mail server confirms it', a
   server.confirms = false;
   const chat = new PipeHarness({}, {}, NEXT_RULES);
   const parts = { node: 'n1', logger: pino({ enabled: false }), wallTimeMs: () => 0 };
-  const submit: LoginsAndMail['submitLinkCommand'] = (body, done) => {
+  const submit: SsoAndMail['submitLinkCommand'] = (body, done) => {
     chat.n1.service.nodeCommands.submit(body, done);
     chat.settle();
   };
   const views = chat.cluster.machine;
-  const node = new LoginsAndMail({ ...parts, views, site: () => 'https://chat.example.org', submit });
+  const node = new SsoAndMail({ ...parts, views, site: () => 'https://chat.example.org', submit });
   const settings = { server: server.address, from: 'chat@example.com', user: '', password: '' };
   chat.n1.service.nodeCommands.operate('root', { kind: 'mail', mail: 'on', ...settings }, () => undefined);
   chat.settle();

@@ -22,7 +22,7 @@ describe('NodeFiles', () => {
       site: () => null,
     });
     const requestedId = 'a'.repeat(32);
-    const issuedFileId = (): string => files.importTicket(requestedId, 1)?.slice(0, 32) ?? '';
+    const issuedFileId = (): string => files.importUploadTicket(requestedId, 1)?.slice(0, 32) ?? '';
     try {
       expect(issuedFileId()).toBe(requestedId);
       const used: string[] = [];

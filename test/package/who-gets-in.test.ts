@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { Order } from '../../src/chat/operator/index.ts';
+import type { OperatorCommand } from '../../src/chat/operator/index.ts';
 import { SingleSignOn, hashOf } from '../../src/transport/sso/single-sign-on.ts';
 import { ProviderClient } from '../../src/transport/sso/provider.ts';
 import { AccountMail } from '../../src/transport/mail/mail.ts';
@@ -30,7 +30,7 @@ beforeEach(async () => {
   emails.length = 0;
   provider = await OddProvider.open();
   chat = new PipeHarness({ freeGuesses: Infinity }, {}, NEXT_RULES, undefined, undefined, {
-    sso: { verifyTicket: (loginTicket, code) => logins.verifyTicket(loginTicket, code) },
+    sso: { verifyLoginTicket: (loginTicket, code) => logins.verifyLoginTicket(loginTicket, code) },
     accountMail: {
       confirm: (account, mail) => accountMail.confirm(account, mail),
       requestPasswordReset: (mail, addressKey) => accountMail.requestPasswordReset(mail, addressKey),
@@ -63,7 +63,7 @@ beforeEach(async () => {
 });
 afterEach(() => provider.close());
 
-const enableSso = (only: string): Order => ({
+const enableSso = (only: string): OperatorCommand => ({
   kind: 'login',
   login: 'on',
   issuer: provider.issuer,
@@ -74,7 +74,7 @@ const enableSso = (only: string): Order => ({
   days: 30,
 });
 
-function runOperatorCommand(command: Order): void {
+function runOperatorCommand(command: OperatorCommand): void {
   chat.n1.service.nodeCommands.operate('root', command, () => undefined);
   chat.settle();
 }

@@ -1,7 +1,7 @@
 /* Describes a made-up future release with another format for log batches, for upgrade tests. */
 
 import { BatchFormats, FIRST_BATCH_FORMAT, type BatchFormat } from '../../src/raft/driver/command-batch.ts';
-import type { Program } from '../../src/raft/driver/versions.ts';
+import type { SupportedVersions } from '../../src/raft/driver/versions.ts';
 
 /** The future format has a different first byte, and this many more bytes at the end of its header. */
 const EXTRA_BYTES = 8;
@@ -29,7 +29,7 @@ const NEXT_FORMAT: BatchFormat = {
  * Returns a program whose newest version is `version`. That version has the future batch format and its own
  * rules.
  */
-export const programOf = (version: number): Program => ({
+export const programOf = (version: number): SupportedVersions => ({
   reads: { lowest: 1, highest: version },
   behaviour: version,
   batches: new BatchFormats(
@@ -41,4 +41,4 @@ export const programOf = (version: number): Program => ({
 });
 
 /** The successor of a program that supports only version 1. */
-export const NEXT_PROGRAM: Program = programOf(2);
+export const NEXT_PROGRAM: SupportedVersions = programOf(2);

@@ -7,7 +7,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { messageId } from '../../src/chat/ids.ts';
 import type { PushNotice } from '../../src/chat/views/outside-views.ts';
 import { PushNotices, type Sent } from '../../src/transport/push-notices.ts';
-import type { OutsideCommand } from '../../src/transport/pipe/submissions.ts';
+import type { ExternalCommand } from '../../src/transport/pipe/submissions.ts';
 import { Typed } from '../chat/conversations/typed.ts';
 
 const KEY = `BA${'k'.repeat(85)}`;
@@ -17,7 +17,7 @@ const WALL_MS = Date.UTC(2026, 0, 31, 12);
 let chat: Typed;
 let nowMs: number;
 let notifications: string[];
-let commands: OutsideCommand[];
+let commands: ExternalCommand[];
 let warnings: string[];
 let serviceAnswers: Sent[];
 let notices: PushNotices;

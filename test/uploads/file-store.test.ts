@@ -306,7 +306,7 @@ it('FileFolder stops all incoming files, even small ones, when the disk is nearl
   stores = await Stores.open(1);
   const folder = new FileFolder(stores.pathAt('n1'), 0);
   const files = await Promise.all(['1', '2', '3'].map((id) => folder.begin(id.repeat(32))));
-  vi.spyOn(folder, 'checkRoom').mockRejectedValue(new FileFolderError('full', 'no room'));
+  vi.spyOn(folder, 'checkFreeSpace').mockRejectedValue(new FileFolderError('full', 'no room'));
   const [first, ...others] = files;
   await first?.write(Buffer.alloc(15 * 2 ** 20));
   for (const file of others) await expect(file.write(Buffer.alloc(2 ** 20))).rejects.toThrow('no room');
@@ -318,7 +318,7 @@ describe('a node without disk space for files', () => {
     stores = await Stores.open(3);
     stores.connect('n3', false);
     const sent = await stores.upload('n1', ID, bodyOf(BYTES));
-    const spaceCheck = vi.spyOn(FileFolder.prototype, 'checkRoom');
+    const spaceCheck = vi.spyOn(FileFolder.prototype, 'checkFreeSpace');
     spaceCheck.mockRejectedValue(new FileFolderError('full', 'no room'));
     const requestCount = (): number => stores.asked('n1') + stores.asked('n2');
     stores.connect('n3', true);
@@ -336,7 +336,7 @@ describe('a node without disk space for files', () => {
     const tasks: FileTask[] = [];
     const keeper = new FileKeeper(nodeId('n1'), (task) => tasks.push(task));
     keeper.setMembers(['n1', 'n2', 'n3'].map((id) => ({ id: nodeId(id), role: 'voter' })));
-    keeper.setNamed(Array.from({ length: 100 }, (_, n) => `${n}`));
+    keeper.setReferenced(Array.from({ length: 100 }, (_, n) => `${n}`));
     const seconds = 20;
     let attempts = 0;
     for (let nowMs = 0; nowMs < seconds * 1_000; nowMs += 250) {
@@ -356,9 +356,11 @@ it('FileFolder leaves 512 MB of the disk free for the log', async () => {
   const folder = new FileFolder(stores.pathAt('n1'));
   const { bavail, bsize } = await statfs(dirname(stores.pathAt('n1')));
   const megabyte = 2 ** 20;
-  await expect(folder.checkRoom(bavail * bsize - 256 * megabyte)).rejects.toMatchObject({ code: 'full' });
+  await expect(folder.checkFreeSpace(bavail * bsize - 256 * megabyte)).rejects.toMatchObject({
+    code: 'full',
+  });
   // Leave a wide margin, because other processes write to this disk too.
-  await expect(folder.checkRoom(bavail * bsize * 0.5 - 512 * megabyte)).resolves.toBeUndefined();
+  await expect(folder.checkFreeSpace(bavail * bsize * 0.5 - 512 * megabyte)).resolves.toBeUndefined();
 });
 
 it('FileStore deletes partial files of an earlier process, but not uploads in progress', async () => {

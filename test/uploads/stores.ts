@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FileFolder } from '../../src/uploads/file-folder.ts';
-import type { FilePeers, NamedFile, Upload } from '../../src/uploads/upload.ts';
+import type { FilePeers, ReferencedFile, Upload } from '../../src/uploads/upload.ts';
 import { inspectBytes } from '../../src/uploads/file-look.ts';
 import { FileStore } from '../../src/uploads/file-store.ts';
 import { nodeId, type NodeId } from '../../src/base/ordered-log.ts';
@@ -23,7 +23,7 @@ export class Stores {
   readonly warnings: string[] = [];
   readonly #folder = mkdtempSync(join(tmpdir(), 'conclave-stores-'));
   readonly #nodes: readonly Node[];
-  readonly #referenced = new Map<string, NamedFile>();
+  readonly #referenced = new Map<string, ReferencedFile>();
   readonly #sentMs = new Map<string, number>();
 
   private constructor(count: number) {
@@ -81,12 +81,12 @@ export class Stores {
       name: 'a.bin',
       body,
       expectedBytes: 0,
-      mostBytes: MAX_BYTES,
+      maxBytes: MAX_BYTES,
     });
   }
 
   /** Records in the log that a message references the file. */
-  name(file: NamedFile, sentMs = 0): void {
+  name(file: ReferencedFile, sentMs = 0): void {
     this.#referenced.set(file.id, file);
     this.#sentMs.set(file.id, sentMs);
     for (const { news } of this.#nodes) if (news !== 'everything') news.added.push(file.id);
@@ -126,7 +126,7 @@ export class Stores {
       self,
       folder: new FileFolder(folder, 0),
       peers: this.#peersOf(self),
-      named: () => ({
+      referencedFiles: () => ({
         find: (id) => this.#referenced.get(id) ?? null,
         all: () => this.#referenced.values(),
         sentMs: (id) => this.#sentMs.get(id) ?? 0,

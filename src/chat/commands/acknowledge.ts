@@ -1,10 +1,10 @@
-import { changeNothing, command, type Decision, type CommandSource } from '../rules/command.ts';
+import { changeNothing, defineCommand, type Decision, type CommandSource } from '../rules/command.ts';
 import { message } from '../schema/field.ts';
 import { messageId, type ClientKey, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 
 /** Confirms that the client has received this message and all earlier ones. */
-export const acknowledge = command('acknowledge', {
+export const acknowledge = defineCommand('acknowledge', {
   code: 9,
   fields: { message },
   sender: 'anyone',

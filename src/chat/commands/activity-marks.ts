@@ -1,4 +1,4 @@
-import { command, done, isRefusal } from '../rules/command.ts';
+import { defineCommand, done, isRefusal } from '../rules/command.ts';
 import { flag, message } from '../schema/field.ts';
 import { fault, isFault, lineReader } from '../schema/line.ts';
 import { messageId, type MessageId } from '../ids.ts';
@@ -31,7 +31,7 @@ const parseActivityRead = messageAndWord(
  * Marks entries of Activity, the account's list of mentions and thread replies, as read on all its devices. It marks all up to this message, or only
  * this one.
  */
-export const activityRead = command('activity-read', {
+export const activityRead = defineCommand('activity-read', {
   code: 88,
   fields: { message, only: flag },
   sender: 'account',
@@ -74,7 +74,7 @@ const parseMute = messageAndWord(
  * Mutes or unmutes the thread that starts with this message. Only that message is stored. Queries find its replies later, because a chain of replies
  * can have any length.
  */
-export const mute = command('mute', {
+export const mute = defineCommand('mute', {
   code: 89,
   fields: { message, muted: flag },
   sender: 'account',

@@ -6,9 +6,9 @@ import {
   counted,
   formatLazily,
   linesFor,
-  question,
+  defineQuery,
   type Answer,
-  type QuestionContext,
+  type QueryContext,
 } from '../views/question.ts';
 
 const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
@@ -21,7 +21,7 @@ function parseCursor(typed: string): number | null {
 
 /** Returns one page of activity entries or threads. With `withThreads`, each line for a client begins with the ID of its thread's first message. */
 function* listPage(
-  asker: QuestionContext,
+  asker: QueryContext,
   query: ActivityQuery,
   withThreads: boolean,
 ): Generator<Pause, Answer> {
@@ -38,7 +38,7 @@ function* listPage(
 }
 
 /** Lists the account's mentions in its rooms, and new replies in threads that it has written in. With `watch`, a device is pushed later entries. */
-export const activity = question<'activity', { readonly below: number; readonly watch: boolean }>(
+export const activity = defineQuery<'activity', { readonly below: number; readonly watch: boolean }>(
   'activity',
   {
     syntax: 'activity',
@@ -62,7 +62,7 @@ export const activity = question<'activity', { readonly below: number; readonly 
 );
 
 /** Lists the threads in which the account has written, the one with the latest reply first. */
-export const threads = question<'threads', { readonly below: number }>('threads', {
+export const threads = defineQuery<'threads', { readonly below: number }>('threads', {
   syntax: 'threads',
   parse(rest) {
     const below = parseCursor(rest?.trim() ?? '');

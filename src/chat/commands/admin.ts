@@ -1,21 +1,21 @@
-import { changeNothing, internalCommand } from '../rules/command.ts';
+import { changeNothing, defineInternalCommand } from '../rules/command.ts';
 import { isMentionAllName } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
-import { ORDERS, decideOrder, order } from '../operator/index.ts';
+import { OPERATOR_COMMANDS, decideOperatorCommand, operatorCommandCodec } from '../operator/index.ts';
 
 /**
  * Returns the rule of an older version, which rejects the operator commands of later versions as unreadable.
  */
 const ruleOfVersion =
-  (version: number): typeof decideOrder =>
+  (version: number): typeof decideOperatorCommand =>
   (state, ref, body, source) =>
-    ORDERS[body.command.kind].sinceVersion > version
+    OPERATOR_COMMANDS[body.command.kind].sinceVersion > version
       ? changeNothing({ kind: 'unreadable' })
-      : decideOrder(state, ref, body, source);
+      : decideOperatorCommand(state, ref, body, source);
 
 /** Wraps a rule so that it refuses to add an account called `all`, because `@all` mentions everyone. */
 const rejectingNameAll =
-  (rule: typeof decideOrder): typeof decideOrder =>
+  (rule: typeof decideOperatorCommand): typeof decideOperatorCommand =>
   (state, ref, body, source) => {
     const { command } = body;
     const decision = rule(state, ref, body, source);
@@ -30,13 +30,13 @@ const rejectingNameAll =
  * stored kind is `operate`. It exists from version 3 of the rules on, and `decide` is its rule from version 6
  * on.
  */
-export const admin = internalCommand('operate', {
+export const runOperatorCommand = defineInternalCommand('operate', {
   code: 29,
   /** `operator` is the operator's name, for the audit log. */
-  fields: { operator: text, command: order },
+  fields: { operator: text, command: operatorCommandCodec },
   sender: 'node',
   sinceVersion: 6,
-  decide: rejectingNameAll(decideOrder),
+  decide: rejectingNameAll(decideOperatorCommand),
   olderRules: {
     3: ruleOfVersion(3),
     4: rejectingNameAll(ruleOfVersion(4)),

@@ -1,4 +1,4 @@
-import { changeNothing, command, done, internalCommand, refuse } from '../rules/command.ts';
+import { changeNothing, defineCommand, done, defineInternalCommand, refuse } from '../rules/command.ts';
 import { refuseIfFull } from '../rules/limits.ts';
 import { revokeAppPassword, logIn, refuseIfAppPassword } from '../rules/logins.ts';
 import { digest, messageOrNone, text } from '../schema/field.ts';
@@ -7,7 +7,7 @@ import { wallTimeNow } from '../state/conversation-tables.ts';
 import { accountWithId, appKey, MAX_APPS } from '../state/people.ts';
 import { normalText, profileFault } from '../text/visible-text.ts';
 import { appLine } from '../views/lines.ts';
-import { listAnswer, question } from '../views/question.ts';
+import { listAnswer, defineQuery } from '../views/question.ts';
 
 /** The code is typed in place of a password, so it must not contain `|` or `:`, which end a password in some protocols. */
 const CODE = /^[A-Za-z0-9_-]{16,128}$/;
@@ -16,7 +16,7 @@ const CODE = /^[A-Za-z0-9_-]{16,128}$/;
  * Creates an app password, whose value (`code`) the caller chooses. A client can log in with it, but cannot
  * manage the account.
  */
-export const app = command('app', {
+export const app = defineCommand('app', {
   code: 75,
   /** `key` is a digest of the code. */
   fields: { name: text, key: digest },
@@ -61,7 +61,7 @@ export const app = command('app', {
 });
 
 /** Revokes an app password, and ends every login that used it. */
-export const unapp = command('unapp', {
+export const unapp = defineCommand('unapp', {
   code: 76,
   fields: { name: text },
   sender: 'account',
@@ -88,7 +88,7 @@ export const unapp = command('unapp', {
 });
 
 /** Lists the account's app passwords. */
-export const apps = question('apps', {
+export const apps = defineQuery('apps', {
   syntax: 'apps',
   sinceVersion: 5,
   help: { coveredBy: 'app|name|code' },
@@ -98,7 +98,7 @@ export const apps = question('apps', {
 });
 
 /** `0|id|code`: logs in with an app password. `after` is the message after which a new device starts reading (see `attach`). */
-export const logInApp = internalCommand('log-in-app', {
+export const logInApp = defineInternalCommand('log-in-app', {
   code: 81,
   fields: { id: text, key: digest, after: messageOrNone },
   sender: 'anyone',

@@ -1,4 +1,4 @@
-import { internalCommand } from '../rules/command.ts';
+import { defineInternalCommand } from '../rules/command.ts';
 import { logIn, loginProof } from '../rules/logins.ts';
 import { messageOrNone, text } from '../schema/field.ts';
 import { decideLogin } from './login.ts';
@@ -8,7 +8,7 @@ import { decideLogin } from './login.ts';
  * client's previous device stopped. 0 selects the default start for new devices. Starting any later would lose messages if the connection broke
  * immediately.
  */
-export const attach = internalCommand('attach', {
+export const attach = defineInternalCommand('attach', {
   code: 67,
   fields: { id: text, proof: loginProof, after: messageOrNone },
   sender: 'anyone',

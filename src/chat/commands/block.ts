@@ -1,9 +1,9 @@
-import { command } from '../rules/command.ts';
+import { defineCommand } from '../rules/command.ts';
 import { setBlock } from '../rules/messages.ts';
 import { text } from '../schema/field.ts';
 
 /** Blocks a user, so that their direct messages are refused and their lines in rooms are hidden. */
-export const block = command('block', {
+export const block = defineCommand('block', {
   code: 20,
   fields: { name: text },
   sender: 'account',

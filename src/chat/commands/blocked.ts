@@ -1,7 +1,7 @@
-import { namesAnswer, question } from '../views/question.ts';
+import { namesAnswer, defineQuery } from '../views/question.ts';
 
 /** Lists the users that the account has blocked. */
-export const blocked = question('blocked', {
+export const blocked = defineQuery('blocked', {
   syntax: 'blocked',
   sinceVersion: 2,
   help: { coveredBy: 'block|name' },

@@ -1,4 +1,4 @@
-import { changeNothing, command, done, refuse } from '../rules/command.ts';
+import { changeNothing, defineCommand, done, refuse } from '../rules/command.ts';
 import { endLogins, checkProof, loginProof, refuseIfAppPassword } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
 import { fault } from '../schema/line.ts';
@@ -7,7 +7,7 @@ import { fault } from '../schema/line.ts';
  * Changes the account's own password. All its other logins end, as one of them may be an intruder. `proof` is
  * the result of the node's check of the current password.
  */
-export const changePassword = command('change-password', {
+export const changePassword = defineCommand('change-password', {
   code: 26,
   fields: { proof: loginProof, passwordHash: text },
   sender: 'account',

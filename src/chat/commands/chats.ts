@@ -1,6 +1,6 @@
 import { newestFirst, type ChatSummary } from '../views/conversation-types.ts';
 import { chatLine } from '../views/lines.ts';
-import { counted, formatLazily, question } from '../views/question.ts';
+import { counted, formatLazily, defineQuery } from '../views/question.ts';
 
 const starredFirst = (a: ChatSummary, b: ChatSummary): number =>
   Number(b.isStarred) - Number(a.isStarred) || newestFirst(a, b);
@@ -9,7 +9,7 @@ const starredFirst = (a: ChatSummary, b: ChatSummary): number =>
  * Lists the account's conversations with their unread counts, the most recent first. People see starred ones
  * first; programs get the plain order.
  */
-export const chats = question('chats', {
+export const chats = defineQuery('chats', {
   syntax: 'chats',
   sinceVersion: 2,
   help: { coveredBy: 'search|words' },

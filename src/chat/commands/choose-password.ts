@@ -1,4 +1,4 @@
-import { changeNothing, internalCommand, refuse } from '../rules/command.ts';
+import { changeNothing, defineInternalCommand, refuse } from '../rules/command.ts';
 import { checkProof, loginChanges, loginProof } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
 import { isSsoExpired, providerOf } from '../state/login-and-mail.ts';
@@ -6,7 +6,7 @@ import { accountWithId } from '../state/people.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 
 /** `0|id|password|new`: logs in with a one-time password from an operator, and replaces it with a new password. */
-export const choosePassword = internalCommand('choose-password', {
+export const choosePassword = defineInternalCommand('choose-password', {
   code: 27,
   fields: { id: text, proof: loginProof, passwordHash: text },
   sender: 'anyone',

@@ -1,9 +1,9 @@
-import { internalCommand } from '../rules/command.ts';
+import { defineInternalCommand } from '../rules/command.ts';
 import { whole } from '../schema/field.ts';
 import { clockChange } from './send.ts';
 
 /** Records the offset between a node's wall clock and cluster time. The timestamps of lines are derived from these offsets. */
-export const clock = internalCommand('clock', {
+export const clock = defineInternalCommand('clock', {
   code: 23,
   fields: { wallTimeMs: whole },
   sender: 'node',

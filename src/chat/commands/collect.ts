@@ -1,4 +1,4 @@
-import { changeNothing, command, mayUse, type Decision, type CommandSource } from '../rules/command.ts';
+import { changeNothing, defineCommand, mayUse, type Decision, type CommandSource } from '../rules/command.ts';
 import { unlessBanned } from '../rules/logins.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { text } from '../schema/field.ts';
@@ -8,7 +8,7 @@ import { StoredMail } from '../state/messages/message-codec.ts';
 /**
  * Returns the messages in an account's mailbox, which holds the direct messages that it has not received yet.
  */
-export const collect = command('collect', {
+export const collect = defineCommand('collect', {
   code: 5,
   fields: { id: text },
   sender: 'anyone',

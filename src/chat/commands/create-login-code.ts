@@ -1,4 +1,4 @@
-import { command, done } from '../rules/command.ts';
+import { defineCommand, done } from '../rules/command.ts';
 import { refuseIfAppPassword } from '../rules/logins.ts';
 import { digest } from '../schema/field.ts';
 import { fault } from '../schema/line.ts';
@@ -12,7 +12,7 @@ const MIN_CHARACTERS = 16;
  * Creates a one-time login code, with which another device can log in (see `enter`). It replaces the
  * account's previous code. The protocol and the log call such a code a `pass`.
  */
-export const createLoginCode = command('make-pass', {
+export const createLoginCode = defineCommand('make-pass', {
   code: 30,
   /** `key`: a digest of the code. */
   fields: { key: digest },

@@ -1,4 +1,4 @@
-import { command, refuse, type Decision } from '../rules/command.ts';
+import { defineCommand, refuse, type Decision } from '../rules/command.ts';
 import { doneInRoom, roomLine, addMember, refuseIfTooManyRooms } from '../rules/rooms.ts';
 import { enforceQuotas } from '../rules/limits.ts';
 import { text, word } from '../schema/field.ts';
@@ -9,7 +9,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import type { RoomEntry, HistoryVisibility } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';
 import { refusalIn, refusalText } from '../text/refusals.ts';
-import { echo, nameFault, normalText, displayNameFault, roomNameFor } from '../text/visible-text.ts';
+import { quoteInput, nameFault, normalText, displayNameFault, roomNameFor } from '../text/visible-text.ts';
 
 interface NewRoom {
   readonly room: string;
@@ -31,7 +31,7 @@ const parseRoom = lineReader('create|#room');
  * Creates a room. Its creator is the first member, and owns it. The stored kind is `found`, and the outcomes
  * are `founded` and `founded-as`. `entry` is who may join, and `shows` is which history new members see.
  */
-export const createRoom = command('found', {
+export const createRoom = defineCommand('found', {
   code: 10,
   fields: {
     room: text,
@@ -47,7 +47,8 @@ export const createRoom = command('found', {
   extensions: {
     sinceVersion: VERSION_WITH_COMMENTS,
     isUsedBy: ({ displayName }) => displayName !== undefined,
-    ifUnsupported: ({ displayName = '' }) => refusalText('bad-room-name', { subject: echo(displayName) }),
+    ifUnsupported: ({ displayName = '' }) =>
+      refusalText('bad-room-name', { subject: quoteInput(displayName) }),
   },
 
   syntax: 'create|#room',

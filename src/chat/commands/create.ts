@@ -1,4 +1,4 @@
-import { command, refuse, type Decision, type CommandSource } from '../rules/command.ts';
+import { defineCommand, refuse, type Decision, type CommandSource } from '../rules/command.ts';
 import { createAccount, createPerson, refuseNameAll, type NewAccount } from '../rules/logins.ts';
 import { optional, text } from '../schema/field.ts';
 import { fault, firstField } from '../schema/line.ts';
@@ -6,7 +6,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { nameFault } from '../text/visible-text.ts';
 
 /** Creates an account, and logs the connection in. */
-export const create = command('create', {
+export const create = defineCommand('create', {
   code: 1,
   fields: { name: text, passwordHash: optional(text) },
   sender: 'anyone',

@@ -1,5 +1,5 @@
 import { leaveSomeRooms } from '../rules/departures.ts';
-import { changeNothing, command, mayUse, type Decision, type CommandSource } from '../rules/command.ts';
+import { changeNothing, defineCommand, mayUse, type Decision, type CommandSource } from '../rules/command.ts';
 import { refuseIfAppPassword, unlessBanned } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
 import type { InFlightEntry } from '../state/containers/message-lists.ts';
@@ -11,7 +11,7 @@ import type { Account } from '../state/records.ts';
  * Deletes an account, which leaves its rooms first. It is refused while the account has unread direct
  * messages.
  */
-export const deleteAccount = command('delete', {
+export const deleteAccount = defineCommand('delete', {
   code: 7,
   fields: { id: text },
   sender: 'anyone',

@@ -1,4 +1,4 @@
-import { changeNothing, internalCommand } from '../rules/command.ts';
+import { changeNothing, defineInternalCommand } from '../rules/command.ts';
 import { whole } from '../schema/field.ts';
 
 /**
@@ -6,7 +6,7 @@ import { whole } from '../schema/field.ts';
  * number (ordinal) `upTo`. For a plain connection, which never sent `hello`, that counts as delivery. After
  * `hello`, a client acknowledges messages itself, so only what it collected before `hello` counts here.
  */
-export const delivered = internalCommand('delivered', {
+export const delivered = defineInternalCommand('delivered', {
   code: 6,
   fields: { upTo: whole },
   sender: 'connection',

@@ -1,4 +1,4 @@
-import { command, type Decision } from '../rules/command.ts';
+import { defineCommand, type Decision } from '../rules/command.ts';
 import { rewrite } from '../rules/messages.ts';
 import { message, text, type ValueOf } from '../schema/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -12,7 +12,7 @@ interface Edit {
 }
 
 /** Changes the text of a message. An `edit` line updates devices that already have the message. */
-export const edit = command('edit', {
+export const edit = defineCommand('edit', {
   code: 17,
   fields: { message, text },
   sender: 'account',

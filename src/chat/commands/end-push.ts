@@ -1,8 +1,8 @@
-import { internalCommand } from '../rules/command.ts';
+import { defineInternalCommand } from '../rules/command.ts';
 import { text } from '../schema/field.ts';
 
 /** Removes a subscription that its push service has reported as expired. */
-export const endPush = internalCommand('end-push', {
+export const endPush = defineInternalCommand('end-push', {
   code: 65,
   fields: { address: text },
   sender: 'node',

@@ -1,4 +1,4 @@
-import { command, refuse } from '../rules/command.ts';
+import { defineCommand, refuse } from '../rules/command.ts';
 import { logIn } from '../rules/logins.ts';
 import { digest, text } from '../schema/field.ts';
 import { fault, firstField } from '../schema/line.ts';
@@ -8,7 +8,7 @@ import { accountWithId } from '../state/people.ts';
  * Logs in with a one-time login code (see `createLoginCode`), which the protocol calls a `pass`. `key` is the
  * code's digest. Like every login, it invalidates the code.
  */
-export const enter = command('enter', {
+export const enter = defineCommand('enter', {
   code: 31,
   fields: { id: text, key: digest },
   sender: 'anyone',

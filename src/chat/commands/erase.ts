@@ -1,4 +1,4 @@
-import { command, done, refuse, type Decision } from '../rules/command.ts';
+import { defineCommand, done, refuse, type Decision } from '../rules/command.ts';
 import { rewrite } from '../rules/messages.ts';
 import { latestLineMs } from '../rules/rooms.ts';
 import { message } from '../schema/field.ts';
@@ -12,7 +12,7 @@ import { isText, sees, viewerIn } from '../views/who-sees.ts';
 import { seesMessage } from './subject.ts';
 
 /** Deletes a message's text, reactions, file and pin. Users delete their own messages, and room operators also those of others. */
-export const erase = command('erase', {
+export const erase = defineCommand('erase', {
   code: 18,
   fields: { message },
   sender: 'account',

@@ -1,4 +1,4 @@
-import { changeNothing, command, done, isRefusal, refuse, type Decision } from '../rules/command.ts';
+import { changeNothing, defineCommand, done, isRefusal, refuse, type Decision } from '../rules/command.ts';
 import { latestLineMs, roomLine, roomToWriteIn } from '../rules/rooms.ts';
 import { enforceQuotas } from '../rules/limits.ts';
 import { message, name, textInPlace, type ValueOf } from '../schema/field.ts';
@@ -22,7 +22,7 @@ export const FILE_ID = /^[0-9a-f]{32}$/;
  * Sends a text that ends with the address of a file. The submitting node has made sure that a majority stores the bytes, and supplies the file's
  * metadata, so this rule reads no disk.
  */
-export const file = command('file', {
+export const file = defineCommand('file', {
   code: 46,
   fields: { to: name, text: textInPlace, file: storedFile },
   sender: 'account',
@@ -112,7 +112,7 @@ export function sendTo(
 const parseReplyTarget = lineReader('answer|17');
 
 /** Replies to a message with a file, as `reply` does with a text. */
-export const answer = command('answer', {
+export const answer = defineCommand('answer', {
   code: 74,
   fields: { message, text: textInPlace, file: storedFile },
   sender: 'account',

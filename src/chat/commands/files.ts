@@ -1,4 +1,4 @@
-import { changeNothing, command, refuse, type Decision } from '../rules/command.ts';
+import { changeNothing, defineCommand, refuse, type Decision } from '../rules/command.ts';
 import { list, message, name, textInPlace, type ValueOf } from '../schema/field.ts';
 import { group, oneOf } from '../schema/group.ts';
 import { fault, firstField } from '../schema/line.ts';
@@ -22,7 +22,7 @@ type Target = ValueOf<typeof target>;
  * Sends several files as one message. It is stored as consecutive lines with one file each, because older clients can show only one file per line.
  * Before the node submits this command, it builds each line's text, and a majority stores the files.
  */
-export const files = command('files', {
+export const files = defineCommand('files', {
   code: 87,
   fields: { target, parts: list(group('part', { text: textInPlace, file: storedFile })) },
   sender: 'account',

@@ -1,9 +1,9 @@
-import { internalCommand } from '../rules/command.ts';
+import { defineInternalCommand } from '../rules/command.ts';
 import { client as clientField, whole } from '../schema/field.ts';
 import { helloAs } from './hello.ts';
 
 /** The form `hello|clientId|n|device` of `hello`, which identifies the client as a device. */
-export const helloDevice = internalCommand('hello-device', {
+export const helloDevice = defineInternalCommand('hello-device', {
   code: 22,
   fields: { client: clientField, floor: whole },
   sender: 'connection',

@@ -1,4 +1,4 @@
-import { changeNothing, command, refuse, type Decision, type CommandSource } from '../rules/command.ts';
+import { changeNothing, defineCommand, refuse, type Decision, type CommandSource } from '../rules/command.ts';
 import { evictUnboundClients } from '../rules/logins.ts';
 import { refuseIfReserveFull } from '../rules/limits.ts';
 import { client as clientField, whole } from '../schema/field.ts';
@@ -25,7 +25,7 @@ interface Hello {
  * its requests so that retries are safe. `floor` is the lowest request number whose reply it has not
  * received, and at least 1.
  */
-export const hello = command('hello', {
+export const hello = defineCommand('hello', {
   code: 8,
   fields: { client: clientField, floor: whole },
   sender: 'connection',

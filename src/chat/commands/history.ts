@@ -1,4 +1,4 @@
-import { counted, linesFor, question } from '../views/question.ts';
+import { counted, linesFor, defineQuery } from '../views/question.ts';
 import { fault } from '../schema/line.ts';
 import type { PageQuery } from '../views/conversation-types.ts';
 
@@ -10,7 +10,7 @@ const MAX_LINES = 100;
 const HIDDEN_LINES_PER_TURN = 500;
 
 /** Lists a conversation's history: the newest lines, or those before or after a message. */
-export const history = question('history', {
+export const history = defineQuery('history', {
   syntax: 'history|name',
   parse(rest) {
     const [conversation = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];

@@ -1,4 +1,4 @@
-import { command, isRefusal, refuse } from '../rules/command.ts';
+import { defineCommand, isRefusal, refuse } from '../rules/command.ts';
 import { makeHook, roomOfOperator } from '../rules/rooms.ts';
 import { digest, text } from '../schema/field.ts';
 import { fault, isFault, lineReader } from '../schema/line.ts';
@@ -13,7 +13,7 @@ const CODE = /^[A-Za-z0-9_-]{16,128}$/;
  * Creates a webhook, a URL through which other programs post into a room as a bot. If registration is closed, only cluster operators create webhooks,
  * because any user can create a room and so become a room operator.
  */
-export const hook = command('hook', {
+export const hook = defineCommand('hook', {
   code: 60,
   /** `key`: a digest of the code. */
   fields: { room: text, name: text, key: digest },

@@ -1,8 +1,8 @@
 import { hookLine } from '../views/lines.ts';
-import { listAnswer, question } from '../views/question.ts';
+import { listAnswer, defineQuery } from '../views/question.ts';
 
 /** Lists the webhooks of a room. Only its members may see them. */
-export const hooks = question<'hooks', { readonly room: string }>('hooks', {
+export const hooks = defineQuery<'hooks', { readonly room: string }>('hooks', {
   syntax: 'hooks|#room',
   sinceVersion: 4,
   help: { coveredBy: 'hook|#room|name|code' },

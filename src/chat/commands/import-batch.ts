@@ -5,7 +5,14 @@
  *
  * The field names are those of the JSON body of `POST /import`, so they cannot change.
  */
-import { changeNothing, done, internalCommand, isRefusal, refuse, type Decision } from '../rules/command.ts';
+import {
+  changeNothing,
+  done,
+  defineInternalCommand,
+  isRefusal,
+  refuse,
+  type Decision,
+} from '../rules/command.ts';
 import { GROUPS_PER_ROOM, refuseIfNoSpaceForLine, withTrim } from '../rules/limits.ts';
 import { findRoom, roomLine } from '../rules/rooms.ts';
 import { roomEventText } from '../text/room-events.ts';
@@ -80,7 +87,7 @@ const roomSetup = group('roomSetup', {
  * Event lines since the last import, such as joins, are dropped. The stored kind is `bring`, and the outcome
  * is `brought`.
  */
-export const importBatch = internalCommand('bring', {
+export const importBatch = defineInternalCommand('bring', {
   code: 69,
   fields: {
     /** The source chat, and the conversation's ID there. */
@@ -252,7 +259,7 @@ function createGroup(
   { people, names, topic }: Extract<ConversationSpec, { readonly kind: 'talk' }>,
 ): readonly Change[] | Decision<never> {
   const limit = GROUPS_PER_ROOM * conversations.limits.rooms;
-  if (conversations.talks >= limit) return refuse('too-many-talks', '', limit);
+  if (conversations.groupCount >= limit) return refuse('too-many-talks', '', limit);
   const room = {
     name: groupName(names, conversations.next),
     topic,

@@ -1,4 +1,4 @@
-import { internalCommand } from '../rules/command.ts';
+import { defineInternalCommand } from '../rules/command.ts';
 import { displayNameFor } from '../rules/logins.ts';
 import { accountOrNone, list, text, whole } from '../schema/field.ts';
 import { group } from '../schema/group.ts';
@@ -6,7 +6,7 @@ import { accountIndex } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { Person, idOfName, isTaken, nameKey } from '../state/people.ts';
-import { LAST_MS } from '../text/search-terms.ts';
+import { MAX_DATE_MS } from '../text/search-terms.ts';
 import { operatorResult } from '../state/result.ts';
 import { auditChange } from '../rules/audit.ts';
 
@@ -30,7 +30,7 @@ const importedUser = group('importedUser', {
  * meanwhile. Writes one audit entry for the batch. The result counts the imported users. The stored kind is
  * `bring-people`.
  */
-export const importPeople = internalCommand('bring-people', {
+export const importPeople = defineInternalCommand('bring-people', {
   code: 82,
   /** `operator` names the operator, and `from` the export, for the audit log. */
   fields: { operator: text, from: text, people: list(importedUser) },
@@ -65,7 +65,7 @@ export const importPeople = internalCommand('bring-people', {
         ...Person.create({ account: index }),
         ...mailFields,
         createdMs: wallTimeNow(state),
-        oneTimePasswordUntilMs: Math.min(state.atMs + validForMs, LAST_MS),
+        oneTimePasswordUntilMs: Math.min(state.atMs + validForMs, MAX_DATE_MS),
         displayName: displayNameFor(state, displayName),
         origin,
       };

@@ -1,5 +1,5 @@
 import type { ClientRequest, Command, ProtocolCommand } from '../rules/command.ts';
-import type { Question } from '../views/question.ts';
+import type { Query } from '../views/question.ts';
 import type { ConnectionNumber } from '../ids.ts';
 import { acknowledge } from './acknowledge.ts';
 import { activity, threads } from './activity.ts';
@@ -44,7 +44,7 @@ import { createLoginCode } from './create-login-code.ts';
 import { members } from './members.ts';
 import { notice } from './notice.ts';
 import { notify, star } from './notify.ts';
-import { admin } from './admin.ts';
+import { runOperatorCommand } from './admin.ts';
 import { outsiders } from './outsiders.ts';
 import { people } from './people.ts';
 import { picture } from './picture.ts';
@@ -68,7 +68,7 @@ import { send } from './send.ts';
 import { show } from './show.ts';
 import { signPush } from './sign-push.ts';
 import { signUploads } from './sign-uploads.ts';
-import { talk } from './talk.ts';
+import { openGroup } from './talk.ts';
 import { thread } from './thread.ts';
 import { topic } from './topic.ts';
 import { depart } from './depart.ts';
@@ -108,7 +108,7 @@ export const PROTOCOL_REQUESTS = [
   register,
   invitation,
   createRoom,
-  talk,
+  openGroup,
   join,
   leave,
   rooms,
@@ -176,7 +176,7 @@ const isQuery = (it: ProtocolRequest): it is Exclude<ProtocolRequest, LoggedRequ
 /** The requests that go into the log. */
 export const COMMANDS = PROTOCOL_REQUESTS.filter((it) => isLogged(it));
 /** The requests that a node answers from its own copy of the state. */
-export const QUESTIONS = PROTOCOL_REQUESTS.filter((it) => isQuery(it));
+export const QUERIES = PROTOCOL_REQUESTS.filter((it) => isQuery(it));
 
 /** Commands that only nodes submit, or that a node derives from the protocol line of another command. */
 const INTERNAL = [
@@ -194,7 +194,7 @@ const INTERNAL = [
   trim,
   depart,
   configure,
-  admin,
+  runOperatorCommand,
   limitFiles,
   limitChat,
   purgeMessages,
@@ -209,25 +209,25 @@ const INTERNAL = [
 ] as const;
 
 /** Everything that the log may hold. */
-export const LOGGED = [...COMMANDS, ...INTERNAL] as const;
+export const LOGGED_COMMANDS = [...COMMANDS, ...INTERNAL] as const;
 
 /** The body of a command in the log: its kind and its fields. */
-export type CommandBody = (typeof LOGGED)[number] extends infer It
+export type CommandBody = (typeof LOGGED_COMMANDS)[number] extends infer It
   ? It extends Command<infer Body>
     ? Body
     : never
   : never;
 
 /** A command as it was parsed from its protocol line, before a node computes its fields for the log. */
-export type TypedCommand = (typeof COMMANDS)[number] extends infer It
+export type ParsedCommand = (typeof COMMANDS)[number] extends infer It
   ? It extends ProtocolCommand<infer _Body, infer Typed>
     ? Typed
     : never
   : never;
 
 /** A query as it was parsed from its protocol line. */
-export type TypedQuestion = (typeof QUESTIONS)[number] extends infer It
-  ? It extends Question<infer Parsed>
+export type ParsedQuery = (typeof QUERIES)[number] extends infer It
+  ? It extends Query<infer Parsed>
     ? Parsed
     : never
   : never;

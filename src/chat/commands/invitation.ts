@@ -1,4 +1,4 @@
-import { command, done, isRefusal, refuse } from '../rules/command.ts';
+import { defineCommand, done, isRefusal, refuse } from '../rules/command.ts';
 import { refuseIfFull } from '../rules/limits.ts';
 import { refuseIfAppPassword } from '../rules/logins.ts';
 import { digest } from '../schema/field.ts';
@@ -17,7 +17,7 @@ const MAX_USER_INVITATIONS = MAX_INVITATIONS / 2;
  * Lets a user create an invitation for one new account. Operators enable this with `invitationsPerUser`. It writes no audit entry, because users
  * could otherwise push the operators' entries out of the bounded audit log.
  */
-export const invitation = command('invitation', {
+export const invitation = defineCommand('invitation', {
   code: 96,
   /** `key` is a digest of the code. */
   fields: { key: digest },

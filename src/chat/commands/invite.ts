@@ -1,4 +1,4 @@
-import { command, isRefusal, refuse } from '../rules/command.ts';
+import { defineCommand, isRefusal, refuse } from '../rules/command.ts';
 import { doneInRoom, refuseHookBot, roomOfMember } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
@@ -7,7 +7,7 @@ import type { Change } from '../state/changes/change.ts';
 import { findAccount } from '../state/people.ts';
 
 /** Invites a user to a room. Any member may invite, even a user who was removed before. A banned user must be unbanned first. */
-export const invite = command('invite', {
+export const invite = defineCommand('invite', {
   code: 13,
   fields: { room: text, name: text },
   sender: 'account',

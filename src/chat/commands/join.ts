@@ -1,4 +1,4 @@
-import { command, refuse } from '../rules/command.ts';
+import { defineCommand, refuse } from '../rules/command.ts';
 import {
   doneInRoom,
   latestLineMs,
@@ -11,7 +11,7 @@ import { text } from '../schema/field.ts';
 import { isBeingImported } from '../state/conversation.ts';
 
 /** Joins a room. A user who was removed from it (`barred`) needs an invitation, even if the room is open. */
-export const join = command('join', {
+export const join = defineCommand('join', {
   code: 11,
   fields: { room: text },
   sender: 'account',

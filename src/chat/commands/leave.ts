@@ -1,11 +1,11 @@
-import { command, done, isRefusal, type Decision } from '../rules/command.ts';
+import { defineCommand, done, isRefusal, type Decision } from '../rules/command.ts';
 import { doneInRoom, latestLineMs, leaveChanges, findRoom, roomOfMember } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Account } from '../state/records.ts';
 
 /** Leaves a room, or declines an invitation to it. */
-export const leave = command('leave', {
+export const leave = defineCommand('leave', {
   code: 12,
   fields: { room: text },
   sender: 'account',

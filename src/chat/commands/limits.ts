@@ -1,11 +1,11 @@
-import { internalCommand, refuse } from '../rules/command.ts';
+import { defineInternalCommand, refuse } from '../rules/command.ts';
 import { conversationLimits } from '../state/conversation.ts';
 import { optional, whole } from '../schema/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { ChatLimits } from '../state/records.ts';
 
 /** Sets the limits of conversations, for an operator. */
-export const configure = internalCommand('configure', {
+export const configure = defineInternalCommand('configure', {
   code: 25,
   fields: { limits: conversationLimits },
   sender: 'node',
@@ -20,7 +20,7 @@ export const configure = internalCommand('configure', {
  * Sets the limits of files, for an operator. They are in bytes: for one file, for all files, and for all
  * files of one sender.
  */
-export const limitFiles = internalCommand('limit-files', {
+export const limitFiles = defineInternalCommand('limit-files', {
   code: 47,
   fields: { file: whole, inAll: whole, ofSender: whole },
   sender: 'node',
@@ -66,7 +66,7 @@ export const shownChatLimits = ({
  * Changes the limits that the cluster was created with. `null` leaves a limit unchanged. The submitting node has checked that the other nodes have
  * enough memory.
  */
-export const limitChat = internalCommand('limit-chat', {
+export const limitChat = defineInternalCommand('limit-chat', {
   code: 68,
   fields: {
     memoryMB: optional(whole),

@@ -1,10 +1,10 @@
-import { question } from '../views/question.ts';
+import { defineQuery } from '../views/question.ts';
 
 /**
  * Lists the accounts that match `pattern`, or all if it is null. The pattern is compiled only when the list is built, so that an expensive one does
  * not block the parser.
  */
-export const list = question('list', {
+export const list = defineQuery('list', {
   syntax: '2',
   parse: (rest) => ({ pattern: rest === null || rest.trim() === '' ? null : rest.trim() }),
   sinceVersion: 1,

@@ -1,4 +1,4 @@
-import { changeNothing, command, type Decision, type CommandSource } from '../rules/command.ts';
+import { changeNothing, defineCommand, type Decision, type CommandSource } from '../rules/command.ts';
 import { checkProof, logIn, loginProof, type LoginProof } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
 import { fault, firstField } from '../schema/line.ts';
@@ -16,7 +16,7 @@ export interface Login {
  * Logs the connection in. `proof` is the result of the node's password check, so the password stays out of
  * the log.
  */
-export const login = command('login', {
+export const login = defineCommand('login', {
   code: 2,
   fields: { id: text, proof: loginProof },
   sender: 'anyone',

@@ -1,7 +1,7 @@
-import { internalCommand } from '../rules/command.ts';
+import { defineInternalCommand } from '../rules/command.ts';
 
 /** Ends a connection. Messages in flight to it return to the mailbox. */
-export const logout = internalCommand('logout', {
+export const logout = defineInternalCommand('logout', {
   code: 3,
   fields: {},
   sender: 'connection',

@@ -1,4 +1,4 @@
-import { changeNothing, command, done, internalCommand, refuse } from '../rules/command.ts';
+import { changeNothing, defineCommand, done, defineInternalCommand, refuse } from '../rules/command.ts';
 import { endLogins, loginChanges, recordAppPassword, refuseIfAppPassword } from '../rules/logins.ts';
 import { refuseHookBot } from '../rules/rooms.ts';
 import { account as accountField, messageOrNone, text, whole } from '../schema/field.ts';
@@ -10,7 +10,7 @@ import { refusalText } from '../text/refusals.ts';
 import { operatorResult } from '../state/result.ts';
 
 /** Removes the account's email address. For a new address, the node emails a confirmation link instead (see `setMail`). */
-export const mail = command('mail', {
+export const mail = defineCommand('mail', {
   code: 78,
   fields: {},
   sender: 'account',
@@ -52,7 +52,7 @@ export const mail = command('mail', {
 });
 
 /** Sets the account's email address, after the user has confirmed it through the emailed link. */
-export const setMail = internalCommand('set-mail', {
+export const setMail = defineInternalCommand('set-mail', {
   code: 84,
   fields: { account: accountField, mail: text },
   sender: 'node',
@@ -75,7 +75,7 @@ export const setMail = internalCommand('set-mail', {
  * Records that missed messages up to `upTo` were emailed, which prevents a second email. An `upTo` of 0 unsubscribes. The result is `noted` if
  * nothing changes.
  */
-export const mailed = internalCommand('mailed', {
+export const mailed = defineInternalCommand('mailed', {
   code: 80,
   fields: { account: accountField, upTo: messageOrNone },
   sender: 'node',
@@ -98,7 +98,7 @@ export const mailed = internalCommand('mailed', {
  * `0|id|ticket|new`: sets a new password and logs in, with the signed token (`ticket`) of an emailed reset
  * link. The link is valid until the password changes.
  */
-export const renewPassword = internalCommand('renew-password', {
+export const renewPassword = defineInternalCommand('renew-password', {
   code: 83,
   fields: { account: accountField, credentialVersion: whole, passwordHash: text },
   sender: 'anyone',

@@ -1,8 +1,8 @@
 import { memberLine } from '../views/lines.ts';
-import { listAnswer, question } from '../views/question.ts';
+import { listAnswer, defineQuery } from '../views/question.ts';
 
 /** Lists the members of a room. */
-export const members = question<'members', { readonly room: string }>('members', {
+export const members = defineQuery<'members', { readonly room: string }>('members', {
   syntax: 'members|#room',
   sinceVersion: 2,
   help: 'list who is in a room; 3|#room|text says something there',

@@ -1,4 +1,4 @@
-import { command } from '../rules/command.ts';
+import { defineCommand } from '../rules/command.ts';
 import { addLineTo } from '../rules/messages.ts';
 import { text, textInPlace } from '../schema/field.ts';
 
@@ -6,7 +6,7 @@ import { text, textInPlace } from '../schema/field.ts';
  * Sends a text that bots must never answer. It goes to devices only, because plain connections show no line kind, so a bot there could not
  * distinguish it from a text.
  */
-export const notice = command('notice', {
+export const notice = defineCommand('notice', {
   code: 41,
   fields: { to: text, text: textInPlace },
   sender: 'account',

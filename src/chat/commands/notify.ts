@@ -1,4 +1,4 @@
-import { command, done, refuse } from '../rules/command.ts';
+import { defineCommand, done, refuse } from '../rules/command.ts';
 import { flag, text, word } from '../schema/field.ts';
 import { fault, isFault, lineReader } from '../schema/line.ts';
 import { findConversation } from '../state/conversation-tables.ts';
@@ -10,7 +10,7 @@ const OUTCOMES = { all: 'rings-always', mentions: 'rings-for-mentions', none: 'm
 const parseConversation = lineReader('notify|with');
 
 /** Sets which messages of a conversation notify the account, on all its devices. */
-export const notify = command('notify', {
+export const notify = defineCommand('notify', {
   code: 51,
   fields: { conversation: text, level: word(...LEVELS) },
   sender: 'account',
@@ -60,7 +60,7 @@ export const notify = command('notify', {
 const parseStar = lineReader('star|with');
 
 /** Stars or unstars a conversation, on all devices of the account. Starred conversations are listed first. */
-export const star = command('star', {
+export const star = defineCommand('star', {
   code: 72,
   fields: { conversation: text, star: flag },
   sender: 'account',

@@ -1,8 +1,8 @@
 import { fieldIf } from '../views/lines.ts';
-import { listAnswer, question } from '../views/question.ts';
+import { listAnswer, defineQuery } from '../views/question.ts';
 
 /** Lists who is invited to a room but not in it yet, and, for its operators, who is banned. */
-export const outsiders = question<'outsiders', { readonly room: string }>('outsiders', {
+export const outsiders = defineQuery<'outsiders', { readonly room: string }>('outsiders', {
   syntax: 'outsiders|#room',
   sinceVersion: 4,
   help: null,

@@ -1,7 +1,7 @@
 import { personLine } from '../views/lines.ts';
-import { counted, formatLazily, question } from '../views/question.ts';
+import { counted, formatLazily, defineQuery } from '../views/question.ts';
 import { fault } from '../schema/line.ts';
-import { folded } from '../text/search-terms.ts';
+import { foldForSearch } from '../text/search-terms.ts';
 
 const DIGITS = /^[0-9]{1,15}$/;
 
@@ -16,13 +16,13 @@ interface PeopleQuery {
  * Finds people by a part of a name, one page at a time. The caller's own line also has their private profile
  * fields.
  */
-export const people = question<'people', PeopleQuery>('people', {
+export const people = defineQuery<'people', PeopleQuery>('people', {
   syntax: 'people|words',
   parse(rest) {
     const [words = '', after = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];
     return others.length > 0 || (after !== '' && !DIGITS.test(after))
       ? fault('people takes a part of a name, and a number to go on from, as in people|ann or people|ann|117')
-      : { words: folded(words), after: Number(after) };
+      : { words: foldForSearch(words), after: Number(after) };
   },
   sinceVersion: 4,
   help: { coveredBy: 'profile|name|words' },
@@ -34,7 +34,7 @@ export const people = question<'people', PeopleQuery>('people', {
   },
   *answer({ views, account, reader }, query) {
     const { people, next } = yield* views.findPeople(query);
-    const ownName = views.nameOf(account);
+    const ownName = views.accountName(account);
     const summary = counted(people.length, 'person', 'people');
     return {
       lines: formatLazily(people, (it) =>

@@ -1,4 +1,4 @@
-import { command, done, refuse } from '../rules/command.ts';
+import { defineCommand, done, refuse } from '../rules/command.ts';
 import { refuseIfFull } from '../rules/limits.ts';
 import { optional } from '../schema/field.ts';
 import { fault } from '../schema/line.ts';
@@ -14,7 +14,7 @@ const TYPES: readonly string[] = ['image/png', 'image/jpeg', 'image/gif', 'image
 export const MAX_PIXELS = 1_024;
 
 /** Sets or removes the account's picture. The submitting node has made sure that a majority stores the bytes. */
-export const picture = command('picture', {
+export const picture = defineCommand('picture', {
   code: 90,
   fields: { file: optional(storedFile) },
   sender: 'account',

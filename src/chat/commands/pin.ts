@@ -1,4 +1,4 @@
-import { command, done, isRefusal, refuse } from '../rules/command.ts';
+import { defineCommand, done, isRefusal, refuse } from '../rules/command.ts';
 import { refuseIfFull } from '../rules/limits.ts';
 import { message } from '../schema/field.ts';
 import type { AccountIndex } from '../ids.ts';
@@ -11,7 +11,7 @@ export const mayPin = (room: Readonly<Room>, account: AccountIndex): boolean =>
   room.groupAccounts !== null || isOperatorOf(room, account);
 
 /** Pins a message. The query `pins` then lists it, and it is exempt from history limits. */
-export const pin = command('pin', {
+export const pin = defineCommand('pin', {
   code: 44,
   fields: { message },
   sender: 'account',

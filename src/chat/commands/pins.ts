@@ -10,10 +10,10 @@
  * 4. List it in `index.ts`, in the order of `help`, and in docs/protocol.md. `transport/pipe/answers.ts`
  *    handles ReadIndex and fair scheduling.
  */
-import { counted, linesFor, question } from '../views/question.ts';
+import { counted, linesFor, defineQuery } from '../views/question.ts';
 
 /** Lists the pinned messages of a conversation. */
-export const pins = question<'pins', { readonly conversation: string }>('pins', {
+export const pins = defineQuery<'pins', { readonly conversation: string }>('pins', {
   syntax: 'pins|with',
   sinceVersion: 4,
   help: { coveredBy: 'pin|17' },

@@ -1,4 +1,4 @@
-import { done, internalCommand, refuse, type Decision } from '../rules/command.ts';
+import { done, defineInternalCommand, refuse, type Decision } from '../rules/command.ts';
 import { latestLineMs, roomLine } from '../rules/rooms.ts';
 import { refuseIfNoSpaceForLine, withTrim } from '../rules/limits.ts';
 import { digest, textInPlace } from '../schema/field.ts';
@@ -7,7 +7,7 @@ import { busyAfterPost, MAX_BURST } from '../state/settings-and-hooks.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 
 /** Posts a webhook's message. The webhook's bot sends it as a notice, which other bots must not answer. */
-export const post = internalCommand('post', {
+export const post = defineInternalCommand('post', {
   code: 62,
   fields: { key: digest, text: textInPlace },
   sender: 'node',

@@ -1,10 +1,10 @@
-import { command, done, refuse } from '../rules/command.ts';
+import { defineCommand, done, refuse } from '../rules/command.ts';
 import { text, word } from '../schema/field.ts';
 import { fault } from '../schema/line.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import { findAccount, type Profile } from '../state/people.ts';
-import { areQuietHours } from '../text/quiet-hours.ts';
-import { LAST_MS, isoTime, timeOf } from '../text/search-terms.ts';
+import { isValidQuietHours } from '../text/quiet-hours.ts';
+import { MAX_DATE_MS, isoTime, parseUtcTime } from '../text/search-terms.ts';
 import { normalText, profileFault } from '../text/visible-text.ts';
 
 const PARTS = ['name', 'status', 'away', 'bot', 'quiet', 'until', 'hours'] as const;
@@ -23,14 +23,14 @@ const SCHEDULE_EXTENSION = { sinceVersion: VERSION_WITH_COMMENTS, ifUnsupported:
 
 /** Parses the time that the node put into the command. Returns 0 if there is none. */
 const parseTime = (words: string): number =>
-  /^[0-9]{1,16}$/.test(words) ? Math.min(Number(words), LAST_MS) : 0;
+  /^[0-9]{1,16}$/.test(words) ? Math.min(Number(words), MAX_DATE_MS) : 0;
 
 /**
  * Sets one part of the profile: the display name, the status or its expiry (`until`), the away message, the
  * bot flag, a notification pause (`quiet`), or quiet hours. `words` is the new value, and an empty one clears
  * the part.
  */
-export const profile = command('profile', {
+export const profile = defineCommand('profile', {
   code: 50,
   fields: { part: word(...PARTS), words: text },
   sender: 'account',
@@ -116,14 +116,14 @@ export const profile = command('profile', {
         : fault('an account is a bot or not, as in profile|bot|yes');
     }
     if (part === 'hours')
-      return words === '' || areQuietHours(words)
+      return words === '' || isValidQuietHours(words)
         ? { part, words }
         : fault(
             'quiet hours are two different times and a time zone, as in profile|hours|22:00-07:00 Europe/Berlin',
             SCHEDULE_EXTENSION,
           );
     if (part === 'quiet' || part === 'until') {
-      const untilMs = timeOf(words);
+      const untilMs = parseUtcTime(words);
       return words === '' || untilMs !== null
         ? { part, words: untilMs === null ? '' : `${Math.max(1, untilMs)}` }
         : fault(

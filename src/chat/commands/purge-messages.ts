@@ -1,4 +1,4 @@
-import { changeNothing, internalCommand } from '../rules/command.ts';
+import { changeNothing, defineInternalCommand } from '../rules/command.ts';
 import { account, conversation, flag, list, message } from '../schema/field.ts';
 import { group } from '../schema/group.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -25,7 +25,7 @@ const purgedRange = group('purgedRange', {
  * command completes. If a user may have seen the messages, such a conversation gets one line that reports the
  * purge. The stored kind is `unsay`.
  */
-export const purgeMessages = internalCommand('unsay', {
+export const purgeMessages = defineInternalCommand('unsay', {
   code: 70,
   fields: { account, messages: list(message), ended: list(purgedRange) },
   sender: 'node',

@@ -1,7 +1,7 @@
-import { question } from '../views/question.ts';
+import { defineQuery } from '../views/question.ts';
 
 /** Returns the public key that a browser needs to create a subscription for `push`. */
-export const pushKey = question<'push-key'>('push-key', {
+export const pushKey = defineQuery<'push-key'>('push-key', {
   syntax: 'push-key',
   sinceVersion: 4,
   help: null,

@@ -1,4 +1,4 @@
-import { command, done, refuse } from '../rules/command.ts';
+import { defineCommand, done, refuse } from '../rules/command.ts';
 import { refuseIfFull } from '../rules/limits.ts';
 import { refuseIfAppPassword } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
@@ -15,7 +15,7 @@ const AUTH = /^[A-Za-z0-9_-]{22}$/;
 const FRESH_MS = 86_400_000;
 
 /** Subscribes a browser to push notifications, which it gets while no page is open. */
-export const push = command('push', {
+export const push = defineCommand('push', {
   code: 63,
   fields: { address: text, key: text, auth: text },
   sender: 'account',

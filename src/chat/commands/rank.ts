@@ -1,4 +1,4 @@
-import { command, done, isRefusal, refuse, type Decision } from '../rules/command.ts';
+import { defineCommand, done, isRefusal, refuse, type Decision } from '../rules/command.ts';
 import {
   doneInRoom,
   refuseUnprivileged,
@@ -30,7 +30,7 @@ const SPEAKER_EXTENSION = {
 const parseRoomAndName = lineReader('rank|#room|name');
 
 /** Sets an account's rank in a room: operator, speaker, member, banned or none. */
-export const rank = command('rank', {
+export const rank = defineCommand('rank', {
   code: 53,
   fields: { room: text, name: text, rank: word(...RANKS) },
   sender: 'account',

@@ -1,4 +1,4 @@
-import { command, done, isRefusal, refuse } from '../rules/command.ts';
+import { defineCommand, done, isRefusal, refuse } from '../rules/command.ts';
 import { refuseIfFull } from '../rules/limits.ts';
 import { message, text } from '../schema/field.ts';
 import { MessageMetadata } from '../state/message-metadata.ts';
@@ -13,7 +13,7 @@ const MAX_REACTIONS = 1_000;
  * Adds a reaction to a message's metadata. Idempotent. A reaction's `by` lists the accounts that chose its
  * emoji.
  */
-export const react = command('react', {
+export const react = defineCommand('react', {
   code: 42,
   fields: { message, emoji: text },
   sender: 'account',

@@ -1,6 +1,6 @@
 import type { MessageReactions } from '../views/conversation-types.ts';
 import { reactionFields, reactionLine } from '../views/lines.ts';
-import { counted, formatLazily, question } from '../views/question.ts';
+import { counted, formatLazily, defineQuery } from '../views/question.ts';
 import { fault } from '../schema/line.ts';
 
 const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
@@ -9,7 +9,7 @@ const LINES_PER_TURN = 10;
 const MAX_SCANNED = 1_000;
 
 /** Lists the reactions to a range of messages in a conversation. Without a range, it lists those to the newest messages. */
-export const reactions = question('reactions', {
+export const reactions = defineQuery('reactions', {
   syntax: 'reactions|with',
   parse(rest) {
     const [conversation = '', first = '', last = first, ...others] =

@@ -1,4 +1,4 @@
-import { command, done, isRefusal, refuse } from '../rules/command.ts';
+import { defineCommand, done, isRefusal, refuse } from '../rules/command.ts';
 import { flag, message, text } from '../schema/field.ts';
 import { addedWithDefault } from '../schema/group.ts';
 import { isFault, lineReader } from '../schema/line.ts';
@@ -10,7 +10,7 @@ import { findVisibleMessage } from './subject.ts';
 const parseMark = lineReader('read|with|17');
 
 /** Moves the account's read mark in a conversation up to this message, on all its devices. */
-export const read = command('read', {
+export const read = defineCommand('read', {
   code: 19,
   fields: {
     conversation: text,
@@ -51,7 +51,7 @@ export const read = command('read', {
 });
 
 /** Marks other users' messages from this one on as unread, on all devices, until the user opens the conversation or reads further. */
-export const unread = command('unread', {
+export const unread = defineCommand('unread', {
   code: 73,
   fields: { message },
   sender: 'account',

@@ -1,4 +1,4 @@
-import { command, refuse, type Decision, type CommandSource } from '../rules/command.ts';
+import { defineCommand, refuse, type Decision, type CommandSource } from '../rules/command.ts';
 import { createPerson, refuseNameAll, type NewAccount } from '../rules/logins.ts';
 import { digest, optional, text } from '../schema/field.ts';
 import { fault, firstField } from '../schema/line.ts';
@@ -8,7 +8,7 @@ import type { Invitation } from '../state/people.ts';
 import { nameFault } from '../text/visible-text.ts';
 
 /** Creates an account with an invitation. If registration is open, a valid code is not needed, but is still used up. */
-export const register = command('register', {
+export const register = defineCommand('register', {
   code: 28,
   /** `invitation` is a digest of the invitation's code. */
   fields: { invitation: digest, name: text, passwordHash: optional(text) },

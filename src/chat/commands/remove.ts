@@ -1,4 +1,4 @@
-import { command, isRefusal, type Decision } from '../rules/command.ts';
+import { defineCommand, isRefusal, type Decision } from '../rules/command.ts';
 import { doneInRoom, latestLineMs, memberForOwner, memberToRemove, removeMember } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -6,7 +6,7 @@ import type { Room } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';
 
 /** Removes a member from a room, for a room operator. The member is then `barred`, and can only come back by invitation. */
-export const remove = command('remove', {
+export const remove = defineCommand('remove', {
   code: 14,
   fields: { room: text, name: text },
   sender: 'account',

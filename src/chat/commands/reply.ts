@@ -1,4 +1,4 @@
-import { changeNothing, command, done, isRefusal, type Decision } from '../rules/command.ts';
+import { changeNothing, defineCommand, done, isRefusal, type Decision } from '../rules/command.ts';
 import { enforceQuotas } from '../rules/limits.ts';
 import { refusePosting } from '../rules/rooms.ts';
 import { message, textInPlace, type ValueOf } from '../schema/field.ts';
@@ -12,7 +12,7 @@ import { sendDirect } from './send.ts';
 import { findVisibleMessage } from './subject.ts';
 
 /** Replies to a message in its conversation. The message may be deleted, as the sender may not have seen the deletion yet. */
-export const reply = command('reply', {
+export const reply = defineCommand('reply', {
   code: 40,
   fields: { message, text: textInPlace },
   sender: 'account',
@@ -35,7 +35,7 @@ export const reply = command('reply', {
  * Sends a reply that is shown only in its thread. In direct messages it is an ordinary reply, because users find such replies through Activity, which
  * does not cover direct messages.
  */
-export const comment = command('comment', {
+export const comment = defineCommand('comment', {
   code: 86,
   fields: { message, text: textInPlace },
   sender: 'account',

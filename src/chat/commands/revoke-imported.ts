@@ -1,4 +1,4 @@
-import { changeNothing, internalCommand } from '../rules/command.ts';
+import { changeNothing, defineInternalCommand } from '../rules/command.ts';
 import { roomLine } from '../rules/rooms.ts';
 import { account, flag, list, text, word } from '../schema/field.ts';
 import { group } from '../schema/group.ts';
@@ -20,7 +20,7 @@ const OPERATOR = { index: accountIndex(0), name: 'an operator' };
  * Revokes rights in an imported room that a newer export no longer grants. It never grants a right, so it is safe to repeat. The result names the
  * accounts that it changed.
  */
-export const revokeImported = internalCommand('revoke-imported', {
+export const revokeImported = defineInternalCommand('revoke-imported', {
   code: 92,
   fields: {
     /** The operator's name, for the audit log. */

@@ -1,4 +1,4 @@
-import { command, isRefusal, refuse, type Decision } from '../rules/command.ts';
+import { defineCommand, isRefusal, refuse, type Decision } from '../rules/command.ts';
 import { doneInRoom, latestLineMs, roomLine, roomOfOperator } from '../rules/rooms.ts';
 import { roomEventText } from '../text/room-events.ts';
 import { text, word } from '../schema/field.ts';
@@ -41,7 +41,7 @@ const parseRoom = lineReader('room|#room');
  * Changes one setting of a room to the value `to`: its name or display name, who may join (`entry`), post
  * (`writes`) or set the topic (`topics`), or which history new members see (`shows`).
  */
-export const room = command('room', {
+export const room = defineCommand('room', {
   code: 52,
   fields: { room: text, setting: word(...SETTINGS), to: text },
   sender: 'account',

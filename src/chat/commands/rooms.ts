@@ -1,8 +1,8 @@
 import { roomLine } from '../views/lines.ts';
-import { listAnswer, question } from '../views/question.ts';
+import { listAnswer, defineQuery } from '../views/question.ts';
 
 /** Lists the rooms that the account is in or may join. */
-export const rooms = question('rooms', {
+export const rooms = defineQuery('rooms', {
   syntax: 'rooms',
   sinceVersion: 2,
   help: { coveredBy: 'create|#room' },

@@ -1,4 +1,4 @@
-import { linesFor, question } from '../views/question.ts';
+import { linesFor, defineQuery } from '../views/question.ts';
 import { fault } from '../schema/line.ts';
 import type { Shortlist } from '../state/messages/cold-messages.ts';
 import { searchTerms } from '../text/search-terms.ts';
@@ -15,7 +15,7 @@ const MAX_SCANNED = 100_000;
 const MAX_FOUND = 50;
 
 /** Finds lines that contain all the words. It can filter by sender, time range, file and conversation, and continues below the message `below`. */
-export const search = question('search', {
+export const search = defineQuery('search', {
   syntax: 'search|words',
   parse(rest) {
     const [text = '', conversation = '', below = '', ...others] =

@@ -1,4 +1,11 @@
-import { changeNothing, command, done, refuse, type Decision, type CommandSource } from '../rules/command.ts';
+import {
+  changeNothing,
+  defineCommand,
+  done,
+  refuse,
+  type Decision,
+  type CommandSource,
+} from '../rules/command.ts';
 import { latestLineMs, refuseHookBot, roomLine, roomToWriteIn } from '../rules/rooms.ts';
 import { refuseIfNoSpaceForLine, enforceQuotas } from '../rules/limits.ts';
 import type { TextInPlace } from '../bytes/byte-writer.ts';
@@ -25,7 +32,7 @@ export interface Send {
 }
 
 /** Sends a text to a person or a room. */
-export const send = command('send', {
+export const send = defineCommand('send', {
   code: 4,
   fields: { to: name, wallTimeMs: whole, text: textInPlace },
   sender: 'account',

@@ -1,8 +1,8 @@
-import { linesFor, question } from '../views/question.ts';
+import { linesFor, defineQuery } from '../views/question.ts';
 import type { MessageId } from '../ids.ts';
 
 /** Returns one message by its ID. */
-export const show = question<'show', { readonly message: MessageId }>('show', {
+export const show = defineQuery<'show', { readonly message: MessageId }>('show', {
   syntax: 'show|17',
   sinceVersion: 4,
   help: { coveredBy: 'reply|17|text' },

@@ -1,4 +1,4 @@
-import { internalCommand } from '../rules/command.ts';
+import { defineInternalCommand } from '../rules/command.ts';
 import { text } from '../schema/field.ts';
 import { UPLOAD_KEY } from '../state/message-metadata.ts';
 
@@ -6,7 +6,7 @@ import { UPLOAD_KEY } from '../state/message-metadata.ts';
  * Stores the key with which nodes sign and verify upload tickets, the tokens that authorize an upload. A node generates it, and an existing key is
  * never replaced.
  */
-export const signUploads = internalCommand('sign-uploads', {
+export const signUploads = defineInternalCommand('sign-uploads', {
   code: 55,
   fields: { key: text },
   sender: 'node',

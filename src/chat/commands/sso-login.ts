@@ -1,4 +1,10 @@
-import { command, type Decision, internalCommand, type CommandSource, refuse } from '../rules/command.ts';
+import {
+  defineCommand,
+  type Decision,
+  defineInternalCommand,
+  type CommandSource,
+  refuse,
+} from '../rules/command.ts';
 import {
   createPerson,
   displayNameFor,
@@ -36,7 +42,7 @@ interface VerifiedIdentity {
  * ticket calls `company`) to an existing account, or creates one. The protocol's word is `vouch`, and its
  * `ticket` is the login ticket that a node issued after it verified the user.
  */
-export const ssoLogin = command('vouch', {
+export const ssoLogin = defineCommand('vouch', {
   code: 77,
   fields: { company: digest, mail: text, name: text, displayName: text },
   sender: 'anyone',
@@ -165,7 +171,7 @@ const MAX_ACCOUNTS = 200;
  * Logs out users whose single sign-on has expired. The leader submits this periodically. App passwords are
  * kept, but do not work until the next single sign-on. The stored kind is `rest`.
  */
-export const expireSsoLogins = internalCommand('rest', {
+export const expireSsoLogins = defineInternalCommand('rest', {
   code: 79,
   fields: {},
   sender: 'node',

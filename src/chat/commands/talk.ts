@@ -1,4 +1,4 @@
-import { command, refuse, type Decision } from '../rules/command.ts';
+import { defineCommand, refuse, type Decision } from '../rules/command.ts';
 import {
   doneInRoom,
   latestLineMs,
@@ -27,7 +27,7 @@ const MAX_CHARACTERS = 32;
  * Finds or creates the group conversation of these users and the caller. Adds those who are not in it, unless
  * they block the caller. The protocol and its refusals call a group conversation a `talk`.
  */
-export const talk = command('talk', {
+export const openGroup = defineCommand('talk', {
   code: 71,
   fields: { names: list(text) },
   sender: 'account',
@@ -46,7 +46,7 @@ export const talk = command('talk', {
     const others = [...people.values()].filter((it) => it !== caller);
     if (others.length < 2) return refuse('talk-of-two', others[0]?.name ?? '');
     const participants = [...people.keys()].toSorted((a, b) => a - b);
-    const index = state.conversations.talkOf(participants);
+    const index = state.conversations.findGroup(participants);
     const room = index === undefined ? undefined : state.conversations.table.get(index);
     const existing = room?.kind === 'room' ? room : null;
     const toAdd = [caller, ...others].filter(

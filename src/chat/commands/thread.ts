@@ -1,14 +1,14 @@
 import { fault } from '../schema/line.ts';
 import { messageId } from '../ids.ts';
 import type { ThreadQuery } from '../views/history-views.ts';
-import { counted, linesFor, question } from '../views/question.ts';
+import { counted, linesFor, defineQuery } from '../views/question.ts';
 
 const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
 
 /**
  * Lists a message and all its direct and indirect replies, one page at a time. `after` is the paging cursor.
  */
-export const thread = question<'thread', ThreadQuery>('thread', {
+export const thread = defineQuery<'thread', ThreadQuery>('thread', {
   syntax: 'thread|17',
   parse(rest) {
     const [message = '', after = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];

@@ -18,7 +18,7 @@
  *    access or logins, add it to `test/simulation/oracle`.
  * 7. At its release, add it to docs/protocol.md and its bytes to `test/chat/commands/released-bytes.test.ts`.
  */
-import { command, isRefusal, refuse } from '../rules/command.ts';
+import { defineCommand, isRefusal, refuse } from '../rules/command.ts';
 import { doneInRoom, latestLineMs, roomLine, roomOfMember, refusePosting } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import { fault, isFault, lineReader } from '../schema/line.ts';
@@ -29,7 +29,7 @@ const MAX_CHARACTERS = 250;
 const parseRoom = lineReader('topic|#room');
 
 /** Sets the topic of a room. An empty one clears it. */
-export const topic = command('topic', {
+export const topic = defineCommand('topic', {
   code: 16,
   fields: { room: text, topic: text },
   sender: 'account',

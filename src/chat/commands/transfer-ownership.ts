@@ -1,9 +1,9 @@
-import { command, isRefusal } from '../rules/command.ts';
+import { defineCommand, isRefusal } from '../rules/command.ts';
 import { doneInRoom, latestLineMs, memberForOwner, roomLine } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 
 /** Transfers a room from its owner to another member. The stored kind is `hand-on`. */
-export const transferOwnership = command('hand-on', {
+export const transferOwnership = defineCommand('hand-on', {
   code: 15,
   fields: { room: text, name: text },
   sender: 'account',

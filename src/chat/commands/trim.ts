@@ -1,8 +1,8 @@
-import { internalCommand } from '../rules/command.ts';
+import { defineInternalCommand } from '../rules/command.ts';
 import { withTrim } from '../rules/limits.ts';
 
 /** Deletes history that exceeds the age or size limits. */
-export const trim = internalCommand('trim', {
+export const trim = defineInternalCommand('trim', {
   code: 24,
   fields: {},
   sender: 'node',

@@ -1,9 +1,9 @@
-import { command } from '../rules/command.ts';
+import { defineCommand } from '../rules/command.ts';
 import { setBlock } from '../rules/messages.ts';
 import { text } from '../schema/field.ts';
 
 /** Ends a block against a user. Lines that they wrote while blocked stay hidden. */
-export const unblock = command('unblock', {
+export const unblock = defineCommand('unblock', {
   code: 21,
   fields: { name: text },
   sender: 'account',

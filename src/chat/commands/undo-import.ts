@@ -1,4 +1,4 @@
-import { internalCommand } from '../rules/command.ts';
+import { defineInternalCommand } from '../rules/command.ts';
 import { list, text } from '../schema/field.ts';
 import type { ConversationIndex } from '../ids.ts';
 import { importedEnd } from '../state/changes/imported.ts';
@@ -18,7 +18,7 @@ const MAX_LINES = 1_000;
  * direct conversation is deleted only when its last line is gone, which takes several of these commands. The
  * result counts the deleted conversations, and the audit log gets one entry. The stored kind is `unbring`.
  */
-export const undoImport = internalCommand('unbring', {
+export const undoImport = defineInternalCommand('unbring', {
   code: 85,
   fields: {
     /** The operator's name, for the audit log. */

@@ -1,4 +1,4 @@
-import { command, isRefusal } from '../rules/command.ts';
+import { defineCommand, isRefusal } from '../rules/command.ts';
 import { roomOfOperator, deleteHook } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import { isFault, lineReader } from '../schema/line.ts';
@@ -7,7 +7,7 @@ import { hookOf } from '../state/settings-and-hooks.ts';
 const parseHook = lineReader('unhook|#room|name');
 
 /** Deletes a webhook and its bot. The bot's messages are kept. */
-export const unhook = command('unhook', {
+export const unhook = defineCommand('unhook', {
   code: 61,
   fields: { room: text, name: text },
   sender: 'account',

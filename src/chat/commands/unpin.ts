@@ -1,11 +1,11 @@
-import { command, done, isRefusal, refuse } from '../rules/command.ts';
+import { defineCommand, done, isRefusal, refuse } from '../rules/command.ts';
 import { message } from '../schema/field.ts';
 import { isPinned } from '../state/message-metadata.ts';
 import { mayPin } from './pin.ts';
 import { findReactableMessage } from './subject.ts';
 
 /** Unpins a message. If it is older than the history limits allow, it is then removed. */
-export const unpin = command('unpin', {
+export const unpin = defineCommand('unpin', {
   code: 45,
   fields: { message },
   sender: 'account',

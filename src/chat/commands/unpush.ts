@@ -1,9 +1,9 @@
-import { command, done } from '../rules/command.ts';
+import { defineCommand, done } from '../rules/command.ts';
 import { text } from '../schema/field.ts';
 import { fault } from '../schema/line.ts';
 
 /** Removes a browser's push subscription. */
-export const unpush = command('unpush', {
+export const unpush = defineCommand('unpush', {
   code: 64,
   fields: { address: text },
   sender: 'account',

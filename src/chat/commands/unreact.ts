@@ -1,4 +1,4 @@
-import { command, done, isRefusal } from '../rules/command.ts';
+import { defineCommand, done, isRefusal } from '../rules/command.ts';
 import { message, text } from '../schema/field.ts';
 import { findVisibleMessage } from './subject.ts';
 
@@ -6,7 +6,7 @@ import { findVisibleMessage } from './subject.ts';
  * Removes the caller's reaction from a message's metadata. Does nothing if there is none. A reaction's `by`
  * lists the accounts that chose its emoji.
  */
-export const unreact = command('unreact', {
+export const unreact = defineCommand('unreact', {
   code: 43,
   fields: { message, emoji: text },
   sender: 'account',

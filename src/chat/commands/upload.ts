@@ -1,4 +1,4 @@
-import { question } from '../views/question.ts';
+import { defineQuery } from '../views/question.ts';
 import { fault } from '../schema/line.ts';
 
 const BYTES = /^(?:0|[1-9][0-9]{0,14})$/;
@@ -7,7 +7,7 @@ const BYTES = /^(?:0|[1-9][0-9]{0,14})$/;
  * Requests permission to upload a file of this size. The node replies with an upload ticket, a signed token
  * for `POST /files` that any node accepts.
  */
-export const upload = question<'upload', { readonly bytes: number }>('upload', {
+export const upload = defineQuery<'upload', { readonly bytes: number }>('upload', {
   syntax: 'upload|81234',
   parse: (rest) =>
     rest !== null && BYTES.test(rest.trim())

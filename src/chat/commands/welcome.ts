@@ -1,4 +1,4 @@
-import { command, done } from '../rules/command.ts';
+import { defineCommand, done } from '../rules/command.ts';
 import { findRoom, roomLine, addMember } from '../rules/rooms.ts';
 import { checkRoomQuota } from '../rules/limits.ts';
 import { conversationIndex } from '../ids.ts';
@@ -12,7 +12,7 @@ import { WELCOME, welcomeRooms } from '../state/settings-and-hooks.ts';
  * Joins a new account to the welcome rooms. Interactive clients send this after creating an account, and bots do not. Rooms that are full or need an
  * invitation are skipped, and missing ones are created.
  */
-export const welcome = command('welcome', {
+export const welcome = defineCommand('welcome', {
   code: 54,
   fields: {},
   sender: 'account',

@@ -1,8 +1,8 @@
-import { namesAnswer, question } from '../views/question.ts';
+import { namesAnswer, defineQuery } from '../views/question.ts';
 import { fault } from '../schema/line.ts';
 
 /** Lists the users who are online. `watch` turns presence updates on or off instead. */
-export const who = question<'who', { readonly watch: 'on' | 'off' | null }>('who', {
+export const who = defineQuery<'who', { readonly watch: 'on' | 'off' | null }>('who', {
   syntax: 'who',
   parse(rest) {
     const typed = rest?.trim() ?? null;

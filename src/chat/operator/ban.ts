@@ -1,9 +1,9 @@
 import { endLogins } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
-import { withAccount, note, order, webhookReminder } from './order.ts';
+import { withAccount, optionalText, defineOperatorCommand, webhookReminder } from './order.ts';
 
 /** Bans an account and ends its logins. `note` is the reason, which the user sees. */
-export const ban = order('ban', {
+export const ban = defineOperatorCommand('ban', {
   fields: { name: text, note: text },
   decide: withAccount((state, account, { note }) => {
     const person = { ...state.people.personOf(account.index), ban: note };
@@ -14,7 +14,7 @@ export const ban = order('ban', {
   path: '/people/:name/ban',
   usage: 'ban <name> [reason]',
   help: 'log an account out and block its logins',
-  parameters: { reason: note('the reason, which the user sees') },
+  parameters: { reason: optionalText('the reason, which the user sees') },
   toFields: ({ name, reason }) => ({ name, note: reason }),
   formatReply: ({ subject, webhooks }) =>
     `Banned ${subject}, and logged out all of the account's devices.${webhookReminder(subject, webhooks)}`,

@@ -1,11 +1,11 @@
 import { changeNothing } from '../rules/command.ts';
 import { text, word } from '../schema/field.ts';
-import { withAccount, oneOfWords, order } from './order.ts';
+import { withAccount, oneOfWords, defineOperatorCommand } from './order.ts';
 import { UNREAD_MAIL, unreadOf } from './unread-mail.ts';
 import { operatorResult } from '../state/result.ts';
 
 /** Deletes a batch of an account's undelivered direct messages, either those to it (`kept`) or those from it (`sent`). */
-export const clear = order('clear', {
+export const clear = defineOperatorCommand('clear', {
   fields: { name: text, mail: word(...UNREAD_MAIL) },
   decide: withAccount((state, account, { mail: which }) => {
     const mail = unreadOf(state, account, which);

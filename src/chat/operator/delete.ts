@@ -1,10 +1,10 @@
 import { leaveSomeRooms } from '../rules/departures.ts';
 import { endLogins } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
-import { withAccount, order, webhookReminder } from './order.ts';
+import { withAccount, defineOperatorCommand, webhookReminder } from './order.ts';
 
 /** Deletes an account. It is first logged out, its mailbox is emptied, and it starts to leave its rooms. */
-export const deletePerson = order('delete', {
+export const deletePerson = defineOperatorCommand('delete', {
   fields: { name: text },
   decide: withAccount((state, account, _command, { at }) => ({
     changes: [

@@ -1,11 +1,11 @@
 import { text } from '../schema/field.ts';
-import { withAccount, order } from './order.ts';
+import { withAccount, defineOperatorCommand } from './order.ts';
 
 /**
  * The operator command to export a user's data. It only writes the audit entry.
  * `transport/http/admin/people-routes.ts` serves the data.
  */
-export const exportPerson = order('export', {
+export const exportPerson = defineOperatorCommand('export', {
   fields: { name: text },
   decide: withAccount(() => ({ changes: [] })),
 

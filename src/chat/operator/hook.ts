@@ -3,24 +3,28 @@ import { makeHook, findRoom } from '../rules/rooms.ts';
 import { digest, text } from '../schema/field.ts';
 import { isBeingImported } from '../state/conversation.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
-import { toOrderResult, order, words } from './order.ts';
+import { toOperatorOutcome, defineOperatorCommand, requiredText } from './order.ts';
 
 /** Creates a webhook in any room, or replaces the secret code in an existing webhook's URL. `key` is the digest of that code. */
-export const hook = order('hook', {
+export const hook = defineOperatorCommand('hook', {
   sinceVersion: 4,
   fields: { room: text, name: text, key: digest },
   decide(state, { room: roomName, name, key }, _source, operator) {
     const room = findRoom(state, roomName);
     return room === null || isBeingImported(room)
       ? refuse('no-room', roomName)
-      : toOrderResult(makeHook(state, room, { index: 0, name: operator }, { name, key }), room.name, name);
+      : toOperatorOutcome(
+          makeHook(state, room, { index: 0, name: operator }, { name, key }),
+          room.name,
+          name,
+        );
   },
 
   method: 'POST',
   path: '/webhooks',
   usage: 'hook <room> <name>',
   help: 'create a webhook that posts to a room, or change its URL',
-  parameters: { room: words('the room'), name: words('the name of the webhook') },
+  parameters: { room: requiredText('the room'), name: requiredText('the name of the webhook') },
   secret: 'hook',
   toFields: ({ room, name }, key) => ({ room: withRoomPrefix(room), name: hookOf(name), key }),
   formatReply: ({ subject, secret, page }, { name }) =>

@@ -17,7 +17,7 @@ import { hook } from './hook.ts';
 import { invite } from './invite.ts';
 import { address, login, mail } from './login.ts';
 import { logOut } from './log-out.ts';
-import type { OrderResult, OrderKind } from './order.ts';
+import type { OperatorOutcome, DeclaredOperatorCommand } from './order.ts';
 import { pushServices } from './push-services.ts';
 import { push } from './push.ts';
 import { registration } from './registration.ts';
@@ -33,7 +33,7 @@ import { operatorResult } from '../state/result.ts';
 import { auditChange } from '../rules/audit.ts';
 
 /** All operator commands by their stored kinds, as `conclave people` lists them. */
-export const ORDERS = {
+export const OPERATOR_COMMANDS = {
   add,
   reset,
   'log-out': logOut,
@@ -56,34 +56,34 @@ export const ORDERS = {
   mail,
   address,
   settings,
-} as const satisfies { readonly [Kind in AuditKind]: OrderKind<Kind> };
+} as const satisfies { readonly [Kind in AuditKind]: DeclaredOperatorCommand<Kind> };
 
-type Declarations = typeof ORDERS;
+type Declarations = typeof OPERATOR_COMMANDS;
 
 /** An operator command with its fields. Accounts are identified by name or ID. */
-export type Order = {
+export type OperatorCommand = {
   [Kind in keyof Declarations]: { readonly kind: Kind } & ValuesOf<Declarations[Kind]['fields']>;
 }[keyof Declarations];
 
 /** The codec of operator commands. Each begins with the index of its kind in `AUDIT_KINDS`. */
-export const order = oneOf(
+export const operatorCommandCodec = oneOf(
   'operatorCommand',
-  Object.fromEntries(AUDIT_KINDS.map((kind) => [kind, ORDERS[kind].fields])),
-) as unknown as Codec<Order>;
+  Object.fromEntries(AUDIT_KINDS.map((kind) => [kind, OPERATOR_COMMANDS[kind].fields])),
+) as unknown as Codec<OperatorCommand>;
 
 /** Decides an operator command. A successful one gets an audit entry that names the operator. */
-export function decideOrder(
+export function decideOperatorCommand(
   state: ChatState,
   _ref: unknown,
-  { operator, command }: { readonly operator: string; readonly command: Order },
+  { operator, command }: { readonly operator: string; readonly command: OperatorCommand },
   source: CommandSource,
 ): Decision<never> {
-  const decide = ORDERS[command.kind].decide as (
+  const decide = OPERATOR_COMMANDS[command.kind].decide as (
     state: ChatState,
-    command: Order,
+    command: OperatorCommand,
     source: CommandSource,
     operator: string,
-  ) => OrderResult | Decision<never>;
+  ) => OperatorOutcome | Decision<never>;
   const outcome = decide(state, command, source, operator);
   // A finished decision is a refusal, or a command that had nothing to do.
   if ('result' in outcome) return outcome;

@@ -6,7 +6,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { NEWEST, VERSION_WITH_LOGINS } from '../newest-version.ts';
 import { addressesIn } from '../state/login-and-mail.ts';
 import { MAX_INVITATIONS } from '../state/people.ts';
-import { DAY_MS, note, number, order, type OrderResult } from './order.ts';
+import { DAY_MS, optionalText, number, defineOperatorCommand, type OperatorOutcome } from './order.ts';
 
 const fields = { key: digest, uses: whole, forMs: whole, note: text, inviter: added(account) };
 
@@ -14,7 +14,7 @@ const fields = { key: digest, uses: whole, forMs: whole, note: text, inviter: ad
 export function createInvitation(
   state: ChatState,
   { key, uses, forMs, note, inviter }: ValuesOf<typeof fields>,
-): OrderResult | Decision<never> {
+): OperatorOutcome | Decision<never> {
   const { invitations, invitationsEver } = state.people;
   const stale = [...invitations.values()].filter(({ uses, untilMs }) => uses === 0 || untilMs < state.atMs);
   if (invitations.size - stale.length >= MAX_INVITATIONS)
@@ -35,7 +35,7 @@ export function createInvitation(
 }
 
 /** Creates an invitation to sign up, and drops those that are used up or expired. `key` is the digest of its secret code. */
-export const invite = order('invite', {
+export const invite = defineOperatorCommand('invite', {
   fields,
   decide: createInvitation,
 
@@ -46,10 +46,10 @@ export const invite = order('invite', {
   parameters: {
     uses: number(10_000, 1, 'how many accounts it can create'),
     days: number(3_650, 14, 'how many days it is valid'),
-    note: note('a note for the list of invitations'),
+    note: optionalText('a note for the list of invitations'),
     ...(NEWEST >= VERSION_WITH_LOGINS && {
       to: {
-        ...note('email addresses to send it to; each can create one account'),
+        ...optionalText('email addresses to send it to; each can create one account'),
         type: 'addresses' as const,
       },
     }),

@@ -1,9 +1,9 @@
 import { endLogins } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
-import { withAccount, order } from './order.ts';
+import { withAccount, defineOperatorCommand } from './order.ts';
 
 /** The operator command that ends all logins of an account. */
-export const logOut = order('log-out', {
+export const logOut = defineOperatorCommand('log-out', {
   fields: { name: text },
   decide: withAccount((_state, account) => ({ changes: endLogins(account, 'operator', null) })),
 

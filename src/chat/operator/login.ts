@@ -4,7 +4,15 @@ import { refuse } from '../rules/command.ts';
 import { refuseHookBot } from '../rules/rooms.ts';
 import { text, whole, word } from '../schema/field.ts';
 import { asciiAddress, switchService, isMailAddress } from '../state/login-and-mail.ts';
-import { withAccount, type Parameter, note, number, oneOfWords, order, secretInFile } from './order.ts';
+import {
+  withAccount,
+  type Parameter,
+  optionalText,
+  number,
+  oneOfWords,
+  defineOperatorCommand,
+  secretInFile,
+} from './order.ts';
 import { mailKey } from '../state/people.ts';
 
 const STATES = ['on', 'off'] as const;
@@ -23,7 +31,7 @@ const providerName = ({ issuer, name }: { readonly issuer: string; readonly name
   name.trim() || (/^https:\/\/([^/:]+)/.exec(issuer)?.[1] ?? '');
 
 /** Turns single sign-on on or off. The client secret is stored in the replicated state, like the secrets for push notifications. */
-export const login = order('login', {
+export const login = defineOperatorCommand('login', {
   sinceVersion: 5,
   fields: {
     login: word(...STATES),
@@ -54,10 +62,10 @@ export const login = order('login', {
   help: 'set up single sign-on (OpenID Connect), or turn it off',
   parameters: {
     issuer: { ...issuerParameter, displayName: 'issuer-or-off' },
-    client: note('the client ID from the provider'),
+    client: optionalText('the client ID from the provider'),
     secret: secretInFile('a file that contains the client secret'),
-    name: note('the provider\'s name on the sign-in button, such as "Example Ltd"'),
-    only: note('a claim that users must have, such as groups=chat or hd=example.com'),
+    name: optionalText('the provider\'s name on the sign-in button, such as "Example Ltd"'),
+    only: optionalText('a claim that users must have, such as groups=chat or hd=example.com'),
     mail: {
       ...oneOfWords(MAIL, 'trusted: accept email addresses that the provider does not mark as verified'),
       defaultValue: 'verified' as const,
@@ -89,7 +97,7 @@ const serverParameter: Parameter<string> = {
 };
 
 /** Sets the mail server that nodes use, or turns email off. */
-export const mail = order('mail', {
+export const mail = defineOperatorCommand('mail', {
   sinceVersion: 5,
   fields: { mail: word(...STATES), server: text, from: text, user: text, password: text },
   decide(state, { mail, ...details }) {
@@ -111,8 +119,8 @@ export const mail = order('mail', {
   help: 'set up the mail server, or turn email off',
   parameters: {
     server: { ...serverParameter, displayName: 'server-or-off' },
-    from: note("the sender's email address"),
-    user: note('the SMTP user name, if the server requires one'),
+    from: optionalText("the sender's email address"),
+    user: optionalText('the SMTP user name, if the server requires one'),
     password: secretInFile('a file that contains the SMTP password'),
   },
   toFields: ({ server, ...options }) => ({
@@ -128,7 +136,7 @@ export const mail = order('mail', {
 });
 
 /** Assigns an email address to an account. The first single sign-on with this address gets the account. */
-export const address = order('address', {
+export const address = defineOperatorCommand('address', {
   sinceVersion: 5,
   fields: { name: text, mail: text },
   decide: withAccount((state, account, { mail }) => {
@@ -153,7 +161,9 @@ export const address = order('address', {
   usage: 'address <name> [mail]',
   help: 'set the email address of an account, or remove it',
   parameters: {
-    mail: note('the address (omit it to remove it); single sign-on with this address opens the account'),
+    mail: optionalText(
+      'the address (omit it to remove it); single sign-on with this address opens the account',
+    ),
   },
   toFields: ({ name, mail }) => ({ name, mail: asciiAddress(mail) }),
   formatReply: ({ subject }, { mail }) =>

@@ -12,7 +12,7 @@ import type { PeopleViews } from '../views/people-views.ts';
 import type { Account } from '../state/records.ts';
 
 /** The outcome of a successful operator command. It is recorded in the audit log. */
-export interface OrderResult {
+export interface OperatorOutcome {
   /** The account or other thing that the command changed. */
   readonly subject: string;
   readonly changes: readonly Change[];
@@ -43,13 +43,13 @@ export interface Parameter<Value> {
 /** A valid name for a new account. */
 export const newName: Parameter<string> = { type: 'new-name', description: '' };
 /** An optional text. Defaults to the empty text. */
-export const note = (description: string): Parameter<string> => ({
+export const optionalText = (description: string): Parameter<string> => ({
   type: 'note',
   defaultValue: '',
   description,
 });
 /** A required text. */
-export const words = (description: string): Parameter<string> => ({ type: 'note', description });
+export const requiredText = (description: string): Parameter<string> => ({ type: 'note', description });
 /** A secret for another service. `conclave people` reads it from a file, because other users can see command lines. */
 export const secretInFile = (description: string): Parameter<string> => ({
   type: 'secret',
@@ -104,7 +104,7 @@ interface OperatorCommandSpec<F extends Codecs, Path extends string, Params exte
     command: ValuesOf<F>,
     source: CommandSource,
     operator: string,
-  ) => OrderResult | Decision<never>;
+  ) => OperatorOutcome | Decision<never>;
 
   /**
    * The version of the rules that introduced the command. Defaults to `FIRST_VERSION`. Operators are not
@@ -159,7 +159,10 @@ const FIRST_VERSION = 3;
 /**
  * A declared operator command. Its argument types are erased, so that different commands fit in one table.
  */
-export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs = Codecs> extends Omit<
+export interface DeclaredOperatorCommand<
+  Kind extends AuditKind = AuditKind,
+  F extends Codecs = Codecs,
+> extends Omit<
   OperatorCommandSpec<F, string, ParameterTable>,
   'decide' | 'toFields' | 'formatReply' | 'fields' | 'validate' | 'sinceVersion'
 > {
@@ -171,14 +174,14 @@ export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs 
     command: never,
     source: CommandSource,
     operator: string,
-  ) => OrderResult | Decision<never>;
+  ) => OperatorOutcome | Decision<never>;
   readonly validate?: (command: never, views: PeopleViews) => string | null;
   readonly toFields: (args: never, secretHash: string) => ValuesOf<F>;
   readonly formatReply: (done: never, args: never) => string;
 }
 
 /** Declares an operator command. */
-export const order = <
+export const defineOperatorCommand = <
   const Kind extends AuditKind,
   F extends Codecs,
   const Path extends string,
@@ -186,7 +189,7 @@ export const order = <
 >(
   kind: Kind,
   declared: OperatorCommandSpec<F, Path, Params>,
-): OrderKind<Kind, F> => ({ kind, sinceVersion: FIRST_VERSION, ...declared });
+): DeclaredOperatorCommand<Kind, F> => ({ kind, sinceVersion: FIRST_VERSION, ...declared });
 
 /**
  * Wraps the rule of an operator command that names an account, and refuses the command if the account does
@@ -199,20 +202,20 @@ export const withAccount =
       account: Readonly<Account>,
       command: Body,
       source: CommandSource,
-    ) => Omit<OrderResult, 'subject'> | Decision<never>,
+    ) => Omit<OperatorOutcome, 'subject'> | Decision<never>,
   ) =>
-  (state: ChatState, command: Body, source: CommandSource): OrderResult | Decision<never> => {
+  (state: ChatState, command: Body, source: CommandSource): OperatorOutcome | Decision<never> => {
     const account = findAccount(state, command.name);
     if (account === undefined) return refuse('no-person', command.name);
     return { subject: account.name, ...decide(state, account, command, source) };
   };
 
 /** Converts the decision of a user's command to the outcome of an operator command. */
-export const toOrderResult = (
+export const toOperatorOutcome = (
   { result, changes }: Decision,
   subject: string,
   note: string,
-): OrderResult | Decision<never> =>
+): OperatorOutcome | Decision<never> =>
   result.kind === 'done' ? { subject, changes, note } : changeNothing(result);
 
 /** A reminder about the webhooks of a person who leaves but still knows their codes. */

@@ -3,7 +3,7 @@ import { findRoom } from '../rules/rooms.ts';
 import { text, whole } from '../schema/field.ts';
 import { isoTime } from '../text/search-terms.ts';
 import { withRoomPrefix } from './hook.ts';
-import { withAccount, note, order, time } from './order.ts';
+import { withAccount, optionalText, defineOperatorCommand, time } from './order.ts';
 import { operatorResult } from '../state/result.ts';
 
 /**
@@ -11,7 +11,7 @@ import { operatorResult } from '../state/result.ts';
  * only writes the audit entry, and the node then removes the messages with separate commands. The node counts
  * the matching messages first, and passes the count as `found`.
  */
-export const purgeMessages = order('unsay', {
+export const purgeMessages = defineOperatorCommand('unsay', {
   sinceVersion: 5,
   fields: { name: text, room: text, sinceMs: whole, found: whole },
   decide: withAccount((state, account, { room: roomName, sinceMs, found }) => {
@@ -28,7 +28,7 @@ export const purgeMessages = order('unsay', {
   usage: 'unsay <name>',
   help: 'delete all messages and files of an account; ban it first',
   parameters: {
-    in: note('only in this room'),
+    in: optionalText('only in this room'),
     since: time('only messages since this date or time, such as 2026-12-21 or 2026-12-21T18:00Z'),
   },
   returnsCount: true,

@@ -1,7 +1,7 @@
 import { refuse } from '../rules/command.ts';
 import { text } from '../schema/field.ts';
 import { PUSH_SERVICES } from '../state/settings-and-hooks.ts';
-import { order, type Parameter } from './order.ts';
+import { defineOperatorCommand, type Parameter } from './order.ts';
 
 const MAX_SERVICES = 10;
 const SERVICE = /^([a-z0-9.-]{1,253}|\[[0-9a-f:.]{2,45}\]):[1-9][0-9]{0,4}$/;
@@ -12,7 +12,7 @@ const servicesParameter: Parameter<string> = {
 };
 
 /** Sets the push services that nodes may contact besides those of the browser makers. These services may have private addresses. */
-export const pushServices = order('push-services', {
+export const pushServices = defineOperatorCommand('push-services', {
   sinceVersion: 4,
   fields: { services: text },
   decide(_state, { services }) {

@@ -1,13 +1,13 @@
 import { refuse } from '../rules/command.ts';
 import { text, word } from '../schema/field.ts';
 import { PUSH, PUSH_CONTACT } from '../state/settings-and-hooks.ts';
-import { note, oneOfWords, order } from './order.ts';
+import { optionalText, oneOfWords, defineOperatorCommand } from './order.ts';
 
 const STATES = ['on', 'off'] as const;
 const CONTACT = /^(mailto:[^\s@]{1,64}@[^\s@]{1,250}|https:\/\/\S{1,250})$/;
 
 /** Turns push notifications on or off. `contact` is where push services can report problems. */
-export const push = order('push', {
+export const push = defineOperatorCommand('push', {
   sinceVersion: 4,
   fields: { push: word(...STATES), contact: text },
   decide(_state, { push, contact }) {
@@ -32,7 +32,7 @@ export const push = order('push', {
       ...oneOfWords(STATES, 'on: users can enable notifications; off: none are sent'),
       displayName: 'on-or-off',
     },
-    contact: note('a contact email address for the push services; Apple requires one'),
+    contact: optionalText('a contact email address for the push services; Apple requires one'),
   },
   toFields: ({ push, contact }) => ({
     push,

@@ -1,6 +1,6 @@
 import { word } from '../schema/field.ts';
 import { REGISTRATIONS } from '../state/people.ts';
-import { oneOfWords, order } from './order.ts';
+import { oneOfWords, defineOperatorCommand } from './order.ts';
 
 const MESSAGES = {
   open: 'Anybody can create an account now.',
@@ -9,7 +9,7 @@ const MESSAGES = {
 } as const;
 
 /** Sets who may create an account. */
-export const registration = order('registration', {
+export const registration = defineOperatorCommand('registration', {
   fields: { registration: word(...REGISTRATIONS) },
   decide: (_state, { registration }) => ({
     subject: registration,

@@ -1,11 +1,11 @@
 import { changeNothing } from '../rules/command.ts';
 import { text } from '../schema/field.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
-import { withAccount, order } from './order.ts';
+import { withAccount, defineOperatorCommand } from './order.ts';
 import { operatorResult } from '../state/result.ts';
 
 /** Removes an account's picture. The user can set another one, unless the account is banned. */
-export const removePicture = order('remove-picture', {
+export const removePicture = defineOperatorCommand('remove-picture', {
   sinceVersion: VERSION_WITH_COMMENTS,
   fields: { name: text },
   decide: withAccount((state, { index, name }) =>

@@ -1,10 +1,10 @@
 import { endLogins } from '../rules/logins.ts';
 import { refuseHookBot } from '../rules/rooms.ts';
 import { text, whole } from '../schema/field.ts';
-import { withAccount, DAY_MS, passwordInstructions, order, passwordDays } from './order.ts';
+import { withAccount, DAY_MS, passwordInstructions, defineOperatorCommand, passwordDays } from './order.ts';
 
 /** Replaces an account's password with a one-time password that is valid for `forMs`, and ends the account's logins. */
-export const reset = order('reset', {
+export const reset = defineOperatorCommand('reset', {
   fields: { name: text, passwordHash: text, forMs: whole },
   decide: withAccount((state, account, { passwordHash, forMs }) => {
     const botRefusal = refuseHookBot(state, account);

@@ -1,9 +1,9 @@
 import { refuse } from '../rules/command.ts';
 import { whole } from '../schema/field.ts';
-import { order } from './order.ts';
+import { defineOperatorCommand } from './order.ts';
 
 /** Revokes an invitation to sign up, by its number. */
-export const revoke = order('revoke', {
+export const revoke = defineOperatorCommand('revoke', {
   fields: { invitation: whole },
   decide: ({ people }, { invitation }) =>
     people.invitations.has(invitation)

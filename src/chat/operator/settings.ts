@@ -10,7 +10,7 @@ import {
   SHARED,
   sharedSettings,
 } from '../state/settings-and-hooks.ts';
-import { order } from './order.ts';
+import { defineOperatorCommand } from './order.ts';
 import { operatorResult } from '../state/result.ts';
 
 const MAX_NOTE = 500;
@@ -30,7 +30,7 @@ export const sharedSettingChange = ({
  * Stores settings that all nodes share, and deletes those without a value. The rules do not interpret them. `transport/http/admin/settings-routes.ts`
  * validates them.
  */
-export const settings = order('settings', {
+export const settings = defineOperatorCommand('settings', {
   sinceVersion: VERSION_WITH_SHARED_SETTINGS,
   fields: { values: list(group('sharedSetting', { name: text, value: optional(text) })) },
   decide(state, { values }) {

@@ -1,8 +1,8 @@
 import { text } from '../schema/field.ts';
-import { withAccount, order } from './order.ts';
+import { withAccount, defineOperatorCommand } from './order.ts';
 
 /** The operator command that lifts the ban on an account. */
-export const unban = order('unban', {
+export const unban = defineOperatorCommand('unban', {
   fields: { name: text },
   decide: withAccount((state, { index }) => {
     const person = { ...state.people.personOf(index), ban: null };

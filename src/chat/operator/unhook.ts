@@ -3,17 +3,17 @@ import { findRoom, deleteHook } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
 import { withRoomPrefix } from './hook.ts';
-import { toOrderResult, order } from './order.ts';
+import { toOperatorOutcome, defineOperatorCommand } from './order.ts';
 
 /** Deletes a webhook in any room. Its messages stay. */
-export const unhook = order('unhook', {
+export const unhook = defineOperatorCommand('unhook', {
   sinceVersion: 4,
   fields: { room: text, name: text },
   decide(state, { room: roomName, name }, _source, operator) {
     const room = findRoom(state, roomName);
     return room === null
       ? refuse('no-room', roomName)
-      : toOrderResult(deleteHook(state, room, { index: 0, name: operator }, name), room.name, name);
+      : toOperatorOutcome(deleteHook(state, room, { index: 0, name: operator }, name), room.name, name);
   },
 
   method: 'DELETE',

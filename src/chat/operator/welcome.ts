@@ -1,7 +1,7 @@
 import { refuse } from '../rules/command.ts';
 import { text } from '../schema/field.ts';
 import { MAX_WELCOME_ROOMS, WELCOME } from '../state/settings-and-hooks.ts';
-import { order, type Parameter } from './order.ts';
+import { defineOperatorCommand, type Parameter } from './order.ts';
 
 const ROOM = /^#[A-Za-z0-9_.-]{1,32}$/;
 
@@ -13,7 +13,7 @@ const roomsParameter: Parameter<string> = {
 const roomsIn = (text: string): readonly string[] => text.split(/[ ,]+/).filter((it) => it !== '');
 
 /** Sets the rooms that new accounts join. */
-export const welcome = order('welcome', {
+export const welcome = defineOperatorCommand('welcome', {
   sinceVersion: 4,
   fields: { rooms: text },
   decide(_state, { rooms }) {

@@ -4,8 +4,8 @@
  */
 
 import { RE2JS } from 're2js';
-import { folded } from '../text/search-terms.ts';
-import { echo } from '../text/visible-text.ts';
+import { foldForSearch } from '../text/search-terms.ts';
+import { quoteInput } from '../text/visible-text.ts';
 import { refusalText } from '../text/refusals.ts';
 
 /** Names that only operators can assign, because they sound official. They are in the form that `skeleton` returns. */
@@ -87,7 +87,7 @@ export function looksOfficial(name: string): boolean {
   // Strip accents, so that Ádmin matches too.
   const unaccented = toLatin(name).normalize('NFD').replaceAll(/\p{M}/gu, '');
   return (
-    RESERVED_NON_LATIN.test(folded(name)) ||
+    RESERVED_NON_LATIN.test(foldForSearch(name)) ||
     [
       unaccented.toLowerCase(),
       normalizeConfusables(unaccented, 'l'),
@@ -131,13 +131,13 @@ export const compilePattern = (source: string): PatternResult => {
   try {
     compiled = RE2JS.compile(source);
   } catch {
-    return { kind: 'refused', why: `"${echo(source)}" is not a valid pattern` };
+    return { kind: 'refused', why: `"${quoteInput(source)}" is not a valid pattern` };
   }
   const instructions = compiled.programSize();
   if (instructions > MAX_INSTRUCTIONS) {
     return {
       kind: 'refused',
-      why: `the pattern "${echo(source)}" is too large, use fewer or smaller repetitions`,
+      why: `the pattern "${quoteInput(source)}" is too large, use fewer or smaller repetitions`,
     };
   }
   return {

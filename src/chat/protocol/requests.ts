@@ -2,26 +2,26 @@
 
 import {
   COMMANDS,
-  QUESTIONS,
+  QUERIES,
   PROTOCOL_REQUESTS,
-  type TypedCommand,
-  type TypedQuestion,
+  type ParsedCommand,
+  type ParsedQuery,
 } from '../commands/index.ts';
 import { send } from '../commands/send.ts';
 import { isFault, commandWordOf, type Fault, type LineReader } from '../schema/line.ts';
 import { refusalText } from '../text/refusals.ts';
-import { echo } from '../text/visible-text.ts';
+import { quoteInput } from '../text/visible-text.ts';
 import type { Reply } from './replies.ts';
 
 /** A query (a read-only request) about conversations. */
-export type ConversationQuestion = Exclude<TypedQuestion, { readonly kind: 'list' }>;
+export type ConversationQuery = Exclude<ParsedQuery, { readonly kind: 'list' }>;
 
 /** The request in one line of the pipe protocol (docs/protocol.md). */
 export type Request =
-  | TypedCommand
-  | Extract<TypedQuestion, { readonly kind: 'list' }>
+  | ParsedCommand
+  | Extract<ParsedQuery, { readonly kind: 'list' }>
   /** A read-only request about conversations. It is answered from the node's own copy of the state. */
-  | { readonly kind: 'query'; readonly query: ConversationQuestion }
+  | { readonly kind: 'query'; readonly query: ConversationQuery }
   | { readonly kind: 'bye' }
   /** The greeting of an IRC client. */
   | { readonly kind: 'irc' }
@@ -86,7 +86,7 @@ const PARSERS: ReadonlyMap<string, Parser> = new Map([
       },
     ];
   }),
-  ...QUESTIONS.map(({ kind, protocol }): [string, Parser] => {
+  ...QUERIES.map(({ kind, protocol }): [string, Parser] => {
     const read = protocol.parse as LineReader<object>;
     return [
       commandWordOf(protocol.syntax),
@@ -187,7 +187,7 @@ const parseConnectionCommand = (word: string, rest: string | null): Request => {
 
 /** The `invalid` request for an unknown command word. */
 export const noCommand = (word: string): Invalid =>
-  invalid(refusalText('no-command', { subject: echo(word) }));
+  invalid(refusalText('no-command', { subject: quoteInput(word) }));
 
 const invalid = (why: string, asked: 'hello' | 'other' = 'other'): Invalid => ({
   kind: 'invalid',

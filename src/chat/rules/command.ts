@@ -85,7 +85,7 @@ interface ProtocolSpec<Typed, Action extends string> {
   readonly parse?: LineReader<Typed>;
   readonly help: Help;
   /** Its slash command in `conclave chat`. Null for new commands, because that set is frozen, and for those that the client sends itself. */
-  readonly slashCommand: Terminal;
+  readonly slashCommand: SlashCommands;
   /** The reply templates, by action. They may contain `{subject}`, `{name}` and `{id}`. */
   readonly replies?: Readonly<Record<Action, string>>;
   /** Set to `account` if the command concerns the account or the connection, and not conversations. */
@@ -126,7 +126,7 @@ export interface ProtocolCommand<Body = unknown, Request = unknown> extends Comm
     /** Parses the line into the request, without its kind. */
     readonly parse: LineReader<Request>;
     readonly help: Help;
-    readonly slashCommand: Terminal;
+    readonly slashCommand: SlashCommands;
     readonly replies: Readonly<Record<string, string>>;
     readonly scope: 'account' | 'conversations';
     readonly runsAlone: 'always' | 'if-logged-in' | 'never';
@@ -138,7 +138,11 @@ export interface ProtocolCommand<Body = unknown, Request = unknown> extends Comm
 }
 
 /** Declares a command that only nodes submit, or that a node derives from another command's line. */
-export function internalCommand<const Kind extends string, Sender extends SenderKind, Fields extends Codecs>(
+export function defineInternalCommand<
+  const Kind extends string,
+  Sender extends SenderKind,
+  Fields extends Codecs,
+>(
   kind: Kind,
   {
     code,
@@ -168,7 +172,7 @@ export function internalCommand<const Kind extends string, Sender extends Sender
 }
 
 /** Declares a command that clients can send as a protocol line. */
-export function command<
+export function defineCommand<
   const Kind extends string,
   Sender extends SenderKind,
   Fields extends Codecs,
@@ -181,7 +185,7 @@ export function command<
   const { syntax, parse, help, slashCommand, scope, runsAlone, bindsConnectionTo, numbered } = declared;
   const replies: Readonly<Record<string, string>> = declared.replies ?? {};
   return {
-    ...internalCommand(kind, declared as unknown as RuleSpec<Sender, Fields, never>),
+    ...defineInternalCommand(kind, declared as unknown as RuleSpec<Sender, Fields, never>),
     protocol: {
       syntax,
       parse: (parse ?? readerFor(kind, syntax, declared.fields)) as LineReader<
@@ -287,7 +291,7 @@ export const mayUse = (
 ): boolean => account.passwordHash === null || source.login === account.index;
 
 /** A slash command, which is what a person types for a command in `conclave chat`. */
-export interface TerminalForm<Action = TerminalAction> {
+export interface SlashCommand<Action = TerminalAction> {
   /** Such as `/invite NAME`. Capitals are placeholders, and brackets mark optional parts. */
   readonly usage: string;
   /** The line that is sent, such as `invite|ROOM|NAME`. Capitals are the placeholders of `client/terminal/typed-line.ts`. */
@@ -323,7 +327,7 @@ export const HELP_PAGES = ['talk', 'messages', 'rooms', 'people'] as const;
 export type HelpPage = (typeof HELP_PAGES)[number];
 
 /** A command's slash commands in `conclave chat`: one, several, or none. */
-export type Terminal = TerminalForm | readonly TerminalForm[] | null;
+export type SlashCommands = SlashCommand | readonly SlashCommand[] | null;
 
-export const formsOf = (terminal: Terminal): readonly TerminalForm[] =>
+export const slashCommandsOf = (terminal: SlashCommands): readonly SlashCommand[] =>
   terminal === null ? [] : [terminal].flat();

@@ -122,11 +122,11 @@ export function checkGroupQuota(
   account: AccountIndex,
 ): Decision<never> | null {
   const limit = GROUPS_PER_ROOM * conversations.limits.rooms;
-  if (conversations.talks >= limit) return refuse('too-many-talks', '', limit);
-  const createdCount = conversations.talksBegunBy(account);
+  if (conversations.groupCount >= limit) return refuse('too-many-talks', '', limit);
+  const createdCount = conversations.groupsCreatedBy(account);
   const isAtLimit =
     rules >= VERSION_WITH_COMMENTS && createdCount >= GROUPS_PER_ROOM * conversations.limits.roomsOfAccount;
-  return isAtLimit || isOver(createdCount, quota(limit - conversations.talks, limit, ROOMS_FACTOR))
+  return isAtLimit || isOver(createdCount, quota(limit - conversations.groupCount, limit, ROOMS_FACTOR))
     ? refuse('too-many-talks-begun', '', createdCount)
     : null;
 }

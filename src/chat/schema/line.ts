@@ -1,6 +1,6 @@
 import { messageId } from '../ids.ts';
-import { emojiOf } from '../text/letters.ts';
-import { echo } from '../text/visible-text.ts';
+import { normalizeEmoji } from '../text/letters.ts';
+import { quoteInput } from '../text/visible-text.ts';
 
 /** A parse error in a request line of the pipe protocol. `fault` is the message for the user who typed it. */
 export interface Fault {
@@ -69,7 +69,7 @@ const ARGUMENTS: Readonly<Record<string, Argument>> = {
     extent: 'rest',
     read: (typed) => (typed.includes('|') ? undefined : nonEmpty(typed.trim())),
   },
-  emoji: { field: 'emoji', label: 'the emoji', extent: 'up-to-bar', read: emojiOf },
+  emoji: { field: 'emoji', label: 'the emoji', extent: 'up-to-bar', read: normalizeEmoji },
   text: { field: 'text', label: 'the text', extent: 'rest', read: nonEmpty },
 };
 
@@ -113,7 +113,7 @@ export function lineReader(line: string): LineReader<Readonly<Record<string, unk
 const argumentError = (typed: string, label: string, line: string): string =>
   typed === ''
     ? `${label} is missing, as in ${line}`
-    : `"${echo(typed)}" is not ${label.replace(/^the (?=account|emoji)/, 'an ')}, as in ${line}`;
+    : `"${quoteInput(typed)}" is not ${label.replace(/^the (?=account|emoji)/, 'an ')}, as in ${line}`;
 
 /** Splits at the first `|` into the trimmed field and the unchanged rest. An empty rest becomes null. */
 export const firstField = (rest: string | null): readonly [string, string | null] => {

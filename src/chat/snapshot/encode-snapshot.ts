@@ -21,7 +21,7 @@ import {
 } from './snapshot-format.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import { signed } from '../schema/field.ts';
-import { Pair, Room, block, place } from '../state/conversation.ts';
+import { Pair, Room, block, membershipField } from '../state/conversation.ts';
 import { ConversationScalars, Hour, type FrozenConversations } from '../state/conversation-tables.ts';
 
 /** Encodes a frozen state into snapshot pieces on demand. Each piece is valid until the next is requested. The state must not change meanwhile. */
@@ -192,7 +192,7 @@ function* writeConversations(it: FrozenConversations, writer: ByteWriter): Gener
     for (const [account, membership] of conversation.memberships) {
       begin(ITEM.membership);
       writer.whole(account);
-      place.write(writer, membership);
+      membershipField.write(writer, membership);
       yield;
     }
   }

@@ -6,8 +6,8 @@ import {
   block,
   conversationFact,
   isBeingImported,
-  place,
-  relationFact,
+  membershipField,
+  membershipFact,
   type Block,
   type Conversation,
 } from '../state/conversation.ts';
@@ -88,15 +88,15 @@ export class ConversationBuilder {
   }
 
   /** Reads one account's membership, invitation or ban in the room that was read last. */
-  place(reader: ByteReader): void {
+  membership(reader: ByteReader): void {
     const room = this.#room;
     if (room === null) throw new SnapshotError('somebody has a place in no room');
     const account = accountIndex(reader.whole());
-    const membership = place.read(reader);
+    const membership = membershipField.read(reader);
     if (room.memberships.has(account)) throw new SnapshotError(`account ${account} is in ${room.name} twice`);
     room.memberships.set(account, membership);
     if (membership.kind === 'member') this.#state.conversations.countMember(room, account, 1);
-    this.#state.hash.add(relationFact(room.index, account, membership));
+    this.#state.hash.add(membershipFact(room.index, account, membership));
     this.#state.conversations.addForAccount(account, room.index);
   }
 

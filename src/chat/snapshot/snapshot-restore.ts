@@ -155,7 +155,7 @@ class StateBuilder {
         this.#conversations.room(reader);
         break;
       case ITEM.membership:
-        this.#conversations.place(reader);
+        this.#conversations.membership(reader);
         break;
       case ITEM.device:
         this.#clients.device(reader, this.#conversations);

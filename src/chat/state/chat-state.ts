@@ -50,7 +50,7 @@ import { FileIndex, MessageMetadata, Pins } from './message-metadata.ts';
 import { ActivityMarks, Picture } from './personal.ts';
 import { MAX_EXEMPT_FACTOR } from './retention.ts';
 import { Hook, Setting, Subscription } from './settings-and-hooks.ts';
-import { Level, blockFact, conversationFact, levelKey, relationFact } from './conversation.ts';
+import { Level, blockFact, conversationFact, levelKey, membershipFact } from './conversation.ts';
 import { MessageStore, type FrozenMessages } from './messages/message-store.ts';
 import { StateHash } from '../schema/state-hash.ts';
 import type { ColdStore } from '../../base/cold-store.ts';
@@ -352,7 +352,7 @@ function addConversationFacts(sum: StateHash, it: FrozenConversations): void {
     sum.add(conversationFact(conversation));
     if (conversation.kind === 'pair') continue;
     for (const [account, membership] of conversation.memberships)
-      sum.add(relationFact(conversation.index, account, membership));
+      sum.add(membershipFact(conversation.index, account, membership));
   }
   for (const { account, blocks } of it.blocks.values())
     for (const block of blocks) sum.add(blockFact(account, block));

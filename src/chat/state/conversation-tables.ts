@@ -24,7 +24,7 @@ import {
 import { LineIndex } from './containers/message-lists.ts';
 import { HistoryUsage } from './history-usage.ts';
 import type { ChatState } from './chat-state.ts';
-import { grown } from '../../base/memory.ts';
+import { copyIntoLarger } from '../../base/memory.ts';
 
 /** The first message of an hour of cluster time. Hours without messages have no record. */
 export type Hour = ValueOf<typeof Hour>;
@@ -145,17 +145,17 @@ export class ConversationTables implements ConversationScalars {
   }
 
   /** The number of group conversations. */
-  get talks(): number {
+  get groupCount(): number {
     return this.#groupCount;
   }
 
   /** The oldest group conversation that was created for these accounts, which must be in ascending order. */
-  talkOf(accounts: readonly AccountIndex[]): ConversationIndex | undefined {
+  findGroup(accounts: readonly AccountIndex[]): ConversationIndex | undefined {
     return this.#groups.get(accounts.join())?.[0];
   }
 
   /** How many existing group conversations this account has created, including those that it has left. */
-  talksBegunBy(account: AccountIndex): number {
+  groupsCreatedBy(account: AccountIndex): number {
     return this.#groupsByCreator.get(account) ?? 0;
   }
 
@@ -231,7 +231,8 @@ export class ConversationTables implements ConversationScalars {
 
   /** Updates the index of owners after the conversation was added or changed. */
   indexOwner(it: Readonly<Conversation>): void {
-    if (it.index >= this.#owners.length) this.#owners = grown(this.#owners, new Float64Array(2 * it.index));
+    if (it.index >= this.#owners.length)
+      this.#owners = copyIntoLarger(this.#owners, new Float64Array(2 * it.index));
     this.#owners[it.index] = it.kind === 'room' ? it.owner : PAIR;
   }
 

@@ -78,7 +78,7 @@ const RANKS = ['member', 'operator'] as const;
 /** A member's rank. The owner can promote members to room operators. */
 export type Rank = (typeof RANKS)[number];
 
-export const place = oneOf('membership', {
+export const membershipField = oneOf('membership', {
   /** `since` is the line that records the join. The member with the lowest one has been there longest. */
   member: {
     since: message,
@@ -100,7 +100,7 @@ export const place = oneOf('membership', {
   banned: {},
 });
 /** An account's status in a room: member, invited, barred or banned. Immutable. */
-export type RoomRelation = ValueOf<typeof place>;
+export type RoomMembership = ValueOf<typeof membershipField>;
 
 /** The accounts of a group conversation. The field is only written if it is not null. */
 const groupAccountsField = list(account) as Field<readonly AccountIndex[] | null>;
@@ -124,7 +124,7 @@ export const Room = record(
     members: derived(() => 0),
     /** The status of each account that is a member, invited, barred or banned. */
     memberships: derived(
-      () => new Map<AccountIndex, RoomRelation>(),
+      () => new Map<AccountIndex, RoomMembership>(),
       (it) => new Map(it),
     ),
     /** From this message on, new members may read lines from before they joined; 0: only `shows` applies. */
@@ -189,7 +189,13 @@ export const conversationFact = (it: Readonly<Conversation>): Fact =>
   it.kind === 'pair' ? Pair.fact(it) : Room.fact(it);
 
 /** Hashes an account's status in a room, as one fact of the state's hash. */
-export const relationFact = factOf('membership', { fact: 22, bytes: 150 }, conversation, account, place);
+export const membershipFact = factOf(
+  'membership',
+  { fact: 22, bytes: 150 },
+  conversation,
+  account,
+  membershipField,
+);
 
 /** The side of this account, if it has one. */
 export function sideOf({ first, second }: Readonly<Pair>, account: AccountIndex): Side | null {
@@ -205,7 +211,7 @@ export const otherSide = ({ first, second }: Readonly<Pair>, account: AccountInd
 export const isOperatorOf = (room: Readonly<Room>, account: AccountIndex): boolean =>
   room.owner === account || memberOf(room, account)?.rank === 'operator';
 
-export type Member = Extract<RoomRelation, { readonly kind: 'member' }>;
+export type Member = Extract<RoomMembership, { readonly kind: 'member' }>;
 
 export const memberOf = (room: Readonly<Room>, account: AccountIndex): Member | null => {
   const membership = room.memberships.get(account);
@@ -213,7 +219,7 @@ export const memberOf = (room: Readonly<Room>, account: AccountIndex): Member | 
 };
 
 /** The user who invited this member or invitee; undefined if there was no invitation, or it was before version 6 of the rules. */
-export function inviterOf(membership: RoomRelation | undefined): AccountIndex | undefined {
+export function inviterOf(membership: RoomMembership | undefined): AccountIndex | undefined {
   if (membership?.kind === 'member') return membership.invitedBy;
   return membership?.kind === 'invited' ? membership.by : undefined;
 }

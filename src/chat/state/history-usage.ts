@@ -1,4 +1,4 @@
-import { grown } from '../../base/memory.ts';
+import { copyIntoLarger } from '../../base/memory.ts';
 import type { ConversationIndex } from '../ids.ts';
 
 const FIRST_SIZE = 4_096;
@@ -62,7 +62,7 @@ export class HistoryUsage {
   }
 
   #grow(size: number): void {
-    this.#messagesOf = grown(this.#messagesOf, new Uint32Array(size));
-    this.#bytesOf = grown(this.#bytesOf, new Float64Array(size));
+    this.#messagesOf = copyIntoLarger(this.#messagesOf, new Uint32Array(size));
+    this.#bytesOf = copyIntoLarger(this.#bytesOf, new Float64Array(size));
   }
 }

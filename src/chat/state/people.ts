@@ -15,7 +15,7 @@ import { FIRST_ADDED_CODE, group, addedWithDefault } from '../schema/group.ts';
 import { initially, record } from '../schema/record.ts';
 import type { AccountIndex, ConversationIndex } from '../ids.ts';
 import type { StoredTables } from './containers/stored-tables.ts';
-import { grown } from '../../base/memory.ts';
+import { copyIntoLarger } from '../../base/memory.ts';
 import type { ChatState } from './chat-state.ts';
 import type { Account } from './records.ts';
 
@@ -311,11 +311,11 @@ class UnreadBySender {
 
   #reserve(sender: number, slot: number): void {
     if (sender >= this.#messages.length) {
-      this.#messages = grown(this.#messages, new Uint32Array(2 * sender));
-      this.#bytes = grown(this.#bytes, new Float64Array(2 * sender));
+      this.#messages = copyIntoLarger(this.#messages, new Uint32Array(2 * sender));
+      this.#bytes = copyIntoLarger(this.#bytes, new Float64Array(2 * sender));
     }
     if (slot >= this.#inConversation.length)
-      this.#inConversation = grown(this.#inConversation, new Uint32Array(2 * slot));
+      this.#inConversation = copyIntoLarger(this.#inConversation, new Uint32Array(2 * slot));
   }
 }
 

@@ -160,7 +160,7 @@ export function suspendIntegrations(state: ChatState): void {
   }
 }
 
-export function undecided({ settings, hooks, people }: ChatState): SuspendedFeatures {
+export function suspendedFeaturesOf({ settings, hooks, people }: ChatState): SuspendedFeatures {
   const suspendedHooks = [...hooks.values()].filter(
     ({ account }) => people.personOf(account).ban === RESTORED,
   );

@@ -32,25 +32,25 @@ const MAX_NAME_CHARACTERS = 100;
 
 /** The text with which a file is sent. */
 export function textWithFile(caption: string, file: FileAddress): string {
-  const address = addressOf(file);
+  const address = formatFileAddress(file);
   return caption === '' ? address : `${caption} ${address}`;
 }
 
-export function addressOf({ id, name, bytes, type, width, height, isGone }: FileAddress): string {
+export function formatFileAddress({ id, name, bytes, type, width, height, isGone }: FileAddress): string {
   const size = width === null || height === null ? '' : `&size=${width}x${height}`;
-  return `${pathOf({ id, name })}?bytes=${bytes}&type=${type}${size}${isGone ? '&gone=yes' : ''}`;
+  return `${fileUrlPath({ id, name })}?bytes=${bytes}&type=${type}${size}${isGone ? '&gone=yes' : ''}`;
 }
 
 /** The text as it is shown once its file has been removed. */
 export const withFileGone = (text: string, file: FileAddress): string =>
-  `${text.slice(0, text.lastIndexOf('/files/'))}${addressOf({ ...file, isGone: true })}`;
+  `${text.slice(0, text.lastIndexOf('/files/'))}${formatFileAddress({ ...file, isGone: true })}`;
 
 /** Where a node serves the file. */
-export const pathOf = ({ id, name }: Pick<FileAddress, 'id' | 'name'>): string =>
+export const fileUrlPath = ({ id, name }: Pick<FileAddress, 'id' | 'name'>): string =>
   `/files/${id}/${encodeURIComponent(name)}`;
 
 /** Parses the file address at the end of a text. Returns null if there is none. */
-export function fileIn(text: string): FileText | null {
+export function parseFileText(text: string): FileText | null {
   // Fast path for nearly every text.
   if (!text.includes('/files/')) return null;
   const found = ADDRESS.exec(text);
@@ -77,10 +77,17 @@ export function fileIn(text: string): FileText | null {
 const MAX_FILES = 10;
 
 /** Parses all file addresses at the end of a text. A forwarded message can have several. */
-export function filesIn(text: string): { readonly caption: string; readonly files: readonly FileAddress[] } {
+export function parseAllFiles(text: string): {
+  readonly caption: string;
+  readonly files: readonly FileAddress[];
+} {
   const files: FileAddress[] = [];
   let caption = text;
-  for (let found = fileIn(text); found !== null && files.length < MAX_FILES; found = fileIn(caption)) {
+  for (
+    let found = parseFileText(text);
+    found !== null && files.length < MAX_FILES;
+    found = parseFileText(caption)
+  ) {
     files.unshift(found.file);
     caption = found.caption;
   }
@@ -89,18 +96,18 @@ export function filesIn(text: string): { readonly caption: string; readonly file
 
 /** Makes the file address in a text absolute, with the origin `site`. */
 export function withAbsoluteFileAddress(text: string, site: string | null): string {
-  if (site === null || fileIn(text)?.site !== null) return text;
+  if (site === null || parseFileText(text)?.site !== null) return text;
   const at = text.lastIndexOf('/files/');
   return `${text.slice(0, at)}${site}${text.slice(at)}`;
 }
 
 /** Rewrites a text for clients that show no files, with the file's name, size and address. */
 export function plainFileText(text: string): string {
-  const found = fileIn(text);
+  const found = parseFileText(text);
   if (found === null) return text;
   const { caption, site, file } = found;
   const words = `${file.name} (${fileSizeText(file.bytes)})`;
-  const where = file.isGone ? 'is gone' : `${site ?? ''}${pathOf(file)}`;
+  const where = file.isGone ? 'is gone' : `${site ?? ''}${fileUrlPath(file)}`;
   return `${caption === '' ? '' : `${caption} `}${words} ${where}`;
 }
 

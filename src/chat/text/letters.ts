@@ -83,7 +83,7 @@ function endOfEmoji(text: string, start: number): number {
 }
 
 /** Normalizes a single emoji, so that all keyboards give the same string. Returns undefined for anything else. */
-export function emojiOf(typed: string): string | undefined {
+export function normalizeEmoji(typed: string): string | undefined {
   if (typed.length > MAX_RAW_EMOJI || endOfEmoji(typed, 0) !== typed.length) return undefined;
   const emoji = typed.replaceAll(SELECTORS, '').replaceAll(NEEDS_SELECTOR, (it) => it + EMOJI_SELECTOR);
   return emoji.length > LONGEST_EMOJI ? undefined : emoji;

@@ -30,7 +30,7 @@ interface ListItem {
 }
 
 /** The placeholder for code that was extracted before parsing. */
-export const CODE = '\0';
+export const CODE_PLACEHOLDER = '\0';
 
 const MARK = /[*_~]/;
 /** The style of each mark, and its bit in `Opener.nestedMarks`. */
@@ -63,7 +63,7 @@ const MAX_DISTANCE = 4;
 
 /** Whether the character counts as content: a letter, digit, emoji or code placeholder. */
 const isContent = (char: string): boolean =>
-  char === CODE || isWordChar(char) || isUnspaced(char) || EMOJI.test(char);
+  char === CODE_PLACEHOLDER || isWordChar(char) || isUnspaced(char) || EMOJI.test(char);
 /** Whether the character is a word boundary, so that a mark beside it needs no space. */
 const isBoundary = (char: string): boolean =>
   char.trim() === '' || isUnspaced(char) || CJK_PUNCTUATION.test(char) || EMOJI.test(char);
@@ -134,7 +134,7 @@ const ROOM = /#\w(?:[\w.-]*\w)?/y;
 const ESCAPED = /[*_~`[]/;
 
 /** Parses inline markup: marks, links and mentions. `takeCode` returns the code for the next placeholder. */
-export const readMarks = (text: string, takeCode: () => Markup): readonly Markup[] =>
+export const parseInlineMarkup = (text: string, takeCode: () => Markup): readonly Markup[] =>
   new InlineParser(text, takeCode).read();
 
 /**
@@ -178,7 +178,7 @@ class InlineParser {
         this.#openers = [];
         this.#openerCounts.clear();
         return false;
-      case CODE:
+      case CODE_PLACEHOLDER:
         return this.#take(this.#at + 1, this.#takeCode());
       case '\\':
         // A backslash escapes the next mark, and is kept: ¯\_(ツ)_/¯

@@ -1,6 +1,6 @@
 import { codeIn, type Code } from './code-spans.ts';
-import { filesIn } from './file-address.ts';
-import { CODE, mergeText, readMarks, type Alignment, type Markup } from './marks.ts';
+import { parseAllFiles } from './file-address.ts';
+import { CODE_PLACEHOLDER, mergeText, parseInlineMarkup, type Alignment, type Markup } from './marks.ts';
 
 /*
  * Parses the markup of messages, a subset of Markdown. Ambiguous markup stays plain text, because smileys,
@@ -24,7 +24,7 @@ function read(text: string): readonly Markup[] {
   let plain = '';
   let from = 0;
   for (const { start, end } of codes) {
-    plain += withoutPlaceholders(text.slice(from, start)) + CODE;
+    plain += withoutPlaceholders(text.slice(from, start)) + CODE_PLACEHOLDER;
     from = end;
   }
   return new BlockParser(codes).read(plain + withoutPlaceholders(text.slice(from)), 0);
@@ -32,7 +32,7 @@ function read(text: string): readonly Markup[] {
 
 /** A text without any of these characters has no markup. */
 const MAY_HAVE_MARKUP = /[*_~`@#[•>:+(|\d]|www\.|^ {0,3}-/im;
-const withoutPlaceholders = (text: string): string => text.replaceAll(CODE, '\ufffd');
+const withoutPlaceholders = (text: string): string => text.replaceAll(CODE_PLACEHOLDER, '\ufffd');
 
 /** The deepest nesting of quotes and lists. Deeper markers are plain text. */
 const MAX_DEPTH = 6;
@@ -103,7 +103,7 @@ class BlockParser {
   }
 
   #parseInline(text: string): readonly Markup[] {
-    return readMarks(text, () => {
+    return parseInlineMarkup(text, () => {
       const { value } = this.#codes.next() as IteratorResult<Code, undefined>;
       return { type: value?.kind ?? 'code', text: value?.text ?? '' };
     });
@@ -195,7 +195,7 @@ export const plainText = (text: string): string =>
   text.startsWith(ME) ? `* ${withoutMarkup(text.slice(ME.length))}` : withoutMarkup(text);
 
 function withoutMarkup(text: string): string {
-  const { caption, files } = filesIn(text);
+  const { caption, files } = parseAllFiles(text);
   const words = inOneLine(plain(markup(caption)));
   if (files.length === 0) return words;
   const names = files.map(({ name }) => name).join(', ');

@@ -40,7 +40,7 @@ function parseQuietHours(text: string): QuietHours | null {
 
 const minuteOfDay = (hour?: string, minute?: string): number => 60 * Number(hour) + Number(minute);
 
-export const areQuietHours = (text: string): boolean => parseQuietHours(text) !== null;
+export const isValidQuietHours = (text: string): boolean => parseQuietHours(text) !== null;
 
 /** Returns the minutes of local time until the quiet hours end, or 0 outside them. */
 function minutesLeft({ from, to, clock }: QuietHours, timeMs: number): number {

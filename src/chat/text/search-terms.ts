@@ -48,7 +48,7 @@ const MAX_CACHED = 4_096;
 const LONGEST_CACHED = 16;
 
 /** Normalizes a text for search, so that case, accents and Unicode composition do not matter. */
-export function folded(text: string): string {
+export function foldForSearch(text: string): string {
   const lower = text.toLowerCase();
   if (PLAIN.test(lower)) return lower;
   return COMBINING.test(lower) ? fold(lower) : lower.replace(NOT_PLAIN, foldCached);
@@ -81,7 +81,7 @@ const PERCENT_ENCODED = /(?:%[0-9a-f]{2})+/gi;
 /** Returns the folded text that a search scans. If it has percent-encoding, as file names do, a decoded copy is appended. */
 export function searchableText(text: string): string {
   const decodedText = text.includes('%') ? text.replaceAll(PERCENT_ENCODED, percentDecode) : text;
-  return folded(decodedText === text ? text : `${text}\n${decodedText}`);
+  return foldForSearch(decodedText === text ? text : `${text}\n${decodedText}`);
 }
 
 function percentDecode(coded: string): string {
@@ -122,33 +122,33 @@ export function searchTerms(typed: string): SearchTerms {
   // The parts at odd indexes were in quotation marks.
   const parts = typed.split(PHRASE);
   for (const phrase of parts.filter((_, at) => at % 2 === 1))
-    words.add(folded(phrase.trim().replaceAll(/\s+/g, ' ')));
+    words.add(foldForSearch(phrase.trim().replaceAll(/\s+/g, ' ')));
   for (const term of parts
     .filter((_, at) => at % 2 === 0)
     .join(' ')
     .split(/\s+/)) {
     const lower = term.toLowerCase();
     const [, name] = FROM.exec(term) ?? [];
-    const after = lower.startsWith('after:') ? timeOf(term.slice('after:'.length)) : null;
-    const before = lower.startsWith('before:') ? timeOf(term.slice('before:'.length)) : null;
+    const after = lower.startsWith('after:') ? parseUtcTime(term.slice('after:'.length)) : null;
+    const before = lower.startsWith('before:') ? parseUtcTime(term.slice('before:'.length)) : null;
     if (name !== undefined) from.add(name.toLowerCase());
     else if (after !== null) sinceMs = Math.max(sinceMs, after);
     else if (before !== null) untilMs = Math.min(untilMs, before);
     else if (lower === 'has:file') hasFile = true;
-    else words.add(folded(term));
+    else words.add(foldForSearch(term));
   }
   words.delete('');
   return { words: [...words], from: [...from], sinceMs, untilMs, hasFile };
 }
 
 /** The latest time that a `Date` can hold. */
-export const LAST_MS = 8.64e15;
+export const MAX_DATE_MS = 8.64e15;
 
 /** This time in UTC, such as `2026-03-01T18:00:00.000Z`. Never throws. */
-export const isoTime = (timeMs: number): string => new Date(Math.min(timeMs, LAST_MS)).toISOString();
+export const isoTime = (timeMs: number): string => new Date(Math.min(timeMs, MAX_DATE_MS)).toISOString();
 
 /** Parses a UTC date, or a date and time, to milliseconds. Returns null if it is invalid. */
-export function timeOf(text: string): number | null {
+export function parseUtcTime(text: string): number | null {
   const [, year, month = '', day = ''] = DAY.exec(text) ?? [];
   if (year !== undefined) {
     const iso = `${year}-${month.padStart(2, '0')}-${day.padStart(2, '0')}`;

@@ -101,7 +101,7 @@ function harmlessBidiControls(line: string): ReadonlySet<number> {
 }
 
 /** Escapes and truncates input for quoting in an error. */
-export const echo = (text: string): string => {
+export const quoteInput = (text: string): string => {
   if (text.length <= ECHO_CHARACTERS) return visibleText(text);
   const characters = Array.from(text.slice(0, 2 * ECHO_CHARACTERS));
   return `${visibleText(characters.slice(0, ECHO_CHARACTERS).join(''))}…`;
@@ -142,7 +142,7 @@ export const nameFault = (
   refusal: 'bad-name' | 'bad-room-name' = 'bad-name',
 ): string | null => {
   if (name === '') return 'the name is missing, as in 1|name or 1|name|password';
-  if (!NAME.test(name)) return refusalText(refusal, { subject: echo(name) });
+  if (!NAME.test(name)) return refusalText(refusal, { subject: quoteInput(name) });
   if (RESERVED_NAMES.has(name.toLowerCase())) return refusalText('name-reserved', { subject: name });
   return null;
 };

@@ -2,7 +2,7 @@ import type { ClientRequest } from '../rules/command.ts';
 import type { ChatResult, Message } from '../state/result.ts';
 import type { ConversationViews } from './conversation-views.ts';
 import type { AccountIndex, ClientKey, ConnectionNumber, MessageId, NodeId } from '../ids.ts';
-import type { FileViews, OutsideViews } from './outside-views.ts';
+import type { FileViews, IntegrationViews } from './outside-views.ts';
 import type { PeopleViews } from './people-views.ts';
 import type { Connection, ConnectionRef, LoggedOutBecause, ConnectionStatus } from '../state/records.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -42,7 +42,7 @@ export interface ChatViews {
   /** Accounts and the audit log; null before version 3 of the rules. */
   people(): PeopleViews | null;
   /** Webhooks and push notifications; null before version 4 of the rules. */
-  outside(): OutsideViews | null;
+  integrations(): IntegrationViews | null;
   /** The files that were sent with messages; null before version 4 of the rules. */
   files(): FileViews | null;
   counts(): {
@@ -52,7 +52,7 @@ export interface ChatViews {
     readonly clients: number;
   };
   /** The calculated size of the state, which is the same on all replicas, and its limit. */
-  room(): { readonly usedBytes: number; readonly limitBytes: number };
+  memoryUse(): { readonly usedBytes: number; readonly limitBytes: number };
 }
 
 /** The state of a client, a program that numbers its commands and keeps its identity across connections. */

@@ -20,10 +20,10 @@ import {
 } from './activity.ts';
 import { AccountLines, type LinesQuery, type NextLines } from './next-lines.ts';
 import {
-  cardByName,
+  publicProfileByName,
   findPeople,
   privateProfile,
-  type PersonCard,
+  type PublicProfile,
   type FoundPeople,
   type PrivateProfile,
   type PeopleQuery,
@@ -39,7 +39,13 @@ import {
   type Thread,
   type ThreadQuery,
 } from './history-views.ts';
-import { queryFor, searchStep, shortlistFor, type SearchQuery, type SearchStep } from './search-views.ts';
+import {
+  buildSearchQuery,
+  searchStep,
+  shortlistFor,
+  type SearchQuery,
+  type SearchStep,
+} from './search-views.ts';
 import type { Pause } from '../../base/cold-store.ts';
 import type { Shortlist } from '../state/messages/cold-messages.ts';
 import {
@@ -157,7 +163,7 @@ export class ConversationViews {
   }
 
   /** Returns at most `max` unreceived direct messages above `after` and up to `upTo`, in order. Stops once their texts have this many `characters`. */
-  waiting(
+  unreceivedLines(
     account: AccountIndex,
     after: number,
     upTo: number,
@@ -309,8 +315,8 @@ export class ConversationViews {
   }
 
   /** Returns a user's public profile, by name or ID. */
-  card(name: string): PersonCard | null {
-    return cardByName(this.#state, name);
+  publicProfile(name: string): PublicProfile | null {
+    return publicProfileByName(this.#state, name);
   }
 
   /** A message and its replies. Null if the account does not see it. Yields about every millisecond. */
@@ -338,7 +344,7 @@ export class ConversationViews {
     terms: SearchTerms,
     conversation: string | null,
   ): Generator<undefined, Omit<SearchQuery, 'below'> | Refusal> {
-    return queryFor(this.#state, account, terms, conversation);
+    return buildSearchQuery(this.#state, account, terms, conversation);
   }
 
   /** The next lines that may match, read from the disk, so that `search` does not block. Undefined if all are in memory. */
@@ -412,7 +418,7 @@ export class ConversationViews {
   /** The names of the users whom the account currently blocks. */
   blocked(account: AccountIndex): readonly string[] {
     const active = blocksOf(this.#state, account).filter(({ upTo }) => upTo === null);
-    return active.flatMap(({ blocked }) => this.nameOf(blocked) ?? []);
+    return active.flatMap(({ blocked }) => this.accountName(blocked) ?? []);
   }
 
   get onlineCount(): number {
@@ -420,10 +426,10 @@ export class ConversationViews {
   }
 
   online(): readonly string[] {
-    return Array.from(this.#state.presence.online, (it) => this.nameOf(it) ?? '').sort();
+    return Array.from(this.#state.presence.online, (it) => this.accountName(it) ?? '').sort();
   }
 
-  nameOf(account: AccountIndex): string | null {
+  accountName(account: AccountIndex): string | null {
     return this.#state.accounts.get(account)?.name ?? null;
   }
 

@@ -250,7 +250,7 @@ export class ExportViews {
   }
 
   /** Whether a repeated import can revoke rights and append late lines. */
-  get takesUpdates(): boolean {
+  get supportsImportUpdates(): boolean {
     return this.#state.rules >= VERSION_WITH_IMPORT_UPDATES;
   }
 
@@ -269,7 +269,7 @@ export class ExportViews {
     return {
       takes: this.supportsImports,
       ...(this.#state.rules >= VERSION_WITH_HISTORY_ON_DISK && { isTextExempt: true }),
-      ...(this.takesUpdates && { takesUpdates: true }),
+      ...(this.supportsImportUpdates && { takesUpdates: true }),
       history: conversations.history.messages,
       fileBytes: this.#state.files.bytes,
       limits: {
@@ -315,7 +315,9 @@ export class ExportViews {
         : importedEnd(this.#state, conversation.index);
     const lateMs = Math.max(conversation.lateMs, importedMs);
     const hasLateMs =
-      this.takesUpdates && conversation.origin !== '' && (lateMs > 0 || conversation.shownFrom === 0);
+      this.supportsImportUpdates &&
+      conversation.origin !== '' &&
+      (lateMs > 0 || conversation.shownFrom === 0);
     return {
       ...(hasLateMs && { lateMs }),
       ...(isRoom && conversation.displayName !== '' && { displayName: conversation.displayName }),
@@ -338,7 +340,7 @@ export class ExportViews {
       if (kind === 'invited') invited.push(account);
       else if (kind === 'member' && !this.#state.hooks.has(account)) members.push(account);
     const access = { entry, writes, owner, members, invited };
-    if (!this.takesUpdates) return access;
+    if (!this.supportsImportUpdates) return access;
     const invitedBy: [number, number][] = [];
     const operators: number[] = [];
     const speakers: number[] = [];
@@ -369,7 +371,7 @@ export class ExportViews {
     };
   }
 
-  nameOf(account: AccountIndex): string | undefined {
+  accountName(account: AccountIndex): string | undefined {
     return this.#state.accounts.get(account)?.name;
   }
 }

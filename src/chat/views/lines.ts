@@ -8,7 +8,7 @@ import type {
 } from './conversation-types.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
 import type { AppPassword } from '../state/people.ts';
-import type { PrivateProfile, PersonCard } from './people-views.ts';
+import type { PrivateProfile, PublicProfile } from './people-views.ts';
 import { safeLine, encodeDeviceText } from '../text/visible-text.ts';
 
 /* Formats the results of views as lines of the pipe protocol. Programs get `|`-separated fields, and people get readable text, mostly in brackets. */
@@ -166,7 +166,7 @@ export const memberLine = (it: MemberSummary, reader: 'program' | 'person'): str
 
 /** Formats a result of `people`. `own` is set for the caller's own account. */
 export const personLine = (
-  it: PersonCard,
+  it: PublicProfile,
   reader: 'program' | 'person',
   own: PrivateProfile | null = null,
 ): string => {
@@ -177,7 +177,7 @@ export const personLine = (
     quietHours = '',
     mail = '',
     ssoLoginMs = 0,
-    lapsesMs = 0,
+    loginsExpireMs = 0,
     password = 'own',
   } = own ?? {};
   if (reader === 'program') {
@@ -189,7 +189,9 @@ export const personLine = (
       ...(quietHours === '' ? [] : [`hours=${quietHours}`]),
       ...(quietUntilMs === 0 ? [] : [`quiet=${isoTime(quietUntilMs)}`]),
       ...(mail === '' ? [] : [`mail=${mail}`]),
-      ...(lapsesMs === 0 ? [] : [`company=${isoTime(ssoLoginMs)}`, `lapses=${isoTime(lapsesMs)}`]),
+      ...(loginsExpireMs === 0
+        ? []
+        : [`company=${isoTime(ssoLoginMs)}`, `lapses=${isoTime(loginsExpireMs)}`]),
       ...(password === 'own' ? [] : ['password=none']),
     ];
     return `${name}|${fields.join(';')}|${[displayName, status, away].map(singleLineText).join('|')}`;
@@ -202,7 +204,7 @@ export const personLine = (
     quietHours === '' ? '' : `quiet hours ${quietHours}`,
     quietUntilMs === 0 ? '' : `notified of nothing until ${isoTime(quietUntilMs)}`,
     mail === '' ? '' : `mail goes to ${mail}`,
-    lapsesMs === 0 ? '' : `logged in until ${isoTime(lapsesMs)}`,
+    loginsExpireMs === 0 ? '' : `logged in until ${isoTime(loginsExpireMs)}`,
   ];
   const words = [
     withDisplayName(name, displayName),

@@ -11,7 +11,7 @@ import {
   pushContact,
   pushKey,
   pushServices,
-  undecided,
+  suspendedFeaturesOf,
   type Subscription,
   type SuspendedFeatures,
 } from '../state/settings-and-hooks.ts';
@@ -44,7 +44,7 @@ import {
 } from '../state/message-metadata.ts';
 
 /** Read-only access to the current state, for serving webhooks and sending push notifications. */
-export class OutsideViews {
+export class IntegrationViews {
   readonly #state: ChatState;
   readonly #subscribers = new Subscribers();
 
@@ -69,7 +69,7 @@ export class OutsideViews {
 
   /** The decisions that an operator still has to make after a restore from a backup. */
   get undecided(): SuspendedFeatures {
-    return undecided(this.#state);
+    return suspendedFeaturesOf(this.#state);
   }
 
   /** The cluster's private key for push services, or null if none was generated yet. */
@@ -96,7 +96,7 @@ export class OutsideViews {
   }
 
   /** Accounts whose browsers may need a push notification about a message. */
-  reachable(id: MessageId): readonly AccountIndex[] {
+  pushCandidates(id: MessageId): readonly AccountIndex[] {
     return pushCandidates(this.#state, this.#subscribers, id);
   }
 

@@ -44,7 +44,7 @@ import {
 import type { HookSummary } from './conversation-types.ts';
 import { hookSummary } from './room-views.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
-import { folded } from '../text/search-terms.ts';
+import { foldForSearch } from '../text/search-terms.ts';
 import { isAuthoredBy, isText } from './who-sees.ts';
 
 /** A webhook, for an operator. */
@@ -245,7 +245,7 @@ export class PeopleViews {
 }
 
 /** A person's public profile. */
-export interface PersonCard {
+export interface PublicProfile {
   readonly name: string;
   readonly displayName: string;
   readonly status: string;
@@ -269,7 +269,7 @@ export interface PrivateProfile {
   /** The time of the last single sign-on, if such logins expire. */
   readonly ssoLoginMs: number;
   /** When all logins end, unless the user signs in through the provider again. */
-  readonly lapsesMs: number;
+  readonly loginsExpireMs: number;
   /** `none` means that the account logs in only by single sign-on. */
   readonly password: 'own' | 'none';
 }
@@ -285,7 +285,7 @@ export function privateProfile(state: ChatState, account: AccountIndex): Private
     quietHours: person.quietHours,
     mail: person.mail,
     ssoLoginMs: untilMs === null ? 0 : toWallTime(person.ssoLoginMs),
-    lapsesMs: untilMs === null ? 0 : toWallTime(untilMs),
+    loginsExpireMs: untilMs === null ? 0 : toWallTime(untilMs),
     password: state.accounts.get(account)?.passwordHash === NO_PASSWORD ? 'none' : 'own',
   };
 }
@@ -298,7 +298,7 @@ export interface PeopleQuery {
 }
 
 export interface FoundPeople {
-  readonly people: readonly PersonCard[];
+  readonly people: readonly PublicProfile[];
   /** The account index to continue from, or 0 if there are no more. */
   readonly next: number;
 }
@@ -316,29 +316,29 @@ export function* findPeople(
 ): Generator<undefined, FoundPeople> {
   const { accounts, nameList } = state;
   if (words.startsWith('@')) {
-    const one = cardByName(state, words.slice(1));
+    const one = publicProfileByName(state, words.slice(1));
     return { people: one === null ? [] : [one], next: 0 };
   }
-  const found: PersonCard[] = [];
+  const found: PublicProfile[] = [];
   const end = Math.min(nameList.length, after + MAX_SCANNED);
   for (let at = after + 1; at <= end; at += 1) {
     if (at % ACCOUNTS_PER_TURN === 0) yield;
     const account = accounts.get(accountIndex(at));
     if (account === undefined) continue;
     const profile = publicProfileOf(state, account);
-    if (![profile.name, profile.displayName].some((name) => folded(name).includes(words))) continue;
+    if (![profile.name, profile.displayName].some((name) => foldForSearch(name).includes(words))) continue;
     found.push(profile);
     if (found.length === MAX_FOUND) return { people: found, next: at < nameList.length ? at : 0 };
   }
   return { people: found, next: end < nameList.length ? end : 0 };
 }
 
-export function cardByName(state: ChatState, name: string): PersonCard | null {
+export function publicProfileByName(state: ChatState, name: string): PublicProfile | null {
   const account = findAccount(state, name);
   return account === undefined ? null : publicProfileOf(state, account);
 }
 
-function publicProfileOf(state: ChatState, { index, name }: Readonly<Account>): PersonCard {
+function publicProfileOf(state: ChatState, { index, name }: Readonly<Account>): PublicProfile {
   const { displayName, status, statusUntilMs, away, isBot } = state.people.personOf(index);
   const hasEnd = statusUntilMs !== 0 && status !== '';
   const isExpired = hasEnd && statusUntilMs <= wallTimeNow(state);

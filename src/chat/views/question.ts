@@ -1,5 +1,5 @@
 import type { Pause } from '../../base/cold-store.ts';
-import type { Help, Terminal } from '../rules/command.ts';
+import type { Help, SlashCommands } from '../rules/command.ts';
 import { lineReader, type LineReader } from '../schema/line.ts';
 import type { AccountIndex } from '../ids.ts';
 import type { Refusal } from '../state/result.ts';
@@ -8,7 +8,7 @@ import type { Line } from './conversation-types.ts';
 import { fieldsOf, historyLine } from './lines.ts';
 
 /** The context of a query (a read-only request): the calling account, and the views that answer it. */
-export interface QuestionContext {
+export interface QueryContext {
   /** The current state. It may change at each `yield`. */
   readonly views: ConversationViews;
   readonly account: AccountIndex;
@@ -32,9 +32,9 @@ export type Answer =
   | { readonly refused: Refusal; readonly subject: string };
 
 /** An answer that may take over a millisecond is a generator. It yields about that often, so that other work can run. */
-export type Answering = Answer | Generator<Pause, Answer>;
+export type AnswerOrGenerator = Answer | Generator<Pause, Answer>;
 
-type QueryHandler<Args> = (context: QuestionContext, args: Args) => Answering;
+type QueryHandler<Args> = (context: QueryContext, args: Args) => AnswerOrGenerator;
 
 /** The declaration of a query. */
 interface QueryOptions<Args> {
@@ -45,13 +45,13 @@ interface QueryOptions<Args> {
   /** The first version of the chat rules that supports the query. */
   readonly sinceVersion: number;
   readonly help: Help;
-  readonly slashCommand: Terminal;
+  readonly slashCommand: SlashCommands;
   /** `by-node` if the answer needs more than the chat's state. `transport/pipe/answers.ts` then produces it. */
   readonly answer: QueryHandler<Args> | 'by-node';
 }
 
 /** A request that only reads. A node answers it from its own copy of the state, and it never enters the log. */
-export interface Question<Args = unknown> {
+export interface Query<Args = unknown> {
   readonly kind: string;
   readonly sinceVersion: number;
   readonly answer: QueryHandler<Args> | 'by-node';
@@ -60,13 +60,13 @@ export interface Question<Args = unknown> {
     readonly syntax: string;
     readonly parse: LineReader<Args>;
     readonly help: Help;
-    readonly slashCommand: Terminal;
+    readonly slashCommand: SlashCommands;
     readonly scope: 'conversations';
   };
 }
 
 /** Declares a query. Its parser is derived from `syntax`, unless `parse` is given. */
-export function question<const Kind extends string, Args extends object = object>(
+export function defineQuery<const Kind extends string, Args extends object = object>(
   kind: Kind,
   {
     syntax,
@@ -76,7 +76,7 @@ export function question<const Kind extends string, Args extends object = object
     slashCommand,
     answer,
   }: QueryOptions<Args>,
-): Question<{ readonly kind: Kind } & Args> {
+): Query<{ readonly kind: Kind } & Args> {
   return {
     kind,
     sinceVersion,
@@ -110,7 +110,7 @@ export const listAnswer = <Item>(
 export const namesAnswer = (
   names: readonly string[],
   label: string,
-  reader: QuestionContext['reader'],
+  reader: QueryContext['reader'],
 ): Answer =>
   reader === 'person'
     ? { lines: [], words: `${label}: ${names.length === 0 ? 'nobody' : names.join(', ')}` }
@@ -118,7 +118,7 @@ export const namesAnswer = (
 
 /** Formats lines of conversations, with all fields for programs. With `withConversation`, lines for people name their conversation. */
 export const linesFor = (
-  { reader, readable, wantsFlags }: Pick<QuestionContext, 'reader' | 'readable' | 'wantsFlags'>,
+  { reader, readable, wantsFlags }: Pick<QueryContext, 'reader' | 'readable' | 'wantsFlags'>,
   lines: readonly Line[],
   withConversation: boolean,
 ): Iterable<string> =>

@@ -7,7 +7,7 @@ import {
   blocksOf,
   isOperatorOf,
   memberOf,
-  type RoomRelation,
+  type RoomMembership,
   type Room,
 } from '../state/conversation.ts';
 import { findConversation, isRoomVisible, nameFor } from '../state/conversation-tables.ts';
@@ -29,7 +29,7 @@ import type {
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { pinsOf, type Reaction } from '../state/message-metadata.ts';
-import { emojiOf } from '../text/letters.ts';
+import { normalizeEmoji } from '../text/letters.ts';
 import { visibleLine, sees, seesText, viewerIn, viewerOf, type LastEdits, type Viewer } from './who-sees.ts';
 
 /** Open rooms, and rooms that the account is in or invited to. */
@@ -139,7 +139,7 @@ class WithParticipants {
   }
 }
 
-const inviterOf = ({ accounts }: ChatState, membership: RoomRelation | undefined): string | undefined =>
+const inviterOf = ({ accounts }: ChatState, membership: RoomMembership | undefined): string | undefined =>
   membership?.kind === 'invited' && membership.by !== undefined
     ? accounts.get(membership.by)?.name
     : undefined;
@@ -373,7 +373,7 @@ function withoutDeletedAccounts(
 function mergeEncodings(reactions: readonly Reaction[]): readonly Reaction[] {
   const accountsByEmoji = new Map<string, readonly AccountIndex[]>();
   for (const { emoji: written, by } of reactions) {
-    const emoji = emojiOf(written) ?? written;
+    const emoji = normalizeEmoji(written) ?? written;
     const all = [...(accountsByEmoji.get(emoji) ?? []), ...by];
     const nameless = all.filter((it) => it === WITHOUT_ACCOUNT);
     accountsByEmoji.set(emoji, [...new Set(all.filter((it) => it !== WITHOUT_ACCOUNT)), ...nameless]);
@@ -389,7 +389,7 @@ export function storedEmoji(
   emoji: string,
 ): string {
   const same = (state.messageMetadata.get(message)?.reactions ?? []).filter(
-    (it) => emojiOf(it.emoji) === emoji,
+    (it) => normalizeEmoji(it.emoji) === emoji,
   );
   const own = same.find(({ by }) => account !== null && by.includes(account));
   return (own ?? same[0])?.emoji ?? emoji;

@@ -8,8 +8,8 @@ import type { Shortlist } from '../state/messages/cold-messages.ts';
 import { decodeLineHead, decodeText } from '../state/messages/message-codec.ts';
 import { findAccount } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
-import { fileIn } from '../text/file-address.ts';
-import { folded, searchableText, type SearchTerms } from '../text/search-terms.ts';
+import { parseFileText } from '../text/file-address.ts';
+import { foldForSearch, searchableText, type SearchTerms } from '../text/search-terms.ts';
 import type { Line } from './conversation-types.ts';
 import { mergeConversationIds, type ViewCaches, type Span } from './history-views.ts';
 import { conversationFor } from './room-views.ts';
@@ -45,7 +45,7 @@ export interface SearchStep {
 const CONVERSATIONS_PER_TURN = 25;
 
 /** Builds a search query from parsed terms. Times are resolved once, to a range of IDs in each conversation. */
-export function* queryFor(
+export function* buildSearchQuery(
   state: ChatState,
   account: AccountIndex,
   { words, from, sinceMs, untilMs, hasFile }: SearchTerms,
@@ -54,7 +54,7 @@ export function* queryFor(
   const conversation = name === null ? null : conversationFor(state, account, name);
   if (typeof conversation === 'string') return conversation;
   const names = new Map(
-    from.map((it) => [it, findAccount(state, it) === undefined ? folded(`from:${it}`) : null]),
+    from.map((it) => [it, findAccount(state, it) === undefined ? foldForSearch(`from:${it}`) : null]),
   );
   const query = { conversation: name, words, hasFile, ...(names.size > 0 && { from: names }) };
   if (sinceMs === 0 && untilMs === Infinity) return query;
@@ -139,7 +139,9 @@ export function searchStep(
       // Most lines lack a word, and for those only the text is decoded.
       const line = missing === -1 ? visibleLine(viewer, id) : null;
       const isWanted =
-        line !== null && (!hasFile || fileIn(line.text) !== null) && (!from || isFrom(from, line, text));
+        line !== null &&
+        (!hasFile || parseFileText(line.text) !== null) &&
+        (!from || isFrom(from, line, text));
       if (isWanted) found.push(line);
       // Each text is scanned at least once, and once more for each `from:` name.
       const passes = Math.max(1, missing === -1 ? words.length : missing + 1) + (from?.size ?? 0);

@@ -13,7 +13,7 @@ import { isText, type LineHead, type MayRead } from '../state/messages/message-c
 import type { Line } from './conversation-types.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { fileIn, withFileGone } from '../text/file-address.ts';
+import { parseFileText, withFileGone } from '../text/file-address.ts';
 
 /**
  * Decides who sees what, for everything that shows messages: live lines, history, search, lists of conversations, unread counts and reactions. From
@@ -194,7 +194,7 @@ export function visibleLine(viewer: Viewer, id: MessageId): Line | null {
 export function withFileStatus(state: ChatState, text: string): string {
   // Few texts have a file.
   if (!text.includes('/files/')) return text;
-  const found = fileIn(text);
+  const found = parseFileText(text);
   // The address may have been copied from another message, so look the file up by its ID.
   if (found === null || found.file.isGone || state.files.messageWith(found.file.id) !== undefined)
     return text;

@@ -18,8 +18,8 @@ import { CliError, EXIT, printError, describeChat, printLines, shellPath, format
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
 import { RequestError, requestHttp } from '../api/query-node.ts';
-import { pathOf } from '../../chat/text/file-address.ts';
-import type { NamedFile } from '../../uploads/upload.ts';
+import { fileUrlPath } from '../../chat/text/file-address.ts';
+import type { ReferencedFile } from '../../uploads/upload.ts';
 import { visibleText } from '../../chat/text/visible-text.ts';
 
 export interface BackupOptions extends ClusterOptions {
@@ -79,7 +79,7 @@ async function downloadBackup(
     const reply = await requestHttp(address, '/backup', {
       timeoutMs: TIMEOUT_MS,
       credentials,
-      into: openDestination,
+      openDestination,
     });
     if (reply.status !== 200) return `${address} refused the backup: ${refusalMessage(reply.json())}`;
     const verified = await verifyBackup(partFile);
@@ -199,11 +199,11 @@ export async function backupFiles(
 async function fetchFileList(
   address: string,
   credentials: readonly Credentials[],
-): Promise<readonly NamedFile[]> {
+): Promise<readonly ReferencedFile[]> {
   let why: string;
   try {
     const reply = await requestHttp(address, '/files', { timeoutMs: FILE_TIMEOUT_MS, credentials });
-    if (reply.status === 200) return reply.exactJson() as readonly NamedFile[];
+    if (reply.status === 200) return reply.exactJson() as readonly ReferencedFile[];
     // Older versions have no file uploads.
     if (reply.status === 404) return [];
     why = `answered ${reply.status}`;
@@ -224,7 +224,11 @@ async function otherBackupFolders(folder: string): Promise<readonly string[]> {
 }
 
 /** Links or copies the file from another backup's folder. Returns whether one had it. */
-async function reuseFrom(others: readonly string[], { id, bytes }: NamedFile, to: string): Promise<boolean> {
+async function reuseFrom(
+  others: readonly string[],
+  { id, bytes }: ReferencedFile,
+  to: string,
+): Promise<boolean> {
   for (const other of others) {
     if ((await sizeOf(join(other, id))) !== bytes) continue;
     await linkOrCopy(join(other, id), to);
@@ -236,17 +240,17 @@ async function reuseFrom(others: readonly string[], { id, bytes }: NamedFile, to
 /** Downloads an uploaded file and verifies its checksum. Returns whether it was saved. */
 async function fetchFile(
   address: string,
-  file: NamedFile,
+  file: ReferencedFile,
   to: string,
   credentials: readonly Credentials[],
 ): Promise<boolean> {
   const partFile = `${to}.part`;
   try {
     const openDestination = (): Writable => createWriteStream(partFile, { mode: 0o600 });
-    const { status } = await requestHttp(address, pathOf(file), {
+    const { status } = await requestHttp(address, fileUrlPath(file), {
       timeoutMs: FILE_TIMEOUT_MS,
       credentials,
-      into: openDestination,
+      openDestination,
     });
     if (status !== 200 || (await checksumOf(partFile)) !== file.checksum) return false;
     publishFile(partFile, to);

@@ -105,7 +105,7 @@ function saveOperators(
   const copies = copyCommands(nodes, [file]);
   const sentence =
     'Copy the updated secret file to the other machines. Running nodes reload it within seconds:';
-  const lines = [summary, '', ...steps([[sentence, copies], ...next])];
+  const lines = [summary, '', ...formatSteps([[sentence, copies], ...next])];
   printLines(lines.join('\n').trimEnd());
 }
 
@@ -168,7 +168,7 @@ function createFirstSecret(config: ClusterConfig, nodes: readonly MemberAddresse
   return succeed(
     `Created ${file} and added it to ${config.file}. The running nodes do not use it yet. Next:`,
     '',
-    ...steps([
+    ...formatSteps([
       [
         'Copy both files to the configuration folder on the other machines:',
         copyCommands(nodes, [config.file, file]),
@@ -199,7 +199,7 @@ function createMissingSecret(config: ClusterConfig, file: string, nodes: readonl
   return succeed(
     `Created ${file}. If the cluster already has a secret, replace this file with a copy from another machine.`,
     '',
-    ...steps([
+    ...formatSteps([
       ['Copy the file to the other machines before you start their nodes:', copyCommands(nodes, [file])],
     ]),
   );
@@ -217,7 +217,7 @@ function changeSecret(config: ClusterConfig, file: string, nodes: readonly Membe
   return succeed(
     `Added a new secret to ${file}. The old one is still accepted. Next:`,
     '',
-    ...steps([
+    ...formatSteps([
       [
         'Copy the file to the other machines. Running nodes reload it within seconds:',
         copyCommands(nodes, [file]),
@@ -261,7 +261,7 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
       ? []
       : [`${joinWithAnd(down)} did not respond. Copy the file there before the next start.`]),
     '',
-    ...steps([['Copy the file to the other machines:', copyCommands(nodes, [file])]]),
+    ...formatSteps([['Copy the file to the other machines:', copyCommands(nodes, [file])]]),
   );
 }
 
@@ -287,7 +287,7 @@ async function queryWithRetries(
 }
 
 /** Formats numbered steps. Steps without commands are left out. */
-export function steps(all: readonly Step[]): readonly string[] {
+export function formatSteps(all: readonly Step[]): readonly string[] {
   const withCommands = all.filter(([, commands]) => commands.length > 0);
   const isOne = withCommands.length === 1;
   return withCommands

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { Argument } from 'commander';
 import { NEWEST } from '../../chat/newest-version.ts';
-import type { OrderKind } from '../../chat/operator/order.ts';
+import type { DeclaredOperatorCommand } from '../../chat/operator/order.ts';
 import type { ClusterOptions } from '../api/query-cluster.ts';
 import type { CommandArguments } from './people.ts';
 
@@ -19,7 +19,7 @@ export function addPeople(
   program: Command,
   finish: Finish,
   withCluster: (command: Command) => Command,
-  operatorCommands: readonly OrderKind[],
+  operatorCommands: readonly DeclaredOperatorCommand[],
 ): void {
   const group = program
     .command('people')
@@ -49,7 +49,7 @@ export function addPeople(
       finish(
         state === undefined
           ? (await loadPeopleModule()).showHooks(options)
-          : (await loadPeopleModule()).turnHooks(state, options),
+          : (await loadPeopleModule()).setWebhooksEnabled(state, options),
       ),
     );
   add('journal', 'show the audit log of operator actions')
@@ -62,7 +62,7 @@ export function addPeople(
  * become arguments. Its other parameters become options.
  */
 function addOperatorCommand(
-  declaration: OrderKind,
+  declaration: DeclaredOperatorCommand,
   add: (name: string, description: string) => Command,
   finish: Finish,
 ): void {
@@ -98,6 +98,6 @@ function addOperatorCommand(
           [names.at(-1) ?? '']: command.args.slice(names.length - 1).join(' '),
         }),
     };
-    await finish((await loadPeopleModule()).runOrder(declaration, values, options));
+    await finish((await loadPeopleModule()).runOperatorCommand(declaration, values, options));
   });
 }

@@ -13,7 +13,7 @@ import type { WebhookSummary } from '../../chat/views/people-views.ts';
 import type { AuditEntry } from '../../chat/state/people.ts';
 import type { ExportPage, toApiUser } from '../../transport/http/admin/person-export.ts';
 import { RESTORED, WEBHOOKS_OFF, botOf } from '../../chat/state/settings-and-hooks.ts';
-import type { OrderKind } from '../../chat/operator/order.ts';
+import type { DeclaredOperatorCommand } from '../../chat/operator/order.ts';
 import type { AdminReply } from '../../transport/http/admin/admin-replies.ts';
 import type { Credentials } from '../../secrets/cluster-keys.ts';
 import { requestHttp } from '../api/query-node.ts';
@@ -162,7 +162,7 @@ function print(lines: readonly string[]): void {
 const isTurnedOffWithAll = ({ ban }: WebhookSummary): boolean => ban === RESTORED || ban === WEBHOOKS_OFF;
 
 /** `conclave people hooks on` and `off`. A webhook is turned off by banning its bot. @returns the exit code. */
-export async function turnHooks(state: 'on' | 'off', options: ClusterOptions): Promise<number> {
+export async function setWebhooksEnabled(state: 'on' | 'off', options: ClusterOptions): Promise<number> {
   const { webhooks } = await readAsOperator<{ readonly webhooks: readonly WebhookSummary[] }>(
     options,
     '/webhooks',
@@ -173,7 +173,7 @@ export async function turnHooks(state: 'on' | 'off', options: ClusterOptions): P
       : webhooks.filter(({ ban }) => ban === undefined || ban === RESTORED);
   for (const { name } of toChange) {
     const path = `${accountPath(botOf(name))}/${state === 'on' ? 'unban' : 'ban'}`;
-    const answer = await sendOrder(options, {
+    const answer = await sendOperatorCommand(options, {
       method: 'POST',
       path,
       ...(state === 'off' && { body: { reason: WEBHOOKS_OFF } }),
@@ -204,8 +204,8 @@ export type CommandArguments = Readonly<Record<string, string | undefined>>;
  * Sends an operator command to the cluster, and prints the result.
  * @returns the exit code.
  */
-export async function runOrder(
-  declaration: OrderKind,
+export async function runOperatorCommand(
+  declaration: DeclaredOperatorCommand,
   values: CommandArguments,
   options: ClusterOptions,
 ): Promise<number> {
@@ -215,7 +215,7 @@ export async function runOrder(
   const request = buildRequest(declaration, values);
   return declaration.kind === 'clear'
     ? clearMailbox(request, values, options)
-    : printReply(await sendOrder(options, request));
+    : printReply(await sendOperatorCommand(options, request));
 }
 
 /** Reads an external service's secret from a file. */
@@ -231,7 +231,10 @@ function readSecret(file: string): string {
  * Builds the HTTP request for an operator command. The values from the command line fill the path's
  * parameters and the body.
  */
-function buildRequest({ method, path, parameters = {} }: OrderKind, values: CommandArguments): AdminRequest {
+function buildRequest(
+  { method, path, parameters = {} }: DeclaredOperatorCommand,
+  values: CommandArguments,
+): AdminRequest {
   const body = Object.entries(parameters).map(([name, { type }]) => {
     const value = values[type === 'secret' ? `${name}File` : name];
     if (value === undefined) return [name, value];
@@ -253,7 +256,7 @@ async function clearMailbox(
 ): Promise<number> {
   let removed = 0;
   for (;;) {
-    const answer = await sendOrder(options, request);
+    const answer = await sendOperatorCommand(options, request);
     if (answer.code !== 'done') return printReply(answer);
     const { count = 0 } = answer;
     removed += count;
@@ -273,7 +276,7 @@ async function showRegistration(options: ClusterOptions): Promise<number> {
 async function printUserData(name: string, options: ClusterOptions): Promise<number> {
   let after: number | null = 0;
   while (after !== null) {
-    const page = await sendOrder(options, {
+    const page = await sendOperatorCommand(options, {
       method: 'POST',
       path: `${accountPath(name)}/export`,
       body: { after },
@@ -313,7 +316,10 @@ type PeopleReply = AdminReply & { readonly count?: number } & Partial<ExportPage
  * Sends an operator command, which any node can run. Tries the nodes in turn, because a node may not trust
  * this machine, or may run an older version.
  */
-export async function sendOrder(options: ClusterOptions, request: AdminRequest): Promise<PeopleReply> {
+export async function sendOperatorCommand(
+  options: ClusterOptions,
+  request: AdminRequest,
+): Promise<PeopleReply> {
   const credentials = operatorCredentials(options);
   const [first = '', ...others] = await reachableNodes(options, credentials);
   let answer = await sendAdminRequest(first, request, credentials);

@@ -18,9 +18,9 @@ import { restoreFiles } from '../../node/backups/restore-files.ts';
 import { suspendedWarning } from '../../chat/state/settings-and-hooks.ts';
 import type { ChatMachine } from '../../chat/chat-machine.ts';
 import {
-  nodeIn,
+  nodeInSettingName,
   overridesOf,
-  replacedBy,
+  changedByOverrides,
   settingsArguments,
   valueText,
 } from '../../config/shared-settings.ts';
@@ -77,7 +77,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   // A restored copy must not contact external services until an operator allows it.
   chat.machine.suspendIntegrations();
   const settings = mergeSharedSettings(chat.machine, config, options);
-  const externalServices = chat.machine.outside();
+  const externalServices = chat.machine.integrations();
   const suspension = externalServices === null ? null : suspendedWarning(externalServices.undecided);
   for (const { path } of localFolders) renameToOld(path);
   await createClusterFrom(chat, config, bootstrapNode);
@@ -129,7 +129,7 @@ function mergeSharedSettings(
       : [
           `It keeps these settings of the backup: ${kept.join(' ')}. To change them, use npx --no conclave settings.`,
         ]),
-    ...describeReplaced(replacedBy(overrides, stored), config, options),
+    ...describeReplaced(changedByOverrides(overrides, stored), config, options),
   ];
 }
 
@@ -138,13 +138,13 @@ function mergeSharedSettings(
  * them.
  */
 export function describeReplaced(
-  replaced: ReturnType<typeof replacedBy>,
+  replaced: ReturnType<typeof changedByOverrides>,
   config: ClusterConfig,
   options: StartOptions,
 ): readonly string[] {
   // `conclave settings` refuses a URL for a node that the new cluster lacks.
   const undo = replaced.flatMap(({ name, before }) =>
-    [null, ...config.nodes.map(({ id }): string => id)].includes(nodeIn(name))
+    [null, ...config.nodes.map(({ id }): string => id)].includes(nodeInSettingName(name))
       ? [[name, before] as const]
       : [],
   );
@@ -205,7 +205,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
         `The data of ${other.node}, also on this machine, is ${isBefore(other.end, chat.applier.lastApplied) ? 'older' : 'just as recent'}.`,
       );
   }
-  const survivors = rivalsOf(
+  const survivors = possibleSurvivors(
     chat.members,
     [
       ...configured,
@@ -342,7 +342,7 @@ interface Survivor {
  * Returns the voters that might continue the old cluster. Nodes that do not respond count too, because they may only be cut off from this machine and
  * still serve users. `localNodes` lists the nodes whose folders are on this machine and not in use. Pure.
  */
-export function rivalsOf(
+export function possibleSurvivors(
   members: readonly ClusterMember[],
   answers: readonly NodeAnswer[],
   localNodes: readonly NodeId[],

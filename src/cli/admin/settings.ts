@@ -2,7 +2,7 @@ import { valueOfText, valueText, withDefaults, type SharedValues } from '../../c
 import { outdatedSettings, settingsOfNodes } from '../diagnose/compare-settings.ts';
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
 import { CliError, EXIT, printError, printLines } from '../output.ts';
-import { sendOrder, readAsOperator, printReply } from './people.ts';
+import { sendOperatorCommand, readAsOperator, printReply } from './people.ts';
 
 /** `conclave settings`: prints the settings that all nodes share, or changes them. */
 export async function settingsCommand(changes: readonly string[], options: ClusterOptions): Promise<number> {
@@ -18,7 +18,7 @@ export async function settingsCommand(changes: readonly string[], options: Clust
 async function showOrChange(changes: readonly string[], options: ClusterOptions): Promise<number> {
   if (changes.length > 0)
     return printReply(
-      await sendOrder(options, { method: 'POST', path: '/settings', body: parseChanges(changes) }),
+      await sendOperatorCommand(options, { method: 'POST', path: '/settings', body: parseChanges(changes) }),
     );
   const { shared } = await readAsOperator<{ readonly shared?: SharedValues }>(options, '/settings');
   if (shared === undefined)

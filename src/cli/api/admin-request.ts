@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MemberStatus } from '../../status/node-status.ts';
 import { CliError, EXIT, printError, printLines } from '../output.ts';
-import { RequestError, requestHttp, reasonOf, type HttpReply, type NodeAnswer } from './query-node.ts';
+import { RequestError, requestHttp, failureReason, type HttpReply, type NodeAnswer } from './query-node.ts';
 import { PLAIN, type Credentials } from '../../secrets/cluster-keys.ts';
 import type { AdminReply } from '../../transport/http/admin/admin-replies.ts';
 import { type ClusterOptions, queryCluster } from './query-cluster.ts';
@@ -86,7 +86,7 @@ async function send(
     reply = await requestHttp(address, path, { method, body, timeoutMs: TIMEOUT_MS, credentials });
   } catch (error) {
     const outcome = isUnsent(error) ? 'nothing was done' : 'it may still take effect';
-    throw new CliError(`${address} ${reasonOf(error)}; ${outcome}.`, { cause: error });
+    throw new CliError(`${address} ${failureReason(error)}; ${outcome}.`, { cause: error });
   }
   try {
     // Only the printed message is sanitized. Exported data must keep users' text exactly.

@@ -10,7 +10,7 @@ import {
   PLAIN,
   connectPsk,
   credentialName,
-  credentialsTo,
+  credentialsForNode,
   type SharedKey,
   type Credentials,
 } from '../../secrets/cluster-keys.ts';
@@ -50,7 +50,7 @@ export async function queryNode(
 ): Promise<NodeAnswer> {
   const down = (why: string): NodeAnswer => ({ kind: 'down', node, why });
   if (http.port === 0) return down('its HTTP port is unknown, because the configuration sets it to 0');
-  const answer = await queryAddress(http, credentialsTo(node, credentials));
+  const answer = await queryAddress(http, credentialsForNode(node, credentials));
   if (answer.kind === 'down') return { ...answer, node };
   if (answer.status?.node !== node) return down(`${hostAndPort(http)} is not node ${node}`);
   return { kind: 'up', node, status: answer.status };
@@ -79,7 +79,7 @@ export async function queryAddress(
       status: typeof status?.node === 'string' ? ({ ...STATUS_DEFAULTS, ...status } as NodeStatus) : null,
     };
   } catch (error) {
-    const why = `${address} ${reasonOf(error)}`;
+    const why = `${address} ${failureReason(error)}`;
     return error instanceof NodeAuthError ? { kind: 'down', why, isUnproved: true } : { kind: 'down', why };
   }
 }
@@ -99,7 +99,7 @@ function hostAndPort(http: Address): string {
 }
 
 /** Returns why a request failed, as the end of a sentence that begins with the address. */
-export function reasonOf(error: unknown): string {
+export function failureReason(error: unknown): string {
   return error instanceof RequestError ? error.message : 'cannot be queried';
 }
 
@@ -130,7 +130,7 @@ interface HttpRequest {
    * Opens the stream that receives the body of a reply with status 200. Only a silence of `timeoutMs` ends that transfer.
    * It is called when the reply arrives, because `pipeline` throws from Node 24 on if its destination has already failed.
    */
-  readonly into?: () => Writable;
+  readonly openDestination?: () => Writable;
   /** The credentials to try, in order; none by default. The next is tried only if the node fails to authenticate with the current one. */
   readonly credentials?: readonly Credentials[];
   /** A pool for reusing connections. By default, each request opens its own. */
@@ -238,10 +238,10 @@ function sendOnce(
       pool === undefined ? ownConnection : { agent: pool.agentFor(credential, timeoutMs) };
     // The path is passed separately, because a URL would resolve `..`, which can be an account's name here.
     const outgoing = request(`http://${address}`, { path, method, ...connectionOptions }, (reply) => {
-      if (requestOptions.into !== undefined && reply.statusCode === 200) {
+      if (requestOptions.openDestination !== undefined && reply.statusCode === 200) {
         clearInterval(timer);
         reply.setTimeout(timeoutMs, () => reply.destroy(new Error('timed out')));
-        pipeline(reply, requestOptions.into(), (error) =>
+        pipeline(reply, requestOptions.openDestination(), (error) =>
           error ? fail(error) : resolve(createReply(200, '')),
         );
         return;

@@ -20,7 +20,12 @@ import { formatLogLine } from '../node/node-log.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { CliError, EXIT, explainError, printLines, systemdTemplate, withoutColours } from '../output.ts';
 import { replay } from '../replay/replay.ts';
-import { fetchRecordings, recordingsElement, recordingsIn, type Recordings } from '../replay/recordings.ts';
+import {
+  fetchRecordings,
+  recordingsElement,
+  parseRecordings,
+  type Recordings,
+} from '../replay/recordings.ts';
 import { judgeCluster } from './cluster-health.ts';
 import { renderStatus } from './status.ts';
 
@@ -180,7 +185,7 @@ async function collectRecordings(
     const file = [3, 2, 1]
       .map((it) => join(nodeDataDir(config, node), `recording-${it}.json`))
       .find(existsSync);
-    return file === undefined ? [] : orEmpty(() => recordingsIn(readFileSync(file, 'utf8'), file));
+    return file === undefined ? [] : orEmpty(() => parseRecordings(readFileSync(file, 'utf8'), file));
   });
   return { recordings: [...recordings, ...saved], missing };
 }

@@ -19,7 +19,7 @@ import type { DiskStatus, MemberStatus, NodeStatus } from '../../status/node-sta
 import { durationText } from '../../node/clocks.ts';
 import { connectionBounds } from '../../node/monitoring/process-and-disk.ts';
 import { groupByMessage, judgeCluster, splitClusterAdvice, type Verdict } from './cluster-health.ts';
-import { unreported } from './status.ts';
+import { unreportedFaults } from './status.ts';
 import { compareSecrets, restartHints, secretHints, upgradeHints } from './status-hints.ts';
 import { filesText, lackingText } from '../../status/file-copies.ts';
 import { joinWithAnd } from '../../base/in-words.ts';
@@ -69,7 +69,7 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
   });
   const findings = {
     ...found,
-    toDo: [...unreported(faults, cluster.answers), ...found.toDo],
+    toDo: [...unreportedFaults(faults, cluster.answers), ...found.toDo],
     known: [
       ...(found.known ?? []),
       ...notes,

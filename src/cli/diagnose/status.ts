@@ -24,12 +24,15 @@ export async function statusCommand(options: StatusOptions): Promise<number> {
       ? JSON.stringify({ verdict, nodes: answers }, null, 2)
       : renderStatus(answers, verdict, coloursFor(process.stdout));
   printLines(text);
-  for (const fault of unreported(faults, answers)) printError(`warning: ${fault}`);
+  for (const fault of unreportedFaults(faults, answers)) printError(`warning: ${fault}`);
   return verdict.healthy ? EXIT.ok : EXIT.failed;
 }
 
 /** The errors in the local configuration that no node reports itself. */
-export const unreported = (faults: readonly string[], answers: readonly NodeAnswer[]): readonly string[] =>
+export const unreportedFaults = (
+  faults: readonly string[],
+  answers: readonly NodeAnswer[],
+): readonly string[] =>
   faults.filter((fault) =>
     answers.every((it) => it.kind === 'down' || !it.status.alarms.some((alarm) => alarm.includes(fault))),
   );

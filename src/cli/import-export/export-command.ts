@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { writeMattermost } from '../../import-export/mattermost-writer.ts';
-import { counted, truncatedList } from '../../import-export/report.ts';
+import { countWithNoun, truncatedList } from '../../import-export/report.ts';
 import { readBackup } from '../../node/backups/saved-chat.ts';
 import { THIS_RELEASE } from '../../node/release.ts';
 import { backupFilesFolder } from '../admin/backup.ts';
@@ -19,7 +19,7 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
     throw new CliError(`the folder ${dirname(path)} does not exist. Create it first.`);
   if (existsSync(path)) throw new CliError(`${file} already exists. Choose another file name.`);
   const { machine } = await readBackup(backup);
-  const chat = machine.whole();
+  const chat = machine.exportViews();
   const folder = backupFilesFolder(resolve(backup));
   const exported = await writeMattermost(
     {
@@ -34,12 +34,12 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
   const { people, rooms, messages, files, missing } = exported;
   const shown = shellPath(path, process.cwd());
   printLines(
-    `${shown}: ${counted(people, 'person', 'people')}, ${counted(rooms, 'room')}, ${counted(messages, 'message')}, ${counted(files, 'file')}, in Mattermost's bulk import format.`,
+    `${shown}: ${countWithNoun(people, 'person', 'people')}, ${countWithNoun(rooms, 'room')}, ${countWithNoun(messages, 'message')}, ${countWithNoun(files, 'file')}, in Mattermost's bulk import format.`,
     'The file includes private messages. Protect it like a backup.',
   );
   if (missing > 0)
     printError(
-      `warning: ${counted(missing, 'file is', 'files are')} missing from ${shellPath(folder, process.cwd())}. Their messages were exported without them.`,
+      `warning: ${countWithNoun(missing, 'file is', 'files are')} missing from ${shellPath(folder, process.cwd())}. Their messages were exported without them.`,
     );
   // Rooms with restrictions that Mattermost's format cannot express, and the consequence of each.
   const lostRestrictions = [

@@ -16,7 +16,7 @@ import type { ImportFacts, ImportedLines } from '../../chat/views/export-views.t
 import type { Credentials } from '../../secrets/cluster-keys.ts';
 import type { ImportAnswer } from '../../transport/http/admin/import-routes.ts';
 import { oneTimeSecret } from '../../transport/http/admin/people-routes.ts';
-import { hashed } from '../../transport/pipe/passwords/password-hasher.ts';
+import { hashPassword } from '../../transport/pipe/passwords/password-hasher.ts';
 import type { ClusterOptions } from '../api/query-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
 import { sendAdminRequest } from '../api/admin-request.ts';
@@ -75,7 +75,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   }
 
   /** Finds the cluster's nodes and creates the client. @param from the export, or only its origin, which identifies the source chat. */
-  static async of(
+  static async connect(
     from: Archive | string,
     options: ClusterOptions & { readonly files?: boolean },
   ): Promise<ImportCluster> {
@@ -93,7 +93,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   }
 
   /** Fetches the cluster's limits, accounts and rooms. Caches the page's URL and the size limit for files. */
-  async facts(): Promise<ImportFacts> {
+  async readFacts(): Promise<ImportFacts> {
     const facts = (await this.#request('/import')) as ImportFacts;
     this.#pageUrl = facts.page ?? null;
     this.#maxFileBytes = facts.limits.file;
@@ -109,7 +109,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     from: string,
     onProgress: (people: number) => void,
   ): Promise<void> {
-    const facts = await this.facts();
+    const facts = await this.readFacts();
     const accounts = new Map(facts.people.map(({ name, account }) => [name, account]));
     for (let start = 0; start < people.length; start += BATCH_SIZE) {
       const batch: object[] = [];
@@ -123,7 +123,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
           displayName: displayNameOf(source),
           mail: hasSharedMail === true ? '' : source.mail.slice(0, MAX_EMAIL_LENGTH),
           // Hash one password at a time, because each takes 32 MB.
-          passwordHash: status === 'same' ? '' : await hashed(secret),
+          passwordHash: status === 'same' ? '' : await hashPassword(secret),
           forMs: WELCOME_DAYS * DAY_MS,
         });
         if (status === 'same') continue;
@@ -139,7 +139,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   }
 
   /** Creates an account that can choose its password within an hour. It is not written to `welcome.csv`. */
-  async addTemporary(
+  async addTemporaryAccount(
     name: string,
     origin: string,
   ): Promise<{ readonly account: number; readonly password: string }> {
@@ -150,13 +150,13 @@ export class ImportCluster implements ImportTarget, RightsTarget {
       name,
       displayName: '',
       mail: '',
-      passwordHash: await hashed(password),
+      passwordHash: await hashPassword(password),
     };
     await this.#request('/import/people', {
       from: this.#origin,
       people: [{ ...person, forMs: DAY_MS / 24 }],
     });
-    const { account } = (await this.facts()).people.find((it) => it.origin === origin) ?? {};
+    const { account } = (await this.readFacts()).people.find((it) => it.origin === origin) ?? {};
     if (account === undefined)
       throw new CliError(
         'the cluster has no space for a temporary account. Raise the limit "accounts" with npx --no conclave limits.',

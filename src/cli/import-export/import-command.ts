@@ -12,7 +12,7 @@ import {
   withReusedNames,
   type Gap,
 } from '../../import-export/earlier-import.ts';
-import { FullError, ImportRun, type ImportResult } from '../../import-export/import-run.ts';
+import { HistoryFullError, ImportRun, type ImportResult } from '../../import-export/import-run.ts';
 import {
   NOTHING_LOST,
   afterRevoking,
@@ -22,11 +22,11 @@ import {
 import { findNewMembers } from '../../import-export/new-members.ts';
 import { planFor, type Choices, type Plan } from '../../import-export/plan.ts';
 import {
-  counted,
+  countWithNoun,
   lossSections,
-  reportOn,
-  sameNameQuestion,
-  type Commands,
+  dryRunReport,
+  sameNamePrompt,
+  type CommandFormatter,
 } from '../../import-export/report.ts';
 import { openArchive, survey, type Survey } from '../../import-export/survey.ts';
 import type { ImportFacts } from '../../chat/views/export-views.ts';
@@ -85,12 +85,12 @@ export async function importCommand(file: string, options: ImportOptions): Promi
     const job = { archive, plan, options, commands: followUpCommands(file, options) };
     if (facts === null) {
       await withSurvey(job, async (surveyed) =>
-        printLines(...dryRunReport(job, surveyed, null, null), '', 'This was a dry run.'),
+        printLines(...reportLines(job, surveyed, null, null), '', 'This was a dry run.'),
       );
       printError(`warning: names, limits and access were not compared with a cluster: ${reason}`);
       return EXIT.ok;
     }
-    cluster = await ImportCluster.of(archive, options);
+    cluster = await ImportCluster.connect(archive, options);
     if (options.restrict !== undefined) return await restrict(job, cluster);
     await importOrDryRun(job, cluster, facts);
     return EXIT.ok;
@@ -105,7 +105,7 @@ interface Job {
   readonly archive: Archive;
   readonly plan: Plan;
   readonly options: ImportOptions;
-  readonly commands: Commands;
+  readonly commands: CommandFormatter;
 }
 
 const splitNames = (list: string): readonly string[] =>
@@ -119,14 +119,14 @@ function choicesOf({ people }: Archive, { same, guests = '', takeNames }: Import
   const unknown = splitNames(guests).filter((name) => !known.has(name.toLowerCase()));
   if (unknown.length > 0) throw new CliError(`--guests: the export has nobody called ${unknown.join(', ')}.`);
   return {
-    same: same === undefined ? null : splitNames(same),
+    samePersonNames: same === undefined ? null : splitNames(same),
     guests: splitNames(guests),
     takeNames: takeNames === true,
   };
 }
 
 /** Builds the follow-up commands that reports suggest, with this run's options. */
-function followUpCommands(file: string, options: ImportOptions): Commands {
+function followUpCommands(file: string, options: ImportOptions): CommandFormatter {
   const flagsFor = (...names: readonly ('config' | 'data' | 'ask' | 'same' | 'guests')[]): string =>
     names
       .map((name) => (options[name] === undefined ? '' : ` --${name} ${shellQuote(options[name])}`))
@@ -145,7 +145,7 @@ function followUpCommands(file: string, options: ImportOptions): Commands {
       argument?.startsWith('-') === true
         ? `npx --no conclave ${words}${target} -- ${argument}`
         : `npx --no conclave ${words}${argument === undefined ? '' : ` ${argument}`}${target}`,
-    again: (more) => `npx --no conclave import ${path}${target}${choices} ${more}`,
+    importAgain: (more) => `npx --no conclave import ${path}${target}${choices} ${more}`,
   };
 }
 
@@ -153,7 +153,7 @@ function followUpCommands(file: string, options: ImportOptions): Commands {
 async function withSurvey({ archive, plan }: Job, use: (surveyed: Survey) => Promise<void>): Promise<void> {
   const progress = new Progress();
   const surveyed = await survey(archive, plan, (lines) =>
-    progress.show(`${counted(lines, 'message')} read`),
+    progress.show(`${countWithNoun(lines, 'message')} read`),
   ).finally(() => progress.end());
   try {
     await use(surveyed);
@@ -162,13 +162,13 @@ async function withSurvey({ archive, plan }: Job, use: (surveyed: Survey) => Pro
   }
 }
 
-const dryRunReport = (
+const reportLines = (
   { archive, plan, commands }: Job,
   surveyed: Survey,
   facts: ImportFacts | null,
   differences: Differences | null,
 ): readonly string[] => [
-  ...reportOn(archive, surveyed, plan, facts, Date.now(), commands),
+  ...dryRunReport(archive, surveyed, plan, facts, Date.now(), commands),
   ...accessReport(archive, plan, differences, commands),
 ];
 
@@ -176,7 +176,7 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
   const { archive, plan, options, commands } = job;
   const isUndecided = plan.ambiguousNames.length > 0 && options.same === undefined;
   if (options.yes === true && isUndecided)
-    throw new CliError(`nothing was imported. ${sameNameQuestion(plan)}`);
+    throw new CliError(`nothing was imported. ${sameNamePrompt(plan)}`);
   await withSurvey(job, async (surveyed) => {
     const lostRights =
       options.keepAccess === true
@@ -185,7 +185,7 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
     // Revoke first, so that users who lose access cannot read the new messages.
     const mustRevoke = options.yes === true && lostRights.rooms.length + lostRights.banned.length > 0;
     if (mustRevoke) await revokeLostRights(lostRights, archive.format, cluster);
-    const currentFacts = mustRevoke ? await cluster.facts() : afterRevoking(facts, lostRights);
+    const currentFacts = mustRevoke ? await cluster.readFacts() : afterRevoking(facts, lostRights);
     const review = reviewAccess(archive, plan, currentFacts);
     const gaps = await findGaps(archive, surveyed, currentFacts, review, async (origin) =>
       review.isIncomplete ? null : cluster.linesOf(origin),
@@ -200,10 +200,10 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
     };
     if (options.yes !== true) {
       const howToImport = isUndecided
-        ? `To import them as different people: ${commands.again('--same nobody --yes')}`
-        : `To import: ${commands.again('--yes')}`;
+        ? `To import them as different people: ${commands.importAgain('--same nobody --yes')}`
+        : `To import: ${commands.importAgain('--yes')}`;
       const next = facts.takes ? howToImport : `Note that ${IMPORTS_UNSUPPORTED}`;
-      printLines(...dryRunReport(job, surveyed, facts, differences), '', `Nothing was changed. ${next}`);
+      printLines(...reportLines(job, surveyed, facts, differences), '', `Nothing was changed. ${next}`);
       return;
     }
     printLines(...summaryLines(await runImport(job, surveyed, cluster), gaps, cluster));
@@ -236,14 +236,14 @@ async function runImport(
   const run = new ImportRun(archive, surveyed, plan, cluster, (step) =>
     progress.show(
       'people' in step
-        ? counted(step.people, 'account')
-        : `${step.lines.toLocaleString('en')} of ${counted(surveyed.lines.size, 'message')}`,
+        ? countWithNoun(step.people, 'account')
+        : `${step.lines.toLocaleString('en')} of ${countWithNoun(surveyed.lines.size, 'message')}`,
     ),
   );
   try {
     return await run.run();
   } catch (error) {
-    if (!(error instanceof FullError)) throw error;
+    if (!(error instanceof HistoryFullError)) throw error;
     throw new CliError(
       `the cluster has no space for more history. Nothing imported so far is lost. Raise the limits that "${commands.cluster('limits')}" shows, then run the same command to resume.`,
       { cause: error },
@@ -266,24 +266,24 @@ function summaryLines(
   const present = result.alreadyImported - sum(gaps.filter(({ reason }) => reason === 'older'));
   const reported = new Set(gaps.map(({ room }) => (/^#[^~]+$/.test(room) ? room : 'a private conversation')));
   const lines: readonly (readonly [count: number, text: string])[] = [
-    [1, `Imported ${counted(result.lines, 'message')}.`],
-    [present, `${counted(present, 'message was', 'messages were')} already here.`],
-    [sum(gaps), `${counted(sum(gaps), 'message')} could not be added.`],
+    [1, `Imported ${countWithNoun(result.lines, 'message')}.`],
+    [present, `${countWithNoun(present, 'message was', 'messages were')} already here.`],
+    [sum(gaps), `${countWithNoun(sum(gaps), 'message')} could not be added.`],
     [
       result.skippedForSpace,
-      `Skipped the oldest ${counted(result.skippedForSpace, 'message')}, because of the cluster's limits.`,
+      `Skipped the oldest ${countWithNoun(result.skippedForSpace, 'message')}, because of the cluster's limits.`,
     ],
     [
       result.missingFiles,
-      `${counted(result.missingFiles, 'file was', 'files were')} not imported. Messages show their names instead.`,
+      `${countWithNoun(result.missingFiles, 'file was', 'files were')} not imported. Messages show their names instead.`,
     ],
     [
       result.desertedRooms,
-      `Skipped ${counted(result.desertedRooms, 'private conversation')} in which nobody has an account.`,
+      `Skipped ${countWithNoun(result.desertedRooms, 'private conversation')} in which nobody has an account.`,
     ],
     [
       accounts,
-      `Created ${counted(accounts, 'account')}. ${welcomeFile} has their one-time passwords, valid for ${WELCOME_DAYS} days. Send them out, then delete the file.`,
+      `Created ${countWithNoun(accounts, 'account')}. ${welcomeFile} has their one-time passwords, valid for ${WELCOME_DAYS} days. Send them out, then delete the file.`,
     ],
   ];
   return [
@@ -304,10 +304,10 @@ function summaryLines(
 /** `conclave import FILE --restrict ROOMS`: takes away the access that the export does not grant. */
 async function restrict({ archive, plan, options, commands }: Job, cluster: ImportCluster): Promise<number> {
   if (plan.mailChanges.length > 0 && options.same === undefined)
-    throw new CliError(`nothing was changed. ${sameNameQuestion(plan)}`);
+    throw new CliError(`nothing was changed. ${sameNamePrompt(plan)}`);
   // A killed run may have left its temporary account in a room.
   await deleteTemporaryAccounts(cluster);
-  const facts = await cluster.facts();
+  const facts = await cluster.readFacts();
   const names = splitNames(options.restrict ?? '').map((name) => `#${name.replace(/^#/, '')}`.toLowerCase());
   const imported = facts.rooms.filter(({ origin }) => origin.startsWith(`${archive.origin} `));
   const unknown = names.filter((name) => !imported.some((room) => room.name.toLowerCase() === name));
@@ -323,7 +323,7 @@ async function restrict({ archive, plan, options, commands }: Job, cluster: Impo
   const before = roomsWithExcessAccess(facts);
   if (before.length === 0) printLines('These rooms already allow no more than the export does.');
   else await restrictRooms(cluster, before, options);
-  const after = new Map(roomsWithExcessAccess(await cluster.facts()).map((it) => [it.room.origin, it]));
+  const after = new Map(roomsWithExcessAccess(await cluster.readFacts()).map((it) => [it.room.origin, it]));
   for (const { room, isOpen, isWritable, outsiders } of before) {
     const remaining = after.get(room.origin);
     const removed = outsiders.filter(

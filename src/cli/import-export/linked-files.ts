@@ -5,7 +5,7 @@ import { CliError } from '../output.ts';
 /** The hosts that serve Slack's files. Links to any other host are not followed. */
 const SLACK_HOSTS = /^(?:[\w-]+\.)*slack(?:-edge|-files)?\.com$/;
 
-export function isAtSlack({ protocol, hostname, port }: URL): boolean {
+export function isSlackUrl({ protocol, hostname, port }: URL): boolean {
   return protocol === 'https:' && port === '' && SLACK_HOSTS.test(hostname);
 }
 
@@ -23,7 +23,7 @@ export interface LinkedFilesOptions {
 }
 
 const SLACK_OPTIONS: LinkedFilesOptions = {
-  isTrusted: isAtSlack,
+  isTrusted: isSlackUrl,
   retryDelayMs: 1_000,
   idleTimeoutMs: 60_000,
 };

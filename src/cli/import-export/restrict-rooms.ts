@@ -36,7 +36,7 @@ export async function restrictRooms(
     stopNow: () => process.exit(EXIT.unusable),
   });
   try {
-    const { account, password } = await cluster.addTemporary(name, `${TEMPORARY_ORIGIN} ${name}`);
+    const { account, password } = await cluster.addTemporaryAccount(name, `${TEMPORARY_ORIGIN} ${name}`);
     // Log in (command `0`) with the one-time password, and replace it with a random one. An account's ID is
     // its name followed by `123`.
     await client.command(`0|${name}123|${password}|${randomBytes(18).toString('hex')}`);
@@ -66,6 +66,6 @@ export async function restrictRooms(
 }
 
 export async function deleteTemporaryAccounts(cluster: ImportCluster): Promise<void> {
-  for (const person of (await cluster.facts()).people)
+  for (const person of (await cluster.readFacts()).people)
     if (person.origin.startsWith(`${TEMPORARY_ORIGIN} `)) await cluster.deleteAccount(person.name);
 }

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { withEarlierOrigin, workspaceOf } from '../../import-export/earlier-import.ts';
-import { counted, section, truncatedList, type Commands } from '../../import-export/report.ts';
+import { countWithNoun, section, truncatedList, type CommandFormatter } from '../../import-export/report.ts';
 import { openArchive } from '../../import-export/survey.ts';
 import type { ImportFacts, KnownRoom } from '../../chat/views/export-views.ts';
 import type { ClusterOptions } from '../api/query-cluster.ts';
@@ -20,13 +20,13 @@ export async function undoImport(
   file: string,
   options: ClusterOptions & { readonly yes?: boolean },
   readBytes: number,
-  commands: Commands,
+  commands: CommandFormatter,
 ): Promise<number> {
   const archive = existsSync(file) ? await openArchive(file, readBytes) : null;
   await archive?.close();
-  const cluster = await ImportCluster.of(archive?.origin ?? file, options);
+  const cluster = await ImportCluster.connect(archive?.origin ?? file, options);
   try {
-    const facts = await cluster.facts();
+    const facts = await cluster.readFacts();
     const from = archive === null ? file : withEarlierOrigin(archive, facts).origin;
     const { toRemove, toKeep } = importedRooms(from, facts);
     if (toRemove.length + toKeep.length === 0) throw notImportedError(file, facts);
@@ -37,21 +37,26 @@ export async function undoImport(
         : [`${describeRooms(toKeep)}, because somebody has posted there since the import.`];
     if (options.yes === true) {
       const count = await removeAll(cluster, from, toRemove);
-      printLines(`Removed ${counted(count, 'imported conversation')}.`, ...kept.map((it) => `Kept ${it}`));
+      printLines(
+        `Removed ${countWithNoun(count, 'imported conversation')}.`,
+        ...kept.map((it) => `Kept ${it}`),
+      );
       return EXIT.ok;
     }
     printLines(
       `${from} was imported here.`,
       '',
       ...section('removes', [
-        toRemove.length === 0 ? 'nothing' : `${describeRooms(toRemove)}, with ${counted(lines, 'message')}`,
+        toRemove.length === 0
+          ? 'nothing'
+          : `${describeRooms(toRemove)}, with ${countWithNoun(lines, 'message')}`,
       ]),
       ...section('keeps', [
         ...kept,
         `All accounts. To delete one: ${commands.cluster('people delete NAME')}`,
       ]),
       '',
-      `Nothing was changed.${toRemove.length === 0 ? '' : ` To remove them: ${commands.again('--undo --yes')}`}`,
+      `Nothing was changed.${toRemove.length === 0 ? '' : ` To remove them: ${commands.importAgain('--undo --yes')}`}`,
     );
     return EXIT.ok;
   } finally {
@@ -74,7 +79,7 @@ async function removeAll(
         from,
         remaining.slice(start, start + BATCH_SIZE).map(({ origin }) => origin),
       );
-    remaining = importedRooms(from, await cluster.facts()).toRemove;
+    remaining = importedRooms(from, await cluster.readFacts()).toRemove;
     const remainingLines = remaining.reduce((sum, room) => sum + room.lines, 0);
     // Stop if a round removed nothing.
     if (remainingLines >= previousLines) break;
@@ -109,6 +114,6 @@ function describeRooms(rooms: readonly KnownRoom[]): string {
   const others = rooms.length - named.length;
   return [
     ...(named.length > 0 ? [truncatedList(named)] : []),
-    ...(others > 0 ? [counted(others, 'private conversation')] : []),
+    ...(others > 0 ? [countWithNoun(others, 'private conversation')] : []),
   ].join(', and ');
 }

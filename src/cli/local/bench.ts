@@ -148,7 +148,7 @@ export async function runClosedLoop(plan: LoadPlan): Promise<LoadResult> {
     const seconds = statistics.end();
     for (const sender of senders) sender.stop();
     await waitForReplies(senders, plan.settleMs ?? SETTLE_MS);
-    const unanswered = senders.reduce((sum, sender) => sum + sender.open, 0);
+    const unanswered = senders.reduce((sum, sender) => sum + sender.outstanding, 0);
     const hasOnlineRecipients = statistics.pushed.count > 0;
     return {
       inFlight: plan.inFlight,
@@ -200,7 +200,7 @@ class RunStatistics {
 
 async function waitForReplies(senders: readonly LoadSender[], withinMs: number): Promise<void> {
   const untilMs = performance.now() + withinMs;
-  const isOpen = (sender: LoadSender): boolean => !sender.isClosed && sender.open > 0;
+  const isOpen = (sender: LoadSender): boolean => !sender.isClosed && sender.outstanding > 0;
   while (senders.some(isOpen) && performance.now() < untilMs) await sleep(POLL_EVERY_MS);
 }
 

@@ -57,7 +57,7 @@ export class ChatLoad {
   async prepare(onPasswords?: () => void): Promise<void> {
     if (this.#options.mailboxes === 0) return;
     const connection = await LineConnection.open(this.#nodeAddress(0));
-    const hasPassword = (await connection.create(this.#offlineRecipientName(0))) === 'with-password';
+    const hasPassword = (await connection.createAccount(this.#offlineRecipientName(0))) === 'with-password';
     connection.close();
     if (hasPassword) onPasswords?.();
     const workers = hasPassword ? HASHING_WORKERS : SETUP_WORKERS;
@@ -72,7 +72,7 @@ export class ChatLoad {
     if (first >= mailboxes) return;
     const connection = await LineConnection.open(this.#nodeAddress(0));
     for (let index = first; index < mailboxes; index += step)
-      await connection.create(this.#offlineRecipientName(index));
+      await connection.createAccount(this.#offlineRecipientName(index));
     connection.close();
   }
 
@@ -83,7 +83,7 @@ export class ChatLoad {
     const name = this.#accountName(sender, 't');
     const listener = this.#options.recipients === 'online' ? await this.#openOnlineRecipient(sender) : null;
     const connection = await LineConnection.open(this.#nodeAddress(sender - 1));
-    await connection.create(name);
+    await connection.createAccount(name);
     const { mailboxes, textLength } = this.#options;
     let serial = 0;
     const nextLine = (): string => {
@@ -99,7 +99,7 @@ export class ChatLoad {
   async #openOnlineRecipient(sender: number) {
     const name = this.#accountName(sender, 'l');
     const connection = await LineConnection.open(this.#nodeAddress(sender));
-    await connection.create(name);
+    await connection.createAccount(name);
     return { name, socket: connection.release(), classify: this.#classifyPush };
   }
 
@@ -186,7 +186,7 @@ export class LoadSender {
   }
 
   /** The number of messages that still await a reply, or delivery to an online recipient. */
-  get open(): number {
+  get outstanding(): number {
     const hasOnlineRecipient = this.#connection.listener !== null;
     return this.#sent - (hasOnlineRecipient ? Math.min(this.#answered, this.#delivered) : this.#answered);
   }
@@ -327,7 +327,7 @@ export class LineConnection {
    * Creates an account and logs in to it. It sets a password only if the cluster requires one, because
    * hashing is slow.
    */
-  async create(name: string): Promise<'open' | 'with-password'> {
+  async createAccount(name: string): Promise<'open' | 'with-password'> {
     let answer = await this.request(`1|${name}`);
     const needsPassword = answer.includes('no accounts without a password');
     for (let attemptsLeft = needsPassword ? PASSWORD_ATTEMPTS : 0; attemptsLeft > 0; attemptsLeft -= 1) {

@@ -52,7 +52,7 @@ export class LocalCluster {
     const process = new NodeProcess({
       node: id,
       configFile: config.file,
-      ...(config.dataDirBy === 'file' ? {} : { dataDir: config.dataDir }),
+      ...(config.dataDirSource === 'file' ? {} : { dataDir: config.dataDir }),
       onLine: (line) => onLine(id, line),
       ...(program === undefined ? {} : { program }),
       flags,

@@ -43,7 +43,7 @@ export async function upCommand(options: StartOptions): Promise<number> {
   const startupLog = process.stdout.isTTY && config.log.level === 'info' ? 'warnings' : 'all';
   // Nodes log the notices about a configured data folder themselves. Print them here if the folder was set otherwise, or if those log lines are
   // hidden.
-  if (config.dataDirBy !== 'file' || startupLog === 'warnings')
+  if (config.dataDirSource !== 'file' || startupLog === 'warnings')
     for (const notice of config.notices ?? []) process.stdout.write(`${notice}\n`);
   const launched = launchCluster({
     config,
@@ -154,7 +154,7 @@ class TerminalCluster implements LaunchedCluster {
   #end(ending: Outcome): void {
     if (this.#finalOutcome !== null) return;
     this.#finalOutcome = ending;
-    this.#output.release();
+    this.#output.flush();
     this.#abortWait.abort();
     void this.#stopAll(ending).then(() => this.#resolve(ending));
   }
@@ -180,7 +180,7 @@ class TerminalCluster implements LaunchedCluster {
       const verdict = await this.#cluster.untilReady(this.#abortWait.signal);
       const [nonMembers, page] = await Promise.all([this.#cluster.unlistedNodes(), this.#clusterPage.open()]);
       this.#output.printBlock(this.#banner(verdict.line, nonMembers, page));
-      this.#output.release(this.#options.startupLog);
+      this.#output.flush(this.#options.startupLog);
     } catch {
       // The cluster stopped before it was ready, which has already been reported.
     } finally {
@@ -189,7 +189,7 @@ class TerminalCluster implements LaunchedCluster {
   }
 
   async #printNotReady(): Promise<void> {
-    this.#output.passWarnings();
+    this.#output.stopBufferingWarnings();
     const verdict = await this.#cluster.verdict();
     this.#output.printBlock(this.#options.paint('yellow', `Not ready yet: ${verdict.line}.`));
   }
@@ -202,7 +202,7 @@ class TerminalCluster implements LaunchedCluster {
         ? []
         : [{ id: process.node, pid: process.pid, addresses }];
     });
-    return renderBanner({ config, nodes, outsiders: nonMembers, verdict, folder, clusterPage }, paint);
+    return renderBanner({ config, nodes, nonMembers, verdict, folder, clusterPage }, paint);
   }
 
   #onExit(ended: NodeProcess, { code, signal }: NodeExit): void {
@@ -252,7 +252,7 @@ interface BannerInput {
   /** In the order of the configuration. */
   readonly nodes: readonly BannerNode[];
   /** The nodes that were started, but are not members. */
-  readonly outsiders: readonly UnlistedNode[];
+  readonly nonMembers: readonly UnlistedNode[];
   /** The summary of the cluster's health, such as `leader n2, term 7, can lose 1 more node`. */
   readonly verdict: string;
   /** The one-time link to the cluster page. */
@@ -265,7 +265,7 @@ interface BannerInput {
 export function renderBanner(input: BannerInput, paint: Colours): string {
   const config = configArgument(input.config, input.folder);
   const data = shellPath(input.config.dataDir, input.folder);
-  const idWidth = Math.max(...[...input.nodes, ...input.outsiders].map((node) => node.id.length));
+  const idWidth = Math.max(...[...input.nodes, ...input.nonMembers].map((node) => node.id.length));
   const clients = input.nodes.map((node) => formatAddress(node.addresses.client));
   const clientWidth = Math.max(...clients.map((client) => client.length));
   const first = input.nodes[0]?.addresses;
@@ -286,7 +286,7 @@ export function renderBanner(input: BannerInput, paint: Colours): string {
       (node, index) =>
         `  ${node.id.padEnd(idWidth)}  clients ${(clients[index] ?? '').padEnd(clientWidth)}  http ${formatAddress(node.addresses.http)}  kill it: ${paint('cyan', `kill -9 ${node.pid}`)}`,
     ),
-    ...input.outsiders.map(
+    ...input.nonMembers.map(
       (nonMember) =>
         `  ${nonMember.id.padEnd(idWidth)}  ${unlistedAdvice(nonMember, input.config, input.folder)}`,
     ),
@@ -298,7 +298,7 @@ export function renderBanner(input: BannerInput, paint: Colours): string {
 
 /** Returns the command that restarts a dead node in another terminal. */
 export function restartCommandLine(config: ClusterConfig, node: string, folder: string): string {
-  const data = config.dataDirBy === 'option' ? ` --data ${shellPath(config.dataDir, folder)}` : '';
+  const data = config.dataDirSource === 'option' ? ` --data ${shellPath(config.dataDir, folder)}` : '';
   return inFolder(folder, `npx --no conclave node ${node}${configArgument(config, folder)}${data}`);
 }
 
@@ -345,17 +345,17 @@ class NodeOutput {
   nodeLine(node: NodeId, line: string): void {
     if (this.#buffered === null || (this.#passesWarnings && !isRoutine(line)))
       this.#write(`${this.#prefix(node)} ${formatLogLine(line, this.#paint)}\n`);
-    else if (this.#buffered.push([node, line]) >= MAX_BUFFERED_LINES) this.release();
+    else if (this.#buffered.push([node, line]) >= MAX_BUFFERED_LINES) this.flush();
   }
 
   /** Prints the buffered warnings, and from now on buffers only routine lines. Called when startup is slow. */
-  passWarnings(): void {
+  stopBufferingWarnings(): void {
     this.#passesWarnings = true;
     for (const [node, line] of this.#buffered?.splice(0) ?? []) this.nodeLine(node, line);
   }
 
   /** Prints the buffered lines, and stops buffering. */
-  release(which: LaunchOptions['startupLog'] = 'all'): void {
+  flush(which: LaunchOptions['startupLog'] = 'all'): void {
     const held = this.#buffered ?? [];
     this.#buffered = null;
     for (const [node, line] of held) if (which === 'all' || !isRoutine(line)) this.nodeLine(node, line);
@@ -363,7 +363,7 @@ class NodeOutput {
 
   /** Prints a message from `up` about a node. */
   printNotice(node: NodeId, sentence: string): void {
-    this.release();
+    this.flush();
     this.#write(`${this.#prefix(node)} ${this.#paint('bold', sentence)}\n`);
   }
 

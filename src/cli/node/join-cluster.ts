@@ -11,7 +11,7 @@ import { formatRange } from '../../raft/driver/versions.ts';
 import type { MemberStatus, NodeStatus } from '../../status/node-status.ts';
 import { CliError, NotYetError } from '../output.ts';
 import { sendAdminRequest } from '../api/admin-request.ts';
-import { queryAddress, requestHttp, reasonOf } from '../api/query-node.ts';
+import { queryAddress, requestHttp, failureReason } from '../api/query-node.ts';
 import { isLoopback } from '../../transport/http/admin/admin-guard.ts';
 import { findFreePorts } from './preflight.ts';
 
@@ -164,7 +164,7 @@ async function fetchSettings(
     const why =
       error instanceof Error && error.name === 'ZodError'
         ? 'has settings that this version does not understand'
-        : reasonOf(error);
+        : failureReason(error);
     throw new CliError(`--join ${where}: ${why}.`, { cause: error });
   }
 }

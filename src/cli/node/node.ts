@@ -13,7 +13,7 @@ import { movedKeyFileError } from '../../node/settings/start-check.ts';
 import { loadJoined } from '../../config/load-config.ts';
 import { nodeId, type NodeId } from '../../base/ordered-log.ts';
 import { CliError, EXIT, NotYetError, printError, explainError } from '../output.ts';
-import { STOP_WITHIN_MS, onStopSignals, stopInTime, makeTerminalNonBlocking } from '../process-end.ts';
+import { STOP_TIMEOUT_MS, onStopSignals, stopInTime, makeTerminalNonBlocking } from '../process-end.ts';
 import { operatorCredentials } from '../api/credentials.ts';
 import { joinCluster, type AddressOptions } from './join-cluster.ts';
 import { checkedNodeId, configToRun, configToStart, preflight, withConfigKey } from './preflight.ts';
@@ -24,7 +24,7 @@ import { untilStarted } from './until-started.ts';
 import { DiskError } from '../../disk/disk.ts';
 import { ListenError } from '../../transport/listen-error.ts';
 import type { Address } from '../../config/address.ts';
-import { SECURED } from '../../secrets/cluster-keys.ts';
+import { SECURED_SOCKET_CHANNEL } from '../../secrets/cluster-keys.ts';
 
 export interface NodeOptions extends AddressOptions {
   readonly config?: string;
@@ -68,7 +68,7 @@ export async function nodeCommand(
  * without the old one's bans and sign-up rules. The old folder is not used automatically, because it may be an outdated copy.
  */
 function refuseMisspelledDataDir(config: ClusterConfig, node: NodeId): void {
-  const abandoned = config.dataDirBy === 'file' ? abandonedFolder(config, node) : null;
+  const abandoned = config.dataDirSource === 'file' ? abandonedFolder(config, node) : null;
   if (abandoned === null) return;
   throw new CliError(
     `${nodeDataDir(config, node)} does not exist, and ${node} has data in ${abandoned}. Correct dataDir in ${config.file}, or move the data. To start without that data, create the new folder first.`,
@@ -89,7 +89,7 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
     options.join === undefined
       ? configToRun(options, process.cwd(), id)
       : configToStart(options, process.cwd(), [id]);
-  const { dataDirBy, notices = [] } = config;
+  const { dataDirSource, notices = [] } = config;
   const configured = findNode(config, id);
   if (options.join !== undefined) {
     const joining = { ...options, join: options.join };
@@ -108,12 +108,12 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
       checkCanStart,
     };
     const joined = await joinCluster(nodeId(checkedNodeId(id)), joining, local);
-    return setupFrom({ ...joined.config, dataDirBy }, id, [...notices, ...joined.sentences]);
+    return setupFrom({ ...joined.config, dataDirSource }, id, [...notices, ...joined.sentences]);
   }
   if (configured !== undefined && config.origin === 'file')
     return setupFrom(withUsableKeyFiles(config, id), id, notices);
   const saved = NODE_ID_PATTERN.test(id) ? savedSettings(config, nodeId(id)) : null;
-  return setupFrom(saved === null ? config : { ...saved, dataDirBy }, id, notices);
+  return setupFrom(saved === null ? config : { ...saved, dataDirSource }, id, notices);
 }
 
 /** Falls back to the last valid settings if the file has changed the path of the secret or the certificate to an unusable one. */
@@ -122,7 +122,7 @@ function withUsableKeyFiles(config: ClusterConfig, node: string): ClusterConfig 
   const fault = saved?.origin === 'file' ? movedKeyFileError(saved, config) : null;
   return saved === null || fault === null
     ? config
-    : { ...saved, dataDirBy: config.dataDirBy, fault: fault.message };
+    : { ...saved, dataDirSource: config.dataDirSource, fault: fault.message };
 }
 
 /** Returns the saved settings of a node that the file does not list, because it joined later or its id is misspelled there. */
@@ -170,7 +170,7 @@ async function runNode(context: RunContext, parent: ParentChannel | null): Promi
       logger.info('stopped');
       return EXIT.ok;
     }
-    logger.error(`the shutdown did not finish within ${STOP_WITHIN_MS / 1_000} s; exiting anyway`);
+    logger.error(`the shutdown did not finish within ${STOP_TIMEOUT_MS / 1_000} s; exiting anyway`);
     return EXIT.failed;
   };
   // Only a parent process can request a simulated network outage.
@@ -325,7 +325,8 @@ class NetworkCable {
   /** Create it before the first connection, because earlier sockets are not tracked. */
   constructor() {
     const track = (message: unknown): void => this.#track((message as { readonly socket: Socket }).socket);
-    for (const channel of ['net.server.socket', 'net.client.socket', SECURED]) subscribe(channel, track);
+    for (const channel of ['net.server.socket', 'net.client.socket', SECURED_SOCKET_CHANNEL])
+      subscribe(channel, track);
   }
 
   /** @param exemptPort the local port on which HTTP keeps working. */

@@ -72,12 +72,12 @@ export function configToRun(options: StartOptions, folder: string, node?: string
 function resolveDataOption(
   written: string,
   folder: string,
-): Pick<ClusterConfig, 'dataDir' | 'dataDirBy' | 'notices'> {
+): Pick<ClusterConfig, 'dataDir' | 'dataDirSource' | 'notices'> {
   const found = findDataFolder(written, folder);
   if (found.kind === 'unclear') throw new CliError(`--data ${written}: ${found.why}.`);
   return {
     dataDir: found.path,
-    dataDirBy: 'option',
+    dataDirSource: 'option',
     notices: found.notice === null ? [] : [found.notice],
   };
 }
@@ -94,7 +94,7 @@ function withLegacyDataFolder(
 ): ClusterConfig {
   const legacyFolder = config.dataDir;
   const hasNodeData = (dataDir: string): boolean => nodes.some((node) => existsSync(join(dataDir, node)));
-  const moved: ClusterConfig = { ...config, dataDir: localFolder, dataDirBy: 'folder' };
+  const moved: ClusterConfig = { ...config, dataDir: localFolder, dataDirSource: 'folder' };
   if (!hasNodeData(legacyFolder)) return moved;
   if (!isBelowNodeModules(legacyFolder)) return hasNodeData(localFolder) ? moved : config;
   const warning = `An earlier release stored messages in ${legacyFolder}, where the next install will delete them.`;
@@ -178,10 +178,12 @@ export async function nodeOfThisMachine(nodes: readonly NodeConfig[]): Promise<N
 function checkDataFolder(config: ClusterConfig, folder: string): void {
   const existing = nearestExisting(folder);
   const refuse = (what: string, cause?: unknown): never => {
-    if (config.dataDirBy === 'file')
+    if (config.dataDirSource === 'file')
       throw new ConfigError({ file: config.file, key: 'dataDir', what }, { cause });
     throw new CliError(
-      config.dataDirBy === 'option' ? `--data: ${what}` : `${what} To choose a folder, pass --data FOLDER.`,
+      config.dataDirSource === 'option'
+        ? `--data: ${what}`
+        : `${what} To choose a folder, pass --data FOLDER.`,
       {
         cause,
       },

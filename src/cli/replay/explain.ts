@@ -10,7 +10,7 @@ import type { Step } from './run-again.ts';
 export type Phase = 'silence' | 'pre-vote' | 'vote' | 'leading' | 'last-steps';
 
 /** The explanation of a step, for readers who do not know the Raft paper. */
-export interface Explained {
+export interface StepExplanation {
   readonly phase: Phase;
   /** The heading, which states what happened. */
   readonly what: string;
@@ -24,7 +24,7 @@ type MessageOfKind<Kind extends Message['kind']> = Extract<Message, { kind: Kind
 type RoleChange = Extract<Effect, { kind: 'role-changed' }>;
 
 /** Returns the node ID within a server ID, or `nobody` for null. */
-export const nameOf = (server: NodeId | null): string => (server === null ? 'nobody' : nodeOf(server));
+export const nodeLabel = (server: NodeId | null): string => (server === null ? 'nobody' : nodeOf(server));
 
 export const roleChangeOf = ({ effects }: Step): RoleChange | undefined =>
   effects.findLast((effect) => effect.kind === 'role-changed');
@@ -38,7 +38,7 @@ const sentMessage = <Kind extends Message['kind']>(
     effect.kind === 'send' && effect.message.kind === kind ? [effect.message as MessageOfKind<Kind>] : [],
   )[0];
 
-const explanation = (phase: Phase, section: string, what: string, why: string): Explained => ({
+const explanation = (phase: Phase, section: string, what: string, why: string): StepExplanation => ({
   phase,
   section,
   what,
@@ -46,13 +46,13 @@ const explanation = (phase: Phase, section: string, what: string, why: string): 
 });
 
 /** Explains a step of an election; null for any other step. `noopIndex` is the index of the new leader's first entry. */
-export function explain(step: Step, noopIndex: number): Explained | null {
+export function explain(step: Step, noopIndex: number): StepExplanation | null {
   const { input, before, after } = step;
   const change = roleChangeOf(step);
   const explained =
     (change === undefined ? null : explainRoleChange(step, change)) ??
     (input.kind === 'persisted' ? explainPersist(step, noopIndex) : null) ??
-    (input.kind === 'receive' ? explainReceive(step, nameOf(input.from), input.message) : null);
+    (input.kind === 'receive' ? explainReceive(step, nodeLabel(input.from), input.message) : null);
   return (
     explained ??
     (before.commit < noopIndex && after.commit >= noopIndex ? explainCommit(step, noopIndex) : null)
@@ -62,9 +62,9 @@ export function explain(step: Step, noopIndex: number): Explained | null {
 function explainRoleChange(
   { node, input, before, after }: Step,
   { role, reason }: RoleChange,
-): Explained | null {
+): StepExplanation | null {
   const votes = `${Math.floor(after.voters.length / 2) + 1} of ${after.voters.length}`;
-  const oldLeader = nameOf(before.leader);
+  const oldLeader = nodeLabel(before.leader);
   if (role === 'leader')
     return explanation(
       'leading',
@@ -112,7 +112,7 @@ const STEP_DOWN_REASONS: Partial<Record<RoleChange['reason'], readonly [section:
   removed: ['D §4.2.2', 'Its removal from the cluster is committed.'],
 };
 
-function explainPersist(step: Step, noopIndex: number): Explained | null {
+function explainPersist(step: Step, noopIndex: number): StepExplanation | null {
   const { node, before, after } = step;
   if (sentMessage(step, 'request-vote') !== undefined)
     return explanation(
@@ -125,7 +125,7 @@ function explainPersist(step: Step, noopIndex: number): Explained | null {
     return explanation(
       'vote',
       '§5.2',
-      `${node} sends its vote to ${nameOf(after.vote)}`,
+      `${node} sends its vote to ${nodeLabel(after.vote)}`,
       'The vote is on disk now.',
     );
   if (
@@ -141,7 +141,7 @@ function explainPersist(step: Step, noopIndex: number): Explained | null {
   );
 }
 
-function explainCommit({ node, before, after }: Step, noopIndex: number): Explained {
+function explainCommit({ node, before, after }: Step, noopIndex: number): StepExplanation {
   if (after.role !== 'leader')
     return explanation(
       'leading',
@@ -160,7 +160,7 @@ function explainCommit({ node, before, after }: Step, noopIndex: number): Explai
   );
 }
 
-function explainReceive(step: Step, from: string, message: Message): Explained | null {
+function explainReceive(step: Step, from: string, message: Message): StepExplanation | null {
   const { node, before, after } = step;
   const upToDate = `the log of ${from} is at least as up-to-date as its own`;
   const outdated = `Its own log is more up-to-date than that of ${from}.`;
@@ -184,11 +184,11 @@ function explainReceive(step: Step, from: string, message: Message): Explained |
       'pre-vote',
       'D §4.2.3',
       `${refusal} yet`,
-      `It heard ${nameOf(before.leader)} recently, or has the more up-to-date log.`,
+      `It heard ${nodeLabel(before.leader)} recently, or has the more up-to-date log.`,
     );
   }
   if (message.kind === 'request-vote') {
-    const isGranted = nameOf(after.vote) === from && after.term === message.term;
+    const isGranted = nodeLabel(after.vote) === from && after.term === message.term;
     if (isGranted && before.vote === after.vote && before.term === after.term) return null;
     if (isGranted)
       return explanation(
@@ -197,13 +197,13 @@ function explainReceive(step: Step, from: string, message: Message): Explained |
         `${node} votes for ${from}`,
         `It has not voted in term ${after.term}, and ${upToDate}. The vote goes to disk first.`,
       );
-    const refuse = (why: string): Explained =>
+    const refuse = (why: string): StepExplanation =>
       explanation('vote', '§5.2', `${node} does not vote for ${from}`, why);
     if (after.term > message.term) return refuse(`It is already in term ${after.term}.`);
     if (after.leader !== null)
-      return refuse(`As far as it knows, ${nameOf(after.leader)} leads term ${after.term}.`);
+      return refuse(`As far as it knows, ${nodeLabel(after.leader)} leads term ${after.term}.`);
     if (after.vote === null) return refuse(outdated);
-    return refuse(`It has voted for ${nameOf(after.vote)} in term ${after.term}.`);
+    return refuse(`It has voted for ${nodeLabel(after.vote)} in term ${after.term}.`);
   }
   if (after.leader === null || roleChangeOf(step)?.reason !== 'leader-found') return null;
   const what =
@@ -217,7 +217,7 @@ function explainReceive(step: Step, from: string, message: Message): Explained |
 }
 
 /** Describes any step by its raw input and effects. */
-export function describe(node: string, input: Input, effects: readonly Effect[]): Explained {
+export function describeStep(node: string, input: Input, effects: readonly Effect[]): StepExplanation {
   const fields = (value: object): string =>
     Object.entries(value)
       .filter(([name]) => name !== 'kind')
@@ -227,11 +227,11 @@ export function describe(node: string, input: Input, effects: readonly Effect[])
       )
       .join(', ');
   const effectTexts = effects.map((effect) =>
-    effect.kind === 'send' ? `send ${effect.message.kind} to ${nameOf(effect.to)}` : effect.kind,
+    effect.kind === 'send' ? `send ${effect.message.kind} to ${nodeLabel(effect.to)}` : effect.kind,
   );
   const [what, details] =
     input.kind === 'receive'
-      ? [`${node} receives ${input.message.kind} from ${nameOf(input.from)}`, fields(input.message)]
+      ? [`${node} receives ${input.message.kind} from ${nodeLabel(input.from)}`, fields(input.message)]
       : [`${node}: ${input.kind}`, fields(input)];
   return explanation(
     'last-steps',

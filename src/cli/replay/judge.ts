@@ -2,10 +2,10 @@ import { TraceChecker } from '../../raft/checker/figure-two.ts';
 import { TraceRejected } from '../../raft/checker/trace-file.ts';
 import { Tracer } from '../../raft/checker/tracer.ts';
 import { readRecordedMembership } from '../../raft/driver/tape.ts';
-import type { Replayed, Step } from './run-again.ts';
+import type { ReplayedRecording, Step } from './run-again.ts';
 
 /** The result of checking the replayed steps of the nodes' Raft cores. */
-export interface Judgement {
+export interface CheckResult {
   readonly legal: ReadonlySet<Step>;
   /**
    * The violations. A stretch (a node's consecutive steps) has at most one, because its later steps are not
@@ -15,11 +15,11 @@ export interface Judgement {
 }
 
 /** Checks every step against the rules of the Raft paper. The result does not depend on the nodes' clocks. */
-export function judge(replays: readonly Replayed[]): Judgement {
+export function checkSteps(replays: readonly ReplayedRecording[]): CheckResult {
   const tracer = new Tracer(readRecordedMembership);
   const checker = new TraceChecker('partial');
   const legal = new Set<Step>();
-  const illegal: Judgement['illegal'][number][] = [];
+  const illegal: CheckResult['illegal'][number][] = [];
   for (const { node, server, stretches } of replays)
     for (const { start, steps } of stretches) {
       let step: Step | null = null;

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Recording } from '../../raft/driver/flight-recorder.ts';
 import type { Phase } from './explain.ts';
 import { recordingsElement } from './recordings.ts';
-import type { Row, Story } from './story.ts';
+import type { Row, Diagram } from './story.ts';
 
 const PHASES: Readonly<Record<Phase, readonly [heading: string, remark: string]>> = {
   silence: ['The leader falls silent', ''],
@@ -21,8 +21,8 @@ const paragraphs = (texts: readonly string[], attributes = ''): string =>
   texts.map((text) => `<p${attributes}>${escaped(text)}</p>`).join('');
 
 /** Renders the replay as one self-contained HTML file. */
-export function pageOf(
-  { title, lanes, rows, arrows }: Story,
+export function renderPage(
+  { title, lanes, rows, arrows }: Diagram,
   { notes, violations }: { readonly notes: readonly string[]; readonly violations: readonly string[] },
   recordings: readonly Recording[],
 ): string {

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { RECORDING_FORMAT, type Recording } from '../../raft/driver/flight-recorder.ts';
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
-import { requestHttp, reasonOf, type NodeAnswer } from '../api/query-node.ts';
+import { requestHttp, failureReason, type NodeAnswer } from '../api/query-node.ts';
 import { CliError } from '../output.ts';
 
 const TIMEOUT_MS = 10_000;
@@ -62,7 +62,7 @@ export async function fetchRecordings(options: ClusterOptions): Promise<Recordin
         ? message.replace(/\.$/, '')
         : `it answered with status ${reply.status}`;
     } catch (error) {
-      return kind === 'down' ? 'it is down' : reasonOf(error);
+      return kind === 'down' ? 'it is down' : failureReason(error);
     }
   };
   const results = await Promise.all(answers.map(fetchFrom));
@@ -81,7 +81,7 @@ export const recordingsElement = (recordings: readonly Recording[]): string =>
   `<script type="text/plain" id="recordings">${gzipSync(JSON.stringify(recordings)).toString('base64')}</script>`;
 
 /** Extracts the recordings from a replay page or from a node's `recording-N.json`. */
-export function recordingsIn(text: string, file: string): readonly Recording[] {
+export function parseRecordings(text: string, file: string): readonly Recording[] {
   const inPage = EMBEDDED_RECORDINGS.exec(text)?.[1];
   let all: readonly unknown[];
   try {

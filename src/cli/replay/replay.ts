@@ -3,13 +3,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
 import { noNodeReason } from '../api/admin-request.ts';
 import { operatorCredentials } from '../api/credentials.ts';
-import { requestHttp, reasonOf } from '../api/query-node.ts';
+import { requestHttp, failureReason } from '../api/query-node.ts';
 import { CliError, EXIT, printError, printLines } from '../output.ts';
-import { judge } from './judge.ts';
-import { pageOf } from './page.ts';
-import { fetchRecordings, recordingsIn, type Recordings } from './recordings.ts';
+import { checkSteps } from './judge.ts';
+import { renderPage } from './page.ts';
+import { fetchRecordings, parseRecordings, type Recordings } from './recordings.ts';
 import { replayRecording } from './run-again.ts';
-import { storyOf } from './story.ts';
+import { buildDiagram } from './story.ts';
 
 const TIMEOUT_MS = 5_000;
 
@@ -35,7 +35,7 @@ export async function replayCommand(file: string, options: ReplayOptions): Promi
     throw new CliError('--link is for the running cluster, and cannot be combined with --from.');
   if (options.link === true) return printLinks(options);
   const recordings = options.from?.flatMap((path) =>
-    recordingsIn(
+    parseRecordings(
       withFileErrors('read', path, () => readFileSync(path, 'utf8')),
       path,
     ),
@@ -68,7 +68,7 @@ async function printLinks(options: ClusterOptions): Promise<number> {
       const { message } = reply.json() as { readonly message: string };
       return reply.status === 200 ? { link: message } : { why: message.replace(/\.$/, '') };
     } catch (error) {
-      return { why: `${http} ${reasonOf(error)}` };
+      return { why: `${http} ${failureReason(error)}` };
     }
   };
   const results = await Promise.all(members.map(async ({ id, http }) => ({ id, ...(await register(http)) })));
@@ -85,7 +85,7 @@ export const replayPage = async (options: ClusterOptions): Promise<string> =>
 /** Replays the recordings, and builds the page. Throws `CliError` if they hold neither an election nor a failure. */
 export function replay({ recordings, missing }: Recordings): Replay {
   const replays = recordings.map(replayRecording);
-  const checkResult = judge(replays);
+  const checkResult = checkSteps(replays);
   const warnings = [
     ...missing,
     ...replays.flatMap(({ node, disagreements }) =>
@@ -97,7 +97,7 @@ export function replay({ recordings, missing }: Recordings): Replay {
   const violations = checkResult.illegal.map(
     ({ node, why }) => `${node} broke a rule of Raft: ${why}. Please report a bug.`,
   );
-  const story = storyOf(replays, checkResult);
+  const story = buildDiagram(replays, checkResult);
   if (story === null)
     throw new CliError(printable(['no election is recorded.', ...warnings, ...violations].join(' ')));
   const steps = replays
@@ -111,7 +111,12 @@ export function replay({ recordings, missing }: Recordings): Replay {
     ...story.notes,
     ...warnings,
   ];
-  return { page: pageOf(story, { notes, violations }, recordings), title: story.title, warnings, violations };
+  return {
+    page: renderPage(story, { notes, violations }, recordings),
+    title: story.title,
+    warnings,
+    violations,
+  };
 }
 
 /** Replaces control characters, because a recording from a bug report may hold any text. */

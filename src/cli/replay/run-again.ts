@@ -1,7 +1,7 @@
 import type { NodeId } from '../../base/ordered-log.ts';
 import {
   observedStateOf,
-  startOf,
+  captureCoreStart,
   type ObservedState,
   type CoreStart,
   type CoreStep,
@@ -30,7 +30,7 @@ export interface Stretch {
 }
 
 /** The result of replaying a recording. */
-export interface Replayed {
+export interface ReplayedRecording {
   readonly node: NodeId;
   readonly server: NodeId;
   /** The steps of the segments that reached their recorded end state. Other segments do not show what really happened. */
@@ -43,7 +43,7 @@ export interface Replayed {
 }
 
 /** Runs the real Raft core on the recorded inputs. A recording consists of segments, each with a start state, a tape of inputs and an end state. */
-export function replayRecording(recording: Recording): Replayed {
+export function replayRecording(recording: Recording): ReplayedRecording {
   const { server, segments, error } = recording;
   const node = nodeOf(server);
   const stretches: Stretch[] = [];
@@ -84,7 +84,7 @@ class Player {
       seal: (term, index, proposal) => ({ ...proposal, term, index, bytes: proposal.payload }),
       readMembership: readRecordedMembership,
     });
-    this.start = startOf(this.#core, 'running');
+    this.start = captureCoreStart(this.#core, 'running');
   }
 
   /** Throws if the core does not do what was recorded. */

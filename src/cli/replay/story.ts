@@ -7,13 +7,20 @@ import type { NodeId } from '../../base/ordered-log.ts';
 import type { RoleName } from '../../raft/core/effect.ts';
 import type { Message } from '../../raft/core/messages.ts';
 import { nodeOf } from '../../raft/driver/node-core.ts';
-import { describe, explain, arrowLabel, nameOf, roleChangeOf, type Explained } from './explain.ts';
-import type { Judgement } from './judge.ts';
-import type { Replayed, Step, Stretch } from './run-again.ts';
-import { timeLineOf, type TimeLine } from './time-line.ts';
+import {
+  describeStep,
+  explain,
+  arrowLabel,
+  nodeLabel,
+  roleChangeOf,
+  type StepExplanation,
+} from './explain.ts';
+import type { CheckResult } from './judge.ts';
+import type { ReplayedRecording, Step, Stretch } from './run-again.ts';
+import { buildTimeLine, type TimeLine } from './time-line.ts';
 
 /** The content of the replay page. */
-export interface Story {
+export interface Diagram {
   readonly title: string;
   readonly lanes: readonly Lane[];
   readonly rows: readonly Row[];
@@ -28,7 +35,7 @@ interface Lane {
   readonly role: RoleName | 'unrecorded' | 'unrecorded-old-leader' | 'unrecorded-winner';
 }
 
-export interface Row extends Explained {
+export interface Row extends StepExplanation {
   readonly lane: number;
   readonly atMs: number;
   readonly role: RoleName;
@@ -49,7 +56,7 @@ interface Arrow {
 
 interface ExplainedStep {
   readonly step: Step;
-  readonly explained: Explained;
+  readonly explained: StepExplanation;
 }
 
 /** A long election shows only its first and last rows. */
@@ -58,7 +65,10 @@ const LAST_ROWS = 40;
 const STEPS_BEFORE_FAILURE = 12;
 
 /** Selects what to show: the last steps of a node that failed or broke a rule, or else the last election. Null if there is neither. */
-export function storyOf(replays: readonly Replayed[], checkResult: Judgement): Story | null {
+export function buildDiagram(
+  replays: readonly ReplayedRecording[],
+  checkResult: CheckResult,
+): Diagram | null {
   const stretches = replays.flatMap((replayed) => replayed.stretches);
   for (const { node, failure, stretches: own } of replays) {
     if (failure === null) continue;
@@ -91,14 +101,14 @@ function lastSteps(
   title: string,
   steps: readonly Step[],
   stretches: readonly Stretch[],
-  checkResult: Judgement,
-): Story {
+  checkResult: CheckResult,
+): Diagram {
   const shown = steps
     .filter(({ input, effects }) => input.kind !== 'tick' || effects.length > 0)
     .slice(-STEPS_BEFORE_FAILURE);
   const explainedSteps = shown.map((step) => ({
     step,
-    explained: describe(step.node, step.input, step.effects),
+    explained: describeStep(step.node, step.input, step.effects),
   }));
   const ids = nodesIn(stretches, shown);
   const lanes = ids.map((id): Lane => ({
@@ -142,7 +152,7 @@ function lastTermWon(
  * Builds the diagram of the last election that had a winner, from the old leader's last message to the new
  * leader's first commit.
  */
-function lastElection(recorded: readonly Stretch[], checkResult: Judgement): Story | null {
+function lastElection(recorded: readonly Stretch[], checkResult: CheckResult): Diagram | null {
   const won = lastTermWon(recorded);
   if (won === null) return null;
   const { term, winner } = won;
@@ -154,11 +164,11 @@ function lastElection(recorded: readonly Stretch[], checkResult: Judgement): Sto
   const stretches = recorded.filter(
     ({ start, steps }) =>
       steps.some(takesPart) ||
-      (start.facts.leader !== null &&
-        start.facts.term < term &&
+      (start.observed.leader !== null &&
+        start.observed.term < term &&
         steps.some(({ after }) => after.term === term)),
   );
-  const timeLine = timeLineOf(stretches);
+  const timeLine = buildTimeLine(stretches);
   const orderedSteps = [...timeLine.steps.keys()];
   const timeOf = (step: Step): number => timeLine.steps.get(step) ?? 0;
   const campaignIndex = orderedSteps.findIndex(takesPart);
@@ -259,7 +269,7 @@ function firstIndexOf(steps: readonly Step[], term: number): number {
   return Infinity;
 }
 
-const explainSilence = ({ after }: Step, oldLeader: NodeId | null): Explained => ({
+const explainSilence = ({ after }: Step, oldLeader: NodeId | null): StepExplanation => ({
   phase: 'silence',
   what: `${oldLeader} leads term ${after.term}, and is heard for the last time`,
   why: 'A leader sends entries or heartbeats several times in each election timeout. The followers wait for the next one.',
@@ -293,7 +303,7 @@ const buildRows = (
   explainedSteps: readonly ExplainedStep[],
   ids: readonly NodeId[],
   timeOf: (step: Step) => number,
-  { legal, illegal }: Judgement,
+  { legal, illegal }: CheckResult,
 ): readonly Row[] =>
   explainedSteps.map(({ step, explained }) => {
     const { before, after } = step;
@@ -306,7 +316,7 @@ const buildRows = (
       facts: [
         [`term ${after.term}`, after.term !== before.term],
         [after.role, after.role !== before.role],
-        [`voted for ${nameOf(after.vote)}`, after.vote !== before.vote],
+        [`voted for ${nodeLabel(after.vote)}`, after.vote !== before.vote],
         [`committed ${after.commit} of ${after.log}`, after.commit !== before.commit],
       ],
       verdict: legal.has(step) ? 'legal' : otherVerdict,

@@ -31,7 +31,7 @@ export interface TimeLine {
 }
 
 /** Merges the steps of several nodes into one order, correcting for their clock offsets. */
-export function timeLineOf(stretches: readonly Stretch[]): TimeLine {
+export function buildTimeLine(stretches: readonly Stretch[]): TimeLine {
   const messages = groupEqualMessages(stretches);
   const offsets = estimateOffsets([...new Set(stretches.map(({ node }) => node))], messages);
   const deliveries = messages.flatMap((message) => pairDeliveries(message, offsets));

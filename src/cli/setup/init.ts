@@ -16,7 +16,7 @@ import { requireUnit, ssh } from './system.ts';
 import { judgeCluster } from '../diagnose/cluster-health.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { CliError, EXIT, printError, inFolder, printLines, shellPath, systemdTemplate } from '../output.ts';
-import { copyCommands, steps } from '../admin/keys.ts';
+import { copyCommands, formatSteps } from '../admin/keys.ts';
 import { isThisMachine } from '../node/preflight.ts';
 import type { NodeConfig } from '../../config/cluster-config.ts';
 import { clusterJsonSchema } from '../../config/cluster-schema.ts';
@@ -74,7 +74,7 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
   printLines(
     `Created ${shown(configFile)} and ${shown(secretFile)}, which only you can read. Next:`,
     '',
-    ...steps([
+    ...formatSteps([
       [
         `${installed} Then copy both files to them:`,
         copyCommands(nodes, isCurrentFolder ? [configFile, secretFile] : [folder]),

@@ -14,7 +14,15 @@ import { shellQuote } from '../../base/shell-quote.ts';
 import { CliError, EXIT, printError, printLines } from '../output.ts';
 import { canListenOn, checkedNodeId, nodeOfThisMachine, preflight } from '../node/preflight.ts';
 import { judgeCluster } from '../diagnose/cluster-health.ts';
-import { OwnCertificate, entryOf, nextId, nodeLike, tlsHostsOf, withNode, withTlsName } from './new-node.ts';
+import {
+  OwnCertificate,
+  entryOf,
+  nextId,
+  copyNodeTo,
+  tlsHostsOf,
+  withNode,
+  withTlsName,
+} from './new-node.ts';
 import { disableUnit, addressTowards, failureOf, isActive, requireUnit, ssh, systemctl } from './system.ts';
 
 export interface JoinOptions {
@@ -199,7 +207,7 @@ export async function planNode(
 
   // A new entry copies its ports from the replaced node, or else from the first one.
   const templateNode = config.nodes.reduce((first, it) => (it.id === replace ? it : first));
-  const node = listed ?? nodeLike(templateNode, id, address ?? (await addressTowards(host)));
+  const node = listed ?? copyNodeTo(templateNode, id, address ?? (await addressTowards(host)));
   // With TLS, the node's TLS ports need a host name that its certificate covers.
   const hosts = tlsHostsOf(node);
   if (!config.tls || hosts.length === 0) return node;
@@ -215,7 +223,7 @@ export async function planNode(
   }
   const concreteHosts = hosts.filter((it) => !isWildcardHost(it));
   if (listed === undefined || concreteHosts.length === 0)
-    return withTlsName(node, await certificate.nameOfMachine(node.peer.host));
+    return withTlsName(node, await certificate.findOwnHostName(node.peer.host));
   certificate.requireNames(concreteHosts);
   return node;
 }

@@ -34,7 +34,7 @@ export function nextId(used: readonly string[]): string {
  * Copies `template` to another machine's address, with the same ports. Loopback addresses and the URL of a
  * proxy are kept.
  */
-export function nodeLike(template: NodeConfig, id: string, address: string): NodeConfig {
+export function copyNodeTo(template: NodeConfig, id: string, address: string): NodeConfig {
   const moved = withHosts(template, (_endpoint, host) =>
     isLocal(host) && host !== template.peer.host ? host : address,
   );
@@ -91,7 +91,7 @@ export class OwnCertificate {
   }
 
   /** Returns a name in the certificate that resolves to this machine. @throws {CliError} if there is none. */
-  async nameOfMachine(address: string): Promise<string> {
+  async findOwnHostName(address: string): Promise<string> {
     for (const name of new Set([...this.#names(), address, hostname()]))
       if ((!isLocal(name) || isLocal(address)) && this.#covers(name) && (await canListenOn(name)))
         return name;

@@ -20,7 +20,10 @@ export interface RestartCluster {
   /** Fetches the status of all nodes. */
   queryNodes(): Promise<readonly NodeAnswer[]>;
   /** Sends a request to the leader among these nodes. Never rejects. */
-  tell(answers: readonly NodeAnswer[], request: AdminRequest): Promise<{ code: string; message: string }>;
+  sendToLeader(
+    answers: readonly NodeAnswer[],
+    request: AdminRequest,
+  ): Promise<{ code: string; message: string }>;
 }
 
 const POLL_EVERY_MS = 500;
@@ -56,7 +59,10 @@ export async function restartCommand(
     await sleep(POLL_EVERY_MS);
   }
   const hasStarted = systemctl('restart', unit);
-  await cluster.tell(await cluster.queryNodes(), { method: 'DELETE', path: `/members/${id}/restart` });
+  await cluster.sendToLeader(await cluster.queryNodes(), {
+    method: 'DELETE',
+    path: `/members/${id}/restart`,
+  });
   if (!hasStarted) printError(`conclave: ${id} did not restart. ${failureOf(unit)}`);
   return hasStarted ? EXIT.ok : EXIT.failed;
 }
@@ -74,7 +80,7 @@ function connectToCluster(options: RestartOptions): RestartCluster {
     // Ignore errors in the configuration here, because the node reports them as a warning.
     queryNodes: async () =>
       (await queryCluster({ ...options, onFault: () => undefined }, credentials)).answers,
-    tell: async (answers, request) => {
+    sendToLeader: async (answers, request) => {
       const http = pickNodeAddress(answers, membersOf(answers));
       if (http === null) return { code: 'no-leader', message: 'No node responds.' };
       return sendAdminRequest(http, request, credentials).catch(({ message }: Error) => ({
@@ -111,7 +117,7 @@ export async function tryGetRestartPermit(
   const obstacle = neededReason(id, before);
   if (obstacle !== null) return obstacle;
 
-  const permit = await cluster.tell(before, { method: 'POST', path: `/members/${id}/restart` });
+  const permit = await cluster.sendToLeader(before, { method: 'POST', path: `/members/${id}/restart` });
   if (permit.code === 'not-found') {
     const index = members.findIndex((member) => member.id === id);
     return waitedMs >= index * STAGGER_MS ? null : NOT_ITS_TURN;
@@ -124,7 +130,7 @@ export async function tryGetRestartPermit(
   const newObstacle =
     neededReason(id, after) ?? (term === judgeCluster(before).term ? null : 'The leader has changed.');
   if (newObstacle !== null || leader !== id) return newObstacle;
-  const transfer = await cluster.tell(after, { method: 'POST', path: '/transfer' });
+  const transfer = await cluster.sendToLeader(after, { method: 'POST', path: '/transfer' });
   return transfer.code === 'done' ? 'It has transferred leadership.' : transfer.message;
 }
 

@@ -36,10 +36,10 @@ export async function dropTracks(
 ): Promise<readonly Range[]> {
   const boxes = new Boxes(moov);
   const dropped: Range[] = [];
-  for (const track of boxes.within({ start: 0, content: BOX_HEADER_BYTES, end: moov.length }, 'trak')) {
-    const [media] = boxes.within(track, 'mdia');
-    const [handler] = media === undefined ? [] : boxes.within(media, 'hdlr');
-    const kind = handler === undefined ? 'vide' : boxes.text(handler.content + 8);
+  for (const track of boxes.children({ start: 0, content: BOX_HEADER_BYTES, end: moov.length }, 'trak')) {
+    const [media] = boxes.children(track, 'mdia');
+    const [handler] = media === undefined ? [] : boxes.children(media, 'hdlr');
+    const kind = handler === undefined ? 'vide' : boxes.fourCc(handler.content + 8);
     if (media === undefined || KEPT_TRACKS.has(kind)) continue;
     const ranges = boxes.chunks(media);
     const [first] = ranges;
@@ -65,31 +65,32 @@ class Boxes {
   }
 
   /** Returns the child boxes of this type. */
-  within({ content, end }: Box, name: string): readonly Box[] {
+  children({ content, end }: Box, name: string): readonly Box[] {
     const found: Box[] = [];
     for (let start = content; start + BOX_HEADER_BYTES <= end;) {
       const next = start + this.#view.getUint32(start);
       if (next < start + BOX_HEADER_BYTES || next > end) break;
-      if (this.text(start + 4) === name) found.push({ start, content: start + BOX_HEADER_BYTES, end: next });
+      if (this.fourCc(start + 4) === name)
+        found.push({ start, content: start + BOX_HEADER_BYTES, end: next });
       start = next;
     }
     return found;
   }
 
   /** Reads a four-character code. */
-  text(at: number): string {
+  fourCc(at: number): string {
     return String.fromCharCode(...this.#bytes.subarray(at, at + 4));
   }
 
   /** Returns the file ranges of a track's chunks. Tables give each chunk's offset and sample count, and each sample's size. */
   chunks(media: Box): readonly Range[] {
-    const [information] = this.within(media, 'minf');
-    const [samples] = information === undefined ? [] : this.within(information, 'stbl');
+    const [information] = this.children(media, 'minf');
+    const [samples] = information === undefined ? [] : this.children(information, 'stbl');
     if (samples === undefined) return [];
     // `stsz` has the sample sizes, `stsc` the samples per chunk, and `stco` or `co64` the 32-bit or 64-bit chunk offsets.
     const sizes = this.#table(samples, 'stsz', 8);
     const counts = this.#table(samples, 'stsc', 4);
-    const [co64] = this.within(samples, 'co64');
+    const [co64] = this.children(samples, 'co64');
     const offsets = this.#table(samples, co64 === undefined ? 'stco' : 'co64', 4);
     if (sizes === null || counts === null || offsets === null) return [];
     const width = co64 === undefined ? 4 : 8;
@@ -119,7 +120,7 @@ class Boxes {
 
   /** Returns a table's box; null unless it has at least `minBytes` bytes after its version and flags. */
   #table(samples: Box, name: string, minBytes: number): Box | null {
-    const [table] = this.within(samples, name);
+    const [table] = this.children(samples, name);
     return table === undefined || table.content + 4 + minBytes > table.end ? null : table;
   }
 

@@ -5,7 +5,7 @@ import type { LineStyle } from './present.ts';
  */
 export interface ChatOutput {
   /** A person must confirm what cannot be undone, because they may have mistyped. A script is never asked. */
-  readonly who: 'person' | 'script';
+  readonly mode: 'person' | 'script';
   /** Replies and messages. */
   print(text: string): void;
   /** Extra information, shown dimmed. */

@@ -10,7 +10,13 @@ import { bareName } from './typed-line.ts';
 import type { ClientReply } from '../client-types.ts';
 import { readReactions, type Reaction } from '../messages.ts';
 import { clearingIn, isCleared, parseConversationLine, type ConversationLine } from '../server-line.ts';
-import { presentDelivery, presentReply, presentWhen, quoted, type LineContext } from './present.ts';
+import {
+  formatDeliveryStatus,
+  formatPlainReply,
+  formatLocalTime,
+  quoted,
+  type LineContext,
+} from './present.ts';
 
 const MAX_SENT_IDS = 100;
 const MAX_SHOWN = 1_000;
@@ -23,17 +29,17 @@ const MESSAGE_KINDS: ReadonlySet<string> = new Set(['text', 'edited', 'notice'])
 /** The terminal's conversation state: the current conversation, unread messages, and the user's last message. */
 export class Conversations {
   /** The open conversation, a room or a user name, to which typed text is sent. */
-  partner: string | null = null;
+  currentName: string | null = null;
   /** For each conversation, the number of unread messages and the ID of the last one. */
-  readonly #unread = new Map<string, { readonly count: number; readonly last: number }>();
+  readonly #unread = new Map<string, { readonly count: number; readonly lastSent: number }>();
   /** For each conversation (in lowercase), the range of line IDs that was displayed without gaps. */
   readonly #shownRanges = new Map<string, { readonly oldest: number; readonly newest: number }>();
   /** For each conversation (in lowercase), the first line that was unread when the user opened it. */
   readonly #firstUnread = new Map<string, number>();
   /** The last message that was typed in this terminal. Its `id` is 0 if it was not sent. */
-  last: { readonly id: number; readonly text: string } | null = null;
+  lastSent: { readonly id: number; readonly text: string } | null = null;
   /** The account's name in its original case. */
-  name: string | null = null;
+  accountName: string | null = null;
   /** The displayed lines by ID, with their latest text. They are cached because an edit does not repeat the old text. */
   readonly #shown = new Map<number, ShownLine>();
   /** For each message, the reactions that were last shown, such as `ann 👍`. */
@@ -55,11 +61,11 @@ export class Conversations {
     { id, conversation, kind, from }: ConversationLine,
     me: string | null,
   ): 'here' | 'elsewhere' {
-    if (isSameName(conversation, this.partner)) return 'here';
+    if (isSameName(conversation, this.currentName)) return 'here';
     const countsAsUnread =
       ['text', 'notice'].includes(kind) && !isSameName(from, me) && !this.isMuted(conversation);
     const { count = 0 } = this.#unread.get(conversation) ?? {};
-    if (countsAsUnread) this.#unread.set(conversation, { count: count + 1, last: id });
+    if (countsAsUnread) this.#unread.set(conversation, { count: count + 1, lastSent: id });
     return 'elsewhere';
   }
 
@@ -114,12 +120,12 @@ export class Conversations {
     if (verb !== null && this.#shown.has(Number(verb))) return Number(verb);
     const authorOrTime = verb === null ? null : (bareName(verb) ?? '');
     const messages = [...this.#shown.values()].filter(
-      ({ kind, conversation }) => MESSAGE_KINDS.has(kind) && isSameName(conversation, this.partner),
+      ({ kind, conversation }) => MESSAGE_KINDS.has(kind) && isSameName(conversation, this.currentName),
     );
     const isTime = /^\d\d:\d\d$/.test(authorOrTime ?? '');
     const matching = messages.filter(({ from, time }) =>
       isTime
-        ? presentWhen(time).endsWith(authorOrTime ?? '')
+        ? formatLocalTime(time).endsWith(authorOrTime ?? '')
         : authorOrTime === null || isSameName(from, authorOrTime),
     );
     const others =
@@ -151,8 +157,8 @@ export class Conversations {
 
   /** Clears the unread count if the conversation was read up to its last unread line, here or on another device. */
   clearUnread(conversation: string, upTo = Infinity): void {
-    for (const [name, { last }] of this.#unread)
-      if (isSameName(name, conversation) && last <= upTo) this.#unread.delete(name);
+    for (const [name, { lastSent }] of this.#unread)
+      if (isSameName(name, conversation) && lastSent <= upTo) this.#unread.delete(name);
   }
 
   /** Records that the user opened a conversation. `firstUnread` is 0 if all of it is read. */
@@ -167,7 +173,7 @@ export class Conversations {
   }
 
   /** Returns the ID of the oldest displayed line, where paging back continues; 0 to start at the newest. */
-  oldestOf(conversation: string): number {
+  oldestShownId(conversation: string): number {
     return this.#shownRanges.get(conversation.toLowerCase())?.oldest ?? 0;
   }
 
@@ -192,9 +198,9 @@ export class Conversations {
 
   /** Builds the input prompt, such as `anna → #lobby (unread: bert, #den)> `. */
   prompt(me: string | null, columns: number): string {
-    const who = me === null ? '' : `${me}${this.partner === null ? '' : ' → '}`;
+    const who = me === null ? '' : `${me}${this.currentName === null ? '' : ' → '}`;
     const names = this.unread.map(([name]) => name);
-    const withSuffix = (shown: string): string => `${who}${this.partner ?? ''}${shown}> `;
+    const withSuffix = (shown: string): string => `${who}${this.currentName ?? ''}${shown}> `;
     const candidates = [
       names.length === 0 ? '' : ` (unread: ${names.join(', ')})`,
       names.length < 2 ? '' : ` (unread: ${names[0]} +${names.length - 1})`,
@@ -215,15 +221,15 @@ function forgetOldest(map: Map<number, unknown>): void {
 /** Formats the delivery status of a sent message. For a thread reply, quotes the message that it replies to. */
 export function formatDelivery(reply: ClientReply, conversations: Conversations): string {
   const [verb, to = ''] = reply.line.split('|');
-  if (verb !== 'reply') return presentDelivery(reply, to);
+  if (verb !== 'reply') return formatDeliveryStatus(reply, to);
   const text = conversations.textOf(Number(to));
-  const where = conversations.conversationOf(Number(to)) ?? conversations.partner ?? 'them';
-  return `${presentDelivery(reply, where)}${text === undefined ? '' : `, on ${quoted(text)}`}`;
+  const where = conversations.conversationOf(Number(to)) ?? conversations.currentName ?? 'them';
+  return `${formatDeliveryStatus(reply, where)}${text === undefined ? '' : `, on ${quoted(text)}`}`;
 }
 
 /** Formats a reply for a person. Message IDs are replaced by quotes of their text. */
 export function formatReply(reply: ClientReply, conversations: Conversations): string {
-  const text = presentReply(reply);
+  const text = formatPlainReply(reply);
   const [verb = '', first = '', second = '', third = ''] = reply.line.split('|');
   if (reply.code === 'invalid' && refusalIn(reply.text)?.reason === 'no-command')
     return `This cluster does not know "${verb}" yet. Ask an operator to upgrade it.`;
@@ -245,7 +251,7 @@ const MAX_FETCHED = 10;
 
 type Query = (line: string) => Promise<ClientReply | null>;
 
-export const linesIn = (reply: ClientReply): readonly ConversationLine[] =>
+export const parseLines = (reply: ClientReply): readonly ConversationLine[] =>
   reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []);
 
 /** Removes the edit and deletion lines from a page, because the messages already show their current text. */
@@ -263,13 +269,13 @@ export async function fetchLineContext(
   conversations: Conversations,
   query: Query,
 ): Promise<LineContext> {
-  const lines = linesIn(reply);
+  const lines = parseLines(reply);
   for (const line of lines) conversations.recordShown(line);
   const referencedIds = new Set(lines.filter(({ kind }) => kind !== 'edit').map(({ about }) => about));
   const unknown = [...referencedIds].filter((id) => id !== 0 && conversations.textOf(id) === undefined);
   for (const id of unknown.slice(-MAX_FETCHED)) {
     const found = await query(`show|${id}`);
-    if (found?.code === 'ok') for (const line of linesIn(found)) conversations.recordShown(line);
+    if (found?.code === 'ok') for (const line of parseLines(found)) conversations.recordShown(line);
   }
   const reactions = await reactionsOn(lines, query);
   return { textOf: (id) => conversations.textOf(id), reactionsTo: (id) => reactions.get(id) ?? '', numbers };

@@ -30,7 +30,7 @@ export class DisplayNames {
     this.#request = request;
   }
 
-  of(name: string): string {
+  get(name: string): string {
     return this.#cache.get(name) ?? '';
   }
 

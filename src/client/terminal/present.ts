@@ -1,4 +1,4 @@
-import { fileIn, plainFileText } from '../../chat/text/file-address.ts';
+import { parseFileText, plainFileText } from '../../chat/text/file-address.ts';
 import { withoutBrackets } from '../../chat/text/read-replies.ts';
 import { safeLines, safeLine } from '../../chat/text/visible-text.ts';
 import type { ClientReply } from '../client-types.ts';
@@ -26,18 +26,18 @@ import { styledText, type Paint } from './styled-text.ts';
 const DELIVERY_STATUS = /^id=(\d+);at=[^;|]*;state=(pushed|kept|said)$/;
 
 /** Formats a reply in the original protocol's wording. Safe to print. */
-export function presentReply(reply: ClientReply): string {
+export function formatPlainReply(reply: ClientReply): string {
   const lines = reply.lines.filter((line) => !isDeliveryStatus(reply, line));
   const text = withoutBrackets(reply.text);
   return [...lines, text].map(safeLine).join('\n');
 }
 
 /** Formats a short delivery status for a sent message. A refusal is shown in full. */
-export function presentDelivery(reply: ClientReply, partner: string): string {
+export function formatDeliveryStatus(reply: ClientReply, partner: string): string {
   const state = reply.lines
     .map((line) => DELIVERY_STATUS.exec(line)?.[2])
     .find((found) => found !== undefined);
-  if (reply.code !== 'ok' || state === undefined) return presentReply(reply);
+  if (reply.code !== 'ok' || state === undefined) return formatPlainReply(reply);
   // `pushed` only means that the recipient is online, not that the message has arrived.
   return state === 'kept' ? `${partner} is offline: saved in their mailbox` : `sent to ${partner}`;
 }
@@ -53,16 +53,16 @@ export const sentId = (reply: ClientReply): number =>
   );
 
 /** Formats a message as the original protocol pushes it. */
-export function presentMessage({ from, text }: PushedMessage): string {
+export function formatMessage({ from, text }: PushedMessage): string {
   return safeLine(`${from}: ${plainFileText(text)}`);
 }
 
 /** Formats a message's time in the local zone: `14:05` for today, otherwise `Sat 19 Dec 14:05`. Empty if the time is invalid. */
-export function presentTime({ time }: PushedMessage, now = new Date()): string {
-  return presentWhen(time, now);
+export function formatMessageTime({ time }: PushedMessage, now = new Date()): string {
+  return formatLocalTime(time, now);
 }
 
-export function presentWhen(time: string, now = new Date()): string {
+export function formatLocalTime(time: string, now = new Date()): string {
   const at = new Date(time);
   if (Number.isNaN(at.getTime())) return '';
   const clock = [at.getHours(), at.getMinutes()].map((part) => String(part).padStart(2, '0')).join(':');
@@ -108,7 +108,7 @@ export interface LineContext {
 const NO_CONTEXT: LineContext = { textOf: () => undefined, reactionsTo: () => '', numbers: 'hidden' };
 
 /** Formats the machine-readable lines of a reply for a person; null for a refusal, or a command without such lines. */
-export function presentFields(reply: ClientReply, context: LineContext = NO_CONTEXT): string | null {
+export function formatReplyFields(reply: ClientReply, context: LineContext = NO_CONTEXT): string | null {
   const [command = ''] = reply.line.split('|');
   const format = FORMATTERS[command];
   if (reply.code !== 'ok' || format === undefined) return null;
@@ -144,17 +144,17 @@ const FORMATTERS: Readonly<Record<string, (fields: string, context: LineContext)
   },
   hooks: (fields) => {
     const { name, by, used } = readHook(fields);
-    return `${name}, created by ${by}, ${used === null ? 'never used' : `last used ${presentWhen(used)}`}`;
+    return `${name}, created by ${by}, ${used === null ? 'never used' : `last used ${formatLocalTime(used)}`}`;
   },
   apps: (fields) => {
     const { name, created } = readAppPassword(fields);
-    return `${safeLine(name)}, since ${presentWhen(created)}`;
+    return `${safeLine(name)}, since ${formatLocalTime(created)}`;
   },
   chats: (fields) => {
     const { name, unread, mentions, notify, time } = readChat(fields);
     const mentionCount = mentions === 0 ? '' : `, ${mentions} for you`;
     const muted = notify === 'none' ? ', muted' : '';
-    return `${name}  ${unread === 0 ? 'all read' : `${unread} unread`}${mentionCount}${muted}, ${presentWhen(time)}`;
+    return `${name}  ${unread === 0 ? 'all read' : `${unread} unread`}${mentionCount}${muted}, ${formatLocalTime(time)}`;
   },
   people: (fields) => {
     const { name, displayName, status, away, isOnline, isBot } = readPerson(fields);
@@ -212,21 +212,21 @@ function formatLine(
   const line = parseConversationLine(fields);
   if (line === undefined) return safeLine(fields);
   const { id, about: topicSuffix } = line;
-  return `${numbers === 'shown' ? `${id}  ` : ''}${presentConversationLine(line, where, textOf(topicSuffix), style)}${reactionsTo(id)}`;
+  return `${numbers === 'shown' ? `${id}  ` : ''}${formatConversationLine(line, where, textOf(topicSuffix), style)}${reactionsTo(id)}`;
 }
 
 /**
  * Formats a conversation line, such as `14:05 ann: hello`. `anywhere` adds the conversation's name. `referencedText` is the text of the message that the line
  * refers to.
  */
-export function presentConversationLine(
+export function formatConversationLine(
   line: ConversationLine,
   where: 'here' | 'anywhere',
   referencedText?: string,
   style = PLAIN,
 ): string {
   const { conversation, from, kind, text } = line;
-  const when = style.dim(presentWhen(line.time));
+  const when = style.dim(formatLocalTime(line.time));
   const isText = kind === 'text' || kind === 'edited' || kind === 'notice';
   const description = describeLine(line, referencedText, style);
   if (where === 'here') return `${when} ${description}`;
@@ -248,7 +248,7 @@ const shownText = (text: string, { paint }: LineStyle): string =>
 
 /** Quotes the first words of a message. */
 export function quoted(message: string): string {
-  const found = fileIn(message);
+  const found = parseFileText(message);
   const text = found === null ? message : found.caption || found.file.name;
   const beginning = firstGraphemes(text.split('\n', 1)[0] ?? '', MAX_QUOTED);
   return `"${safeLine(beginning)}${beginning === text ? '' : '…'}"`;

@@ -6,10 +6,10 @@
 import { COMMANDS, PROTOCOL_REQUESTS } from '../../chat/commands/index.ts';
 import {
   HELP_PAGES,
-  formsOf,
+  slashCommandsOf,
   type HelpPage,
   type TerminalAction,
-  type TerminalForm,
+  type SlashCommand,
 } from '../../chat/rules/command.ts';
 import { commandWordOf } from '../../chat/schema/line.ts';
 import { NEWEST } from '../../chat/newest-version.ts';
@@ -21,7 +21,7 @@ import { readMember } from '../rooms.ts';
 type LocalAction = 'quit' | 'help' | 'raw';
 
 /** Commands that this client handles locally. */
-const LOCAL_COMMANDS: readonly TerminalForm<LocalAction>[] = [
+const LOCAL_COMMANDS: readonly SlashCommand<LocalAction>[] = [
   {
     usage: '/quit',
     line: 'quit|IGNORED',
@@ -47,7 +47,7 @@ const LOCAL_COMMANDS: readonly TerminalForm<LocalAction>[] = [
 
 const ALIASES: Readonly<Record<string, string>> = { '/exit': '/quit', '/bye': '/quit' };
 
-export interface KnownForm extends TerminalForm<TerminalAction | LocalAction> {
+export interface KnownForm extends SlashCommand<TerminalAction | LocalAction> {
   /** The version of the rules that introduced the command. */
   readonly sinceVersion: number;
 }
@@ -58,19 +58,19 @@ export interface KnownForm extends TerminalForm<TerminalAction | LocalAction> {
  */
 const FORMS: readonly KnownForm[] = [
   ...PROTOCOL_REQUESTS.flatMap(({ sinceVersion, protocol }) =>
-    formsOf(protocol.slashCommand).map((it) => ({ sinceVersion, ...it })),
+    slashCommandsOf(protocol.slashCommand).map((it) => ({ sinceVersion, ...it })),
   ),
   ...LOCAL_COMMANDS.map((it) => ({ ...it, sinceVersion: 1 })),
 ].filter(({ sinceVersion }) => sinceVersion <= NEWEST);
 
 /** Returns the command word, such as `/invite` for `/invite NAME`. */
-const verbOf = ({ usage }: Pick<TerminalForm, 'usage'>): string => usage.split(' ', 1)[0] ?? '';
+const verbOf = ({ usage }: Pick<SlashCommand, 'usage'>): string => usage.split(' ', 1)[0] ?? '';
 
 /** The words of all slash commands, in alphabetical order. */
 export const SLASH_WORDS: readonly string[] = [...new Set(FORMS.map(verbOf))].toSorted();
 
 /** Looks up a command such as `/create`; undefined if it is unknown. `rest` distinguishes `/create ann` from `/create #den`. */
-export function formOf(verb: string, rest: string): KnownForm | undefined {
+export function findForm(verb: string, rest: string): KnownForm | undefined {
   const forms = FORMS.filter((it) => verbOf(it) === (ALIASES[verb] ?? verb));
   return forms.find(({ usage }) => usage.includes(' #') === rest.startsWith('#')) ?? forms[0];
 }

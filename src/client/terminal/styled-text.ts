@@ -1,4 +1,4 @@
-import { fileIn, plainFileText } from '../../chat/text/file-address.ts';
+import { parseFileText, plainFileText } from '../../chat/text/file-address.ts';
 import type { Markup } from '../../chat/text/marks.ts';
 import { markup } from '../../chat/text/markup.ts';
 import { safeLines, safeLine } from '../../chat/text/visible-text.ts';
@@ -16,7 +16,7 @@ const STYLES = { bold: 'bold', italic: 'italic', struck: 'strikethrough' } as co
 /** A message with its markup rendered for a terminal. The only escape sequences in it are those of `paint`. */
 export function styledText(text: string, paint: Paint): string {
   // The name and address of a file are not markup.
-  const { caption = text } = fileIn(text) ?? {};
+  const { caption = text } = parseFileText(text) ?? {};
   const parts = markup(safeLines(caption));
   const [first] = parts;
   const start = first !== undefined && isBlock(first) ? '\n' : '';

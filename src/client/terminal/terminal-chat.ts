@@ -13,15 +13,15 @@ import { Keyboard } from './keyboard.ts';
 import { DisplayNames } from './display-names.ts';
 import {
   withDisplayName,
-  presentMessage,
-  presentReply,
-  presentConversationLine,
-  presentTime,
+  formatMessage,
+  formatPlainReply,
+  formatConversationLine,
+  formatMessageTime,
   type LineStyle,
 } from './present.ts';
 import type { Paint } from './styled-text.ts';
 import { Conversations, isSameName } from './conversations.ts';
-import { passwordQuestion } from './typed-line.ts';
+import { passwordPromptFor } from './typed-line.ts';
 import { accountName, nameFault, visibleText } from '../../chat/text/visible-text.ts';
 import type { ClientStatus } from '../client-types.ts';
 
@@ -60,7 +60,7 @@ export async function interactiveChat(
   let password: string | null = null;
   let previousLine = '';
   const names = new DisplayNames((line) => client.send(line));
-  const style: LineStyle = { paint, dim, author: (name) => withDisplayName(name, names.of(name)) };
+  const style: LineStyle = { paint, dim, author: (name) => withDisplayName(name, names.get(name)) };
   /** The style of a line that mentions the user or replies to them. */
   const highlighted: LineStyle = {
     ...style,
@@ -73,13 +73,13 @@ export async function interactiveChat(
     {
       line: (typed) => void afterLine(onLine(typed)),
       pasted: (text) => void afterLine(enqueue(() => chat.sendPasted(text))),
-      complete: (line) => completions(line, conversations.partner, (command) => client.send(command)),
+      complete: (line) => completions(line, conversations.currentName, (command) => client.send(command)),
       end: () => quit.abort(),
     },
     NAME_PROMPT,
   );
   const chatOutput: ChatOutput = {
-    who: 'person',
+    mode: 'person',
     print: (text) => keyboard.print(text),
     printHint: (text) => keyboard.print(dim(text)),
     printError: (text) => keyboard.print(text),
@@ -116,7 +116,7 @@ export async function interactiveChat(
 
   const me = (): string | null => {
     const login = client.login?.replace(/123$/, '') ?? null;
-    return login !== null && isSameName(login, conversations.name) ? conversations.name : login;
+    return login !== null && isSameName(login, conversations.accountName) ? conversations.accountName : login;
   };
 
   showPrompt();
@@ -136,7 +136,7 @@ export async function interactiveChat(
     // Before a login, a line without a slash is the user's name.
     if (client.login === null && pendingTypedLines === 0 && /^\s*[^\s/]/.test(typed))
       return onName(typed.trim());
-    const passwordPrompt = passwordQuestion(typed, { login: client.login, isRepeated });
+    const passwordPrompt = passwordPromptFor(typed, { login: client.login, isRepeated });
     if (passwordPrompt === null) return enqueue(() => chat.enter(typed));
     // Hide input immediately, so that the password cannot be sent as a message.
     const answer = await keyboard.askHidden(passwordPrompt);
@@ -188,13 +188,13 @@ export async function interactiveChat(
 
   function showMessage(message: PushedMessage): void {
     if (isConversationLine(message)) receiveLine(message);
-    else keyboard.print(`${dim(presentTime(message))} ${presentMessage(message)}`);
+    else keyboard.print(`${dim(formatMessageTime(message))} ${formatMessage(message)}`);
   }
 
   function receiveLine(line: ConversationLine): void {
     const isOwn = isSameName(line.from, me());
-    if (line.kind === 'removal' && !isOwn && isSameName(line.text, conversations.partner))
-      conversations.partner = null;
+    if (line.kind === 'removal' && !isOwn && isSameName(line.text, conversations.currentName))
+      conversations.currentName = null;
     const where = conversations.recordIncoming(line, me());
     if (isOwn && pendingTypedLines > 0) heldOwnLines.push(() => showLine(line, where));
     else showLine(line, where);
@@ -213,7 +213,7 @@ export async function interactiveChat(
     if (!isKnown) {
       const lineStyle = conversations.addressesUser(line, me()) ? highlighted : style;
       keyboard.print(
-        presentConversationLine(
+        formatConversationLine(
           line,
           where === 'here' ? 'here' : 'anywhere',
           conversations.textOf(line.about),
@@ -273,7 +273,7 @@ export async function pipedChat(
   timeouts: Timeouts = TIMEOUTS,
 ): Promise<boolean> {
   const chatOutput: ChatOutput = {
-    who: 'script',
+    mode: 'script',
     print: (text) => void output.write(`${text}\n`),
     printHint: (text) => void errors.write(`${text}\n`),
     printError: (text) => void errors.write(`${text}\n`),
@@ -293,7 +293,7 @@ export async function pipedChat(
     // A message that cannot be written, as after `| head -1`, stays in the mailbox.
     acknowledge: 'when-read',
     onMessage(message) {
-      output.write(`${presentMessage(message)}\n`, (error) => {
+      output.write(`${formatMessage(message)}\n`, (error) => {
         if (!error) client.read(message.id);
       });
     },
@@ -370,7 +370,7 @@ function statusPrinters(
       chatOutput.printHint(`the session has expired; ${lost}${again}`);
     },
     onLateReply(reply) {
-      chatOutput.print(presentReply(reply));
+      chatOutput.print(formatPlainReply(reply));
     },
   };
 }

@@ -13,8 +13,8 @@ import { fileToSend, resolveTypedPaths } from './file-to-send.ts';
 import { escapeTextField, helpFor, isAboutConversations } from './slash-commands.ts';
 import {
   isAnswered,
-  presentFields,
-  presentReply,
+  formatReplyFields,
+  formatPlainReply,
   quoted,
   sentId,
   wentToMailbox,
@@ -24,7 +24,7 @@ import {
   formatDelivery,
   isSameName,
   fetchLineContext,
-  linesIn,
+  parseLines,
   formatReply,
   Conversations,
   withoutChanges,
@@ -80,23 +80,23 @@ export class TypedChat {
   }
 
   /** The conversation that receives plain text. */
-  get partner(): string | null {
-    return this.conversations.partner;
+  get currentConversation(): string | null {
+    return this.conversations.currentName;
   }
 
   /** Runs one typed line. Resolves when its reply has been printed. */
   async enter(typed: string): Promise<LineOutcome> {
-    const { who } = this.#output;
+    const { mode } = this.#output;
     const isRepeated = typed.trim() === this.#previousLine;
     this.#previousLine = typed.trim();
     const parsed = readTypedLine(typed, {
-      who,
-      partner: this.partner,
+      mode,
+      currentConversation: this.currentConversation,
       login: this.#client.login,
-      last: this.conversations.last,
+      last: this.conversations.lastSent,
       isRepeated,
       // A script may refer to messages that were never displayed here.
-      ...(who === 'script' ? {} : { find: (word, by) => this.conversations.find(word, by, this.#ownName) }),
+      ...(mode === 'script' ? {} : { find: (word, by) => this.conversations.find(word, by, this.#ownName) }),
     });
     const toDelete = this.#toDelete;
     this.#toDelete = null;
@@ -105,7 +105,8 @@ export class TypedChat {
 
   /** Sends a text of several lines to the current conversation, as one message. */
   sendPasted(text: string): Promise<LineOutcome> {
-    if (this.partner !== null) return this.#send(`3|${this.partner}|${text}`, 'delivery');
+    if (this.currentConversation !== null)
+      return this.#send(`3|${this.currentConversation}|${text}`, 'delivery');
     this.#output.printError(
       'The pasted text was not sent, because no conversation is open. Type /to NAME first.',
     );
@@ -118,7 +119,7 @@ export class TypedChat {
         return 'answered';
       case 'help':
         this.#output.print(
-          helpFor(this.#output.who === 'script' ? 'device' : (this.#client.as ?? 'program'), parsed.page),
+          helpFor(this.#output.mode === 'script' ? 'device' : (this.#client.as ?? 'program'), parsed.page),
         );
         return 'answered';
       case 'quit':
@@ -169,7 +170,7 @@ export class TypedChat {
       if (refusal !== null) return this.#printReply(refusal, 'reply');
       this.conversations.clearUnread(name);
     }
-    this.conversations.partner = name;
+    this.conversations.currentName = name;
     // After a join or create, the reply has already named the room.
     if (setupCommand === null) this.#output.printHint(`you are talking to ${await this.#describeUser(name)}`);
     return text === '' ? 'answered' : this.#send(`3|${name}|${text}`, 'delivery');
@@ -179,7 +180,7 @@ export class TypedChat {
   async #describeUser(name: string): Promise<string> {
     if (name.startsWith('#') || this.#client.as !== 'device') return name;
     const reply = await this.#request(`people|@${name}`);
-    return reply?.code === 'ok' && reply.lines.length === 1 ? (presentFields(reply) ?? name) : name;
+    return reply?.code === 'ok' && reply.lines.length === 1 ? (formatReplyFields(reply) ?? name) : name;
   }
 
   async #sendFiles(typed: string): Promise<LineOutcome> {
@@ -191,7 +192,7 @@ export class TypedChat {
   }
 
   async #sendFile(path: string): Promise<LineOutcome> {
-    const to = this.partner ?? '';
+    const to = this.currentConversation ?? '';
     const runCommand = async (line: string): Promise<ClientReply> => assertOk(await this.#client.send(line));
     try {
       const file = await fileToSend(path);
@@ -209,7 +210,7 @@ export class TypedChat {
   /** Checks a recipient's name, so that a typo is noticed before a long message is written. */
   async #exists(name: string): Promise<boolean> {
     // Rooms are checked later, and deleted accounts are called name~number.
-    if (this.#output.who === 'script' || /^#|~\d+$/.test(name)) return true;
+    if (this.#output.mode === 'script' || /^#|~\d+$/.test(name)) return true;
     if (!NAME.test(name)) return false;
     return (await this.#lookUpName(name))?.code !== 'not-found';
   }
@@ -233,17 +234,17 @@ export class TypedChat {
     if (reply !== null && reply.code !== 'ok' && name.startsWith('#')) return reply;
     if (reply?.code !== 'ok') return null;
     // Start at the first unread line, or earlier if that would show fewer than `CONTEXT_LINES`.
-    const unreadAt = linesIn(reply).findIndex(({ id }) => id >= firstUnread);
+    const unreadAt = parseLines(reply).findIndex(({ id }) => id >= firstUnread);
     const from = Math.min(Math.max(0, unreadAt), Math.max(0, reply.lines.length - CONTEXT_LINES));
     const page = { ...reply, lines: reply.lines.slice(from) };
-    const [first] = linesIn(page);
+    const [first] = parseLines(page);
     if (first === undefined) return null;
     const context = await this.#loadContext(page, 'hidden');
     const lines = withoutChanges(page).lines.filter((fields) => {
       const line = parseConversationLine(fields);
       return line === undefined || !this.conversations.wasOnScreen(line);
     });
-    if (lines.length > 0) this.#output.print(presentFields({ ...page, lines }, context) ?? '');
+    if (lines.length > 0) this.#output.print(formatReplyFields({ ...page, lines }, context) ?? '');
     // Record both names, because the typed one may be an account ID or the former name of a room.
     for (const alias of new Set([name, first.conversation])) {
       this.#recordPage(alias, page);
@@ -263,7 +264,7 @@ export class TypedChat {
     if (chat === undefined || chat.unread === 0) return 0;
     if (chat.unreadFrom !== 0) return chat.unreadFrom;
     const reply = await this.#request(`history|${name}|after|${chat.readUpTo}|1`);
-    return (reply?.code === 'ok' ? linesIn(reply)[0]?.id : undefined) ?? 0;
+    return (reply?.code === 'ok' ? parseLines(reply)[0]?.id : undefined) ?? 0;
   }
 
   /**
@@ -278,7 +279,7 @@ export class TypedChat {
   }
 
   async #history(name: string, count: number): Promise<LineOutcome> {
-    const oldest = this.conversations.oldestOf(name);
+    const oldest = this.conversations.oldestShownId(name);
     const from = oldest === 0 ? '' : `before|${oldest}|`;
     const reply = await this.#request(`history|${name}|${from}${count}`);
     const context = await this.#loadContext(reply, 'shown');
@@ -293,7 +294,7 @@ export class TypedChat {
   #recordPage(name: string, reply: ClientReply): void {
     this.conversations.extendShownRange(
       name,
-      linesIn(reply).map(({ id }) => id),
+      parseLines(reply).map(({ id }) => id),
     );
   }
 
@@ -302,10 +303,10 @@ export class TypedChat {
     reply: ClientReply | null,
     numbers: LineContext['numbers'],
   ): Promise<LineContext | undefined> {
-    if (reply?.code !== 'ok' || this.#output.who !== 'person' || this.#client.as !== 'device')
+    if (reply?.code !== 'ok' || this.#output.mode !== 'person' || this.#client.as !== 'device')
       return undefined;
     const context = await fetchLineContext(reply, numbers, this.conversations, (line) => this.#request(line));
-    return { ...context, style: await this.#output.styleFor?.(linesIn(reply).map(({ from }) => from)) };
+    return { ...context, style: await this.#output.styleFor?.(parseLines(reply).map(({ from }) => from)) };
   }
 
   /** Handles a change of reactions, read marks or notification levels. */
@@ -322,7 +323,7 @@ export class TypedChat {
     const { message, reactions, conversation } = change;
     const text = this.conversations.textOf(message);
     const newReactions = this.conversations.updateReactions(message, reactions, this.#ownName);
-    if (newReactions.length > 0 && text !== undefined && isSameName(conversation, this.partner))
+    if (newReactions.length > 0 && text !== undefined && isSameName(conversation, this.currentConversation))
       this.#output.printHint(`${newReactions.join(', ')} on ${quoted(text)}`);
   }
 
@@ -332,11 +333,12 @@ export class TypedChat {
   }
 
   async #followRoom(): Promise<void> {
-    const name = this.partner;
+    const name = this.currentConversation;
     if (name?.startsWith('#') !== true) return;
     const reply = await this.#request(`history|${name}|1`);
-    const [line] = reply?.code === 'ok' ? linesIn(reply) : [];
-    if (line !== undefined && this.partner === name) this.conversations.partner = line.conversation;
+    const [line] = reply?.code === 'ok' ? parseLines(reply) : [];
+    if (line !== undefined && this.currentConversation === name)
+      this.conversations.currentName = line.conversation;
   }
 
   get #ownName(): string | null {
@@ -345,12 +347,12 @@ export class TypedChat {
 
   /** Edits the last message that was typed here, or deletes it if `text` is null. */
   async #editOrDeleteLast(line: string, text: string | null): Promise<LineOutcome> {
-    const { last } = this.conversations;
+    const { lastSent } = this.conversations;
     const reply = await this.#requestEscaped(line);
     if (reply?.code !== 'ok') return this.#printReply(reply, 'reply');
     this.conversations.recordSent(sentId(reply));
-    this.conversations.last = text === null || last === null ? null : { ...last, text };
-    this.#output.printHint(`${text === null ? 'deleted' : 'changed'}: "${safeLine(last?.text ?? '')}"`);
+    this.conversations.lastSent = text === null || lastSent === null ? null : { ...lastSent, text };
+    this.#output.printHint(`${text === null ? 'deleted' : 'changed'}: "${safeLine(lastSent?.text ?? '')}"`);
     return 'answered';
   }
 
@@ -362,7 +364,7 @@ export class TypedChat {
       return 'not-sent';
     }
     const outcome = await this.#send(password === '' ? `1|${name}` : `1|${name}|${password}`, 'reply');
-    if (outcome === 'answered' && this.#output.who === 'person' && this.#client.as === 'device')
+    if (outcome === 'answered' && this.#output.mode === 'person' && this.#client.as === 'device')
       await this.#welcome();
     return outcome;
   }
@@ -378,7 +380,7 @@ export class TypedChat {
   }
 
   async #login(id: string, password: string): Promise<LineOutcome> {
-    const isPerson = this.#output.who === 'person';
+    const isPerson = this.#output.mode === 'person';
     const name = id.replace(/123$/, '');
     const typed = isPerson
       ? await this.#output.askPassword(`Password for ${name} (Enter: none): `)
@@ -394,7 +396,7 @@ export class TypedChat {
     }
     const outcome = this.#printReply(reply, 'reply');
     if (outcome !== 'answered') return outcome;
-    this.conversations.name = nameInLogin(reply?.text ?? '') ?? name;
+    this.conversations.accountName = nameInLogin(reply?.text ?? '') ?? name;
     if (isPerson && this.#client.as === 'device') await this.#printUnread();
     return outcome;
   }
@@ -417,14 +419,14 @@ export class TypedChat {
   }
 
   async #delete(id: string, awaitingConfirmation: string | null): Promise<LineOutcome> {
-    if (this.#output.who === 'script' || id === awaitingConfirmation) return this.#send(`5|${id}`, 'reply');
+    if (this.#output.mode === 'script' || id === awaitingConfirmation) return this.#send(`5|${id}`, 'reply');
     this.#toDelete = id;
     this.#output.printError(`This permanently deletes the account ${id}. To confirm, repeat /delete ${id}`);
     return 'not-sent';
   }
 
   async #send(line: string, show: 'reply' | 'delivery'): Promise<LineOutcome> {
-    if (this.#output.who === 'person' && this.#client.as === 'program' && isAboutConversations(line)) {
+    if (this.#output.mode === 'person' && this.#client.as === 'program' && isAboutConversations(line)) {
       this.#output.printError('This cluster has no rooms and no history.');
       return 'not-sent';
     }
@@ -432,7 +434,7 @@ export class TypedChat {
     const id = reply === null ? 0 : sentId(reply);
     this.conversations.recordSent(id);
     const isText = /^(?:3|reply|notice)\|/.test(line);
-    if (isText) this.conversations.last = { id, text: line.replace(/^\w+\|[^|]*\|/, '') };
+    if (isText) this.conversations.lastSent = { id, text: line.replace(/^\w+\|[^|]*\|/, '') };
     const outcome = this.#printReply(
       reply,
       line.startsWith('reply|') ? 'delivery' : show,
@@ -447,13 +449,13 @@ export class TypedChat {
     if (
       outcome === 'answered' &&
       line.startsWith('leave|') &&
-      isSameName(line.slice('leave|'.length), this.partner)
+      isSameName(line.slice('leave|'.length), this.currentConversation)
     )
-      this.conversations.partner = null;
+      this.conversations.currentName = null;
     if (
       show === 'delivery' &&
-      this.#output.who === 'person' &&
-      /^(help|quit|exit|bye)$/i.test(this.conversations.last?.text ?? '')
+      this.#output.mode === 'person' &&
+      /^(help|quit|exit|bye)$/i.test(this.conversations.lastSent?.text ?? '')
     )
       this.#output.printHint(
         'that was sent as a message; commands start with a slash, as in /help and /quit',
@@ -479,7 +481,7 @@ export class TypedChat {
     if (reply === null) return 'not-sent';
     // A delivery status counts as output too, because a script may need it.
     if (show !== 'delivery' || reply.code !== 'ok')
-      this.#output.print(presentFields(reply, context) ?? this.#formatText(reply));
+      this.#output.print(formatReplyFields(reply, context) ?? this.#formatText(reply));
     else if (this.#shouldShowDelivery(reply)) this.#printDelivery(formatDelivery(reply, this.conversations));
     if (!isAnswered(reply)) return 'unanswered';
     return reply.code === 'ok' ? 'answered' : 'refused';
@@ -488,7 +490,7 @@ export class TypedChat {
   /** Whether to print a delivery status. A person sees it only for thread replies, and once when the recipient is offline. */
   #shouldShowDelivery(delivery: ClientReply): boolean {
     const [word, to = ''] = delivery.line.split('|', 2);
-    if (this.#output.who === 'script' || word === 'reply') return true;
+    if (this.#output.mode === 'script' || word === 'reply') return true;
     const before = this.#offlineRecipient;
     this.#offlineRecipient = wentToMailbox(delivery) ? to : null;
     return this.#offlineRecipient !== null && !isSameName(to, before);
@@ -496,12 +498,12 @@ export class TypedChat {
 
   #formatText(reply: ClientReply): string {
     // Only this client has the secret of a new webhook or app password, so scripts need it printed too.
-    const needsFormatting = this.#output.who === 'person' || /^(?:hook|app)\|/.test(reply.line);
-    return needsFormatting ? formatReply(reply, this.conversations) : presentReply(reply);
+    const needsFormatting = this.#output.mode === 'person' || /^(?:hook|app)\|/.test(reply.line);
+    return needsFormatting ? formatReply(reply, this.conversations) : formatPlainReply(reply);
   }
 
   #printDelivery(text: string): void {
-    if (this.#output.who === 'script') this.#output.print(text);
+    if (this.#output.mode === 'script') this.#output.print(text);
     else this.#output.printHint(text);
   }
 }

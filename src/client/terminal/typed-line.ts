@@ -1,5 +1,5 @@
-import { formOf, type KnownForm } from './slash-commands.ts';
-import type { TerminalForm } from '../../chat/rules/command.ts';
+import { findForm, type KnownForm } from './slash-commands.ts';
+import type { SlashCommand } from '../../chat/rules/command.ts';
 import { newSecretCode } from '../saved-state.ts';
 
 /*
@@ -44,11 +44,11 @@ export interface ParseContext extends Omit<ArgumentContext, 'find'>, Partial<Pic
 }
 
 /** Returns the password prompt that must immediately follow this line, or null if the line needs no password. */
-export function passwordQuestion(
+export function passwordPromptFor(
   typed: string,
   context: Pick<ParseContext, 'login' | 'isRepeated'>,
 ): string | null {
-  const parsed = readTypedLine(typed, { ...context, who: 'person', partner: null });
+  const parsed = readTypedLine(typed, { ...context, mode: 'person', currentConversation: null });
   if (parsed.kind === 'create') return `Password for ${parsed.name} (Enter: none): `;
   return parsed.kind === 'login' ? `Password for ${parsed.id.replace(/123$/, '')} (Enter: none): ` : null;
 }
@@ -65,16 +65,16 @@ const PROTOCOL_LINE = /^[0-5]\|/;
  * protocol line. A script may also send protocol lines.
  */
 export function readTypedLine(typed: string, context: ParseContext): TypedLine {
-  const { who, partner } = context;
+  const { mode, currentConversation } = context;
   if (typed.trim() === '') return { kind: 'nothing' };
   // `//` escapes a leading slash.
-  if (typed.startsWith('//')) return readText(typed.slice(1), partner);
+  if (typed.startsWith('//')) return readText(typed.slice(1), currentConversation);
   if (typed.startsWith('/')) return readSlash(typed, context);
-  if (who === 'script' && PROTOCOL_LINE.test(typed)) return commandLine(typed);
-  if (partner !== null) return readText(typed, partner);
+  if (mode === 'script' && PROTOCOL_LINE.test(typed)) return commandLine(typed);
+  if (currentConversation !== null) return readText(typed, currentConversation);
   if (typed.trim() === 'bye') return { kind: 'quit' };
   // Lines that look like protocol lines are left to the cluster to validate.
-  if (who === 'script' && (typed === '2' || /^[^\s|]*\|/.test(typed))) return commandLine(typed);
+  if (mode === 'script' && (typed === '2' || /^[^\s|]*\|/.test(typed))) return commandLine(typed);
   if (PROTOCOL_LINE.test(typed))
     return invalidLine(
       `No conversation is open. Type /to NAME first. To send this as a protocol line, type /raw ${typed}`,
@@ -84,7 +84,7 @@ export function readTypedLine(typed: string, context: ParseContext): TypedLine {
 
 function readSlash(typed: string, context: ParseContext): TypedLine {
   const [, verb = '', rest = ''] = /^(\/\S*)\s*(.*)$/s.exec(typed.trimEnd()) ?? [];
-  const form = formOf(verb.toLowerCase(), rest);
+  const form = findForm(verb.toLowerCase(), rest);
   if (form === undefined)
     return invalidLine(
       `Unknown command ${verb}. Type /help for a list, or // to start a message with a slash.`,
@@ -101,7 +101,7 @@ function readAction(action: KnownForm['action'], parts: readonly string[], conte
     case undefined:
       return commandLine(line);
     case 'create':
-      if (context.who === 'script') return commandLine(line);
+      if (context.mode === 'script') return commandLine(line);
       return mayMeanRoom(context)
         ? invalidLine(
             `Did you mean /create #${first}, which creates a room? To log out and create another account, repeat /create ${first}`,
@@ -151,9 +151,9 @@ function invalidLine(text: string): TypedLine {
 /** The context that a command's arguments may refer to. */
 interface ArgumentContext {
   /** A person enters a password later, at a hidden prompt. A script includes it in the line. */
-  readonly who: 'person' | 'script';
+  readonly mode: 'person' | 'script';
   /** The open conversation: a room, or the other user of a direct conversation. */
-  readonly partner: string | null;
+  readonly currentConversation: string | null;
   /** The ID of the logged-in account. */
   readonly login: string | null;
   /** The last message that was typed here, if there is one. Its `id` is 0 if it was not sent. */
@@ -205,9 +205,10 @@ const TEXT_PLACEHOLDERS = new Set(['TEXT', 'WORDS']);
 
 /** The placeholders that need no typed argument. */
 const IMPLICIT_PLACEHOLDERS: Readonly<Record<string, ReadPlaceholder>> = {
-  WITH: (_, { partner }) => partner ?? { missing: 'No conversation is open. Type /to NAME first, then' },
+  WITH: (_, { currentConversation }) =>
+    currentConversation ?? { missing: 'No conversation is open. Type /to NAME first, then' },
   /** The default notification level is `mentions` in rooms, and otherwise `all`. Only group conversations have a `~` in their names. */
-  USUAL: (_, { partner }) => (/^#[^~]*$/.test(partner ?? '') ? 'mentions' : 'all'),
+  USUAL: (_, { currentConversation }) => (/^#[^~]*$/.test(currentConversation ?? '') ? 'mentions' : 'all'),
   ID: (args, { login }) =>
     args.take() ?? login ?? { missing: 'You are not logged in. Type /login NAME, or name the account:' },
   CODE: () => newSecretCode(),
@@ -219,12 +220,12 @@ const IMPLICIT_PLACEHOLDERS: Readonly<Record<string, ReadPlaceholder>> = {
       : `${last.id}`;
   },
   /** The named conversation, or else the current one. */
-  WHERE: (args, { partner }) =>
+  WHERE: (args, { currentConversation }) =>
     (isCount(args.first) ? undefined : args.take()) ??
-    partner ?? { missing: 'No conversation is open. Type /to NAME first, or name one:' },
+    currentConversation ?? { missing: 'No conversation is open. Type /to NAME first, or name one:' },
   COUNT: (args) => (isCount(args.first) ? args.take() : `${DEFAULT_COUNT}`),
-  PASSWORD(args, { who }) {
-    if (who === 'script') return args.count === 0 ? undefined : args.takeAll();
+  PASSWORD(args, { mode }) {
+    if (mode === 'script') return args.count === 0 ? undefined : args.takeAll();
     return args.count === 0
       ? undefined
       : { missing: 'Leave out the password; a hidden prompt follows. Type only' };
@@ -263,7 +264,7 @@ const isCount = (word: string): boolean => /^[1-9][0-9]{0,2}$/.test(word);
 
 /** Builds a protocol line from a command's template and arguments. For example, `/invite ann` in #den becomes `invite|#den|ann`. */
 function readForm(
-  { usage, line }: Pick<TerminalForm, 'usage' | 'line'>,
+  { usage, line }: Pick<SlashCommand, 'usage' | 'line'>,
   rest: string,
   context: ArgumentContext,
 ): FormResult {
@@ -284,7 +285,7 @@ function readForm(
       args.count > typedPlaceholders.length;
     const typedRoom =
       hasExtraWord && (typedPlaceholders.length === 0 || args.last.startsWith('#')) ? args.takeLast() : null;
-    room = typedRoom === null ? context.partner : roomName(typedRoom);
+    room = typedRoom === null ? context.currentConversation : roomName(typedRoom);
     if (room?.startsWith('#') !== true)
       return { explain: `No room is open. Type /to #ROOM first, then ${usage}` };
   }

@@ -7,8 +7,8 @@ import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts'
 import { NodeDisk } from '../../disk/node-disk.ts';
 import type { Applier } from '../../raft/driver/applier.ts';
 import { decodeMembers, type ClusterMember } from '../../raft/driver/members-payload.ts';
-import { foundWithState, replay, type SavedState } from '../../raft/runtime/raft-folder.ts';
-import { endOf, readFolder } from '../../raft/storage/open-folder.ts';
+import { bootstrapFromState, replay, type SavedState } from '../../raft/runtime/raft-folder.ts';
+import { lastEntryPosition, readFolder } from '../../raft/storage/open-folder.ts';
 import { readSnapshotFile } from '../../raft/storage/snapshot-file.ts';
 import { memberAddresses } from '../members.ts';
 import { THIS_RELEASE } from '../release.ts';
@@ -50,7 +50,7 @@ export interface FolderEnd {
 export async function endOfFolder(path: string): Promise<FolderEnd | null> {
   return withDisk(path, (disk) => {
     const contents = readFolder(disk);
-    const { term, index } = contents === null ? { term: 0, index: 0 } : endOf(contents);
+    const { term, index } = contents === null ? { term: 0, index: 0 } : lastEntryPosition(contents);
     return Promise.resolve(index === 0 ? null : { term, index });
   });
 }
@@ -60,7 +60,7 @@ export async function readNodeFolder(path: string): Promise<FolderChat | null> {
   return withDisk(path, async (disk) => {
     const contents = readFolder(disk);
     if (contents === null) return null;
-    if (endOf(contents).index === 0) return null;
+    if (lastEntryPosition(contents).index === 0) return null;
     const { entries, snapshot, problem } = contents;
     const payload =
       entries.findLast(({ kind }) => kind === 'members')?.payload ?? snapshot?.stored.meta.members;
@@ -107,9 +107,9 @@ export async function createClusterFrom(
 ): Promise<void> {
   machine.expireClients();
   machine.skipMessageNumbers(maxMessagesSince(atMs, Date.now()));
-  await foundWithState(applier, {
+  await bootstrapFromState(applier, {
     path: nodeDataDir(config, bootstrapNode),
-    founder: bootstrapNode,
+    firstNode: bootstrapNode,
     nodes: config.nodes.map(memberAddresses),
     segmentBytes: config.storage.segmentBytes,
   });

@@ -1,17 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runView } from '../../base/run-view.ts';
-import type { Order } from '../../chat/operator/index.ts';
+import type { OperatorCommand } from '../../chat/operator/index.ts';
 import type { AuthoredLines } from '../../chat/views/people-views.ts';
 import { messageId, type AccountIndex, type MessageId } from '../../chat/ids.ts';
-import type { NodeCommands, OutsideCommand, TaskDone } from '../../transport/pipe/submissions.ts';
+import type { NodeCommands, ExternalCommand, TaskDone } from '../../transport/pipe/submissions.ts';
 import type { Replication } from '../replication.ts';
 import { CATCH_UP_TIMEOUT_MS } from '../../transport/http/timeouts.ts';
 
 /**
  * `unsay` is the stored kind of both the operator's purge command and the removal commands that carry it out.
  */
-type PurgeCommand = Extract<Order, { readonly kind: 'unsay' }>;
-type RemovalCommand = Extract<OutsideCommand, { readonly kind: 'unsay' }>;
+type PurgeCommand = Extract<OperatorCommand, { readonly kind: 'unsay' }>;
+type RemovalCommand = Extract<ExternalCommand, { readonly kind: 'unsay' }>;
 type PurgeNotice = RemovalCommand['ended'][number];
 type Outcome = Parameters<TaskDone>;
 
@@ -58,7 +58,7 @@ export async function purgeMessages(
   for (let round = 1; authored.length > 0 && round <= MAX_ROUNDS; round += 1) {
     if (round > 1) await sleep(parts.pauseMs ?? PAUSE_MS);
     const last = parts.machine.conversations()?.last;
-    for (const command of commandsFor(account, authored, { round, last })) {
+    for (const command of removalCommands(account, authored, { round, last })) {
       const removed = await remove(parts, command);
       if (removed === null) return ['in-doubt'];
       count += removed;
@@ -100,7 +100,7 @@ async function findMessages(
  * that message to `last`, the chat's newest message. So it includes all removed messages, even if the purge
  * is interrupted and repeated.
  */
-export function* commandsFor(
+export function* removalCommands(
   account: AccountIndex,
   authored: readonly AuthoredLines[],
   { round = 1, last = messageId(0) }: { readonly round?: number; readonly last?: MessageId | undefined },

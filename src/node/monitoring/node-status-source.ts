@@ -112,14 +112,14 @@ function statusOf(parts: StatusParts): NodeStatus {
     ircConnections: parts.ircConnections(),
     accounts,
     messages,
-    room: parts.views.room(),
+    room: parts.views.memoryUse(),
     diskFull: snapshot.shortOfRoom.includes(snapshot.node),
     folderGone: parts.folder.isGone(),
     longestPauseMs: parts.watch.longestPauseMs,
     waitingFor: snapshot.waitingFor,
     setAside: parts.folder.aside(),
     keys: parts.keys(),
-    ...(parts.views.outside()?.isPushDecided === false && { pushUndecided: true }),
+    ...(parts.views.integrations()?.isPushDecided === false && { pushUndecided: true }),
     ...parts.health?.(),
     waitingSettings: parts.settings?.waiting ?? [],
     alarms: [
@@ -184,7 +184,7 @@ function fullDiskWarning({ node, shortOfRoom, members }: NodeSnapshot): readonly
 
 /** Warns before the chat reaches its memory limit and starts to reject messages. */
 function memoryWarning(views: ChatViews, { versions }: NodeSnapshot): readonly string[] {
-  const { usedBytes, limitBytes } = views.room();
+  const { usedBytes, limitBytes } = views.memoryUse();
   // Before bootstrap there is no limit yet.
   const percent = limitBytes === 0 ? 0 : Math.floor((100 * usedBytes) / limitBytes);
   if (percent < NEARLY_FULL_PERCENT) return [];
@@ -199,7 +199,7 @@ const wholeMB = (bytes: number): number => Math.floor(bytes / 2 ** 20);
 
 /** Warns while push notifications, webhooks, single sign-on or email are off and await an operator's decision. */
 function suspensionWarning(views: ChatViews): readonly string[] {
-  const outside = views.outside();
+  const outside = views.integrations();
   const text = outside === null ? null : suspendedWarning(outside.undecided);
   return text === null ? [] : [`this chat ${text}`];
 }

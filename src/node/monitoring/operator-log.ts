@@ -10,7 +10,7 @@ import type { PeerLinkEvent } from '../../transport/peers/peer-links.ts';
 import type { RaftEvent } from '../../raft/driver/node-status.ts';
 import type { Doubt } from '../../raft/storage/folder-identity.ts';
 import type { RecoveredLog } from '../../raft/storage/stores.ts';
-import { echo } from '../../chat/text/visible-text.ts';
+import { quoteInput } from '../../chat/text/visible-text.ts';
 
 const CLIENT_WARNINGS: Readonly<Record<Problem, string>> = {
   crowded:
@@ -490,7 +490,7 @@ export const reportTo =
     switch (report.kind) {
       case 'login-failed': {
         const { kind: event, address, failures } = report;
-        const account = report.account === null ? null : echo(report.account);
+        const account = report.account === null ? null : quoteInput(report.account);
         logger.warn(
           { event, address, account, failures, ...extraFields },
           `a login as ${account ?? 'an unknown account'} from ${address} failed`,

@@ -8,7 +8,7 @@ import { missingNodeError } from '../../config/config-error.ts';
 import { readSaved, saveSettings, savedSettingsFile } from '../../config/last-valid.ts';
 import { reloadConfig, settingsOf } from '../../config/load-config.ts';
 import {
-  ignoredIn,
+  ignoredSettings,
   ignoredSettingWarning,
   settingsArguments,
   withShared,
@@ -186,8 +186,8 @@ export class SettingsFile {
     const shared = this.#shared;
     // No operator writes `joined.json`.
     if (shared === null || fileConfig.origin === 'joined') return this.#alarms.ignored(new Map());
-    const before = ignoredIn(this.#lastCompared, shared);
-    const current = ignoredIn(fileConfig, shared);
+    const before = ignoredSettings(this.#lastCompared, shared);
+    const current = ignoredSettings(fileConfig, shared);
     const editWarnings = new Map<string, string>();
     const notes: string[] = [];
     for (const setting of current.filter(({ inFile, inForce }) => inFile !== inForce)) {

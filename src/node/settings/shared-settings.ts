@@ -3,13 +3,13 @@ import { dirname, join } from 'node:path';
 import type { Logger } from 'pino';
 import { z } from 'zod';
 import { VERSION_WITH_SHARED_SETTINGS } from '../../chat/newest-version.ts';
-import type { Order } from '../../chat/operator/index.ts';
+import type { OperatorCommand } from '../../chat/operator/index.ts';
 import { MOVED_FROM } from '../../chat/state/settings-and-hooks.ts';
 import { comparedSettings } from '../../config/load-config.ts';
 import {
   publicUrlIn,
   reportWithShared,
-  sharedIn,
+  nonDefaultSharedValues,
   validOnly,
   type SharedValues,
 } from '../../config/shared-settings.ts';
@@ -44,7 +44,7 @@ export interface SettingsReplica {
   readonly hasCaughtUp: () => boolean;
   readonly isLeader: boolean;
   /** Submits an operator command. */
-  readonly operate: (operatorName: string, command: Order, done: TaskDone) => void;
+  readonly operate: (operatorName: string, command: OperatorCommand, done: TaskDone) => void;
 }
 
 export const settingsReplica = ({ machine, node, service }: Replication): SettingsReplica => ({
@@ -145,7 +145,7 @@ export class SharedSettings {
   #valuesToCopy({ stored, isLeader }: SettingsReplica): SharedValues | null {
     const { node, file } = this.#parts;
     if (stored?.has(MOVED_FROM) === false)
-      return isLeader ? { ...sharedIn(file.written), [MOVED_FROM]: node } : null;
+      return isLeader ? { ...nonDefaultSharedValues(file.written), [MOVED_FROM]: node } : null;
     const url = file.written.nodes.find(({ id }) => id === node)?.publicUrl;
     const values = this.#awaitsFirstUse && url !== undefined ? valuesOfStored(stored) : null;
     return values !== null && publicUrlIn(values, node) === undefined ? { [`${node}.publicUrl`]: url } : null;

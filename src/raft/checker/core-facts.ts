@@ -1,6 +1,6 @@
 import type { Effect, RoleName } from '../core/effect.ts';
 import type { Input } from '../core/input.ts';
-import { votersOf, type Standing } from '../core/membership.ts';
+import { votersOf, type VotingStatus } from '../core/membership.ts';
 import { jsonReviver } from '../core/copy.ts';
 import type { StateCopy } from '../core/state.ts';
 import type { Resumed } from './trace-file.ts';
@@ -25,7 +25,7 @@ export interface ObservedState {
    * one of them.
    */
   readonly voters: readonly NodeId[];
-  readonly standing: Standing;
+  readonly standing: VotingStatus;
 }
 
 /** One atomic transition: an input, its effects, and the resulting state. */
@@ -44,7 +44,7 @@ export function observedStateOf(core: Raft): ObservedState {
 
 /** A core's state at the start of its trace. */
 export interface CoreStart {
-  readonly facts: ObservedState;
+  readonly observed: ObservedState;
   /** The server ID, which identifies both the node and its data folder. */
   readonly server: NodeId;
   /** The term of each entry after the log's base. */
@@ -58,7 +58,7 @@ export interface CoreStart {
 }
 
 /** Captures a core's state for the start of a trace. `age` is `running` if the core has already taken steps. */
-export function startOf(core: Raft, age: 'new' | 'running'): CoreStart {
+export function captureCoreStart(core: Raft, age: 'new' | 'running'): CoreStart {
   // `gate` holds the outgoing messages that wait for a disk write, and `durability` the unconfirmed writes.
   const { settings, log, membership, role, durability, gate } = JSON.parse(
     core.copy(),
@@ -68,7 +68,7 @@ export function startOf(core: Raft, age: 'new' | 'running'): CoreStart {
   for (const [term, upTo] of log.terms) while (log.base.index + terms.length < upTo) terms.push(term);
   const confs = membership.map(({ index, voters }) => ({ index, voters }));
   const start: CoreStart = {
-    facts: observedStateOf(core),
+    observed: observedStateOf(core),
     server: settings.id,
     terms,
     snapshot: core.snapshot?.index ?? 0,

@@ -33,7 +33,7 @@ export class Tracer {
   }
 
   /** Traces the start of a node. */
-  start(nid: string, { facts: observed, confs, ...start }: CoreStart): TraceStep {
+  start(nid: string, { observed, confs, ...start }: CoreStart): TraceStep {
     const namedConfs = confs.map(({ index, voters }) => ({ index, voters: voters.map(this.#toNodeName) }));
     return this.#buildStep(nid, observed, {
       name: 'InitState',

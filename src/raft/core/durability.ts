@@ -1,6 +1,6 @@
 import type { Effect, HardState } from './effect.ts';
 import type { Entry } from './entry.ts';
-import { logIndex, NO_INDEX, ticket, type LogIndex, type Ticket } from './ids.ts';
+import { logIndex, NO_INDEX, writeSeq, type LogIndex, type WriteSeq } from './ids.ts';
 import { invariantViolated } from './errors.ts';
 import type { LogPosition } from './snapshot-meta.ts';
 
@@ -8,7 +8,7 @@ type Persist = Extract<Effect, { kind: 'persist' }>;
 
 /** A write that was requested and is not yet confirmed. */
 interface OpenWrite {
-  readonly ticket: Ticket;
+  readonly ticket: WriteSeq;
   readonly issuedAtTick: number;
   /** The index up to which this write makes the log durable. A later truncation lowers it. */
   upTo: LogIndex;
@@ -24,7 +24,7 @@ interface Staged {
 }
 
 /** Precedes the first write, so it always counts as confirmed. */
-const NO_WRITE = ticket(0);
+const NO_WRITE = writeSeq(0);
 
 /**
  * Tracks which writes were requested and which the disk has confirmed. Each write has an increasing sequence
@@ -82,7 +82,7 @@ export class Durability {
   }
 
   /** The sequence number of the write that makes the current term durable. */
-  get termTicket(): Ticket {
+  get termTicket(): WriteSeq {
     return this.#termWriteSeq;
   }
 
@@ -90,7 +90,7 @@ export class Durability {
    * The sequence number of the write that makes the current term and vote durable, along with all earlier
    * writes.
    */
-  get voteTicket(): Ticket {
+  get voteTicket(): WriteSeq {
     return this.#voteWriteSeq;
   }
 
@@ -104,12 +104,12 @@ export class Durability {
     this.#ticks += 1;
   }
 
-  isConfirmed(seq: Ticket): boolean {
+  isConfirmed(seq: WriteSeq): boolean {
     return seq <= this.#confirmed;
   }
 
   /** Returns the sequence number of the write that makes this entry durable. */
-  ticketFor(index: LogIndex): Ticket {
+  ticketFor(index: LogIndex): WriteSeq {
     if (index <= this.#durableIndex) return NO_WRITE;
     const write = this.#open.find((write) => write.upTo >= index);
     return write?.ticket ?? invariantViolated(`the disk was never asked for entry ${index}`);
@@ -162,7 +162,7 @@ export class Durability {
    * Records that the disk has confirmed all writes up to this sequence number. A late or repeated
    * confirmation changes nothing.
    */
-  confirm(upTo: Ticket): void {
+  confirm(upTo: WriteSeq): void {
     if (upTo > this.#issued)
       invariantViolated(`the disk confirmed ticket ${upTo}, but only ${this.#issued} were issued`);
     if (upTo <= this.#confirmed) return;
@@ -176,7 +176,7 @@ export class Durability {
   /** Returns this step's staged write, and starts one with the next sequence number if there is none. */
   #stage(): Staged {
     if (this.#staged !== null) return this.#staged;
-    this.#issued = ticket(this.#issued + 1);
+    this.#issued = writeSeq(this.#issued + 1);
     const upTo = this.#open.at(-1)?.upTo ?? this.#durableIndex;
     const write = { ticket: this.#issued, issuedAtTick: this.#ticks, upTo };
     this.#open.push(write);

@@ -1,7 +1,7 @@
 import type { ReadId } from '../../base/ordered-log.ts';
 import type { Entry } from './entry.ts';
-import type { LogIndex, NodeId, Term, Ticket } from './ids.ts';
-import type { Membership, Standing } from './membership.ts';
+import type { LogIndex, NodeId, Term, WriteSeq } from './ids.ts';
+import type { Membership, VotingStatus } from './membership.ts';
 import type { Message } from './messages.ts';
 import type { LogPosition, SnapshotMeta } from './snapshot-meta.ts';
 
@@ -13,7 +13,7 @@ export interface HardState {
    * The server's voting status. It is always `voting`, because a server whose disk has lost data rejoins as a
    * different server.
    */
-  readonly standing: Standing;
+  readonly standing: VotingStatus;
 }
 
 export type RoleName = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
@@ -71,7 +71,7 @@ export type Effect =
    */
   | {
       readonly kind: 'persist';
-      readonly ticket: Ticket;
+      readonly ticket: WriteSeq;
       readonly hardState: HardState | null;
       readonly reset: LogPosition | null;
       readonly truncateFrom: LogIndex | null;

@@ -1,5 +1,5 @@
 import type { Durability } from './durability.ts';
-import type { NodeId, Ticket } from './ids.ts';
+import type { NodeId, WriteSeq } from './ids.ts';
 import type { Message } from './messages.ts';
 
 /** Above this many withheld messages, read requests and responses are dropped, as a network might drop them. The reader retries. */
@@ -10,7 +10,7 @@ const MAX_WITHHELD_WITH_READS = 10_000;
  * these field names.
  */
 interface Withheld {
-  readonly ticket: Ticket;
+  readonly ticket: WriteSeq;
   readonly to: NodeId;
   readonly message: Message;
 }
@@ -22,7 +22,7 @@ interface Withheld {
 export class Gate {
   #withheld: Withheld[] = [];
 
-  withhold(seq: Ticket, to: NodeId, message: Message): void {
+  withhold(seq: WriteSeq, to: NodeId, message: Message): void {
     if (isReadMessage(message) && this.#withheld.length >= MAX_WITHHELD_WITH_READS) return;
     const duplicateIndex = isReadMessage(message)
       ? -1
@@ -70,7 +70,7 @@ export class Gate {
  * waits until its term is durable. A granted vote or a candidate's RequestVote also waits for the vote, and
  * an acceptance waits for the accepted entries.
  */
-export function requiredTicket(message: Message, durability: Durability): Ticket {
+export function requiredWriteSeq(message: Message, durability: Durability): WriteSeq {
   switch (message.kind) {
     case 'request-vote':
       return durability.voteTicket;

@@ -14,7 +14,7 @@ export type LogIndex = number & { readonly [logIndexBrand]: true };
  * A write sequence number: the strictly increasing number of a write that the core requests. Confirming one
  * also confirms all earlier ones. The public API and recordings call it a `ticket`.
  */
-export type Ticket = number & { readonly [writeSeqBrand]: true };
+export type WriteSeq = number & { readonly [writeSeqBrand]: true };
 
 const checkWholeNumber = (what: string, n: number): number => {
   if (!Number.isSafeInteger(n) || n < 0)
@@ -25,7 +25,7 @@ const checkWholeNumber = (what: string, n: number): number => {
 /** `term`, `logIndex` and `writeSeq` throw `RaftInvariantError` unless `n` is a non-negative safe integer. */
 export const term = (n: number): Term => checkWholeNumber('a term', n) as Term;
 export const logIndex = (n: number): LogIndex => checkWholeNumber('a log index', n) as LogIndex;
-export const ticket = (n: number): Ticket => checkWholeNumber('a ticket', n) as Ticket;
+export const writeSeq = (n: number): WriteSeq => checkWholeNumber('a ticket', n) as WriteSeq;
 
 /** Before the first election. */
 export const NO_TERM = term(0);

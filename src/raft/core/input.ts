@@ -1,6 +1,6 @@
 import type { ReadId } from '../../base/ordered-log.ts';
 import type { Proposal } from './entry.ts';
-import type { LogIndex, NodeId, Term, Ticket } from './ids.ts';
+import type { LogIndex, NodeId, Term, WriteSeq } from './ids.ts';
 import type { Message } from './messages.ts';
 import type { SnapshotMeta } from './snapshot-meta.ts';
 
@@ -24,7 +24,7 @@ export type Input =
    */
   | { readonly kind: 'hurry'; readonly to: NodeId | null }
   /** All writes up to the sequence number `ticket` are on disk. */
-  | { readonly kind: 'persisted'; readonly ticket: Ticket }
+  | { readonly kind: 'persisted'; readonly ticket: WriteSeq }
   /** Ask for a ReadIndex; answered by `read-ready` or `read-failed`. */
   | { readonly kind: 'read'; readonly id: ReadId }
   /** Transfer leadership to this peer, or with null to the first voter that has the whole log. */

@@ -28,4 +28,4 @@ export type ReadMembership = (payload: Uint8Array) => Membership;
  * The core assumes that a server never loses data, because a node with another folder counts as another
  * server (see `NodeCore`). So the core fills in `voting` wherever earlier releases expect this value.
  */
-export type Standing = 'voting' | 'recovering';
+export type VotingStatus = 'voting' | 'recovering';

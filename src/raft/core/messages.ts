@@ -1,6 +1,6 @@
 import type { Entry } from './entry.ts';
 import type { LogIndex, Term } from './ids.ts';
-import type { Standing } from './membership.ts';
+import type { VotingStatus } from './membership.ts';
 
 /** Asks for a vote in a real election (§5.2, Figure 2). Sent only once the candidate's own vote is durable. */
 export interface RequestVote {
@@ -17,7 +17,7 @@ export interface RequestVoteResponse {
   readonly term: Term;
   readonly granted: boolean;
   /** The sender's voting status in earlier releases. Obsolete: neither set nor read. */
-  readonly standing?: Standing;
+  readonly standing?: VotingStatus;
 }
 
 /** Asks whether an election in `nextTerm` could be won (dissertation §9.6). Changes nothing at either end. */
@@ -42,7 +42,7 @@ export interface PreVoteResponse {
   readonly nextTerm: Term;
   readonly granted: boolean;
   /** The sender's voting status in earlier releases. Obsolete: neither set nor read. */
-  readonly standing?: Standing;
+  readonly standing?: VotingStatus;
 }
 
 /** Replicates entries (§5.3, Figure 2). With no entries it is a probe of the follower's log. */
@@ -65,7 +65,7 @@ export interface AppendEntriesAccepted {
    */
   readonly matchIndex: LogIndex;
   /** The sender's voting status in earlier releases. Obsolete: neither set nor read. */
-  readonly standing?: Standing;
+  readonly standing?: VotingStatus;
 }
 
 /** The consistency check failed (§5.3). The conflict fields let the leader skip back a whole term at once (end of §5.3). */

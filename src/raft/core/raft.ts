@@ -4,7 +4,7 @@ import { jsonReplacer } from './copy.ts';
 import type { Effect, RoleName } from './effect.ts';
 import { countOwnVote, giveUpIfRemoved } from './election.ts';
 import { broadcastCommit } from './heartbeat.ts';
-import { logIndex, type NodeId, type Term, type Ticket, type LogIndex } from './ids.ts';
+import { logIndex, type NodeId, type Term, type WriteSeq, type LogIndex } from './ids.ts';
 import type { Entry } from './entry.ts';
 import type { Input } from './input.ts';
 import { onSnapshotReceived } from './install-snapshot.ts';
@@ -12,7 +12,7 @@ import { assertStep, observe } from './invariants.ts';
 import { onLogReadsStalled, tickLeader } from './leader.ts';
 import type { LogView } from './log-view.ts';
 import { changeMembers, dropRemovedPeers, setGuests, stepDownIfRemoved } from './membership-leader.ts';
-import type { Membership, Standing } from './membership.ts';
+import type { Membership, VotingStatus } from './membership.ts';
 import type { RaftOptions } from './options.ts';
 import { assertOptions } from './options-check.ts';
 import { onLeaderSuspected, tickElectionTimer } from './pre-vote.ts';
@@ -167,7 +167,7 @@ export class Raft {
   }
 
   /** The voting status. It is `recovering` while this server is not a voter in the latest membership. */
-  get standing(): Standing {
+  get standing(): VotingStatus {
     return this.isVoter ? 'voting' : 'recovering';
   }
 
@@ -283,7 +283,7 @@ export class Raft {
     else tickElectionTimer(this.#state, role);
   }
 
-  #onPersisted(seq: Ticket): void {
+  #onPersisted(seq: WriteSeq): void {
     const state = this.#state;
     state.durability.confirm(seq);
     state.sendReleased();

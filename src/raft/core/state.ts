@@ -3,7 +3,7 @@ import type { Effect, RoleChangeReason } from './effect.ts';
 import { drawElectionTimer } from './election-timer.ts';
 import type { Entry } from './entry.ts';
 import { invariantViolated } from './errors.ts';
-import { Gate, requiredTicket } from './gate.ts';
+import { Gate, requiredWriteSeq } from './gate.ts';
 import { NO_INDEX, type LogIndex, type NodeId, type Term } from './ids.ts';
 import { Log } from './log.ts';
 import { MembershipTracker, type Configuration } from './membership-tracker.ts';
@@ -170,7 +170,7 @@ export class RaftState {
 
   /** Sends a message at once, or withholds it until the write that it depends on is durable. */
   send(to: NodeId, message: Message): void {
-    const seq = requiredTicket(message, this.durability);
+    const seq = requiredWriteSeq(message, this.durability);
     if (this.durability.isConfirmed(seq)) this.emit({ kind: 'send', to, message });
     else this.gate.withhold(seq, to, message);
   }

@@ -11,7 +11,13 @@ import type { SnapshotMeta } from '../core/snapshot-meta.ts';
 import { forEachCommand } from './command-batch.ts';
 import { decodeIncarnation, type Nonce } from './incarnation-payload.ts';
 import { decodeMembers } from './members-payload.ts';
-import { FIRST_VERSIONS, assertReadable, decodeVersions, type Program, type Versions } from './versions.ts';
+import {
+  FIRST_VERSIONS,
+  assertReadable,
+  decodeVersions,
+  type SupportedVersions,
+  type Versions,
+} from './versions.ts';
 import { Sessions, type OwnSession } from './sessions.ts';
 import {
   encodeSnapshotHead,
@@ -56,7 +62,7 @@ interface ComparableState {
  */
 export class Applier<Result> {
   readonly #machine: StateMachine<Result>;
-  readonly #program: Program;
+  readonly #program: SupportedVersions;
   readonly #internedNames = new Map<NodeId, NodeId>();
   #sessions = new Sessions();
   #versions: Versions = FIRST_VERSIONS;
@@ -67,7 +73,7 @@ export class Applier<Result> {
   /** The state at `appliedIndex` while the next entry is partly applied. Null otherwise. */
   #beforeEntry: ComparableState | null = null;
 
-  constructor(machine: StateMachine<Result>, program: Program) {
+  constructor(machine: StateMachine<Result>, program: SupportedVersions) {
     this.#machine = machine;
     this.#program = program;
   }
@@ -315,7 +321,7 @@ export class ApplyTurn<Result> {
       if (resumesEntry || applier.isMidEntry || !this.#time.hasTimeLeft) break;
     }
     if (beganMs !== null) applier.msSinceSnapshot += nowMs() - beganMs;
-    for (const node of applier.takeConcerned()) this.#runner.markDirty(node);
+    for (const node of applier.takeConcerned()) this.#runner.notifyAfterApply(node);
     const to = applier.appliedIndex;
     if (to >= from) observer({ kind: 'applied', from, to });
     listener.caughtUp(to);

@@ -4,7 +4,7 @@ import { NO_INDEX, logIndex, type LogIndex } from '../core/ids.ts';
 import type { Raft } from '../core/raft.ts';
 import { LogEndSessions, type AppliedSessions } from './leader-intake.ts';
 import type { ReplicaStore } from './make-replica.ts';
-import type { Program } from './versions.ts';
+import type { SupportedVersions } from './versions.ts';
 
 /** Bytes of entries that are read ahead of being applied. */
 const READ_AHEAD_BYTES = 1024 * 1024;
@@ -27,7 +27,7 @@ interface BacklogParts {
   readonly core: Raft;
   readonly applier: AppliedSessions;
   readonly store: Pick<ReplicaStore, 'readEntries'>;
-  readonly program: Pick<Program, 'batches'>;
+  readonly program: Pick<SupportedVersions, 'batches'>;
   /** Bytes of entries that may wait in memory. */
   readonly waitingLogBytes: number;
   readonly schedule: () => void;

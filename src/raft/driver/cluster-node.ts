@@ -18,14 +18,14 @@ import type { Entry } from '../core/entry.ts';
 import { DiskForgotError, RaftInvariantError } from '../core/errors.ts';
 import { NO_INDEX, NO_TERM } from '../core/ids.ts';
 import type { Raft } from '../core/raft.ts';
-import type { AdminDone, AdminWish } from './membership-policy.ts';
+import type { AdminDone, AdminRequest } from './membership-policy.ts';
 import type { Applier } from './applier.ts';
 import {
   DuplicateNodes,
   admitToCluster,
-  admitToFounding,
-  clusterIn,
-  foundingStatus,
+  admitToBootstrap,
+  discoverCluster,
+  decideBootstrap,
   firstEntryOf,
   duplicateRefusal,
   frameForEmptyNode,
@@ -35,10 +35,10 @@ import { LostMajorityWatch, recordDataLoss, recoveringReason } from './node-core
 import { encodeFrame, mayOvertake } from './frames.ts';
 import { makeReplica, type ClusterNodeParts, type ReplicaInput, type ReplicaStart } from './make-replica.ts';
 import { nodeNameProblem } from './node-name.ts';
-import { emptyStatus, statusOf, type NodeSnapshot } from './node-status.ts';
+import { emptyStatus, replicaStatus, type NodeSnapshot } from './node-status.ts';
 import { PassedTicks } from './passed-ticks.ts';
 import { Peers, type Greeting, type PeerNetworkListener } from './peers.ts';
-import { PROGRAM, type Program } from './versions.ts';
+import { DEFAULT_SUPPORTED_VERSIONS, type SupportedVersions } from './versions.ts';
 import type { Replica } from './replica.ts';
 import { Submitter } from './submitter.ts';
 
@@ -70,7 +70,7 @@ type Phase<Result> =
  */
 export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   readonly #parts: ClusterNodeParts<Result>;
-  readonly #program: Program;
+  readonly #program: SupportedVersions;
   readonly #listener: LogListener<Result>;
   readonly #submitter: Submitter;
   readonly #peers = new Peers();
@@ -93,7 +93,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   /** Throws `CodecError` if the log cannot be read, and `VersionError` if it needs a later release. */
   constructor(parts: ClusterNodeParts<Result>, listenerOf: (log: OrderedLog) => LogListener<Result>) {
     this.#parts = parts;
-    this.#program = parts.program ?? PROGRAM;
+    this.#program = parts.program ?? DEFAULT_SUPPORTED_VERSIONS;
     this.#submitter = new Submitter(parts.self.id, parts.settings.submitter);
     this.#duplicates = new DuplicateNodes(DUPLICATE_MEMORY_TIMEOUTS * parts.settings.silenceTicks);
     this.#processId = Buffer.from(parts.randomBytes(16)).toString('hex');
@@ -195,7 +195,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   }
 
   admit(greeting: Greeting): Admission {
-    if (this.#phase.kind !== 'running') return admitToFounding(this.#parts.self, greeting);
+    if (this.#phase.kind !== 'running') return admitToBootstrap(this.#parts.self, greeting);
     const { clusterId, replica } = this.#phase;
     const admission = admitToCluster(clusterId, replica.members.inForce?.members ?? null, greeting);
     return admission.kind === 'refused' ? admission : this.#admitUnlessDuplicate(replica, greeting);
@@ -298,9 +298,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   }
 
   /** Runs an operator's request. `done` is called once, in a later turn, when the request is committed or refused, or when a long one has started. */
-  administer(request: AdminWish, done: AdminDone): void {
-    if (this.#phase.kind === 'running')
-      this.#phase.replica.enqueue({ kind: 'administer', wish: request, done });
+  administer(request: AdminRequest, done: AdminDone): void {
+    if (this.#phase.kind === 'running') this.#phase.replica.enqueue({ kind: 'administer', request, done });
     else done({ kind: 'refused', why: 'this node does not belong to a cluster yet' });
   }
 
@@ -341,13 +340,13 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       return emptyStatus(self, machine.stateHash(), waitingFor, this.#program.reads.highest);
     }
     const { replica, applier, clusterId } = this.#phase;
-    return statusOf({
+    return replicaStatus({
       self,
       clusterId,
       replica,
       applier,
       peers: this.#peers,
-      twins: this.#duplicates.all,
+      twins: this.#duplicates.messages,
       snapshot: snapshots.newest,
       doubt: recoveringReason(replica.membershipNotifier.votingStatus, doubt?.what ?? null, self),
       waitingFor: this.#lostMajority.reason,
@@ -404,7 +403,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
    * waits for.
    */
   #tryBootstrap(phase: Extract<Phase<Result>, { kind: 'bootstrapping' }>): void {
-    const status = foundingStatus(this.#parts.self, this.#peers.greetings, this.#peers.refusals);
+    const status = decideBootstrap(this.#parts.self, this.#peers.greetings, this.#peers.refusals);
     if (status.kind === 'wait') {
       const waitingFor = this.#configMismatch ?? status.for;
       if (phase.waitingFor === waitingFor) return;
@@ -423,7 +422,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   /** Handles a frame that arrives while the folder is empty. The frame may identify the cluster that this node is to join. */
   #onFrameWhileBootstrapping(from: NodeId, bytes: Uint8Array): void {
     try {
-      const cluster = clusterIn(this.#parts.self, bytes);
+      const cluster = discoverCluster(this.#parts.self, bytes);
       if (cluster.kind === 'misfit') this.#configMismatch = cluster.why;
       else if (cluster.kind === 'founder')
         this.#startAsInitialMember(cluster.firstEntry, cluster.clusterId, from);

@@ -130,12 +130,12 @@ export class CoreRunner<Result> {
   }
 
   /** Marks a node that must learn of this turn's commits at once, because they include its commands or updates for its connections. */
-  markDirty(node: NodeId): void {
+  notifyAfterApply(node: NodeId): void {
     if (node !== this.#parts.id) this.#nodesToNotify.add(node);
   }
 
   /** On the leader, sends the commit index at once to the nodes marked by `notifyAfterApply`. */
-  notifyDirtyNodes(): void {
+  sendCommitNotifications(): void {
     if (this.#nodesToNotify.size === 0) return;
     const { core, network } = this.#parts;
     if (core.role === 'leader')

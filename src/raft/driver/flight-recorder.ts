@@ -6,7 +6,7 @@
 import type { NodeId, Term } from '../core/ids.ts';
 import type { Input } from '../core/input.ts';
 import type { ReadMembership } from '../core/membership.ts';
-import { Tape, type Recorded } from './tape.ts';
+import { Tape, type TapeContents } from './tape.ts';
 
 /** Changes when an earlier release could no longer read a recording. */
 export const RECORDING_FORMAT = 1;
@@ -19,7 +19,7 @@ export interface Segment {
   /** Counted from the start of the process. A gap in the numbers means that segments were dropped. */
   readonly number: number;
   readonly start: string;
-  readonly tape: Recorded;
+  readonly tape: TapeContents;
   readonly end: string;
 }
 

@@ -8,7 +8,7 @@ import type { NodeId } from '../../base/ordered-log.ts';
 import {
   decodeMembers,
   encodeMembers,
-  foundingMember,
+  initialMember,
   type ClusterMember,
   type MemberAddresses,
   type MembersPayload,
@@ -58,7 +58,7 @@ function bootstrapNodeOf(nodes: readonly NodeId[]): NodeId | undefined {
  * `refusals` holds the peers that refused this node, with their reasons. The text in `for` completes the
  * message "waiting for …".
  */
-export function foundingStatus(
+export function decideBootstrap(
   self: NodeSelf,
   greetings: ReadonlyMap<NodeId, Greeting>,
   refusals: ReadonlyMap<NodeId, string>,
@@ -95,7 +95,7 @@ export function foundingStatus(
   const byName = self.nodes.toSorted((a, b) => (a.id < b.id ? -1 : 1));
   return {
     kind: 'found',
-    members: byName.map((node) => foundingMember(addressesOf(node), folderOf(node.id))),
+    members: byName.map((node) => initialMember(addressesOf(node), folderOf(node.id))),
   };
 }
 
@@ -103,7 +103,7 @@ const cannotBootstrapReason = ({ id }: NodeSelf): string =>
   `the data folder of ${id} held data of a cluster, which was set aside, so it does not start a new cluster`;
 
 /** Whether this node, with its current folder, is among the members of a cluster's first entry. */
-export function isFounder(self: NodeSelf, members: MembersPayload): boolean {
+export function isInitialMember(self: NodeSelf, members: MembersPayload): boolean {
   return members.members.some(({ id, folderId }) => id === self.id && folderId === self.folderId);
 }
 
@@ -124,7 +124,7 @@ function configurationMismatch(self: NodeSelf, { members }: MembersPayload): str
 export type Admission = { readonly kind: 'admitted' } | { readonly kind: 'refused'; readonly why: string };
 
 /** Decides whether a node with an empty folder admits a peer. It admits its configured nodes and the nodes of any existing cluster. */
-export function admitToFounding(self: NodeSelf, greeting: Greeting): Admission {
+export function admitToBootstrap(self: NodeSelf, greeting: Greeting): Admission {
   if (greeting.clusterId !== null) return { kind: 'admitted' };
   if (self.forgotCluster) return { kind: 'refused', why: cannotBootstrapReason(self) };
   if (self.nodes.some(({ id }) => id === greeting.from)) return { kind: 'admitted' };
@@ -161,7 +161,7 @@ export function admitToCluster(
 }
 
 /** What a node with an empty folder learns about its cluster from a frame. */
-export type ClusterFound =
+export type DiscoveredCluster =
   /** It is an initial member of the cluster, with its current folder. */
   | { readonly kind: 'founder'; readonly firstEntry: Entry; readonly clusterId: string }
   /** It is listed as an initial member, but its configuration describes another cluster. */
@@ -181,7 +181,7 @@ export function firstEntryOf(
 }
 
 /** Interprets a frame that a node with an empty folder received. Throws `CodecError`. */
-export function clusterIn(self: NodeSelf, bytes: Uint8Array): ClusterFound {
+export function discoverCluster(self: NodeSelf, bytes: Uint8Array): DiscoveredCluster {
   const frame = decodeFrame(bytes);
   if (frame.kind === 'first-entry') return clusterFromFirstEntry(self, frame.entry);
   if (frame.kind !== 'cluster') return { kind: 'nothing' };
@@ -189,12 +189,12 @@ export function clusterIn(self: NodeSelf, bytes: Uint8Array): ClusterFound {
   return members.some(({ id }) => id === self.id) ? { kind: 'member', clusterId } : { kind: 'nothing' };
 }
 
-function clusterFromFirstEntry(self: NodeSelf, bytes: Uint8Array): ClusterFound {
+function clusterFromFirstEntry(self: NodeSelf, bytes: Uint8Array): DiscoveredCluster {
   const firstEntry = decodeEntry(bytes, 0);
   if (firstEntry.index !== 1 || firstEntry.kind !== 'members')
     throw new CodecError('the first entry of a cluster must name its members, at index 1');
   const members = decodeMembers(firstEntry.payload);
-  if (!isFounder(self, members)) return { kind: 'nothing' };
+  if (!isInitialMember(self, members)) return { kind: 'nothing' };
   const why = configurationMismatch(self, members);
   return why === null
     ? { kind: 'founder', firstEntry, clusterId: members.clusterId }
@@ -280,7 +280,7 @@ export class DuplicateNodes {
   }
 
   /** One message for each duplicated name. */
-  get all(): readonly string[] {
+  get messages(): readonly string[] {
     return [...this.#seen.values()].map(({ message }) => message);
   }
 

@@ -15,7 +15,7 @@ import {
 import type { Message } from '../core/messages.ts';
 import { checkCommandBatch, type BatchFormats, type CommandBatch } from './command-batch.ts';
 import { decodeIncarnation, encodeIncarnation, type IncarnationPayload } from './incarnation-payload.ts';
-import { PROGRAM } from './versions.ts';
+import { DEFAULT_SUPPORTED_VERSIONS } from './versions.ts';
 import { term, type Term } from '../core/ids.ts';
 import type { SnapshotFileId } from '../storage/stores.ts';
 import type { PeerNetwork } from './peers.ts';
@@ -35,7 +35,7 @@ export type Frame =
   | { readonly kind: 'snapshot-chunk'; readonly chunk: SnapshotChunk }
   | { readonly kind: 'snapshot-progress'; readonly progress: SnapshotProgress }
   /** Whether the sender's disk is full. `room` means disk space here, not a chat room. */
-  | { readonly kind: 'room'; readonly room: Room };
+  | { readonly kind: 'room'; readonly room: DiskSpaceStatus };
 
 /** A membership with the sender's commit index. The one with the higher index wins. */
 export interface MembershipReport {
@@ -48,7 +48,7 @@ export interface MembershipReport {
 /**
  * Whether a node has disk space. `short` means that the disk is full. The public API calls this type `Room`.
  */
-export type Room = 'short' | 'enough';
+export type DiskSpaceStatus = 'short' | 'enough';
 
 /**
  * Why a leader refused commands.
@@ -80,7 +80,7 @@ const TAGS = {
 } as const;
 /** A reason's position in this list is its code on the wire. */
 const REFUSAL_REASONS = ['gap', 'too-much-uncommitted', 'not-leader', 'no-room'] as const;
-const DISK_SPACE_STATUSES: readonly Room[] = ['enough', 'short'];
+const DISK_SPACE_STATUSES: readonly DiskSpaceStatus[] = ['enough', 'short'];
 
 function tagged(tag: number, body: Uint8Array): Uint8Array {
   const frame = Buffer.allocUnsafeSlow(1 + body.length);
@@ -148,7 +148,7 @@ function decodeMembershipReport(body: Uint8Array): MembershipReport {
   return { commitIndex: reader.u64(), members: reader.raw(reader.remaining) };
 }
 
-function decodeDiskSpace(body: Uint8Array): Room {
+function decodeDiskSpace(body: Uint8Array): DiskSpaceStatus {
   const status = body.length === 1 ? DISK_SPACE_STATUSES[body[0] ?? -1] : undefined;
   if (status === undefined) throw new CodecError('a disk space frame has an unknown value');
   return status;
@@ -157,7 +157,7 @@ function decodeDiskSpace(body: Uint8Array): Room {
 /** Throws `CodecError`. */
 export function decodeFrame(
   bytes: Uint8Array,
-  batches: BatchFormats = PROGRAM.batches,
+  batches: BatchFormats = DEFAULT_SUPPORTED_VERSIONS.batches,
   memory?: Allocator,
 ): Frame {
   const body = bytes.subarray(1);
@@ -189,10 +189,10 @@ export function decodeFrame(
  * Decodes a peer's frame. Validates payloads that become entries, because a bad entry would stop every node at every start. Throws `CodecError`, also
  * if the payload names another node as its sender.
  */
-export function decodeFrameOf(
+export function decodePeerFrame(
   from: NodeId,
   bytes: Uint8Array,
-  batches: BatchFormats = PROGRAM.batches,
+  batches: BatchFormats = DEFAULT_SUPPORTED_VERSIONS.batches,
   memory?: Allocator,
 ): Frame {
   const frame = decodeFrame(bytes, batches, memory);

@@ -2,7 +2,7 @@ import type { NodeId } from '../../base/ordered-log.ts';
 import type { ChangeRefusal, ProposalRefusal, RoleChangeReason } from '../core/effect.ts';
 import { votersOf } from '../core/membership.ts';
 import { majorityOf } from '../core/quorum.ts';
-import { MembershipPolicy, NewFolders, type AdminDone, type AdminWish } from './membership-policy.ts';
+import { MembershipPolicy, NewFolders, type AdminDone, type AdminRequest } from './membership-policy.ts';
 import { withAnnouncedAddresses, hasSameAddresses, type ClusterMembers, type DiskSpace } from './peers.ts';
 import type { CoreRunner } from './core-runner.ts';
 import type { CommandBatch } from './command-batch.ts';
@@ -170,7 +170,7 @@ export class LeaderDuties<Result> {
     else intake.acceptIncarnation(from, payload);
   }
 
-  administer(request: Exclude<AdminWish, { kind: 'take-snapshot' }>, done: AdminDone): void {
+  administer(request: Exclude<AdminRequest, { kind: 'take-snapshot' }>, done: AdminDone): void {
     const { core, id } = this.#parts;
     if (this.#policy === null) {
       done({ kind: 'not-leader', leader: core.leader === id ? null : core.leader });
@@ -278,7 +278,7 @@ export class LeaderDuties<Result> {
       new Map(followers.map((peer) => [peer.id, peer.matchIndex]));
     const copied = matchIndexesOf(core.guests);
     const { lastIndex } = core.log;
-    const filling = this.#newFolders.tick({ members: members.members, folders, copied, lastIndex });
+    const stillCopying = this.#newFolders.tick({ members: members.members, folders, copied, lastIndex });
     const { guests } = this.#newFolders;
     if (hadGuests || guests.length > 0) this.#runner.step({ kind: 'guests', ids: guests });
     const wanted = policy.tick({
@@ -288,10 +288,10 @@ export class LeaderDuties<Result> {
       lastIndex,
       matchIndexes: matchIndexesOf(core.peers),
       folders,
-      filling,
+      stillCopying,
       addresses: new Map(members.members.map((member) => [member.id, this.#addressesOf(member)])),
     });
-    this.#reportLagging(policy.laggingOf(members));
+    this.#reportLagging(policy.laggingLearners(members));
     if (wanted === null) return;
     if (!this.#recordVotersBeforeGrowing(members, wanted)) return policy.refused('another-change-under-way');
     this.#changeRefusal = null;

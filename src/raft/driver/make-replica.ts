@@ -16,7 +16,7 @@ import { Applier } from './applier.ts';
 import { Backlog } from './backlog.ts';
 import { nonceOf, type Nonce } from './incarnation-payload.ts';
 import { decodeMembers, type MemberAddresses } from './members-payload.ts';
-import { assertReadable, decodeVersions, type Program } from './versions.ts';
+import { assertReadable, decodeVersions, type SupportedVersions } from './versions.ts';
 import { NodeCore } from './node-core.ts';
 import type { PeerNetwork, Peers } from './peers.ts';
 import { Replica } from './replica.ts';
@@ -24,9 +24,9 @@ import type { Submitter, SubmitterLimits } from './submitter.ts';
 import type { NodeSelf } from './founding.ts';
 import type { Observer } from './node-status.ts';
 import type { SnapshotSettings } from './snapshots.ts';
-import type { Ticket } from '../core/ids.ts';
+import type { WriteSeq } from '../core/ids.ts';
 import type { Input } from '../core/input.ts';
-import type { AdminDone, AdminWish } from './membership-policy.ts';
+import type { AdminDone, AdminRequest } from './membership-policy.ts';
 
 /** The persistent state that a replica starts from. */
 export interface ReplicaStart {
@@ -41,7 +41,7 @@ export interface ReplicaStart {
  */
 export function makeReplica<Result>(
   parts: ClusterNodeParts<Result>,
-  program: Program,
+  program: SupportedVersions,
   start: ReplicaStart,
   components: {
     readonly submitter: Submitter;
@@ -150,7 +150,7 @@ export interface ClusterNodeParts<Result> {
   /** Milliseconds per tick. If set, the node sleeps until `nextTickMs` while nothing is due. If not, `tick` must be called for every tick. */
   readonly tickMs?: number;
   /** The versions of the data format and the rules that this node supports. Default: version 1 of both. */
-  readonly program?: Program;
+  readonly program?: SupportedVersions;
   /** Spreads elections and snapshots, so that nodes do not act in step. */
   readonly random: Random;
   /** Generates IDs. Unlike the values of `random`, these must be unique. */
@@ -226,7 +226,7 @@ export interface ReplicaParts<Result> extends Pick<
   readonly submitter: Submitter;
   readonly peers: Peers;
   readonly listener: LogListener<Result>;
-  readonly program: Program;
+  readonly program: SupportedVersions;
   /** Bytes of applied commands that stay in memory, for followers that are a little behind. */
   readonly keptLogBytes: number;
   /** The memory that holds commands until they are evicted. Null if it is not reused, since other code may still refer to it. */
@@ -254,7 +254,7 @@ export type ReplicaInput =
   | { readonly kind: 'arriving'; readonly from: NodeId }
   | { readonly kind: 'peer-connected'; readonly peer: NodeId }
   /** All writes up to the sequence number `ticket` are durable. */
-  | { readonly kind: 'persisted'; readonly ticket: Ticket }
+  | { readonly kind: 'persisted'; readonly ticket: WriteSeq }
   | { readonly kind: 'transfer'; readonly to: NodeId | null }
-  | { readonly kind: 'administer'; readonly wish: AdminWish; readonly done: AdminDone }
+  | { readonly kind: 'administer'; readonly request: AdminRequest; readonly done: AdminDone }
   | CoreInput;

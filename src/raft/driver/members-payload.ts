@@ -36,7 +36,7 @@ const MEMBERS_FORMAT = 2;
 const HEAD_OFFSET = 5;
 
 /** Builds a member for a new cluster's first entry, in which every node is a voter. */
-export function foundingMember(addresses: MemberAddresses, folderId: string): ClusterMember {
+export function initialMember(addresses: MemberAddresses, folderId: string): ClusterMember {
   return { ...addresses, folderId, role: 'voter', promote: false, replaces: null };
 }
 

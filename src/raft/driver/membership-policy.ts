@@ -10,7 +10,7 @@ export interface NewMember extends MemberAddresses {
 }
 
 /** A requested membership change. The public API calls this type `MembersWish`. */
-export type MembersWish =
+export type MembershipRequest =
   /** The node joins as a learner, and votes once it has caught up. With `voter: false` it stays a learner until a later `add-member` promotes it. */
   | { readonly kind: 'add-member'; readonly member: NewMember; readonly voter?: boolean }
   | { readonly kind: 'remove-member'; readonly id: NodeId }
@@ -21,8 +21,8 @@ export type MembersWish =
  * An operator's request to a node. All but `take-snapshot` must go to the leader. The public API calls this
  * type `AdminWish`.
  */
-export type AdminWish =
-  | MembersWish
+export type AdminRequest =
+  | MembershipRequest
   /** Transfer leadership to `to`, or with null to the first voter that is up to date. */
   | { readonly kind: 'transfer'; readonly to: NodeId | null }
   /** Switch the cluster to the newest format and rules that this release supports. This cannot be undone. */
@@ -52,11 +52,11 @@ export interface PolicyInput {
   /** The addresses that the members announce. */
   readonly addresses: ReadonlyMap<NodeId, MemberAddresses>;
   /** Voters that came back with a new folder, and whose old folder keeps its vote for now. See `NewFolders`. */
-  readonly filling?: ReadonlySet<NodeId>;
+  readonly stillCopying?: ReadonlySet<NodeId>;
 }
 
 interface PendingRequest {
-  readonly request: MembersWish;
+  readonly request: MembershipRequest;
   readonly done: AdminDone;
 }
 
@@ -97,12 +97,12 @@ export class MembershipPolicy {
   }
 
   /** Learners that used up their catch-up rounds. They are not promoted, because they would slow the cluster down (dissertation §4.2.1). */
-  laggingOf({ members }: MembersPayload): readonly NodeId[] {
+  laggingLearners({ members }: MembersPayload): readonly NodeId[] {
     const learners = members.filter(({ role, promote }) => role === 'learner' && promote);
     return learners.map(({ id }) => id).filter((id) => this.#catchUp.lagging.has(id));
   }
 
-  request(request: MembersWish, done: AdminDone): void {
+  request(request: MembershipRequest, done: AdminDone): void {
     if (this.#waiting.length < MAX_WAITING_REQUESTS) this.#waiting.push({ request, done });
     else done({ kind: 'refused', why: 'too many membership changes are pending; try again later' });
   }
@@ -185,9 +185,9 @@ export class MembershipPolicy {
    * Demotes a member that reconnected with a different data folder to a learner, one member at a time. It has lost its log, so Raft must treat it as
    * a new node. The majority is not harmed, because the old folder's vote is missing anyway.
    */
-  #demotion({ members, folders, filling }: PolicyInput): MembersPayload | null {
+  #demotion({ members, folders, stillCopying }: PolicyInput): MembersPayload | null {
     const withNewFolder = members.members.filter(
-      ({ id, folderId }) => (folders.get(id) ?? folderId) !== folderId && filling?.has(id) !== true,
+      ({ id, folderId }) => (folders.get(id) ?? folderId) !== folderId && stillCopying?.has(id) !== true,
     );
     const demoted = withNewFolder.find(({ role }) => role === 'learner') ?? withNewFolder[0];
     if (demoted === undefined) return null;
@@ -281,7 +281,7 @@ type MembersChange =
   | { readonly kind: 'refused'; readonly why: string };
 
 /** Computes the membership that a request asks for. Pure. The core decides when a change is safe. */
-function changeFor(request: MembersWish, current: MembersPayload): MembersChange {
+function changeFor(request: MembershipRequest, current: MembersPayload): MembersChange {
   switch (request.kind) {
     case 'add-member':
       return request.voter === false
@@ -297,7 +297,7 @@ function changeFor(request: MembersWish, current: MembersPayload): MembersChange
 }
 
 /** The success message for the operator. */
-function successMessage(request: MembersWish): string {
+function successMessage(request: MembershipRequest): string {
   switch (request.kind) {
     case 'add-member':
       if (request.voter === false) return `${request.member.id} is now a non-voting member`;

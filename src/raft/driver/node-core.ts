@@ -6,7 +6,7 @@
 import { nodeId, type NodeId } from '../../base/ordered-log.ts';
 import type { Effect } from '../core/effect.ts';
 import type { Input } from '../core/input.ts';
-import type { Member, Membership, Standing } from '../core/membership.ts';
+import type { Member, Membership, VotingStatus } from '../core/membership.ts';
 import type { RaftOptions } from '../core/options.ts';
 import { Raft, type PeerProgress } from '../core/raft.ts';
 import type { Entry, SealEntry } from '../core/entry.ts';
@@ -392,7 +392,7 @@ export function recoveringReason(
     standing,
     isRemoved,
     neverVotes,
-  }: { readonly standing: Standing; readonly isRemoved: boolean; readonly neverVotes: boolean },
+  }: { readonly standing: VotingStatus; readonly isRemoved: boolean; readonly neverVotes: boolean },
   folderProblem: string | null,
   { joining }: { readonly joining: boolean },
 ): string | null {

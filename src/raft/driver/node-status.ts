@@ -6,9 +6,9 @@
 import { crc32 } from 'node:zlib';
 import type { Incarnation, NodeId } from '../../base/ordered-log.ts';
 import type { Effect, RoleName } from '../core/effect.ts';
-import type { Standing } from '../core/membership.ts';
+import type { VotingStatus } from '../core/membership.ts';
 import type { Message } from '../core/messages.ts';
-import type { Room } from './frames.ts';
+import type { DiskSpaceStatus } from './frames.ts';
 import type { StoredSnapshot } from '../storage/stores.ts';
 import type { Applier } from './applier.ts';
 import type { NodeSelf } from './founding.ts';
@@ -28,7 +28,7 @@ export type RaftEvent =
    * The voting status has changed, because the cluster has started or stopped recognizing this node's data
    * folder. `readmitted` or `recovering` follows.
    */
-  | { readonly kind: 'standing-changed'; readonly standing: Standing }
+  | { readonly kind: 'standing-changed'; readonly standing: VotingStatus }
   | { readonly kind: 'sent'; readonly to: NodeId; readonly message: Message }
   | { readonly kind: 'received'; readonly from: NodeId; readonly message: Message }
   /** The node `by` has bootstrapped the cluster, and its first entry is durable here. */
@@ -84,7 +84,7 @@ export type RaftEvent =
   /** The cluster now uses these versions of the data format (`writes`) and the rules (`behaviour`). */
   | { readonly kind: 'version-raised'; readonly writes: number; readonly behaviour: number }
   /** A node's disk is full (`short`), or has space again. */
-  | { readonly kind: 'disk-room'; readonly node: NodeId; readonly room: Room };
+  | { readonly kind: 'disk-room'; readonly node: NodeId; readonly room: DiskSpaceStatus };
 
 /** Called synchronously for each event. It must not throw or call the node. */
 export type Observer = (event: RaftEvent) => void;
@@ -120,7 +120,7 @@ export interface NodeSnapshot {
   /** The incarnation under which its commands are numbered; null while it has none. */
   readonly incarnation: Incarnation | null;
   /** Its voting status, which is `voting` if its disk is trusted. */
-  readonly standing: Standing;
+  readonly standing: VotingStatus;
   /** A human-readable reason why its disk is not trusted, or null if it is. */
   readonly doubt: string | null;
   /** The current members. */
@@ -220,7 +220,7 @@ interface StatusSources<Result> {
   readonly highestReadable: number;
 }
 
-export function statusOf<Result>(sources: StatusSources<Result>): NodeSnapshot {
+export function replicaStatus<Result>(sources: StatusSources<Result>): NodeSnapshot {
   const { self, clusterId, replica, applier, peers, twins, snapshot, doubt, waitingFor } = sources;
   const { core } = replica;
   const { machineHash, sessions } = applier.comparable;

@@ -4,7 +4,7 @@
  */
 
 import type { NodeId } from '../../base/ordered-log.ts';
-import type { MembershipReport, Room } from './frames.ts';
+import type { MembershipReport, DiskSpaceStatus } from './frames.ts';
 import type { PeerFolders } from './node-core.ts';
 import {
   decodeMembers,
@@ -19,7 +19,7 @@ import type { ReplicaParts } from './make-replica.ts';
 import type { Replica } from './replica.ts';
 import type { Entry } from '../core/entry.ts';
 import type { Term } from '../core/ids.ts';
-import type { Standing } from '../core/membership.ts';
+import type { VotingStatus } from '../core/membership.ts';
 import type { Message } from '../core/messages.ts';
 import { majorityOf } from '../core/quorum.ts';
 
@@ -187,7 +187,7 @@ export class Peers implements PeerFolders {
   }
 
   /** Records a node's report of its disk space. Returns whether the state changed. */
-  recordDiskSpace(node: NodeId, status: Room): boolean {
+  recordDiskSpace(node: NodeId, status: DiskSpaceStatus): boolean {
     const before = this.#withFullDisk.has(node);
     if (status === 'short') this.#withFullDisk.add(node);
     else this.#withFullDisk.delete(node);
@@ -307,7 +307,7 @@ export class MembershipNotifier<Result> {
    * count as removed.
    */
   get votingStatus(): {
-    readonly standing: Standing;
+    readonly standing: VotingStatus;
     readonly isRemoved: boolean;
     readonly neverVotes: boolean;
   } {
@@ -513,7 +513,7 @@ export class DiskSpace<Result> {
     if (peers.withFullDisk.has(id)) this.#runner.send(peer, { kind: 'room', room: 'short' });
   }
 
-  onReport(from: NodeId, status: Room): void {
+  onReport(from: NodeId, status: DiskSpaceStatus): void {
     if (this.#parts.peers.recordDiskSpace(from, status))
       this.#parts.observer({ kind: 'disk-room', node: from, room: status });
   }

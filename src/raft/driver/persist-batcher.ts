@@ -1,6 +1,6 @@
 import type { Effect, HardState } from '../core/effect.ts';
 import type { Entry } from '../core/entry.ts';
-import type { LogIndex, Ticket } from '../core/ids.ts';
+import type { LogIndex, WriteSeq } from '../core/ids.ts';
 import type { LogPosition } from '../core/snapshot-meta.ts';
 import type { LogBatch } from '../storage/stores.ts';
 
@@ -11,7 +11,7 @@ export type Persist = Extract<Effect, { kind: 'persist' }>;
  * one write and one sync, and is confirmed by the highest write sequence number, which effects call `ticket`.
  */
 export class PersistBatcher {
-  #writeSeq: Ticket | null = null;
+  #writeSeq: WriteSeq | null = null;
   #hardState: HardState | null = null;
   #reset: LogPosition | null = null;
   #truncateFrom: LogIndex | null = null;
@@ -26,7 +26,7 @@ export class PersistBatcher {
   }
 
   /** Returns the batch and starts a new one. Returns null if there is nothing to persist. */
-  take(): { readonly batch: LogBatch; readonly ticket: Ticket } | null {
+  take(): { readonly batch: LogBatch; readonly ticket: WriteSeq } | null {
     if (this.#writeSeq === null) return null;
     const batch = {
       hardState: this.#hardState,

@@ -1,14 +1,14 @@
 import type { Incarnation, NodeId } from '../../base/ordered-log.ts';
 import { CodecError } from '../codec/bytes.ts';
-import type { Ticket } from '../core/ids.ts';
-import { votersOf, type Membership, type Standing } from '../core/membership.ts';
+import type { WriteSeq } from '../core/ids.ts';
+import { votersOf, type Membership, type VotingStatus } from '../core/membership.ts';
 import type { Message } from '../core/messages.ts';
 import { ApplyTurn } from './applier.ts';
 import { ClusterMembers, DiskSpace, MembershipNotifier } from './peers.ts';
 import { CoreRunner, type OtherEffect } from './core-runner.ts';
 import { TurnTime } from './turn-time.ts';
 import { REMOVED_REASON, SUPERSEDED_REASON, type NodeCore } from './node-core.ts';
-import { decodeFrameOf, type Frame, type RefusalReason } from './frames.ts';
+import { decodePeerFrame, type Frame, type RefusalReason } from './frames.ts';
 import { LeaderDuties } from './leader-duties.ts';
 import { OwnSession, type LeaderMessage } from './sessions.ts';
 import type { ReplicaInput, ReplicaParts } from './make-replica.ts';
@@ -28,7 +28,7 @@ export class Replica<Result> {
   #leader: NodeId | null = null;
   #stopping: GracefulStop | null = null;
   /** The voting status last reported to the observer. */
-  #reportedStatus: Standing;
+  #reportedStatus: VotingStatus;
   /** Whether a tick has passed in this turn. */
   #hasTicked = false;
 
@@ -117,14 +117,14 @@ export class Replica<Result> {
     if (loaded !== null) this.applying.installSnapshot(loaded);
     this.time.nextPart();
     if (!this.snapshots.isLoading) this.applying.applyCommitted();
-    this.runner.notifyDirtyNodes();
+    this.runner.sendCommitNotifications();
     this.applying.finishReads();
     this.#reportLeader();
     this.#markEnd();
   }
 
   /** Called when all writes up to this sequence number are durable. */
-  persisted(seq: Ticket): void {
+  persisted(seq: WriteSeq): void {
     this.#inbox.push({ kind: 'persisted', ticket: seq });
     if (!this.#waitsForFollowers) this.#parts.schedule();
   }
@@ -204,9 +204,9 @@ export class Replica<Result> {
         this.membershipNotifier.informPeer(input.peer);
         return;
       case 'administer':
-        if (input.wish.kind === 'take-snapshot')
-          this.snapshots.requestSnapshot(input.done, input.wish.dropLogUpTo);
-        else this.leadership.administer(input.wish, input.done);
+        if (input.request.kind === 'take-snapshot')
+          this.snapshots.requestSnapshot(input.done, input.request.dropLogUpTo);
+        else this.leadership.administer(input.request, input.done);
         return;
       case 'snapshot-taken':
         this.runner.step(input);
@@ -244,7 +244,7 @@ export class Replica<Result> {
   #handleFrame(from: NodeId, bytes: Uint8Array): void {
     let frame: Frame;
     try {
-      frame = decodeFrameOf(from, bytes, this.#parts.program.batches, this.#parts.memory ?? undefined);
+      frame = decodePeerFrame(from, bytes, this.#parts.program.batches, this.#parts.memory ?? undefined);
     } catch (error) {
       if (!(error instanceof CodecError)) throw error;
       this.#parts.observer({ kind: 'bad-frame', from, why: error.message });

@@ -283,7 +283,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
 
   /** Called for every applied command. Marks the submitting node to be sent the commit index at once, and reports this node's own results to the listener. */
   command(node: NodeId, incarnation: Incarnation, seq: number, index: LogIndex, result: Result): void {
-    this.#replica.runner.markDirty(node);
+    this.#replica.runner.notifyAfterApply(node);
     if (node !== this.#id || incarnation !== this.#ownIncarnation.current) return;
     this.#listener.applied(this.#submitter.applied(seq), index, result);
   }

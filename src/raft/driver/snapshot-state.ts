@@ -10,7 +10,7 @@ import type { TurnTime } from './turn-time.ts';
 import type { NodeId, StateMachine, StateRestore } from '../../base/ordered-log.ts';
 import { CodecError, getU64, putU64, viewOf } from '../codec/bytes.ts';
 import type { Nonce } from './incarnation-payload.ts';
-import { assertReadable, type Program, type Versions } from './versions.ts';
+import { assertReadable, type SupportedVersions, type Versions } from './versions.ts';
 import { MAX_PIECE_BYTES } from '../storage/snapshot-file.ts';
 import { Sessions, type Session } from './sessions.ts';
 import { describeValue } from '../../base/arguments.ts';
@@ -153,7 +153,7 @@ export interface LoadedSnapshot {
 interface SnapshotLoaderParts<Result> {
   readonly store: Pick<SnapshotStore, 'read'>;
   readonly machine: StateMachine<Result>;
-  readonly program: Program;
+  readonly program: SupportedVersions;
   readonly time: Pick<TurnTime, 'hasTimeLeft'>;
   readonly nowMs: () => number;
   /** Schedules a turn when there are pieces to process. */

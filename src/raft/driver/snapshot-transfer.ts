@@ -64,7 +64,12 @@ export class SnapshotOutbox {
       onAbandoned(to);
       return;
     }
-    const sender = new SnapshotSender(to, term, { ...idOf(newest), index: newest.meta.index }, settings);
+    const sender = new SnapshotSender(
+      to,
+      term,
+      { ...snapshotFileId(newest), index: newest.meta.index },
+      settings,
+    );
     this.#transfers.set(to, { sender, file: store.open(newest), startedMs: nowMs(), reading: false });
     schedule();
   }
@@ -324,7 +329,7 @@ export class SnapshotReceiver {
     this.#from = from;
     this.#term = chunk.term;
     this.#idleTicks = 0;
-    if (this.#lastComplete !== null && isSameFile(file, idOf(this.#lastComplete))) {
+    if (this.#lastComplete !== null && isSameFile(file, snapshotFileId(this.#lastComplete))) {
       this.#complete(this.#lastComplete);
       return;
     }
@@ -422,7 +427,7 @@ export class SnapshotReceiver {
 
   #complete(stored: StoredSnapshot): void {
     this.#failure = null;
-    this.#acknowledge(idOf(stored), stored.bytes);
+    this.#acknowledge(snapshotFileId(stored), stored.bytes);
     if (this.#from !== null && this.#term !== null)
       this.#parts.received(this.#from, this.#term, stored, stored.bytes);
   }
@@ -445,6 +450,6 @@ export class SnapshotReceiver {
 }
 
 /** Returns the ID under which a stored snapshot is sent. */
-export function idOf({ meta, bytes, checksum }: StoredSnapshot): SnapshotFileId {
+export function snapshotFileId({ meta, bytes, checksum }: StoredSnapshot): SnapshotFileId {
   return { index: meta.index, term: meta.term, bytes, checksum };
 }

@@ -16,7 +16,7 @@ import type { Message } from '../core/messages.ts';
  * index there. Each input begins with a word. The numbers between an input and the next word are those that
  * the core read from outside during that step, such as random draws.
  */
-export interface Recorded {
+export interface TapeContents {
   readonly numbers: readonly number[];
   readonly words: readonly unknown[];
 }
@@ -118,7 +118,7 @@ export class Tape {
     }
   }
 
-  recorded(readMembership: ReadMembership): Recorded {
+  recorded(readMembership: ReadMembership): TapeContents {
     const words = [...this.#words.keys()].map((word) =>
       word instanceof Uint8Array ? readMembership(word) : word,
     );
@@ -158,11 +158,11 @@ export class Tape {
 
 /** Reads a tape from its beginning. */
 export class TapeReader {
-  readonly #recorded: Recorded;
+  readonly #recorded: TapeContents;
   #position = 0;
   #atMs = 0;
 
-  constructor(recorded: Recorded) {
+  constructor(recorded: TapeContents) {
     this.#recorded = recorded;
   }
 

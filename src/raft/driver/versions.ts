@@ -40,7 +40,7 @@ export function decodeVersions(payload: Uint8Array): Versions {
 }
 
 /** The versions that a release can read, and would raise a cluster to. The public API calls this type `Program`. */
-export interface Program {
+export interface SupportedVersions {
   /** The format versions that it can read, as announced to its peers. It writes the cluster's current version. */
   readonly reads: VersionRange;
   /** The newest rules version that it supports. A cluster is raised to it together with `reads.highest`. */
@@ -50,7 +50,7 @@ export interface Program {
 }
 
 /** The default for a node that declares no versions of its own. The public API calls it `PROGRAM`. */
-export const PROGRAM: Program = {
+export const DEFAULT_SUPPORTED_VERSIONS: SupportedVersions = {
   reads: { lowest: 1, highest: 1 },
   behaviour: 1,
   batches: new BatchFormats(new Map([[1, FIRST_BATCH_FORMAT]])),
@@ -63,7 +63,7 @@ export class VersionError extends Error {
 }
 
 /** Throws `VersionError` unless the release supports the cluster's current versions. */
-export function assertReadable({ reads, behaviour }: Program, current: Versions): void {
+export function assertReadable({ reads, behaviour }: SupportedVersions, current: Versions): void {
   if (current.writes >= reads.lowest && current.writes <= reads.highest && current.behaviour <= behaviour)
     return;
   throw new VersionError(

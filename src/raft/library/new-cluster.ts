@@ -7,9 +7,9 @@ import { nodeId } from '../../base/ordered-log.ts';
 import { sealEntry } from '../codec/entries-and-messages.ts';
 import { logIndex, term } from '../core/ids.ts';
 import { Applier } from '../driver/applier.ts';
-import { PROGRAM } from '../driver/versions.ts';
-import { IGNORE_RESULTS, foundWithState, type NewCluster, replay } from '../runtime/raft-folder.ts';
-import { endOf, readFolder } from '../storage/open-folder.ts';
+import { DEFAULT_SUPPORTED_VERSIONS } from '../driver/versions.ts';
+import { IGNORE_RESULTS, bootstrapFromState, type NewCluster, replay } from '../runtime/raft-folder.ts';
+import { lastEntryPosition, readFolder } from '../storage/open-folder.ts';
 import {
   ReplicaOptionsError,
   SEGMENT_BYTES,
@@ -63,12 +63,12 @@ export async function recoverReplica<Result>(options: RecoverOptions<Result>): P
   let recovered: Pick<RecoveredReplica, 'index' | 'problem'>;
   try {
     const contents = readFolder(disk);
-    if (contents === null || endOf(contents).index === 0)
+    if (contents === null || lastEntryPosition(contents).index === 0)
       throw new ReplicaOptionsError(`${folder} holds no state to recover.`);
-    const applier = await replay(contents, withDefaultMethods(machine), PROGRAM);
+    const applier = await replay(contents, withDefaultMethods(machine), DEFAULT_SUPPORTED_VERSIONS);
     const problem = contents.problem?.summary ?? null;
     recovered = { index: applier.appliedIndex, problem };
-    await foundWithState(applier, newClusterOptions(newFolder, options));
+    await bootstrapFromState(applier, newClusterOptions(newFolder, options));
   } finally {
     await disk.close();
   }
@@ -93,7 +93,7 @@ function unusedOldFolderName(folder: string): string {
  *
  * Throws `ReplicaOptionsError` if the folder exists, `DiskError`, and what `takeSnapshot` throws.
  */
-export async function foundCluster<Result>(options: RecoverOptions<Result>): Promise<void> {
+export async function bootstrapCluster<Result>(options: RecoverOptions<Result>): Promise<void> {
   const { id, nodes, folder, machine } = options;
   assertNodes(id, nodes);
   assertReplicaFolder(folder);
@@ -107,9 +107,9 @@ export async function foundCluster<Result>(options: RecoverOptions<Result>): Pro
     clusterTimeMs: 0,
     payload: new Uint8Array(),
   });
-  const applier = new Applier(withDefaultMethods(machine), PROGRAM);
+  const applier = new Applier(withDefaultMethods(machine), DEFAULT_SUPPORTED_VERSIONS);
   applier.apply(first, IGNORE_RESULTS);
-  await foundWithState(applier, newClusterOptions(resolve(folder), options));
+  await bootstrapFromState(applier, newClusterOptions(resolve(folder), options));
 }
 
 const newClusterOptions = (
@@ -117,7 +117,7 @@ const newClusterOptions = (
   { id, nodes }: Pick<RecoverOptions<unknown>, 'id' | 'nodes'>,
 ): NewCluster => ({
   path,
-  founder: nodeId(id),
+  firstNode: nodeId(id),
   nodes: nodes.map((node) => ({ id: nodeId(node), peer: '', client: '', http: '' })),
   segmentBytes: SEGMENT_BYTES,
 });

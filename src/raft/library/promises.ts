@@ -8,7 +8,7 @@ import {
   type ReadId,
   type SubmissionId,
 } from '../../base/ordered-log.ts';
-import type { AdminAnswer, AdminDone, AdminWish, NewMember } from '../driver/membership-policy.ts';
+import type { AdminAnswer, AdminDone, AdminRequest, NewMember } from '../driver/membership-policy.ts';
 import { MAX_NAME_CHARACTERS, classifyNodeName } from '../driver/node-name.ts';
 
 /**
@@ -322,14 +322,14 @@ export interface ReplicaAdmin {
 
 /** A promise-based wrapper around a node's administrative requests. */
 export class PromisedAdmin implements ReplicaAdmin {
-  readonly #administer: (request: AdminWish, done: AdminDone) => void;
+  readonly #administer: (request: AdminRequest, done: AdminDone) => void;
   readonly #isValidAddress: (id: string, address: string) => boolean;
   readonly #waiting = new Set<(error: AdminError) => void>();
   #ended = false;
 
   /** `isValidAddress`: whether an address is valid for a new node. By default, all are. */
   constructor(
-    administer: (request: AdminWish, done: AdminDone) => void,
+    administer: (request: AdminRequest, done: AdminDone) => void,
     isValidAddress: (id: string, address: string) => boolean = () => true,
   ) {
     this.#administer = administer;
@@ -378,7 +378,7 @@ export class PromisedAdmin implements ReplicaAdmin {
     return { id: name, peer, client: '', http: '', folderId: null };
   }
 
-  #request(buildRequest: () => AdminWish): Promise<void> {
+  #request(buildRequest: () => AdminRequest): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#ended) throw stoppedError();
       const request = buildRequest();

@@ -100,7 +100,7 @@ export function assertReplicaOptions<Result>(options: ReplicaOptions<Result>): v
   if (tickMs > MAX_TICK_MS)
     throw new ReplicaOptionsError(`tickMs must be at most ${MAX_TICK_MS}, not ${tickMs}.`);
   assertAtLeastOne('snapshotEveryBytes', snapshotEveryBytes);
-  settingsOf(options);
+  settingsFromOptions(options);
 }
 
 export const DEFAULT_TICK_MS = 10;
@@ -109,7 +109,7 @@ export const DEFAULT_TICK_MS = 10;
  * The settings for these options. Waits that depend on the network grow with the election timeout. Throws
  * `ReplicaOptionsError`.
  */
-export function settingsOf<Result>(options: ReplicaOptions<Result>): RaftSettings {
+export function settingsFromOptions<Result>(options: ReplicaOptions<Result>): RaftSettings {
   const { tickMs = DEFAULT_TICK_MS } = options;
   const ticksOf = (name: 'electionTimeoutMs' | 'heartbeatMs'): number | undefined => {
     const ms = options[name];

@@ -22,7 +22,7 @@ import {
   DeferredNetwork,
   SEGMENT_BYTES,
   assertReplicaOptions,
-  settingsOf,
+  settingsFromOptions,
   withDefaultMethods,
   type ReplicaOptions,
 } from './replica-options.ts';
@@ -196,7 +196,7 @@ function buildNodeParts<Result>(
     network,
     observer: monitor.observe,
     timingsDiffer: (message) => monitor.warn('timings-differ', message),
-    settings: settingsOf(options),
+    settings: settingsFromOptions(options),
     tickMs: options.tickMs ?? DEFAULT_TICK_MS,
     recoverWords: RECOVERY_ADVICE,
     random: seededRandom(platform.seed()),

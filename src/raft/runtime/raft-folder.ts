@@ -12,12 +12,12 @@ import { ENDED, encodeIncarnation } from '../driver/incarnation-payload.ts';
 import {
   decodeMembers,
   encodeMembers,
-  foundingMember,
+  initialMember,
   type ClusterMember,
   type MemberAddresses,
   type MembersPayload,
 } from '../driver/members-payload.ts';
-import type { Program } from '../driver/versions.ts';
+import type { SupportedVersions } from '../driver/versions.ts';
 import {
   asideFilesIn,
   isLogOrSnapshot,
@@ -300,7 +300,7 @@ export const IGNORE_RESULTS: ApplyVisitor<unknown> = {
 export async function replay<Result>(
   saved: SavedState,
   machine: StateMachine<Result>,
-  program: Program,
+  program: SupportedVersions,
 ): Promise<Applier<Result>> {
   const applier = new Applier(machine, program);
   if (saved.snapshot !== null)
@@ -313,7 +313,7 @@ function loadSnapshot<Result>(
   disk: DiskReader,
   { name, stored }: NonNullable<SavedState['snapshot']>,
   machine: StateMachine<Result>,
-  program: Program,
+  program: SupportedVersions,
 ): Promise<LoadedSnapshot> {
   return new Promise((resolve, reject) => {
     const turn = (): void => {
@@ -340,7 +340,7 @@ export interface NewCluster {
   /** The first node's data folder, which must not hold anything yet. */
   readonly path: string;
   /** The first node, which bootstraps the cluster. */
-  readonly founder: NodeId;
+  readonly firstNode: NodeId;
   /** All members, including the first node. */
   readonly nodes: readonly MemberAddresses[];
   readonly segmentBytes: number;
@@ -354,12 +354,12 @@ export interface NewCluster {
  * ID. The folder is built under another name and renamed once it is complete and durable, so it appears
  * atomically.
  */
-export async function foundWithState(applier: Applier<unknown>, cluster: NewCluster): Promise<void> {
-  const { path, founder: firstNode, nodes, segmentBytes } = cluster;
+export async function bootstrapFromState(applier: Applier<unknown>, cluster: NewCluster): Promise<void> {
+  const { path, firstNode, nodes, segmentBytes } = cluster;
   const clusterId = newFolderId(randomBytes);
   const folderId = newFolderId(randomBytes);
   const members = nodes.map((node) =>
-    node.id === firstNode ? foundingMember(node, folderId) : promotableLearner(node),
+    node.id === firstNode ? initialMember(node, folderId) : promotableLearner(node),
   );
   endIncarnations(applier);
   const { meta, pieces } = applier.freeze();
@@ -387,7 +387,7 @@ export async function foundWithState(applier: Applier<unknown>, cluster: NewClus
 }
 
 const promotableLearner = (node: MemberAddresses): ClusterMember => ({
-  ...foundingMember(node, ''),
+  ...initialMember(node, ''),
   role: 'learner',
   promote: true,
 });

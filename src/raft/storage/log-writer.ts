@@ -210,7 +210,7 @@ class LogWriter implements DiskLogStore {
     this.#reserver.prepare(0);
     this.#reader = new EntryReader(
       options.disk,
-      (index) => this.#older.nameOf(index) ?? this.#segment?.name ?? null,
+      (index) => this.#older.fileNameFor(index) ?? this.#segment?.name ?? null,
     );
   }
 

@@ -430,11 +430,16 @@ export function readFolder(disk: DiskReader): FolderContents | null {
   if (identity === null) return null;
   const asides = Array.from({ length: nextAside(disk.list()) - 1 }, (_, at) => asideReader(disk, at + 1));
   const logs = [disk, ...asides.toReversed()].map((reader) => readLog(reader, identity));
-  return logs.reduce((latest, log) => (endsLater(endOf(log), endOf(latest)) ? log : latest));
+  return logs.reduce((latest, log) =>
+    endsLater(lastEntryPosition(log), lastEntryPosition(latest)) ? log : latest,
+  );
 }
 
 /** Returns the position of the last entry, with index 0 if there is none. */
-export function endOf({ entries, snapshot }: Pick<FolderContents, 'entries' | 'snapshot'>): LogPosition {
+export function lastEntryPosition({
+  entries,
+  snapshot,
+}: Pick<FolderContents, 'entries' | 'snapshot'>): LogPosition {
   return entries.at(-1) ?? snapshot?.stored.meta ?? BEGINNING;
 }
 

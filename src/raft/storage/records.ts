@@ -5,7 +5,7 @@ import { ByteReader, ByteWriter, CodecError, shortChecksum, putU64, viewOf } fro
 import { NO_TERM, logIndex, term, type LogIndex, type NodeId, type Term } from '../core/ids.ts';
 import type { HardState } from '../core/effect.ts';
 import type { Entry } from '../core/entry.ts';
-import type { Standing } from '../core/membership.ts';
+import type { VotingStatus } from '../core/membership.ts';
 import type { LogPosition } from '../core/snapshot-meta.ts';
 import { nodeId } from '../../base/ordered-log.ts';
 import { decodeEntryIn, entryChecksum } from '../codec/entries-and-messages.ts';
@@ -245,7 +245,7 @@ function readVote(reader: ByteReader): NodeId | null {
   return name === '' ? null : nodeId(name);
 }
 
-function readVotingStatus(reader: ByteReader): Standing {
+function readVotingStatus(reader: ByteReader): VotingStatus {
   const code = reader.u8();
   if (code !== VOTING && code !== RECOVERING) throw new CodecError(`an unknown standing, ${code}`);
   return code === VOTING ? 'voting' : 'recovering';

@@ -12,7 +12,7 @@ import {
   LogForeignError,
   LogFormatError,
   LogSuspectError,
-  type LogPlace,
+  type LogLocation,
   type RecoveredLog,
 } from './stores.ts';
 import type { DiskReader } from '../../disk/disk.ts';
@@ -498,7 +498,7 @@ class LogWalk {
     return { ...this.#locate(segment.name, reading.end), bytes: dataEnd - reading.end };
   }
 
-  #locate(name: string, offset: number): LogPlace {
+  #locate(name: string, offset: number): LogLocation {
     return { file: this.#disk.pathOf(name), offset };
   }
 }

@@ -284,7 +284,7 @@ export class OlderSegments {
   }
 
   /** Returns the name of the segment that holds this entry, or undefined if the entry comes after all older segments. */
-  nameOf(index: number): string | undefined {
+  fileNameFor(index: number): string | undefined {
     return this.#segments.find(({ neededUpTo }) => neededUpTo >= index)?.name;
   }
 

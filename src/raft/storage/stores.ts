@@ -189,7 +189,7 @@ export interface SnapshotReader {
 }
 
 /** The location of a problem in the log. The public API calls this type `LogPlace`. */
-export interface LogPlace {
+export interface LogLocation {
   /** Full path of the segment file. */
   readonly file: string;
   /** Bytes from its beginning. */
@@ -214,7 +214,7 @@ export class LogDamagedError extends Error {
   readonly offset: number;
   /** What is wrong, without what to do about it. */
   readonly summary: string;
-  constructor(location: LogPlace, what: string, options?: ErrorOptions) {
+  constructor(location: LogLocation, what: string, options?: ErrorOptions) {
     const summary = `The log is damaged in ${location.file} at byte ${location.offset}: ${what}.`;
     super(`${summary} ${UNCHANGED_ADVICE}`, options);
     this.summary = summary;
@@ -237,7 +237,7 @@ export class LogSuspectError extends Error {
   readonly mark: Mark;
   /** What is wrong, without what to do about it. */
   readonly summary: string;
-  constructor(location: LogPlace, mark: Mark, what: string, options?: ErrorOptions) {
+  constructor(location: LogLocation, mark: Mark, what: string, options?: ErrorOptions) {
     const summary =
       `The log ends in ${location.file} at byte ${location.offset} (${what}), but records were durable up to byte ${mark.position} ` +
       `(entry ${mark.index} of term ${mark.term}): the disk has lost them.`;

@@ -5,7 +5,7 @@ import { Busboy, type BusboyHeaders, type BusboyInstance } from '@fastify/busboy
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { FileViews } from '../../chat/views/outside-views.ts';
 import type { StoredFile } from '../../chat/state/message-metadata.ts';
-import { sanitizeFileName, pathOf } from '../../chat/text/file-address.ts';
+import { sanitizeFileName, fileUrlPath } from '../../chat/text/file-address.ts';
 import {
   FileFolderError,
   UploadError,
@@ -13,9 +13,9 @@ import {
   type FileFolderFault,
   type UploadFault,
 } from '../../uploads/upload.ts';
-import { SENT_WITHIN_MS } from '../../uploads/file-keeper.ts';
+import { SENDABLE_FOR_MS } from '../../uploads/file-keeper.ts';
 import type { FileStore } from '../../uploads/file-store.ts';
-import { ownsBody } from './http-limits.ts';
+import { markBodyAsHandled } from './http-limits.ts';
 import { admits } from './admin/admin-guard.ts';
 
 /** What the file routes need from the node. */
@@ -227,17 +227,17 @@ async function receive(
     const upload = await source.store.receive({
       id: permit.id,
       account: permit.account,
-      issuedAtMs: permit.untilMs - SENT_WITHIN_MS,
+      issuedAtMs: permit.untilMs - SENDABLE_FOR_MS,
       name: sanitizeFileName(String(name) || file.name),
       body: file.body,
       expectedBytes,
-      mostBytes: maxBytes,
+      maxBytes,
     });
     const { id, type, bytes, checksum, width, height } = upload;
-    return { id, name: upload.name, type, bytes, checksum, width, height, path: pathOf(upload) };
+    return { id, name: upload.name, type, bytes, checksum, width, height, path: fileUrlPath(upload) };
   } catch (error) {
     if (!request.raw.destroyed) {
-      ownsBody(request.raw);
+      markBodyAsHandled(request.raw);
       void source.store.discardBody(request.raw, maxBytes);
     }
     if (error instanceof UploadError && error.code === 'too-large') return tooLarge(reply, maxBytes);
@@ -346,7 +346,7 @@ const UPLOAD_TICKET_PATTERN = /^([0-9a-f]{32})\.([1-9][0-9]{0,15})\.([1-9][0-9]{
  * Encodes and signs an upload ticket.
  * @param key shared by all nodes, so any of them accepts the ticket.
  */
-export function writeTicket(key: string, { id, account, untilMs }: UploadTicket): string {
+export function signUploadTicket(key: string, { id, account, untilMs }: UploadTicket): string {
   const payload = `${id}.${account}.${untilMs}`;
   return `${payload}.${signatureOf(key, payload)}`;
 }

@@ -15,7 +15,7 @@ const GRACE_BYTES = 64 * 1_024;
 
 /** Requests whose route reads and limits the body itself. */
 const handledBodies = new WeakSet<IncomingMessage>();
-export const ownsBody = (request: IncomingMessage): void => void handledBodies.add(request);
+export const markBodyAsHandled = (request: IncomingMessage): void => void handledBodies.add(request);
 
 /**
  * Limits the time and bytes spent on reading request bodies.

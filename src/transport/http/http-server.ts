@@ -41,7 +41,7 @@ export interface HttpServerOptions {
   /** The IP addresses to listen on. The default is the first address that the host resolves to. */
   readonly listenHosts?: readonly string[];
   /** Additional IP addresses whose connections are passed to `accept`. */
-  readonly alsoOn?: readonly string[];
+  readonly extraHosts?: readonly string[];
   readonly source: StatusSource;
   readonly admin: AdminSource;
   /** For Prometheus. */
@@ -55,7 +55,7 @@ export interface HttpServerOptions {
   /** The operators' keys. */
   readonly findOperator?: FindOperator | undefined;
   /** What the operator keys are derived from. The default is the cluster's secret. */
-  readonly operatorsBy?: OperatorRules['by'];
+  readonly operatorKeySource?: OperatorRules['keySource'];
   /** The operator's proxies in front of this server. */
   readonly proxies?: ProxyRules;
   /** Called when a request comes through a proxy although the cluster has no secret. May be called for each request. */
@@ -104,8 +104,8 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   const { findOperator } = options;
   const closePendingHandshakes = findOperator && enableKeyAuth(app.server, findOperator, REQUEST_TIMEOUT_MS);
   boundConnections(app.server, options.maxConnections);
-  const { pipe, irc, events, proxies, alsoOn = [] } = options;
-  const isLoopbackOnly = [...listenHosts, ...alsoOn].every(isLoopback);
+  const { pipe, irc, events, proxies, extraHosts = [] } = options;
+  const isLoopbackOnly = [...listenHosts, ...extraHosts].every(isLoopback);
   const reach = () => (isLoopbackOnly && !hasProxy(proxies) ? 'loopback' : 'network');
   const addresses = new ClientAddresses(proxies);
   const socketHandlers = new Map<string, SocketHandler>();
@@ -187,10 +187,10 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
     http: { maxHeaderSize: MAX_HEADER_BYTES, headersTimeout: REQUEST_TIMEOUT_MS, requireHostHeader: false },
   });
   const gate = createGate(options);
-  const { findOperator, operatorsBy = findOperator === undefined ? 'folder' : 'secret' } = options;
+  const { findOperator, operatorKeySource = findOperator === undefined ? 'folder' : 'secret' } = options;
   const guard = new AdminGuard({
     find: findOperator,
-    by: operatorsBy,
+    keySource: operatorKeySource,
     get proxied() {
       return hasProxy(proxies) ? 'by a proxy' : 'directly';
     },
@@ -211,7 +211,8 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
     // A page served by one node may read the responses of the others.
     if (origin !== undefined && request.method === 'GET' && gate.hasAllowedOrigin(request.raw))
       reply.headers({ 'access-control-allow-origin': origin, vary: 'origin' });
-    if (operatorsBy === 'folder' && !isOldMonitor(request) && isThroughProxy(request.raw)) onProxied?.();
+    if (operatorKeySource === 'folder' && !isOldMonitor(request) && isThroughProxy(request.raw))
+      onProxied?.();
     // Check `Host` against DNS rebinding, except for requests with a key, old health checks and webhooks.
     const skipsHostCheck = isAuthenticated(request) || isOldMonitor(request) || isHookRequest(request);
     if (!skipsHostCheck && !gate.hasAllowedHost(request.raw))
@@ -225,9 +226,9 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
         message: 'Pages of other sites may link to this one, and show no part of it.',
       });
     // An unknown path needs no authorization.
-    if (!request.is404 && !guard.lets(request, reply, request.routeOptions.config.admits ?? 'operators'))
+    if (!request.is404 && !guard.allows(request, reply, request.routeOptions.config.admits ?? 'operators'))
       return reply;
-    request.operator = guard.nameOf(request);
+    request.operator = guard.operatorName(request);
     return undefined;
   });
   app.setNotFoundHandler(async (request, reply) => {
@@ -271,7 +272,7 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
       nodes: nodes(),
       registration: people?.registration ?? 'open',
       mayUsersInvite: people?.mayUsersInvite === true,
-      company: people?.provider?.name ?? null,
+      providerName: people?.provider?.name ?? null,
       mail: (people?.mailServer ?? null) === null ? 'none' : 'sent',
     };
   });

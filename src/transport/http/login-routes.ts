@@ -3,13 +3,13 @@
 import { createHash } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { SignInRedirect, SingleSignOn } from '../sso/single-sign-on.ts';
-import { MAIL_WORDS, languageFor, type MailLanguage, type MailWords } from '../mail/mail-words.ts';
+import { MAIL_TEXTS, languageFor, type MailLanguage, type MailTexts } from '../mail/mail-words.ts';
 import { ProviderError } from '../sso/provider.ts';
 import { rateLimitKey } from '../pipe/rate-limits.ts';
 import { admits } from './admin/admin-guard.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import { KeyedRateLimiter } from './http-limits.ts';
-import type { OutsideCommand, TaskDone } from '../pipe/submissions.ts';
+import type { ExternalCommand, TaskDone } from '../pipe/submissions.ts';
 import { withCallbackTimeout } from './timeouts.ts';
 
 const COOKIE = 'conclave-login';
@@ -94,17 +94,17 @@ const cookieIn = ({ headers }: FastifyRequest): string =>
   new RegExp(`(?:^|; )${COOKIE}=([^;]+)`).exec(headers.cookie ?? '')?.[1] ?? '';
 
 /** Sets the sign-in cookie. `SameSite=Lax` lets the browser send it when the provider redirects back. */
-function setCookie(reply: FastifyReply, { cookie, ageMs, by }: Omit<SignInRedirect, 'url'>): void {
+function setCookie(reply: FastifyReply, { cookie, ageMs, scheme }: Omit<SignInRedirect, 'url'>): void {
   const attributes = `Path=/login; Max-Age=${ageMs / 1_000}; HttpOnly; SameSite=Lax`;
-  reply.header('set-cookie', `${COOKIE}=${cookie}; ${attributes}${by === 'https' ? '; Secure' : ''}`);
+  reply.header('set-cookie', `${COOKIE}=${cookie}; ${attributes}${scheme === 'https' ? '; Secure' : ''}`);
 }
 
 /** The confirmation page of a link in an email, and the command to submit when the user confirms. */
 interface LinkAction {
-  readonly question: string;
+  readonly confirmText: string;
   readonly button: string;
-  readonly done: string;
-  readonly body: OutsideCommand;
+  readonly doneText: string;
+  readonly body: ExternalCommand;
 }
 
 /** What the routes for links in emails need from the node. */
@@ -113,9 +113,9 @@ export interface MailSource {
    * Returns the action of a link, or null if its ticket (the signed token in the link) is invalid or expired.
    * `end` means unsubscribe.
    */
-  readonly resolveLink: (purpose: 'confirm' | 'end', ticket: string, words: MailWords) => LinkAction | null;
+  readonly resolveLink: (purpose: 'confirm' | 'end', ticket: string, words: MailTexts) => LinkAction | null;
   /** Submits a command to the cluster. */
-  readonly submitLinkCommand: (body: OutsideCommand, done: TaskDone) => void;
+  readonly submitLinkCommand: (body: ExternalCommand, done: TaskDone) => void;
 }
 
 const CONFIRM_TIMEOUT_MS = 5_000;
@@ -144,7 +144,7 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
         const action = source.resolveLink(purpose, request.query.ticket ?? '', pages.words);
         return action === null
           ? pages.sendUnknownLink(reply)
-          : pages.send(reply, 200, action.question, action);
+          : pages.send(reply, 200, action.confirmText, action);
       });
       routes.post<TicketInQuery>(`/mail/${purpose}`, admits('anyone'), async (request, reply) => {
         const { ticket = '' } = request.query;
@@ -162,7 +162,7 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
         );
         if (result?.kind === 'refused') return pages.sendUnknownLink(reply);
         return outcome === 'done'
-          ? pages.send(reply, 200, action.done)
+          ? pages.send(reply, 200, action.doneText)
           : pages.send(reply.header('retry-after', '10'), 503, pages.words.noAnswer);
       });
     }
@@ -173,7 +173,7 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
 /** Returns helpers that respond with pages in the request's language. */
 function pagesFor({ headers }: FastifyRequest) {
   const language = languageFor(headers['accept-language']);
-  const words: MailWords = MAIL_WORDS[language];
+  const words: MailTexts = MAIL_TEXTS[language];
   const send = (
     reply: FastifyReply,
     status: number,
@@ -219,5 +219,5 @@ const sendNotice = (
       `<!doctype html><html lang="${language}"><head><meta name="viewport" content="width=device-width"><title>Conclave</title>` +
         `<style>${STYLE}</style></head><body><main><h1>Conclave</h1><p>${escapeHtml(sentence)}</p>` +
         (button === undefined ? '' : `<form method="post"><button>${escapeHtml(button)}</button></form>`) +
-        `<p><a href="/">${escapeHtml(MAIL_WORDS[language].toChat)}</a></p></main></body></html>`,
+        `<p><a href="/">${escapeHtml(MAIL_TEXTS[language].toChat)}</a></p></main></body></html>`,
     );

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { OutsideViews } from '../../chat/views/outside-views.ts';
+import type { IntegrationViews } from '../../chat/views/outside-views.ts';
 import { MAX_BURST, RESTORED } from '../../chat/state/settings-and-hooks.ts';
 import { refused, type ChatResult } from '../../chat/state/result.ts';
 import { replyTo } from '../../chat/protocol/replies.ts';
@@ -144,7 +144,7 @@ const sendText = (reply: FastifyReply, status: number, text: string): FastifyRep
 /** What the route needs of the node. */
 export interface HookSource {
   /** Null while the cluster's rules version has no webhooks. */
-  readonly views: () => Pick<OutsideViews, 'hasHook' | 'hasAccount'> | null;
+  readonly views: () => Pick<IntegrationViews, 'hasHook' | 'hasAccount'> | null;
   /** Whether this node applies, within the timeout, everything acknowledged before the call. */
   readonly isCurrentWithin: (ms: number) => Promise<boolean>;
   readonly nodeCommands: Pick<NodeCommands, 'submit'>;

@@ -1,6 +1,6 @@
 import { wait } from '../pipe/connection.ts';
 import { errorText, type ChatReply } from './chat-link.ts';
-import { cardOf, realNameOf } from './conversation-lines.ts';
+import { profileOf, realNameOf } from './conversation-lines.ts';
 import { request, requestWithRetries, waitUntilCaughtUp, type Flow } from './flow.ts';
 import { isSameName } from './irc-context.ts';
 import type { IrcSession, Person } from './session.ts';
@@ -62,7 +62,7 @@ export function* logIn(session: IrcSession, login: Login, sendReply: (reason: st
 export function* changeNick(session: IrcSession, nick: string): Flow {
   const { person, mask, registration } = session;
   if (person === null || session.isMe(nick)) return undefined;
-  if (cardOf(session, nick) !== null) return session.reply('433', nick, 'Nickname is already in use');
+  if (profileOf(session, nick) !== null) return session.reply('433', nick, 'Nickname is already in use');
   if (!person.isGuest) return yield* refuseNick(session, person, nick);
   if (!NEW_NICK.test(nick)) return session.reply('432', nick, NEW_NICK_HINT);
   const reply = yield* replaceGuest(session, person, registration.createGuest(nick));
@@ -129,7 +129,7 @@ export function recordQuit(
   callback?: () => void,
 ): void {
   const { guestList, localClients, clock, otherNodes } = session.context;
-  const profile = cardOf(session, name);
+  const profile = profileOf(session, name);
   const realName = profile === null ? name : realNameOf(session, profile);
   const departure = { name, user: session.userOf(name), realName, why: reason };
   const atMs = clock.wallTimeMs();

@@ -12,7 +12,7 @@ import { actions } from './guest-list.ts';
 import { firstCharacters, textCapacity, toIrc, toMultiline, type ServerLine } from './irc-line.ts';
 import { CONCATENATED, MULTILINE } from './ircv3.ts';
 import type { IrcSession } from './session.ts';
-import type { PersonCard } from '../../chat/views/people-views.ts';
+import type { PublicProfile } from '../../chat/views/people-views.ts';
 import { idOfName } from '../../chat/state/people.ts';
 
 /** The default reason of a KICK, which clients display after the name. */
@@ -53,7 +53,7 @@ export function conversationLines(session: IrcSession, line: Line): readonly Ser
       return textLines(session, line, wasNotice ? 'NOTICE' : 'PRIVMSG', `(changed) ${text}`);
     }
     case 'joined': {
-      const profile = capabilities.has('extended-join') ? cardOf(session, from) : null;
+      const profile = capabilities.has('extended-join') ? profileOf(session, from) : null;
       return capabilities.has('extended-join')
         ? event(
             'JOIN',
@@ -195,7 +195,7 @@ function tagsOf(session: IrcSession, line: Line, index = 0): Readonly<Record<str
   const { capabilities } = session;
   const hasTags = capabilities.has('message-tags');
   const account = capabilities.has('account-tag') ? accountOf(session, line.from) : null;
-  const isBot = hasTags && cardOf(session, line.from)?.isBot === true;
+  const isBot = hasTags && profileOf(session, line.from)?.isBot === true;
   return {
     ...(capabilities.has('server-time') ? { time: timeTag(line.wallTimeMs) } : {}),
     ...(hasTags && index === 0 ? { msgid: `${line.id}` } : {}),
@@ -211,8 +211,8 @@ function tagsOf(session: IrcSession, line: Line, index = 0): Readonly<Record<str
  * Returns the profile of the user with exactly this name. `views.publicProfile` also accepts account IDs such
  * as `ann123`, which are not nicks.
  */
-export function cardOf({ views }: IrcSession, name: string): PersonCard | null {
-  const profile = views.card(name);
+export function profileOf({ views }: IrcSession, name: string): PublicProfile | null {
+  const profile = views.publicProfile(name);
   return profile !== null && isSameName(profile.name, name) ? profile : null;
 }
 
@@ -223,13 +223,13 @@ export function accountOf({ context }: IrcSession, name: string): string | null 
 }
 
 /** A person's away message; null if they are not away. */
-export function awayText({ away, isOnline }: PersonCard): string | null {
+export function awayText({ away, isOnline }: PublicProfile): string | null {
   if (away !== '') return away;
   return isOnline ? null : 'offline, messages are saved';
 }
 
 /** Returns IRC's real name. An account uses its display name, because its clients may send different real names. A guest falls back to the one from `USER`. */
-export const realNameOf = ({ context }: IrcSession, { name, displayName }: PersonCard): string =>
+export const realNameOf = ({ context }: IrcSession, { name, displayName }: PublicProfile): string =>
   displayName === '' ? (context.guestList.guest(name)?.realName ?? name) : displayName;
 
 /** The number of messages whose reactions are cached, in order to detect which reaction has changed. */

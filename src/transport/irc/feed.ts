@@ -2,9 +2,9 @@ import { decodeDeviceText } from '../../chat/text/visible-text.ts';
 import { roomEventIn } from '../../chat/text/room-events.ts';
 import type { MessageId } from '../../chat/ids.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
-import { awayText, cardOf, conversationLines } from './conversation-lines.ts';
+import { awayText, profileOf, conversationLines } from './conversation-lines.ts';
 import type { ServerLine } from './irc-line.ts';
-import { read, type Steps } from './commands/command.ts';
+import { readView, type Steps } from './commands/command.ts';
 import { Receipts } from './receipts.ts';
 import type { IrcSession } from './session.ts';
 
@@ -61,7 +61,7 @@ export class Feed {
     const { capabilities, registration, views } = this.#session;
     // A client with `chathistory` requests missed messages itself, and would otherwise get them twice.
     const fetchesMissed = capabilities.has('draft/chathistory');
-    const after = fetchesMissed ? views.last : registration.after;
+    const after = fetchesMissed ? views.last : registration.receivedUpTo;
     this.#sentUpTo = after;
     this.receipts.begin(after);
     if (fetchesMissed) this.#awaitFetch(after);
@@ -199,7 +199,7 @@ export class Feed {
   /** Looks up a line in history, then in the mailbox. A message from before version 2 of the rules is only in the mailbox. */
   #find(id: MessageId): Line | null {
     const { views, account } = this.#session;
-    return views.line(account, id) ?? views.waiting(account, id - 1, id, 1)[0] ?? null;
+    return views.line(account, id) ?? views.unreceivedLines(account, id - 1, id, 1)[0] ?? null;
   }
 
   #write(line: Line): void {
@@ -234,7 +234,7 @@ export class Feed {
           return [];
         }
         rooms.forgetQuit(from);
-        const profile = capabilities.has('away-notify') ? cardOf(session, from) : null;
+        const profile = capabilities.has('away-notify') ? profileOf(session, from) : null;
         const away = profile === null || profile.away === '' ? null : awayText(profile);
         return away === null
           ? lines
@@ -282,7 +282,7 @@ export class Feed {
     // Collect mailbox messages from before the scanned range. The acknowledgment removes them from the mailbox, so none may be left out.
     const unreceived = new Set(views.unreceived(account));
     for (const id of unreceived) {
-      const line = id > seen && id <= start ? yield* read(session, () => this.#find(id)) : null;
+      const line = id > seen && id <= start ? yield* readView(session, () => this.#find(id)) : null;
       if (line === null) continue;
       add(line.conversation, id);
       yield;
@@ -313,7 +313,7 @@ export class Feed {
       if (batch !== null)
         session.write({ command: 'BATCH', params: [`+${batch}`, 'chathistory', conversation] });
       for (const id of shown) {
-        const line = this.#ownIds.delete(id) ? null : yield* read(session, () => this.#find(id));
+        const line = this.#ownIds.delete(id) ? null : yield* readView(session, () => this.#find(id));
         for (const it of line === null ? [] : this.#linesOf(line))
           session.write(batch === null ? it : { ...it, tags: { batch, ...it.tags } });
         yield;

@@ -8,12 +8,12 @@ export class IrcCounts {
     ['out', 0],
   ]);
   /** The peak number of users online. */
-  mostOnline = 0;
+  peakOnline = 0;
   /** How often a client had to wait because it sent too much. */
   slowed = 0;
 
   recordOnline(people: number): void {
-    this.mostOnline = Math.max(this.mostOnline, people);
+    this.peakOnline = Math.max(this.peakOnline, people);
   }
 
   countLogin(result: string): void {

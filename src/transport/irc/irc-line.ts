@@ -302,7 +302,11 @@ function piecesOf(text: string, bytes: number): readonly Piece[] {
 }
 
 /** Joins words with a separator, wrapped into lines of at most `characters` characters. */
-export function inLines(words: readonly string[], separator: string, characters: number): readonly string[] {
+export function wrapWords(
+  words: readonly string[],
+  separator: string,
+  characters: number,
+): readonly string[] {
   const lines: string[] = [];
   for (const word of words) {
     const last = lines.at(-1);

@@ -3,7 +3,7 @@
  */
 
 import { isSameName } from './irc-context.ts';
-import { inLines, type IrcLine, type ServerLine } from './irc-line.ts';
+import { wrapWords, type IrcLine, type ServerLine } from './irc-line.ts';
 import type { IrcSession } from './session.ts';
 
 /** The size limit of a multiline message. It fits into one pipe protocol line even if every character is escaped. */
@@ -181,7 +181,7 @@ export class Capabilities {
 
 /** Splits capability names into lines. An empty list yields one empty line. */
 const linesOf = (names: readonly string[]): readonly string[] =>
-  names.length === 0 ? [''] : inLines(names, ' ', LIST_BYTES);
+  names.length === 0 ? [''] : wrapWords(names, ' ', LIST_BYTES);
 
 /**
  * Implements IRCv3 `labeled-response`. The label goes on a single-line reply, on a batch around several lines, or on an `ACK` if there is no reply.

@@ -55,7 +55,7 @@ export class Registration {
   /** The SASL data received so far; null if no SASL exchange is in progress. */
   #sasl: string | null = null;
   /** The user has received all lines up to this ID, on this device or another. */
-  after = 0;
+  receivedUpTo = 0;
 
   constructor(session: IrcSession) {
     this.#session = session;
@@ -257,7 +257,7 @@ export class Registration {
     const index = context.chat.credentialById(idOfName(nick))?.account;
     if (index === undefined) return DELETED;
     session.person = { name: nick, index, isGuest: true };
-    this.after = session.views.last;
+    this.receivedUpTo = session.views.last;
     const { user = '', realName = '' } = this.#user ?? {};
     const guest = { name: nick, user: user || nick, realName: realName || nick };
     context.guestList.enter(guest);
@@ -278,7 +278,7 @@ export class Registration {
     if (index === undefined || name === undefined) return DELETED;
     session.person = { name, index, isGuest: false };
     session.links.first.becomeClient(Number(fields.get('next')));
-    this.after = Number(fields.get('after'));
+    this.receivedUpTo = Number(fields.get('after'));
     return reply;
   }
 

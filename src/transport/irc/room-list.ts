@@ -4,11 +4,11 @@
  */
 
 import type { Line, MemberSummary, RoomSummary } from '../../chat/views/conversation-types.ts';
-import { NO_REASON, accountOf, awayText, cardOf, realNameOf } from './conversation-lines.ts';
+import { NO_REASON, accountOf, awayText, profileOf, realNameOf } from './conversation-lines.ts';
 import { isSameName, timeTag } from './irc-context.ts';
 import { actions } from './guest-list.ts';
-import { inLines, type ServerLine } from './irc-line.ts';
-import { read, type Steps } from './commands/command.ts';
+import { wrapWords, type ServerLine } from './irc-line.ts';
+import { readView, type Steps } from './commands/command.ts';
 import type { IrcSession } from './session.ts';
 import { idOfName } from '../../chat/state/people.ts';
 
@@ -149,7 +149,7 @@ export class RoomList {
     // A removed user's line has the room operator's name in `text`, and stays a KICK.
     if (text !== '') return linesWithReason;
     if (this.#quitSentFor.has(key)) return [];
-    const accountExists = cardOf(this.#session, from) !== null;
+    const accountExists = profileOf(this.#session, from) !== null;
     if (accountExists) return linesWithReason;
     if (this.#quitSentFor.size >= MAX_QUIT) this.#quitSentFor.clear();
     this.#quitSentFor.add(key);
@@ -185,7 +185,7 @@ export class RoomList {
   *#showJoined(room: RoomSummary): Steps {
     const session = this.#session;
     const { capabilities, nick } = session;
-    const profile = cardOf(session, nick);
+    const profile = profileOf(session, nick);
     const realName = profile === null ? nick : realNameOf(session, profile);
     const params = capabilities.has('extended-join')
       ? [room.name, accountOf(session, nick) ?? '*', realName]
@@ -195,7 +195,7 @@ export class RoomList {
     if (room.topic !== '') this.topic(room);
     yield;
     if (capabilities.has('draft/read-marker'))
-      session.answer(yield* read(session, () => this.#markOf(room.name)));
+      session.answer(yield* readView(session, () => this.#markOf(room.name)));
     if (!capabilities.has('no-implicit-names') && !capabilities.has('draft/no-implicit-names'))
       yield* this.names(room.name);
   }
@@ -236,7 +236,7 @@ export class RoomList {
       const who = capabilities.has('userhost-in-names') ? session.maskOf(member.name) : member.name;
       return `${prefixOf(member)}${who}`;
     });
-    for (const line of inLines(shown, ' ', NAMES_BYTES)) {
+    for (const line of wrapWords(shown, ' ', NAMES_BYTES)) {
       session.reply('353', kind, room?.name ?? name, line);
       yield;
     }
@@ -287,7 +287,7 @@ export const isOperator = ({ role, rank }: RoomSummary): boolean => role === 'ow
 export const MAX_WATCHED = 100;
 
 /** Sends presence changes to a client. They cover the users on its `MONITOR` list and, with `away-notify`, the members of its rooms. */
-export class Watch {
+export class PresenceWatch {
   readonly #session: IrcSession;
   readonly #names = new Map<string, string>();
   /** The monitored users that were last reported as online. */
@@ -388,7 +388,7 @@ export class Watch {
     if (session.state !== 'open' || session.isMe(name) || !this.isInterestedIn(name)) return;
     if (capabilities.has('away-notify') && parts.includes('away')) this.#sendAway(name);
     if (capabilities.has('setname') && parts.includes('displayName')) {
-      const shown = cardOf(session, name)?.displayName ?? '';
+      const shown = profileOf(session, name)?.displayName ?? '';
       session.write({
         source: session.maskOf(name),
         command: 'SETNAME',
@@ -398,7 +398,7 @@ export class Watch {
   }
 
   #sendAway(name: string): void {
-    const profile = cardOf(this.#session, name);
+    const profile = profileOf(this.#session, name);
     const away = profile === null ? null : awayText(profile);
     this.#session.write({
       source: this.#session.maskOf(name),

@@ -20,7 +20,7 @@ import {
 } from './irc-line.ts';
 import { Jobs, type Steps } from './commands/command.ts';
 import { Registration } from './registration.ts';
-import { RoomList, Watch } from './room-list.ts';
+import { RoomList, PresenceWatch } from './room-list.ts';
 import type { SessionOutput } from './session-output.ts';
 
 /** Floods are throttled instead of disconnected, because a reconnecting client sends several commands for each room. */
@@ -58,7 +58,7 @@ export class IrcSession {
   readonly registration: Registration;
   readonly rooms: RoomList;
   readonly feed: Feed;
-  readonly watch: Watch;
+  readonly watch: PresenceWatch;
   readonly reactions: Reactions;
   readonly #multiline = new MultilineInput(this);
   readonly openedAtMs: number;
@@ -103,7 +103,7 @@ export class IrcSession {
     this.registration = new Registration(this);
     this.rooms = new RoomList(this);
     this.feed = new Feed(this);
-    this.watch = new Watch(this);
+    this.watch = new PresenceWatch(this);
     this.reactions = new Reactions(this);
   }
 

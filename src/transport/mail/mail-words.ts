@@ -11,17 +11,17 @@ const en = {
     '{name} wants to receive chat emails at this address. If that is you, open this link within a day:\n\n{link}\n\nOtherwise, ignore this email.',
   addressTaken:
     '{name} wants to receive chat emails at this address, but the account {owner} already uses it. If both accounts are yours, remove the address from that account first. If you forgot that password, reset it at {site}\n',
-  companySubject: 'How to sign in to the chat',
-  companyText:
+  ssoSubject: 'How to sign in to the chat',
+  ssoText:
     'A password reset was requested for {name}. You don’t need a password: open {site} and click "Sign in with {company}".',
   passwordSubject: 'Reset your chat password',
   passwordText:
     'To choose a new password for {name}, open this link within an hour:\n\n{link}\n\nIf you did not request this, ignore this email. Your password stays the same.',
-  endAsk: 'Unsubscribe from emails about missed messages?',
-  endYes: 'Unsubscribe',
-  endDone: 'You will no longer get emails about missed messages.',
-  confirmAsk: 'Are you {name}, and do you want to receive emails at {mail}?',
-  confirmYes: 'Confirm',
+  unsubscribePrompt: 'Unsubscribe from emails about missed messages?',
+  unsubscribeButton: 'Unsubscribe',
+  unsubscribeDone: 'You will no longer get emails about missed messages.',
+  confirmPrompt: 'Are you {name}, and do you want to receive emails at {mail}?',
+  confirmButton: 'Confirm',
   confirmDone: 'Emails for {name} now go to {mail}.',
   linkUnknown:
     'This link is invalid or has expired. You can change your email address in the chat, under Account.',
@@ -30,25 +30,25 @@ const en = {
   toChat: 'Open the chat',
 };
 
-export type MailWords = Readonly<typeof en>;
+export type MailTexts = Readonly<typeof en>;
 
-const de: MailWords = {
+const de: MailTexts = {
   addressSubject: 'Bestätige deine Mailadresse',
   addressText:
     '{name} möchte Mails des Chats an diese Adresse bekommen. Wenn du das bist, öffne dies innerhalb eines Tages:\n\n{link}\n\nWenn nicht, musst du nichts tun.',
   addressTaken:
     '{name} möchte Mails des Chats an diese Adresse bekommen, aber sie gehört dort zu {owner}. Wenn beide Konten dir gehören, entferne sie erst dort. Hast du das Passwort vergessen, fordere ein neues an: {site}\n',
-  companySubject: 'So meldest du dich im Chat an',
-  companyText:
+  ssoSubject: 'So meldest du dich im Chat an',
+  ssoText:
     'Jemand hat ein neues Passwort für {name} angefordert. Du brauchst keines: Öffne {site} und drücke „Mit {company} anmelden“.',
   passwordSubject: 'Dein Chat-Passwort zurücksetzen',
   passwordText:
     'Wähle innerhalb einer Stunde ein neues Passwort für {name}:\n\n{link}\n\nWenn du das nicht angefordert hast, musst du nichts tun: Dein Passwort bleibt, wie es ist.',
-  endAsk: 'Mails über verpasste Nachrichten abbestellen?',
-  endYes: 'Abbestellen',
-  endDone: 'Du bekommst keine Mails mehr darüber, was du verpasst hast.',
-  confirmAsk: 'Bist du {name}, und sollen Mails für dich an {mail} gehen?',
-  confirmYes: 'Bestätigen',
+  unsubscribePrompt: 'Mails über verpasste Nachrichten abbestellen?',
+  unsubscribeButton: 'Abbestellen',
+  unsubscribeDone: 'Du bekommst keine Mails mehr darüber, was du verpasst hast.',
+  confirmPrompt: 'Bist du {name}, und sollen Mails für dich an {mail} gehen?',
+  confirmButton: 'Bestätigen',
   confirmDone: 'Mails für {name} gehen an {mail}.',
   linkUnknown:
     'Dieser Link ist ungültig oder abgelaufen. Deine Mailadresse kannst du im Chat unter „Konto“ ändern.',
@@ -57,23 +57,23 @@ const de: MailWords = {
   toChat: 'Zum Chat',
 };
 
-const fr: MailWords = {
+const fr: MailTexts = {
   addressSubject: 'Confirmez votre adresse e-mail',
   addressText:
     '{name} souhaite recevoir les e-mails de la messagerie à cette adresse. Si c’est vous, ouvrez ce lien dans les 24 heures :\n\n{link}\n\nSinon, ne faites rien.',
   addressTaken:
     '{name} souhaite recevoir les e-mails de la messagerie à cette adresse, qui y appartient à {owner}. Si les deux comptes sont à vous, retirez-la d’abord de celui-là. Si vous avez oublié son mot de passe, demandez-en un nouveau : {site}\n',
-  companySubject: 'Comment vous connecter à la messagerie',
-  companyText:
+  ssoSubject: 'Comment vous connecter à la messagerie',
+  ssoText:
     'Quelqu’un a demandé un nouveau mot de passe pour {name}. Vous n’en avez pas besoin : ouvrez {site} et appuyez sur « Se connecter avec {company} ».',
   passwordSubject: 'Réinitialisez votre mot de passe',
   passwordText:
     'Choisissez un nouveau mot de passe pour {name} dans l’heure :\n\n{link}\n\nSi vous n’avez rien demandé, ne faites rien : votre mot de passe reste le même.',
-  endAsk: 'Se désabonner des e-mails sur les messages manqués ?',
-  endYes: 'Se désabonner',
-  endDone: 'Vous ne recevez plus d’e-mails sur ce que vous avez manqué.',
-  confirmAsk: 'Êtes-vous {name}, et vos e-mails doivent-ils aller à {mail} ?',
-  confirmYes: 'Confirmer',
+  unsubscribePrompt: 'Se désabonner des e-mails sur les messages manqués ?',
+  unsubscribeButton: 'Se désabonner',
+  unsubscribeDone: 'Vous ne recevez plus d’e-mails sur ce que vous avez manqué.',
+  confirmPrompt: 'Êtes-vous {name}, et vos e-mails doivent-ils aller à {mail} ?',
+  confirmButton: 'Confirmer',
   confirmDone: 'Les e-mails pour {name} vont à {mail}.',
   linkUnknown:
     'Ce lien est invalide ou a expiré. Vous pouvez modifier votre adresse e-mail dans la messagerie, sous Compte.',
@@ -82,23 +82,23 @@ const fr: MailWords = {
   toChat: 'Vers la messagerie',
 };
 
-const es: MailWords = {
+const es: MailTexts = {
   addressSubject: 'Confirma tu dirección de correo',
   addressText:
     '{name} quiere recibir los correos del chat en esta dirección. Si eres tú, abre esto antes de un día:\n\n{link}\n\nSi no, no hagas nada.',
   addressTaken:
     '{name} quiere recibir los correos del chat en esta dirección, que allí pertenece a {owner}. Si las dos cuentas son tuyas, quítala primero de esa. Si has olvidado su contraseña, pide una nueva en {site}\n',
-  companySubject: 'Cómo inicias sesión en el chat',
-  companyText:
+  ssoSubject: 'Cómo inicias sesión en el chat',
+  ssoText:
     'Alguien ha pedido una contraseña nueva para {name}. No la necesitas: abre {site} y pulsa «Iniciar sesión con {company}».',
   passwordSubject: 'Restablece tu contraseña del chat',
   passwordText:
     'Elige una contraseña nueva para {name} antes de una hora:\n\n{link}\n\nSi no la has pedido, no hagas nada: tu contraseña sigue igual.',
-  endAsk: '¿Dejar de recibir correos sobre mensajes perdidos?',
-  endYes: 'Darse de baja',
-  endDone: 'Ya no recibes correos sobre lo que te has perdido.',
-  confirmAsk: '¿Eres {name}, y tus correos deben ir a {mail}?',
-  confirmYes: 'Confirmar',
+  unsubscribePrompt: '¿Dejar de recibir correos sobre mensajes perdidos?',
+  unsubscribeButton: 'Darse de baja',
+  unsubscribeDone: 'Ya no recibes correos sobre lo que te has perdido.',
+  confirmPrompt: '¿Eres {name}, y tus correos deben ir a {mail}?',
+  confirmButton: 'Confirmar',
   confirmDone: 'Los correos para {name} van a {mail}.',
   linkUnknown:
     'Este enlace no es válido o ha caducado. Puedes cambiar tu dirección de correo en el chat, en Cuenta.',
@@ -107,8 +107,8 @@ const es: MailWords = {
   toChat: 'Ir al chat',
 };
 
-export const MAIL_WORDS = { en, de, fr, es } as const;
-export type MailLanguage = keyof typeof MAIL_WORDS;
+export const MAIL_TEXTS = { en, de, fr, es } as const;
+export type MailLanguage = keyof typeof MAIL_TEXTS;
 
 /** Longer than any browser's `accept-language` header. */
 const MAX_CHARACTERS = 200;
@@ -117,12 +117,12 @@ const MAX_CHARACTERS = 200;
 export function languageFor(accepted = ''): MailLanguage {
   for (const tag of accepted.slice(0, MAX_CHARACTERS).toLowerCase().split(',')) {
     const [code = ''] = tag.trim().split(/[-;]/, 1);
-    if (Object.hasOwn(MAIL_WORDS, code)) return code as MailLanguage;
+    if (Object.hasOwn(MAIL_TEXTS, code)) return code as MailLanguage;
   }
   return 'en';
 }
 
-export const wordsFor = (accepted?: string): MailWords => MAIL_WORDS[languageFor(accepted)];
+export const mailTextsFor = (accepted?: string): MailTexts => MAIL_TEXTS[languageFor(accepted)];
 
 /** Replaces the placeholders in a text. Placeholders inside the values are not expanded. */
 export const fillPlaceholders = (text: string, values: Readonly<Record<string, string>>): string =>

@@ -4,8 +4,8 @@ import type { AccountIndex } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { PersonSummary } from '../../chat/views/people-views.ts';
 import { KeyedRateLimiter } from '../http/http-limits.ts';
-import { sign, verified } from '../sso/single-sign-on.ts';
-import { fillPlaceholders, wordsFor } from './mail-words.ts';
+import { sign, verifySigned } from '../sso/single-sign-on.ts';
+import { fillPlaceholders, mailTextsFor } from './mail-words.ts';
 import { failureOf, type Email, type Mailer, type SendOptions } from './mailer.ts';
 import { PendingResets, type ResetPeers, type ResetRequest } from './pending-resets.ts';
 import { idOfName } from '../../chat/state/people.ts';
@@ -122,11 +122,11 @@ export class AccountMail {
     const credentialVersion = this.#credentialVersionOf(account.index);
     const payload: AddressConfirmationTicket = { account: account.index, mail, credentialVersion, untilMs };
     const ticket = sign(key, ADDRESS_PURPOSE, payload);
-    const texts = wordsFor(languages);
+    const texts = mailTextsFor(languages);
     const isFree = owner === null || owner.account === account.index;
     const text = fillPlaceholders(isFree ? texts.addressText : texts.addressTaken, {
-      name: linkless(account.name),
-      owner: linkless(owner?.name ?? ''),
+      name: preventAutolink(account.name),
+      owner: preventAutolink(owner?.name ?? ''),
       link: `${site}/mail/confirm?ticket=${ticket}`,
       site,
     });
@@ -145,13 +145,13 @@ export class AccountMail {
     const { site } = ready;
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
     const providerName = this.#parts.views.people()?.provider?.name;
-    const texts = wordsFor(languages);
+    const texts = mailTextsFor(languages);
     if (owner !== null && owner.ban === null && owner.ssoIdentity !== '' && providerName !== undefined)
       this.send({
         to: owner.mail,
-        subject: texts.companySubject,
-        text: fillPlaceholders(texts.companyText, {
-          name: linkless(owner.name),
+        subject: texts.ssoSubject,
+        text: fillPlaceholders(texts.ssoText, {
+          name: preventAutolink(owner.name),
           site,
           company: providerName,
         }),
@@ -182,14 +182,14 @@ export class AccountMail {
       !mayHavePassword(owner)
     )
       return this.resets.forget(id);
-    const texts = wordsFor(languages);
+    const texts = mailTextsFor(languages);
     const { account, credentialVersion } = credential;
     const untilMs = this.#parts.nowMs() + PASSWORD_MS;
     const payload: PasswordResetTicket = { account, credentialVersion, untilMs };
     const ticket = sign(key, PASSWORD_PURPOSE, payload);
     // Mail programs on Android end a link at an unescaped bar.
     const link = `${site}/#password=${owner.name}%7C${ticket}`;
-    const text = fillPlaceholders(texts.passwordText, { name: linkless(owner.name), link });
+    const text = fillPlaceholders(texts.passwordText, { name: preventAutolink(owner.name), link });
     const email = { to: owner.mail, subject: texts.passwordSubject, text };
     if (!this.#queue({ email, retryAfterMs: PASSWORD_RETRY_AFTER_MS, reset: id })) this.resets.forget(id);
   }
@@ -330,7 +330,7 @@ export class AccountMail {
 
   #verify(purpose: string, ticket: string): unknown {
     const key = this.#parts.key();
-    return key === null ? null : verified(key, purpose, ticket, this.#parts.nowMs());
+    return key === null ? null : verifySigned(key, purpose, ticket, this.#parts.nowMs());
   }
 }
 
@@ -344,7 +344,7 @@ const describeFailure = ({ server }: MailServer, error: unknown): string =>
   `${new URL(server).host} reported: ${(error as Error).message}`;
 
 /** Inserts invisible word joiners (U+2060) into a name, so that mail programs do not turn it into a link. */
-export const linkless = (text: string): string => text.replaceAll(/[./@]/g, '$&\u2060');
+export const preventAutolink = (text: string): string => text.replaceAll(/[./@]/g, '$&\u2060');
 
 /**
  * Single sign-on users (`company` is their identity at the provider) have no password, and a new password

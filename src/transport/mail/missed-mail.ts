@@ -6,10 +6,10 @@ import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import { newestFirst, type ChatSummary } from '../../chat/views/conversation-types.ts';
 import type { PeopleViews, PersonSummary } from '../../chat/views/people-views.ts';
 import type { TaskDone } from '../pipe/submissions.ts';
-import { linkless, type Email, type Outcome } from './mail.ts';
+import { preventAutolink, type Email, type Outcome } from './mail.ts';
 
 export interface MissedParts {
-  readonly views: Pick<ChatViews, 'people' | 'conversations' | 'outside'>;
+  readonly views: Pick<ChatViews, 'people' | 'conversations' | 'integrations'>;
   /** Records in the log that the account was emailed, so that no node does it again. */
   readonly recordMailed: (account: AccountIndex, upTo: MessageId, done: TaskDone) => void;
   /** Calls `claim` just before the text leaves this node, and cancels the email if it returns false. */
@@ -100,7 +100,7 @@ export class MissedMail {
       const away = new Set(this.#accountsToCheck);
       for (const [account, { claimedUpTo }] of this.#absent) {
         // Only this node can retry a reminder that it has claimed, so the claim must outlast a pause.
-        const isPaused = (views.outside()?.quietUntilMs(account, wallTimeMs()) ?? 0) > wallTimeMs();
+        const isPaused = (views.integrations()?.quietUntilMs(account, wallTimeMs()) ?? 0) > wallTimeMs();
         if (!away.has(account) && !(claimedUpTo !== null && isPaused)) this.#absent.delete(account);
       }
     }
@@ -220,7 +220,7 @@ interface Missed {
 
 /** The name that other users see. Left-to-right marks (U+200E) keep an Arabic or Hebrew name from reordering the line. */
 const shownName = (person: Pick<PersonSummary, 'displayName'> | null, name: string): string => {
-  const shown = linkless(person?.displayName || name);
+  const shown = preventAutolink(person?.displayName || name);
   return /[\u0590-\u08ff\ufb1d-\ufefc]/.test(shown) ? `\u200e${shown}\u200e` : shown;
 };
 
@@ -243,7 +243,7 @@ function summarizeMissed(
     if (missed === 0) continue;
     count += missed;
     if (last > upTo) upTo = last;
-    const room = displayName ? shownName({ displayName: `#${displayName}` }, name) : linkless(name);
+    const room = displayName ? shownName({ displayName: `#${displayName}` }, name) : preventAutolink(name);
     // Rooms that are not open, and conversations beyond the limit, are counted but not named.
     if (isRoom && conversations.room(account, name)?.entry !== 'open') unnamedCount += missed;
     else if (lines.length >= MAX_LISTED_CONVERSATIONS) unnamedCount += missed;

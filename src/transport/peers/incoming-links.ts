@@ -18,7 +18,7 @@ import {
   checkGreeting,
   type HeartbeatOpening,
 } from './protocol.ts';
-import { PLAIN, acceptPsk, keyIn, credentialName, type Credentials } from '../../secrets/cluster-keys.ts';
+import { PLAIN, acceptPsk, findKey, credentialName, type Credentials } from '../../secrets/cluster-keys.ts';
 
 /** The limit for connections that are not identified yet. Above it the oldest is closed, because a real node identifies itself quickly. */
 const MAX_UNGREETED = 64;
@@ -428,7 +428,7 @@ function secureConnection(
     if (beginsTls(first))
       return acceptPsk(
         socket,
-        (identity) => keyIn(credentials(), identity),
+        (identity) => findKey(credentials(), identity),
         (proof) => onSecured({ socket: proof.socket, credentialName: proof.identity }),
       );
     if (credentials().some(({ kind }) => kind === 'plain')) onSecured({ socket, credentialName: 'plain' });

@@ -209,7 +209,7 @@ type LinkState =
 class OutgoingLink {
   readonly #peer: NodeId;
   readonly #options: PeerLinksOptions;
-  readonly #exitDetector: Suspicion;
+  readonly #exitDetector: ExitDetector;
   readonly #dialOrder: DialOrder;
   #state: LinkState;
   #failures = 0;
@@ -223,7 +223,7 @@ class OutgoingLink {
     this.#dialOrder = new DialOrder(known);
     this.#peer = peer;
     this.#options = options;
-    this.#exitDetector = new Suspicion(() => this.#unreachable());
+    this.#exitDetector = new ExitDetector(() => this.#unreachable());
     this.#state = this.#dial();
   }
 
@@ -392,7 +392,7 @@ const MAX_REPORT_DELAY_MS = 4;
  *
  * Each node waits a random few milliseconds before it reports an exit, so that the nodes do not all campaign at the same instant.
  */
-export class Suspicion {
+export class ExitDetector {
   readonly #confirmed: () => void;
   #state: 'none' | 'to-be-proved' | 'confirmed' = 'none';
   #brokenOff = 0;

@@ -31,7 +31,7 @@ export class ConnectionLimits {
   constructor(service: PipeService) {
     this.#service = service;
     const { options } = service.context;
-    this.#rules = rulesBy(options);
+    this.#rules = connectionRulesFrom(options);
     this.#proxyHandshakes = new ProxyHandshakes(options);
     this.#quotas = new AddressQuotas(options);
     this.#slots = new ConnectionSlots(options);
@@ -114,7 +114,7 @@ export class ConnectionLimits {
 }
 
 /** Returns the rules that all connections share. The getters always read the current options. */
-export const rulesBy = (options: PipeOptions): ConnectionRules => ({
+export const connectionRulesFrom = (options: PipeOptions): ConnectionRules => ({
   lines: {
     get maxLineBytes() {
       return options.maxLineBytes;

@@ -1,4 +1,4 @@
-import { QUESTIONS } from '../../chat/commands/index.ts';
+import { QUERIES } from '../../chat/commands/index.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
 import {
   NOT_LOGGED_IN,
@@ -14,11 +14,11 @@ import {
   type Reply,
 } from '../../chat/protocol/replies.ts';
 import { compilePattern, type NamePattern } from '../../chat/protocol/names-and-passwords.ts';
-import type { ConversationQuestion } from '../../chat/protocol/requests.ts';
+import type { ConversationQuery } from '../../chat/protocol/requests.ts';
 import { refused } from '../../chat/state/result.ts';
 import { LIST_ALL_PREFIX, LIST_MATCHED_PREFIX } from '../../chat/text/read-replies.ts';
 import type { FrozenNames } from '../../chat/views/chat-views.ts';
-import type { Answer, Answering, QuestionContext } from '../../chat/views/question.ts';
+import type { Answer, AnswerOrGenerator, QueryContext } from '../../chat/views/question.ts';
 import type { ReadId } from '../../base/ordered-log.ts';
 import type { Pause, PendingReads } from '../../base/cold-store.ts';
 import { publicKeyOf } from '../push-notices.ts';
@@ -44,9 +44,9 @@ const COMPILING_STEPS = 10_000;
 
 /** How each query (read-only request) is answered, by its kind. */
 const ANSWERS = new Map(
-  QUESTIONS.map(({ kind, answer }) => [
+  QUERIES.map(({ kind, answer }) => [
     kind,
-    answer as ((context: QuestionContext, args: ConversationQuestion) => Answering) | 'by-node',
+    answer as ((context: QueryContext, args: ConversationQuery) => AnswerOrGenerator) | 'by-node',
   ]),
 );
 
@@ -220,7 +220,7 @@ export class Answers {
 
   // ---- queries ----
 
-  answerQuestion(connection: Connection, pending: PendingRequest, query: ConversationQuestion): void {
+  answerQuery(connection: Connection, pending: PendingRequest, query: ConversationQuery): void {
     this.#service.reads.start(connection, pending, () => {
       const { node, views } = this.#context;
       const account = views.connection(node, connection.number)?.account?.index;
@@ -244,12 +244,12 @@ export class Answers {
     connection: Connection,
     { tag }: PendingRequest,
     account: AccountIndex,
-    query: ConversationQuestion,
+    query: ConversationQuery,
   ): Generator<string, string | Reply> {
     const { views, files, clock, options } = this.#context;
     const lateAtMs = clock.nowMs() + options.commandTimeoutMs / 2;
     const reader = tag === null ? 'person' : 'program';
-    const context: QuestionContext = {
+    const context: QueryContext = {
       get views() {
         const now = views.conversations();
         if (now === null) throw new TypeError('the rules have no conversations any more');
@@ -278,7 +278,7 @@ export class Answers {
   }
 
   #pushKey(): Answer {
-    const push = this.#context.views.outside();
+    const push = this.#context.views.integrations();
     return push?.isPushEnabled !== true || push.key === null
       ? { refused: 'push-off', subject: '' }
       : { lines: [publicKeyOf(push.key)], words: 'end' };
@@ -295,7 +295,7 @@ export class Answers {
       return pending.answer(conversationReply(refused('file-too-large', '', Math.ceil(limit / 2 ** 20))));
     if (files === undefined) return pending.answer(nothingDone('this node keeps no files'));
     pending.progress = { kind: 'preparing' };
-    files.ticketFor(account, bytes, (answer) => {
+    files.issueUploadTicket(account, bytes, (answer) => {
       if ('why' in answer)
         pending.answer(
           answer.code === 'full'
@@ -426,7 +426,7 @@ function* nameListPieces(
 
 function* linesOf(
   { lines, words, end }: Extract<Answer, { readonly words: string }>,
-  reader: QuestionContext['reader'],
+  reader: QueryContext['reader'],
 ): Generator<string> {
   yield* lines;
   if (reader === 'program') yield end ?? words;

@@ -5,10 +5,11 @@ import { refusalText } from '../../chat/text/refusals.ts';
 
 export const NODE_CUT_OFF = 'this node lost touch with the others, try again';
 export const CATCHING_UP = 'this node has just started and is still catching up, try another one';
-export const NO_MEMBER = 'this node does not belong to the cluster, try another one';
-export const NOT_SEEN = 'this node caught up by a snapshot and did not see what became of it';
+export const NOT_A_MEMBER = 'this node does not belong to the cluster, try another one';
+export const RESULT_SKIPPED_BY_SNAPSHOT =
+  'this node caught up by a snapshot and did not see what became of it';
 export const SENT_BEFORE = 'it was sent before, and its outcome is not known yet';
-export const BEHIND_ANOTHER =
+export const EARLIER_COMMAND_TIMED_OUT =
   'a command before it was not carried out in time, send them again in their order';
 export const PASSWORDS_BUSY = refusalText('passwords-busy');
 export const PASSWORD_SLOW = refusalText('password-slow');

@@ -95,7 +95,7 @@ export class Feeds {
     }
     if (feed.mayHaveGap) {
       const { upTo } = feed;
-      const { mostLinesBehind: maxLinesBehind } = this.#service.context.options;
+      const { maxLinesBehind } = this.#service.context.options;
       const isBehind = this.#read(connection, feed, views, () =>
         views.isBehind(account.index, upTo, maxLinesBehind),
       );
@@ -112,7 +112,7 @@ export class Feeds {
       if (this.#isFull(connection)) return 'held';
       const lines = this.#read(connection, feed, views, () =>
         views.read(() =>
-          views.waiting(account.index, gap.from, gap.end, batchSizeFor(connection), BATCH_CHARACTERS),
+          views.unreceivedLines(account.index, gap.from, gap.end, batchSizeFor(connection), BATCH_CHARACTERS),
         ),
       );
       if (lines === null) return 'loading';

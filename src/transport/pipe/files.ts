@@ -3,7 +3,7 @@
  * messages.
  */
 
-import type { TypedCommand } from '../../chat/commands/index.ts';
+import type { ParsedCommand } from '../../chat/commands/index.ts';
 import { MAX_PIXELS } from '../../chat/commands/picture.ts';
 import { refusalText } from '../../chat/text/refusals.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
@@ -23,7 +23,7 @@ import { wait, type PendingRequest, type Steps } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
 
 /** An upload ticket, which is a signed token that allows one upload, or the reason why none was issued. */
-export type TicketAnswer =
+export type UploadTicketAnswer =
   | { readonly ticket: string }
   /** Clients retry automatically after `unavailable`. */
   | { readonly why: string; readonly code: 'unavailable' | 'full' };
@@ -35,7 +35,7 @@ export interface FileService {
   /** Generates a signing key for upload tickets, which the cluster stores. */
   makeKey(): string;
   /** Issues a ticket to upload a file of this size. Calls back once, with the ticket or a readable reason for the refusal. */
-  ticketFor(account: AccountIndex, bytes: number, done: (answer: TicketAnswer) => void): void;
+  issueUploadTicket(account: AccountIndex, bytes: number, done: (answer: UploadTicketAnswer) => void): void;
   /** Ensures that a majority of the nodes has the file. Calls back once with its metadata, or with null if this account uploaded no such file. */
   ensureReplicated(id: string, account: AccountIndex, done: (upload: Upload | null) => void): void;
 }
@@ -52,7 +52,7 @@ export function withFileUrl<Message extends { readonly text: string }>(
   return { ...message, text: reader === 'person' ? plainFileText(text) : text };
 }
 
-type SendFile = Extract<TypedCommand, { readonly kind: 'file' | 'answer' | 'files' | 'picture' }>;
+type SendFile = Extract<ParsedCommand, { readonly kind: 'file' | 'answer' | 'files' | 'picture' }>;
 type ReplicatedUpload = Omit<Upload, 'account'>;
 
 const NO_FILES = nothingDone('this node keeps no files');

@@ -6,7 +6,7 @@
 import type { AccountIndex, MessageId } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
-import { LimitsSchema, StrangersSchema, TimingsSchema } from '../../config/limits-schema.ts';
+import { LimitsSchema, AbuseLimitsSchema, TimingsSchema } from '../../config/limits-schema.ts';
 import type { NodeId, OrderedLog } from '../../base/ordered-log.ts';
 import type { FileService } from './files.ts';
 import type { Reporter } from './rate-limits.ts';
@@ -26,7 +26,7 @@ interface SsoService {
    * Returns the identity in a login ticket. `company` is the user's ID at the identity provider. Null if the
    * ticket is invalid, has expired, or belongs to a page with another code.
    */
-  verifyTicket(
+  verifyLoginTicket(
     ticket: string,
     code: string,
   ): {
@@ -158,7 +158,7 @@ export interface PipeOptions {
   /** The most buffered bytes for one socket. Above that, it gets no pushes and its commands are not read. */
   readonly outputBytesPerConnection: number;
   /** A device that is further behind gets a gap notice, and can request the missing lines. */
-  readonly mostLinesBehind: number;
+  readonly maxLinesBehind: number;
   /** The approximate memory limit for the buffered lines, requests and answers of all connections. Above it, the slowest readers are closed. */
   readonly maxHeldBytes: number;
   /** The most connections to this node, in total and from one address. */
@@ -202,14 +202,14 @@ export const DEFAULT_PIPE_OPTIONS: PipeOptions = {
   maxPatternLength: 128,
   pipelinedPerConnection: LIMITS.pipelinedPerConnection,
   outputBytesPerConnection: LIMITS.outputBytesPerConnection,
-  mostLinesBehind: 1_000,
+  maxLinesBehind: 1_000,
   maxHeldBytes: 268_435_456,
   maxConnections: LIMITS.connections,
   connectionsPerAddress: LIMITS.connectionsPerAddress,
   commandsPerSecond: LIMITS.commandsPerSecond,
   commandBurst: 2 * LIMITS.commandsPerSecond,
   ownMachine: 'as-others',
-  clientLimits: StrangersSchema.parse({}),
+  clientLimits: AbuseLimitsSchema.parse({}),
   freeGuesses: 5,
   passwordsAtOnce: 2,
   maxActivePatterns: 8,

@@ -1,9 +1,9 @@
-import type { TypedCommand } from '../../chat/commands/index.ts';
+import type { ParsedCommand } from '../../chat/commands/index.ts';
 import { invalidReply } from '../../chat/protocol/replies.ts';
 import type { PendingRequest, Steps } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
 
-type Push = Extract<TypedCommand, { readonly kind: 'push' }>;
+type Push = Extract<ParsedCommand, { readonly kind: 'push' }>;
 
 /** Submits a browser's Web Push subscription. Refuses it if nodes may not call its push service, because notifications would then never arrive. */
 export function* subscribe(
@@ -12,7 +12,7 @@ export function* subscribe(
   request: Push,
 ): Steps {
   const isServiceForbidden = (): boolean => {
-    const push = context.views.outside();
+    const push = context.views.integrations();
     return push?.isPushEnabled === true && context.mayPushTo?.(request.address, push.services) === false;
   };
   // An operator may just have added the service on another node.

@@ -331,7 +331,7 @@ export class ChangeNotices {
   *#presenceFor(connection: Connection, changes: ChangeSet, views: ConversationViews): Generator<string> {
     const isProgram = connection.role.kind === 'client';
     for (const [account, parts] of isProgram ? changes.profiles : []) {
-      const name = views.nameOf(account);
+      const name = views.accountName(account);
       // The IRC service needs to know which part has changed.
       const changedParts = connection.listener.by === 'irc' ? `|${[...parts].join(',')}` : '';
       if (name !== null) yield profileNotice(`${name}${changedParts}`);
@@ -342,7 +342,7 @@ export class ChangeNotices {
     let text = textByFormat.get(format);
     if (text === undefined) {
       const names = Array.from(changes.presence, (it) => ({
-        name: views.nameOf(it),
+        name: views.accountName(it),
         isOnline: views.isOnline(it),
       }));
       text = names.map(({ name, isOnline }) => (name === null ? '' : format(name, isOnline))).join('');

@@ -3,7 +3,7 @@
 import { nodesNotice } from '../../chat/protocol/replies.ts';
 import type { NodeId, OrderedLog } from '../../base/ordered-log.ts';
 import type { PipeClock, PipeListener } from './pipe-context.ts';
-import { CATCHING_UP, NO_MEMBER } from './failure-reasons.ts';
+import { CATCHING_UP, NOT_A_MEMBER } from './failure-reasons.ts';
 
 /** How long a node may be behind before it redirects clients. A starting node usually catches up sooner. */
 const TIMEOUT_MS = 300;
@@ -44,7 +44,7 @@ export class Redirect {
 
   /** Why a client should go to another node; null if it may stay. */
   get reason(): string | null {
-    if (!this.#isMember) return NO_MEMBER;
+    if (!this.#isMember) return NOT_A_MEMBER;
     const leader = this.#log.leader();
     if (this.#isCaughtUp || leader === null || leader === this.#self) {
       this.#behindSinceMs = null;

@@ -5,7 +5,7 @@
 
 import { helloDevice } from '../../chat/commands/hello-device.ts';
 import { HELLO_USAGE } from '../../chat/commands/hello.ts';
-import { COMMANDS, QUESTIONS, type TypedCommand } from '../../chat/commands/index.ts';
+import { COMMANDS, QUERIES, type ParsedCommand } from '../../chat/commands/index.ts';
 import type { CommandExtension } from '../../chat/rules/command.ts';
 import { commandWordOf } from '../../chat/schema/line.ts';
 import { invalidReply, type Reply } from '../../chat/protocol/replies.ts';
@@ -17,7 +17,7 @@ import type { PipeOptions } from './pipe-context.ts';
 
 /** For each kind of request, the version of the rules that introduced it. */
 const SINCE_VERSION_BY_KIND: ReadonlyMap<string, number> = new Map(
-  [...COMMANDS, ...QUESTIONS].map(({ kind, sinceVersion }) => [kind, sinceVersion]),
+  [...COMMANDS, ...QUERIES].map(({ kind, sinceVersion }) => [kind, sinceVersion]),
 );
 
 /** What later versions of the rules added to older commands. */
@@ -90,7 +90,7 @@ export const validate = (
 };
 
 /** Returns the request without the parts that the cluster's version of the rules lacks. */
-export const downgraded = <Parsed extends TypedCommand>(version: number, request: Parsed): Parsed => {
+export const downgraded = <Parsed extends ParsedCommand>(version: number, request: Parsed): Parsed => {
   const requestOrRefusal = downgradeOrRefuse(version, request);
   return typeof requestOrRefusal === 'string' ? request : requestOrRefusal;
 };
@@ -118,7 +118,7 @@ export const isSupported = (version: number, request: Request): boolean => {
 const commandWord = (command: string): string => command.split('|', 1)[0]?.trim() ?? '';
 
 const SINCE_VERSION_BY_WORD: ReadonlyMap<string, number> = new Map(
-  [...COMMANDS, ...QUESTIONS].map(({ sinceVersion, protocol }) => [
+  [...COMMANDS, ...QUERIES].map(({ sinceVersion, protocol }) => [
     commandWordOf(protocol.syntax),
     sinceVersion,
   ]),
@@ -133,7 +133,7 @@ const unknownCommand = ({ command, request }: PendingRequest): Reply =>
   invalidReply(request.kind === 'hello' ? HELLO_USAGE : noCommand(command.split('|', 1)[0] ?? '').why);
 
 /** A device's request, with its text unescaped. */
-export const withPlainText = <Parsed extends TypedCommand>(request: Parsed): Parsed => {
+export const withPlainText = <Parsed extends ParsedCommand>(request: Parsed): Parsed => {
   const field = TEXT_FIELDS.get(request.kind) ?? null;
   if (field === null) return request;
   return { ...request, [field]: decodeDeviceText(String(request[field as keyof Parsed])) };

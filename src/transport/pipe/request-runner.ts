@@ -27,7 +27,7 @@ import { DeviceLogins } from './device-logins.ts';
 import { subscribe } from './push-subscription.ts';
 import { wait, type Connection, type PendingRequest, type Role, type Steps } from './connection.ts';
 import { withFileUrl, sendFile } from './files.ts';
-import { mail, ssoLogin } from './passwords/passwords.ts';
+import { handleMailRequest, ssoLogin } from './passwords/passwords.ts';
 import type { PipeService } from './pipe-service.ts';
 import { downgraded, isSupported, validate, rulesVersionOf, withPlainText } from './request-rules.ts';
 import {
@@ -42,9 +42,9 @@ import { comparesNames, guard } from './request-guard.ts';
 import { hidePrivateRooms } from './private-rooms.ts';
 import { ConfusableNames } from './confusable-names.ts';
 import {
-  BEHIND_ANOTHER,
+  EARLIER_COMMAND_TIMED_OUT,
   NODE_CUT_OFF,
-  NOT_SEEN,
+  RESULT_SKIPPED_BY_SNAPSHOT,
   PASSWORDS_BUSY,
   PASSWORD_SLOW,
   SENT_BEFORE,
@@ -163,7 +163,7 @@ export class RequestRunner {
         this.#runHandler(pending, ssoLogin(this.#service, pending, request));
         return;
       case 'mail':
-        this.#runHandler(pending, mail(this.#service, pending, request));
+        this.#runHandler(pending, handleMailRequest(this.#service, pending, request));
         return;
       case 'push':
         this.#runHandler(pending, subscribe(this.#service, pending, request));
@@ -195,7 +195,7 @@ export class RequestRunner {
         return;
       case 'query':
         this.#startRoomFeed(connection);
-        this.#service.answers.answerQuestion(connection, pending, request.query);
+        this.#service.answers.answerQuery(connection, pending, request.query);
         return;
       case 'hello': {
         const client = clientKeyOf(request.clientId);
@@ -372,7 +372,7 @@ export class RequestRunner {
   lost(connection: Connection, pending: PendingRequest): void {
     this.#inDoubt.end(pending);
     const result = this.storedResult(connection, pending);
-    if (result === undefined) this.#settle(connection, pending, inDoubtReply(NOT_SEEN));
+    if (result === undefined) this.#settle(connection, pending, inDoubtReply(RESULT_SKIPPED_BY_SNAPSHOT));
     else this.applied(connection, pending, result);
   }
 
@@ -427,7 +427,7 @@ export class RequestRunner {
       if (pending.progress.kind === 'streaming') continue;
       if (connection.role.kind !== 'client' && endsLogin(pending.request)) return;
       if (isDeduplicated(pending.request) && this.#withdraw(connection, pending) === 'withdrawn')
-        this.#settle(connection, pending, nothingDone(BEHIND_ANOTHER));
+        this.#settle(connection, pending, nothingDone(EARLIER_COMMAND_TIMED_OUT));
     }
   }
 

@@ -1,4 +1,4 @@
-import { COMMANDS, type TypedCommand } from '../../chat/commands/index.ts';
+import { COMMANDS, type ParsedCommand } from '../../chat/commands/index.ts';
 import type { ProtocolCommand } from '../../chat/rules/command.ts';
 import type { Request } from '../../chat/protocol/requests.ts';
 import type { Connection, PendingRequest } from './connection.ts';
@@ -21,7 +21,7 @@ const ALONE: Traits = {
 const PIPELINED: Traits = { ...ALONE, runsAlone: 'never' };
 
 /** The traits of requests that are not commands in the log. */
-const NON_COMMAND_TRAITS: Readonly<Record<Exclude<Request['kind'], TypedCommand['kind']>, Traits>> = {
+const NON_COMMAND_TRAITS: Readonly<Record<Exclude<Request['kind'], ParsedCommand['kind']>, Traits>> = {
   list: ALONE,
   query: { ...ALONE, scope: 'conversations' },
   attach: { ...ALONE, bindsConnectionTo: 'login' },

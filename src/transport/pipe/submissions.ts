@@ -6,7 +6,7 @@
 import { commandView } from '../../chat/command-codec.ts';
 import type { ChatCommand, CommandBody } from '../../chat/commands/index.ts';
 import { connectionNumber, type ConnectionNumber } from '../../chat/ids.ts';
-import type { Order } from '../../chat/operator/index.ts';
+import type { OperatorCommand } from '../../chat/operator/index.ts';
 import type { ConversationLimits } from '../../chat/state/conversation.ts';
 import type { FileLimits } from '../../chat/state/message-metadata.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
@@ -127,14 +127,14 @@ type NodeCommand =
         readonly kind: 'clock' | 'trim' | 'depart' | 'configure' | 'operate' | 'sign-uploads' | 'limit-files';
       }
     >
-  | OutsideCommand;
+  | ExternalCommand;
 
 /**
  * Commands that a node submits on behalf of webhooks, push services, single sign-on, email, imports and
  * operators. Some stored kinds need translating: `bring` and `unbring` run and undo an import, `unsay` purges
  * a user's messages, and `rest` expires single sign-on logins.
  */
-export type OutsideCommand = Extract<
+export type ExternalCommand = Extract<
   CommandBody,
   {
     readonly kind:
@@ -155,7 +155,7 @@ export type OutsideCommand = Extract<
 >;
 
 /** Changes to the chat's limits. `null` leaves a limit unchanged. */
-export type ChatLimitChanges = Omit<Extract<OutsideCommand, { readonly kind: 'limit-chat' }>, 'kind'>;
+export type ChatLimitChanges = Omit<Extract<ExternalCommand, { readonly kind: 'limit-chat' }>, 'kind'>;
 
 const PERIODIC_WORK_EVERY_MS = 1_000;
 /** The wall clock is reported again if it has jumped by more than this. */
@@ -181,13 +181,13 @@ export class NodeCommands {
   }
 
   /** Submits an `ExternalCommand`. Calls `done` exactly once, as do the methods below. */
-  submit(body: OutsideCommand, done: TaskDone): void {
+  submit(body: ExternalCommand, done: TaskDone): void {
     this.reportClock();
-    this.#submitIfSupported(this.#service.context.views.outside(), body, done);
+    this.#submitIfSupported(this.#service.context.views.integrations(), body, done);
   }
 
   /** Submits an operator command, which the log stores in the field `order`. */
-  operate(operator: string, command: Order, done: TaskDone): void {
+  operate(operator: string, command: OperatorCommand, done: TaskDone): void {
     // The command needs a timestamp, and this node may not have reported its clock yet.
     this.reportClock();
     this.#submitIfSupported(

@@ -59,7 +59,7 @@ export interface SignInRedirect {
   readonly url: string;
   readonly cookie: string;
   readonly ageMs: number;
-  readonly by: 'https' | 'http';
+  readonly scheme: 'https' | 'http';
 }
 
 /** A sign-in in progress, stored encrypted in the browser's cookie. */
@@ -199,20 +199,20 @@ export class SingleSignOn {
     for (const signIn of sealed.slice(0, MAX_TABS))
       if (cookie === '') cookie = signIn;
       else if (cookie.length + signIn.length < MAX_COOKIE_CHARACTERS) cookie += `.${signIn}`;
-    const by = this.#requireSettings().site.startsWith('https:') ? 'https' : 'http';
-    return { cookie, ageMs: cookie === '' ? 0 : SIGN_IN_TIMEOUT_MS, by };
+    const scheme = this.#requireSettings().site.startsWith('https:') ? 'https' : 'http';
+    return { cookie, ageMs: cookie === '' ? 0 : SIGN_IN_TIMEOUT_MS, scheme };
   }
 
   /**
    * Returns the user in a login ticket; null if the ticket is invalid, expired, or for a page with another
    * code.
    */
-  verifyTicket(ticket: string, code: string): SsoUser | null {
+  verifyLoginTicket(ticket: string, code: string): SsoUser | null {
     const key = this.#parts.key();
     const found =
       key === null
         ? null
-        : (verified(key, LOGIN_TICKET_PURPOSE, ticket, this.#parts.nowMs()) as LoginTicket | null);
+        : (verifySigned(key, LOGIN_TICKET_PURPOSE, ticket, this.#parts.nowMs()) as LoginTicket | null);
     if (found === null || found.for !== hashOf(code)) return null;
     const { company, mail, name, displayName } = found;
     return { company, mail, name, displayName };
@@ -284,7 +284,7 @@ export function sign(key: string, purpose: string, value: Expiring): string {
  * Verifies the result of `sign`, and returns its payload. Returns null if it is forged, for another purpose,
  * or expired.
  */
-export function verified(key: string, purpose: string, token: string, nowMs: number): unknown {
+export function verifySigned(key: string, purpose: string, token: string, nowMs: number): unknown {
   const [payload = '', signature = '', ...others] = token.slice(0, MAX_CHARACTERS).split('.');
   const expected = Buffer.from(signatureOf(key, purpose, payload));
   const given = Buffer.from(signature);

@@ -28,7 +28,7 @@ import { refreshNodes, openEvents, openSocket, siteNodes } from '../shared/conne
 type ButtonsState = Awaited<ReturnType<typeof openButtons>>;
 
 function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
-  const { view, verdict, ledAtMs, nowMs, guide } = usePageState(store);
+  const { view, verdict, lastLeaderAtMs, nowMs, guide } = usePageState(store);
   const buttons = useButtons();
   const [replay, setReplay] = useState<Replay | null>(null);
   const activeReplay = replay === null || isOver(replay, nowMs) ? null : replay;
@@ -36,7 +36,7 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
   const ids = view.nodes.map(({ id }) => id);
   const hasButtons = buttons !== null && buttons !== 'link-was-used';
   const advice = hasButtons ? guideText(guide, view, verdict) : null;
-  const outageMs = isOutage(verdict) && ledAtMs !== null ? nowMs - ledAtMs : 0;
+  const outageMs = isOutage(verdict) && lastLeaderAtMs !== null ? nowMs - lastLeaderAtMs : 0;
   return (
     <main>
       <VerdictLine verdict={verdict} />
@@ -74,7 +74,7 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
           />
           <section class="card">
             <h2>Leaders over time</h2>
-            <Timeline view={view} endedAtMs={verdict.kind === 'led' ? null : ledAtMs} nowMs={nowMs} />
+            <Timeline view={view} endedAtMs={verdict.kind === 'led' ? null : lastLeaderAtMs} nowMs={nowMs} />
           </section>
         </div>
       </div>

@@ -15,7 +15,7 @@ export interface PageState {
   readonly view: ClusterView;
   readonly verdict: Verdict;
   /** When there last was a leader; null if the page has seen none. */
-  readonly ledAtMs: number | null;
+  readonly lastLeaderAtMs: number | null;
   readonly nowMs: number;
   /** The user's current step in the tutorial. */
   readonly guide: GuideStage;
@@ -49,7 +49,7 @@ export class Store {
     const verdict = summarizeHealth(this.#view, this.#lastLeaderAtMs, nowMs);
     if (verdict.kind === 'led') this.#lastLeaderAtMs = nowMs;
     this.#guide = stageAfter(this.#guide, this.#view, verdict);
-    return { view: this.#view, verdict, ledAtMs: this.#lastLeaderAtMs, nowMs, guide: this.#guide };
+    return { view: this.#view, verdict, lastLeaderAtMs: this.#lastLeaderAtMs, nowMs, guide: this.#guide };
   }
 }
 

@@ -89,7 +89,7 @@ function expectConsistent({ machine }: Chat): void {
   expect(machine.recomputeHash()).toBe(machine.stateHash());
   const copy = copyOf(machine, NEXT_RULES);
   expect(copy.stateHash()).toBe(machine.stateHash());
-  expect(copy.room()).toEqual(machine.room());
+  expect(copy.memoryUse()).toEqual(machine.memoryUse());
 }
 
 describe('import of a batch of lines', () => {
@@ -245,7 +245,7 @@ describe('import of a batch of lines', () => {
     chat.do(NODE, batch({ beginning, opening }));
     chat.do(ann, { kind: 'leave', room: '#ann-cem~1' });
     expectConsistent(chat);
-    expect(chat.machine.whole().facts().rooms).toEqual([]);
+    expect(chat.machine.exportViews().facts().rooms).toEqual([]);
   });
 
   it('imports direct messages only if the two users have no conversation yet', () => {
@@ -281,7 +281,10 @@ describe('import of a batch of lines', () => {
     expect(
       (pins as readonly { text: string }[]).map(({ text }) => Number(text)).sort((a, b) => a - b),
     ).toEqual(Array.from({ length: 20 }, (_, at) => at + 10));
-    expect(chat.machine.whole().text(messageId(31))).toMatchObject({ text: 'last', metadata: undefined });
+    expect(chat.machine.exportViews().text(messageId(31))).toMatchObject({
+      text: 'last',
+      metadata: undefined,
+    });
     expectConsistent(chat);
   });
 
@@ -308,7 +311,7 @@ describe('import of a batch of lines', () => {
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     chat.do(ann, send('ben', 'here I am'));
     chat.pass(1_000);
-    const { lastMs } = chat.machine.whole().facts().rooms[0]!;
+    const { lastMs } = chat.machine.exportViews().facts().rooms[0]!;
     const again = batch({ ...pair, after: lastMs, lines: [textLine('too late')] });
     expect(chat.do(NODE, again)).toMatchObject({ kind: 'done', wallTimeMs: lastMs });
     chat.do(NODE, { kind: 'unbring', operator: 'root', from: '', origins: [pair.origin] });

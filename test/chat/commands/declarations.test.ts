@@ -5,8 +5,8 @@
 
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { COMMANDS, LOGGED, PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
-import { formsOf } from '../../../src/chat/rules/command.ts';
+import { COMMANDS, LOGGED_COMMANDS, PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
+import { slashCommandsOf } from '../../../src/chat/rules/command.ts';
 import { commandWordOf } from '../../../src/chat/schema/line.ts';
 import { NEWEST } from '../../../src/chat/newest-version.ts';
 import { helpFor as pipeHelpFor, parseLine } from '../../../src/chat/protocol/requests.ts';
@@ -36,7 +36,7 @@ const EXAMPLES: Readonly<Record<string, string>> = {
 };
 
 describe('command declarations', () => {
-  const codes = LOGGED.map(({ code }) => code);
+  const codes = LOGGED_COMMANDS.map(({ code }) => code);
 
   it(`have unique codes (the next free code is ${Math.max(...codes) + 1})`, () => {
     expect(new Set(codes).size).toBe(codes.length);
@@ -82,13 +82,13 @@ describe('command declarations', () => {
 
   it.each(
     PROTOCOL_REQUESTS.flatMap(({ kind, sinceVersion, protocol }) =>
-      formsOf(protocol.slashCommand).map((form) => ({ kind, sinceVersion, ...form })),
+      slashCommandsOf(protocol.slashCommand).map((form) => ({ kind, sinceVersion, ...form })),
     ).filter(({ sinceVersion }) => sinceVersion <= NEWEST),
   )('$typed is parsed, completed and explained by the terminal client', ({ usage, helpPage, kind }) => {
     const verb = usage.split(' ', 1)[0] ?? '';
     const situation = {
-      who: 'person',
-      partner: '#den',
+      mode: 'person',
+      currentConversation: '#den',
       login: 'ann123',
       last: { id: 17 },
       isRepeated: true,

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { ByteReader } from '../../../src/chat/bytes/byte-reader.ts';
 import { ByteWriter } from '../../../src/chat/bytes/byte-writer.ts';
 import { decodeCommand, encodeCommand } from '../../../src/chat/command-codec.ts';
-import { LOGGED, type CommandBody } from '../../../src/chat/commands/index.ts';
+import { LOGGED_COMMANDS, type CommandBody } from '../../../src/chat/commands/index.ts';
 import {
   accountIndex,
   clientKey,
@@ -477,7 +477,7 @@ const codeOf = (result: ChatResult): number | undefined => {
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
 describe('released encodings', () => {
-  it.each(LOGGED.filter(({ sinceVersion }) => sinceVersion <= NEWEST))(
+  it.each(LOGGED_COMMANDS.filter(({ sinceVersion }) => sinceVersion <= NEWEST))(
     'include a golden row for $kind',
     ({ kind }) => {
       const hasRow = ALL_COMMANDS.some(([body]) => body.kind === kind);

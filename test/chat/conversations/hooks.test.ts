@@ -170,7 +170,7 @@ function withPushEnabled(): Typed {
 
 const browsersOf = (users: Typed, name = 'ann'): readonly string[] =>
   users.chat.machine
-    .outside()!
+    .integrations()!
     .subscriptions(users.account(name))
     .map(({ address }) => address.replace('https://push.example/', ''));
 
@@ -216,14 +216,14 @@ describe('push notifications', () => {
   it('keep the first signing key that a node submits', () => {
     const users = withPushEnabled();
     for (const key of ['first', 'second']) users.node({ kind: 'sign-push', key });
-    expect(users.chat.machine.outside()?.key).toBe('first');
+    expect(users.chat.machine.integrations()?.key).toBe('first');
   });
 
   it('allow extra push services that an operator lists as host:port', () => {
     const users = withPushEnabled();
     const setServices = (services: string): string => users.order({ kind: 'push-services', services });
     expect(setServices('push.example:443, [fd00::1]:8443')).toBe('ordered');
-    expect(users.chat.machine.outside()?.services).toEqual(['push.example:443', '[fd00::1]:8443']);
+    expect(users.chat.machine.integrations()?.services).toEqual(['push.example:443', '[fd00::1]:8443']);
     expect(setServices('https://push.example')).toContain('name up to 10 services');
   });
 });

@@ -45,8 +45,8 @@ describe.each([5, 6])(
           }
           for (const step of run.steps.slice(before)) take(other, step);
           expect(other.machine.stateHash()).toBe(machine.stateHash());
-          expect(other.machine.room()).toEqual(machine.room());
-          expect(recomputeBytes(machine.freeze())).toBe(machine.room().usedBytes);
+          expect(other.machine.memoryUse()).toEqual(machine.memoryUse());
+          expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
           checkConversations(other.machine, run.judge.model.state.talk!.pins);
         }),
         RUNS,

@@ -147,11 +147,11 @@ describe('reactions', () => {
   it('free their memory when removed, and vanish when the message is deleted', () => {
     const users = new HallUsers();
     const id = users.say('ann', send('#hall', 'cake'));
-    const before = users.chat.machine.room().usedBytes;
+    const before = users.chat.machine.memoryUse().usedBytes;
     users.do('bob', react(id));
-    expect(users.chat.machine.room().usedBytes).toBeGreaterThan(before);
+    expect(users.chat.machine.memoryUse().usedBytes).toBeGreaterThan(before);
     users.do('bob', unreact(id));
-    expect(users.chat.machine.room().usedBytes).toBe(before);
+    expect(users.chat.machine.memoryUse().usedBytes).toBe(before);
     users.do('bob', react(id));
     users.do('ann', erase(id));
     expect(users.reactions('bob', id)).toBeUndefined();
@@ -262,7 +262,7 @@ describe('message metadata', () => {
     fresh.chat.pass(400 * DAY_MS);
     for (const text of ['a', 'b']) fresh.do('ann', send('#hall', text));
     expect(users.views.line(users.account('ann'), messageId(id))).toBeNull();
-    expect(users.chat.machine.room().usedBytes).toBe(fresh.chat.machine.room().usedBytes);
+    expect(users.chat.machine.memoryUse().usedBytes).toBe(fresh.chat.machine.memoryUse().usedBytes);
   });
 
   it('survives a snapshot', () => {

@@ -53,7 +53,7 @@ describe('version 5 features on random logs', () => {
         run.play(steps.slice(0, at));
         const { machine } = run.chat;
         expect(machine.recomputeHash()).toBe(machine.stateHash());
-        expect(recomputeBytes(machine.freeze())).toBe(machine.room().usedBytes);
+        expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
         const other = run.chat.with(copyOf(machine, NEXT_RULES));
         expect(other.machine.stateHash()).toBe(machine.stateHash());
         const before = run.steps.length;

@@ -34,7 +34,7 @@ const snapshotProperty = (version: number) =>
     run.play(log.slice(upgradeAt + at));
     for (const step of run.steps.slice(before)) take(other, step);
     expect(other.machine.stateHash()).toBe(run.chat.machine.stateHash());
-    expect(other.machine.room()).toEqual(run.chat.machine.room());
+    expect(other.machine.memoryUse()).toEqual(run.chat.machine.memoryUse());
     checkConversations(other.machine);
   });
 
@@ -74,7 +74,7 @@ describe('conversations on random logs', () => {
           expect(machine.recomputeHash()).toBe(machine.stateHash());
         }
         checkConversations(machine);
-        expect(recomputeBytes(machine.freeze())).toBe(machine.room().usedBytes);
+        expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
       }),
       RUNS,
     );

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import type { Order } from '../../../src/chat/operator/index.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { n1, n2 } from '../harness.ts';
 import type { RawStep } from '../random-log.ts';
 
@@ -10,7 +10,7 @@ const key = fc.constantFrom('h1', 'h2', 'h3');
 const bot = fc.constantFrom('disk-bot', 'build-bot');
 const address = fc.nat(10).map((it) => `https://push.example/${it}`);
 
-const operatorCommand: fc.Arbitrary<Order> = fc.oneof(
+const operatorCommand: fc.Arbitrary<OperatorCommand> = fc.oneof(
   fc.record({ kind: fc.constant('hook' as const), room, name: hook, key }),
   fc.record({ kind: fc.constant('unhook' as const), room, name: hook }),
   fc.record({

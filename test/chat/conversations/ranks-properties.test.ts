@@ -48,7 +48,7 @@ describe('ranks, notification levels and room settings on random logs', () => {
         run.play(steps.slice(0, at));
         const { machine } = run.chat;
         expect(machine.recomputeHash()).toBe(machine.stateHash());
-        expect(recomputeBytes(machine.freeze())).toBe(machine.room().usedBytes);
+        expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
         const other = run.chat.with(copyOf(machine, RULES));
         expect(other.machine.stateHash()).toBe(machine.stateHash());
         const before = run.steps.length;

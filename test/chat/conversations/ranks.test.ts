@@ -8,7 +8,7 @@ import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { finished } from '../../support/finished.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { RULES } from '../../../src/chat/versions.ts';
-import { folded } from '../../../src/chat/text/search-terms.ts';
+import { foldForSearch } from '../../../src/chat/text/search-terms.ts';
 import { Chat, n1 } from '../harness.ts';
 import { ALL, Typed } from './typed.ts';
 
@@ -200,7 +200,7 @@ describe('user profiles', () => {
     for (let n = 0; n < 90; n += 1) users.chat.person(`guest${n}`);
     users.all('ann', 'profile|name|  Anna   Müller ', 'profile|status|tea', 'profile|away|back soon');
     const found = (words: string, after = 0) =>
-      finished(users.views.findPeople({ words: folded(words), after }));
+      finished(users.views.findPeople({ words: foldForSearch(words), after }));
     expect(found('müll')).toEqual({
       people: [
         {
@@ -269,10 +269,10 @@ describe('notification levels', () => {
   it('use no memory at the default level', () => {
     const users = new Typed('ann');
     users.type('ann', 'create|#den');
-    const before = users.chat.machine.room().usedBytes;
+    const before = users.chat.machine.memoryUse().usedBytes;
     users.type('ann', 'notify|#den|all');
-    expect(users.chat.machine.room().usedBytes).toBeGreaterThan(before);
+    expect(users.chat.machine.memoryUse().usedBytes).toBeGreaterThan(before);
     users.type('ann', 'notify|#den|mentions');
-    expect(users.chat.machine.room().usedBytes).toBe(before);
+    expect(users.chat.machine.memoryUse().usedBytes).toBe(before);
   });
 });

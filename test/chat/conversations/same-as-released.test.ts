@@ -56,7 +56,7 @@ function play(snapshotEvery: number): { readonly digest: string; readonly replie
     const group = /you are in (#\S+~\d+)/.exec(reply)?.[1];
     if (group !== undefined && !rooms.includes(group)) rooms.push(group);
     replies.push(reply);
-    digest.update(`${reply} ${chat.machine.stateHash()} ${chat.machine.room().usedBytes}\n`);
+    digest.update(`${reply} ${chat.machine.stateHash()} ${chat.machine.memoryUse().usedBytes}\n`);
     if (step % snapshotEvery === 0) chat.machine = copyOf(chat.machine, NEXT_RULES);
   }
   return { digest: digest.digest('hex').slice(0, 16), replies: replies.join('\n') };

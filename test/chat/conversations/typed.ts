@@ -1,5 +1,5 @@
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import type { Order } from '../../../src/chat/operator/index.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { conversationReply } from '../../../src/chat/protocol/replies.ts';
 import { parseLine } from '../../../src/chat/protocol/requests.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
@@ -41,7 +41,7 @@ export class Typed extends PeopleByName {
     return replyOf(this.chat.do({ node: n1, number: 0 }, body));
   }
 
-  order(command: Order): string {
+  order(command: OperatorCommand): string {
     return this.node({ kind: 'operate', operator: 'root', command });
   }
 

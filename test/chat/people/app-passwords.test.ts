@@ -5,7 +5,7 @@
 
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import type { Order } from '../../../src/chat/operator/index.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { clientKey } from '../../../src/chat/ids.ts';
 import { MAX_APPS } from '../../../src/chat/state/people.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
@@ -46,7 +46,7 @@ const appNames = (): readonly string[] =>
   (chat.machine.conversations()?.apps(chat.machine.credentialById('ann123')!.account) ?? []).map(
     (it) => it.name,
   );
-const operate = (it: Order): ChatResult =>
+const operate = (it: OperatorCommand): ChatResult =>
   chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command: it });
 const changePassword = (connection: Seat): CommandBody => {
   const body = checkedLogin(chat, 'ann123', true);

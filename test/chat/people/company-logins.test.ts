@@ -5,7 +5,7 @@
 
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import type { Order } from '../../../src/chat/operator/index.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { clientKey } from '../../../src/chat/ids.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
@@ -14,7 +14,7 @@ import { copyOf } from '../snapshot/carry.ts';
 
 const DAY_MS = 86_400_000;
 
-const PROVIDER: Order = {
+const PROVIDER: OperatorCommand = {
   kind: 'login',
   login: 'on',
   issuer: 'https://login.example.com',
@@ -37,7 +37,7 @@ const ssoLogin = (identity: string, { mail = '', name = identity, displayName = 
 
 let chat: Chat;
 
-const operate = (it: Order): ChatResult =>
+const operate = (it: OperatorCommand): ChatResult =>
   chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command: it });
 const loggedInAs = (connection: Seat): string | null => chat.view(connection)?.account?.name ?? null;
 const personOf = (name: string) => chat.machine.people()!.byName(name)!;
@@ -207,7 +207,7 @@ describe('an SSO login', () => {
     chat.machine.suspendIntegrations();
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
     expect(chat.do(chat.seat(), ssoLogin('c-ann'))).toMatchObject({ why: 'no-provider' });
-    expect(chat.machine.outside()?.undecided).toEqual({ push: false, webhooks: 0, login: true });
+    expect(chat.machine.integrations()?.undecided).toEqual({ push: false, webhooks: 0, login: true });
   });
 });
 
@@ -329,8 +329,8 @@ it('the private profile shows when an SSO login expires, and whether there is a 
   chat.do(chat.seat(), ssoLogin('c-ann', { name: 'ann', mail: 'ann@example.com' }));
   chat.person('bob', n1, 'own');
   const profileOf = (name: string) => chat.machine.conversations()!.privateProfile(personOf(name).account);
-  const { ssoLoginMs, lapsesMs, ...others } = profileOf('ann');
-  expect(lapsesMs - ssoLoginMs).toBe(30 * DAY_MS);
+  const { ssoLoginMs, loginsExpireMs, ...others } = profileOf('ann');
+  expect(loginsExpireMs - ssoLoginMs).toBe(30 * DAY_MS);
   expect(others).toEqual({ quietUntilMs: 0, quietHours: '', mail: 'ann@example.com', password: 'none' });
   expect(profileOf('bob')).toMatchObject({ mail: '', lapsesMs: 0, password: 'own' });
 });

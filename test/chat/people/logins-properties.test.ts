@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex } from '../../../src/chat/ids.ts';
-import type { Order } from '../../../src/chat/operator/index.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { randomRuns } from '../../support/random-runs.ts';
@@ -20,7 +20,7 @@ const key = fc.constantFrom('k1', 'k2', 'k3');
 const address = fc.constantFrom('', 'a@example.com', 'A@example.com', 'b@example.com');
 const on = fc.constantFrom('on' as const, 'on' as const, 'on' as const, 'off' as const);
 
-const operatorCommand: fc.Arbitrary<Order> = fc.oneof(
+const operatorCommand: fc.Arbitrary<OperatorCommand> = fc.oneof(
   fc.record({
     kind: fc.constant('login' as const),
     login: on,
@@ -118,7 +118,7 @@ it('random login and email commands keep the invariants and survive a snapshot',
           return [fitted];
         });
       play(steps.slice(0, at));
-      expect(recomputeBytes(chat.machine.freeze())).toBe(chat.machine.room().usedBytes);
+      expect(recomputeBytes(chat.machine.freeze())).toBe(chat.machine.memoryUse().usedBytes);
       const other = chat.with(copyOf(chat.machine, NEXT_RULES));
       expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
       for (const taken of play(steps.slice(at))) take(other, taken);

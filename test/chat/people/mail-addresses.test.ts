@@ -5,7 +5,7 @@
 
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import type { Order } from '../../../src/chat/operator/index.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { clientKey, type AccountIndex } from '../../../src/chat/ids.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
@@ -18,7 +18,8 @@ let chat: Chat;
 let ann: Seat;
 const node = { node: n1, number: 0 };
 
-const operate = (it: Order): ChatResult => chat.do(node, { kind: 'operate', operator: 'root', command: it });
+const operate = (it: OperatorCommand): ChatResult =>
+  chat.do(node, { kind: 'operate', operator: 'root', command: it });
 const personOf = (name: string) => chat.machine.people()!.byName(name)!;
 /** The user has opened the confirmation link that was sent to this address. */
 const confirm = (name: string, mail: string): ChatResult =>

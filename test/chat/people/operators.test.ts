@@ -8,7 +8,7 @@ import { RULES } from '../../../src/chat/versions.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import type { Order } from '../../../src/chat/operator/index.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { textInPlace } from '../../../src/chat/bytes/byte-writer.ts';
 import { clientKey } from '../../../src/chat/ids.ts';
 import { RESTORED } from '../../../src/chat/state/settings-and-hooks.ts';
@@ -35,7 +35,7 @@ function newChat(limits: Partial<ChatLimits> = {}): Chat {
   return chat;
 }
 
-const operate = (chat: Chat, it: Order, operator = 'root'): ChatResult =>
+const operate = (chat: Chat, it: OperatorCommand, operator = 'root'): ChatResult =>
   chat.do({ node: n1, number: 0 }, { kind: 'operate', operator, command: it });
 
 function device(chat: Chat, secret: string, id: string): Seat {
@@ -57,7 +57,12 @@ const loginWithCode = (name: string, key = 'pass-key'): CommandBody => ({
   key,
 });
 
-const reset = (name: string): Order => ({ kind: 'reset', name, passwordHash: 'made', forMs: DAY_MS });
+const reset = (name: string): OperatorCommand => ({
+  kind: 'reset',
+  name,
+  passwordHash: 'made',
+  forMs: DAY_MS,
+});
 
 describe('suspendIntegrations after a restore', () => {
   const chatWithHooks = (): Chat => {
@@ -69,7 +74,7 @@ describe('suspendIntegrations after a restore', () => {
   };
   const post = (chat: Chat, key: string): ChatResult =>
     chat.do({ node: n1, number: 0 }, { kind: 'post', key, text: textInPlace('x') });
-  const suspended = (chat: Chat) => chat.machine.outside()?.undecided;
+  const suspended = (chat: Chat) => chat.machine.integrations()?.undecided;
 
   it('disables push and webhooks until an operator re-enables them', () => {
     const chat = chatWithHooks();
@@ -78,7 +83,7 @@ describe('suspendIntegrations after a restore', () => {
     chat.machine.suspendIntegrations();
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
     const restored = chat.with(copyOf(chat.machine));
-    expect(restored.machine.outside()?.isPushEnabled).toBe(false);
+    expect(restored.machine.integrations()?.isPushEnabled).toBe(false);
     expect(suspended(restored)).toEqual({ push: true, webhooks: 1 });
     expect(post(restored, 'alerts')).toMatchObject({ why: 'banned', subject: RESTORED });
     operate(restored, { kind: 'unban', name: 'alerts-bot' });

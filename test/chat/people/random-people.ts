@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import type { Order } from '../../../src/chat/operator/index.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { accountIndex } from '../../../src/chat/ids.ts';
 
 const name = fc.constantFrom('ann', 'Bob', 'cleo', 'nobody');
@@ -9,13 +9,13 @@ const code = fc.constantFrom('c1', 'c2');
 /** The shortest lifetime expires immediately. */
 const forMs = fc.constantFrom(1, 3_600_000, 1e12);
 
-const operatorCommand: fc.Arbitrary<Order> = fc.oneof(
+const operatorCommand: fc.Arbitrary<OperatorCommand> = fc.oneof(
   fc.record({
     kind: fc.constantFrom('add' as const, 'reset' as const),
     name,
     passwordHash: hash,
     forMs,
-  }) as fc.Arbitrary<Order>,
+  }) as fc.Arbitrary<OperatorCommand>,
   fc.record({ kind: fc.constant('ban' as const), name, note: fc.constantFrom('', 'spam') }),
   fc.record({
     kind: fc.constantFrom('log-out' as const, 'unban' as const, 'unban' as const, 'export' as const),

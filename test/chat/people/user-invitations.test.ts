@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from 'vitest';
-import type { Order } from '../../../src/chat/operator/index.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { MAX_INVITATIONS } from '../../../src/chat/state/people.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { n1, nextChat, type Chat, type Seat } from '../harness.ts';
@@ -7,7 +7,7 @@ import { n1, nextChat, type Chat, type Seat } from '../harness.ts';
 let chat: Chat;
 let ann: Seat;
 
-const operate = (command: Order): ChatResult =>
+const operate = (command: OperatorCommand): ChatResult =>
   chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
 const allow = (value: string | null): ChatResult =>
   operate({ kind: 'settings', values: [{ name: 'invitationsPerUser', value }] });

@@ -10,7 +10,13 @@ import {
   conversationIndex,
   messageId,
 } from '../../../src/chat/ids.ts';
-import { Level, Pair, Room, place, type RoomRelation } from '../../../src/chat/state/conversation.ts';
+import {
+  Level,
+  Pair,
+  Room,
+  membershipField,
+  type RoomMembership,
+} from '../../../src/chat/state/conversation.ts';
 import { AppPassword, Person } from '../../../src/chat/state/people.ts';
 import { Client, Connection } from '../../../src/chat/state/records.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
@@ -26,7 +32,7 @@ const [ANN, BEN, CLEO] = [accountIndex(1), accountIndex(2), accountIndex(3)];
 const at = messageId;
 
 const side = (account: typeof ANN, name: string) => ({ account, name, readUpTo: at(9) });
-const MEMBER: RoomRelation = {
+const MEMBER: RoomMembership = {
   kind: 'member',
   since: at(5),
   readUpTo: at(9),
@@ -94,7 +100,7 @@ const ref = { node: nodeId(''), number: connectionNumber(3) };
 const connection = { ...Connection.create({ ref }), app: 'irssi' };
 
 const membershipDigest = new FactDigest().begin(0, 0);
-place.hash(membershipDigest, MEMBER);
+membershipField.hash(membershipDigest, MEMBER);
 
 const STORED: readonly (readonly [Sample<unknown>, bytes: string, fact: string])[] = [
   [
@@ -107,7 +113,11 @@ const STORED: readonly (readonly [Sample<unknown>, bytes: string, fact: string])
     '050103616e6e09020362656e09020603070408050b736c61636b205431204431',
     '50b3c590d8b12d61 817',
   ],
-  [sample('a membership', place, MEMBER, membershipDigest), '0005090201030204010507', 'c730fd8bd5d210a8 14'],
+  [
+    sample('a membership', membershipField, MEMBER, membershipDigest),
+    '0005090201030204010507',
+    'c730fd8bd5d210a8 14',
+  ],
   [
     sample('a person', Person, person, Person.fact(person)),
     '01000000000204416e6e6103086174206c756e63680409756e74696c206f6e65050106e80707010123456789abcdef0123456789abcdef08d00f090f616e6e406578616d706c652e636f6d0a010b090c0b736c61636b2054312055310d01',

@@ -22,8 +22,8 @@ describe('snapshots of random logs', () => {
         expect(copy.stateHash()).toBe(chat.machine.stateHash());
         expect(copy.recomputeHash()).toBe(copy.stateHash());
         expect(copy.counts()).toEqual(chat.machine.counts());
-        expect(copy.room()).toEqual(chat.machine.room());
-        expect(recomputeBytes(copy.freeze())).toBe(copy.room().usedBytes);
+        expect(copy.memoryUse()).toEqual(chat.machine.memoryUse());
+        expect(recomputeBytes(copy.freeze())).toBe(copy.memoryUse().usedBytes);
         checkInvariants(copy);
       }),
       RUNS,
@@ -39,7 +39,7 @@ describe('snapshots of random logs', () => {
           const result = take(chat, step);
           expect(take(other, step)).toEqual(result);
           expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
-          expect(other.machine.room()).toEqual(chat.machine.room());
+          expect(other.machine.memoryUse()).toEqual(chat.machine.memoryUse());
         }
         expect(other.names()).toEqual(chat.names());
         expect(other.machine.recomputeHash()).toBe(other.machine.stateHash());

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import type { Order } from '../../../src/chat/operator/index.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { clientKey, messageId } from '../../../src/chat/ids.ts';
 import { ItemSplitter } from '../../../src/chat/snapshot/snapshot-format.ts';
 import { acknowledge, Chat, checkedLogin, n1, n2, send, type Seat } from '../harness.ts';
@@ -215,7 +215,8 @@ function playVersion3(): Scenario {
   const scenario = playVersion2();
   const { chat, step, ann } = scenario;
   chat.machine.behaviourChanged(3);
-  const asOperator = (it: Order): void => step(NODE, { kind: 'operate', operator: 'root', command: it });
+  const asOperator = (it: OperatorCommand): void =>
+    step(NODE, { kind: 'operate', operator: 'root', command: it });
   asOperator({ kind: 'invite', key: KEY, uses: 2, forMs: HOUR_MS, note: 'for a friend' });
   asOperator({ kind: 'registration', registration: 'invited' });
   asOperator({ kind: 'reset', name: 'cleo', passwordHash: 'made', forMs: HOUR_MS });

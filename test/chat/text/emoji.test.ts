@@ -1,6 +1,6 @@
 import { gemoji } from 'gemoji';
 import { expect, it } from 'vitest';
-import { countOnlyEmoji, emojiOf } from '../../../src/chat/text/letters.ts';
+import { countOnlyEmoji, normalizeEmoji } from '../../../src/chat/text/letters.ts';
 
 it.each([
   '👍',
@@ -13,22 +13,22 @@ it.each([
   '👩🏽‍❤️‍💋‍👨🏽',
   '🏳️‍🌈',
 ])('emojiOf accepts %s', (emoji) => {
-  expect(emojiOf(emoji)).toBe(emoji);
+  expect(normalizeEmoji(emoji)).toBe(emoji);
 });
 
 it('emojiOf normalizes variation selectors', () => {
-  expect(emojiOf('❤')).toBe('❤️');
-  expect(emojiOf('❤\u{fe0e}')).toBe('❤️');
-  expect(emojiOf('👍️')).toBe('👍');
-  expect(emojiOf('✌️🏽')).toBe('✌🏽');
-  expect(emojiOf('1\u{20e3}')).toBe('1️⃣');
+  expect(normalizeEmoji('❤')).toBe('❤️');
+  expect(normalizeEmoji('❤\u{fe0e}')).toBe('❤️');
+  expect(normalizeEmoji('👍️')).toBe('👍');
+  expect(normalizeEmoji('✌️🏽')).toBe('✌🏽');
+  expect(normalizeEmoji('1\u{20e3}')).toBe('1️⃣');
 });
 
 it('emojiOf gives the same form for every emoji, with or without variation selectors', () => {
   for (const { emoji } of gemoji) {
-    expect(emojiOf(emoji)).toBe(emoji);
-    expect(emojiOf(emoji.replaceAll('\u{fe0f}', ''))).toBe(emoji);
-    expect(emojiOf(emoji.replace('\u{fe0f}', ''))).toBe(emoji);
+    expect(normalizeEmoji(emoji)).toBe(emoji);
+    expect(normalizeEmoji(emoji.replaceAll('\u{fe0f}', ''))).toBe(emoji);
+    expect(normalizeEmoji(emoji.replace('\u{fe0f}', ''))).toBe(emoji);
   }
 });
 
@@ -40,7 +40,7 @@ it('countOnlyEmoji counts emoji up to the limit, and returns 0 for any other tex
 it.each(['', 'a', '1', '#', '👍👍', '👍 ', 'ok👍', '👍|', ':+1:', '\u{200d}', '\u{fe0f}', '👩‍'.repeat(9)])(
   'emojiOf rejects "%s"',
   (typed) => {
-    expect(emojiOf(typed)).toBeUndefined();
+    expect(normalizeEmoji(typed)).toBeUndefined();
   },
 );
 
@@ -50,5 +50,5 @@ it.each([
   ['\u{1f1e9}\u{1f1ea}\ufe0f', '\u{1f1e9}\u{1f1ea}'],
   ['1\u20e3\ufe0f', '1\ufe0f\u20e3'],
 ])('emojiOf ignores a stray variation selector in %s', (typed, emoji) => {
-  expect(emojiOf(typed)).toBe(emoji);
+  expect(normalizeEmoji(typed)).toBe(emoji);
 });

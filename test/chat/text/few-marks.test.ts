@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { folded, limitCombiningMarks } from '../../../src/chat/text/search-terms.ts';
+import { foldForSearch, limitCombiningMarks } from '../../../src/chat/text/search-terms.ts';
 import { normalText } from '../../../src/chat/text/visible-text.ts';
 
 /** A letter with combining marks that alternate above and below, so that normalization must sort them. */
@@ -15,7 +15,7 @@ describe('a letter with many combining marks', () => {
 
   // Sorting all the marks would take an hour.
   it.each([
-    ['folded for search', folded],
+    ['folded for search', foldForSearch],
     ['normalized for a profile', normalText],
   ])('is %s in linear time', (_, read) => {
     expect(read(`${withMarks(1_000_000)} b`)).toMatch(/ b$/);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import {
   withAbsoluteFileAddress,
-  fileIn,
+  parseFileText,
   sanitizeFileName,
   plainFileText,
   fileSizeText,
@@ -25,8 +25,12 @@ describe('a message text with a file address', () => {
     'round-trips the file and the caption %j',
     (caption) => {
       const text = textWithFile(caption, photo);
-      expect(fileIn(text)).toEqual({ caption, site: null, file: photo });
-      expect(fileIn(withAbsoluteFileAddress(text, SITE))).toEqual({ caption, site: SITE, file: photo });
+      expect(parseFileText(text)).toEqual({ caption, site: null, file: photo });
+      expect(parseFileText(withAbsoluteFileAddress(text, SITE))).toEqual({
+        caption,
+        site: SITE,
+        file: photo,
+      });
       expect(withAbsoluteFileAddress(withAbsoluteFileAddress(text, SITE), 'http://elsewhere')).toContain(
         SITE,
       );
@@ -48,7 +52,7 @@ describe('a message text with a file address', () => {
     `x/files/${ID}/a.jpg?bytes=1`,
     `/files/${ID}/%E0%A4%A?bytes=1`,
   ])('is not detected in %s', (text) => {
-    expect(fileIn(text)).toBeNull();
+    expect(parseFileText(text)).toBeNull();
     expect(plainFileText(text)).toBe(text);
   });
 });

@@ -1,7 +1,7 @@
 /* Searches compare folded texts, which ignore case, accents and typographic variants. */
 
 import { describe, expect, it } from 'vitest';
-import { folded, searchableText } from '../../../src/chat/text/search-terms.ts';
+import { foldForSearch, searchableText } from '../../../src/chat/text/search-terms.ts';
 
 describe('folded', () => {
   it.each([
@@ -25,7 +25,7 @@ describe('folded', () => {
     ['Ærø', 'aero'],
     ['كي', 'کی'],
   ])('treats %s and %s as equal', (one, other) => {
-    expect(folded(one)).toBe(folded(other));
+    expect(foldForSearch(one)).toBe(foldForSearch(other));
   });
 
   it.each([
@@ -34,7 +34,7 @@ describe('folded', () => {
     ['क', 'कि'],
     ['น', 'นี'],
   ])('keeps %s distinct from %s', (one, other) => {
-    expect(folded(one)).not.toBe(folded(other));
+    expect(foldForSearch(one)).not.toBe(foldForSearch(other));
   });
 });
 
@@ -44,5 +44,5 @@ it.each([
   ['https://de.wikipedia.org/wiki/M%C3%BCnchen', 'München'],
   ['100% of %E0%A4%A and %zz', '%zz'],
 ])('searchableText makes %s match the query %s', (text, words) => {
-  expect(searchableText(text)).toContain(folded(words));
+  expect(searchableText(text)).toContain(foldForSearch(words));
 });

@@ -1,7 +1,7 @@
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
-import { QUESTIONS, type CommandBody } from '../../../src/chat/commands/index.ts';
+import { QUERIES, type CommandBody } from '../../../src/chat/commands/index.ts';
 import { parseLine } from '../../../src/chat/protocol/requests.ts';
-import type { Answering, QuestionContext } from '../../../src/chat/views/question.ts';
+import type { AnswerOrGenerator, QueryContext } from '../../../src/chat/views/question.ts';
 import { SmallHistory } from '../../support/history-in-file.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { PeopleByName } from '../conversations/people-by-name.ts';
@@ -49,8 +49,8 @@ export class Asking extends PeopleByName {
   ask(name: string, line: string, { isLate = false, onPause = (): unknown => null } = {}) {
     const request = parsed(line);
     if (request.kind !== 'query') throw new Error(`${line} is not a query`);
-    const { answer } = QUESTIONS.find(({ kind }) => kind === request.query.kind)!;
-    const context: QuestionContext = {
+    const { answer } = QUERIES.find(({ kind }) => kind === request.query.kind)!;
+    const context: QueryContext = {
       views: this.views,
       account: this.account(name),
       reader: 'program',
@@ -59,7 +59,7 @@ export class Asking extends PeopleByName {
       watchPeople: () => undefined,
       watchActivity: () => undefined,
     };
-    const answering = (answer as (by: QuestionContext, query: unknown) => Answering)(
+    const answering = (answer as (by: QueryContext, query: unknown) => AnswerOrGenerator)(
       context,
       request.query,
     );

@@ -103,7 +103,7 @@ class ThreeUsers extends PeopleByName {
 function expectViewsAgree(users: ThreeUsers, device: Device): void {
   const { account } = device;
   const { views } = users;
-  const name = views.nameOf(account)!;
+  const name = views.accountName(account)!;
   const found = views.search(account, { conversation: null, words: ['t'], below: Infinity }, ALL);
   const texts: Line[] = [];
   for (const { name: conversation, last, lastMs, unread, readUpTo } of views.chats(account)) {

@@ -4,13 +4,13 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { rivalsOf } from '../../../src/cli/admin/restore.ts';
+import { possibleSurvivors } from '../../../src/cli/admin/restore.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
-import { foundingMember, type ClusterMember } from '../../../src/raft/driver/members-payload.ts';
+import { initialMember, type ClusterMember } from '../../../src/raft/driver/members-payload.ts';
 import { down, unproved, up } from '../diagnose/answers.ts';
 
 const member = (id: string, http: string): ClusterMember =>
-  foundingMember({ id: nodeId(id), peer: '', client: '', http }, 'folder');
+  initialMember({ id: nodeId(id), peer: '', client: '', http }, 'folder');
 
 const members = [
   member('n1', '192.0.2.11:8001'),
@@ -21,7 +21,7 @@ const localNodes = [nodeId('n3')];
 
 describe('restore check for nodes of the old cluster', () => {
   it('reports every remote voter that does not answer, since it may only be partitioned', () => {
-    expect(rivalsOf(members, [down('n1'), unproved('n2'), down('n3')], localNodes)).toEqual([
+    expect(possibleSurvivors(members, [down('n1'), unproved('n2'), down('n3')], localNodes)).toEqual([
       { node: 'n1', what: 'does not answer (127.0.0.1:8003 refuses connections)' },
       { node: 'n2', what: "does not answer (127.0.0.1:8003 rejected this command's key)" },
     ]);
@@ -29,19 +29,19 @@ describe('restore check for nodes of the old cluster', () => {
 
   it('reports a running voter that has data, but not one that was emptied', () => {
     const answers = [up('n1', { lastIndex: 9 }), up('n2', { standing: 'starting', lastIndex: 0 })];
-    expect(rivalsOf(members, answers, localNodes)).toEqual([
+    expect(possibleSurvivors(members, answers, localNodes)).toEqual([
       { node: 'n1', what: 'is still running, and its log ends at entry 9' },
     ]);
   });
 
   it('reports a voter whose address is unknown, but not a learner', () => {
     const learner = { ...member('n2', '192.0.2.12:8001'), role: 'learner' } as const;
-    expect(rivalsOf([member('n1', ''), learner], [], [])).toEqual([
+    expect(possibleSurvivors([member('n1', ''), learner], [], [])).toEqual([
       { node: 'n1', what: 'does not answer (its address is not known)' },
     ]);
   });
 
   it('ignores a node on this machine that is down and has no data folder', () => {
-    expect(rivalsOf([member('n1', '127.0.0.1:8001')], [down('n1')], [])).toEqual([]);
+    expect(possibleSurvivors([member('n1', '127.0.0.1:8001')], [down('n1')], [])).toEqual([]);
   });
 });

@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { LinkedFiles, isAtSlack } from '../../../src/cli/import-export/linked-files.ts';
+import { LinkedFiles, isSlackUrl } from '../../../src/cli/import-export/linked-files.ts';
 
 const MAX_BYTES = 1_000;
 const CAT = 'a picture of a cat';
@@ -90,6 +90,6 @@ describe('LinkedFiles (downloads of files that an export links to)', () => {
     ['https://files.slack.com:8443/cat.png', false],
     ['http://files.slack.com/cat.png', false],
   ])('trusts only HTTPS links to Slack: %s', (link, expected) => {
-    expect(isAtSlack(new URL(link))).toBe(expected);
+    expect(isSlackUrl(new URL(link))).toBe(expected);
   });
 });

@@ -19,7 +19,7 @@ const clusterPage = 'http://localhost:41777/cluster#secret';
 it('shows the leader, how to chat, how to kill each node, and the data folder', () => {
   const verdict = 'leader n2, term 1, can lose 1 more node';
   expect(
-    `${renderBanner({ config, nodes, outsiders: [], verdict, clusterPage, folder: '/home/ann' }, withoutColours)}\n`,
+    `${renderBanner({ config, nodes, nonMembers: [], verdict, clusterPage, folder: '/home/ann' }, withoutColours)}\n`,
   ).toBe(
     `Conclave is up: leader n2, term 1, can lose 1 more node.
 
@@ -42,11 +42,11 @@ it('shows the leader, how to chat, how to kill each node, and the data folder', 
 
 it('lists non-members separately, with advice on removing or adding them', () => {
   const facts = { config, nodes: nodes.slice(0, 1), verdict: 'leader n1', clusterPage, folder: '/home/ann' };
-  const outsiders = [
+  const nonMembers = [
     { id: nodeId('n2'), past: 'removed' },
     { id: nodeId('n3'), past: 'unknown' },
   ] as const;
-  expect(renderBanner({ ...facts, outsiders }, withoutColours)).toContain(
+  expect(renderBanner({ ...facts, nonMembers }, withoutColours)).toContain(
     `
   n1  clients 127.0.0.1:6666  http 127.0.0.1:8001  kill it: kill -9 4711
   n2  is no longer in the cluster: remove it from ./five.json

@@ -92,8 +92,10 @@ describe('preflight checks before a node starts', () => {
     const { config } = await configOf('./node_modules/conclave/data');
     const why = `${config.dataDir} is inside a node_modules folder, where the next install may delete it. Move the data to another folder.`;
     expect(await failureOf(config)).toMatchObject({ message: `dataDir in ${config.file}: ${why}` });
-    expect(await failureOf({ ...config, dataDirBy: 'option' })).toMatchObject({ message: `--data: ${why}` });
-    expect(await failureOf({ ...config, dataDirBy: 'folder' })).toMatchObject({
+    expect(await failureOf({ ...config, dataDirSource: 'option' })).toMatchObject({
+      message: `--data: ${why}`,
+    });
+    expect(await failureOf({ ...config, dataDirSource: 'folder' })).toMatchObject({
       message: `${why} To choose a folder, pass --data FOLDER.`,
     });
   });

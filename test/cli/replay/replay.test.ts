@@ -6,7 +6,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { replay } from '../../../src/cli/replay/replay.ts';
-import { recordingsIn } from '../../../src/cli/replay/recordings.ts';
+import { parseRecordings } from '../../../src/cli/replay/recordings.ts';
 import { replayRecording } from '../../../src/cli/replay/run-again.ts';
 import { logIndex } from '../../../src/raft/core/ids.ts';
 import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
@@ -149,7 +149,7 @@ describe('replay', () => {
     lab.receive(leader, other.id, encodeFrame({ kind: 'raft', message }));
     expect(() => lab.settle()).toThrow(RaftInvariantError);
     const { title, page, ...rest } = replay({
-      recordings: recordingsIn(leader.recording ?? '', 'file'),
+      recordings: parseRecordings(leader.recording ?? '', 'file'),
       missing: [],
     });
     expect(rest).toEqual(CLEAN);
@@ -168,7 +168,7 @@ describe('recording', () => {
   it('cannot inject markup into the page', () => {
     const lab = bornLab(1);
     const json = lab.at(0).node.recording!.replaceAll('n1@', '</script><img src=x>@');
-    expect(replay({ recordings: recordingsIn(json, 'file'), missing: [] }).page).not.toContain('<img');
+    expect(replay({ recordings: parseRecordings(json, 'file'), missing: [] }).page).not.toContain('<img');
   });
 
   it.each([
@@ -176,7 +176,7 @@ describe('recording', () => {
     ['other JSON', '{"format":1}', 'not a valid recording'],
     ['a later format', '{"format":2}', 'recorded by a later release'],
   ])('is rejected if it is %s', (_, text, error) => {
-    expect(() => recordingsIn(text, 'file')).toThrow(error);
+    expect(() => parseRecordings(text, 'file')).toThrow(error);
   });
 });
 
@@ -187,6 +187,6 @@ describe('recording', () => {
 const FOLDER = new URL('recordings/', import.meta.url);
 
 it.each(readdirSync(FOLDER))('replays %s without differences or violations', (name) => {
-  const recordings = recordingsIn(readFileSync(new URL(name, FOLDER), 'utf8'), name);
+  const recordings = parseRecordings(readFileSync(new URL(name, FOLDER), 'utf8'), name);
   expect(replay({ recordings, missing: [] })).toMatchObject(CLEAN);
 });

@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { ClusterAnswers } from '../../../src/cli/api/query-cluster.ts';
 import { planNode, type JoinOptions } from '../../../src/cli/setup/join.ts';
-import { entryOf, nextId, nodeLike, withNode } from '../../../src/cli/setup/new-node.ts';
+import { entryOf, nextId, copyNodeTo, withNode } from '../../../src/cli/setup/new-node.ts';
 import type { ClusterConfig, NodeConfig } from '../../../src/config/cluster-config.ts';
 import { resolveConfig } from '../../../src/config/load-config.ts';
 import { statusWith } from '../../transport/http/statuses.ts';
@@ -159,7 +159,7 @@ describe('the certificate of a joining machine', () => {
 describe('the configuration after a join', () => {
   const entries = [1, 2, 3].map((n) => JSON.stringify(entryAt(`n${n}`, `198.51.100.${n}`)));
   const text = `// ours\n{\n  "dataDir": "/srv", // large\n  "nodes": [\n    ${entries.join(',\n    ')},\n  ],\n}\n`;
-  const n4 = nodeLike(resolveConfig(text, FILE).nodes[0] as NodeConfig, 'n4', '198.51.100.4');
+  const n4 = copyNodeTo(resolveConfig(text, FILE).nodes[0] as NodeConfig, 'n4', '198.51.100.4');
   const idsIn = (json: string): string =>
     resolveConfig(json, FILE)
       .nodes.map(({ id }) => id)

@@ -45,7 +45,7 @@ class Cluster implements RestartCluster {
         : { kind: 'up', node: nodeId(id), status: this.#status(id) },
     );
 
-  tell: RestartCluster['tell'] = async (_answers, { method, path }) => {
+  sendToLeader: RestartCluster['sendToLeader'] = async (_answers, { method, path }) => {
     const reply = await this.#app.inject({ method, url: path });
     this.meanwhile();
     return reply.json();
@@ -53,7 +53,7 @@ class Cluster implements RestartCluster {
 
   turnOf = (id: string, waitedMs = 0): Promise<string | null> => tryGetRestartPermit(id, this, waitedMs);
 
-  release = (id: string) => this.tell([], { method: 'DELETE', path: `/members/${id}/restart` });
+  release = (id: string) => this.sendToLeader([], { method: 'DELETE', path: `/members/${id}/restart` });
 
   #status(node: string): NodeStatus {
     const { leader, term } = this;
@@ -102,11 +102,11 @@ describe('the restart permit', () => {
 
   it('is refused by a follower, and for an invalid id', async () => {
     const cluster = new Cluster();
-    expect(await cluster.tell([], { method: 'POST', path: '/members/N!/restart' })).toMatchObject({
+    expect(await cluster.sendToLeader([], { method: 'POST', path: '/members/N!/restart' })).toMatchObject({
       code: 'bad-request',
     });
     cluster.changes.set('n1', { role: 'follower' });
-    expect(await cluster.tell([], { method: 'POST', path: '/members/n2/restart' })).toMatchObject({
+    expect(await cluster.sendToLeader([], { method: 'POST', path: '/members/n2/restart' })).toMatchObject({
       code: 'refused',
     });
   });
@@ -161,7 +161,7 @@ describe('conclave restart', () => {
 
   it("staggers restarts by time if the leader's version has no permits", async () => {
     const cluster = new Cluster();
-    cluster.tell = async () => ({ code: 'not-found', message: '' });
+    cluster.sendToLeader = async () => ({ code: 'not-found', message: '' });
     const mayRestartAfter = (ms: number) =>
       Promise.all(['n1', 'n2', 'n3'].map(async (id) => (await cluster.turnOf(id, ms)) === null));
     expect(await mayRestartAfter(0)).toEqual([true, false, false]);

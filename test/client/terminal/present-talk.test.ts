@@ -6,7 +6,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ClientReply } from '../../../src/client/client-types.ts';
 import type { ConversationLine } from '../../../src/client/server-line.ts';
-import { presentFields, presentConversationLine } from '../../../src/client/terminal/present.ts';
+import { formatReplyFields, formatConversationLine } from '../../../src/client/terminal/present.ts';
 
 const line = (overrides: Partial<ConversationLine>): ConversationLine => ({
   id: 17,
@@ -42,18 +42,18 @@ describe('presentConversationLine', () => {
       'an operator removed what eve wrote',
     ],
   ])('formats %j as %j', (overrides, shown) => {
-    expect(presentConversationLine(line(overrides), 'here', 'lunch?').trim()).toBe(shown);
+    expect(formatConversationLine(line(overrides), 'here', 'lunch?').trim()).toBe(shown);
   });
 
   it('marks a reply even if the original is unknown, and marks a direct message', () => {
-    expect(presentConversationLine(line({ about: 3 }), 'here').trim()).toBe('ann in reply: yes');
+    expect(formatConversationLine(line({ about: 3 }), 'here').trim()).toBe('ann in reply: yes');
     const direct = line({ about: 3, conversation: 'ann' });
-    expect(presentConversationLine(direct, 'anywhere', 'lunch?').trim()).toBe('ann, to you on "lunch?": yes');
+    expect(formatConversationLine(direct, 'anywhere', 'lunch?').trim()).toBe('ann, to you on "lunch?": yes');
   });
 
   it('truncates the quoted message and escapes its control characters', () => {
     const original = `\u001b[2J${'long '.repeat(20)}\nand more`;
-    const shown = presentConversationLine(line({ about: 3 }), 'here', original);
+    const shown = formatConversationLine(line({ about: 3 }), 'here', original);
     expect(shown).toContain('"\\u{1b}[2Jlong');
     expect(shown).toContain('…": yes');
     expect(shown.length).toBeLessThan(70);
@@ -63,12 +63,12 @@ describe('presentConversationLine', () => {
 describe('presentFields', () => {
   it('formats display names, ranks, profiles and unread counts', () => {
     const members = reply('members|#den', 'ann|role=member;online=yes;rank=operator|Anna Müller');
-    expect(presentFields(members)).toBe('ann (Anna Müller), operator, online');
-    expect(presentFields(reply('people|an', 'ann|online=no;bot=yes||tea|lunch'))).toBe(
+    expect(formatReplyFields(members)).toBe('ann (Anna Müller), operator, online');
+    expect(formatReplyFields(reply('people|an', 'ann|online=no;bot=yes||tea|lunch'))).toBe(
       'ann, bot, away: lunch, tea',
     );
     const muted = '#den|last=20;at=;unread=3;read=17;received=20;mentions=1;notify=none';
-    expect(presentFields(reply('chats', muted))).toContain('#den  3 unread, 1 for you, muted');
+    expect(formatReplyFields(reply('chats', muted))).toContain('#den  3 unread, 1 for you, muted');
   });
 
   it('shows message IDs and reactions if the caller provides for them', () => {
@@ -78,9 +78,9 @@ describe('presentFields', () => {
       numbers: 'shown',
     } as const;
     const page = reply('history|#den', '17|#den|ann||text|0|hi');
-    expect(presentFields(page, context)).toBe('17   ann: hi  👍 17');
-    expect(presentFields(page)).toBe(' ann: hi');
-    expect(presentFields(reply('reactions|#den', '17|👍 7 ann,bob|🎉 1 eve'), context)).toBe(
+    expect(formatReplyFields(page, context)).toBe('17   ann: hi  👍 17');
+    expect(formatReplyFields(page)).toBe(' ann: hi');
+    expect(formatReplyFields(reply('reactions|#den', '17|👍 7 ann,bob|🎉 1 eve'), context)).toBe(
       '17  👍 ann, bob and 5 more  🎉 eve',
     );
   });
@@ -93,11 +93,11 @@ describe('formatting of version 6 features', () => {
     [FILE, 'ann on "plan.pdf": yes'],
     [`the plan ${FILE}`, 'ann on "the plan": yes'],
   ])('quotes the caption or file name in a reply to the file message %s', (original, shown) => {
-    expect(presentConversationLine(line({ about: 3 }), 'here', original).trim()).toBe(shown);
+    expect(formatConversationLine(line({ about: 3 }), 'here', original).trim()).toBe(shown);
   });
 
   it('lists a room with its display name', () => {
     const room = '#buro|entry=open;members=2;role=member;shows=all;display=B%C3%BCro|';
-    expect(presentFields(reply('rooms', room))).toBe('#buro (Büro)  2 members, joined');
+    expect(formatReplyFields(reply('rooms', room))).toBe('#buro (Büro)  2 members, joined');
   });
 });

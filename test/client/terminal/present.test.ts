@@ -3,10 +3,10 @@ import type { ClientNode, ClientReply, ClientStatus } from '../../../src/client/
 import { emptyHiddenInput, insertAbove, typeHidden } from '../../../src/client/terminal/keyboard.ts';
 import {
   isAnswered,
-  presentDelivery,
-  presentMessage,
-  presentReply,
-  presentTime,
+  formatDeliveryStatus,
+  formatMessage,
+  formatPlainReply,
+  formatMessageTime,
 } from '../../../src/client/terminal/present.ts';
 import { StatusReporter } from '../../../src/client/terminal/terminal-chat.ts';
 
@@ -31,35 +31,35 @@ const message = { id: 1, from: 'mason', time: '2026-01-01T12:05:00.000Z', text: 
 
 describe('formatting of replies and messages', () => {
   it("prints a reply's text without its machine-readable fields", () => {
-    expect(presentReply(sent('pushed'))).toBe('Sender mason sends a new message hi to wayne');
+    expect(formatPlainReply(sent('pushed'))).toBe('Sender mason sends a new message hi to wayne');
     const mail = reply({
       line: '4|wayne123',
       lines: ['undelivered message for user ID wayne123: '],
       text: 'ann sends: hi',
     });
-    expect(presentReply(mail)).toBe('undelivered message for user ID wayne123: \nann sends: hi');
+    expect(formatPlainReply(mail)).toBe('undelivered message for user ID wayne123: \nann sends: hi');
   });
 
   it('summarizes a delivery, and prints a refusal in full', () => {
-    expect(presentDelivery(sent('pushed'), 'wayne')).toBe('sent to wayne');
-    expect(presentDelivery(sent('kept'), 'wayne')).toBe('wayne is offline: saved in their mailbox');
+    expect(formatDeliveryStatus(sent('pushed'), 'wayne')).toBe('sent to wayne');
+    expect(formatDeliveryStatus(sent('kept'), 'wayne')).toBe('wayne is offline: saved in their mailbox');
     const refused = reply({ line: '3|nobody|hi', code: 'not-found', text: "Receiver: nobody doesn't exist" });
-    expect(presentDelivery(refused, 'nobody')).toBe("Receiver: nobody doesn't exist");
+    expect(formatDeliveryStatus(refused, 'nobody')).toBe("Receiver: nobody doesn't exist");
   });
 
   it('escapes terminal control characters in received text', () => {
-    const shown = presentMessage({ ...message, text: 'a\u001b[2Jb\u202ec' });
+    const shown = formatMessage({ ...message, text: 'a\u001b[2Jb\u202ec' });
     expect(shown).toBe('mason: a\\u{1b}[2Jb\\u{202e}c');
-    expect(presentReply(reply({ text: '\u001b]0;title\u0007' }))).not.toContain('\u001b');
+    expect(formatPlainReply(reply({ text: '\u001b]0;title\u0007' }))).not.toContain('\u001b');
   });
 
   it('shows the time, adds the date if it is not today, and omits an invalid time', () => {
     const at = (hour: number, day = 2, year = 2026) => new Date(year, 0, day, hour, 5);
     const sentAt = (when: Date) => ({ ...message, time: when.toISOString() });
-    expect(presentTime(sentAt(at(9)), at(23))).toBe('09:05');
-    expect(presentTime(sentAt(at(9, 1)), at(0))).toBe('Thu 1 Jan 09:05');
-    expect(presentTime(sentAt(at(9, 1, 2025)), at(0))).toBe('Wed 1 Jan 2025 09:05');
-    expect(presentTime({ ...message, time: 'yesterday' })).toBe('');
+    expect(formatMessageTime(sentAt(at(9)), at(23))).toBe('09:05');
+    expect(formatMessageTime(sentAt(at(9, 1)), at(0))).toBe('Thu 1 Jan 09:05');
+    expect(formatMessageTime(sentAt(at(9, 1, 2025)), at(0))).toBe('Wed 1 Jan 2025 09:05');
+    expect(formatMessageTime({ ...message, time: 'yesterday' })).toBe('');
   });
 
   it('counts a refusal as answered, but not an unknown or postponed outcome', () => {

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { resolveTypedPaths } from '../../../src/client/terminal/file-to-send.ts';
 import { readTypedLine } from '../../../src/client/terminal/typed-line.ts';
 
-const context = { who: 'person', partner: '#lobby', login: 'ann123' } as const;
+const context = { mode: 'person', currentConversation: '#lobby', login: 'ann123' } as const;
 
 const NAMES = [
   'notes.txt',
@@ -72,5 +72,7 @@ describe('paths after /send', () => {
 
 it('/send prints an explanation if the file or the recipient is missing', () => {
   expect(readTypedLine('/send', context)).toMatchObject({ kind: 'explain' });
-  expect(readTypedLine('/send a.txt', { ...context, partner: null })).toMatchObject({ kind: 'explain' });
+  expect(readTypedLine('/send a.txt', { ...context, currentConversation: null })).toMatchObject({
+    kind: 'explain',
+  });
 });

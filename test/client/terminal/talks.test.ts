@@ -5,7 +5,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { ConversationLine } from '../../../src/client/server-line.ts';
-import { presentWhen } from '../../../src/client/terminal/present.ts';
+import { formatLocalTime } from '../../../src/client/terminal/present.ts';
 import { PasteSplitter } from '../../../src/client/terminal/keyboard.ts';
 import { Conversations } from '../../../src/client/terminal/conversations.ts';
 
@@ -24,7 +24,7 @@ describe('Conversations.prompt', () => {
     const conversations = new Conversations();
     expect(conversations.prompt(null, 80)).toBe('> ');
     expect(conversations.prompt('anna', 80)).toBe('anna> ');
-    conversations.partner = '#lobby';
+    conversations.currentName = '#lobby';
     expect(conversations.recordIncoming(line(1, '#Lobby'), 'anna')).toBe('here');
     for (const id of [2, 3]) conversations.recordIncoming(line(id, 'bert'), 'anna');
     conversations.recordIncoming(line(4, '#tea'), 'anna');
@@ -39,13 +39,13 @@ describe('Conversations.prompt', () => {
 
 describe('Conversations with shown messages', () => {
   const conversations = new Conversations();
-  conversations.partner = '#tea';
+  conversations.currentName = '#tea';
   for (const it of [line(1, '#tea', 'ann'), line(2, '#tea'), line(3, '#tea', 'me'), line(4, '#den')])
     conversations.recordShown(it);
   conversations.recordShown({ ...line(5, '#tea', 'eve'), kind: 'joined' });
 
   it('finds a message by ID, author or time, or the last one in the open conversation', () => {
-    const time = presentWhen(line(1, '#tea').time);
+    const time = formatLocalTime(line(1, '#tea').time);
     const find = (word: string | null, by: 'anybody' | 'others' = 'others') =>
       conversations.find(word, by, 'Me');
     expect([find(null), find(null, 'anybody'), find('Ann'), find('@bert:'), find('me'), find('4')]).toEqual([
@@ -102,7 +102,7 @@ describe('PasteSplitter', () => {
 
 it('forgets the text of messages that an operator purged from a room', () => {
   const conversations = new Conversations();
-  conversations.partner = '#tea';
+  conversations.currentName = '#tea';
   for (const it of [line(1, '#tea', 'eve'), line(2, '#tea'), line(3, '#den', 'eve')])
     conversations.recordShown(it);
   const text = 'removed what eve wrote from 1 to 3';

@@ -23,7 +23,7 @@ interface ChatFixture {
 function createChat(
   answers: Record<string, Partial<ClientReply>> = {},
   password: string | null = null,
-  who: ChatOutput['who'] = 'person',
+  mode: ChatOutput['mode'] = 'person',
   as: 'program' | 'device' = 'program',
   text = 'done',
 ): ChatFixture {
@@ -40,7 +40,7 @@ function createChat(
     },
   };
   const conversation = new TypedChat(client, {
-    who,
+    mode,
     print: (text) => void shown.push(text),
     printHint: (text) => void shown.push(`(${text})`),
     printError: (text) => void shown.push(`! ${text}`),
@@ -56,7 +56,7 @@ describe('TypedChat', () => {
   it('does not open a conversation with an unknown user', async () => {
     const { conversation, shown } = createChat({ '2|(?i)wyne(123)?': { code: 'not-found' } });
     expect(await conversation.enter('/to wyne')).toBe('not-sent');
-    expect(conversation.partner).toBeNull();
+    expect(conversation.currentConversation).toBeNull();
     expect(shown).toEqual(['! Unknown user wyne. /list shows all accounts.']);
   });
 
@@ -184,7 +184,7 @@ describe('TypedChat', () => {
       'device',
       '[alerts-bot posts to #den whatever is sent to /hooks/ and your code]',
     );
-    conversation.conversations.partner = '#den';
+    conversation.conversations.currentName = '#den';
     await conversation.enter('/hook alerts');
     const [, code] = /^hook\|#den\|alerts\|([\w-]{32})$/.exec(sent[0] ?? '') ?? [];
     expect(code).toBeDefined();
@@ -200,7 +200,7 @@ describe('TypedChat', () => {
     );
     await conversation.enter('/to #den');
     await conversation.followRoom();
-    expect(conversation.partner).toBe('#hall');
+    expect(conversation.currentConversation).toBe('#hall');
   });
 
   it('deletes an account only after the user repeats the command immediately', async () => {

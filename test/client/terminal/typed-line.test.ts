@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import {
-  passwordQuestion,
+  passwordPromptFor,
   readTypedLine,
   type ParseContext,
 } from '../../../src/client/terminal/typed-line.ts';
 
-const noConversation: ParseContext = { who: 'script', partner: null, login: null };
-const withWayne: ParseContext = { who: 'script', partner: 'wayne', login: 'mason123' };
+const noConversation: ParseContext = { mode: 'script', currentConversation: null, login: null };
+const withWayne: ParseContext = { mode: 'script', currentConversation: 'wayne', login: 'mason123' };
 
 /**
  * Parses a typed line. Returns the protocol line to send, or else the kind of action ('explain' prints a
@@ -29,7 +29,7 @@ describe('readTypedLine', () => {
     ['/leave #hall', 'leave|#hall'],
     ['/search a word', 'search|a word'],
   ])('parses %j from a user in a conversation with wayne as %j', (typed, expected) => {
-    expect(parse(typed, { ...withWayne, who: 'person' })).toBe(expected);
+    expect(parse(typed, { ...withWayne, mode: 'person' })).toBe(expected);
   });
 
   it.each([
@@ -64,7 +64,9 @@ describe('readTypedLine', () => {
   ])('parses %j in #den, after messages 17 (ann), 20 (ben) and 21 (own), as %j', (typed, expected) => {
     const find = (word: string | null, by: 'anybody' | 'others') =>
       word === null ? (by === 'others' ? 20 : 21) : { ann: 17, '17': 17 }[word];
-    expect(parse(typed, { who: 'person', partner: '#den', login: 'mason123', find })).toBe(expected);
+    expect(parse(typed, { mode: 'person', currentConversation: '#den', login: 'mason123', find })).toBe(
+      expected,
+    );
   });
 
   it('requires a message ID for /react and /reply in a script', () => {
@@ -74,7 +76,7 @@ describe('readTypedLine', () => {
 
   it("never treats a user's text as a protocol command, even with no conversation open", () => {
     for (const typed of ['5|kim123', '1|apples'])
-      expect(parse(typed, { ...noConversation, who: 'person' })).toBe('explain');
+      expect(parse(typed, { ...noConversation, mode: 'person' })).toBe('explain');
   });
 
   it.each([
@@ -152,7 +154,7 @@ describe('readTypedLine', () => {
     ['/quit see you', { kind: 'quit' }],
     ['/login ann secret', { kind: 'explain' }],
   ])('parses %j from a user whose last message has the ID 7', (typed, expected) => {
-    expect(readTypedLine(typed, { ...withWayne, who: 'person', last: { id: 7 } })).toMatchObject(expected);
+    expect(readTypedLine(typed, { ...withWayne, mode: 'person', last: { id: 7 } })).toMatchObject(expected);
   });
 });
 
@@ -165,15 +167,15 @@ describe('passwordQuestion', () => {
     ['/login', null],
     ['login anna', null],
   ])('returns a prompt only for an account name without a password: %s', (typed, prompt) => {
-    expect(passwordQuestion(typed, { login: null })).toBe(prompt);
+    expect(passwordPromptFor(typed, { login: null })).toBe(prompt);
   });
 });
 
 describe('/create NAME while logged in', () => {
-  const ann = { who: 'person', partner: null, login: 'ann123' } as const;
+  const ann = { mode: 'person', currentConversation: null, login: 'ann123' } as const;
 
   it('suggests creating a room instead, and does not prompt for a password', () => {
-    expect(passwordQuestion('/create lobby', ann)).toBeNull();
+    expect(passwordPromptFor('/create lobby', ann)).toBeNull();
     expect(readTypedLine('/create lobby', ann)).toEqual({
       kind: 'explain',
       text: expect.stringContaining('/create #lobby, which creates a room'),
@@ -182,11 +184,11 @@ describe('/create NAME while logged in', () => {
 
   it('creates the account if the command is repeated', () => {
     const again = { ...ann, isRepeated: true };
-    expect(passwordQuestion('/create lobby', again)).toBe('Password for lobby (Enter: none): ');
+    expect(passwordPromptFor('/create lobby', again)).toBe('Password for lobby (Enter: none): ');
     expect(readTypedLine('/create lobby', again)).toEqual({ kind: 'create', name: 'lobby' });
   });
 
   it('creates the account without confirmation in a script', () => {
-    expect(readTypedLine('/create lobby', { ...ann, who: 'script' })).toMatchObject({ line: '1|lobby' });
+    expect(readTypedLine('/create lobby', { ...ann, mode: 'script' })).toMatchObject({ line: '1|lobby' });
   });
 });

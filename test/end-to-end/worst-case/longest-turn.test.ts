@@ -118,7 +118,9 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
       const reply = await requestHttp(formatAddress(address), path, {
         method: method as 'GET',
         ...(body && { body: { ...body } }),
-        ...(method === 'GET' && { into: () => new Writable({ write: (_bytes, _encoding, done) => done() }) }),
+        ...(method === 'GET' && {
+          openDestination: () => new Writable({ write: (_bytes, _encoding, done) => done() }),
+        }),
         credentials: credentialsFor([holderKey(secret, 'root', 'localhost')], 'refused'),
         timeoutMs: 120_000,
       });

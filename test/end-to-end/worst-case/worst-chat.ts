@@ -16,7 +16,7 @@ import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import { Applier } from '../../../src/raft/driver/applier.ts';
 import { encodeVersions } from '../../../src/raft/driver/versions.ts';
-import { foundWithState } from '../../../src/raft/runtime/raft-folder.ts';
+import { bootstrapFromState } from '../../../src/raft/runtime/raft-folder.ts';
 import { hookKeyOf } from '../../../src/transport/pipe/client-identity.ts';
 import { Chat, n1, n2, type Seat } from '../../chat/harness.ts';
 
@@ -192,7 +192,7 @@ class Builder {
       .entries()) {
       const room = `#abandoned${at}`;
       this.do(name, { kind: 'found', room, entry: 'invited', shows: 'all' });
-      const conversation = this.machine.whole().rooms().at(-1)!.index;
+      const conversation = this.machine.exportViews().rooms().at(-1)!.index;
       const membership = { kind: 'invited', by: this.#account(name) } as const;
       this.#inject(
         times(2_000, (it) => ({
@@ -284,9 +284,9 @@ export async function foundWorstChat(config: ClusterConfig, size: Size): Promise
     payload,
   });
   applier.apply(entry, { command() {}, incarnationChanged() {}, versionRaised() {} });
-  await foundWithState(applier, {
+  await bootstrapFromState(applier, {
     path: nodeDataDir(config, n1),
-    founder: n1,
+    firstNode: n1,
     nodes: config.nodes.map(memberAddresses),
     segmentBytes: config.storage.segmentBytes,
   });

@@ -3,17 +3,17 @@
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { clientKey, conversationIndex, messageId } from '../../../src/chat/ids.ts';
-import type { Order } from '../../../src/chat/operator/index.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { clearingIn } from '../../../src/client/server-line.ts';
-import { commandsFor, purgeMessages } from '../../../src/node/history/purge-messages.ts';
+import { removalCommands, purgeMessages } from '../../../src/node/history/purge-messages.ts';
 import { PeopleByName } from '../../chat/conversations/people-by-name.ts';
 import { checkConversations } from '../../chat/conversations/conversation-invariants.ts';
 import { checkedLogin, delivered, n1, type Seat } from '../../chat/harness.ts';
 import { copyOf } from '../../chat/snapshot/carry.ts';
 import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
 
-type PurgeCommand = Extract<Order, { readonly kind: 'unsay' }>;
+type PurgeCommand = Extract<OperatorCommand, { readonly kind: 'unsay' }>;
 const START_MS = 1_700_000_000_000;
 const NODE: Seat = { node: n1, number: 0 };
 
@@ -204,7 +204,7 @@ describe('purge removal commands', () => {
   it('never remove a message of another account, even if they list it', () => {
     const chat = new SpammedChat();
     const id = messageId(chat.say('ann', '#hall', 'mine'));
-    const [command] = commandsFor(
+    const [command] = removalCommands(
       chat.account('spammer'),
       [{ conversation: conversationIndex(1), waiting: [], received: [id], texts: 1 }],
       { last: id },

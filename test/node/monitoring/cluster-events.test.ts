@@ -2,7 +2,7 @@
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ClusterEvents } from '../../../src/node/monitoring/event-stream.ts';
-import { PROGRAM } from '../../../src/raft/driver/versions.ts';
+import { DEFAULT_SUPPORTED_VERSIONS } from '../../../src/raft/driver/versions.ts';
 import type {
   NodeEventMessage,
   NodeEventDetails,
@@ -33,7 +33,7 @@ function streamOf(lab: LabNode): ClusterEvents {
     version: '1.2.3',
     uncountedMs: () => 0,
     tickMs: 10,
-    countCommands: (payload) => PROGRAM.batches.decode(payload).count,
+    countCommands: (payload) => DEFAULT_SUPPORTED_VERSIONS.batches.decode(payload).count,
     core: () => lab.node.core,
     appliedIndex: () => lab.node.snapshot().appliedIndex,
     connections: () => 4,

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { SuspendedFeatures } from '../../../src/chat/state/settings-and-hooks.ts';
-import type { OutsideViews } from '../../../src/chat/views/outside-views.ts';
+import type { IntegrationViews } from '../../../src/chat/views/outside-views.ts';
 import { statusSource, type StatusParts } from '../../../src/node/monitoring/node-status-source.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { emptyStatus, type NodeSnapshot } from '../../../src/raft/driver/node-status.ts';
-import { foundingMember } from '../../../src/raft/driver/members-payload.ts';
+import { initialMember } from '../../../src/raft/driver/members-payload.ts';
 
 const [n1, n2, n3] = ['n1', 'n2', 'n3'].map(nodeId) as [
   ReturnType<typeof nodeId>,
@@ -12,14 +12,14 @@ const [n1, n2, n3] = ['n1', 'n2', 'n3'].map(nodeId) as [
   ReturnType<typeof nodeId>,
 ];
 const members = [n1, n2, n3].map((id) =>
-  foundingMember({ id, peer: '', client: '', http: '' }, 'ab'.repeat(16)),
+  initialMember({ id, peer: '', client: '', http: '' }, 'ab'.repeat(16)),
 );
 
 const viewsWith = (changes: Partial<StatusParts['views']>): StatusParts['views'] =>
   ({
     counts: () => ({ accounts: 1, messages: 2 }),
-    room: () => ({ usedBytes: 1, limitBytes: 100 }),
-    outside: () => null,
+    memoryUse: () => ({ usedBytes: 1, limitBytes: 100 }),
+    integrations: () => null,
     ...changes,
   }) as StatusParts['views'];
 
@@ -110,7 +110,7 @@ describe('statusSource warnings', () => {
 
   it('report memory use from 90% of the limit, if there is a limit', () => {
     const room = (usedBytes: number, limitBytes: number): Partial<StatusParts> => ({
-      views: viewsWith({ room: () => ({ usedBytes, limitBytes }) }),
+      views: viewsWith({ memoryUse: () => ({ usedBytes, limitBytes }) }),
     });
     expect(warningsFor({}, room(89, 100))).toEqual([]);
     expect(warningsFor({}, room(0, 0))).toEqual([]);
@@ -123,7 +123,7 @@ describe('statusSource warnings', () => {
 
   it('list the outbound features that are suspended after a restore', () => {
     const afterRestore = (undecided: SuspendedFeatures): readonly string[] =>
-      warningsFor({}, { views: viewsWith({ outside: () => ({ undecided }) as OutsideViews }) });
+      warningsFor({}, { views: viewsWith({ integrations: () => ({ undecided }) as IntegrationViews }) });
     expect(afterRestore({ push: false, webhooks: 0 })).toEqual([]);
     expect(afterRestore({ push: true, webhooks: 2 })).toEqual([
       'this chat was restored from a backup. In case this is a rehearsal, push notifications are off and 2 webhooks are off. To decide, run npx --no conclave people push on (or off) and npx --no conclave people hooks on (or off)',

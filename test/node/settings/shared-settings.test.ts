@@ -17,7 +17,7 @@ import {
   settingsOfNodes,
 } from '../../../src/cli/diagnose/compare-settings.ts';
 import { examine } from '../../../src/cli/diagnose/doctor.ts';
-import { sendOrder } from '../../../src/cli/admin/people.ts';
+import { sendOperatorCommand } from '../../../src/cli/admin/people.ts';
 import { findFreePorts } from '../../../src/cli/node/preflight.ts';
 import { parseChanges } from '../../../src/cli/admin/settings.ts';
 import { loadConfig } from '../../../src/config/load-config.ts';
@@ -80,7 +80,10 @@ const untilAllAcceptHost = (host: string): Promise<true> =>
 async function change(...changes: readonly string[]) {
   let answer = { code: '', message: '' };
   await until('the cluster answers', async () => {
-    answer = await sendOrder({ config }, { method: 'POST', path: '/settings', body: parseChanges(changes) });
+    answer = await sendOperatorCommand(
+      { config },
+      { method: 'POST', path: '/settings', body: parseChanges(changes) },
+    );
     return answer.code === 'done' || answer.code === 'bad-request';
   });
   return answer;

@@ -6,9 +6,9 @@
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { judge } from '../../../src/cli/replay/judge.ts';
+import { checkSteps } from '../../../src/cli/replay/judge.ts';
 import { replayRecording } from '../../../src/cli/replay/run-again.ts';
-import { storyOf } from '../../../src/cli/replay/story.ts';
+import { buildDiagram } from '../../../src/cli/replay/story.ts';
 import type { Recording } from '../../../src/raft/driver/flight-recorder.ts';
 import { randomRuns } from '../../support/random-runs.ts';
 import { CHOICES, ChangingSchedule } from '../core/support/changing-schedule.ts';
@@ -34,11 +34,11 @@ it('replays and accepts recordings of random schedules, whole or one segment at 
     );
     for (const recordingSet of [recordings, singleSegments]) {
       const replays = recordingSet.map(replayRecording);
-      const judgement = judge(replays);
+      const judgement = checkSteps(replays);
       expect(replays.flatMap(({ disagreements }) => disagreements)).toEqual([]);
       expect(judgement.illegal.map(({ why }) => why)).toEqual([]);
       for (const { input } of judgement.legal) seen.add(input.kind);
-      if (recordingSet === recordings && storyOf(replays, judgement) !== null) seen.add('story');
+      if (recordingSet === recordings && buildDiagram(replays, judgement) !== null) seen.add('story');
     }
   };
   fc.assert(fc.property(choices, check), { numRuns: Math.max(randomRuns(120), 15), endOnFailure: true });

@@ -6,7 +6,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
-import { ticket } from '../../../src/raft/core/ids.ts';
+import { writeSeq } from '../../../src/raft/core/ids.ts';
 import { Cluster } from './support/cluster.ts';
 import { entryOf, logOf } from './support/entries.ts';
 import { script } from './support/script.ts';
@@ -267,7 +267,7 @@ describe('durableIndex', () => {
   `);
 
   it('throws on the completion of a write that was never requested', () => {
-    expect(() => new Server().step({ kind: 'persisted', ticket: ticket(1) })).toThrow(RaftInvariantError);
+    expect(() => new Server().step({ kind: 'persisted', ticket: writeSeq(1) })).toThrow(RaftInvariantError);
   });
 });
 

@@ -6,15 +6,15 @@
 import { describe, expect, it } from 'vitest';
 import { nodeId, type NodeId } from '../../../src/base/ordered-log.ts';
 import {
-  clusterIn,
+  discoverCluster,
   admitToCluster,
-  admitToFounding,
-  isFounder,
-  foundingStatus,
-  type ClusterFound,
+  admitToBootstrap,
+  isInitialMember,
+  decideBootstrap,
+  type DiscoveredCluster,
 } from '../../../src/raft/driver/founding.ts';
 import { encodeFrame } from '../../../src/raft/driver/frames.ts';
-import { encodeMembers, foundingMember } from '../../../src/raft/driver/members-payload.ts';
+import { encodeMembers, initialMember } from '../../../src/raft/driver/members-payload.ts';
 import type { Greeting } from '../../../src/raft/driver/peers.ts';
 import { addressesOf } from './support/node-lab.ts';
 
@@ -42,29 +42,29 @@ const self = (id: NodeId, configured: readonly NodeId[] = nodes) => ({
 const greetings = (...all: Greeting[]): Map<NodeId, Greeting> => new Map(all.map((one) => [one.from, one]));
 const members = {
   clusterId: 'c1',
-  members: nodes.toSorted().map((id) => foundingMember(addressesOf(id), folderOf(id))),
+  members: nodes.toSorted().map((id) => initialMember(addressesOf(id), folderOf(id))),
   genesis: new Uint8Array(),
 };
 
 describe('cluster bootstrap', () => {
   it('waits for every configured node, and names the missing ones', () => {
-    const decision = foundingStatus(self(n1), greetings(greeting(n3)), noRefusals);
+    const decision = decideBootstrap(self(n1), greetings(greeting(n3)), noRefusals);
     expect(decision).toEqual({ kind: 'wait', for: 'n2 (a first start needs all nodes: n2, n1, n3)' });
   });
 
   it('is done by the first node by name, once all nodes are present and empty', () => {
-    expect(foundingStatus(self(n1), greetings(greeting(n2), greeting(n3)), noRefusals)).toEqual({
+    expect(decideBootstrap(self(n1), greetings(greeting(n2), greeting(n3)), noRefusals)).toEqual({
       kind: 'found',
       members: members.members,
     });
-    expect(foundingStatus(self(n2), greetings(greeting(n1), greeting(n3)), noRefusals)).toEqual({
+    expect(decideBootstrap(self(n2), greetings(greeting(n1), greeting(n3)), noRefusals)).toEqual({
       kind: 'wait',
       for: 'n1 to start the cluster',
     });
   });
 
   it('is not repeated when two of three data folders were wiped', () => {
-    const decision = foundingStatus(self(n1), greetings(greeting(n2), greeting(n3, 'c1')), noRefusals);
+    const decision = decideBootstrap(self(n1), greetings(greeting(n2), greeting(n3, 'c1')), noRefusals);
     expect(decision.kind).toBe('wait');
     expect(decision.kind === 'wait' && decision.for).toBe(
       'n3, part of a cluster, to elect a leader that admits this node',
@@ -73,39 +73,39 @@ describe('cluster bootstrap', () => {
 
   it('reports which peer refused this node, and why', () => {
     const refusals = new Map([[n2, 'n1 came with an empty data folder']]);
-    expect(foundingStatus(self(n1), new Map(), refusals)).toEqual({
+    expect(decideBootstrap(self(n1), new Map(), refusals)).toEqual({
       kind: 'wait',
       for: 'n2 to admit this node, which was refused: n1 came with an empty data folder',
     });
   });
 
   it('starts at once for a single node', () => {
-    expect(foundingStatus(self(n1, [n1]), new Map(), noRefusals)).toEqual({
+    expect(decideBootstrap(self(n1, [n1]), new Map(), noRefusals)).toEqual({
       kind: 'found',
-      members: [foundingMember(addressesOf(n1), folderOf(n1))],
+      members: [initialMember(addressesOf(n1), folderOf(n1))],
     });
   });
 
   it('is not done by a node that is to join an existing cluster', () => {
     const joining = { ...self(n1), joining: true };
-    const decision = foundingStatus(joining, greetings(greeting(n2), greeting(n3)), noRefusals);
+    const decision = decideBootstrap(joining, greetings(greeting(n2), greeting(n3)), noRefusals);
     expect(decision).toEqual({ kind: 'wait', for: 'the cluster to admit it' });
   });
 
   it('is neither done nor permitted by a node whose cluster data was set aside', () => {
     const forgetful = { ...self(n1), forgotCluster: true };
-    const decision = foundingStatus(forgetful, greetings(greeting(n2), greeting(n3)), noRefusals);
+    const decision = decideBootstrap(forgetful, greetings(greeting(n2), greeting(n3)), noRefusals);
     expect(decision.kind === 'wait' && decision.for).toMatch(
       /^its cluster to admit it: the data folder of n1 held data of a cluster, which was set aside/,
     );
-    const refusal = admitToFounding(forgetful, greeting(n2));
+    const refusal = admitToBootstrap(forgetful, greeting(n2));
     expect(refusal.kind === 'refused' && refusal.why).toContain('the data folder of n1 held data');
-    expect(admitToFounding(forgetful, greeting(n2, 'c1')).kind, 'a living one').toBe('admitted');
+    expect(admitToBootstrap(forgetful, greeting(n2, 'c1')).kind, 'a living one').toBe('admitted');
   });
 
   it('counts a node as an initial member only with its original data folder', () => {
-    expect(isFounder(self(n1), members)).toBe(true);
-    expect(isFounder({ ...self(n1), folderId: 'emptied' }, members)).toBe(false);
+    expect(isInitialMember(self(n1), members)).toBe(true);
+    expect(isInitialMember({ ...self(n1), folderId: 'emptied' }, members)).toBe(false);
   });
 });
 
@@ -133,9 +133,9 @@ describe('admitToCluster', () => {
 });
 
 describe('a node without a cluster yet', () => {
-  const discoverWithFolder = (folderId: string): ClusterFound => {
+  const discoverWithFolder = (folderId: string): DiscoveredCluster => {
     const report = { commitIndex: 40, members: encodeMembers(members) };
-    return clusterIn({ ...self(n1), folderId }, encodeFrame({ kind: 'cluster', report }));
+    return discoverCluster({ ...self(n1), folderId }, encodeFrame({ kind: 'cluster', report }));
   };
 
   it('learns from a running cluster that it is a member, with any data folder', () => {
@@ -144,8 +144,8 @@ describe('a node without a cluster yet', () => {
   });
 
   it('admits configured nodes and members of any cluster, but no other empty node', () => {
-    expect(admitToFounding(self(n1), greeting(n2)).kind).toBe('admitted');
-    expect(admitToFounding(self(n1), greeting(nodeId('n9'), 'c1')).kind).toBe('admitted');
-    expect(admitToFounding(self(n1), greeting(nodeId('n9'))).kind).toBe('refused');
+    expect(admitToBootstrap(self(n1), greeting(n2)).kind).toBe('admitted');
+    expect(admitToBootstrap(self(n1), greeting(nodeId('n9'), 'c1')).kind).toBe('admitted');
+    expect(admitToBootstrap(self(n1), greeting(nodeId('n9'))).kind).toBe('refused');
   });
 });

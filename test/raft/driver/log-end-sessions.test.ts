@@ -11,7 +11,7 @@ import { Log } from '../../../src/raft/core/log.ts';
 import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import { LogEndSessions } from '../../../src/raft/driver/leader-intake.ts';
 import { encodeIncarnation, nonceOf } from '../../../src/raft/driver/incarnation-payload.ts';
-import { PROGRAM } from '../../../src/raft/driver/versions.ts';
+import { DEFAULT_SUPPORTED_VERSIONS } from '../../../src/raft/driver/versions.ts';
 import { Sessions } from '../../../src/raft/driver/sessions.ts';
 import { batchOf } from './support/batch-of.ts';
 
@@ -37,8 +37,8 @@ describe('LogEndSessions', () => {
     const search = new LogEndSessions(applied);
     const log = newLog();
     let slices = 1;
-    let found = search.scan(log, applied, PROGRAM.batches);
-    for (; found === null; slices += 1) found = search.scan(log, applied, PROGRAM.batches);
+    let found = search.scan(log, applied, DEFAULT_SUPPORTED_VERSIONS.batches);
+    for (; found === null; slices += 1) found = search.scan(log, applied, DEFAULT_SUPPORTED_VERSIONS.batches);
     expect(slices).toBe(3);
     expect(found.get(n1)).toEqual({ incarnation: 1, nonce, lastSeq: COMMANDS });
     expect(applied.sessions.get(n1).lastSeq, 'what has been applied stays what it is').toBe(0);
@@ -47,12 +47,16 @@ describe('LogEndSessions', () => {
   it('finishes although entries are applied and dropped during the scan', () => {
     const search = new LogEndSessions(nothingApplied());
     const log = newLog();
-    expect(search.scan(log, nothingApplied(), PROGRAM.batches)).toBeNull();
+    expect(search.scan(log, nothingApplied(), DEFAULT_SUPPORTED_VERSIONS.batches)).toBeNull();
     const sessions = new Sessions();
     sessions.replace(incarnationStart);
     sessions.advance(batchOf(n1, 1, 1, Array<Uint8Array>(8_000).fill(Uint8Array.of(0))));
     log.dropUpTo(logIndex(8_001));
-    const found = search.scan(log, { sessions, appliedIndex: logIndex(8_001) }, PROGRAM.batches);
+    const found = search.scan(
+      log,
+      { sessions, appliedIndex: logIndex(8_001) },
+      DEFAULT_SUPPORTED_VERSIONS.batches,
+    );
     expect(found?.get(n1).lastSeq).toBe(COMMANDS);
   });
 
@@ -60,15 +64,15 @@ describe('LogEndSessions', () => {
     const log = newLog();
     log.release(logIndex(100), 0);
     const search = new LogEndSessions(nothingApplied());
-    expect(search.scan(log, nothingApplied(), PROGRAM.batches)).toBeNull();
+    expect(search.scan(log, nothingApplied(), DEFAULT_SUPPORTED_VERSIONS.batches)).toBeNull();
     expect(search.isBlocked).toBe(true);
     const sessions = new Sessions();
     sessions.replace(incarnationStart);
     sessions.advance(batchOf(n1, 1, 1, Array<Uint8Array>(99).fill(Uint8Array.of(0))));
     const applied = { sessions, appliedIndex: logIndex(100) };
-    let found = search.scan(log, applied, PROGRAM.batches);
+    let found = search.scan(log, applied, DEFAULT_SUPPORTED_VERSIONS.batches);
     expect(search.isBlocked).toBe(false);
-    while (found === null) found = search.scan(log, applied, PROGRAM.batches);
+    while (found === null) found = search.scan(log, applied, DEFAULT_SUPPORTED_VERSIONS.batches);
     expect(found.get(n1).lastSeq).toBe(COMMANDS);
   });
 });

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { encodeFrame } from '../../../src/raft/driver/frames.ts';
-import type { AdminWish } from '../../../src/raft/driver/membership-policy.ts';
+import type { AdminRequest } from '../../../src/raft/driver/membership-policy.ts';
 import { addressesOf, bornLab, type LabNode, type NodeLab } from './support/node-lab.ts';
 
-function administer(cluster: NodeLab, leader: LabNode, request: AdminWish): void {
+function administer(cluster: NodeLab, leader: LabNode, request: AdminRequest): void {
   let answer = '';
   leader.node.administer(request, ({ kind }) => (answer = kind));
   cluster.pass(50, () => answer !== '');

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { CodecError } from '../../../src/raft/codec/bytes.ts';
 import { nonceOf } from '../../../src/raft/driver/incarnation-payload.ts';
-import { decodeMembers, encodeMembers, foundingMember } from '../../../src/raft/driver/members-payload.ts';
+import { decodeMembers, encodeMembers, initialMember } from '../../../src/raft/driver/members-payload.ts';
 import { decodeVersions, encodeVersions } from '../../../src/raft/driver/versions.ts';
 import {
   encodeSnapshotHead,
@@ -33,7 +33,7 @@ describe('members payload', () => {
     const members = {
       clusterId: 'c',
       members: [
-        foundingMember(addressesOf(n1), 'f1'),
+        initialMember(addressesOf(n1), 'f1'),
         { ...addressesOf(nodeId('n4')), folderId: '', role: 'learner' as const, promote: true, replaces: n1 },
       ],
       genesis: Uint8Array.of(7),

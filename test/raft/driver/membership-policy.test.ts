@@ -10,11 +10,11 @@ import {
   MembershipPolicy,
   MAX_CATCH_UP_ROUNDS,
   type AdminAnswer,
-  type MembersWish,
+  type MembershipRequest,
   type PolicyInput,
 } from '../../../src/raft/driver/membership-policy.ts';
 import {
-  foundingMember,
+  initialMember,
   type ClusterMember,
   type MembersPayload,
 } from '../../../src/raft/driver/members-payload.ts';
@@ -22,7 +22,7 @@ import { addressesOf } from './support/node-lab.ts';
 
 const [n1, n2, n3, n4] = [nodeId('n1'), nodeId('n2'), nodeId('n3'), nodeId('n4')];
 const ELECTION_TICKS = 10;
-const voter = (id: typeof n1): ClusterMember => foundingMember(addressesOf(id), `f-${id}`);
+const voter = (id: typeof n1): ClusterMember => initialMember(addressesOf(id), `f-${id}`);
 const learner: ClusterMember = { ...voter(n4), role: 'learner', promote: true, replaces: n3 };
 const membersOf = (...members: ClusterMember[]): MembersPayload => ({
   clusterId: 'c',
@@ -41,7 +41,7 @@ const policyInput = (members: MembersPayload, overrides: Partial<PolicyInput> = 
   ...overrides,
 });
 const rolesIn = (members: MembersPayload | null) => members?.members.map(({ id, role }) => `${id} ${role}`);
-const addN4: MembersWish = { kind: 'add-member', member: { ...addressesOf(n4), folderId: null } };
+const addN4: MembershipRequest = { kind: 'add-member', member: { ...addressesOf(n4), folderId: null } };
 
 describe('MembershipPolicy', () => {
   it('proposes no change in a healthy cluster', () => {
@@ -258,13 +258,13 @@ describe('a learner that never catches up', () => {
     const policy = new MembershipPolicy(ELECTION_TICKS);
     const four = membersOf(...three.members, learner);
     expect(lagFor(policy, four, MAX_CATCH_UP_ROUNDS / 2, {})).toBeNull();
-    expect(policy.laggingOf(four)).toEqual([]);
+    expect(policy.laggingLearners(four)).toEqual([]);
     expect(lagFor(policy, four, MAX_CATCH_UP_ROUNDS, {})).toBeNull();
-    expect(policy.laggingOf(four)).toEqual([n4]);
+    expect(policy.laggingLearners(four)).toEqual([n4]);
     const atTheEnd = policyInput(four, { lastIndex: 100_000, matchIndexes: new Map([[n4, 100_000]]) });
     // The round that ends now was too slow to count. The next one is fast.
     const promoted = policy.tick(atTheEnd) ?? policy.tick(atTheEnd);
     expect(rolesIn(promoted)).toContain('n4 voter');
-    expect(policy.laggingOf(four)).toEqual([]);
+    expect(policy.laggingLearners(four)).toEqual([]);
   });
 });

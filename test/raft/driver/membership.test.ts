@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
-import type { AdminAnswer, AdminWish } from '../../../src/raft/driver/membership-policy.ts';
+import type { AdminAnswer, AdminRequest } from '../../../src/raft/driver/membership-policy.ts';
 import { addressesOf, bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
 
 const newMember = (name: string) => ({ ...addressesOf(nodeId(name)), folderId: null });
 const rolesOf = ({ node }: LabNode): Record<string, string> =>
   Object.fromEntries(node.snapshot().members.map(({ id, role }) => [id, role]));
-const administer = (target: LabNode, request: AdminWish): AdminAnswer[] => {
+const administer = (target: LabNode, request: AdminRequest): AdminAnswer[] => {
   const answers: AdminAnswer[] = [];
   target.node.administer(request, (answer) => answers.push(answer));
   return answers;

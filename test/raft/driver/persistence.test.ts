@@ -6,14 +6,14 @@
 import { describe, expect, it } from 'vitest';
 import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
-import { logIndex, term, ticket } from '../../../src/raft/core/ids.ts';
+import { logIndex, term, writeSeq } from '../../../src/raft/core/ids.ts';
 import { PersistBatcher } from '../../../src/raft/driver/persist-batcher.ts';
 
 const entry = (index: number, inTerm: number): Entry =>
   sealEntry(term(inTerm), logIndex(index), { kind: 'noop', clusterTimeMs: 0, payload: new Uint8Array() });
 const persistRequest = (n: number, entries: readonly Entry[], truncateFrom: number | null = null) => ({
   kind: 'persist' as const,
-  ticket: ticket(n),
+  ticket: writeSeq(n),
   hardState: null,
   reset: null,
   truncateFrom: truncateFrom === null ? null : logIndex(truncateFrom),

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import type { SnapshotProgress } from '../../../src/raft/driver/frames.ts';
-import { idOf, SnapshotReceiver } from '../../../src/raft/driver/snapshot-transfer.ts';
+import { snapshotFileId, SnapshotReceiver } from '../../../src/raft/driver/snapshot-transfer.ts';
 import type { SnapshotFileId, StoredSnapshot } from '../../../src/raft/storage/stores.ts';
 import { SnapshotFolder } from '../../../src/raft/storage/snapshot-folder.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
@@ -25,7 +25,7 @@ function memoryFile(index: number, body: string): { id: SnapshotFileId; bytes: U
   let bytes: Uint8Array = new Uint8Array();
   store.open(stored).read(0, stored.bytes, (_error, read) => (bytes = read!));
   for (const answer of pendingIo.splice(0)) answer();
-  return { id: idOf(stored), bytes };
+  return { id: snapshotFileId(stored), bytes };
 }
 
 /** Returns the ID and bytes of a snapshot file in the real on-disk format. */
@@ -41,7 +41,7 @@ function diskFile(index: number, size: number): { id: SnapshotFileId; bytes: Uin
   let made: StoredSnapshot | null = null;
   writer.add(pieces, () => writer.finish((_error, stored) => (made = stored)));
   disk.completeAll();
-  return { id: idOf(made as unknown as StoredSnapshot), bytes: disk.readFile(disk.list()[0]!) };
+  return { id: snapshotFileId(made as unknown as StoredSnapshot), bytes: disk.readFile(disk.list()[0]!) };
 }
 
 function createReceiver() {

@@ -5,7 +5,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { AdminAnswer } from '../../../src/raft/driver/membership-policy.ts';
-import { VersionError, type Program } from '../../../src/raft/driver/versions.ts';
+import { VersionError, type SupportedVersions } from '../../../src/raft/driver/versions.ts';
 import { NEXT_PROGRAM } from '../../support/next-program.ts';
 import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
 
@@ -16,7 +16,7 @@ function submitEverywhere(cluster: NodeLab, text: string): readonly number[] {
   if (!cluster.pass(400, done)) throw new Error(`${text}: not all was applied alike`);
   return ids.map(([one, id]) => one.notes.results.get(id)!);
 }
-function restartWith(cluster: NodeLab, node: LabNode, program: Program | undefined): void {
+function restartWith(cluster: NodeLab, node: LabNode, program: SupportedVersions | undefined): void {
   cluster.kill(node);
   node.program = program;
   cluster.start(node);

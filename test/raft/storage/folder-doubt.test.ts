@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { DiskError } from '../../../src/disk/disk.ts';
 import { LogFormatError } from '../../../src/raft/storage/stores.ts';
 import { readIdentity } from '../../../src/raft/storage/folder-identity.ts';
-import { endOf, readFolder } from '../../../src/raft/storage/open-folder.ts';
+import { lastEntryPosition, readFolder } from '../../../src/raft/storage/open-folder.ts';
 import { SimDisk, SimPowerCut } from '../../../src/raft/testing/sim-disk.ts';
 import { expectNothingDeleted, FolderLab, lastOf, memberFolder } from './folder-lab.ts';
 import {
@@ -85,7 +85,7 @@ describe('a data folder that has lost acknowledged data', () => {
     expect(opened.doubt?.what).toMatch(/^a term was led twice\. The folder's files were renamed/);
     expectNothingDeleted(before, fixture);
     const found = readFolder(fixture.disk)!;
-    expect([endOf(found).index, found.problem]).toEqual([8, null]);
+    expect([lastEntryPosition(found).index, found.problem]).toEqual([8, null]);
     fixture.disk.completeAll();
     expect(fixture.open().doubt).toBeNull();
     expect(lastOf(fixture.folder)).toBe(0);
@@ -105,7 +105,7 @@ describe('a data folder that has lost acknowledged data', () => {
     fixture.disk.rename = rename;
     expect(lastOf(fixture.open())).toBe(0);
     expectNothingDeleted(before, fixture);
-    expect(endOf(readFolder(fixture.disk)!).index).toBe(8);
+    expect(lastEntryPosition(readFolder(fixture.disk)!).index).toBe(8);
   });
 
   it('keeps a newly proved loss while an earlier one is being cleared', () => {

@@ -1,5 +1,5 @@
 import { logIndex, term, type LogIndex, type Term } from '../../../src/raft/core/ids.ts';
-import type { Standing } from '../../../src/raft/core/membership.ts';
+import type { VotingStatus } from '../../../src/raft/core/membership.ts';
 import type { LogPosition } from '../../../src/raft/core/snapshot-meta.ts';
 import type { HardState } from '../../../src/raft/core/effect.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
@@ -51,7 +51,7 @@ export const entryOf = (
 export const votes = (
   inTerm: number,
   votedFor: string | null,
-  votingStatus: Standing = 'voting',
+  votingStatus: VotingStatus = 'voting',
 ): HardState => ({
   term: term(inTerm),
   votedFor: votedFor === null ? null : nodeId(votedFor),

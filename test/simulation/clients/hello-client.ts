@@ -190,7 +190,7 @@ export class HelloClient {
     this.#pendingById.set(this.#lastRequestId, invocation);
     this.#pendingByLine.set(line, invocation);
     this.#world.tell({ kind: 'asks', who: this.who, line });
-    this.#handle({ kind: 'command', ticket: this.#lastRequestId, line, deadlineMs });
+    this.#handle({ kind: 'command', requestId: this.#lastRequestId, line, deadlineMs });
   }
 
   get #nowMs(): number {

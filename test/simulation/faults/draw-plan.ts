@@ -149,7 +149,7 @@ function withTheme(plan: Plan, theme: Theme, dice: Dice): Plan {
         ? {}
         : {
             chat: { ...plan.settings.chat, storedMessages: stream.pick([150, 1_000_000]) },
-            pipe: { ...plan.settings.pipe, mostLinesBehind: stream.pick([6, 1_000]) },
+            pipe: { ...plan.settings.pipe, maxLinesBehind: stream.pick([6, 1_000]) },
           }),
     },
     faults: inOrder(drawFaults(theme.kinds, dice, nodeIds(plan.nodes), plan.forMs)),

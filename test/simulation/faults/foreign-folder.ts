@@ -1,4 +1,4 @@
-import { encodeMembers, foundingMember } from '../../../src/raft/driver/members-payload.ts';
+import { encodeMembers, initialMember } from '../../../src/raft/driver/members-payload.ts';
 import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
@@ -31,7 +31,7 @@ export function foreignFolder(
     onFailure: () => undefined,
   });
   const { folderId, store } = folder;
-  const members = nodes.map((node) => foundingMember(addressesOf(node), node === id ? folderId : hexId()));
+  const members = nodes.map((node) => initialMember(addressesOf(node), node === id ? folderId : hexId()));
   const payload = encodeMembers({ clusterId, members, genesis: new Uint8Array() });
   const entries: readonly Entry[] = Array.from({ length: ENTRIES }, (_, index) =>
     index === 0

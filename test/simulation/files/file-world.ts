@@ -1,5 +1,10 @@
 import { nodeId, type NodeId } from '../../../src/base/ordered-log.ts';
-import { FileKeeper, RECENT_MS, UNNAMED_FOR_MS, type FileTask } from '../../../src/uploads/file-keeper.ts';
+import {
+  FileKeeper,
+  RECENT_MS,
+  KEEP_UNREFERENCED_MS,
+  type FileTask,
+} from '../../../src/uploads/file-keeper.ts';
 import { assessCopies, type Copies } from '../../../src/status/file-copies.ts';
 import { Dice, type Stream } from '../world/dice.ts';
 
@@ -81,7 +86,7 @@ export class FileWorld {
     }
     for (let step = 0; step < 3_000; step++) this.#advance(STEP_MS);
     this.#checkAllHaveAll();
-    this.#advance(UNNAMED_FOR_MS);
+    this.#advance(KEEP_UNREFERENCED_MS);
     for (const { keeper } of this.#nodes) keeper.sweep(this.#nowMs);
     this.#checkNothingIsLeft();
   }
@@ -143,8 +148,8 @@ export class FileWorld {
     const entry = this.#log[node.applied];
     node.applied += 1;
     if (entry?.kind === 'sent')
-      node.keeper.addNamed(entry.id, node.applied > node.heardFrom ? entry.atMs + RECENT_MS : null);
-    else if (entry !== undefined) node.keeper.removeNamed(entry.id);
+      node.keeper.addReferenced(entry.id, node.applied > node.heardFrom ? entry.atMs + RECENT_MS : null);
+    else if (entry !== undefined) node.keeper.removeReferenced(entry.id);
   }
 
   // ---- users ----
@@ -184,7 +189,7 @@ export class FileWorld {
     for (const [id, sinceMs] of node.disk) node.keeper.addHeld(id, sinceMs, this.#nowMs);
     node.applied = this.#random.below(node.applied + 1);
     node.heardFrom = this.#log.length;
-    node.keeper.setNamed(filesReferencedBy(this.#log.slice(0, node.applied)));
+    node.keeper.setReferenced(filesReferencedBy(this.#log.slice(0, node.applied)));
   }
 
   #kill(node: Node): void {

@@ -90,7 +90,7 @@ export class Promises {
   }
 
   #assertNoDuplicateAccounts({ people }: Of<'bring-people'>): void {
-    const names = Array.from(this.#machine.whole().people(), ({ displayName }) => displayName);
+    const names = Array.from(this.#machine.exportViews().people(), ({ displayName }) => displayName);
     const twice = people.find(
       ({ displayName }) => displayName !== '' && names.filter((it) => it === displayName).length > 1,
     );
@@ -99,7 +99,7 @@ export class Promises {
   }
 
   #checkLateLinesOnce({ origin }: Of<'bring'>): ResultCheck {
-    const whole = this.#machine.whole();
+    const whole = this.#machine.exportViews();
     const late = (): readonly string[] =>
       [...whole.rooms(), ...whole.pairs()]
         .filter((it) => it.origin === origin)
@@ -117,7 +117,7 @@ export class Promises {
   #checkOnlyRemovesAccess({ origin, members }: Of<'revoke-imported'>): ResultCheck {
     const accessNow = () =>
       this.#machine
-        .whole()
+        .exportViews()
         .facts()
         .rooms.find((it) => it.origin === origin && !it.isComing)?.access;
     const before = accessNow();
@@ -130,7 +130,7 @@ export class Promises {
       const invitedHere = new Set(before.entry === 'open' ? [] : before.invitedBy?.map(([it]) => it));
       const isListed = (it: number): boolean =>
         members.some(({ account }) => account === it) &&
-        this.#machine.whole().nameOf(accountIndex(it)) !== undefined;
+        this.#machine.exportViews().accountName(accountIndex(it)) !== undefined;
       const staying = before.members.filter((it) => !isListed(it) || invitedHere.has(it));
       const expected = new Set([...staying, ...(after.members.length === 1 ? [after.owner] : [])]);
       if (after.members.length !== expected.size || after.members.some((it) => !expected.has(it)))
@@ -154,9 +154,9 @@ export class Promises {
 
   /** The readable texts written in this chat, as opposed to imported. They have the form `m123`. */
   #written(): readonly string[] {
-    const whole = this.#machine.whole();
+    const whole = this.#machine.exportViews();
     const isThere = ({ account }: { readonly account: number }): boolean =>
-      whole.nameOf(accountIndex(account)) !== undefined;
+      whole.accountName(accountIndex(account)) !== undefined;
     return [
       ...whole.rooms().filter(({ members }) => members > 0),
       ...whole.pairs().filter(({ first, second }) => isThere(first) || isThere(second)),

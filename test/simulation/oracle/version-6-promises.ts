@@ -28,7 +28,7 @@ export class Version6Promises {
 
   #check(): void {
     const [people, files] = [this.#machine.people()!, this.#machine.files()!];
-    const everybody = Array.from(this.#machine.whole().people(), ({ account }) => people.at(account)!);
+    const everybody = Array.from(this.#machine.exportViews().people(), ({ account }) => people.at(account)!);
     for (const { account, name, activityMarks } of everybody) {
       const [before, now] = [this.#readMarks.get(account) ?? 0, activityMarks?.readUpTo ?? 0];
       if (now < before)

@@ -1,9 +1,9 @@
-import type { Order } from '../../../src/chat/operator/index.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { invitationKeyOf } from '../../../src/transport/pipe/client-identity.ts';
-import type { OutsideCommand } from '../../../src/transport/pipe/submissions.ts';
+import type { ExternalCommand } from '../../../src/transport/pipe/submissions.ts';
 import { accountIndex, type AccountIndex } from '../../../src/chat/ids.ts';
 import type { Stream } from './dice.ts';
-import { commandsFor } from '../../../src/node/history/purge-messages.ts';
+import { removalCommands } from '../../../src/node/history/purge-messages.ts';
 import type { NodeHost } from './node-host.ts';
 import { MS } from './settings.ts';
 import type { World } from './world.ts';
@@ -27,7 +27,7 @@ const OLD_TIMES = Array.from({ length: OLD_PARTS + 1 }, (_, part) =>
 );
 
 /** One batch of an imported room. The last batch adds the members. */
-function importBatch(part: number, accounts: readonly AccountIndex[]): OutsideCommand {
+function importBatch(part: number, accounts: readonly AccountIndex[]): ExternalCommand {
   const after = OLD_TIMES[part] ?? 0;
   const lines = Array.from({ length: LINES_OF_PART }, (_, index) => ({
     by: 0,
@@ -126,14 +126,14 @@ export class AccountKeeper {
       const search = people.writtenBy({ name, room: '', sinceMs: 0 });
       let step = search.next();
       while (step.done !== true) step = search.next();
-      for (const command of commandsFor(account, step.value, { last: machine.conversations()?.last }))
+      for (const command of removalCommands(account, step.value, { last: machine.conversations()?.last }))
         service.nodeCommands.submit(command, () => undefined);
     });
   }
 }
 
 /** Shared settings, including the move from a node's file, and the removal of pictures. */
-function version6Command(stream: Stream): Order {
+function version6Command(stream: Stream): OperatorCommand {
   if (stream.chance(0.4))
     return { kind: 'remove-picture', name: stream.pick([...ACCOUNTS, 'd0', 'd0', 'd1', 'd1']) };
   const limit = { name: 'invitationsPerUser', value: stream.pick(['1', '2', '2', null]) };
@@ -144,7 +144,7 @@ function version6Command(stream: Stream): Order {
 }
 
 /** A command that configures single sign-on, or sets an account's email address. */
-function ssoCommand(stream: Stream): Order {
+function ssoCommand(stream: Stream): OperatorCommand {
   const name = stream.pick(ACCOUNTS);
   if (stream.chance(0.5))
     return { kind: 'address', name, mail: stream.chance(0.8) ? `${stream.pick(ACCOUNTS)}@example.com` : '' };
@@ -161,7 +161,7 @@ function ssoCommand(stream: Stream): Order {
     : { kind: 'login', login: 'off', issuer: '', ...provider };
 }
 
-function accountCommand(stream: Stream): Order {
+function accountCommand(stream: Stream): OperatorCommand {
   const name = stream.pick(ACCOUNTS);
   const roll = stream.next();
   const passwordHash = `simulated$${MADE}`;

@@ -1,5 +1,5 @@
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import type { OutsideCommand } from '../../../src/transport/pipe/submissions.ts';
+import type { ExternalCommand } from '../../../src/transport/pipe/submissions.ts';
 import type { Stream } from './dice.ts';
 import type { NodeHost } from './node-host.ts';
 import { MS } from './settings.ts';
@@ -40,7 +40,7 @@ export class Asker {
    * Retries until the command is committed or `isAwaited` returns false. Earlier attempts may still take
    * effect later.
    */
-  ask(body: OutsideCommand, done: (result: ChatResult) => void, isAwaited = (): boolean => true): void {
+  ask(body: ExternalCommand, done: (result: ChatResult) => void, isAwaited = (): boolean => true): void {
     let isOver = false;
     const askNext = (): void => {
       if (isOver) return;

@@ -5,7 +5,7 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex } from '../../../src/chat/ids.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { ImportFacts, KnownRoom } from '../../../src/chat/views/export-views.ts';
-import type { OutsideCommand } from '../../../src/transport/pipe/submissions.ts';
+import type { ExternalCommand } from '../../../src/transport/pipe/submissions.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
 import { MADE } from './account-keeper.ts';
 import { Asker } from './asker.ts';
@@ -15,7 +15,7 @@ import type { World } from './world.ts';
 
 type ImportCommand = Extract<CommandBody, { readonly kind: 'bring' }>;
 /** A run of `conclave import`. It yields each command and receives its result. */
-type ImportRun = Generator<OutsideCommand, void, ChatResult>;
+type ImportRun = Generator<ExternalCommand, void, ChatResult>;
 
 const RUN_EVERY_MS = 60;
 const DAY_MS = 86_400_000;
@@ -25,7 +25,7 @@ const activePerson = (id: string, name: string, displayName: string): ArchivePer
   name,
   displayName,
   mail: `${name}@example.com`,
-  standing: 'here',
+  category: 'here',
 });
 
 /** Default settings of a room. */
@@ -122,7 +122,7 @@ export class Importer {
     this.#runCount += 1;
     this.#isBusy = true;
     const life = this.#runCount;
-    const goOn = ({ value: body, done: isOver = false }: IteratorResult<OutsideCommand, void>): void => {
+    const goOn = ({ value: body, done: isOver = false }: IteratorResult<ExternalCommand, void>): void => {
       if (isOver || body === undefined) {
         this.#isBusy = false;
         return done();
@@ -138,7 +138,7 @@ export class Importer {
 
   /** The import state on the node in use, which may be lagging. */
   #facts(): ImportFacts | null {
-    return this.#submitter.host?.process?.machine.whole().facts() ?? null;
+    return this.#submitter.host?.process?.machine.exportViews().facts() ?? null;
   }
 
   *#import(): ImportRun {
@@ -148,7 +148,7 @@ export class Importer {
     // Wait for the devices' accounts, or the import would create new ones.
     if (EXISTING_ACCOUNTS.some((name) => before?.people.some((it) => it.name === name) !== true)) return;
     const plan = planFor(ARCHIVE, before ?? { people: [], rooms: [] }, {
-      same: EXISTING_ACCOUNTS,
+      samePersonNames: EXISTING_ACCOUNTS,
       takeNames: false,
     });
     const newcomers = plan.people.filter(({ status }) => status !== 'known');
@@ -198,7 +198,7 @@ export class Importer {
     }
   }
 
-  #importPeople(newcomers: readonly Planned<ArchivePerson>[], facts: ImportFacts | null): OutsideCommand {
+  #importPeople(newcomers: readonly Planned<ArchivePerson>[], facts: ImportFacts | null): ExternalCommand {
     const accounts = new Map(facts?.people.map(({ name, account }) => [name, account]));
     const people = newcomers.map(({ source, name, status }) => ({
       origin: originOf(ARCHIVE, source),
@@ -230,7 +230,7 @@ export class Importer {
 
   /** Asserts that each line was imported once, in order. The oldest may have been trimmed. */
   #assertWhole(): void {
-    const whole = this.#submitter.host?.process?.machine.whole();
+    const whole = this.#submitter.host?.process?.machine.exportViews();
     if (whole === undefined) return;
     for (const room of ARCHIVE.rooms) {
       const origin = originOf(ARCHIVE, room);
@@ -252,7 +252,7 @@ function* importLines(
   beginning: ImportCommand['beginning'],
   known: KnownRoom | undefined,
   author: number,
-): Generator<OutsideCommand, number | null, ChatResult> {
+): Generator<ExternalCommand, number | null, ChatResult> {
   let lastMs = known?.broughtMs ?? 0;
   if (known !== undefined && !hasNoLocalPosts(known)) return null;
   for (let first = 0; first < LINES; first += LINES_AT_ONCE) {

@@ -15,7 +15,7 @@ import { FIRST_RELEASE } from './releases.ts';
 import { UNWATCHED } from './unwatched.ts';
 import { lose } from './losses.ts';
 import { MS, PIPE_TICK_MS } from './settings.ts';
-import { startOf } from '../../../src/raft/checker/core-facts.ts';
+import { captureCoreStart } from '../../../src/raft/checker/core-facts.ts';
 import { tapCore } from './core-tap.ts';
 import type { Stream } from './dice.ts';
 import { HistoryDisk } from './history-disk.ts';
@@ -338,7 +338,7 @@ export class NodeHost {
       history.takes(node, input);
     };
     if (!world.story.isListenedTo) return tapCore(core, onInput, null);
-    world.story.show(world.nowUs, { kind: 'core-made', node, start: startOf(core, 'new') });
+    world.story.show(world.nowUs, { kind: 'core-made', node, start: captureCoreStart(core, 'new') });
     tapCore(core, onInput, (step) => world.story.show(world.nowUs, { kind: 'core-step', node, step }));
   }
 

@@ -152,7 +152,7 @@ const fakeExternalServices = (views: ChatViews): Pick<PipeContext, 'sso' | 'acco
   files: {
     site: null,
     makeKey: () => 'key',
-    ticketFor: (_account, _bytes, done) => done({ ticket: 'ticket' }),
+    issueUploadTicket: (_account, _bytes, done) => done({ ticket: 'ticket' }),
     ensureReplicated: (id, account, done) =>
       done({
         ...(id.startsWith(PICTURE) ? PICTURE_INFO : UNKNOWN_FILE_INFO),
@@ -164,7 +164,7 @@ const fakeExternalServices = (views: ChatViews): Pick<PipeContext, 'sso' | 'acco
       }),
   },
   sso: {
-    verifyTicket: (ticket) => ({
+    verifyLoginTicket: (ticket) => ({
       company: clientKeyOf(ticket),
       mail: `${ticket}@example.com`,
       name: ticket,

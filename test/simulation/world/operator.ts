@@ -1,6 +1,6 @@
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
-import type { AdminAnswer, AdminWish } from '../../../src/raft/driver/membership-policy.ts';
+import type { AdminAnswer, AdminRequest } from '../../../src/raft/driver/membership-policy.ts';
 import { isLeftWell } from '../faults/budget.ts';
 import { empty } from '../faults/damage.ts';
 import type { Fault } from '../faults/plan.ts';
@@ -279,7 +279,10 @@ export class Operator {
   }
 
   /** Sends an admin request to the current leader, and retries until it succeeds or `leftMs` runs out. */
-  #requestWithRetries(request: Exclude<AdminWish, { kind: 'take-snapshot' }>, leftMs = RETRY_FOR_MS): void {
+  #requestWithRetries(
+    request: Exclude<AdminRequest, { kind: 'take-snapshot' }>,
+    leftMs = RETRY_FOR_MS,
+  ): void {
     if (!this.#isActive || leftMs <= 0) return;
     // Other members may have left since the first attempt.
     if (request.kind === 'replace-member' && !this.#mayLeave(request.old)) return;

@@ -1,6 +1,6 @@
 import type { AccountIndex, MessageId } from '../../../src/chat/ids.ts';
-import type { Order } from '../../../src/chat/operator/index.ts';
-import type { OutsideCommand } from '../../../src/transport/pipe/submissions.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
+import type { ExternalCommand } from '../../../src/transport/pipe/submissions.ts';
 import { Asker } from './asker.ts';
 import type { Stream } from './dice.ts';
 import type { NodeHost } from './node-host.ts';
@@ -114,7 +114,7 @@ export class PostOffice {
    */
   #reconfigure(): void {
     const days = this.#stream.pick([30, 30, 0]);
-    const command: Order = this.#stream.chance(0.5)
+    const command: OperatorCommand = this.#stream.chance(0.5)
       ? { kind: 'mail', mail: this.#stream.chance(0.9) ? 'on' : 'off', ...SERVER }
       : { kind: 'login', login: 'on', ...PROVIDER, days };
     const { host } = new Asker(this.#world, this.#stream);
@@ -143,5 +143,5 @@ export class PostOffice {
 }
 
 /** Submits a node's own command without waiting for the result. */
-const submit = (host: NodeHost, body: OutsideCommand): void =>
+const submit = (host: NodeHost, body: ExternalCommand): void =>
   host.act(({ service }) => service.nodeCommands.submit(body, () => undefined));

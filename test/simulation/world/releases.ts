@@ -1,7 +1,7 @@
 import type { ChatCommand, CommandBody } from '../../../src/chat/commands/index.ts';
 import { RULES, type Rules } from '../../../src/chat/versions.ts';
 import type { Release } from '../../../src/node/release.ts';
-import { PROGRAM } from '../../../src/raft/driver/versions.ts';
+import { DEFAULT_SUPPORTED_VERSIONS } from '../../../src/raft/driver/versions.ts';
 import { NEXT_PROGRAM } from '../../support/next-program.ts';
 import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
 
@@ -18,7 +18,11 @@ const nextRules: Rules = (state, from, command: ChatCommand) => {
 };
 
 /** The release that knows only version 1. Simulated clusters start with it. */
-export const FIRST_RELEASE: Release = { version: 'first', program: PROGRAM, rules: RULES.slice(0, 1) };
+export const FIRST_RELEASE: Release = {
+  version: 'first',
+  program: DEFAULT_SUPPORTED_VERSIONS,
+  rules: RULES.slice(0, 1),
+};
 
 /** A made-up next release, with another batch format and different results for some commands. */
 export const NEXT_RELEASE: Release = {

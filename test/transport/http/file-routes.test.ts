@@ -8,11 +8,11 @@ import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { FileViews } from '../../../src/chat/views/outside-views.ts';
 import { FileFolder } from '../../../src/uploads/file-folder.ts';
-import type { FilePeers, NamedFile } from '../../../src/uploads/upload.ts';
+import type { FilePeers, ReferencedFile } from '../../../src/uploads/upload.ts';
 import { inspectBytes } from '../../../src/uploads/file-look.ts';
 import { FileStore } from '../../../src/uploads/file-store.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
-import { writeTicket } from '../../../src/transport/http/file-routes.ts';
+import { signUploadTicket } from '../../../src/transport/http/file-routes.ts';
 import { startHttpServer, type HttpServer } from '../../../src/transport/http/http-server.ts';
 import { until } from '../../support/until.ts';
 import { statusWith } from './statuses.ts';
@@ -36,16 +36,16 @@ describe('file routes', () => {
   let folder: string;
   let store: FileStore;
   let server: HttpServer;
-  const sent = new Map<string, NamedFile>();
+  const sent = new Map<string, ReferencedFile>();
   /** Files whose messages other nodes have applied, and this node has not applied yet. */
-  const notYetApplied: NamedFile[] = [];
+  const notYetApplied: ReferencedFile[] = [];
 
   const startServer = async (leaveFree = 0): Promise<void> => {
     store = new FileStore({
       self,
       folder: new FileFolder(join(folder, 'files'), leaveFree),
       peers: noPeers,
-      named: () => ({
+      referencedFiles: () => ({
         find: (id) => sent.get(id) ?? null,
         all: () => sent.values(),
         sentMs: () => 0,
@@ -84,7 +84,7 @@ describe('file routes', () => {
   };
   const site = (): string => `http://127.0.0.1:${server.address.port}`;
   const uploadTicketFor = (id: string, untilMs = Date.now() + 60_000): string =>
-    writeTicket(KEY, { id, account: 1, untilMs });
+    signUploadTicket(KEY, { id, account: 1, untilMs });
   const upload = (
     name: string,
     body: Buffer<ArrayBuffer>,
@@ -96,7 +96,7 @@ describe('file routes', () => {
     });
   /** Uploads a file, marks it as attached to a message, and returns its URL. */
   const send = async (name: string, body: Buffer<ArrayBuffer>, id: string): Promise<string> => {
-    const file = (await (await upload(name, body, uploadTicketFor(id))).json()) as NamedFile & {
+    const file = (await (await upload(name, body, uploadTicketFor(id))).json()) as ReferencedFile & {
       path: string;
     };
     sent.set(id, file);
@@ -196,7 +196,7 @@ describe('file routes', () => {
     expect((await upload('a', GIF, 'none')).status).toBe(401);
     expect((await upload('a', GIF, uploadTicketFor(ID, Date.now() - 1))).status).toBe(401);
     expect((await upload('a', GIF, uploadTicketFor(ID).replace('.1.', '.2.'))).status).toBe(401);
-    const banned = writeTicket(KEY, { id: ID, account: BANNED, untilMs: Date.now() + 60_000 });
+    const banned = signUploadTicket(KEY, { id: ID, account: BANNED, untilMs: Date.now() + 60_000 });
     expect((await upload('a', GIF, banned)).status).toBe(403);
     expect((await upload('a', Buffer.alloc(MAX_BYTES + 1))).status).toBe(413);
     await send('a', GIF, ID);

@@ -47,9 +47,9 @@ function node(provider: Partial<Provider> = {}, outcome: TaskOutcome = 'done') {
       resolveLink: (what, loginTicket) =>
         loginTicket === 'good'
           ? {
-              question: `${what}?`,
+              confirmText: `${what}?`,
               button: 'Yes <b>',
-              done: 'Done.',
+              doneText: 'Done.',
               body: { kind: 'mailed', account: 7 as never, upTo: 0 },
             }
           : null,
@@ -79,7 +79,7 @@ test('redirects to the identity provider, and completes the sign-in once on any 
   const done = await other.get(callbackUrl.slice(SITE.length), `theme=dark; ${header.split(';')[0]}`);
   expect(done.statusCode).toBe(302);
   const [, loginTicket = ''] = /^\/#entry=(.+)$/.exec(String(done.headers.location)) ?? [];
-  expect(other.logins.verifyTicket(loginTicket, TAB_CODE)).toMatchObject({ name: 'ann' });
+  expect(other.logins.verifyLoginTicket(loginTicket, TAB_CODE)).toMatchObject({ name: 'ann' });
   expect(done.headers['referrer-policy']).toBe('no-referrer');
   const again = await one.get(callbackUrl.slice(SITE.length), header.split(';')[0]);
   expect([again.statusCode, again.headers.location]).toEqual([403, undefined]);

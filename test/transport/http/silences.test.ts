@@ -99,7 +99,7 @@ describe('HTTP idle timeout', () => {
   it('is never reached by a route that waits for unreachable nodes', async () => {
     const app = buildHttpApp(partitionedNode);
     await app.ready();
-    vi.spyOn(AdminGuard.prototype, 'lets').mockReturnValue(true);
+    vi.spyOn(AdminGuard.prototype, 'allows').mockReturnValue(true);
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
     for (const { method, url } of routesOf(app)) {
       const name = `${method} ${url}`;
@@ -140,7 +140,7 @@ describe('HTTP idle timeout', () => {
     writeFileSync(join(folder, file.id), bytes);
     const store = { path: folder, find: () => sleep(12_000, folder) } as unknown as FileStore;
     const views = { find: () => file } as unknown as FileViews;
-    vi.spyOn(AdminGuard.prototype, 'lets').mockReturnValue(true);
+    vi.spyOn(AdminGuard.prototype, 'allows').mockReturnValue(true);
     const server = await startHttpServer({
       ...partitionedNode,
       admin: adminSourceWith({
@@ -156,7 +156,10 @@ describe('HTTP idle timeout', () => {
       const saved = join(folder, 'saved');
       const [backup, picture, checks] = await Promise.all([
         // The client's timeout is shorter than the delay, so this passes only if the node reports progress.
-        requestHttp(serverAddress, '/backup', { timeoutMs: 8_000, into: () => createWriteStream(saved) }),
+        requestHttp(serverAddress, '/backup', {
+          timeoutMs: 8_000,
+          openDestination: () => createWriteStream(saved),
+        }),
         fetch(`http://${serverAddress}/files/${file.id}/a.txt`),
         requestHttp(serverAddress, '/checks', { timeoutMs: 30_000 }),
       ]);

@@ -225,7 +225,13 @@ describe('route access over real connections', () => {
         options.admin.administer(request, done);
       },
     };
-    server = await startHttpServer({ ...options, admin, findOperator, operatorsBy: 'folder', onProxied });
+    server = await startHttpServer({
+      ...options,
+      admin,
+      findOperator,
+      operatorKeySource: 'folder',
+      onProxied,
+    });
   });
 
   afterAll(() => server.close());

@@ -4,7 +4,7 @@
  */
 
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { commandsFor } from '../../../src/node/history/purge-messages.ts';
+import { removalCommands } from '../../../src/node/history/purge-messages.ts';
 import { LineClient } from '../../support/line-client.ts';
 import { NEXT } from '../../support/next-rules.ts';
 import { IrcChat, type IrcClient } from './irc-harness.ts';
@@ -321,7 +321,7 @@ test("a purge of a user's messages is announced in a server NOTICE", async () =>
   const written = next.machine.people()!.writtenBy({ name: 'eve9', room: '', sinceMs: 0 }).next();
   const found = written.done === true ? written.value : [];
   const last = next.machine.conversations()!.last;
-  for (const command of commandsFor(account, found, { last })) next.node.submit(command, () => undefined);
+  for (const command of removalCommands(account, found, { last })) next.node.submit(command, () => undefined);
   await ann.until(/^:n1\.conclave NOTICE #clean :an operator removed what eve9 wrote from \d+ to \d+$/);
   await next.stop();
 });

@@ -171,7 +171,7 @@ class Reader {
 function run(seed: number): void {
   const random = seededRandom(seed);
   const roll: Dice = (sides) => random.below(sides);
-  const harness = new PipeHarness({ mostLinesBehind: MAX_BEHIND });
+  const harness = new PipeHarness({ maxLinesBehind: MAX_BEHIND });
   const zoe = harness.n1.connect();
   zoe.says('1|zoe|secret', '0|zoe123|secret', 'create|#all', 'bye');
   const ann = harness.person('ann', harness.n2);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { MAIL_WORDS, fillPlaceholders, languageFor } from '../../../src/transport/mail/mail-words.ts';
+import { MAIL_TEXTS, fillPlaceholders, languageFor } from '../../../src/transport/mail/mail-words.ts';
 import { texts as de } from '../../../src/web/chat/i18n/de.ts';
 import { texts as en } from '../../../src/web/chat/i18n/en.ts';
 import { texts as es } from '../../../src/web/chat/i18n/es.ts';
@@ -9,18 +9,18 @@ import { LANGUAGES } from '../../../src/web/chat/i18n/say.ts';
 const PAGE_TEXTS = { en, de, fr, es };
 
 test('has every language of the chat page, and quotes its sign-in button exactly', () => {
-  expect(Object.keys(MAIL_WORDS).toSorted()).toEqual(Object.keys(LANGUAGES).toSorted());
+  expect(Object.keys(MAIL_TEXTS).toSorted()).toEqual(Object.keys(LANGUAGES).toSorted());
   for (const code of Object.keys(PAGE_TEXTS) as (keyof typeof PAGE_TEXTS)[]) {
     const button = PAGE_TEXTS[code].signInWith.replace('{name}', '{company}');
-    expect(MAIL_WORDS[code].companyText).toContain(button);
+    expect(MAIL_TEXTS[code].ssoText).toContain(button);
   }
 });
 
 test('uses the same placeholders in every language', () => {
   const placeholders = (text: string) => (text.match(/\{[a-z]+\}/g) ?? []).toSorted();
-  for (const texts of Object.values(MAIL_WORDS))
+  for (const texts of Object.values(MAIL_TEXTS))
     for (const [name, text] of Object.entries(texts))
-      expect(placeholders(text), text).toEqual(placeholders(MAIL_WORDS.en[name as keyof typeof texts]));
+      expect(placeholders(text), text).toEqual(placeholders(MAIL_TEXTS.en[name as keyof typeof texts]));
 });
 
 test.each([

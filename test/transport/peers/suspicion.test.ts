@@ -4,15 +4,15 @@
  */
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { Suspicion } from '../../../src/transport/peers/peer-links.ts';
+import { ExitDetector } from '../../../src/transport/peers/peer-links.ts';
 
 let reportCount = 0;
-let detector: Suspicion;
+let detector: ExitDetector;
 
 beforeEach(() => {
   vi.useFakeTimers();
   reportCount = 0;
-  detector = new Suspicion(() => {
+  detector = new ExitDetector(() => {
     reportCount += 1;
   });
 });

@@ -4,11 +4,11 @@
  */
 
 import { describe, expect, it, vi } from 'vitest';
-import { QUESTIONS } from '../../../src/chat/commands/index.ts';
+import { QUERIES } from '../../../src/chat/commands/index.ts';
 import { PipeHarness, type Person } from './pipe-harness.ts';
 
 describe('queries', () => {
-  it.each(QUESTIONS.map(({ kind, protocol }) => [kind, protocol.syntax] as const))(
+  it.each(QUERIES.map(({ kind, protocol }) => [kind, protocol.syntax] as const))(
     '%s gets exactly one final line when tagged, and an untagged reply otherwise',
     (_, line) => {
       const chat = new PipeHarness();

@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { StrangersSchema } from '../../../src/config/limits-schema.ts';
+import { AbuseLimitsSchema } from '../../../src/config/limits-schema.ts';
 import { PipeHarness, type Person } from './pipe-harness.ts';
 
 const CLIENT_ADDRESS = '192.0.2.7';
@@ -39,20 +39,20 @@ describe('changed options on an open connection', () => {
   });
 
   it('applies a new command rate per address', () => {
-    const chat = new PipeHarness({ clientLimits: StrangersSchema.parse({ commandsPerSecond: 1 }) });
+    const chat = new PipeHarness({ clientLimits: AbuseLimitsSchema.parse({ commandsPerSecond: 1 }) });
     const person = chat.n1.connect({}, CLIENT_ADDRESS);
     expect(person.says('2', '2', '2', '2')).toHaveLength(2);
-    changeOptions(chat, { clientLimits: StrangersSchema.parse({ commandsPerSecond: 1_000 }) });
+    changeOptions(chat, { clientLimits: AbuseLimitsSchema.parse({ commandsPerSecond: 1_000 }) });
     chat.pass(10);
     expect(person.read()).toHaveLength(2);
   });
 
   it('applies a new limit on accounts per hour, counting those already created', () => {
-    const chat = new PipeHarness({ clientLimits: StrangersSchema.parse({ accountsPerHour: 1 }) });
+    const chat = new PipeHarness({ clientLimits: AbuseLimitsSchema.parse({ accountsPerHour: 1 }) });
     const person = chat.n1.connect({}, CLIENT_ADDRESS);
     person.says('1|ann');
     expect(person.says('1|bob')[0]).toContain('has created 1 accounts within an hour');
-    changeOptions(chat, { clientLimits: StrangersSchema.parse({ accountsPerHour: 2 }) });
+    changeOptions(chat, { clientLimits: AbuseLimitsSchema.parse({ accountsPerHour: 2 }) });
     expect(person.says('1|bob')[0]).toContain('Success');
     expect(person.says('1|kim')[0]).toContain('has created 2 accounts within an hour');
   });
@@ -111,11 +111,11 @@ describe('changed options on a new connection', () => {
   });
 
   it('accepts a PROXY header once the proxy is trusted', () => {
-    const chat = new PipeHarness({ clientLimits: StrangersSchema.parse({ trustedProxies: [] }) });
+    const chat = new PipeHarness({ clientLimits: AbuseLimitsSchema.parse({ trustedProxies: [] }) });
     const listener = { reach: 'network', framing: 'guess' } as const;
     const header = `PROXY TCP4 ${CLIENT_ADDRESS} 192.0.2.1 50000 6666`;
     expect(chat.n1.knock(listener, PROXY).says(header).at(-1)).toContain('valid input');
-    changeOptions(chat, { clientLimits: StrangersSchema.parse({ trustedProxies: [PROXY] }) });
+    changeOptions(chat, { clientLimits: AbuseLimitsSchema.parse({ trustedProxies: [PROXY] }) });
     expect(chat.n1.knock(listener, PROXY).says(`${header}\r`, '4|nobody123').at(-1)).toBe('User not Found');
   });
 });
@@ -123,7 +123,7 @@ describe('changed options on a new connection', () => {
 it('an open connection through a web proxy counts for its own address once the proxy is trusted', () => {
   const chat = new PipeHarness({
     connectionsPerAddress: 2,
-    clientLimits: StrangersSchema.parse({ commandsPerSecond: 1 }),
+    clientLimits: AbuseLimitsSchema.parse({ commandsPerSecond: 1 }),
   });
   let isTrusted = false;
   const connect = (clientAddress: string): Person => {

@@ -161,7 +161,7 @@ describe('devices', () => {
   });
 
   it('reports a gap to a device that is far behind, but still pushes its mailbox', () => {
-    const chat = new PipeHarness({ mostLinesBehind: 3 });
+    const chat = new PipeHarness({ maxLinesBehind: 3 });
     chat.pass(10);
     const phone = connectDevice(chat, 'phone', 'ann');
     phone.says('#3|create|#hall', '#4|6|1');
@@ -178,7 +178,7 @@ describe('devices', () => {
   });
 
   it('pushes only as many lines as the credit allows, and skips none with credit|n|all', () => {
-    const chat = new PipeHarness({ mostLinesBehind: 1 });
+    const chat = new PipeHarness({ maxLinesBehind: 1 });
     chat.pass(10);
     const phone = connectDevice(chat, 'phone', 'ann');
     phone.says('#3|create|#hall', '#4|6|1');

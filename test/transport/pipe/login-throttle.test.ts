@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { StrangersSchema } from '../../../src/config/limits-schema.ts';
+import { AbuseLimitsSchema } from '../../../src/config/limits-schema.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
@@ -81,7 +81,7 @@ describe('password guessing', () => {
 describe('limits per address', () => {
   it('counts all connections of an address together, and an IPv6 /64 as one address', () => {
     const chat = new PipeHarness({
-      clientLimits: StrangersSchema.parse({ commandsPerSecond: 5 }),
+      clientLimits: AbuseLimitsSchema.parse({ commandsPerSecond: 5 }),
       connectionsPerAddress: 2,
     });
     const [one, other] = ['2001:db8:1:2::1', '2001:db8:1:2:ffff::9'].map((at) => chat.n1.connect({}, at));
@@ -94,7 +94,7 @@ describe('limits per address', () => {
   });
 
   it('keeps counting created accounts across connections', () => {
-    const chat = new PipeHarness({ clientLimits: StrangersSchema.parse({ accountsPerHour: 1 }) });
+    const chat = new PipeHarness({ clientLimits: AbuseLimitsSchema.parse({ accountsPerHour: 1 }) });
     const createAccount = (name: string): string | undefined =>
       chat.n1.connect({}, ADDRESS).says(`1|${name}`, 'bye')[0];
     expect(createAccount('ann')).toContain('Success');
@@ -108,7 +108,7 @@ describe('limits per address', () => {
 
 describe('PROXY protocol', () => {
   const chatBehindProxy = (): PipeHarness =>
-    new PipeHarness({ clientLimits: StrangersSchema.parse({ trustedProxies: ['10.0.0.0/24'] }) });
+    new PipeHarness({ clientLimits: AbuseLimitsSchema.parse({ trustedProxies: ['10.0.0.0/24'] }) });
   const network = { reach: 'network', framing: 'guess' } as const;
 
   it('accepts a text or binary header from a trusted proxy, byte by byte', () => {

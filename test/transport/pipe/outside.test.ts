@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Order } from '../../../src/chat/operator/index.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import { mayPushTo, newPushKey, publicKeyOf } from '../../../src/transport/push-notices.ts';
 import { PipeHarness } from './pipe-harness.ts';
@@ -54,7 +54,7 @@ describe('push notifications', () => {
   it('refuses a subscription at a push service that is not allowed', () => {
     const chat = newChat();
     const ann = chat.person('ann');
-    const runOperatorCommand = (it: Order): void => {
+    const runOperatorCommand = (it: OperatorCommand): void => {
       chat.n1.service.nodeCommands.operate('root', it, () => undefined);
       chat.settle();
     };

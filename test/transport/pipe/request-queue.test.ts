@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { connectionNumber } from '../../../src/chat/ids.ts';
 import { oneLine } from '../../../src/chat/protocol/replies.ts';
 import { Connection, PendingRequest, RequestQueue } from '../../../src/transport/pipe/connection.ts';
-import { rulesBy } from '../../../src/transport/pipe/admission.ts';
+import { connectionRulesFrom } from '../../../src/transport/pipe/admission.ts';
 import { DEFAULT_PIPE_OPTIONS, socketId } from '../../../src/transport/pipe/pipe-context.ts';
 
 const connection = new Connection(
@@ -12,7 +12,7 @@ const connection = new Connection(
   { reach: 'loopback', framing: 'lines' },
   '127.0.0.1',
   null,
-  rulesBy(DEFAULT_PIPE_OPTIONS),
+  connectionRulesFrom(DEFAULT_PIPE_OPTIONS),
   0,
 );
 const request = (): PendingRequest =>

@@ -21,7 +21,7 @@ const LONG = 'x'.repeat(8_000);
 const times = <It>(count: number, make: (at: number) => It): It[] =>
   Array.from({ length: count }, (_, at) => make(at));
 
-const newChat = (): PipeHarness => new PipeHarness({ commandBurst: 100_000, mostLinesBehind: 50 });
+const newChat = (): PipeHarness => new PipeHarness({ commandBurst: 100_000, maxLinesBehind: 50 });
 const accountOf = (chat: PipeHarness, name: string) =>
   chat.cluster.machine.credentialById(`${name}123`)!.account;
 
@@ -82,7 +82,7 @@ describe('work budget per turn', () => {
 describe('large mailbox', () => {
   it('is sent to a device that is far behind in small batches, completely and in order', () => {
     const chat = withMailbox(60);
-    const waiting = vi.spyOn(ConversationViews.prototype, 'waiting');
+    const waiting = vi.spyOn(ConversationViews.prototype, 'unreceivedLines');
     const device = connectDevice(chat, 'bob');
     chat.settle();
     const ids = device.read().flatMap((line) => (line.endsWith(LONG) ? Number.parseInt(line.slice(1)) : []));

@@ -1,16 +1,16 @@
 /* Numeric commands: 0 log in, 1 create account, 2 list accounts, 3 send, 4 read mailbox, 5 delete account. */
 
 import { describe, expect, it } from 'vitest';
-import { StrangersSchema } from '../../../src/config/limits-schema.ts';
+import { AbuseLimitsSchema } from '../../../src/config/limits-schema.ts';
 import { PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
-import type { Order } from '../../../src/chat/operator/index.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { invitationKeyOf } from '../../../src/transport/pipe/client-identity.ts';
 import { PipeHarness, type Person } from './pipe-harness.ts';
 
 const NETWORK = { reach: 'network' } as const;
 const LOGIN_FIRST = 'Please create or login your account first';
 
-function runOperatorCommand(chat: PipeHarness, command: Order): void {
+function runOperatorCommand(chat: PipeHarness, command: OperatorCommand): void {
   chat.n1.service.nodeCommands.operate('operator', command, () => undefined);
   chat.settle();
 }
@@ -223,7 +223,7 @@ describe('account creation on a network listener', () => {
 
 describe('registration by invitation', () => {
   it("does not count invalid invitations against the address's account limit", () => {
-    const chat = new PipeHarness({ clientLimits: StrangersSchema.parse({ accountsPerHour: 1 }) });
+    const chat = new PipeHarness({ clientLimits: AbuseLimitsSchema.parse({ accountsPerHour: 1 }) });
     const connect = () => chat.n1.connect(NETWORK, '192.0.2.7');
     runOperatorCommand(chat, { kind: 'registration', registration: 'invited' });
     const key = invitationKeyOf('good');

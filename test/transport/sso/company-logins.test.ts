@@ -76,7 +76,7 @@ describe('SingleSignOn flow', () => {
     const [one, other, third] = [node(provider), node(provider), node(provider)];
     const { query, cookie } = await visitProvider(one);
     const loginTicket = await other.finish(query, cookie);
-    expect(third.verifyTicket(loginTicket, TAB_CODE)).toEqual({
+    expect(third.verifyLoginTicket(loginTicket, TAB_CODE)).toEqual({
       company: expect.stringMatching(/^[0-9a-f]{32}$/),
       mail: 'ann@example.com',
       name: 'ann',
@@ -89,7 +89,7 @@ describe('SingleSignOn flow', () => {
     const sso = node(providerAt(standardProvider.issuer));
     const signedInId = async (): Promise<string | undefined> => {
       const { query, cookie } = await visitProvider(sso);
-      return sso.verifyTicket(await sso.finish(query, cookie), TAB_CODE)?.company;
+      return sso.verifyLoginTicket(await sso.finish(query, cookie), TAB_CODE)?.company;
     };
     const ann = await signedInId();
     standardProvider.atKeyboard = { sub: '42', name: 'Anna Schmidt' };
@@ -111,11 +111,13 @@ describe('SingleSignOn flow', () => {
     expect(await outcomeOf(sso.finish(ann.query, ann.cookie)), 'an address that is opened again').toMatch(
       /^refused: /,
     );
-    expect(sso.verifyTicket(loginTicket, 'the code of another tab')).toBe(null);
-    expect(node(sso.provider, 'the key of another cluster').verifyTicket(loginTicket, TAB_CODE)).toBe(null);
-    expect(sso.verifyTicket(`${loginTicket}x`, TAB_CODE)).toBe(null);
+    expect(sso.verifyLoginTicket(loginTicket, 'the code of another tab')).toBe(null);
+    expect(node(sso.provider, 'the key of another cluster').verifyLoginTicket(loginTicket, TAB_CODE)).toBe(
+      null,
+    );
+    expect(sso.verifyLoginTicket(`${loginTicket}x`, TAB_CODE)).toBe(null);
     nowMs += 60_000;
-    expect(sso.verifyTicket(loginTicket, TAB_CODE), 'a minute later').toBe(null);
+    expect(sso.verifyLoginTicket(loginTicket, TAB_CODE), 'a minute later').toBe(null);
   });
 
   it('rejects a sign-in after ten minutes, or if the provider has changed', async () => {
@@ -155,7 +157,7 @@ describe('SingleSignOn with an unusual provider', () => {
   const loginAt = async (overrides: Partial<Provider> = {}) => {
     const sso = node(providerAt(odd.issuer, overrides));
     const { query, cookie } = await visitProvider(sso);
-    return sso.verifyTicket(await sso.finish(query, cookie), TAB_CODE);
+    return sso.verifyLoginTicket(await sso.finish(query, cookie), TAB_CODE);
   };
 
   it.each([45, -45])('tolerates a clock skew of %i seconds', async (skewS) => {

@@ -43,7 +43,7 @@ async function signIn(sso: SingleSignOn = node()) {
   for (let begun = await sso.begin(hashOf(TAB_CODE)); ;) {
     const query = await callbackQuery(begun);
     const again = await sso.retry(query, begun.cookie);
-    if (again === null) return sso.verifyTicket(await sso.finish(query, begun.cookie), TAB_CODE);
+    if (again === null) return sso.verifyLoginTicket(await sso.finish(query, begun.cookie), TAB_CODE);
     begun = again;
   }
 }
@@ -169,7 +169,7 @@ test('sign-ins in several tabs finish in any order, and the cookie stays small',
   expect(cookie.length).toBeLessThanOrEqual(2_400);
   for (const tab of [3, 5, 2, 4]) {
     const query = queries[tab] ?? '';
-    expect(sso.verifyTicket(await sso.finish(query, cookie), `tab ${tab}`)).not.toBe(null);
+    expect(sso.verifyLoginTicket(await sso.finish(query, cookie), `tab ${tab}`)).not.toBe(null);
     ({ cookie } = sso.cookieWithout(query, cookie));
   }
   expect(cookie).toBe('');

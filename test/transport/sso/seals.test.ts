@@ -4,14 +4,14 @@
  */
 
 import { expect, test } from 'vitest';
-import { seal, sign, unseal, verified } from '../../../src/transport/sso/single-sign-on.ts';
+import { seal, sign, unseal, verifySigned } from '../../../src/transport/sso/single-sign-on.ts';
 
 const KEY = 'a key that all nodes share';
 const value = { who: 'ann', untilMs: 1_000 };
 
 const TOKEN_KINDS = [
   { name: 'a sealed token', make: seal, read: unseal },
-  { name: 'a signed token', make: sign, read: verified },
+  { name: 'a signed token', make: sign, read: verifySigned },
 ];
 
 test.each(TOKEN_KINDS)(

@@ -9,11 +9,11 @@ import {
   isBeingImported,
   marksIn,
   otherSide,
-  relationFact,
+  membershipFact,
   type Block,
   type Marks,
   type NewRoom,
-  type RoomRelation,
+  type RoomMembership,
   type RoomSettings,
   type Side,
 } from '../conversation.ts';
@@ -144,9 +144,9 @@ function setMarks(state: ChatState, index: ConversationIndex, account: AccountIn
   const place = conversation?.memberships.get(account);
   if (place?.kind !== 'member') return;
   const marked = { ...place, ...marks };
-  state.hash.remove(relationFact(index, account, place));
+  state.hash.remove(membershipFact(index, account, place));
   conversation?.memberships.set(account, marked);
-  state.hash.add(relationFact(index, account, marked));
+  state.hash.add(membershipFact(index, account, marked));
 }
 
 /** Replaces the account's list of blocks against other accounts. */
@@ -238,16 +238,16 @@ export function setMembership(
     room: index,
     account,
     membership,
-  }: { room: ConversationIndex; account: AccountIndex; membership: RoomRelation | null },
+  }: { room: ConversationIndex; account: AccountIndex; membership: RoomMembership | null },
 ): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
   const before = room.memberships.get(account);
-  if (before !== undefined) state.hash.remove(relationFact(room.index, account, before));
+  if (before !== undefined) state.hash.remove(membershipFact(room.index, account, before));
   if (membership === null) room.memberships.delete(account);
   else {
     room.memberships.set(account, membership);
-    state.hash.add(relationFact(room.index, account, membership));
+    state.hash.add(membershipFact(room.index, account, membership));
   }
   const isMember = membership?.kind === 'member';
   if (isMember !== (before?.kind === 'member'))
@@ -301,9 +301,9 @@ export function preserveReadAccess(state: ChatState, { room: index }: { room: Co
     const readsFrom = messageId(firstReadable(room, place) || 1);
     if (readsFrom >= place.since || readsFrom === place.readsFrom) continue;
     const kept = { ...place, readsFrom };
-    state.hash.remove(relationFact(index, account, place));
+    state.hash.remove(membershipFact(index, account, place));
     room.memberships.set(account, kept);
-    state.hash.add(relationFact(index, account, kept));
+    state.hash.add(membershipFact(index, account, kept));
   }
 }
 
@@ -312,7 +312,7 @@ function closeRoom(state: ChatState, index: ConversationIndex): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
   for (const [account, place] of room.memberships) {
-    state.hash.remove(relationFact(room.index, account, place));
+    state.hash.remove(membershipFact(room.index, account, place));
     state.conversations.removeForAccount(account, index);
   }
   room.memberships.clear();

@@ -11,7 +11,7 @@ import {
 } from './lines.ts';
 import { setMembership } from './conversations.ts';
 import { countAsHistory } from '../conversation-tables.ts';
-import { memberOf, relationFact, type Side } from '../conversation.ts';
+import { memberOf, membershipFact, type Side } from '../conversation.ts';
 import {
   MAX_PINS,
   MessageMetadata,
@@ -212,8 +212,8 @@ function skipImportedLines(
     const place = memberOf(room, account);
     if (place === null || place.readUpTo < before) continue;
     const marked = { ...place, readUpTo: last };
-    state.hash.remove(relationFact(index, account, place));
+    state.hash.remove(membershipFact(index, account, place));
     room.memberships.set(account, marked);
-    state.hash.add(relationFact(index, account, marked));
+    state.hash.add(membershipFact(index, account, marked));
   }
 }

@@ -1,5 +1,5 @@
 import type { AccountIndex, ConversationIndex, MessageId } from '../../ids.ts';
-import { grown } from '../../../base/memory.ts';
+import { copyIntoLarger } from '../../../base/memory.ts';
 import { account, message, whole, word, type ValueOf } from '../../schema/field.ts';
 import { group } from '../../schema/group.ts';
 
@@ -230,9 +230,9 @@ export class LineIndex {
     this.#lists[conversation] = new IdList();
     if (conversation < this.#sizes.length) return;
     const size = 2 * Math.max(conversation, this.#sizes.length);
-    this.#lastIds = grown(this.#lastIds, new Float64Array(size));
-    this.#latestMs = grown(this.#latestMs, new Float64Array(size));
-    this.#sizes = grown(this.#sizes, new Uint32Array(size));
+    this.#lastIds = copyIntoLarger(this.#lastIds, new Float64Array(size));
+    this.#latestMs = copyIntoLarger(this.#latestMs, new Float64Array(size));
+    this.#sizes = copyIntoLarger(this.#sizes, new Uint32Array(size));
   }
 
   close(conversation: ConversationIndex): void {

@@ -6,7 +6,7 @@
  */
 
 import { accountIndex, conversationIndex } from '../../ids.ts';
-import { fileIn, withFileGone } from '../../text/file-address.ts';
+import { parseFileText, withFileGone } from '../../text/file-address.ts';
 import { searchableText } from '../../text/search-terms.ts';
 import { decodeLineHead, decodeText, isText, type TextOrigin } from './message-codec.ts';
 import { newSlabRecord, readRecord } from './message-slab.ts';
@@ -45,7 +45,7 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array {
 
 /** A text with a file reads differently once the file is removed, so both forms are included. No word contains a line break. */
 function searchTextOf(text: string): string {
-  const found = fileIn(text);
+  const found = parseFileText(text);
   return `${searchableText(text)}\n${found === null ? '' : `${searchableText(withFileGone(text, found.file))}\n`}`;
 }
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { addressCandidatesIn, isMailAddress } from '../../../chat/state/login-and-mail.ts';
-import { echo } from '../../../chat/text/visible-text.ts';
+import { quoteInput } from '../../../chat/text/visible-text.ts';
 
 /** The schema of a typed or pasted list of email addresses. One invalid address fails the whole list, so that nobody is silently left out. */
 export const ADDRESS_LIST = z
@@ -13,6 +13,6 @@ export const ADDRESS_LIST = z
     if (invalid !== '')
       context.addIssue({
         code: 'custom',
-        message: `must list email addresses, and "${echo(invalid)}" is not one`,
+        message: `must list email addresses, and "${quoteInput(invalid)}" is not one`,
       });
   });

@@ -3,17 +3,17 @@ import type { FileLimits } from '../../../chat/state/message-metadata.ts';
 import type { ConversationLimits } from '../../../chat/state/conversation.ts';
 import type { ChatLimits } from '../../../chat/state/records.ts';
 import type { ChatLimitChanges, TaskDone, TaskOutcome } from '../../pipe/submissions.ts';
-import type { AdminDone, AdminWish } from '../../../raft/driver/membership-policy.ts';
+import type { AdminDone, AdminRequest } from '../../../raft/driver/membership-policy.ts';
 import type { SnapshotFile } from '../../../raft/storage/stores.ts';
 import type { ConversationViews } from '../../../chat/views/conversation-views.ts';
-import type { Order } from '../../../chat/operator/index.ts';
+import type { OperatorCommand } from '../../../chat/operator/index.ts';
 import type { PeopleViews } from '../../../chat/views/people-views.ts';
 import type { ImportSource } from './import-routes.ts';
 
 /** What the admin routes need from the node. `node/start-node.ts` implements it. */
 export interface AdminSource {
   /** Runs or refuses an admin request. Calls back once. */
-  administer(request: AdminWish, done: AdminDone): void;
+  administer(request: AdminRequest, done: AdminDone): void;
   /** The recent inputs of the Raft core, as JSON; null before the node belongs to a cluster. */
   recording(): string | null;
   /** Renders the HTML page of `conclave replay`. Rejects with a message for the operator. */
@@ -48,7 +48,7 @@ export interface AdminSource {
   readonly people: PeopleSource;
   readonly imports: ImportSource;
   /** Logs a request before it runs. `operator` is the name of the caller's operator key. */
-  note(operator: string, request: string): void;
+  logRequest(operator: string, request: string): void;
   /** This node's configured timings and limits. A joining node uses them unless it has its own. */
   settings(): Readonly<Record<string, unknown>>;
   /** The shared settings in the log (null while they come from files), and the member IDs. Absent in a release without shared settings. */
@@ -69,5 +69,5 @@ export interface PeopleSource {
   /** The name of the operator key that is named like this account, if there is one. */
   operatorKeyOf?(account: string): string | undefined;
   /** Submits an operator command to the cluster, in the name of `operator`. Calls back once. */
-  operate(operator: string, command: Order, done: TaskDone): void;
+  operate(operator: string, command: OperatorCommand, done: TaskDone): void;
 }

@@ -9,7 +9,7 @@ export interface OperatorRules {
   /** The operators' keys; undefined while there are none. */
   readonly find?: FindOperator | undefined;
   /** The source of the keys, which is the cluster's secret or, without one, a file in the node's data folder. */
-  readonly by: 'secret' | 'folder';
+  readonly keySource: 'secret' | 'folder';
   /** Whether a proxy is configured. This can change at run time. */
   readonly proxied: 'by a proxy' | 'directly';
 }
@@ -54,7 +54,7 @@ export class AdminGuard {
   }
 
   /** Returns whether the request is allowed. If not, it also sends a 403 response. */
-  lets(request: FastifyRequest, reply: FastifyReply, admits: Admits): boolean {
+  allows(request: FastifyRequest, reply: FastifyReply, admits: Admits): boolean {
     if (admits === 'anyone') return true;
     const caller = this.#authorize(request, admits);
     if (caller.kind === 'refused') send(reply, { code: 'not-allowed', message: caller.why });
@@ -70,19 +70,19 @@ export class AdminGuard {
    * Returns the operator's name for logs and the audit log. It is the name of the key, if the request has
    * one.
    */
-  nameOf(request: FastifyRequest): string {
+  operatorName(request: FastifyRequest): string {
     const caller = this.#authorize(request, 'own-machine');
     return caller.kind === 'operator' ? caller.name : 'nobody';
   }
 
   #authorize(request: FastifyRequest, admits: Exclude<Admits, 'anyone'>): Caller {
     if (isFromBrowser(request)) return refused(FROM_A_PAGE);
-    const { find, by } = this.#rules;
+    const { find, keySource } = this.#rules;
     const identity = identities.get(request.socket);
     // Checked for each request, as a key may be revoked while its connection is open.
     const operator = identity === undefined ? null : (find?.(identity) ?? null);
     if (operator !== null) return { kind: 'operator', name: operator.name };
-    if (by === 'secret') return refused(NEEDS_KEY);
+    if (keySource === 'secret') return refused(NEEDS_KEY);
     return admits === 'operators' ? refused(NEEDS_FOLDER_ACCESS) : this.#authorizeLocal(request);
   }
 

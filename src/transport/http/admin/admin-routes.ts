@@ -8,7 +8,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { Readable } from 'node:stream';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import type { AdminAnswer, AdminWish } from '../../../raft/driver/membership-policy.ts';
+import type { AdminAnswer, AdminRequest } from '../../../raft/driver/membership-policy.ts';
 import type { AdminSource } from './admin-answers.ts';
 import { NewMemberBody, NodeName, EmptyBody, TransferBody, explainBody, badRequest } from './admin-bodies.ts';
 import { NO_MAJORITY, OUTCOME_UNKNOWN, refusalOf, send, type AdminReply } from './admin-replies.ts';
@@ -92,11 +92,11 @@ class AdminRequests {
     request: FastifyRequest,
     reply: FastifyReply,
     schema: z.ZodType<Body>,
-    buildRequest: (body: Body) => AdminWish,
+    buildRequest: (body: Body) => AdminRequest,
   ): Promise<void> {
     const body = schema.safeParse(request.body ?? {});
     if (!body.success) return send(reply, badRequest(body.error));
-    this.#source.note(request.operator, `${request.method} ${request.url}`);
+    this.#source.logRequest(request.operator, `${request.method} ${request.url}`);
     const answer = await withCallbackTimeout<AdminAnswer | null>(ADMIN_TIMEOUT_MS, null, (callback) =>
       this.#source.administer(buildRequest(body.data), callback),
     );
@@ -108,7 +108,7 @@ class AdminRequests {
     request: FastifyRequest<{ Params: { id: string } }>,
     reply: FastifyReply,
     schema: z.ZodType<Body>,
-    buildRequest: (id: z.output<typeof NodeName>, body: Body) => AdminWish,
+    buildRequest: (id: z.output<typeof NodeName>, body: Body) => AdminRequest,
   ): Promise<void> {
     const id = NodeName.safeParse(request.params.id);
     if (id.success) return this.handle(request, reply, schema, (body) => buildRequest(id.data, body));
@@ -241,7 +241,7 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
         message: 'Nothing was changed.',
         deletes: await countDeletions(source, changes),
       };
-    source.note(request.operator, `${request.method} ${request.url}`);
+    source.logRequest(request.operator, `${request.method} ${request.url}`);
     const outcome = await applyChanges(source, changes);
     if (outcome.code === 'done' && changes.length > 0) {
       const note = limitsAuditEntry(request.operator, changes.map((change) => change.join('=')).join(' '));
@@ -338,7 +338,7 @@ const PAUSE_MS = 16;
 function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
   // A HEAD request would cause the whole snapshot to be written.
   app.get('/backup', { ...admits('operators'), exposeHeadRoute: false }, async (request, reply) => {
-    source.note(request.operator, 'GET /backup');
+    source.logRequest(request.operator, 'GET /backup');
     const file = await withKeepAlive(reply, async () => {
       const opened = await source.openBackup();
       if (typeof opened === 'object') await writeAuditEntry(source, backupAuditEntry(request.operator));
@@ -360,7 +360,7 @@ async function writeAuditEntry(
   { operator, command }: AuditNote,
 ): Promise<void> {
   if (people.views() === null) return;
-  await new PeopleRequests(people, source).order(operator, command);
+  await new PeopleRequests(people, source).submit(operator, command);
 }
 
 /** Streams a snapshot file at a limited rate, then closes it. A damaged file ends the response early, so that the client notices. */

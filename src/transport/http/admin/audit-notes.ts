@@ -5,7 +5,7 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import type { Order } from '../../../chat/operator/index.ts';
+import type { OperatorCommand } from '../../../chat/operator/index.ts';
 import type { AuditEntry } from '../../../chat/state/people.ts';
 import { invitationKeyOf } from '../../pipe/client-identity.ts';
 
@@ -17,7 +17,7 @@ type Action = 'backup' | 'limits';
 /** The operator command that writes an audit entry, and the suffixed operator name to submit it under. */
 export interface AuditNote {
   readonly operator: string;
-  readonly command: Order;
+  readonly command: OperatorCommand;
 }
 
 const noteOf = (operator: string, action: Action, text: string): AuditNote => ({

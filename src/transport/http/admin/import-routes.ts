@@ -29,7 +29,7 @@ type ImportCommand = Extract<
 /** What the import routes need from the node. */
 export interface ImportSource {
   /** Returns the views that read across the whole chat. */
-  whole(): ExportViews;
+  exportViews(): ExportViews;
   /** Whether this node applies, within the timeout, everything acknowledged anywhere before the call. */
   isCurrentWithin(ms: number): Promise<boolean>;
   /** Submits a part of an import. Calls back once. */
@@ -38,7 +38,7 @@ export interface ImportSource {
    * Returns an upload ticket, a signed permission to upload the file with this ID. If the cluster has no
    * signing key yet, it requests one and returns null.
    */
-  ticket(id: string, account: number): string | null;
+  uploadTicket(id: string, account: number): string | null;
   /** The URL of the chat page; null if browsers cannot reach it. */
   page(): string | null;
 }
@@ -188,20 +188,20 @@ const NO_UPDATES = {
 export function addImportRoutes(
   app: FastifyInstance,
   source: ImportSource,
-  { note }: Pick<AdminSource, 'note'>,
+  { logRequest }: Pick<AdminSource, 'logRequest'>,
 ): void {
   app.get('/import', admits('operators'), async (_, reply) => {
     // Another node may have imported users a moment ago.
     if (!(await source.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return send(reply, BEHIND);
     return reply
       .type('application/json; charset=utf-8')
-      .send(Readable.from(streamImportContext(source.whole(), source.page())));
+      .send(Readable.from(streamImportContext(source.exportViews(), source.page())));
   });
   app.get('/import/lines', admits('operators'), async (request, reply) => {
     const query = LinesQuery.safeParse(request.query);
     if (!query.success) return send(reply, badRequest(query.error));
     if (!(await source.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return send(reply, BEHIND);
-    return reply.send(source.whole().importedLines(query.data.origin, query.data.after));
+    return reply.send(source.exportViews().importedLines(query.data.origin, query.data.after));
   });
   const options = { ...admits('operators'), bodyLimit: MAX_BODY_BYTES };
 
@@ -212,7 +212,7 @@ export function addImportRoutes(
     schema: z.ZodType<Body>,
   ): Body | null => {
     const body = schema.safeParse(request.body);
-    if (!source.whole().supportsImports) send(reply, IMPORTS_UNSUPPORTED);
+    if (!source.exportViews().supportsImports) send(reply, IMPORTS_UNSUPPORTED);
     else if (!body.success) send(reply, badRequest(body.error));
     else return body.data;
     return null;
@@ -238,7 +238,10 @@ export function addImportRoutes(
     const body = parseBody(request, reply, BatchBody);
     if (body === null) return reply;
     const command = { kind: 'bring', ...body } as const;
-    if (!source.whole().takesUpdates && importBatch.extensions.some(({ isUsedBy }) => isUsedBy(command)))
+    if (
+      !source.exportViews().supportsImportUpdates &&
+      importBatch.extensions.some(({ isUsedBy }) => isUsedBy(command))
+    )
       return send(reply, NO_UPDATES);
     const result = await submit(reply, command);
     if (result === null) return reply;
@@ -249,7 +252,7 @@ export function addImportRoutes(
     const body = parseBody(request, reply, PeopleBody);
     if (body === null) return reply;
     const operator = request.operator;
-    note(operator, `${request.method} ${request.url}`);
+    logRequest(operator, `${request.method} ${request.url}`);
     const result = await submit(reply, { kind: 'bring-people', operator, ...body });
     if (result === null) return reply;
     const count = result.kind === 'ordered' ? result.count : 0;
@@ -259,7 +262,7 @@ export function addImportRoutes(
     const body = parseBody(request, reply, UndoBody);
     if (body === null) return reply;
     const operator = request.operator;
-    note(operator, `${request.method} ${request.url}`);
+    logRequest(operator, `${request.method} ${request.url}`);
     const result = await submit(reply, { kind: 'unbring', operator, ...body });
     if (result === null) return reply;
     const count = result.kind === 'ordered' ? result.count : 0;
@@ -268,9 +271,9 @@ export function addImportRoutes(
   app.post('/import/revoke', options, async (request, reply) => {
     const body = parseBody(request, reply, RevokeBody);
     if (body === null) return reply;
-    if (!source.whole().takesUpdates) return send(reply, NO_UPDATES);
+    if (!source.exportViews().supportsImportUpdates) return send(reply, NO_UPDATES);
     const operator = request.operator;
-    note(operator, `${request.method} ${request.url}`);
+    logRequest(operator, `${request.method} ${request.url}`);
     const result = await submit(reply, { kind: 'revoke-imported', operator, ...body });
     if (result === null) return reply;
     return send(
@@ -281,7 +284,7 @@ export function addImportRoutes(
   app.post('/import/ticket', options, async (request, reply) => {
     const body = parseBody(request, reply, UploadTicketBody);
     if (body === null) return reply;
-    const ticket = source.ticket(body.id, body.account);
+    const ticket = source.uploadTicket(body.id, body.account);
     return ticket === null
       ? send(reply, NO_KEY)
       : reply.send({ code: 'done', message: 'Upload it.', ticket });

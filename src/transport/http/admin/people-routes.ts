@@ -11,9 +11,9 @@ import { ADMIN_TIMEOUT_MS, withCallbackTimeout, withKeepAlive } from '../timeout
 import type { TaskDone } from '../../pipe/submissions.ts';
 import { admits } from './admin-guard.ts';
 import { NEWEST } from '../../../chat/newest-version.ts';
-import { ORDERS, type Order } from '../../../chat/operator/index.ts';
-import type { Parameter, OrderKind } from '../../../chat/operator/order.ts';
-import { timeOf as timeIn } from '../../../chat/text/search-terms.ts';
+import { OPERATOR_COMMANDS, type OperatorCommand } from '../../../chat/operator/index.ts';
+import type { Parameter, DeclaredOperatorCommand } from '../../../chat/operator/order.ts';
+import { parseUtcTime as timeIn } from '../../../chat/text/search-terms.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 import { hookKeyOf, invitationKeyOf } from '../../pipe/client-identity.ts';
 import { addressesIn } from '../../../chat/state/login-and-mail.ts';
@@ -21,7 +21,7 @@ import { ExportPages, exportPage, streamPage, toApiUser, type ExportPage } from 
 import { ADDRESS_LIST } from './address-list.ts';
 import type { ChatResult } from '../../../chat/state/result.ts';
 import { shownAuditEntry } from './audit-notes.ts';
-import { hashed } from '../../pipe/passwords/password-hasher.ts';
+import { hashPassword } from '../../pipe/passwords/password-hasher.ts';
 
 export { backupAuditEntry } from './audit-notes.ts';
 
@@ -37,7 +37,7 @@ interface NameInPath {
 export function addPeopleRoutes(
   app: FastifyInstance,
   source: PeopleSource,
-  admin: Pick<AdminSource, 'note'>,
+  admin: Pick<AdminSource, 'logRequest'>,
 ): void {
   const requests = new PeopleRequests(source, admin);
   addOperatorCommandRoutes(app, requests, source);
@@ -100,7 +100,7 @@ export function addPeopleRoutes(
     const body = ExportBody.safeParse(request.body ?? {});
     if (body.success && pages.isNextPage(operator, name, body.data.after))
       return requests.handleRead(reply, () => servePage(name, body.data.after));
-    return requests.handleOrder(
+    return requests.handleCommand(
       request,
       reply,
       ExportBody,
@@ -130,7 +130,7 @@ function addOperatorCommandRoutes(
   requests: PeopleRequests,
   source: PeopleSource,
 ): void {
-  for (const declaration of Object.values(ORDERS) as readonly OrderKind[])
+  for (const declaration of Object.values(OPERATOR_COMMANDS) as readonly DeclaredOperatorCommand[])
     // An export is paged, and has its own route.
     if (declaration.kind !== 'export' && declaration.usage !== '' && declaration.sinceVersion <= NEWEST)
       addOperatorCommandRoute(app, requests, declaration, source);
@@ -143,7 +143,16 @@ function addOperatorCommandRoutes(
 function addOperatorCommandRoute(
   app: FastifyInstance,
   requests: PeopleRequests,
-  { kind, method, path, parameters = {}, secret: secretKind, returnsCount, toFields, formatReply }: OrderKind,
+  {
+    kind,
+    method,
+    path,
+    parameters = {},
+    secret: secretKind,
+    returnsCount,
+    toFields,
+    formatReply,
+  }: DeclaredOperatorCommand,
   source: PeopleSource,
 ): void {
   const schema = Object.keys(parameters).length === 0 ? EmptyBody : bodySchema(parameters);
@@ -155,12 +164,12 @@ function addOperatorCommandRoute(
       const secret = secretKind === 'hook' ? hookCode() : oneTimeSecret();
       // The command's arguments are the fields of the body and the parameters of the path.
       const argumentsOf = (body: unknown): never => ({ ...Object(body), ...Object(request.params) }) as never;
-      return requests.handleOrder<unknown>(
+      return requests.handleCommand<unknown>(
         request,
         reply,
         schema,
         async (body) =>
-          ({ kind, ...toFields(argumentsOf(body), await hashSecret(secret, secretKind)) }) as Order,
+          ({ kind, ...toFields(argumentsOf(body), await hashSecret(secret, secretKind)) }) as OperatorCommand,
         ({ subject, count }, body) => {
           const webhooks = requests.webhooksOf(subject);
           const page = source.page?.() ?? null;
@@ -189,10 +198,10 @@ const revokeKeyAdvice = (key: string): string =>
   `\nThe operator key ${key} still works. If it is this user's, run on a machine of the cluster: npx --no conclave keys revoke ${key}`;
 
 /** Returns the hash of a secret, which is all that the cluster stores. */
-async function hashSecret(secret: string, kind: OrderKind['secret']): Promise<string> {
+async function hashSecret(secret: string, kind: DeclaredOperatorCommand['secret']): Promise<string> {
   switch (kind) {
     case 'password':
-      return hashed(secret);
+      return hashPassword(secret);
     case 'code':
       return invitationKeyOf(secret);
     case 'hook':
@@ -278,9 +287,9 @@ const OLD_RULES: AdminReply = {
 /** Validates operators' requests about users, and submits them as operator commands. */
 export class PeopleRequests {
   readonly #source: PeopleSource;
-  readonly #admin: Pick<AdminSource, 'note'>;
+  readonly #admin: Pick<AdminSource, 'logRequest'>;
 
-  constructor(source: PeopleSource, admin: Pick<AdminSource, 'note'>) {
+  constructor(source: PeopleSource, admin: Pick<AdminSource, 'logRequest'>) {
     this.#source = source;
     this.#admin = admin;
   }
@@ -295,11 +304,11 @@ export class PeopleRequests {
    * Validates the body, submits the operator command that `buildCommand` returns, and responds with the
    * result of `respondWith` or with a refusal.
    */
-  async handleOrder<Body>(
+  async handleCommand<Body>(
     request: FastifyRequest,
     reply: FastifyReply,
     schema: z.ZodType<Body>,
-    buildCommand: (body: Body) => Order | Promise<Order>,
+    buildCommand: (body: Body) => OperatorCommand | Promise<OperatorCommand>,
     respondWith: (result: CommandResult, body: Body) => PeopleDone | Promise<PeopleDone | Readable>,
   ): Promise<FastifyReply> {
     const views = this.#views(reply);
@@ -310,9 +319,10 @@ export class PeopleRequests {
       return reply;
     }
     const { operator } = request;
-    this.#admin.note(operator, `${request.method} ${request.url}`);
+    this.#admin.logRequest(operator, `${request.method} ${request.url}`);
     const command = await buildCommand(body.data);
-    const { validate: validateCommand, sinceVersion }: OrderKind = ORDERS[command.kind];
+    const { validate: validateCommand, sinceVersion }: DeclaredOperatorCommand =
+      OPERATOR_COMMANDS[command.kind];
     if (sinceVersion > views.rules) {
       send(reply, OLD_RULES);
       return reply;
@@ -320,7 +330,7 @@ export class PeopleRequests {
     const problem = validateCommand?.(command as never, views) ?? null;
     const result: CommandResult | AdminReply =
       problem === null
-        ? await withKeepAlive(reply, () => this.order(operator, command))
+        ? await withKeepAlive(reply, () => this.submit(operator, command))
         : { code: 'refused', message: `Nothing was done: ${problem}.` };
     if ('code' in result) send(reply, result);
     else void reply.code(200).send(await respondWith(result, body.data));
@@ -345,8 +355,8 @@ export class PeopleRequests {
   }
 
   /** Submits an operator command, and returns its result or an error reply. */
-  async order(operator: string, command: Order): Promise<CommandResult | AdminReply> {
-    const { timeoutMs = ADMIN_TIMEOUT_MS }: OrderKind = ORDERS[command.kind];
+  async submit(operator: string, command: OperatorCommand): Promise<CommandResult | AdminReply> {
+    const { timeoutMs = ADMIN_TIMEOUT_MS }: DeclaredOperatorCommand = OPERATOR_COMMANDS[command.kind];
     const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
       timeoutMs,
       ['in-doubt'],

@@ -39,7 +39,7 @@ export function addReplayRoutes(app: FastifyInstance, source: AdminSource, nowMs
   app.post('/replay/links', admits('operators'), (request, reply) => {
     const body = LinkBody.safeParse(request.body ?? {});
     if (!body.success) return send(reply, badRequest(body.error));
-    source.note(request.operator, 'POST /replay/links');
+    source.logRequest(request.operator, 'POST /replay/links');
     expiries.set(hashOf(body.data.token), nowMs() + VALID_MS);
     for (const hash of [...expiries.keys()].slice(0, -MAX_TOKENS)) expiries.delete(hash);
     const site = source.people.page?.() ?? `http://${request.host}`;

@@ -21,7 +21,7 @@ interface Permit {
 export function addRestartRoutes(
   app: FastifyInstance,
   source: StatusSource,
-  admin: Pick<AdminSource, 'note'>,
+  admin: Pick<AdminSource, 'logRequest'>,
 ): void {
   let permit: Permit | null = null;
   const acquire = (node: string): AdminReply => {
@@ -47,7 +47,7 @@ export function addRestartRoutes(
       (request, reply) => {
         const id = NodeName.safeParse(request.params.id);
         const answer = id.success ? handle(id.data) : badRequest(id.error);
-        if (answer.code === 'done') admin.note(request.operator, `${request.method} ${request.url}`);
+        if (answer.code === 'done') admin.logRequest(request.operator, `${request.method} ${request.url}`);
         send(reply, answer);
       },
     );

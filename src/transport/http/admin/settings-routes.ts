@@ -4,7 +4,7 @@ import { VERSION_WITH_SHARED_SETTINGS } from '../../../chat/newest-version.ts';
 import { MAX_SHARED } from '../../../chat/state/settings-and-hooks.ts';
 import { visibleText } from '../../../chat/text/visible-text.ts';
 import {
-  nodeIn,
+  nodeInSettingName,
   settingError,
   settingsArguments,
   valueText,
@@ -34,12 +34,12 @@ export function addSettingsRoute(app: FastifyInstance, source: AdminSource): voi
     const changes = Object.entries(Body.safeParse(request.body).data ?? {});
     const error = errorIn(changes, nodes);
     if (error !== null) return send(reply, { code: 'bad-request', message: visibleText(error) });
-    source.note(request.operator, `${request.method} ${request.url}`);
+    source.logRequest(request.operator, `${request.method} ${request.url}`);
     const values = changes.map(([name, value]) => ({
       name,
       value: value === null ? null : JSON.stringify(value),
     }));
-    const result = await new PeopleRequests(source.people, source).order(request.operator, {
+    const result = await new PeopleRequests(source.people, source).submit(request.operator, {
       kind: 'settings',
       values,
     });
@@ -53,7 +53,7 @@ function errorIn(changes: Changes, nodes: readonly string[]): string | null {
   if (changes.length === 0 || changes.length > MAX_SHARED)
     return 'The body must be an object with settings and their values, such as {"openAccounts": "nowhere"}.';
   for (const [name, value] of changes) {
-    const node = nodeIn(name);
+    const node = nodeInSettingName(name);
     // The URL of a removed node can still be reset.
     if (node !== null && value !== null && !nodes.includes(node))
       return `Unknown node ${node} (nodes: ${nodes.join(', ')}).`;
@@ -67,7 +67,9 @@ function errorIn(changes: Changes, nodes: readonly string[]): string | null {
 function describe(changes: Changes, before: SharedValues): string {
   const defaults = withDefaults({});
   const changed = new Map(changes);
-  const overrides = Object.keys(before).filter((name) => nodeIn(name) !== null && !changed.has(name));
+  const overrides = Object.keys(before).filter(
+    (name) => nodeInSettingName(name) !== null && !changed.has(name),
+  );
   const undo = settingsArguments(changes.map(([name]) => [name, valueText(before[name])]));
   return [
     ...changes.map(([name, value]) =>
@@ -76,7 +78,8 @@ function describe(changes: Changes, before: SharedValues): string {
         : `Set ${name} to ${valueText(value) || 'none'}.`,
     ),
     ...(changed.has('publicUrl') ? overrides : []).map(
-      (name) => `${nodeIn(name)} keeps its own URL. To remove it: npx --no conclave settings ${name}=`,
+      (name) =>
+        `${nodeInSettingName(name)} keeps its own URL. To remove it: npx --no conclave settings ${name}=`,
     ),
     `To undo: npx --no conclave ${undo}`,
   ].join('\n');

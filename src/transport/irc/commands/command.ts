@@ -13,7 +13,7 @@ export interface IrcCommand {
   /** When the command is allowed. `open` means only after a login. */
   readonly when: 'always' | 'open';
   /** The minimum number of parameters. */
-  readonly params: number;
+  readonly minParams: number;
   /** Runs the command. A long reply is returned as a generator. */
   run(session: IrcSession, params: readonly string[], tags: ReadonlyMap<string, string>): Steps | void;
 }
@@ -38,7 +38,7 @@ export function refuse(session: IrcSession, code: string, subject: string, text:
 export const isThisServer = ({ context }: IrcSession, target: string): boolean =>
   matcherOf(target)(context.server) || context.chat.credentialById(idOfName(target)) !== undefined;
 
-export const listOf = (text: string): readonly string[] => text.split(',').filter((it) => it !== '');
+export const splitList = (text: string): readonly string[] => text.split(',').filter((it) => it !== '');
 
 /** Returns a case-insensitive matcher for a mask, with `*` for any characters and `?` for one. Takes linear time even with many stars. */
 export function matcherOf(mask: string): (text: string) => boolean {
@@ -74,7 +74,7 @@ export function matcherOf(mask: string): (text: string) => boolean {
 export type Steps = Generator<Pause, void, undefined>;
 
 /** Reads from the chat's state, and yields while history is loaded from disk. `view` may be called more than once. */
-export const read = <Result>(
+export const readView = <Result>(
   session: IrcSession,
   view: (views: ConversationViews) => Result,
 ): Generator<Pause, Result, undefined> => session.views.read(() => view(session.views));

@@ -32,7 +32,7 @@ export function dispatch(session: IrcSession, line: IrcLine): Steps | void {
     else session.reply('421', word, 'Unknown command');
   } else if (session.state === 'registering' && command.when === 'open')
     session.reply('451', 'You have not registered');
-  else if (params.length < command.params) session.reply('461', word, 'Not enough parameters');
+  else if (params.length < command.minParams) session.reply('461', word, 'Not enough parameters');
   else return command.run(session, params, tags);
 }
 

@@ -6,7 +6,7 @@
 import type { Pause } from '../../../base/cold-store.ts';
 import { isService } from '../../../chat/protocol/names-and-passwords.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
-import { awayText, cardOf, conversationLines } from '../conversation-lines.ts';
+import { awayText, profileOf, conversationLines } from '../conversation-lines.ts';
 import { timeTag } from '../irc-context.ts';
 import { actions } from '../guest-list.ts';
 import { fromIrc, type ServerLine } from '../irc-line.ts';
@@ -14,7 +14,7 @@ import { errorText } from '../chat-link.ts';
 import type { IrcSession } from '../session.ts';
 import { MAX_HISTORY, MAX_TARGETS } from './server.ts';
 import { serviceNamed, runService } from './services.ts';
-import { read, listOf, type Commands, type Steps } from './command.ts';
+import { readView, splitList, type Commands, type Steps } from './command.ts';
 import type { Line, PageQuery } from '../../../chat/views/conversation-types.ts';
 import type { MessageId } from '../../../chat/ids.ts';
 
@@ -22,22 +22,22 @@ import type { MessageId } from '../../../chat/ids.ts';
 export const messageCommands: Commands = {
   PRIVMSG: {
     when: 'open',
-    params: 0,
+    minParams: 0,
     run: (session, params, tags) => handleMessage(session, 'PRIVMSG', params, tags),
   },
   NOTICE: {
     when: 'open',
-    params: 0,
+    minParams: 0,
     run: (session, params, tags) => handleMessage(session, 'NOTICE', params, tags),
   },
   /** An old command for messages to services. */
   SQUERY: {
     when: 'open',
-    params: 0,
+    minParams: 0,
     run: (session, params, tags) => handleMessage(session, 'PRIVMSG', params, tags),
   },
-  TAGMSG: { when: 'open', params: 1, run: react },
-  REDACT: { when: 'open', params: 2, run: redact },
+  TAGMSG: { when: 'open', minParams: 1, run: react },
+  REDACT: { when: 'open', minParams: 2, run: redact },
 };
 
 type Command = 'PRIVMSG' | 'NOTICE';
@@ -62,7 +62,7 @@ function handleMessage(
     return;
   }
   const chatText = fromIrc(text);
-  const recipients = listOf(targets);
+  const recipients = splitList(targets);
   if (recipients.some((it) => isService(it.split('@', 1)[0] ?? ''))) {
     if (recipients.length > 1)
       refuse(
@@ -102,8 +102,8 @@ function answerCtcp(session: IrcSession, targets: string, text: string): void {
     VERSION: `Conclave ${version} (the server replies for all clients)`,
   };
   const request = word.toUpperCase();
-  for (const target of listOf(targets).slice(0, MAX_TARGETS)) {
-    const profile = target.startsWith('#') ? null : cardOf(session, target);
+  for (const target of splitList(targets).slice(0, MAX_TARGETS)) {
+    const profile = target.startsWith('#') ? null : profileOf(session, target);
     if (profile === null) continue;
     if (request === 'DCC')
       session.reply('404', profile.name, 'DCC is not supported. Send files on the web page');
@@ -126,7 +126,7 @@ function sendTo(
   refuse: (number: string, ...params: readonly string[]) => void,
 ): void {
   const isRoom = target.startsWith('#');
-  const profile = isRoom ? null : cardOf(session, target);
+  const profile = isRoom ? null : profileOf(session, target);
   if (isRoom && session.rooms.find(target) === null) {
     refuse('403', target, 'No such channel');
     return;
@@ -164,7 +164,7 @@ function replyTargetOf(session: IrcSession, target: string, tags: Tags): number 
 /** Handles a reaction, as in `@+draft/react=👍;+draft/reply=17 TAGMSG #lobby`. Other tags, such as those for typing, are not forwarded. */
 function react(session: IrcSession, [target = '']: readonly string[], tags: Tags): void {
   const isRoom = target.startsWith('#');
-  if (isRoom ? session.rooms.find(target) === null : cardOf(session, target) === null) {
+  if (isRoom ? session.rooms.find(target) === null : profileOf(session, target) === null) {
     if (isRoom) session.reply('403', target, 'No such channel');
     else session.reply('401', target, 'No such nick');
     return;
@@ -196,8 +196,8 @@ function redact(session: IrcSession, [target = '', msgid = '', why = '']: readon
 
 /** Commands for history and read marks. */
 export const historyCommands: Commands = {
-  CHATHISTORY: { when: 'open', params: 0, run: history },
-  MARKREAD: { when: 'open', params: 0, run: markRead },
+  CHATHISTORY: { when: 'open', minParams: 0, run: history },
+  MARKREAD: { when: 'open', minParams: 0, run: markRead },
 };
 
 /** The cost of examining one line against the client's rate limit. It includes reading the line's text. */
@@ -241,7 +241,9 @@ class HistoryReader {
     while (found.length < max) {
       const query = { direction, from: at, max: MAX_HISTORY };
       yield* this.#session.views.loadPage(account, this.#name, query);
-      const page = yield* read(this.#session, (views) => views.page(account, this.#name, query, MAX_HISTORY));
+      const page = yield* readView(this.#session, (views) =>
+        views.page(account, this.#name, query, MAX_HISTORY),
+      );
       if (typeof page === 'string') break;
       this.#session.chargeWork(page.hiddenTo === undefined ? WORK_PER_LINE * page.lines.length : MAX_HISTORY);
       const inOrder = direction === 'after' ? page.lines : page.lines.toReversed();
@@ -307,13 +309,13 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
   const reader = new HistoryReader(session, target);
   // A direct conversation without messages has an empty history, which is not an error.
   if (
-    !(yield* read(session, () => reader.exists)) &&
-    (target.startsWith('#') || cardOf(session, target) === null)
+    !(yield* readView(session, () => reader.exists)) &&
+    (target.startsWith('#') || profileOf(session, target) === null)
   ) {
     session.fail('CHATHISTORY', 'INVALID_TARGET', word, target, 'There is no such conversation');
     return;
   }
-  const positions = yield* read(session, () => rest.slice(0, -1).map((it) => parsePosition(reader, it)));
+  const positions = yield* readView(session, () => rest.slice(0, -1).map((it) => parsePosition(reader, it)));
   const [first, second] = positions;
   if (first === undefined || positions.includes(null) || first === null) {
     session.fail('CHATHISTORY', 'INVALID_MSGREFTYPE', word, target, 'Use msgid=NUMBER or timestamp=TIME');
@@ -388,7 +390,7 @@ function* inBatch<Item>(
   const batch = capabilities.has('batch') ? responses.newBatch() : null;
   if (batch !== null) responses.beginBatch({ command: 'BATCH', params: [`+${batch}`, ...kind] });
   for (const item of items) {
-    for (const line of yield* read(session, () => linesOf(item)))
+    for (const line of yield* readView(session, () => linesOf(item)))
       session.answer(batch === null ? line : { ...line, tags: { batch, ...line.tags } });
     yield;
   }
@@ -403,7 +405,7 @@ function* lastMessageTime(
 ): Generator<Pause, number, undefined> {
   const { account } = session;
   const isWanted = historyFilter(session);
-  const line = yield* read(session, (views) => views.line(account, last));
+  const line = yield* readView(session, (views) => views.line(account, last));
   session.chargeWork(1);
   yield;
   if (line !== null && isWanted(line)) return line.wallTimeMs;
@@ -444,7 +446,7 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
     return;
   }
   const reader = new HistoryReader(session, target);
-  const exists = reader.exists || (!target.startsWith('#') && cardOf(session, target) !== null);
+  const exists = reader.exists || (!target.startsWith('#') && profileOf(session, target) !== null);
   if (mark === undefined || !exists) {
     session.rooms.replyReadMark(target);
     return;

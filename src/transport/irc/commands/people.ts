@@ -3,14 +3,14 @@
  * `profile|away|lunch` are commands of the pipe protocol, the chat's own line protocol.
  */
 
-import type { PersonCard } from '../../../chat/views/people-views.ts';
-import { accountOf, awayText, cardOf, realNameOf } from '../conversation-lines.ts';
+import type { PublicProfile } from '../../../chat/views/people-views.ts';
+import { accountOf, awayText, profileOf, realNameOf } from '../conversation-lines.ts';
 import { HOST, NETWORK } from '../irc-context.ts';
-import { firstCharacters, fromIrc, inLines } from '../irc-line.ts';
+import { firstCharacters, fromIrc, wrapWords } from '../irc-line.ts';
 import { errorText } from '../chat-link.ts';
 import { MAX_WATCHED, prefixOf } from '../room-list.ts';
 import { serviceNamed } from './services.ts';
-import { isThisServer, listOf, matcherOf, refuse, type Steps, type Commands } from './command.ts';
+import { isThisServer, splitList, matcherOf, refuse, type Steps, type Commands } from './command.ts';
 import type { IrcSession } from '../session.ts';
 
 /** Comparing a name with a mask costs one extra unit of the client's rate limit per this many characters of the mask. */
@@ -25,25 +25,25 @@ const LIST_CHARACTERS = 400;
 
 /** Commands about people: accounts, who is online, and profiles. */
 export const peopleCommands: Commands = {
-  WHO: { when: 'open', params: 0, run: who },
-  WHOIS: { when: 'open', params: 0, run: whois },
-  WHOWAS: { when: 'open', params: 0, run: whowas },
+  WHO: { when: 'open', minParams: 0, run: who },
+  WHOIS: { when: 'open', minParams: 0, run: whois },
+  WHOWAS: { when: 'open', minParams: 0, run: whowas },
   ISON: {
     when: 'open',
-    params: 1,
+    minParams: 1,
     run: (session, params) => {
-      const profiles = params.flatMap((it) => it.split(' ')).flatMap((it) => cardOf(session, it) ?? []);
+      const profiles = params.flatMap((it) => it.split(' ')).flatMap((it) => profileOf(session, it) ?? []);
       const services = params.flatMap((it) => it.split(' ')).flatMap((it) => serviceNamed(it) ?? []);
       const online = new Set([...services, ...profiles.filter((it) => it.isOnline).map((it) => it.name)]);
-      const lines = inLines([...online], ' ', LIST_CHARACTERS);
+      const lines = wrapWords([...online], ' ', LIST_CHARACTERS);
       for (const line of online.size === 0 ? [''] : lines) session.reply('303', line);
     },
   },
   USERHOST: {
     when: 'open',
-    params: 1,
+    minParams: 1,
     run: (session, params) => {
-      const found = params.slice(0, 5).flatMap((it) => cardOf(session, it) ?? []);
+      const found = params.slice(0, 5).flatMap((it) => profileOf(session, it) ?? []);
       session.reply(
         '302',
         found
@@ -52,22 +52,22 @@ export const peopleCommands: Commands = {
       );
     },
   },
-  MONITOR: { when: 'open', params: 1, run: monitor },
-  AWAY: { when: 'open', params: 0, run: away },
-  SETNAME: { when: 'open', params: 1, run: setName },
+  MONITOR: { when: 'open', minParams: 1, run: monitor },
+  AWAY: { when: 'open', minParams: 0, run: away },
+  SETNAME: { when: 'open', minParams: 1, run: setName },
 };
 
 /** Users belong to no single server, because their clients may be connected to several nodes. */
 const NO_SERVER = '*';
 
 /** The flags of a `WHO` reply: `H` (here) or `G` (gone), the prefix of the user's rank, and `B` for a bot. */
-const flagsOf = (profile: PersonCard, rank: string): string =>
+const flagsOf = (profile: PublicProfile, rank: string): string =>
   `${awayText(profile) === null ? 'H' : 'G'}${rank}${profile.isBot ? 'B' : ''}`;
 
 /** Handles `WHO`. Options such as `%tcn,7` (WHOX) select the fields of the reply by letter, and give a token to echo. */
 function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]): Steps {
   const [, requestedFields = '', token = '0'] = /^[^%]*%([a-z]*)(?:,(\w+))?/i.exec(options) ?? [];
-  const sendEntry = (profile: PersonCard, room: string, rank: string): void => {
+  const sendEntry = (profile: PublicProfile, room: string, rank: string): void => {
     const { name } = profile;
     const realName = realNameOf(session, profile);
     const user = session.userOf(name);
@@ -101,7 +101,7 @@ function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]
   if (mask.startsWith('#')) {
     const room = session.rooms.find(mask)?.name ?? mask;
     for (const member of session.rooms.members(mask)) {
-      const profile = cardOf(session, member.name);
+      const profile = profileOf(session, member.name);
       if (profile !== null) sendEntry(profile, room, prefixOf(member));
       yield;
     }
@@ -117,8 +117,8 @@ function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]
  * Yields the users who match a mask. An exact nick finds that user. Otherwise the mask is matched against the nick and real name of online users who
  * share a room with the client, because everybody has mode +i. Yields null for each non-match, so that the caller can pause.
  */
-function* matchingUsers(session: IrcSession, mask: string): Iterable<PersonCard | null> {
-  const exactMatch = /[*?]/.test(mask) ? null : cardOf(session, mask);
+function* matchingUsers(session: IrcSession, mask: string): Iterable<PublicProfile | null> {
+  const exactMatch = /[*?]/.test(mask) ? null : profileOf(session, mask);
   if (exactMatch !== null) {
     yield exactMatch;
     return;
@@ -127,7 +127,7 @@ function* matchingUsers(session: IrcSession, mask: string): Iterable<PersonCard 
   let found = 0;
   for (const name of session.views.online()) {
     session.chargeWork(1 + mask.length / CHARACTERS_PER_WORK_UNIT);
-    const profile = cardOf(session, name);
+    const profile = profileOf(session, name);
     const isFound =
       profile !== null &&
       (matches(name) || matches(realNameOf(session, profile))) &&
@@ -140,13 +140,13 @@ function* matchingUsers(session: IrcSession, mask: string): Iterable<PersonCard 
 
 function* whois(session: IrcSession, params: readonly string[]): Steps {
   const query = params.at(-1) ?? '';
-  const [name] = listOf(query);
+  const [name] = splitList(query);
   const [server = ''] = params.length > 1 ? params : [];
   if (name === undefined) session.reply('431', 'No nickname given');
   else if (server !== '' && !isThisServer(session, server)) session.reply('402', server, 'No such server');
   else {
     const service = serviceNamed(name);
-    const profile = service === null ? cardOf(session, name) : null;
+    const profile = service === null ? profileOf(session, name) : null;
     if (service !== null) {
       session.reply('311', service, service, HOST, '*', `Type /msg ${service} HELP`);
       session.reply('312', service, session.context.server, NETWORK);
@@ -156,7 +156,7 @@ function* whois(session: IrcSession, params: readonly string[]): Steps {
   }
 }
 
-function* sendWhois(session: IrcSession, profile: PersonCard): Steps {
+function* sendWhois(session: IrcSession, profile: PublicProfile): Steps {
   const { name } = profile;
   session.reply('311', name, session.userOf(name), HOST, '*', realNameOf(session, profile));
   const rooms: string[] = [];
@@ -165,7 +165,7 @@ function* sendWhois(session: IrcSession, profile: PersonCard): Steps {
     if (member !== null) rooms.push(`${prefixOf(member)}${room}`);
     if ((at + 1) % ROOMS_PER_STEP === 0) yield;
   }
-  for (const line of inLines(rooms, ' ', LIST_CHARACTERS)) session.reply('319', name, line);
+  for (const line of wrapWords(rooms, ' ', LIST_CHARACTERS)) session.reply('319', name, line);
   const away = awayText(profile);
   if (away !== null) session.reply('301', name, away);
   if (profile.isBot) session.reply('335', name, 'is a bot');
@@ -180,7 +180,7 @@ function whowas(session: IrcSession, [name, count]: readonly string[]): void {
     return;
   }
   const { guestList, server } = session.context;
-  const profile = accountOf(session, name) === null ? null : cardOf(session, name);
+  const profile = accountOf(session, name) === null ? null : profileOf(session, name);
   const pastGuests = profile === null ? guestList.pastGuests(name) : [];
   if (profile !== null) {
     const quit = guestList.lastQuit(name);
@@ -231,18 +231,18 @@ function monitor(session: IrcSession, [word = '', names = '']: readonly string[]
     const online: string[] = [];
     const offline: string[] = [];
     for (const name of listed) {
-      const profile = cardOf(session, name);
+      const profile = profileOf(session, name);
       if (profile?.isOnline === true) {
         online.push(session.maskOf(profile.name));
         watch.markOnline(profile.name);
       } else offline.push(name);
     }
-    for (const line of inLines(online, ',', LIST_CHARACTERS)) session.reply('730', line);
-    for (const line of inLines(offline, ',', LIST_CHARACTERS)) session.reply('731', line);
+    for (const line of wrapWords(online, ',', LIST_CHARACTERS)) session.reply('730', line);
+    for (const line of wrapWords(offline, ',', LIST_CHARACTERS)) session.reply('731', line);
   };
   switch (word.toUpperCase()) {
     case '+': {
-      const all = listOf(names);
+      const all = splitList(names);
       const rejected = all.filter((it) => watch.add(it) === 'full');
       show(all.filter((it) => !rejected.includes(it)));
       if (rejected.length > 0)
@@ -250,13 +250,13 @@ function monitor(session: IrcSession, [word = '', names = '']: readonly string[]
       return;
     }
     case '-':
-      for (const name of listOf(names)) watch.remove(name);
+      for (const name of splitList(names)) watch.remove(name);
       return;
     case 'C':
       watch.clear();
       return;
     case 'L':
-      for (const line of inLines(watch.names, ',', LIST_CHARACTERS)) session.reply('732', line);
+      for (const line of wrapWords(watch.names, ',', LIST_CHARACTERS)) session.reply('732', line);
       session.reply('733', 'End of MONITOR list');
       return;
     case 'S':

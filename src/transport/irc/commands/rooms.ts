@@ -4,12 +4,12 @@
  */
 
 import type { RoomSummary } from '../../../chat/views/conversation-types.ts';
-import { cardOf } from '../conversation-lines.ts';
+import { profileOf } from '../conversation-lines.ts';
 import { isSameName } from '../irc-context.ts';
 import { actions } from '../guest-list.ts';
 import { errorText } from '../chat-link.ts';
 import { isOperator } from '../room-list.ts';
-import { listOf, matcherOf, refuse, type Commands, type Steps } from './command.ts';
+import { splitList, matcherOf, refuse, type Commands, type Steps } from './command.ts';
 import type { IrcSession } from '../session.ts';
 import { MAX_MODES } from './server.ts';
 
@@ -19,29 +19,29 @@ const GROUP_CONVERSATION = /^#[A-Za-z0-9_.-]+~\d+$/;
 
 /** Commands for rooms and their members. */
 export const roomCommands: Commands = {
-  JOIN: { when: 'open', params: 1, run: join },
+  JOIN: { when: 'open', minParams: 1, run: join },
   PART: {
     when: 'open',
-    params: 1,
+    minParams: 1,
     run: (session, [names = '', reason = '']) => {
-      for (const name of listOf(names)) part(session, name, reason);
+      for (const name of splitList(names)) part(session, name, reason);
     },
   },
-  TOPIC: { when: 'open', params: 1, run: topic },
+  TOPIC: { when: 'open', minParams: 1, run: topic },
   NAMES: {
     when: 'open',
-    params: 0,
+    minParams: 0,
     run: names,
   },
-  LIST: { when: 'open', params: 0, run: list },
-  INVITE: { when: 'open', params: 0, run: invite },
-  KICK: { when: 'open', params: 2, run: kick },
-  MODE: { when: 'open', params: 1, run: mode },
-  RENAME: { when: 'open', params: 2, run: rename },
+  LIST: { when: 'open', minParams: 0, run: list },
+  INVITE: { when: 'open', minParams: 0, run: invite },
+  KICK: { when: 'open', minParams: 2, run: kick },
+  MODE: { when: 'open', minParams: 1, run: mode },
+  RENAME: { when: 'open', minParams: 2, run: rename },
 };
 
 function* names(session: IrcSession, [rooms = '']: readonly string[]): Steps {
-  for (const name of listOf(rooms)) yield* session.rooms.membersIn(name);
+  for (const name of splitList(rooms)) yield* session.rooms.membersIn(name);
   session.reply('366', rooms === '' ? '*' : rooms, 'End of /NAMES list');
 }
 
@@ -51,7 +51,7 @@ function join(session: IrcSession, [names = '']: readonly string[]): void {
     for (const name of session.rooms.all) part(session, name);
     return;
   }
-  for (const typed of listOf(names)) {
+  for (const typed of splitList(names)) {
     // A client may type a room's display name. The IRC channel always has the room's real name.
     const room = session.rooms.find(typed);
     const name = room?.displayName === undefined ? typed : room.name;
@@ -133,7 +133,7 @@ export function invite(session: IrcSession, [name, room]: readonly string[]): St
   if (name === undefined) return listInvitations(session);
   if (room === undefined) session.reply('461', 'INVITE', 'Not enough parameters');
   else if (checkMembership(session, room) !== null) return;
-  else if (cardOf(session, name) === null) session.reply('401', name, 'No such nick');
+  else if (profileOf(session, name) === null) session.reply('401', name, 'No such nick');
   else if (session.views.member(session.account, room, name) !== null)
     session.reply('443', name, room, 'is already on channel');
   else
@@ -149,8 +149,8 @@ export function invite(session: IrcSession, [name, room]: readonly string[]): St
 
 /** Handles `KICK #a ann,bob :why`. The command names either one room, or one room per nick. */
 export function kick(session: IrcSession, [rooms = '', names = '', reason = '']: readonly string[]): void {
-  const people = listOf(names);
-  const from = listOf(rooms);
+  const people = splitList(names);
+  const from = splitList(rooms);
   if (from.length !== 1 && from.length !== people.length) {
     session.reply('461', 'KICK', 'Expected one room, or one room per nick');
     return;
@@ -163,7 +163,7 @@ function kickOne(session: IrcSession, room: string, name: string, reason: string
   if (checkMembership(session, room) !== null) return;
   const ownRoom = session.rooms.find(room);
   if (ownRoom === null || !isOperator(ownRoom)) session.reply('482', room, "You're not channel operator");
-  else if (cardOf(session, name) === null) session.reply('401', name, 'No such nick');
+  else if (profileOf(session, name) === null) session.reply('401', name, 'No such nick');
   else if (session.views.member(session.account, room, name) === null)
     session.reply('441', name, room, "They aren't on that channel");
   else
@@ -268,7 +268,7 @@ function setRoomMode(session: IrcSession, room: string, { sign, letter, value }:
   switch (letter) {
     case 'o':
       if (value === undefined) session.reply('461', 'MODE', 'Not enough parameters');
-      else if (cardOf(session, value) === null) session.reply('401', value, 'No such nick');
+      else if (profileOf(session, value) === null) session.reply('401', value, 'No such nick');
       // The owner already counts as an operator.
       else if (isOn && isSameName(session.views.ownerOf(session.account, room) ?? '', value)) return;
       else
@@ -309,7 +309,7 @@ function setRoomMode(session: IrcSession, room: string, { sign, letter, value }:
 function setVoice(session: IrcSession, room: string, sign: ModeChange['sign'], name: string): void {
   const member = session.views.member(session.account, room, name);
   if (name === '') session.reply('461', 'MODE', 'Not enough parameters');
-  else if (cardOf(session, name) === null) session.reply('401', name, 'No such nick');
+  else if (profileOf(session, name) === null) session.reply('401', name, 'No such nick');
   else if (member === null) session.reply('441', name, room, "They aren't on that channel");
   else if (member.role !== 'owner' && !member.isOperator)
     session.requestAndEcho(`rank|${room}|${name}|${sign === '+' ? 'speaker' : 'member'}`, (reply) =>
@@ -320,7 +320,7 @@ function setVoice(session: IrcSession, room: string, sign: ModeChange['sign'], n
 /** Sets or lifts a ban. The mask must name one account, as `bob` or `bob!*@*`. */
 function ban(session: IrcSession, room: string, sign: ModeChange['sign'], mask: string): void {
   const [name = ''] = mask.split('!');
-  const profile = /[*?@]/.test(name) ? null : cardOf(session, name);
+  const profile = /[*?@]/.test(name) ? null : profileOf(session, name);
   if (profile === null) {
     session.reply('696', room, 'b', mask === '' ? '*' : mask, 'A ban must name one account, as in bob!*@*');
     return;
@@ -351,7 +351,7 @@ function listBans(session: IrcSession, room: string): void {
 
 /** Handles user modes. `i` is accepted and has no effect, because all addresses are hidden. `B` marks the account as a bot. */
 function userMode(session: IrcSession, name: string, requested: readonly ModeChange[]): void {
-  const profile = cardOf(session, name);
+  const profile = profileOf(session, name);
   if (profile === null) session.reply('401', name, 'No such nick');
   else if (!session.isMe(name)) session.reply('502', "Can't change mode for other users");
   else if (requested.length === 0) session.reply('221', `+${profile.isBot ? 'B' : ''}i`);
@@ -377,7 +377,7 @@ type Filter = (room: { readonly name: string; readonly members: number }) => boo
 
 /** Handles `LIST`, `LIST #a,#b`, and lists with conditions such as `LIST *help*,!#test*,>3` (`ELIST=MNU`). */
 function* list(session: IrcSession, [text = '']: readonly string[]): Steps {
-  const requested = listOf(text);
+  const requested = splitList(text);
   const conditions = requested.flatMap((it) => conditionOf(it) ?? []);
   const names = requested.filter((it) => conditionOf(it) === null).map((it) => matcherOf(it));
   session.reply('321', 'Channel', 'Users  Name');

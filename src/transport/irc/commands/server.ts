@@ -6,32 +6,36 @@
 import type { IrcSession } from '../session.ts';
 import { isThisServer, type Commands, type IrcCommand } from './command.ts';
 import { register } from '../accounts.ts';
-import { cardOf } from '../conversation-lines.ts';
+import { profileOf } from '../conversation-lines.ts';
 import { run } from '../flow.ts';
 import { HOST, NETWORK } from '../irc-context.ts';
 import { MAX_WATCHED } from '../room-list.ts';
 
 /** Commands for login and capabilities. */
 export const loginCommands: Commands = {
-  CAP: { when: 'always', params: 1, run: negotiate },
+  CAP: { when: 'always', minParams: 1, run: negotiate },
   AUTHENTICATE: {
     when: 'always',
-    params: 1,
+    minParams: 1,
     run: (session, [text = '']) => session.registration.authenticate(text),
   },
   PASS: {
     when: 'always',
-    params: 1,
+    minParams: 1,
     run: (session, words) => {
       if (session.state !== 'registering') session.reply('462', 'You may not reregister');
       // irssi sends a password of several words without the colon.
       else session.registration.pass(words.join(' '));
     },
   },
-  NICK: { when: 'always', params: 0, run: (session, [nick = '']) => session.registration.handleNick(nick) },
+  NICK: {
+    when: 'always',
+    minParams: 0,
+    run: (session, [nick = '']) => session.registration.handleNick(nick),
+  },
   USER: {
     when: 'always',
-    params: 4,
+    minParams: 4,
     run: (session, [user = '', , , realName = '']) => {
       if (session.state !== 'registering') session.reply('462', 'You may not reregister');
       else if (user === '' || realName === '') session.reply('461', 'USER', 'Not enough parameters');
@@ -40,18 +44,18 @@ export const loginCommands: Commands = {
   },
   REGISTER: {
     when: 'always',
-    params: 3,
+    minParams: 3,
     run: (session, [account = '', , password = '']) => run(register(session, account, password)),
   },
   VERIFY: {
     when: 'always',
-    params: 2,
+    minParams: 2,
     run: (session, [account = '']) =>
       session.fail('VERIFY', 'INVALID_CODE', account, 'Accounts need no verification here'),
   },
   PING: {
     when: 'always',
-    params: 0,
+    minParams: 0,
     run: (session, [text = '']) => {
       if (text === '') session.reply('409', 'No origin specified');
       else session.answer({ command: 'PONG', params: [session.context.server, text] });
@@ -59,13 +63,13 @@ export const loginCommands: Commands = {
   },
   PONG: {
     when: 'always',
-    params: 0,
+    minParams: 0,
     run: (session, params) =>
       session.feed.receipts.onPong(params.at(-1) ?? '', session.context.clock.nowMs()),
   },
   QUIT: {
     when: 'always',
-    params: 0,
+    minParams: 0,
     run: (session, [why = '']) =>
       session.closeGracefully(`quit${why === '' ? '' : `: ${why}`}`, `Quit: ${why}`),
   },
@@ -161,7 +165,7 @@ export function welcome(session: IrcSession): void {
   if (!isGreeted) greet(session);
   else if (registration.nick !== nick)
     session.answer({ source: session.maskOf(registration.nick ?? '*'), command: 'NICK', params: [nick] });
-  const away = cardOf(session, nick)?.away ?? '';
+  const away = profileOf(session, nick)?.away ?? '';
   // The away message belongs to the account, and may have been set on another device or long ago.
   if (away !== '') session.reply('306', `You are still marked as being away: ${away}`);
   session.rooms.refresh();
@@ -205,7 +209,7 @@ function userCounts(session: IrcSession): void {
   session.reply('254', `${rooms}`, 'channels formed');
   session.reply('255', `I have ${online} clients and 0 servers`);
   counts.recordOnline(online);
-  const peak = `${counts.mostOnline}`;
+  const peak = `${counts.peakOnline}`;
   session.reply('265', `${online}`, peak, `Current local users ${online}, max ${peak}`);
   session.reply('266', `${online}`, peak, `Current global users ${online}, max ${peak}`);
 }
@@ -224,7 +228,7 @@ function motd(session: IrcSession): void {
 /** Builds a command whose optional parameter at `index` must name this server. */
 const serverQuery = (index: number, run: (session: IrcSession) => void): IrcCommand => ({
   when: 'open',
-  params: 0,
+  minParams: 0,
   run: (session, params) => {
     const target = params[index];
     if (target === undefined || isThisServer(session, target)) run(session);
@@ -235,7 +239,7 @@ const serverQuery = (index: number, run: (session: IrcSession) => void): IrcComm
 /** Refuses a command for IRC operators. Conclave's operators use the `conclave` command instead. */
 const FORBIDDEN: IrcCommand = {
   when: 'open',
-  params: 0,
+  minParams: 0,
   run: (session) => session.reply('481', 'Permission Denied: operators use the conclave command'),
 };
 
@@ -269,7 +273,7 @@ export const serverCommands: Commands = {
   }),
   LINKS: {
     when: 'open',
-    params: 0,
+    minParams: 0,
     run: (session) => {
       const { server } = session.context;
       session.reply('364', '*', server, `0 ${NETWORK}`);
@@ -278,33 +282,33 @@ export const serverCommands: Commands = {
   },
   STATS: {
     when: 'open',
-    params: 0,
+    minParams: 0,
     run: (session, [letter = '*']) => session.reply('219', letter, 'End of /STATS report'),
   },
   USERS: {
     when: 'open',
-    params: 0,
+    minParams: 0,
     run: (session) => session.reply('446', 'USERS has been disabled'),
   },
   SUMMON: {
     when: 'open',
-    params: 0,
+    minParams: 0,
     run: (session) => session.reply('445', 'SUMMON has been disabled'),
   },
   OPER: {
     when: 'open',
-    params: 2,
+    minParams: 2,
     run: (session) => session.reply('491', 'No O-lines for your host: operators use the conclave command'),
   },
-  WALLOPS: { ...FORBIDDEN, params: 1 },
-  KILL: { ...FORBIDDEN, params: 1 },
+  WALLOPS: { ...FORBIDDEN, minParams: 1 },
+  KILL: { ...FORBIDDEN, minParams: 1 },
   CONNECT: FORBIDDEN,
   SQUIT: FORBIDDEN,
   REHASH: FORBIDDEN,
   RESTART: FORBIDDEN,
   DIE: FORBIDDEN,
-  HELP: { when: 'open', params: 0, run: help },
-  HELPOP: { when: 'open', params: 0, run: help },
+  HELP: { when: 'open', minParams: 0, run: help },
+  HELPOP: { when: 'open', minParams: 0, run: help },
 };
 
 /** The commands for `HELP`, with their effects. */

@@ -1,9 +1,9 @@
 import { isMailAddress } from '../../../chat/state/login-and-mail.ts';
 import { createAccount, logIn, loginOf, NEW_NICK, NEW_NICK_HINT } from '../accounts.ts';
 import { parseFields, errorText } from '../chat-link.ts';
-import { accountOf, awayText, cardOf, realNameOf } from '../conversation-lines.ts';
+import { accountOf, awayText, profileOf, realNameOf } from '../conversation-lines.ts';
 import { run } from '../flow.ts';
-import { inLines, type IrcLine } from '../irc-line.ts';
+import { wrapWords, type IrcLine } from '../irc-line.ts';
 import { prefixOf } from '../room-list.ts';
 import type { IrcSession } from '../session.ts';
 import type { Commands } from './command.ts';
@@ -32,7 +32,7 @@ export const isForService = ({ command, params: [target = ''] }: IrcLine): boole
 
 const aliasOf = (service: Service): Commands[string] => ({
   when: 'open',
-  params: 0,
+  minParams: 0,
   run: (session, params) => runService(session, service, params.join(' ')),
 });
 
@@ -44,7 +44,7 @@ export const serviceCommands: Commands = {
   CHANSERV: aliasOf('ChanServ'),
   IDENTIFY: {
     when: 'open',
-    params: 1,
+    minParams: 1,
     run: (session, params) => runService(session, 'NickServ', `IDENTIFY ${params.join(' ')}`),
   },
 };
@@ -182,7 +182,7 @@ function ghost(call: ServiceCall): void {
 }
 
 function info({ session, say, words: [requestedNick = session.nick] }: ServiceCall): void {
-  const profile = cardOf(session, requestedNick);
+  const profile = profileOf(session, requestedNick);
   if (profile === null) {
     say(`There is no account ${requestedNick}`);
     return;
@@ -198,7 +198,7 @@ function info({ session, say, words: [requestedNick = session.nick] }: ServiceCa
 
 /** The status that bots check before they trust a nick: 3 for logged in, 1 for an account without a password, 0 for offline or unknown. */
 const statusLevelOf = (session: IrcSession, name: string): number => {
-  const profile = cardOf(session, name);
+  const profile = profileOf(session, name);
   if (profile?.isOnline !== true) return 0;
   return accountOf(session, name) === null ? 1 : 3;
 };
@@ -302,7 +302,7 @@ function operators({ session, say, words: [name = ''] }: ServiceCall): void {
   session.chargeWork(members.length);
   const names = members.filter((it) => prefixOf(it) !== '').map((it) => it.name);
   if (names.length === 0) say(`You are not in ${name}`);
-  for (const line of inLines(names, ' ', LIST_CHARACTERS)) say(`Operators of ${name}: ${line}`);
+  for (const line of wrapWords(names, ' ', LIST_CHARACTERS)) say(`Operators of ${name}: ${line}`);
 }
 
 function inviteTo({ session, say, words: [room = '', name] }: ServiceCall): void {

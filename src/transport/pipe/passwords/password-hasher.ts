@@ -180,7 +180,7 @@ class PasswordCache {
 const hasher = new PasswordHasher();
 
 /** Hashes a password for storage in the cluster. Rejects if hashing fails. */
-export const hashed = (password: string): Promise<string> =>
+export const hashPassword = (password: string): Promise<string> =>
   new Promise((resolve, reject) => {
     hasher.hash(password, (answer) => {
       if (answer.kind === 'hashed') resolve(answer.passwordHash);

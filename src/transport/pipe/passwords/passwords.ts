@@ -20,7 +20,7 @@ import type { PipeService } from '../pipe-service.ts';
 import { LoginThrottle } from '../rate-limits.ts';
 import { isOpenToNetwork } from '../request-guard.ts';
 import { guessedTooOften, tooManyAccounts } from '../failure-reasons.ts';
-import type { CommandBody, TypedCommand } from '../../../chat/commands/index.ts';
+import type { CommandBody, ParsedCommand } from '../../../chat/commands/index.ts';
 import { refusalText } from '../../../chat/text/refusals.ts';
 import { idOfName } from '../../../chat/state/people.ts';
 
@@ -362,8 +362,8 @@ const proofOf = ({ account, credentialVersion }: CredentialView, verdict: 'right
   passwordMatches: verdict === 'right',
 });
 
-type SsoLogin = Extract<TypedCommand, { readonly kind: 'vouch' }>;
-type MailRequest = Extract<TypedCommand, { readonly kind: 'mail' }>;
+type SsoLogin = Extract<ParsedCommand, { readonly kind: 'vouch' }>;
+type MailRequest = Extract<ParsedCommand, { readonly kind: 'mail' }>;
 
 /**
  * Handles single sign-on, whose stored command kind is `vouch`. This node verifies the login ticket from the
@@ -374,7 +374,7 @@ export function* ssoLogin(
   pending: PendingRequest,
   request: SsoLogin,
 ): Steps {
-  const user = context.sso?.verifyTicket(request.ticket, request.code) ?? null;
+  const user = context.sso?.verifyLoginTicket(request.ticket, request.code) ?? null;
   if (user !== null) return yield* runner.submitAndWait(pending, { kind: 'vouch', ...user });
   // This may be the retry of a command that succeeded while the login ticket was valid.
   const stored = runner.storedResult(pending.connection, pending);
@@ -384,7 +384,7 @@ export function* ssoLogin(
 }
 
 /** Handles `mail`, which sets an account's email address or, without a login, sends a password reset link. */
-export function* mail(
+export function* handleMailRequest(
   { context, runner }: PipeService,
   pending: PendingRequest,
   request: MailRequest,

@@ -6,7 +6,7 @@
 import type { JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { ALL_ALIASES } from '../../../chat/text/all-mentions.ts';
-import { folded } from '../../../chat/text/search-terms.ts';
+import { foldForSearch } from '../../../chat/text/search-terms.ts';
 import type { Room } from '../../../client/rooms.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
@@ -317,6 +317,6 @@ export const isPrefixMatch = ({ kind, word }: PartialWord, names: readonly strin
   word !== '' &&
   names.some((name) =>
     [name, ...(kind === 'person' ? name.split(/[\s_.-]/) : [])].some((part) =>
-      folded(part).startsWith(folded(word)),
+      foldForSearch(part).startsWith(foldForSearch(word)),
     ),
   );

@@ -2,7 +2,7 @@
 
 import { createContext, type JSX } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
-import { fileIn, pathOf } from '../../../chat/text/file-address.ts';
+import { parseFileText, fileUrlPath } from '../../../chat/text/file-address.ts';
 import type { SentFile } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { connectionCount, webNodes } from '../session/connection.ts';
@@ -79,7 +79,7 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
 export const FileTiles = ({ lines }: { readonly lines: readonly ConversationLine[] }): JSX.Element => (
   <ol class="file-tiles">
     {lines.map(({ id, text }) => {
-      const found = fileIn(text);
+      const found = parseFileText(text);
       return (
         found && (
           <li key={id} class="tile" data-id={id}>
@@ -218,7 +218,7 @@ async function isServedByAny(addresses: readonly string[]): Promise<boolean> {
 
 /** Returns a file's URL on every node, starting with the node that served this page. */
 const addressesOf = (file: Pick<SentFile, 'id' | 'name'>): readonly string[] =>
-  webNodes().map(({ url }) => url + pathOf(file));
+  webNodes().map(({ url }) => url + fileUrlPath(file));
 
 /** A person's picture. It covers the initial, which stays visible while the picture loads or if no node serves it. */
 export function Portrait({ id }: { readonly id: string }): JSX.Element | null {

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren, JSX } from 'preact';
 import { useCallback, useState } from 'preact/hooks';
-import { filesIn } from '../../../chat/text/file-address.ts';
+import { parseAllFiles } from '../../../chat/text/file-address.ts';
 import type { SentFile } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { say } from '../i18n/say.ts';
@@ -20,7 +20,7 @@ export function Gallery({ lines, children }: GalleryProps): JSX.Element {
   const [shown, setShown] = useState<SentFile | null>(null);
   const open = useCallback((file: SentFile) => setShown(file), []);
   const pictures = (shown === null ? [] : lines).flatMap(({ text }) => {
-    const { caption, files } = filesIn(text);
+    const { caption, files } = parseAllFiles(text);
     return files.map((file) => ({ ...file, caption })).filter(isPicture);
   });
   return (

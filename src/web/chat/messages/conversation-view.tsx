@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useCallback, useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
-import { fileIn } from '../../../chat/text/file-address.ts';
+import { parseFileText } from '../../../chat/text/file-address.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { Composer, useComposerTarget, useTargetProps } from '../composer/composer.tsx';
 import { useFiles } from '../files/file-field.tsx';
@@ -160,7 +160,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     },
     onEdit: (message) => {
       session.dismiss(message);
-      const text = fileIn(message.text)?.caption ?? message.text;
+      const text = parseFileText(message.text)?.caption ?? message.text;
       // A refused comment returns to its thread's composer, whose draft key is `/` and the ID of the thread's first message.
       const first = message.isComment === true ? message.about : 0;
       drafts.restore(first > 0 ? `/${first}` : conversation.name, text);

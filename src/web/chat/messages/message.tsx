@@ -5,7 +5,7 @@
 
 import { Fragment, createContext, type JSX, type ComponentChildren } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { fileIn } from '../../../chat/text/file-address.ts';
+import { parseFileText } from '../../../chat/text/file-address.ts';
 import { firstGraphemes } from '../../../chat/text/letters.ts';
 import type { Reaction } from '../../../client/messages.ts';
 import { type ConversationLine, clearingIn } from '../../../client/server-line.ts';
@@ -175,7 +175,7 @@ function Row({
   const author = keyOf(first.from) === keyOf(shared.me) ? 'me' : 'other';
   const position = follows ? 'follows' : 'first';
   const repeatsQuote = !isNewDay && !isFirstUnread && sharesQuote(before, first.about);
-  const caption = isTiled ? (fileIn(shared.edits.get(first.id) ?? first.text)?.caption ?? '') : '';
+  const caption = isTiled ? (parseFileText(shared.edits.get(first.id) ?? first.text)?.caption ?? '') : '';
   const items = messages.map((line) => {
     const pendingText = shared.edits.get(line.id);
     const savedState = line.id <= shared.received ? 'delivered' : 'saved';

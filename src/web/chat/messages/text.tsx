@@ -2,7 +2,7 @@
 
 import { Component, type ComponentChildren, type JSX } from 'preact';
 import { useContext, useMemo } from 'preact/hooks';
-import { filesIn } from '../../../chat/text/file-address.ts';
+import { parseAllFiles } from '../../../chat/text/file-address.ts';
 import { countOnlyEmoji } from '../../../chat/text/letters.ts';
 import { HERE } from '../../../chat/text/mentions.ts';
 import type { Markup } from '../../../chat/text/marks.ts';
@@ -35,7 +35,7 @@ export const RawText = ({ text }: { readonly text: string }): JSX.Element => (
 );
 
 function FormattedText({ text: fullText, from }: TextProps): JSX.Element {
-  const { caption: text, files } = useMemo(() => filesIn(fullText), [fullText]);
+  const { caption: text, files } = useMemo(() => parseAllFiles(fullText), [fullText]);
   const isAction = text.startsWith(ME);
   const parts = useMemo(() => markup(isAction ? text.slice(ME.length) : text), [text]);
   const [file, second] = files;

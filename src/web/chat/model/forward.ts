@@ -1,6 +1,6 @@
 /* Builds the text with which a message is forwarded, or saved to the user's notes. */
 
-import { addressOf, filesIn } from '../../../chat/text/file-address.ts';
+import { formatFileAddress, parseAllFiles } from '../../../chat/text/file-address.ts';
 import { splitProse } from '../../../chat/text/mentions.ts';
 import { ME } from '../../../chat/text/markup.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
@@ -50,7 +50,7 @@ export function forwardedText(
   line: ConversationLine,
   { to, comment, origin }: { readonly to: string; readonly comment: string; readonly origin: string },
 ): string {
-  const { caption } = filesIn(line.text);
+  const { caption } = parseAllFiles(line.text);
   const author = shownName(state.people, line.from);
   // The page does not recognize quoted mentions, so it would show their account names.
   const withDisplayNames = withMentions(caption, (name) =>
@@ -86,8 +86,8 @@ export function furtherFiles(
  */
 function fileAddresses(state: ChatState, line: ConversationLine, origin: string): readonly string[] {
   const groups: string[][] = [];
-  for (const file of [line, ...furtherFiles(state, line)].flatMap(({ text }) => filesIn(text).files)) {
-    const address = addressOf(file);
+  for (const file of [line, ...furtherFiles(state, line)].flatMap(({ text }) => parseAllFiles(text).files)) {
+    const address = formatFileAddress(file);
     const last = groups.at(-1);
     if (last && encodedBytes([...last, address].join(` ${origin}`)) < MAX_ADDRESSES_BYTES) last.push(address);
     else groups.push([address]);

@@ -1,6 +1,6 @@
 /* Reads the room or person at the start of a command's arguments, where a display name can span several words. */
 
-import { folded } from '../../../chat/text/search-terms.ts';
+import { foldForSearch } from '../../../chat/text/search-terms.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 import type { ChatState } from './chat-state.ts';
 import { isRoom, keyOf } from './conversation.ts';
@@ -38,9 +38,9 @@ function matches(known: KnownNames, words: string): readonly string[] {
   if (isRoom(words)) return [findRoomByName(known, words) ?? []].flat();
   const typed = words.replace(/^@/, '').replaceAll(/ +/g, ' ');
   if (known.people.has(keyOf(typed))) return [known.people.get(keyOf(typed))?.name ?? typed];
-  const wanted = folded(typed);
+  const wanted = foldForSearch(typed);
   return [...known.people.values()]
-    .filter(({ displayName }) => displayName !== '' && folded(displayName) === wanted)
+    .filter(({ displayName }) => displayName !== '' && foldForSearch(displayName) === wanted)
     .map(({ name }) => name);
 }
 

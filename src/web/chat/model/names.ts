@@ -7,7 +7,7 @@ import type { Room } from '../../../client/rooms.ts';
 import type { ChatState } from './chat-state.ts';
 import { keyOf, groupMembersOf } from './conversation.ts';
 import { formatList } from '../i18n/say.ts';
-import { folded } from '../../../chat/text/search-terms.ts';
+import { foldForSearch } from '../../../chat/text/search-terms.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 
 /** Non-Latin letters. Account names cannot contain them, and some look like Latin ones. */
@@ -72,9 +72,9 @@ export function findNames<Person extends Mentionable>(
   typed: string,
   limit: number,
 ): Person[] {
-  const word = folded(typed);
+  const word = foldForSearch(typed);
   const ranked = people.flatMap((person) => {
-    const names = [person.name, person.displayName].map(folded);
+    const names = [person.name, person.displayName].map(foldForSearch);
     if (!names.some((name) => name.includes(word))) return [];
     const startsAWord = names.some((name) => name.split(/[\s_.-]/).some((part) => part.startsWith(word)));
     if (word !== '' && names.includes(word)) return [{ person, rank: -1 }];
@@ -100,7 +100,7 @@ export interface AccountNames {
 export function deriveAccountName(typed: string): AccountNames {
   const name = typed.normalize('NFC').trim().replaceAll(/\s+/g, ' ');
   if (name === '' || nameFault(name) === null) return { account: name, displayName: '' };
-  const plain = folded(name);
+  const plain = foldForSearch(name);
   // A name in two scripts would lose half of its letters.
   const hasOtherScript = /[^\p{Script=Latin}\p{N}\p{P}\p{S}\s]/u.test(plain);
   const [account = ''] = /\w(?:.*\w)?/.exec(plain.replaceAll(/[^a-z0-9_-]+/g, '.')) ?? [];
@@ -127,7 +127,7 @@ export function matchPerson(people: readonly Mentionable[], typed: string): Pers
   const account = people.find(({ name }) => name.toLowerCase() === typedAccount);
   if (account !== undefined) return { kind: 'one', name: account.name };
   // Tries an exact match first, then one without accents, which people often omit.
-  for (const normalize of [(name: string) => name.normalize('NFC').toLowerCase(), folded]) {
+  for (const normalize of [(name: string) => name.normalize('NFC').toLowerCase(), foldForSearch]) {
     const matches = people.filter(
       ({ displayName }) => displayName !== '' && normalize(displayName) === normalize(wanted),
     );

@@ -3,7 +3,7 @@
  * display name.
  */
 
-import { folded } from '../../../chat/text/search-terms.ts';
+import { foldForSearch } from '../../../chat/text/search-terms.ts';
 import { nameFault, normalText } from '../../../chat/text/visible-text.ts';
 import { language } from '../i18n/say.ts';
 import type { ChatState } from './chat-state.ts';
@@ -30,7 +30,7 @@ const withoutUmlauts = (text: string): string =>
 /** The nearest valid room name: `hut weekend` is `#hut-weekend`, and `Büro & Küche` is `#Buero-Kueche`. Letters of other scripts stay, and make it invalid. */
 export function roomName(typed: string): string {
   const name = withoutUmlauts(typed.normalize('NFC')).replaceAll(/(?![a-z])\p{Script=Latin}/giu, (letter) =>
-    letter === letter.toLowerCase() ? folded(letter) : folded(letter).toUpperCase(),
+    letter === letter.toLowerCase() ? foldForSearch(letter) : foldForSearch(letter).toUpperCase(),
   );
   const words = name.replaceAll(/['’]/g, '').match(/[\p{L}\p{M}\p{N}_.-]+/gu) ?? [];
   return `#${words.join('-')}`;

@@ -3,7 +3,7 @@
  * together. A line's `about` is the ID of the message that it replies to, or 0.
  */
 
-import { fileIn } from '../../../chat/text/file-address.ts';
+import { parseFileText } from '../../../chat/text/file-address.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { isSameDay } from '../i18n/dates.ts';
 import { formatList, say } from '../i18n/say.ts';
@@ -73,7 +73,7 @@ function wholeMessages(lines: readonly ConversationLine[]): readonly WholeMessag
 
 /** Joins the captions of a message with several files. Other clients can give each file a caption. */
 export const captionOf = (lines: readonly ConversationLine[]): string =>
-  lines.flatMap(({ text }) => (fileIn(text)?.caption ?? text) || []).join('\n');
+  lines.flatMap(({ text }) => (parseFileText(text)?.caption ?? text) || []).join('\n');
 
 /**
  * The messages of one row: a single message, or several files that one person sent separately. The caption of
@@ -107,7 +107,7 @@ function belongsToRow(last: WholeMessage, line: WholeMessage, isAdjacent: boolea
   if (last.further !== undefined || line.further !== undefined) return false;
   if (!isText(last) || !isText(line) || last.file === undefined || line.file?.caption !== '') return false;
   // A forwarded message with several files has its own grid.
-  if (fileIn(last.file.caption) !== null) return false;
+  if (parseFileText(last.file.caption) !== null) return false;
   const arePictures = last.file.width !== null && line.file.width !== null;
   const withinMs = isAdjacent && arePictures ? GROUPING_MS : ONE_MESSAGE_MS;
   return line.about === last.about && Date.parse(line.time) - Date.parse(last.time) < withinMs;

@@ -5,7 +5,7 @@
 
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { folded } from '../../../chat/text/search-terms.ts';
+import { foldForSearch } from '../../../chat/text/search-terms.ts';
 import type { Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
 import { InviteColleague } from '../account/invite-colleague.tsx';
@@ -104,7 +104,7 @@ function exactness(state: Pick<ChatState, 'people' | 'rooms'>, name: string, que
   const shown = state.rooms.get(keyOf(name))?.displayName ?? displayName(state.people, name);
   const [wanted = '', ...labels] = [query, name, shown].map((it) => it.replace(/^[#@]/, '').toLowerCase());
   if (labels.includes(wanted)) return 0;
-  return labels.map(folded).includes(folded(wanted)) ? 1 : 2;
+  return labels.map(foldForSearch).includes(foldForSearch(wanted)) ? 1 : 2;
 }
 
 /** Finds rooms by name, display name or topic. An exact match comes first. */
@@ -150,9 +150,11 @@ export function bestFirst(
   names: readonly string[],
   query: string,
 ): readonly string[] {
-  const wanted = folded(query.replace(/^[#@]/, ''));
+  const wanted = foldForSearch(query.replace(/^[#@]/, ''));
   const rank = (name: string): number => {
-    const words = [name, conversationName(state, name)].flatMap((label) => folded(label).split(/[\s_.#-]+/));
+    const words = [name, conversationName(state, name)].flatMap((label) =>
+      foldForSearch(label).split(/[\s_.#-]+/),
+    );
     return (
       (words.some((word) => word.startsWith(wanted)) ? 0 : 2) + (groupMembersOf(state, name) === null ? 0 : 1)
     );
@@ -170,7 +172,9 @@ export function conversationsMatching(
   people: readonly string[],
 ): readonly string[] {
   const matches = (name: string): boolean =>
-    [name, conversationName(state, name)].some((label) => folded(label).includes(folded(query)));
+    [name, conversationName(state, name)].some((label) =>
+      foldForSearch(label).includes(foldForSearch(query)),
+    );
   const names = new Map(
     [...listedConversations(state), ...state.rooms.values()]
       .map(({ name }) => name)
@@ -262,10 +266,11 @@ const MAX_MATCH_OFFSET = 60;
 
 /** A text with the search terms highlighted. */
 function HighlightedText({ text, query }: { readonly text: string; readonly query: string }): JSX.Element {
-  const words = Array.from(folded(query).matchAll(TERM), ([word, phrase]) => phrase?.trim() ?? word).filter(
-    (word) => word !== '' && !FILTER.test(word),
-  );
-  const plain = folded(text);
+  const words = Array.from(
+    foldForSearch(query).matchAll(TERM),
+    ([word, phrase]) => phrase?.trim() ?? word,
+  ).filter((word) => word !== '' && !FILTER.test(word));
+  const plain = foldForSearch(text);
   // If folding changed the length, the offsets of matches do not apply to the original text.
   if (words.length === 0 || plain.length !== text.length) return <>{text}</>;
   const pattern = new RegExp(`(${words.map((word) => word.replaceAll(REGEX_SPECIALS, '\\$&')).join('|')})`);

@@ -36,7 +36,7 @@ export interface NodeView {
   /** When the page last received a message from the node; null if never. */
   readonly heardAtMs: number | null;
   /** The message that describes the node's process and lists the cluster's members. */
-  readonly about: NodeInfoMessage | null;
+  readonly info: NodeInfoMessage | null;
   /** The node's latest periodic report of its Raft state and metrics. */
   readonly sample: Sample | null;
   readonly clock: Clock;
@@ -87,19 +87,19 @@ export function applyMessage(view: ClusterView, message: PageMessage, nowMs: num
 }
 
 /** Updates the list of nodes from the message: adds new members and removes former ones. */
-function applyNodeInfo(view: ClusterView, about: NodeInfoMessage, nowMs: number): ClusterView {
+function applyNodeInfo(view: ClusterView, info: NodeInfoMessage, nowMs: number): ClusterView {
   const known = new Map(view.nodes.map((node) => [node.id, node]));
-  const nodes = about.members.map(({ id, role }): NodeView => {
+  const nodes = info.members.map(({ id, role }): NodeView => {
     const node = known.get(id) ?? newNode(id);
     return { ...node, member: role };
   });
-  return updateNode({ ...view, nodes: sorted(nodes) }, about.node, (node) => ({
+  return updateNode({ ...view, nodes: sorted(nodes) }, info.node, (node) => ({
     ...node,
     link: 'open',
     heardAtMs: nowMs,
-    about,
+    info,
     // The clock estimate is reset when the process restarts.
-    clock: updateClock(node.about?.pid === about.pid ? node.clock : UNKNOWN_CLOCK, about.atMs, nowMs),
+    clock: updateClock(node.info?.pid === info.pid ? node.clock : UNKNOWN_CLOCK, info.atMs, nowMs),
   }));
 }
 
@@ -108,7 +108,7 @@ const newNode = (id: string): NodeView => ({
   member: 'voter',
   link: 'opening',
   heardAtMs: null,
-  about: null,
+  info: null,
   sample: null,
   clock: UNKNOWN_CLOCK,
 });
@@ -118,7 +118,7 @@ const sorted = (nodes: readonly NodeView[]): readonly NodeView[] =>
 
 /** Adds an unknown node if no stream has listed the members yet, so that its broken stream can be shown. */
 const ensureNode = (view: ClusterView, id: string): ClusterView =>
-  view.nodes.some((node) => node.id === id || node.about !== null)
+  view.nodes.some((node) => node.id === id || node.info !== null)
     ? view
     : { ...view, nodes: sorted([...view.nodes, newNode(id)]) };
 
@@ -134,7 +134,7 @@ function withEvent(
   { node: id, seq, atMs, what }: NodeEventMessage,
 ): readonly ClusterEvent[] {
   const node = view.nodes.find((candidate) => candidate.id === id);
-  const pid = node?.about?.pid ?? 0;
+  const pid = node?.info?.pid ?? 0;
   const key = `${id} ${pid} ${seq}`;
   const { events } = view;
   if (events.some((other) => other.key === key)) return events;
@@ -178,7 +178,7 @@ const SILENT_AFTER_MS = 900;
 export function presenceOf(view: ClusterView, node: NodeView, nowMs: number): Presence {
   const newest = view.controls?.find(({ id }) => id === node.id);
   // The process state applies only if the node's last messages came from the same process, and not from one before a restart.
-  const control = newest?.pid === node.about?.pid ? newest : undefined;
+  const control = newest?.pid === node.info?.pid ? newest : undefined;
   if (newest?.state === 'running' && control === undefined && node.link === 'closed') return 'starting';
   if (control?.state === 'ended' || node.link === 'closed') return 'down';
   if (control?.state === 'paused' || control?.state === 'cut-off') return control.state;

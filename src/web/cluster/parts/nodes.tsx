@@ -223,7 +223,7 @@ function factsOf(node: NodeView, nowMs: number): readonly Fact[] {
     { name: 'Snapshot at', value: count(sample?.snapshotIndex) },
     { name: 'Last contact', value: lastContact(node, nowMs) },
     { name: 'Connections', value: count(sample?.connections) },
-    { name: 'Process', value: node.about === null ? '–' : `${node.about.pid}` },
+    { name: 'Process', value: node.info === null ? '–' : `${node.info.pid}` },
   ];
 }
 

@@ -6,7 +6,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
-import { LOGGED } from '../../../../src/chat/commands/index.ts';
+import { LOGGED_COMMANDS } from '../../../../src/chat/commands/index.ts';
 import { accountIndex, messageId, type AccountIndex } from '../../../../src/chat/ids.ts';
 import { recomputeBytes } from '../../../../src/chat/state/chat-state.ts';
 import type { Line } from '../../../../src/chat/views/conversation-types.ts';
@@ -80,7 +80,9 @@ describe('messages in the history file', () => {
     outstandingPerClient: 50,
     stateBytes: 500_000,
   };
-  const NODE_COMMANDS = new Set(LOGGED.flatMap(({ kind, sender }) => (sender === 'node' ? [kind] : [])));
+  const NODE_COMMANDS = new Set(
+    LOGGED_COMMANDS.flatMap(({ kind, sender }) => (sender === 'node' ? [kind] : [])),
+  );
 
   /** Every account's search results, lines and conversation list. */
   function allViews(machine: ChatMachine, history: SmallHistory): unknown {

@@ -1,4 +1,4 @@
-import { observedStateOf, startOf } from '../../../../src/raft/checker/core-facts.ts';
+import { observedStateOf, captureCoreStart } from '../../../../src/raft/checker/core-facts.ts';
 import { TraceChecker } from '../../../../src/raft/checker/figure-two.ts';
 import type { TraceStep } from '../../../../src/raft/checker/trace-file.ts';
 import { Tracer } from '../../../../src/raft/checker/tracer.ts';
@@ -68,7 +68,8 @@ export class Cluster {
   /** Checks every later step against the rules of the Raft paper. Call it before the first step. */
   checkSteps(): void {
     this.#checker = new TraceChecker('complete');
-    for (const id of this.ids) this.#check(() => this.#tracer.start(id, startOf(this.core(id), 'new')));
+    for (const id of this.ids)
+      this.#check(() => this.#tracer.start(id, captureCoreStart(this.core(id), 'new')));
   }
 
   core(id: NodeId): NodeCore {
@@ -257,7 +258,7 @@ export class Cluster {
     node.core = this.#newCore(id, node, { ...optionsOf(node.setup), random: this.#random(), ...node.disk });
     node.writes = [];
     node.up = true;
-    this.#check(() => this.#tracer.start(id, startOf(node.core, 'new')));
+    this.#check(() => this.#tracer.start(id, captureCoreStart(node.core, 'new')));
     for (const peer of this.ids) node.peerGenerations.set(peer, this.#node(peer).generation);
   }
 

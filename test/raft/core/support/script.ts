@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import type { Effect } from '../../../../src/raft/core/effect.ts';
 import type { Entry } from '../../../../src/raft/core/entry.ts';
 import { nodeId } from '../../../../src/base/ordered-log.ts';
-import { logIndex, NO_TERM, ticket } from '../../../../src/raft/core/ids.ts';
+import { logIndex, NO_TERM, writeSeq } from '../../../../src/raft/core/ids.ts';
 import type { Membership } from '../../../../src/raft/core/membership.ts';
 import type { Message } from '../../../../src/raft/core/messages.ts';
 import type { SnapshotMeta } from '../../../../src/raft/core/snapshot-meta.ts';
@@ -90,7 +90,9 @@ function step(server: Server, line: string): readonly Effect[] {
       return server.tick(Number(first || 1));
     // `disk` completes all pending writes; `disk 2` completes those up to write sequence number 2.
     case 'disk':
-      return first === '' ? server.disk() : server.step({ kind: 'persisted', ticket: ticket(Number(first)) });
+      return first === ''
+        ? server.disk()
+        : server.step({ kind: 'persisted', ticket: writeSeq(Number(first)) });
     // `propose` proposes one command; `propose 10,50` proposes one of each size in bytes.
     case 'propose':
       return server.propose(

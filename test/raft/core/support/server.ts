@@ -11,9 +11,9 @@ import {
   NO_INDEX,
   NO_TERM,
   term,
-  ticket,
+  writeSeq,
   type NodeId,
-  type Ticket,
+  type WriteSeq,
 } from '../../../../src/raft/core/ids.ts';
 import type { Input } from '../../../../src/raft/core/input.ts';
 import { ORIGIN } from '../../../../src/raft/core/log.ts';
@@ -100,7 +100,7 @@ export function sent<K extends Message['kind']>(
 /** One Raft core whose writes complete only when the test calls `disk`. */
 export class Server {
   readonly core: Raft;
-  #lastWrite: Ticket = ticket(0);
+  #lastWrite: WriteSeq = writeSeq(0);
 
   constructor(setup: Found = {}) {
     this.core = new Raft(optionsOf(setup));

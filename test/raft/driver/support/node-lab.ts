@@ -2,7 +2,7 @@ import { nodeId, type NodeId, type SubmissionId } from '../../../../src/base/ord
 import { seededRandom } from '../../../../src/raft/core/random.ts';
 import { ClusterNode, type RaftSettings } from '../../../../src/raft/driver/cluster-node.ts';
 import type { MemberAddresses } from '../../../../src/raft/driver/members-payload.ts';
-import type { Program } from '../../../../src/raft/driver/versions.ts';
+import type { SupportedVersions } from '../../../../src/raft/driver/versions.ts';
 import type { RaftEvent } from '../../../../src/raft/driver/node-status.ts';
 import type { PeerAddress } from '../../../../src/raft/driver/peers.ts';
 import {
@@ -62,7 +62,7 @@ export interface LabNode extends LabFolder {
   forgot: { readonly what: string; readonly log: ForgottenLog } | null;
   /** The flight recording that the node saved when an invariant failed. */
   recording: string | null;
-  program: Program | undefined;
+  program: SupportedVersions | undefined;
   /** Whether its process is running. */
   isUp: boolean;
   /** The peers that the driver wants connections to. */
@@ -82,7 +82,7 @@ export interface LabOptions {
   readonly settings?: RaftSettings;
   /** The configured nodes, for each node whose configuration does not list the whole cluster. */
   readonly lists?: Readonly<Record<string, readonly NodeId[]>>;
-  readonly program?: Program;
+  readonly program?: SupportedVersions;
   /** How far the clock advances each time a node reads it. The default is 0. */
   readonly clockStepMs?: number;
   /** The length of a tick. If it is set, nodes skip idle ticks (see `sleep`). */
@@ -367,7 +367,7 @@ export class NodeLab {
     id: NodeId,
     list: readonly NodeId[],
     mode: 'bootstrapping' | 'joining',
-    program: Program | undefined,
+    program: SupportedVersions | undefined,
   ): LabNode {
     const member: Omit<LabNode, 'node' | keyof LabFolder> = {
       id,

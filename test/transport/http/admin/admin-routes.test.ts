@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os';
 import { describe, expect, it } from 'vitest';
-import type { AdminAnswer, AdminWish } from '../../../../src/raft/driver/membership-policy.ts';
+import type { AdminAnswer, AdminRequest } from '../../../../src/raft/driver/membership-policy.ts';
 import { isLoopback } from '../../../../src/transport/http/admin/admin-guard.ts';
 import {
   buildHttpApp,
@@ -19,11 +19,11 @@ const externalAddress = Object.values(networkInterfaces())
 
 /** A fake node that records every admin request and always gives the same answer. */
 function nodeThatAnswers(answer: AdminAnswer): {
-  readonly adminRequests: AdminWish[];
+  readonly adminRequests: AdminRequest[];
   readonly options: HttpServerOptions;
   readonly app: ReturnType<typeof buildHttpApp>;
 } {
-  const adminRequests: AdminWish[] = [];
+  const adminRequests: AdminRequest[] = [];
   const options: HttpServerOptions = {
     address: { host: '127.0.0.1', port: 0 },
     source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },

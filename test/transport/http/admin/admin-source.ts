@@ -13,14 +13,14 @@ const REFUSING: Partial<AdminSource> = {
     operate: (_operator, _command, done) => done('refused'),
   },
   imports: {
-    whole: () => new ChatMachine().whole(),
+    exportViews: () => new ChatMachine().exportViews(),
     isCurrentWithin: async () => true,
     importBatch: (_command, done) => done('refused'),
-    ticket: () => null,
+    uploadTicket: () => null,
     page: () => null,
   },
   httpAddressOf: () => null,
-  note: () => undefined,
+  logRequest: () => undefined,
   settings: () => ({}),
 };
 

@@ -53,11 +53,11 @@ it('POST /import validates a batch in a later event loop turn than it parses it'
     done();
   });
   const source = adminSourceWith();
-  const whole = (): ReturnType<typeof source.imports.whole> => (
+  const exportViews = (): ReturnType<typeof source.imports.exportViews> => (
     events.push('validated'),
-    source.imports.whole()
+    source.imports.exportViews()
   );
-  addImportRoutes(app, { ...source.imports, whole }, source);
+  addImportRoutes(app, { ...source.imports, exportViews }, source);
   await app.inject({ method: 'POST', url: '/import', body: BATCH });
   await app.close();
   expect(events.slice(0, 2)).toEqual(['the turn has ended', 'validated']);
@@ -79,7 +79,7 @@ it.each([
   const server = await startHttpServer({
     address: { host: '127.0.0.1', port: 0 },
     source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
-    admin: adminSourceWith({ imports: { ...imports, whole: () => machine.whole() } }),
+    admin: adminSourceWith({ imports: { ...imports, exportViews: () => machine.exportViews() } }),
     findOperator: operatorFinder({ secrets: [secret], plainPeers: 'refused', operators: [] }),
     maxConnections: 8,
   });

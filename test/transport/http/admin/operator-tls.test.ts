@@ -37,7 +37,7 @@ beforeEach(async () => {
     source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
     admin: adminSourceWith({
       administer: (_request, done) => done({ kind: 'done', what: 'It is done.' }),
-      note: (operator, request) => loggedRequests.push(`${operator} ${request}`),
+      logRequest: (operator, request) => loggedRequests.push(`${operator} ${request}`),
     }),
     findOperator: (identity) => operatorFinder(keys)(identity),
     maxConnections: 8,

@@ -23,7 +23,7 @@ const kindsIn = (lines: readonly string[]) =>
   lines.flatMap((it) => (/^@?\d+\|/.test(it) ? [it.split('|')[4]] : []));
 
 const notificationText = (team: Team, name: string, id = team.last) =>
-  team.machine.outside()?.noticeFor(team.account(name), messageId(id))?.text;
+  team.machine.integrations()?.noticeFor(team.account(name), messageId(id))?.text;
 
 describe('comments', () => {
   it('shows a comment as an ordinary reply to plain connections and devices without flags|on', () => {
@@ -229,7 +229,7 @@ describe('Activity read marks and muted threads', () => {
     team.ann.says(`comment|${post}|thanks`);
     const [ben, id] = [team.account('ben'), messageId(post + 2)];
     const match = await runView(team.machine.conversations()!.activityMatch(ben, id));
-    const pushed = () => team.machine.outside()?.noticeFor(ben, id, match)?.text;
+    const pushed = () => team.machine.integrations()?.noticeFor(ben, id, match)?.text;
     team.ben.says(`read|#hall|${id}`);
     expect(pushed()).toBe('thanks');
     team.ben.says(`activity-read|${id}|only`);
@@ -251,7 +251,7 @@ it('@here counts as a mention, but notifies only users with another reason to be
   const isPushed = async (name: string): Promise<boolean> => {
     const [account, id] = [team.account(name), messageId(team.last)];
     const match = await runView(team.machine.conversations()!.activityMatch(account, id));
-    return team.machine.outside()!.noticeFor(account, id, match) !== null;
+    return team.machine.integrations()!.noticeFor(account, id, match) !== null;
   };
   const pushed = async (line: string): Promise<readonly boolean[]> => {
     team.ben.says(line);

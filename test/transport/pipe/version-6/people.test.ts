@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { runView } from '../../../../src/base/run-view.ts';
 import { messageId } from '../../../../src/chat/ids.ts';
-import type { Order } from '../../../../src/chat/operator/index.ts';
+import type { OperatorCommand } from '../../../../src/chat/operator/index.ts';
 import { endOfQuietHours } from '../../../../src/chat/text/quiet-hours.ts';
 import { readPerson } from '../../../../src/client/people.ts';
 import { readMember } from '../../../../src/client/rooms.ts';
@@ -54,7 +54,7 @@ describe('quiet hours', () => {
     expect(team.ann.says(`profile|hours|${NIGHT}`)).toEqual([`[your quiet hours are ${NIGHT}]`]);
     const untilMs = team
       .restored()
-      .outside()
+      .integrations()
       ?.quietUntilMs(team.account('ann'), Date.parse('2026-01-31T23:00Z'));
     expect(untilMs).toBe(Date.parse('2026-02-01T06:00Z'));
     expect([profileOfAnn(team, team.ann).quietHours, profileOfAnn(team).quietHours]).toEqual([
@@ -180,10 +180,10 @@ describe('profile picture', () => {
       () => {},
     );
     team.chat.settle();
-    expect([team.machine.whole().text(messageId(team.last))?.text, team.machine.files()?.count]).toEqual([
-      'old',
-      1,
-    ]);
+    expect([
+      team.machine.exportViews().text(messageId(team.last))?.text,
+      team.machine.files()?.count,
+    ]).toEqual(['old', 1]);
   });
 
   it("is included in the user's data export, with their other settings", async () => {
@@ -217,7 +217,7 @@ describe('sign-up invitation from a user', () => {
     const chat = nextChat();
     chat.person('ann');
     const inviter = chat.machine.credentialById('ann123')!.account;
-    const operate = (command: Order) =>
+    const operate = (command: OperatorCommand) =>
       chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
     operate({ kind: 'invite', key: 'k', uses: 1, forMs: 1_000, note: '', inviter });
     const register = () =>
@@ -231,7 +231,7 @@ describe('sign-up invitation from a user', () => {
     expect(chat.machine.people()?.byName('ben')?.invitedBy).toBe(inviter);
   });
 
-  it.each<Order>([
+  it.each<OperatorCommand>([
     { kind: 'ban', name: 'ann', note: '' },
     { kind: 'delete', name: 'ann' },
   ])('is invalid after the operator command $kind on the inviter', (command) => {

@@ -21,7 +21,7 @@ export class Team {
     const files: FileService = {
       site: null,
       makeKey: () => 'key',
-      ticketFor: (_account, _bytes, done) => done({ ticket: 'ticket' }),
+      issueUploadTicket: (_account, _bytes, done) => done({ ticket: 'ticket' }),
       ensureReplicated: (id, account, done) => {
         const upload = this.#uploads.get(id);
         this.#pendingCallbacks.push(() => done(upload?.account === account ? upload : null));

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { fileIn, filesIn } from '../../../../src/chat/text/file-address.ts';
+import { parseFileText, parseAllFiles } from '../../../../src/chat/text/file-address.ts';
 import { mentions } from '../../../../src/chat/text/mentions.ts';
 import { markup, plainText } from '../../../../src/chat/text/markup.ts';
 import { readPerson } from '../../../../src/client/people.ts';
@@ -60,7 +60,7 @@ describe('forwarded message', () => {
 
   it("includes the original's file", () => {
     const text = forward(`plan https://n1.example/files/${'a'.repeat(32)}/plan.pdf?bytes=5`);
-    expect(fileIn(text)).toMatchObject({
+    expect(parseFileText(text)).toMatchObject({
       file: { name: 'plan.pdf' },
       caption: expect.stringContaining('> plan'),
     });
@@ -87,7 +87,7 @@ describe('forwarded message', () => {
         ...forwardedFiles(loaded, line, origin),
       ]);
   }
-  const namesIn = (text: string): readonly string[] => filesIn(text).files.map(({ name }) => name);
+  const namesIn = (text: string): readonly string[] => parseAllFiles(text).files.map(({ name }) => name);
 
   it('keeps all files in one message, also when it is forwarded again', () => {
     const names = ['a.png', 'b c.pdf', 'd.png', 'e.txt'];
