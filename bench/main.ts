@@ -5,7 +5,7 @@ import { applyReport } from './apply/apply-report.ts';
 import { APPLY_KINDS } from './apply/apply-script.ts';
 import { runApply, type ApplyResult } from './apply/run-apply.ts';
 import { failoverReport } from './failover/failover-report.ts';
-import { BLOWS, runFailover, type Blow, type FailoverResult } from './failover/run-failover.ts';
+import { FAULTS, runFailover, type Fault, type FailoverResult } from './failover/run-failover.ts';
 import { filesReport } from './files/files-report.ts';
 import { runFiles } from './files/run-files.ts';
 import { growReport } from './grow/grow-report.ts';
@@ -19,8 +19,8 @@ import { runLoad } from './load/run-load.ts';
 import { summarize } from './load/summary.ts';
 import { circumstances } from './machine.ts';
 import type { Level } from './measure.ts';
-import { movingReport } from './moving/moving-report.ts';
-import { runMoving, type MovingOptions } from './moving/run-moving.ts';
+import { importReport } from './moving/moving-report.ts';
+import { runImport, type ImportOptions } from './moving/run-moving.ts';
 import { pausesReport } from './pauses/pauses-report.ts';
 import { runPauses } from './pauses/run-pauses.ts';
 import { addReleaseCommands } from './releases/commands.ts';
@@ -36,7 +36,7 @@ import { runRooms, type RoomsOptions } from './rooms/run-rooms.ts';
 import { ClusterSystem } from './system/cluster-system.ts';
 import type { LoadKindName } from './system/system.ts';
 import { runTurns, type Contender } from './turns/run-turns.ts';
-import { SLOW_DISKS, slowable, type SlowDisk } from './turns/slow-disks.ts';
+import { SLOW_DISKS, slowDiskEnvironment, type SlowDisk } from './turns/slow-disks.ts';
 import { turnsReport } from './turns/turns-report.ts';
 
 interface LoadFlags {
@@ -52,7 +52,7 @@ interface LoadFlags {
 
 interface FailoverFlags {
   readonly trials: number;
-  readonly blows: readonly Blow[];
+  readonly blows: readonly Fault[];
   readonly json?: string;
 }
 
@@ -103,7 +103,7 @@ interface LoginsFlags extends Omit<LoginsOptions, 'say'> {
   readonly json?: string;
 }
 
-interface MovingFlags extends Omit<MovingOptions, 'say'> {
+interface MovingFlags extends Omit<ImportOptions, 'say'> {
   readonly json?: string;
 }
 
@@ -158,9 +158,9 @@ export async function main(argv: readonly string[]): Promise<void> {
     .description('how long nothing is acknowledged when the leader is struck')
     .option('--trials <n>', 'of each blow', parseCount, 20)
     .addOption(
-      new Option('--blows <list>', Object.keys(BLOWS).join(', '))
+      new Option('--blows <list>', Object.keys(FAULTS).join(', '))
         .argParser(parseFaults)
-        .default(Object.keys(BLOWS) as Blow[]),
+        .default(Object.keys(FAULTS) as Fault[]),
     )
     .option('--json <file>', 'all figures, for machines')
     .action(async ({ trials, blows, json }: FailoverFlags) => {
@@ -282,8 +282,8 @@ export async function main(argv: readonly string[]): Promise<void> {
     .option('--most-minutes <n>', 'after which an import is ended', parseCount, 15)
     .option('--json <file>', 'all figures, for machines')
     .action(async ({ json, ...options }: MovingFlags) => {
-      const results = await runMoving({ ...options, say });
-      printResult(movingReport(results, circumstances()), results, json);
+      const results = await runImport({ ...options, say });
+      printResult(importReport(results, circumstances()), results, json);
     });
   program
     .command('secret')
@@ -341,7 +341,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     .option('--json <file>', 'all figures, for machines')
     .action(
       async (folders: readonly string[], { levels, kinds, rounds, runMs, slowMs, json }: BesideFlags) => {
-        if (slowMs !== undefined) Object.assign(process.env, slowable(slowMs));
+        if (slowMs !== undefined) Object.assign(process.env, slowDiskEnvironment(slowMs));
         const slowDisks: readonly SlowDisk[] = slowMs === undefined ? ['none'] : SLOW_DISKS;
         const others = folders.map((folder): Contender => {
           const { name, program } = releaseIn(folder);
@@ -357,10 +357,10 @@ export async function main(argv: readonly string[]): Promise<void> {
   await program.parseAsync([...argv]);
 }
 
-function parseFaults(text: string): readonly Blow[] {
+function parseFaults(text: string): readonly Fault[] {
   return text.split(',').map((name) => {
-    if (!(name in BLOWS)) throw new Error(`Blows are ${Object.keys(BLOWS).join(', ')}.`);
-    return name as Blow;
+    if (!(name in FAULTS)) throw new Error(`Blows are ${Object.keys(FAULTS).join(', ')}.`);
+    return name as Fault;
   });
 }
 

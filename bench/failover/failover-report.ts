@@ -2,7 +2,7 @@ import type { Circumstances } from '../machine.ts';
 import { figure, markdownTable } from '../report/table.ts';
 import { median } from '../load/summary.ts';
 import { PROBE_EVERY_MS } from './prober.ts';
-import { BLOWS, type FailoverResult } from './run-failover.ts';
+import { FAULTS, type FailoverResult } from './run-failover.ts';
 
 const BAR_WIDTH = 50;
 const EDGES_MS = [10, 20, 30, 50, 75, 100, 150, 200, 300, 450, 600, 1_000, 2_000, Number.POSITIVE_INFINITY];
@@ -25,7 +25,7 @@ export function failoverReport(
   return [
     markdownTable(head, rows),
     '',
-    ...results.flatMap((result) => [BLOWS[result.blow], ...histogram(result.silencesMs), '']),
+    ...results.flatMap((result) => [FAULTS[result.blow], ...histogram(result.silencesMs), '']),
     `Silence: the longest time without an acknowledgement, of messages sent after the blow, one to each node every ${PROBE_EVERY_MS} ms.`,
     `${at}, commit ${commit}, Node ${node}, ${machine}.`,
   ].join('\n');

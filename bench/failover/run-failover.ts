@@ -6,7 +6,7 @@ import { ClusterSystem } from '../system/cluster-system.ts';
 import { Prober } from './prober.ts';
 
 /** The faults that can be injected into the leader. Flags and output call them "blows". */
-export const BLOWS = {
+export const FAULTS = {
   none: 'nothing befalls it: how long this machine keeps everybody waiting by itself',
   kill: 'kill -9 of the leader: its connections are reset',
   stop: 'the leader is asked to stop (SIGTERM) and hands over',
@@ -14,10 +14,10 @@ export const BLOWS = {
   cut: 'the leader is frozen (SIGSTOP): as if its network were cut, no reset is seen',
 } as const;
 
-export type Blow = keyof typeof BLOWS;
+export type Fault = keyof typeof FAULTS;
 
 export interface FailoverResult {
-  readonly blow: Blow;
+  readonly blow: Fault;
   /** The longest time without an acknowledgement in each trial, in milliseconds. */
   readonly silencesMs: readonly number[];
   readonly acknowledged: number;
@@ -39,7 +39,7 @@ const SETTLE_MS = 8_000;
  * lost.
  */
 export async function runFailover(
-  blow: Blow,
+  blow: Fault,
   trials: number,
   say: (line: string) => void,
 ): Promise<FailoverResult> {
@@ -68,12 +68,12 @@ export async function runFailover(
   }
 }
 
-async function injectFault(system: ClusterSystem, { meter }: Prober, blow: Blow): Promise<number> {
+async function injectFault(system: ClusterSystem, { meter }: Prober, blow: Fault): Promise<number> {
   const leaderIndex = await system.leader();
   const node = system.config.nodes[leaderIndex];
   const leader = node === undefined ? undefined : system.cluster.process(node.id);
   if (node === undefined || leader === undefined) throw new Error('there is no leader to strike');
-  meter.blow(performance.now());
+  meter.markFault(performance.now());
   if (blow === 'transfer') await handOver(node);
   else if (blow !== 'none') leader.signal(SIGNALS[blow]);
   const untilMs = performance.now() + GIVE_UP_MS;

@@ -37,7 +37,7 @@ export class SilenceMeter {
   }
 
   /** Starts a trial with a fault at this time. */
-  blow(atMs: number): void {
+  markFault(atMs: number): void {
     this.#faultAtMs = atMs;
     this.#lastAtMs = atMs;
     this.#longestMs = 0;

@@ -59,7 +59,7 @@ export async function runFiles({ levels, rounds, runMs, say }: FilesOptions): Pr
     warmUp.end();
     const leader = system.config.nodes[await system.leader()];
     if (leader === undefined) throw new Error('there is no leader');
-    const uploader = await Uploader.come(leader.client);
+    const uploader = await Uploader.connect(leader.client);
     const termBefore = await termOf(system);
     const samples: FilesSample[] = [];
     for (const level of levels) {
@@ -69,7 +69,7 @@ export async function runFiles({ levels, rounds, runMs, say }: FilesOptions): Pr
       for (let round = 1; round <= rounds; round += 1) {
         uploader.begin();
         const uploading = await Promise.race([load.measure(runMs), uploader.failed]);
-        uploader.rest();
+        uploader.pause();
         const after = await quiet();
         samples.push({ level, before, uploading, after });
         before = after;
@@ -79,7 +79,7 @@ export async function runFiles({ levels, rounds, runMs, say }: FilesOptions): Pr
       load.end();
     }
     const elections = (await termOf(system)) - termBefore;
-    uploader.leave();
+    uploader.close();
     return { samples, uploadedBytes: uploader.uploadedBytes, elections };
   } finally {
     await system.stop();

@@ -25,7 +25,7 @@ export class Uploader {
     this.failed.catch(() => undefined);
   }
 
-  static async come(client: Address): Promise<Uploader> {
+  static async connect(client: Address): Promise<Uploader> {
     const recipient = await LineConnection.open(client);
     await recipient.createAccount(RECIPIENT);
     recipient.close();
@@ -43,11 +43,11 @@ export class Uploader {
     this.#wake();
   }
 
-  rest(): void {
+  pause(): void {
     this.#state = 'rests';
   }
 
-  leave(): void {
+  close(): void {
     this.#state = 'gone';
     this.#wake();
     this.#chat.close();

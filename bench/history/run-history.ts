@@ -13,7 +13,7 @@ import type { NodeStatus } from '../../src/status/node-status.ts';
 import type { Circumstances } from '../machine.ts';
 import { figure, markdownTable } from '../report/table.ts';
 import { makeBenchFolder } from '../system/bench-folder.ts';
-import { mostResidentBytes, processorTimeUs } from '../system/proc-stat.ts';
+import { peakResidentBytes, processorTimeUs } from '../system/proc-stat.ts';
 import { FIRST_LINE, makeChat } from './make-chat.ts';
 
 const MEGABYTE = 2 ** 20;
@@ -79,7 +79,7 @@ export async function runHistory(lines: number, say: (line: string) => void): Pr
     const status = await statusOf(n1);
     result.megabytes['snapshot'] = statSync(backup).size / MEGABYTE;
     result.megabytes['history file'] = (status?.history?.fileBytes ?? 0) / MEGABYTE;
-    result.megabytes['peak memory'] = mostResidentBytes(cluster.process(n1.id)?.pid ?? 0) / MEGABYTE;
+    result.megabytes['peak memory'] = peakResidentBytes(cluster.process(n1.id)?.pid ?? 0) / MEGABYTE;
     if ((status?.messages ?? 0) < lines) throw new Error(`only ${status?.messages} lines are stored`);
     await measure('a node joins', () => start(n2));
     await useFirstLine(n2);

@@ -1,5 +1,5 @@
 import { measure, type Duration, type Level, type Measurement } from '../measure.ts';
-import { atRest } from '../system/at-rest.ts';
+import { untilIdle } from '../system/at-rest.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
 import { RelaySystem } from '../system/relay-system.ts';
 import { LOAD_KINDS, type LoadKindName, type LoadSource, type System } from '../system/system.ts';
@@ -68,10 +68,10 @@ async function oneRound(
     contenders.push({ name: relay.name, system: relay, source: await relay.load() });
   for (const kind of kinds)
     contenders.push({ name: kind, system: cluster, source: await cluster.load(LOAD_KINDS[kind]) });
-  const account = new Account(cluster);
+  const account = new MessageTally(cluster);
   for (const { system, source } of contenders)
     account.add(system, await measure(system, source, WARM_UP_LEVEL, WARM_UP));
-  await atRest([...relays, cluster]);
+  await untilIdle([...relays, cluster]);
   for (const level of levels) {
     for (const { name, system, source } of contenders) {
       const measurement = await measure(system, source, level, duration);
@@ -85,7 +85,7 @@ async function oneRound(
 }
 
 /** Checks that the cluster stores all acknowledged messages, plus at most the unanswered ones. */
-export class Account {
+export class MessageTally {
   readonly #cluster: ClusterSystem;
   #acknowledged = 0;
   #unanswered = 0;

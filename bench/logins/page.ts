@@ -60,7 +60,7 @@ export class Page {
   /**
    * Breaks the connection. Returns the milliseconds until the page has reconnected and reloaded everything.
    */
-  async comeBack(): Promise<number> {
+  async reconnect(): Promise<number> {
     const beganMs = performance.now();
     const broken = this.#connection;
     broken?.connection.abandon();

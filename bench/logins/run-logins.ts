@@ -7,7 +7,7 @@ import { PauseWatch, type PauseRow } from '../pauses/pause-watch.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
 import { processorTimeUs } from '../system/proc-stat.ts';
 import { Page } from './page.ts';
-import { Talker } from './talker.ts';
+import { BackgroundSender } from './talker.ts';
 
 export interface LoginsOptions {
   readonly people: number;
@@ -72,7 +72,7 @@ export async function runLogins({
   const system = await ClusterSystem.start({ ...other, peers: 'encrypted' });
   const watch = new PauseWatch(system, notes, 'made');
   const pages: Page[] = [];
-  const senders: Talker[] = [];
+  const senders: BackgroundSender[] = [];
   try {
     const { nodes } = system.config;
     const passwordOf = (name: string): string => (open ? '' : `the password of ${name}`);
@@ -80,7 +80,8 @@ export async function runLogins({
     await makePeople(oneNode ? nodes.slice(1) : nodes, names, rooms, passwordOf);
     await fillRooms(system, rooms, lines);
     say(`${people} people in ${rooms} rooms with ${lines} lines each`);
-    for (const [at, { client }] of nodes.entries()) senders.push(await Talker.at(client, `talker${at}`));
+    for (const [at, { client }] of nodes.entries())
+      senders.push(await BackgroundSender.at(client, `talker${at}`));
     const stages: LoginsStage[] = [];
     const stage = async (name: string, action: () => Promise<unknown>): Promise<void> => {
       watch.begin(name);
@@ -106,7 +107,7 @@ export async function runLogins({
     let backMs: readonly number[] = [];
     await stage(
       'all come back',
-      async () => (backMs = await Promise.all(pages.map((page) => page.comeBack()))),
+      async () => (backMs = await Promise.all(pages.map((page) => page.reconnect()))),
     );
     const pauses = await watch.end();
     return {

@@ -5,7 +5,7 @@ import type { Address } from '../../src/config/address.ts';
 const EVERY_MS = 10;
 
 /** A user who keeps sending messages through one node, and records the latency of each. */
-export class Talker {
+export class BackgroundSender {
   #tookMs: number[] = [];
   readonly #end = new AbortController();
   readonly #sending: Promise<void>;
@@ -14,11 +14,11 @@ export class Talker {
     this.#sending = this.#sendUntilEnded(connection, name);
   }
 
-  static async at(node: Address, name: string): Promise<Talker> {
+  static async at(node: Address, name: string): Promise<BackgroundSender> {
     const connection = await LineConnection.open(node);
     await connection.createAccount(`${name}-post`);
     await connection.createAccount(name);
-    return new Talker(connection, name);
+    return new BackgroundSender(connection, name);
   }
 
   /** Returns the latencies recorded since the last call. */

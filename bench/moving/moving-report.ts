@@ -1,12 +1,12 @@
 import { median } from '../load/summary.ts';
 import type { Circumstances } from '../machine.ts';
 import { figure, markdownTable } from '../report/table.ts';
-import type { MovingResult } from './run-moving.ts';
+import type { ImportResult } from './run-moving.ts';
 
 const MEGABYTE = 2 ** 20;
 
-export function movingReport(
-  results: readonly MovingResult[],
+export function importReport(
+  results: readonly ImportResult[],
   { at, commit, machine, node }: Circumstances,
 ): string {
   const head = [

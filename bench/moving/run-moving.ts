@@ -3,12 +3,12 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { Talker } from '../logins/talker.ts';
+import { BackgroundSender } from '../logins/talker.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
-import { machineTimeUs, mostResidentBytes, processorTimeUs, residentBytes } from '../system/proc-stat.ts';
+import { machineTimeUs, peakResidentBytes, processorTimeUs, residentBytes } from '../system/proc-stat.ts';
 import { writeSlackExport } from './made-export.ts';
 
-export interface MovingOptions {
+export interface ImportOptions {
   /** Message counts. Each gets one import into a new cluster. */
   readonly messages: readonly number[];
   /** Days with messages. The export has a file for each room and day. */
@@ -18,7 +18,7 @@ export interface MovingOptions {
   readonly say: (line: string) => void;
 }
 
-export interface MovingResult {
+export interface ImportResult {
   readonly messages: number;
   readonly seconds: number;
   /** Processor time and peak memory of `conclave import`. */
@@ -39,13 +39,13 @@ const POLL_EVERY_MS = 200;
 const PROGRAM = fileURLToPath(new URL('../../bin/conclave.js', import.meta.url));
 
 /** `bench moving`: imports synthetic Slack exports into a cluster, while one user chats on each node. */
-export async function runMoving({
+export async function runImport({
   messages,
   days,
   mostMinutes,
   say,
-}: MovingOptions): Promise<readonly MovingResult[]> {
-  const results: MovingResult[] = [];
+}: ImportOptions): Promise<readonly ImportResult[]> {
+  const results: ImportResult[] = [];
   for (const count of messages) results.push(await measureImport(count, days, mostMinutes * 60_000, say));
   return results;
 }
@@ -55,9 +55,9 @@ async function measureImport(
   days: number,
   timeoutMs: number,
   say: (line: string) => void,
-): Promise<MovingResult> {
+): Promise<ImportResult> {
   const system = await ClusterSystem.start();
-  const senders: Talker[] = [];
+  const senders: BackgroundSender[] = [];
   const takeLatencies = (): readonly number[] => senders.flatMap((sender) => sender.take());
   try {
     const { path: folder } = system.folder;
@@ -65,7 +65,7 @@ async function measureImport(
     const messageCount = await writeSlackExport(path, wanted, days);
     say(`an export with ${messageCount.toLocaleString('en')} messages is made`);
     for (const [at, { client }] of system.config.nodes.entries())
-      senders.push(await Talker.at(client, `talker${at}`));
+      senders.push(await BackgroundSender.at(client, `talker${at}`));
     takeLatencies();
     await sleep(QUIET_MS);
     const beforeMs = takeLatencies();
@@ -84,7 +84,7 @@ async function measureImport(
     while (command.exitCode === null && command.signalCode === null) {
       const { pid = 0 } = command;
       commandUs = Math.max(commandUs, processorTimeUs(pid));
-      commandBytes = Math.max(commandBytes, mostResidentBytes(pid));
+      commandBytes = Math.max(commandBytes, peakResidentBytes(pid));
       await Promise.race([ended, sleep(POLL_EVERY_MS)]);
     }
     const ms = performance.now() - beganMs;

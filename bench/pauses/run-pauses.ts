@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeDataDir } from '../../src/config/cluster-config.ts';
 import { measure, type Duration, type Level } from '../measure.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
-import { aFollower, kill } from '../system/restart-follower.ts';
+import { pickFollower, kill } from '../system/restart-follower.ts';
 import { LOAD_KINDS, type LoadSource } from '../system/system.ts';
 import { PauseNotes } from './pause-notes.ts';
 import { PauseWatch, type PauseRow } from './pause-watch.ts';
@@ -78,7 +78,7 @@ async function watchRestart(
   watch: PauseWatch,
   folder: 'emptied' | 'as it was',
 ): Promise<void> {
-  const follower = await aFollower(system, folder === 'emptied' ? 1 : 2);
+  const follower = await pickFollower(system, folder === 'emptied' ? 1 : 2);
   await kill(system, follower);
   if (folder === 'emptied') rmSync(nodeDataDir(system.config, follower.id), { recursive: true });
   const again = system.cluster.start(follower);

@@ -4,7 +4,7 @@ import { median } from '../load/summary.ts';
 import { measure } from '../measure.ts';
 import { figure, markdownTable } from '../report/table.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
-import { mostResidentBytes, processorTimeUs } from '../system/proc-stat.ts';
+import { peakResidentBytes, processorTimeUs } from '../system/proc-stat.ts';
 import { LOAD_KINDS } from '../system/system.ts';
 import { flagsOf, inTurns, type Release } from './release.ts';
 
@@ -94,7 +94,7 @@ async function killedCluster(
       release: name,
       cpuS: pids.reduce((sum, pid) => sum + processorTimeUs(pid), 0) / 1e6,
       wallS: (performance.now() - beganMs) / 1_000,
-      peakMiB: Math.max(...pids.map(mostResidentBytes)) / 2 ** 20,
+      peakMiB: Math.max(...pids.map(peakResidentBytes)) / 2 ** 20,
     };
     if ((await system.stored()) !== stored) throw new Error('messages have gone');
     await kill();

@@ -1,7 +1,7 @@
 import { measure, type Duration, type Level } from '../measure.ts';
-import { atRest } from '../system/at-rest.ts';
+import { untilIdle } from '../system/at-rest.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
-import { aFollower, dataBytesOf, restartFollower, type Restart } from '../system/restart-follower.ts';
+import { pickFollower, dataBytesOf, restartFollower, type Restart } from '../system/restart-follower.ts';
 import { LOAD_KINDS } from '../system/system.ts';
 
 export interface RestartOptions {
@@ -31,11 +31,11 @@ export async function runRestart({ mib, textLength, starts, say }: RestartOption
   const system = await ClusterSystem.start();
   try {
     const source = await system.load(LOAD_KINDS.leader, textLength);
-    const follower = await aFollower(system);
+    const follower = await pickFollower(system);
     // A snapshot shrinks the folder, so the size counts only once the cluster is idle.
     while (dataBytesOf(system, follower) < mib * MIB) {
       await measure(system, source, LEVEL, FILLING);
-      if (dataBytesOf(system, follower) >= mib * MIB) await atRest([system]);
+      if (dataBytesOf(system, follower) >= mib * MIB) await untilIdle([system]);
     }
     const stored = await system.stored();
     say(`${stored} messages stored`);
@@ -43,7 +43,7 @@ export async function runRestart({ mib, textLength, starts, say }: RestartOption
     while (done.length < starts) {
       const start = await restartFollower(system);
       say(`start ${done.push(start)}: ready after ${Math.round(start.readyAfterMs)} ms`);
-      await atRest([system]);
+      await untilIdle([system]);
     }
     if ((await system.stored()) !== stored) throw new Error('messages have gone');
     return { textLength, stored, starts: done };

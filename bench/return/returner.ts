@@ -2,7 +2,7 @@ import irc from 'irc-framework';
 import type { Address } from '../../src/config/address.ts';
 
 /** An ordinary IRC client that reconnects to the next address when its node dies. */
-export class Returner {
+export class ReconnectingClient {
   /**
    * When it last joined its room, connected to a node, and gave up. Each is null if that has not happened
    * since `resetTimes`.
@@ -43,7 +43,7 @@ export class Returner {
     this.#client.connect(this.#options);
   }
 
-  forget(): void {
+  resetTimes(): void {
     this.backAtMs = null;
     this.reachedAtMs = null;
     this.gaveUpAtMs = null;

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LineConnection } from '../../src/cli/local/chat-load.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
 import { machineTimeUs, processorTimeUs } from '../system/proc-stat.ts';
-import { Returner } from './returner.ts';
+import { ReconnectingClient } from './returner.ts';
 
 export interface ReturnOptions {
   readonly people: number;
@@ -44,7 +44,7 @@ const POLL_EVERY_MS = 50;
 /** Repeatedly kills the node that all IRC clients use, and waits until they are back on the others. */
 export async function runReturn({ people, trials, say }: ReturnOptions): Promise<readonly ReturnTrial[]> {
   const system = await ClusterSystem.start();
-  const clients: Returner[] = [];
+  const clients: ReconnectingClient[] = [];
   try {
     const results: ReturnTrial[] = [];
     for (let trial = 1; trial <= trials; trial += 1) {
@@ -76,7 +76,7 @@ interface Login {
 async function killAndMeasure(
   system: ClusterSystem,
   logins: readonly Login[],
-  clients: Returner[],
+  clients: ReconnectingClient[],
 ): Promise<ReturnTrial> {
   const { nodes } = system.config;
   const [home, ...others] = nodes;
@@ -85,7 +85,7 @@ async function killAndMeasure(
   const addresses = others.flatMap(({ irc }) => irc ?? []);
   for (const [index, login] of logins.entries()) {
     const turned = index % 2 === 0 ? addresses : addresses.toReversed();
-    clients.push(new Returner(login, [home.irc ?? [], ...turned].flat()));
+    clients.push(new ReconnectingClient(login, [home.irc ?? [], ...turned].flat()));
   }
   for (const client of clients) {
     client.connect(ROOM);
@@ -94,7 +94,7 @@ async function killAndMeasure(
   }
   await sleep(SETTLED_MS);
 
-  for (const client of clients) client.forget();
+  for (const client of clients) client.resetTimes();
   const survivors = others.flatMap(({ id }) => system.cluster.process(id)?.pid ?? []);
   const nodesUs = (): number => survivors.reduce((sum, pid) => sum + processorTimeUs(pid), 0);
   const before = { nodes: nodesUs(), all: machineTimeUs() };
@@ -158,8 +158,9 @@ async function makeAccounts(
 }
 
 /** Waits until each client is in its room or has given up, or until the timeout. */
-async function settled(clients: readonly Returner[]): Promise<void> {
+async function settled(clients: readonly ReconnectingClient[]): Promise<void> {
   const untilMs = performance.now() + GIVE_UP_MS;
-  const isOpen = ({ backAtMs, gaveUpAtMs }: Returner): boolean => backAtMs === null && gaveUpAtMs === null;
+  const isOpen = ({ backAtMs, gaveUpAtMs }: ReconnectingClient): boolean =>
+    backAtMs === null && gaveUpAtMs === null;
   while (clients.some(isOpen) && performance.now() < untilMs) await sleep(POLL_EVERY_MS);
 }

@@ -7,7 +7,7 @@ import type { Address } from '../../src/config/address.ts';
  * A device's connection to an account without a password. It reports each received line with its arrival
  * time.
  */
-export class DeviceLine {
+export class DeviceConnection {
   readonly #socket: Socket;
   readonly #onLine: (line: string, atMs: number) => void;
   readonly #awaited = new Map<string, (atMs: number) => void>();
@@ -23,10 +23,10 @@ export class DeviceLine {
     address: Address,
     account: string,
     onLine: (line: string, atMs: number) => void,
-  ): Promise<DeviceLine> {
+  ): Promise<DeviceConnection> {
     const socket = connect({ ...address, noDelay: true });
     await once(socket, 'connect');
-    const device = new DeviceLine(socket, onLine);
+    const device = new DeviceConnection(socket, onLine);
     device.#socket.write(`hello|${randomBytes(18).toString('base64url')}|1|device\n`);
     const answer = device.answered('1');
     device.#socket.write(`#1|0|${account}123\n`);

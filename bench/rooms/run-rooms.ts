@@ -1,7 +1,7 @@
 import { LineConnection } from '../../src/cli/local/chat-load.ts';
 import { queryNode } from '../../src/cli/api/query-node.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
-import { DeviceLine } from './device-line.ts';
+import { DeviceConnection } from './device-line.ts';
 
 export interface RoomsOptions {
   readonly members: number;
@@ -62,10 +62,10 @@ async function measureFanOut(
     left -= 1;
     if (left === 0) reached(atMs);
   };
-  const devices: DeviceLine[] = [];
+  const devices: DeviceConnection[] = [];
   for (let index = 0; index < online; index += 1) {
     const node = nodes[index % nodes.length];
-    if (node !== undefined) devices.push(await DeviceLine.open(node.client, `m${index}`, onLine));
+    if (node !== undefined) devices.push(await DeviceConnection.open(node.client, `m${index}`, onLine));
   }
   say(`${devices.length} of them online`);
 
@@ -116,7 +116,7 @@ async function measureCatchUp(
   const firstPageMs: number[] = [];
   for (let login = 0; login < LOGINS; login += 1) {
     const beganMs = performance.now();
-    const device = await DeviceLine.open(node.client, 'away', () => undefined);
+    const device = await DeviceConnection.open(node.client, 'away', () => undefined);
     const doneMs = await device.ask([
       ['2', 'chats'],
       ['3', `history|#r${login % rooms}|50`],

@@ -8,7 +8,7 @@ const RESTING_CORES = 0.3;
 const MAX_WAIT_MS = 60_000;
 
 /** Waits up to a minute until the servers finish their background work, such as a snapshot. */
-export async function atRest(systems: readonly System[]): Promise<void> {
+export async function untilIdle(systems: readonly System[]): Promise<void> {
   const spentUs = (): number =>
     systems.flatMap(({ pids }) => pids).reduce((total, pid) => total + processorTimeUs(pid), 0);
   for (let waitedMs = 0; waitedMs < MAX_WAIT_MS; waitedMs += POLL_EVERY_MS) {

@@ -19,7 +19,7 @@ export function residentBytes(pid: number): number {
 }
 
 /** The peak resident memory of a process. */
-export function mostResidentBytes(pid: number): number {
+export function peakResidentBytes(pid: number): number {
   return kibibytesOf(pid, 'VmHWM') * 1_024;
 }
 

@@ -16,7 +16,7 @@ export interface Restart {
 }
 
 /** The follower that comes `offset` positions after the leader in the configuration. */
-export async function aFollower(system: ClusterSystem, offset = 1): Promise<NodeConfig> {
+export async function pickFollower(system: ClusterSystem, offset = 1): Promise<NodeConfig> {
   const { nodes } = system.config;
   const follower = nodes[((await system.leader()) + offset) % nodes.length];
   if (follower === undefined) throw new Error('there is no follower');
@@ -32,7 +32,7 @@ export async function kill({ cluster }: ClusterSystem, { id }: NodeConfig): Prom
 
 /** Kills a follower and starts it again. */
 export async function restartFollower(system: ClusterSystem): Promise<Restart> {
-  const follower = await aFollower(system);
+  const follower = await pickFollower(system);
   await kill(system, follower);
   const dataBytes = dataBytesOf(system, follower);
   const beganAtMs = performance.now();

@@ -1,7 +1,7 @@
 import { measure, type Level, type Measurement } from '../measure.ts';
 import { levelName } from '../levels.ts';
-import { Account } from '../load/run-load.ts';
-import { atRest } from '../system/at-rest.ts';
+import { MessageTally } from '../load/run-load.ts';
+import { untilIdle } from '../system/at-rest.ts';
 import type { ClusterSystem } from '../system/cluster-system.ts';
 import { LOAD_KINDS, type LoadKindName, type LoadSource } from '../system/system.ts';
 import { withSlowDisk, type SlowDisk } from './slow-disks.ts';
@@ -43,7 +43,7 @@ export async function runTurns(options: TurnsOptions): Promise<readonly TurnsSam
   try {
     for (const { name, start } of options.contenders) running.push(new RunningCluster(name, await start()));
     for (const contender of running) await contender.load('spread', WARM_UP_LEVEL, WARM_UP);
-    await atRest(running.map(({ system }) => system));
+    await untilIdle(running.map(({ system }) => system));
     const samples: TurnsSample[] = [];
     for (let round = 1; round <= options.rounds; round += 1)
       for (const kind of options.kinds)
@@ -96,13 +96,13 @@ async function withOthersSuspended<Result>(
 class RunningCluster {
   readonly name: string;
   readonly system: ClusterSystem;
-  readonly account: Account;
+  readonly account: MessageTally;
   readonly #sources = new Map<LoadKindName, { readonly leader: number; readonly source: LoadSource }>();
 
   constructor(name: string, system: ClusterSystem) {
     this.name = name;
     this.system = system;
-    this.account = new Account(system);
+    this.account = new MessageTally(system);
   }
 
   async load(

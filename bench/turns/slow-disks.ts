@@ -10,7 +10,7 @@ const PROBE = fileURLToPath(new URL('slow-disk-probe.js', import.meta.url));
 const SIGNAL_DELAY_MS = 50;
 
 /** The environment variables that let a node's disk be slowed by `slowMs`. */
-export const slowable = (slowMs: number): Readonly<Record<string, string>> => ({
+export const slowDiskEnvironment = (slowMs: number): Readonly<Record<string, string>> => ({
   NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --import=${PROBE}`.trim(),
   CONCLAVE_BENCH_SLOW_MS: String(slowMs),
 });

@@ -8,7 +8,7 @@ import { SilenceMeter } from '../../bench/failover/silence-meter.ts';
  */
 function meterAfter(faultAtMs: number, acknowledged: readonly (readonly [number, number])[]): SilenceMeter {
   const meter = new SilenceMeter();
-  meter.blow(faultAtMs);
+  meter.markFault(faultAtMs);
   for (const [sentAtMs, atMs] of acknowledged) {
     meter.sent();
     meter.acknowledged(sentAtMs, atMs);

@@ -13,7 +13,7 @@ import {
   login,
   logout,
   n2,
-  remove,
+  deleteAccount,
   send,
   textsOf,
 } from './harness.ts';
@@ -21,48 +21,48 @@ import {
 describe('account creation', () => {
   it('logs the connection in to the new account', () => {
     const chat = new Chat();
-    const connection = chat.seat();
+    const connection = chat.connect();
     expect(chat.do(connection, create('Mason'))).toEqual({ kind: 'created', name: 'Mason' });
     expect(chat.view(connection)?.account).toEqual({ index: 1, name: 'Mason' });
   });
 
   it('refuses a name that is taken, ignoring case', () => {
     const chat = new Chat();
-    chat.person('Mason');
-    expect(chat.do(chat.seat(), create('mASON'))).toEqual({ kind: 'name-taken', name: 'mASON' });
+    chat.createUser('Mason');
+    expect(chat.do(chat.connect(), create('mASON'))).toEqual({ kind: 'name-taken', name: 'mASON' });
   });
 
   it("refuses a name that equals another account's login ID", () => {
     const chat = new Chat();
-    chat.person('mason');
-    expect(chat.do(chat.seat(), create('Mason123')).kind).toBe('name-taken');
+    chat.createUser('mason');
+    expect(chat.do(chat.connect(), create('Mason123')).kind).toBe('name-taken');
   });
 
   it("refuses a name whose login ID equals another account's name", () => {
     const chat = new Chat();
-    chat.person('mason123');
-    expect(chat.do(chat.seat(), create('MASON')).kind).toBe('name-taken');
-    expect(chat.do(chat.seat(), create('mason12')).kind).toBe('created');
+    chat.createUser('mason123');
+    expect(chat.do(chat.connect(), create('MASON')).kind).toBe('name-taken');
+    expect(chat.do(chat.connect(), create('mason12')).kind).toBe('created');
   });
 
   it.each(['__proto__', 'constructor', 'toString', 'hasOwnProperty', 'valueOf'])(
     'treats %s as an ordinary name',
     (name) => {
       const chat = new Chat();
-      const sender = chat.person('ann');
+      const sender = chat.createUser('ann');
       expect(chat.do(sender, send(name, 'hi'))).toEqual({ kind: 'no-recipient', to: name });
-      expect(chat.do(chat.seat(), login(`${name}123`)).kind).toBe('not-recognized');
-      const connection = chat.person(name);
+      expect(chat.do(chat.connect(), login(`${name}123`)).kind).toBe('not-recognized');
+      const connection = chat.createUser(name);
       expect(chat.do(sender, send(name, 'hi'))).toMatchObject({ kind: 'sent', recipient: name });
       expect(chat.textsInFlight(connection)).toEqual(['hi']);
-      expect(chat.do(chat.seat(), create(name)).kind).toBe('name-taken');
+      expect(chat.do(chat.connect(), create(name)).kind).toBe('name-taken');
     },
   );
 
   it('switches a logged-in connection to the new account, and takes the old one offline', () => {
     const chat = new Chat();
-    const connection = chat.person('ann');
-    const bob = chat.person('bob');
+    const connection = chat.createUser('ann');
+    const bob = chat.createUser('bob');
     chat.do(bob, send('ann', 'one'));
     chat.do(connection, create('carl'));
     expect(chat.view(connection)).toMatchObject({ account: { name: 'carl' }, loggedOutBecause: null });
@@ -73,20 +73,20 @@ describe('account creation', () => {
 
   it('is refused at the account limit, until an account is deleted', () => {
     const chat = new Chat({ accounts: 1 });
-    const ann = chat.person('ann');
-    expect(chat.do(chat.seat(), create('bob'))).toEqual({ kind: 'full', what: 'accounts', limit: 1 });
-    chat.do(ann, remove('ann123'));
-    expect(chat.do(chat.seat(), create('bob')).kind).toBe('created');
+    const ann = chat.createUser('ann');
+    expect(chat.do(chat.connect(), create('bob'))).toEqual({ kind: 'full', what: 'accounts', limit: 1 });
+    chat.do(ann, deleteAccount('ann123'));
+    expect(chat.do(chat.connect(), create('bob')).kind).toBe('created');
   });
 
   it('lists names in creation order and original case, without deleted accounts', () => {
     const chat = new Chat();
-    chat.person('Wayne');
-    const gone = chat.person('gone');
-    chat.person('ann');
+    chat.createUser('Wayne');
+    const gone = chat.createUser('gone');
+    chat.createUser('ann');
     const before = chat.machine.freezeNames();
-    chat.do(gone, remove('gone123'));
-    chat.person('Gone');
+    chat.do(gone, deleteAccount('gone123'));
+    chat.createUser('Gone');
     expect(chat.names()).toEqual(['Wayne', 'ann', 'Gone']);
     expect([before.length, before.at(0), before.at(1), before.at(2), before.at(3)]).toEqual([
       3,
@@ -101,8 +101,8 @@ describe('account creation', () => {
 describe('login', () => {
   it('finds the account by its login ID only, ignoring case', () => {
     const chat = new Chat();
-    chat.do(chat.person('Mason'), logout);
-    const connection = chat.seat();
+    chat.do(chat.createUser('Mason'), logout);
+    const connection = chat.connect();
     expect(chat.do(connection, login('mason'))).toEqual({ kind: 'not-recognized', id: 'mason' });
     expect(chat.view(connection)).toBeUndefined();
     expect(chat.do(connection, login('MASON123'))).toEqual({ kind: 'logged-in', name: 'Mason' });
@@ -111,20 +111,20 @@ describe('login', () => {
 
   it('does not match Unicode letters that look like ASCII ones', () => {
     const chat = new Chat();
-    chat.person('kim');
-    expect(chat.do(chat.seat(), login('\u212Aim123')).kind).toBe('not-recognized');
+    chat.createUser('kim');
+    expect(chat.do(chat.connect(), login('\u212Aim123')).kind).toBe('not-recognized');
   });
 
   it('accepts any password for an account that has none', () => {
     const chat = new Chat();
-    chat.person('ann');
-    expect(chat.do(chat.seat(), checkedLogin(chat, 'ann123', false)).kind).toBe('logged-in');
+    chat.createUser('ann');
+    expect(chat.do(chat.connect(), checkedLogin(chat, 'ann123', false)).kind).toBe('logged-in');
   });
 
   it('requires a successful password check for an account with a password', () => {
     const chat = new Chat();
-    chat.person('ann', n2, 'hash');
-    const connection = chat.seat();
+    chat.createUser('ann', n2, 'hash');
+    const connection = chat.connect();
     expect(chat.do(connection, login('ann123')).kind).toBe('check-again');
     expect(chat.do(connection, checkedLogin(chat, 'ann123', false))).toEqual({
       kind: 'not-recognized',
@@ -136,17 +136,17 @@ describe('login', () => {
 
   it('returns check-again if the password was checked for a deleted account of that name', () => {
     const chat = new Chat();
-    const old = chat.person('ann', n2, 'hash');
+    const old = chat.createUser('ann', n2, 'hash');
     const proof = checkedLogin(chat, 'ann123', true);
-    chat.do(old, remove('ann123'));
-    chat.person('ann', n2, 'other hash');
-    expect(chat.do(chat.seat(), proof)).toEqual({ kind: 'check-again' });
+    chat.do(old, deleteAccount('ann123'));
+    chat.createUser('ann', n2, 'other hash');
+    expect(chat.do(chat.connect(), proof)).toEqual({ kind: 'check-again' });
   });
 
   it('logs the older connection out with a reason, and leaves it usable', () => {
     const chat = new Chat();
-    const older = chat.person('ann');
-    const newer = chat.seat(n2);
+    const older = chat.createUser('ann');
+    const newer = chat.connect(n2);
     chat.do(newer, login('ann123'));
     expect(chat.view(older)).toMatchObject({ account: null, loggedOutBecause: 'elsewhere', client: 'none' });
     expect(chat.view(newer)?.account?.name).toBe('ann');
@@ -157,11 +157,11 @@ describe('login', () => {
 
   it("returns the older connection's undelivered messages to the mailbox, in order", () => {
     const chat = new Chat();
-    const older = chat.person('ann');
-    const bob = chat.person('bob');
+    const older = chat.createUser('ann');
+    const bob = chat.createUser('bob');
     for (const text of ['one', 'two', 'three']) chat.do(bob, send('ann', text));
     chat.do(older, delivered(1));
-    const newer = chat.seat();
+    const newer = chat.connect();
     chat.do(newer, login('ann123'));
     chat.do(bob, send('ann', 'four'));
     expect(chat.textsInFlight(older)).toEqual([]);
@@ -171,7 +171,7 @@ describe('login', () => {
 
   it('changes nothing if the connection is already logged in to the account', () => {
     const chat = new Chat();
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     chat.do(ann, send('ann', 'to myself'));
     const before = chat.machine.stateHash();
     expect(chat.do(ann, login('ann123'))).toEqual({ kind: 'logged-in', name: 'ann' });
@@ -183,16 +183,16 @@ describe('login', () => {
 describe('account deletion', () => {
   it('returns no-account for an unknown login ID', () => {
     const chat = new Chat();
-    expect(chat.do(chat.seat(), remove('ann'))).toEqual({ kind: 'no-account', id: 'ann' });
-    chat.person('ann');
-    expect(chat.do(chat.seat(), remove('ann')).kind).toBe('no-account');
+    expect(chat.do(chat.connect(), deleteAccount('ann'))).toEqual({ kind: 'no-account', id: 'ann' });
+    chat.createUser('ann');
+    expect(chat.do(chat.connect(), deleteAccount('ann')).kind).toBe('no-account');
   });
 
   it('needs only the login ID if there is no password, and logs the owner out', () => {
     const chat = new Chat();
-    const ann = chat.person('ann');
-    const other = chat.seat();
-    expect(chat.do(other, remove('ANN123'))).toEqual({ kind: 'deleted' });
+    const ann = chat.createUser('ann');
+    const other = chat.connect();
+    expect(chat.do(other, deleteAccount('ANN123'))).toEqual({ kind: 'deleted' });
     expect(chat.view(ann)).toMatchObject({ account: null, loggedOutBecause: 'deleted' });
     expect(chat.view(other)).toBeUndefined();
     expect(chat.do(ann, send('ann', 'x')).kind).toBe('not-logged-in');
@@ -200,58 +200,58 @@ describe('account deletion', () => {
 
   it('logs out the deleting connection without a logout reason', () => {
     const chat = new Chat();
-    const ann = chat.person('ann');
-    chat.do(ann, remove('ann123'));
+    const ann = chat.createUser('ann');
+    chat.do(ann, deleteAccount('ann123'));
     expect(chat.view(ann)).toMatchObject({ account: null, loggedOutBecause: null });
   });
 
   it('requires a login if the account has a password', () => {
     const chat = new Chat();
-    const ann = chat.person('ann', n2, 'hash');
-    expect(chat.do(chat.person('bob'), remove('ann123'))).toEqual({ kind: 'login-first' });
-    expect(chat.do(ann, remove('ann123')).kind).toBe('deleted');
+    const ann = chat.createUser('ann', n2, 'hash');
+    expect(chat.do(chat.createUser('bob'), deleteAccount('ann123'))).toEqual({ kind: 'login-first' });
+    expect(chat.do(ann, deleteAccount('ann123')).kind).toBe('deleted');
   });
 
   it('is refused while the mailbox is not empty', () => {
     const chat = new Chat();
-    const bob = chat.person('bob');
-    chat.do(chat.person('ann'), logout);
+    const bob = chat.createUser('bob');
+    chat.do(chat.createUser('ann'), logout);
     chat.do(bob, send('ann', 'hi'));
-    expect(chat.do(bob, remove('ann123'))).toEqual({ kind: 'mailbox-not-empty' });
+    expect(chat.do(bob, deleteAccount('ann123'))).toEqual({ kind: 'mailbox-not-empty' });
   });
 
   it('treats messages in flight to the deleting connection as read', () => {
     const chat = new Chat();
-    const ann = chat.person('ann');
-    const bob = chat.person('bob');
+    const ann = chat.createUser('ann');
+    const bob = chat.createUser('bob');
     chat.do(bob, send('ann', 'pushed'));
     chat.do(ann, logout);
     chat.do(ann, login('ann123'));
     chat.do(bob, send('ann', 'pushed too'));
     chat.do(ann, collect('ann123'));
     expect(chat.textsInFlight(ann)).toEqual(['pushed too', 'pushed']);
-    expect(chat.do(ann, remove('ann123')).kind).toBe('deleted');
+    expect(chat.do(ann, deleteAccount('ann123')).kind).toBe('deleted');
     expect(chat.inFlight(ann)).toEqual([]);
     expect(chat.machine.counts().messages).toBe(0);
   });
 
   it('is refused while messages are in flight to another connection', () => {
     const chat = new Chat();
-    const ann = chat.person('ann');
-    const bob = chat.person('bob');
+    const ann = chat.createUser('ann');
+    const bob = chat.createUser('bob');
     chat.do(bob, send('ann', 'hi'));
-    expect(chat.do(bob, remove('ann123')).kind).toBe('mailbox-not-empty');
+    expect(chat.do(bob, deleteAccount('ann123')).kind).toBe('mailbox-not-empty');
     chat.do(ann, delivered(1));
-    expect(chat.do(bob, remove('ann123')).kind).toBe('deleted');
+    expect(chat.do(bob, deleteAccount('ann123')).kind).toBe('deleted');
   });
 
   it('frees the name for a new account that inherits nothing', () => {
     const chat = new Chat();
-    const old = chat.person('ann', n2, 'hash');
-    const bob = chat.person('bob');
+    const old = chat.createUser('ann', n2, 'hash');
+    const bob = chat.createUser('bob');
     chat.do(bob, send('ann', 'secret'));
-    chat.do(old, remove('ann123'));
-    const next = chat.person('Ann');
+    chat.do(old, deleteAccount('ann123'));
+    const next = chat.createUser('Ann');
     expect(chat.view(next)?.account).toEqual({ index: 3, name: 'Ann' });
     expect(chat.inFlight(next)).toEqual([]);
     expect(chat.do(next, collect('ann123')).kind).toBe('nothing-kept');
@@ -265,8 +265,8 @@ describe('account deletion', () => {
 
   it('frees a name whose login ID clashed with the deleted name', () => {
     const chat = new Chat();
-    const ann = chat.person('ann123');
-    chat.do(ann, remove('ann123123'));
+    const ann = chat.createUser('ann123');
+    chat.do(ann, deleteAccount('ann123123'));
     expect(chat.do(ann, create('ann')).kind).toBe('created');
   });
 });

@@ -18,8 +18,8 @@ import { seededRandom } from '../../src/raft/core/random.ts';
 import { NEXT, NEXT_RULES } from '../support/next-rules.ts';
 import { randomRuns } from '../support/random-runs.ts';
 import { AllCommands } from './all-commands.ts';
-import { Chat, lyingIn, n1 } from './harness.ts';
-import { take, type Step } from './random-log.ts';
+import { Chat, byteRange, n1 } from './harness.ts';
+import { applyStep, type Step } from './random-log.ts';
 import { copyOf } from './snapshot/carry.ts';
 
 const SMALL_LIMITS = {
@@ -58,7 +58,7 @@ function maybeCorrupted(
     bytes[2 + random.below(bytes.length - 2)] =
       [0, 1, 2, 127, 128, 255, random.below(256)][random.below(7)] ?? 0;
   const incarnation = chat.incarnations.get(node) ?? 0;
-  return { index: 0, node, incarnation, clusterTimeMs: chat.nowMs, ...lyingIn(bytes) };
+  return { index: 0, node, incarnation, clusterTimeMs: chat.nowMs, ...byteRange(bytes) };
 }
 
 const NODE = { node: n1, number: 0 };
@@ -107,8 +107,8 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
           at === firstUpgradeStep ? 1 + random.below(NEXT - 1) : at === lastUpgradeStep ? NEXT : 0;
         for (const { machine } of [chat, other]) machine.behaviourChanged(version);
         const step = commands.next();
-        const result = take(chat, step);
-        expect(take(other, step), JSON.stringify(step)).toEqual(result);
+        const result = applyStep(chat, step);
+        expect(applyStep(other, step), JSON.stringify(step)).toEqual(result);
         expect(other.machine.stateHash(), JSON.stringify(step)).toBe(chat.machine.stateHash());
         const corrupted = maybeCorrupted(chat, step, random);
         if (corrupted !== null) {
@@ -119,7 +119,7 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
         if (random.below(100) > 0) continue;
         expectHashAndSize(chat.machine);
         // Replace the second replica with one that is restored from a snapshot.
-        other = chat.with(copyOf(chat.machine, NEXT_RULES));
+        other = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
         expect(other.machine.memoryUse()).toEqual(chat.machine.memoryUse());
         expect(other.machine.counts()).toEqual(chat.machine.counts());
         if (random.below(4) > 0) continue;

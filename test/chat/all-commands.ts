@@ -11,7 +11,7 @@ import {
 } from '../../src/chat/ids.ts';
 import type { OperatorCommand } from '../../src/chat/operator/index.ts';
 import type { seededRandom } from '../../src/raft/core/random.ts';
-import { n1, n2, type Chat, type Seat } from './harness.ts';
+import { n1, n2, type Chat, type TestConnection } from './harness.ts';
 import type { Step } from './random-log.ts';
 
 type Random = ReturnType<typeof seededRandom>;
@@ -77,14 +77,14 @@ export class AllCommands {
     return command(connection, body, next === null || !this.#oneIn(20) ? next : Math.max(1, next - 1));
   }
 
-  #kindFor(connection: Seat): CommandBody['kind'] {
+  #kindFor(connection: TestConnection): CommandBody['kind'] {
     const isLoggedIn = (this.#chat.view(connection)?.account ?? null) !== null;
     if (!isLoggedIn && !this.#oneIn(5)) return this.#pick('create', 'login', 'login', 'vouch', 'log-in-app');
     return this.#oneIn(3) ? this.#pick('send', 'send', 'reply', 'edit') : this.#pick(...this.#userKinds);
   }
 
   /** Replaces a command for a room with `found` (create) or `join` if the sender is not in that room yet. */
-  #withRoomSetup(connection: Seat, body: CommandBody): CommandBody {
+  #withRoomSetup(connection: TestConnection, body: CommandBody): CommandBody {
     const account = this.#chat.view(connection)?.account?.index;
     const views = this.#chat.machine.conversations();
     if (account === undefined || views === null || this.#oneIn(10)) return body;
@@ -462,7 +462,7 @@ export class AllCommands {
   }
 }
 
-const command = (connection: Seat, body: CommandBody, number: number | null = null): Step => ({
+const command = (connection: TestConnection, body: CommandBody, number: number | null = null): Step => ({
   kind: 'command',
   connection,
   number,

@@ -12,11 +12,11 @@ import { seededRandom } from '../../src/raft/core/random.ts';
 import { NEXT, NEXT_RULES } from '../support/next-rules.ts';
 import { randomRuns } from '../support/random-runs.ts';
 import { AllCommands } from './all-commands.ts';
-import { Chat, n1, type Seat } from './harness.ts';
-import { take, type Step } from './random-log.ts';
+import { Chat, n1, type TestConnection } from './harness.ts';
+import { applyStep, type Step } from './random-log.ts';
 import { copyOf } from './snapshot/carry.ts';
 
-const NODE: Seat = { node: n1, number: 0 };
+const NODE: TestConnection = { node: n1, number: 0 };
 const STEPS = 1_000;
 const IMPORTS = new Set(['bring', 'bring-people', 'unbring']);
 /** The node commands to mix in. The set is small, so that each occurs often. */
@@ -79,12 +79,12 @@ it('importing and undoing an import never change messages that users wrote', () 
         const kind = kindOf(step);
         if (LIMITING.has(kind)) continue;
         if (!IMPORTS.has(kind)) {
-          take(chat, step);
+          applyStep(chat, step);
           continue;
         }
         const before = nativeMessages(chat.machine, imported);
         const last = chat.machine.freeze().messages.length;
-        const result = take(chat, step);
+        const result = applyStep(chat, step);
         for (let id = last + 1; id <= chat.machine.freeze().messages.length; id += 1)
           imported.add(messageId(id));
         // Trim now, in case the import exceeded a limit.

@@ -11,11 +11,11 @@ import {
   create,
   delivered,
   hello,
-  loggedIn,
+  loggedInClient,
   login,
   logout,
   n2,
-  remove,
+  deleteAccount,
   send,
   textsOf,
 } from './harness.ts';
@@ -23,26 +23,26 @@ import {
 describe('message delivery to a client', () => {
   it('completes on acknowledge, not when the socket write is confirmed', () => {
     const chat = new Chat();
-    const bot = loggedIn(chat, 'k', 'bot');
-    const ann = chat.person('ann');
+    const bot = loggedInClient(chat, 'k', 'bot');
+    const ann = chat.createUser('ann');
     for (const text of ['1', '2', '3']) chat.do(ann, send('bot', text));
     chat.do(bot, delivered(3));
     expect(chat.textsInFlight(bot)).toEqual(['1', '2', '3']);
-    expect(chat.ask(bot, 2, acknowledge(2))).toEqual({ kind: 'acknowledged' });
+    expect(chat.doNumbered(bot, 2, acknowledge(2))).toEqual({ kind: 'acknowledged' });
     expect(chat.textsInFlight(bot)).toEqual(['3']);
     expect(chat.machine.counts().messages).toBe(1);
-    expect(chat.ask(bot, 3, acknowledge(1))).toEqual({ kind: 'acknowledged' });
+    expect(chat.doNumbered(bot, 3, acknowledge(1))).toEqual({ kind: 'acknowledged' });
     expect(chat.textsInFlight(bot)).toEqual(['3']);
   });
 
   it('pushes the mailbox at login, before newer messages', () => {
     const chat = new Chat();
-    const ann = chat.person('ann');
-    chat.do(chat.person('bot'), logout);
+    const ann = chat.createUser('ann');
+    chat.do(chat.createUser('bot'), logout);
     chat.do(ann, send('bot', '1'));
     chat.do(ann, send('bot', '2'));
-    const bot = chat.program('k');
-    chat.ask(bot, 1, login('bot123'));
+    const bot = chat.connectClient('k');
+    chat.doNumbered(bot, 1, login('bot123'));
     chat.do(ann, send('bot', '3'));
     expect(chat.inFlight(bot).map((it) => [it.ordinal, it.by, it.message.text])).toEqual([
       [1, 'push', '1'],
@@ -53,84 +53,84 @@ describe('message delivery to a client', () => {
 
   it('keeps messages while disconnected, and pushes the same IDs after a reconnect', () => {
     const chat = new Chat();
-    const ann = chat.person('ann');
-    const bot = loggedIn(chat, 'k', 'bot');
+    const ann = chat.createUser('ann');
+    const bot = loggedInClient(chat, 'k', 'bot');
     chat.do(ann, send('bot', '1'));
     chat.do(bot, logout);
     expect(chat.do(ann, send('bot', '2'))).toMatchObject({ state: 'kept' });
-    const back = chat.program('k');
+    const back = chat.connectClient('k');
     expect(chat.view(back)?.account?.name).toBe('bot');
     expect(chat.inFlight(back).map((it) => it.message.id)).toEqual([1, 2]);
   });
 
   it('keeps the client logged in when its node restarts', () => {
     const chat = new Chat();
-    const connection = chat.program('k', 1, n2);
-    chat.ask(connection, 1, create('bot'));
+    const connection = chat.connectClient('k', 1, n2);
+    chat.doNumbered(connection, 1, create('bot'));
     chat.restart(n2);
-    expect(chat.view(chat.program('k'))?.account?.name).toBe('bot');
+    expect(chat.view(chat.connectClient('k'))?.account?.name).toBe('bot');
   });
 
   it('refuses an acknowledge from a client whose login was taken over', () => {
     const chat = new Chat();
-    const bot = loggedIn(chat, 'k', 'bot');
-    chat.ask(bot, 2, send('bot', 'x'));
-    const other = chat.program('l');
-    chat.ask(other, 1, login('bot123'));
-    expect(chat.ask(bot, 3, acknowledge(1))).toEqual({ kind: 'not-logged-in' });
+    const bot = loggedInClient(chat, 'k', 'bot');
+    chat.doNumbered(bot, 2, send('bot', 'x'));
+    const other = chat.connectClient('l');
+    chat.doNumbered(other, 1, login('bot123'));
+    expect(chat.doNumbered(bot, 3, acknowledge(1))).toEqual({ kind: 'not-logged-in' });
     expect(chat.textsInFlight(other)).toEqual(['x']);
   });
 
   it('blocks account deletion until all messages are acknowledged', () => {
     const chat = new Chat();
-    const bot = loggedIn(chat, 'k', 'bot');
-    chat.ask(bot, 2, send('bot', 'x'));
-    expect(chat.ask(bot, 3, remove('bot123'))).toEqual({ kind: 'mailbox-not-empty' });
-    chat.ask(bot, 4, acknowledge(1));
-    expect(chat.ask(bot, 5, remove('bot123'))).toEqual({ kind: 'deleted' });
+    const bot = loggedInClient(chat, 'k', 'bot');
+    chat.doNumbered(bot, 2, send('bot', 'x'));
+    expect(chat.doNumbered(bot, 3, deleteAccount('bot123'))).toEqual({ kind: 'mailbox-not-empty' });
+    chat.doNumbered(bot, 4, acknowledge(1));
+    expect(chat.doNumbered(bot, 5, deleteAccount('bot123'))).toEqual({ kind: 'deleted' });
     expect(chat.view(bot)).toMatchObject({ client: 'current', account: null, loggedOutBecause: null });
-    expect(chat.ask(bot, 5, remove('bot123'))).toEqual({ kind: 'deleted' });
+    expect(chat.doNumbered(bot, 5, deleteAccount('bot123'))).toEqual({ kind: 'deleted' });
   });
 
   it('pushes messages that return to the mailbox, and acknowledges them separately', () => {
     const chat = new Chat();
-    const ann = chat.person('ann');
-    chat.do(chat.person('bot'), logout);
+    const ann = chat.createUser('ann');
+    chat.do(chat.createUser('bot'), logout);
     chat.do(ann, send('bot', 'old'));
-    const collector = chat.seat();
+    const collector = chat.connect();
     chat.do(collector, collect('bot123'));
-    const bot = chat.program('k');
-    chat.ask(bot, 1, login('bot123'));
+    const bot = chat.connectClient('k');
+    chat.doNumbered(bot, 1, login('bot123'));
     chat.do(ann, send('bot', 'new'));
     chat.do(collector, logout);
     expect(chat.textsInFlight(bot)).toEqual(['new', 'old']);
-    chat.ask(bot, 2, acknowledge(2));
+    chat.doNumbered(bot, 2, acknowledge(2));
     expect(chat.textsInFlight(bot)).toEqual(['old']);
   });
 
   it('does not acknowledge messages that the connection collected before hello', () => {
     const chat = new Chat();
-    const ann = chat.person('ann');
-    chat.do(chat.person('bob'), logout);
+    const ann = chat.createUser('ann');
+    chat.do(chat.createUser('bob'), logout);
     chat.do(ann, send('bob', 'collected'));
-    const connection = chat.seat();
+    const connection = chat.connect();
     chat.do(connection, collect('bob123'));
     chat.do(connection, hello('k'));
-    chat.ask(connection, 1, create('bot'));
+    chat.doNumbered(connection, 1, create('bot'));
     chat.do(ann, send('bot', 'pushed'));
-    chat.ask(connection, 2, acknowledge(2));
+    chat.doNumbered(connection, 2, acknowledge(2));
     expect(chat.textsInFlight(connection)).toEqual(['collected']);
   });
 });
 
 describe('messages that a client collects', () => {
   function collected(chat: Chat) {
-    const ann = chat.person('ann');
-    chat.do(chat.person('bob'), logout);
+    const ann = chat.createUser('ann');
+    chat.do(chat.createUser('bob'), logout);
     chat.do(ann, send('bob', '1'));
     chat.do(ann, send('bob', '2'));
-    const bot = chat.program('k');
-    const result = chat.ask(bot, 1, collect('bob123'));
+    const bot = chat.connectClient('k');
+    const result = chat.doNumbered(bot, 1, collect('bob123'));
     return { ann, bot, result };
   }
 
@@ -140,8 +140,8 @@ describe('messages that a client collects', () => {
     expect(textsOf(result)).toEqual(['1', '2']);
     expect(chat.inFlight(bot)).toEqual([]);
     chat.do(bot, logout);
-    const next = chat.program('k', 1, n2);
-    expect(chat.ask(next, 1, collect('bob123'))).toEqual(result);
+    const next = chat.connectClient('k', 1, n2);
+    expect(chat.doNumbered(next, 1, collect('bob123'))).toEqual(result);
     expect(chat.machine.counts().messages).toBe(2);
     chat.do(next, hello('k', 2));
     expect(chat.machine.counts().messages).toBe(0);
@@ -151,17 +151,17 @@ describe('messages that a client collects', () => {
     const chat = new Chat({ mailboxMessages: 2 });
     const { ann, bot } = collected(chat);
     expect(chat.do(ann, send('bob', '3')).kind).toBe('mailbox-full');
-    expect(chat.do(ann, remove('bob123')).kind).toBe('mailbox-not-empty');
-    expect(chat.ask(bot, 2, remove('bob123')).kind).toBe('mailbox-not-empty');
+    expect(chat.do(ann, deleteAccount('bob123')).kind).toBe('mailbox-not-empty');
+    expect(chat.doNumbered(bot, 2, deleteAccount('bob123')).kind).toBe('mailbox-not-empty');
     chat.do(bot, hello('k', 2));
-    expect(chat.ask(bot, 3, remove('bob123')).kind).toBe('deleted');
+    expect(chat.doNumbered(bot, 3, deleteAccount('bob123')).kind).toBe('deleted');
   });
 
   it('return to the mailbox when the client is evicted', () => {
     const chat = new Chat({ clientsWithoutAccount: 1 });
     const { ann, bot } = collected(chat);
     chat.do(bot, logout);
-    chat.program('other');
+    chat.connectClient('other');
     expect(textsOf(chat.do(ann, collect('bob123')))).toEqual(['1', '2']);
   });
 });

@@ -1,7 +1,7 @@
 import { EXPIRED_FLOOR, type Client } from '../../src/chat/state/records.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { connectionNumber, messageId, type AccountIndex, type ClientKey } from '../../src/chat/ids.ts';
-import { create, login, logout, type Chat, type Seat } from './harness.ts';
+import { create, login, logout, type Chat, type TestConnection } from './harness.ts';
 import type { RawStep, Step, Submission } from './random-log.ts';
 
 const NAMES = ['ann', 'Bob', 'cleo'];
@@ -10,13 +10,13 @@ type Of<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
 type Numbered = Of<'create' | 'login' | 'send' | 'collect' | 'delete' | 'acknowledge'>;
 
 /** A placeholder for any group conversation of the account. Its real name depends on earlier steps. */
-export const SOME_TALK = '#~';
+export const ANY_GROUP_CONVERSATION = '#~';
 
 /**
  * Adapts randomly drawn steps to the current state. Unadapted, most would be refused for trivial reasons,
  * such as a missing login.
  */
-export class Fitter {
+export class StepFitter {
   readonly #chat: Chat;
   readonly #requests: { readonly client: ClientKey; readonly number: number; readonly body: CommandBody }[] =
     [];
@@ -107,7 +107,7 @@ export class Fitter {
   }
 
   /** Usually the client's next request number, and sometimes another one at or above its floor. */
-  #number(connection: Seat, drawn: number): number | null {
+  #number(connection: TestConnection, drawn: number): number | null {
     const client = this.#clientAt(connection);
     if (client === undefined) return null;
     if (drawn > 5) return client.floor + (drawn % 5);
@@ -116,7 +116,7 @@ export class Fitter {
     return next;
   }
 
-  #body(connection: Seat, body: Numbered): CommandBody {
+  #body(connection: TestConnection, body: Numbered): CommandBody {
     const view = this.#chat.view(connection);
     switch (body.kind) {
       case 'login':
@@ -150,7 +150,7 @@ export class Fitter {
     }
   }
 
-  #conversationCommand(connection: Seat, body: CommandBody): CommandBody {
+  #conversationCommand(connection: TestConnection, body: CommandBody): CommandBody {
     const account = this.#chat.view(connection)?.account ?? null;
     if (account === null) return this.#createOrLogIn(connection);
     if ('room' in body) return this.#inRoom(account.index, body.room, body);
@@ -163,7 +163,7 @@ export class Fitter {
   }
 
   /** Fills in the account's current credential, but keeps the drawn `passwordMatches`. */
-  #withProof(connection: Seat, body: Of<'change-password' | 'choose-password'>): CommandBody {
+  #withProof(connection: TestConnection, body: Of<'change-password' | 'choose-password'>): CommandBody {
     const name = this.#chat.view(connection)?.account?.name;
     if (body.kind === 'change-password' && name === undefined) return this.#createOrLogIn(connection);
     const id = body.kind === 'choose-password' ? body.id : `${name}123`;
@@ -176,7 +176,7 @@ export class Fitter {
   /** Replaces the command with one that creates or joins the room if the account is not in it yet. */
   #inRoom(account: AccountIndex, room: string, body: CommandBody): CommandBody {
     const known = this.#chat.machine.conversations()?.rooms(account) ?? [];
-    if (room === SOME_TALK) {
+    if (room === ANY_GROUP_CONVERSATION) {
       const group = known.find((it) => it.talk !== null)?.name;
       if (group === undefined) return { kind: 'talk', names: NAMES.slice(0, 3) };
       return ('to' in body ? { ...body, to: group } : { ...body, room: group }) as CommandBody;
@@ -187,7 +187,7 @@ export class Fitter {
   }
 
   /** Creates an account or logs in. Different connections usually get different accounts. */
-  #createOrLogIn(connection: Seat): CommandBody {
+  #createOrLogIn(connection: TestConnection): CommandBody {
     const names = this.#chat.names();
     const free = NAMES.find((name) => !names.includes(name));
     if (names.length < NAMES.length && free !== undefined) return create(free);
@@ -201,12 +201,12 @@ export class Fitter {
     return login(id, { kind: 'checked', account, credentialVersion, passwordMatches: true });
   }
 
-  #isExpired({ node, number }: Seat): boolean {
+  #isExpired({ node, number }: TestConnection): boolean {
     const nodeState = this.#chat.machine.freeze().nodes.find((it) => it.node === node);
     return nodeState?.connections.get(connectionNumber(number))?.clientStatus.kind === 'expired';
   }
 
-  #clientAt(connection: Seat): Readonly<Client> | undefined {
+  #clientAt(connection: TestConnection): Readonly<Client> | undefined {
     return this.#clients().find(
       (it) => it.connection?.node === connection.node && it.connection.number === connection.number,
     );

@@ -23,7 +23,7 @@ export const LIMITS: ChatLimits = {
 };
 
 /** Identifies a connection by its node and number. Number 0 stands for the node itself. */
-export interface Seat {
+export interface TestConnection {
   readonly node: NodeId;
   readonly number: number;
 }
@@ -44,7 +44,7 @@ export class Chat {
   }
 
   /** Returns a chat at the same log position that drives `machine`, which must be in the same state. */
-  with(machine: ChatMachine): Chat {
+  withMachine(machine: ChatMachine): Chat {
     const other = new Chat();
     other.machine = machine;
     for (const [node, incarnation] of this.incarnations) other.incarnations.set(node, incarnation);
@@ -60,7 +60,7 @@ export class Chat {
   }
 
   /** Advances the cluster time. */
-  pass(ms: number): void {
+  advanceTime(ms: number): void {
     this.#passedMs += ms;
   }
 
@@ -72,43 +72,48 @@ export class Chat {
     this.machine.incarnationChanged({ index, node, incarnation, clusterTimeMs: this.nowMs });
   }
 
-  seat(node: NodeId = n1): Seat {
+  connect(node: NodeId = n1): TestConnection {
     return { node, number: ++this.#connections };
   }
 
   /** Applies a command without a request number. */
-  do(connection: Seat, body: CommandBody): ChatResult {
+  do(connection: TestConnection, body: CommandBody): ChatResult {
     return this.#apply(connection, body, null);
   }
 
   /** Applies a client's command with a request number. */
-  ask(connection: Seat, number: number, body: CommandBody, fingerprint = fingerprintOf(body)): ChatResult {
+  doNumbered(
+    connection: TestConnection,
+    number: number,
+    body: CommandBody,
+    fingerprint = fingerprintOf(body),
+  ): ChatResult {
     return this.#apply(connection, body, { number, fingerprint });
   }
 
   /** Opens a connection, and creates an account on it. */
-  person(name: string, node: NodeId = n1, passwordHash: string | null = null): Seat {
-    const connection = this.seat(node);
+  createUser(name: string, node: NodeId = n1, passwordHash: string | null = null): TestConnection {
+    const connection = this.connect(node);
     this.do(connection, create(name, passwordHash));
     return connection;
   }
 
   /** Opens a connection, and makes it a client with `hello`. */
-  program(secret: string, floor = 1, node: NodeId = n1): Seat {
-    const connection = this.seat(node);
+  connectClient(secret: string, floor = 1, node: NodeId = n1): TestConnection {
+    const connection = this.connect(node);
     this.do(connection, hello(secret, floor));
     return connection;
   }
 
-  view(connection: Seat): ConnectionView | undefined {
+  view(connection: TestConnection): ConnectionView | undefined {
     return this.machine.connection(connection.node, connectionNumber(connection.number));
   }
 
-  inFlight(connection: Seat): readonly InFlight[] {
+  inFlight(connection: TestConnection): readonly InFlight[] {
     return this.view(connection)?.inFlightAfter(0, 1000) ?? [];
   }
 
-  textsInFlight(connection: Seat): readonly string[] {
+  textsInFlight(connection: TestConnection): readonly string[] {
     return this.inFlight(connection).map((it) => it.message.text);
   }
 
@@ -120,7 +125,7 @@ export class Chat {
   }
 
   #apply(
-    connection: Seat,
+    connection: TestConnection,
     body: CommandBody,
     request: { number: number; fingerprint: string } | null,
   ): ChatResult {
@@ -129,20 +134,20 @@ export class Chat {
       node: connection.node,
       incarnation: this.incarnations.get(connection.node) ?? 0,
       clusterTimeMs: this.nowMs,
-      ...lyingIn(encodeCommand({ connection: connectionNumber(connection.number), request, body })),
+      ...byteRange(encodeCommand({ connection: connectionNumber(connection.number), request, body })),
     });
   }
 }
 
 /** A chat under the next, unreleased version of the rules. */
-export function nextChat(limits: Partial<ChatLimits> = {}): Chat {
+export function chatWithNextRules(limits: Partial<ChatLimits> = {}): Chat {
   const chat = new Chat(limits, new ChatMachine({ rules: NEXT_RULES }));
   chat.machine.behaviourChanged(NEXT);
   return chat;
 }
 
 /** The byte range that covers all of `bytes`. */
-export const lyingIn = (bytes: Uint8Array) => ({ bytes, start: 0, end: bytes.length });
+export const byteRange = (bytes: Uint8Array) => ({ bytes, start: 0, end: bytes.length });
 
 export const create = (name: string, passwordHash: string | null = null): CommandBody => ({
   kind: 'create',
@@ -163,7 +168,7 @@ export const send = (to: string, text: string): CommandBody => ({
 });
 export const collect = (id: string): CommandBody => ({ kind: 'collect', id });
 export const delivered = (upTo: number): CommandBody => ({ kind: 'delivered', upTo });
-export const remove = (id: string): CommandBody => ({ kind: 'delete', id });
+export const deleteAccount = (id: string): CommandBody => ({ kind: 'delete', id });
 export const hello = (secret: string, floor = 1): CommandBody => ({
   kind: 'hello',
   client: clientKey(secret),
@@ -186,8 +191,8 @@ export function checkedLogin(chat: Chat, id: string, passwordMatches: boolean): 
 }
 
 /** Connects a client, and creates an account with its request number 1. */
-export function loggedIn(chat: Chat, secret: string, name: string): Seat {
-  const connection = chat.program(secret);
-  chat.ask(connection, 1, create(name));
+export function loggedInClient(chat: Chat, secret: string, name: string): TestConnection {
+  const connection = chat.connectClient(secret);
+  chat.doNumbered(connection, 1, create(name));
   return connection;
 }

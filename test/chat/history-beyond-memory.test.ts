@@ -3,7 +3,7 @@ import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
 import { recomputeBytes } from '../../src/chat/state/chat-state.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
-import { Chat, n1, nextChat } from './harness.ts';
+import { Chat, n1, chatWithNextRules } from './harness.ts';
 import { piecesOf, restore } from './snapshot/carry.ts';
 
 const STATE_BYTES = 200_000;
@@ -16,7 +16,7 @@ function machineWithLines(lines: number, version: number, characters = 200): Cha
   const machine = new ChatMachine({ rules: NEXT_RULES });
   const chat = new Chat({ stateBytes: STATE_BYTES, storedMessages: 1_000_000 }, machine);
   machine.behaviourChanged(version);
-  const ann = chat.person('ann');
+  const ann = chat.createUser('ann');
   chat.do(ann, { kind: 'found', room: '#tea', entry: 'open', shows: 'all' });
   for (let at = 0; at < lines; at += 1) {
     const result = chat.do(ann, { kind: 'send', to: '#tea', text: 'x'.repeat(characters), wallTimeMs: 0 });
@@ -53,7 +53,7 @@ describe('message text in history', () => {
   });
 
   it('can be imported in version 6 until its index nearly fills the memory', () => {
-    const chat = nextChat({ stateBytes: STATE_BYTES, storedMessages: 1_000_000 });
+    const chat = chatWithNextRules({ stateBytes: STATE_BYTES, storedMessages: 1_000_000 });
     const node = { node: n1, number: 0 };
     chat.do(node, { kind: 'clock', wallTimeMs: 1_700_000_000_000 });
     const line = {

@@ -1,12 +1,12 @@
 import { expect } from 'vitest';
-import { loginKey, placesOf, type Place } from './places.ts';
+import { loginKey, messageLocations, type MessageLocation } from './places.ts';
 import type { ChatMachine } from '../../src/chat/chat-machine.ts';
 import type { MessageId } from '../../src/chat/ids.ts';
 
 /** Asserts the invariants of mailboxes, logins and clients. Returns the location of every stored message. */
-export function checkInvariants(machine: ChatMachine): ReadonlyMap<MessageId, Place> {
+export function checkInvariants(machine: ChatMachine): ReadonlyMap<MessageId, MessageLocation> {
   const state = machine.freeze();
-  const locations = placesOf(state);
+  const locations = messageLocations(state);
   const outstanding = new Map<number, number>();
   for (const location of locations.values()) {
     if (location.kind !== 'kept')

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
-import { nextChat, logout, n1, send, type Chat } from './harness.ts';
+import { chatWithNextRules, logout, n1, send, type Chat } from './harness.ts';
 import { copyOf } from './snapshot/carry.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
 
@@ -13,13 +13,13 @@ const setLimits = (chat: Chat, changes: Partial<Limits>) =>
 
 describe('the limit-chat command', () => {
   it('applies the given limits from the next command on, and keeps the others', () => {
-    const chat = nextChat({ accounts: 1 });
+    const chat = chatWithNextRules({ accounts: 1 });
     const before = chat.machine.limits;
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     const createBob = { kind: 'create', name: 'bob', passwordHash: null } as const;
-    expect(chat.do(chat.seat(), createBob)).toMatchObject({ kind: 'full', what: 'accounts' });
+    expect(chat.do(chat.connect(), createBob)).toMatchObject({ kind: 'full', what: 'accounts' });
     expect(setLimits(chat, { accounts: 2, memoryMB: 2_000 })).toEqual({ kind: 'noted' });
-    expect(chat.do(chat.seat(), createBob)).toMatchObject({ kind: 'created' });
+    expect(chat.do(chat.connect(), createBob)).toMatchObject({ kind: 'created' });
     expect(chat.machine.limits).toEqual({ ...before, accounts: 2, stateBytes: 2_000 * 2 ** 20 });
     chat.do(ann, send('bob', 'hi'));
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
@@ -27,15 +27,15 @@ describe('the limit-chat command', () => {
   });
 
   it('accepts the largest memory limit without breaking snapshots', () => {
-    const chat = nextChat();
+    const chat = chatWithNextRules();
     setLimits(chat, { memoryMB: Number.MAX_SAFE_INTEGER });
     expect(copyOf(chat.machine, NEXT_RULES).limits).toEqual(chat.machine.limits);
   });
 
   it('refuses a limit below current usage, reports the usage, and changes nothing', () => {
-    const chat = nextChat();
-    const ann = chat.person('ann');
-    chat.do(chat.person('bob'), logout);
+    const chat = chatWithNextRules();
+    const ann = chat.createUser('ann');
+    chat.do(chat.createUser('bob'), logout);
     for (let i = 0; i < 3; i += 1) chat.do(ann, send('bob', 'hi'));
     const before = chat.machine.stateHash();
     const refusals: readonly (readonly [Partial<Limits>, number])[] = [

@@ -6,7 +6,19 @@ import { connectionNumber } from '../../src/chat/ids.ts';
 import { RULES } from '../../src/chat/versions.ts';
 import { recomputeHash } from '../../src/chat/state/chat-state.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
-import { Chat, create, delivered, hello, login, logout, lyingIn, n1, n2, remove, send } from './harness.ts';
+import {
+  Chat,
+  create,
+  delivered,
+  hello,
+  login,
+  logout,
+  byteRange,
+  n1,
+  n2,
+  deleteAccount,
+  send,
+} from './harness.ts';
 
 describe('ChatMachine', () => {
   it('ignores a command from a node incarnation that is not the current one', () => {
@@ -19,18 +31,24 @@ describe('ChatMachine', () => {
         node: n1,
         incarnation,
         clusterTimeMs: 0,
-        ...lyingIn(body),
+        ...byteRange(body),
       });
       expect(result).toEqual({ kind: 'noted' });
     }
-    chat.machine.apply({ index: 1, node: nodeId('n9'), incarnation: 1, clusterTimeMs: 0, ...lyingIn(body) });
+    chat.machine.apply({
+      index: 1,
+      node: nodeId('n9'),
+      incarnation: 1,
+      clusterTimeMs: 0,
+      ...byteRange(body),
+    });
     expect(chat.machine.stateHash()).toBe(before);
   });
 
   it('ignores a repeated or older incarnation', () => {
     const chat = new Chat();
     chat.restart(n1);
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     for (const incarnation of [1, 2]) {
       chat.machine.incarnationChanged({ index: 9, node: n1, incarnation, clusterTimeMs: 0 });
     }
@@ -46,7 +64,7 @@ describe('ChatMachine', () => {
       node: n1,
       incarnation: 1,
       clusterTimeMs: 0,
-      ...lyingIn(body),
+      ...byteRange(body),
     });
     expect(result).toEqual({ kind: 'unreadable' });
     expect(chat.machine.stateHash()).toBe(before);
@@ -57,13 +75,13 @@ describe('ChatMachine', () => {
     machine.genesis(Uint8Array.of(7));
     machine.incarnationChanged({ index: 1, node: n1, incarnation: 1, clusterTimeMs: 0 });
     const body = encodeCommand({ connection: connectionNumber(1), request: null, body: create('ann') });
-    expect(machine.apply({ index: 2, node: n1, incarnation: 1, clusterTimeMs: 0, ...lyingIn(body) })).toEqual(
-      {
-        kind: 'full',
-        what: 'accounts',
-        limit: 0,
-      },
-    );
+    expect(
+      machine.apply({ index: 2, node: n1, incarnation: 1, clusterTimeMs: 0, ...byteRange(body) }),
+    ).toEqual({
+      kind: 'full',
+      what: 'accounts',
+      limit: 0,
+    });
   });
 
   it('has a 16-digit hex state hash that changes with every kind of command', () => {
@@ -77,7 +95,7 @@ describe('ChatMachine', () => {
       seen.add(hash);
     };
     expectNew();
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     expectNew();
     chat.do(ann, send('ann', 'x'));
     expectNew();
@@ -87,9 +105,9 @@ describe('ChatMachine', () => {
     expectNew();
     chat.do(ann, hello('k'));
     expectNew();
-    chat.ask(ann, 1, login('ann123'));
+    chat.doNumbered(ann, 1, login('ann123'));
     expectNew();
-    chat.ask(ann, 2, remove('ann123'));
+    chat.doNumbered(ann, 2, deleteAccount('ann123'));
     expectNew();
     chat.restart(n2);
     expectNew();
@@ -107,13 +125,13 @@ describe('ChatMachine', () => {
 
   it('reports each changed connection once', () => {
     const chat = new Chat();
-    const ann = chat.person('ann', n1);
-    const bob = chat.person('bob', n2);
+    const ann = chat.createUser('ann', n1);
+    const bob = chat.createUser('bob', n2);
     expect(chat.machine.takeChangedConnections(n1)).toEqual([ann.number]);
     expect(chat.machine.takeChangedConnections(n1)).toEqual([]);
     chat.do(bob, send('ann', 'x'));
     expect(chat.machine.takeChangedConnections(n1)).toEqual([ann.number]);
-    const elsewhere = chat.seat(n2);
+    const elsewhere = chat.connect(n2);
     chat.do(elsewhere, login('ann123'));
     expect(chat.machine.takeChangedConnections(n1)).toEqual([ann.number]);
     expect(chat.machine.takeChangedConnections(n2)).toEqual([bob.number, elsewhere.number]);
@@ -122,8 +140,8 @@ describe('ChatMachine', () => {
 
   it('does not report closed connections as changed', () => {
     const chat = new Chat();
-    chat.do(chat.person('ann', n1), logout);
-    chat.person('bob', n2);
+    chat.do(chat.createUser('ann', n1), logout);
+    chat.createUser('bob', n2);
     chat.restart(n2);
     expect(chat.machine.takeChangedConnections(n1)).toEqual([]);
     expect(chat.machine.takeChangedConnections(n2)).toEqual([]);
@@ -131,17 +149,17 @@ describe('ChatMachine', () => {
 
   it('counts accounts, messages, connections and clients', () => {
     const chat = new Chat();
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     chat.do(ann, send('ann', 'x'));
-    chat.program('k');
+    chat.connectClient('k');
     expect(chat.machine.counts()).toEqual({ accounts: 1, messages: 1, connections: 2, clients: 1 });
   });
 
   it('keeps a frozen state unchanged while later commands are applied', () => {
     const chat = new Chat();
-    const ann = chat.person('ann');
-    const bot = chat.program('k');
-    chat.ask(bot, 1, create('bot'));
+    const ann = chat.createUser('ann');
+    const bot = chat.connectClient('k');
+    chat.doNumbered(bot, 1, create('bot'));
     chat.do(ann, send('bot', '1'));
     chat.do(ann, send('ann', '2'));
     const hash = chat.machine.stateHash();
@@ -150,8 +168,8 @@ describe('ChatMachine', () => {
     chat.do(ann, delivered(1));
     chat.do(bot, hello('k', 2));
     chat.do(bot, logout);
-    chat.do(ann, remove('ann123'));
-    chat.person('carl');
+    chat.do(ann, deleteAccount('ann123'));
+    chat.createUser('carl');
     expect(recomputeHash(frozen)).toBe(hash);
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
   });
@@ -167,14 +185,14 @@ describe('ChatMachine.wallTimeAt', () => {
     const chat = new Chat();
     expect(chat.machine.wallTimeAt(chat.nowMs)).toBeNull();
     chat.machine.behaviourChanged(RULES.length);
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     const setClock = (wallTimeMs: number): void => {
       chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs });
     };
     setClock(NOON);
     chat.do(ann, { ...send('ann', 'a note'), wallTimeMs: NOON } as CommandBody);
     chat.do(ann, { kind: 'found', room: '#ops', entry: 'open', shows: 'joining' });
-    chat.pass(MINUTE_MS);
+    chat.advanceTime(MINUTE_MS);
     chat.do(ann, { ...send('#ops', 'a line'), wallTimeMs: NOON + MINUTE_MS } as CommandBody);
     expect(minutesAfterNoon(chat)).toBe(1);
     chat.restart(n1);

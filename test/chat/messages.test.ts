@@ -9,19 +9,19 @@ import { Chat, collect, delivered, login, logout, n1, n2, send, textsOf } from '
 describe('sending a direct message', () => {
   it('requires a login', () => {
     const chat = new Chat();
-    chat.person('ann');
-    expect(chat.do(chat.seat(), send('ann', 'hi'))).toEqual({ kind: 'not-logged-in' });
+    chat.createUser('ann');
+    expect(chat.do(chat.connect(), send('ann', 'hi'))).toEqual({ kind: 'not-logged-in' });
   });
 
   it('returns no-recipient for an unknown name', () => {
     const chat = new Chat();
-    expect(chat.do(chat.person('ann'), send('Bob', 'hi'))).toEqual({ kind: 'no-recipient', to: 'Bob' });
+    expect(chat.do(chat.createUser('ann'), send('Bob', 'hi'))).toEqual({ kind: 'no-recipient', to: 'Bob' });
   });
 
   it('accepts a name or login ID in any case, and replies with the original names', () => {
     const chat = new Chat();
-    const mason = chat.person('Mason');
-    const wayne = chat.person('Wayne', n2);
+    const mason = chat.createUser('Mason');
+    const wayne = chat.createUser('Wayne', n2);
     const sent = {
       kind: 'sent',
       sender: 'Mason',
@@ -47,22 +47,22 @@ describe('sending a direct message', () => {
 
   it('works with oneself as the recipient', () => {
     const chat = new Chat();
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     expect(chat.do(ann, send('ann', 'note'))).toMatchObject({ state: 'pushed' });
     expect(chat.textsInFlight(ann)).toEqual(['note']);
   });
 
   it('keeps the message in the mailbox of an offline recipient', () => {
     const chat = new Chat();
-    const ann = chat.person('ann');
-    chat.do(chat.person('bob'), logout);
+    const ann = chat.createUser('ann');
+    chat.do(chat.createUser('bob'), logout);
     expect(chat.do(ann, send('bob', 'hi'))).toMatchObject({ state: 'kept' });
   });
 
   it('is refused when kept and in-flight messages together reach the mailbox limit', () => {
     const chat = new Chat({ mailboxMessages: 2 });
-    const ann = chat.person('ann');
-    const bob = chat.person('bob');
+    const ann = chat.createUser('ann');
+    const bob = chat.createUser('bob');
     chat.do(ann, send('bob', '1'));
     chat.do(bob, logout);
     chat.do(bob, login('bob123'));
@@ -74,7 +74,7 @@ describe('sending a direct message', () => {
 
   it('is refused at the limit of stored messages', () => {
     const chat = new Chat({ storedMessages: 1 });
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     chat.do(ann, send('ann', '1'));
     expect(chat.do(ann, send('ann', '2'))).toEqual({ kind: 'full', what: 'messages', limit: 1 });
     chat.do(ann, delivered(1));
@@ -85,30 +85,30 @@ describe('sending a direct message', () => {
 describe('collecting a mailbox', () => {
   it('reports an unknown login ID, and an empty mailbox', () => {
     const chat = new Chat();
-    chat.person('ann');
-    const connection = chat.seat();
+    chat.createUser('ann');
+    const connection = chat.connect();
     expect(chat.do(connection, collect('ann'))).toEqual({ kind: 'no-account', id: 'ann' });
     expect(chat.do(connection, collect('ann123'))).toEqual({ kind: 'nothing-kept' });
   });
 
   it('requires a login only if the account has a password', () => {
     const chat = new Chat();
-    const bob = chat.person('bob');
-    chat.do(chat.person('open'), logout);
-    chat.do(chat.person('locked', n2, 'hash'), logout);
+    const bob = chat.createUser('bob');
+    chat.do(chat.createUser('open'), logout);
+    chat.do(chat.createUser('locked', n2, 'hash'), logout);
     chat.do(bob, send('open', 'x'));
     chat.do(bob, send('locked', 'y'));
-    expect(chat.do(chat.seat(), collect('locked123'))).toEqual({ kind: 'login-first' });
-    expect(textsOf(chat.do(chat.seat(), collect('open123')))).toEqual(['x']);
+    expect(chat.do(chat.connect(), collect('locked123'))).toEqual({ kind: 'login-first' });
+    expect(textsOf(chat.do(chat.connect(), collect('open123')))).toEqual(['x']);
   });
 
   it('puts all its messages in flight, after those already pushed', () => {
     const chat = new Chat();
-    const bob = chat.person('bob');
-    chat.do(chat.person('Ann'), logout);
+    const bob = chat.createUser('bob');
+    chat.do(chat.createUser('Ann'), logout);
     chat.do(bob, send('ann', 'one'));
     chat.do(bob, send('ann', 'two'));
-    const ann = chat.seat();
+    const ann = chat.connect();
     chat.do(ann, login('ann123'));
     chat.do(bob, send('ann', 'three'));
     const result = chat.do(ann, collect('ANN123'));
@@ -126,10 +126,10 @@ describe('collecting a mailbox', () => {
 
   it('returns the messages to the mailbox if the connection closes before delivery', () => {
     const chat = new Chat();
-    const bob = chat.person('bob');
-    chat.do(chat.person('ann'), logout);
+    const bob = chat.createUser('bob');
+    chat.do(chat.createUser('ann'), logout);
     chat.do(bob, send('ann', 'one'));
-    const collector = chat.seat();
+    const collector = chat.connect();
     chat.do(collector, collect('ann123'));
     expect(chat.view(collector)).toMatchObject({ account: null, client: 'none' });
     chat.do(collector, logout);
@@ -139,10 +139,10 @@ describe('collecting a mailbox', () => {
 
   it('leaves the messages in flight if the connection switches accounts', () => {
     const chat = new Chat();
-    const bob = chat.person('bob');
-    chat.do(chat.person('ann'), logout);
+    const bob = chat.createUser('bob');
+    chat.do(chat.createUser('ann'), logout);
     chat.do(bob, send('ann', 'one'));
-    const ann = chat.seat();
+    const ann = chat.connect();
     chat.do(ann, login('ann123'));
     chat.do(ann, collect('ann123'));
     chat.do(ann, login('bob123'));
@@ -155,7 +155,7 @@ describe('collecting a mailbox', () => {
 describe('message delivery', () => {
   it('confirms all messages up to the given ordinal, and no later ones', () => {
     const chat = new Chat();
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     for (const text of ['1', '2', '3']) chat.do(ann, send('ann', text));
     expect(chat.do(ann, delivered(2))).toEqual({ kind: 'noted' });
     chat.do(ann, delivered(1));
@@ -165,13 +165,13 @@ describe('message delivery', () => {
 
   it('ignores a confirmation from an unknown connection', () => {
     const chat = new Chat();
-    expect(chat.do(chat.seat(), delivered(7))).toEqual({ kind: 'noted' });
+    expect(chat.do(chat.connect(), delivered(7))).toEqual({ kind: 'noted' });
   });
 
   it('returns undelivered messages to the mailbox on logout, ahead of newer ones', () => {
     const chat = new Chat();
-    const bob = chat.person('bob');
-    const ann = chat.person('ann');
+    const bob = chat.createUser('bob');
+    const ann = chat.createUser('ann');
     for (const text of ['1', '2', '3']) chat.do(bob, send('ann', text));
     chat.do(ann, delivered(1));
     chat.do(ann, logout);
@@ -181,8 +181,8 @@ describe('message delivery', () => {
 
   it("returns in-flight messages to the mailbox when the connection's node restarts", () => {
     const chat = new Chat();
-    const bob = chat.person('bob', n1);
-    const ann = chat.person('ann', n2);
+    const bob = chat.createUser('bob', n1);
+    const ann = chat.createUser('ann', n2);
     chat.do(bob, send('ann', '1'));
     chat.restart(n2);
     expect(chat.view(ann)).toBeUndefined();
@@ -193,9 +193,9 @@ describe('message delivery', () => {
 
   it('merges messages that several connections return, in ID order', () => {
     const chat = new Chat();
-    const bob = chat.person('bob', n1);
-    chat.do(chat.person('ann', n2), logout);
-    const collectors = [chat.seat(n2), chat.seat(n1), chat.seat(n2)];
+    const bob = chat.createUser('bob', n1);
+    chat.do(chat.createUser('ann', n2), logout);
+    const collectors = [chat.connect(n2), chat.connect(n1), chat.connect(n2)];
     for (const [at, collector] of collectors.entries()) {
       chat.do(bob, send('ann', String(at)));
       chat.do(collector, collect('ann123'));
@@ -207,7 +207,7 @@ describe('message delivery', () => {
 
   it('pages through in-flight messages by ordinal', () => {
     const chat = new Chat();
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     for (let i = 1; i <= 200; i++) {
       chat.do(ann, send('ann', String(i)));
       if (i > 50) chat.do(ann, delivered(i - 50));

@@ -13,7 +13,7 @@ import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { seededRandom } from '../../src/raft/core/random.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
 import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
-import { Chat, loggedIn, n1, type Seat } from './harness.ts';
+import { Chat, loggedInClient, n1, type TestConnection } from './harness.ts';
 
 /*
  * During a rolling upgrade, the cluster uses the rules that its oldest nodes know. Those nodes cannot decode
@@ -118,10 +118,10 @@ function chatOnVersion(version: number): Chat {
 }
 
 describe.each(ADDITIONS)('added in rules version %i: %s', (since, _what, body) => {
-  const senderIn = (chat: Chat): Seat =>
-    isNodeCommand(body.kind) ? { node: n1, number: 0 } : loggedIn(chat, 'program', 'ann');
-  const submit = (chat: Chat, sender: Seat) =>
-    isNodeCommand(body.kind) ? chat.do(sender, body) : chat.ask(sender, 2, body, 'fingerprint');
+  const senderIn = (chat: Chat): TestConnection =>
+    isNodeCommand(body.kind) ? { node: n1, number: 0 } : loggedInClient(chat, 'program', 'ann');
+  const submit = (chat: Chat, sender: TestConnection) =>
+    isNodeCommand(body.kind) ? chat.do(sender, body) : chat.doNumbered(sender, 2, body, 'fingerprint');
 
   it('is unreadable under the previous version, and changes nothing', () => {
     const chat = chatOnVersion(since - 1);
@@ -153,10 +153,10 @@ it.each(NEW_REQUESTS)(
   ({ since, line, word }) => {
     const [before, after] = [since - 1, since].map((version) => {
       const chat = new PipeHarness({}, {}, NEXT_RULES.slice(0, version));
-      chat.pass(10);
-      const ann = chat.person('ann');
+      chat.advance(10);
+      const ann = chat.createUser('ann');
       const hash = chat.cluster.machine.stateHash();
-      return { answer: ann.says(line).join('\n'), changed: chat.cluster.machine.stateHash() !== hash };
+      return { answer: ann.send(line).join('\n'), changed: chat.cluster.machine.stateHash() !== hash };
     });
     expect(before?.answer).toContain(`"${word}" is no command`);
     expect(before?.changed).toBe(false);

@@ -5,7 +5,7 @@ import { NEWEST } from '../../src/chat/newest-version.ts';
 import { OPERATOR_COMMANDS } from '../../src/chat/operator/index.ts';
 import { RULES } from '../../src/chat/versions.ts';
 import { NEXT, NEXT_RULES } from '../support/next-rules.ts';
-import { Chat, nextChat, send } from './harness.ts';
+import { Chat, chatWithNextRules, send } from './harness.ts';
 import { copyOf } from './snapshot/carry.ts';
 
 describe('the next, unreleased version of the rules', () => {
@@ -31,8 +31,8 @@ describe('the next, unreleased version of the rules', () => {
   });
 
   it('restores the same state from its own snapshot', () => {
-    const chat = nextChat();
-    const ann = chat.person('ann');
+    const chat = chatWithNextRules();
+    const ann = chat.createUser('ann');
     chat.do(ann, send('ann', 'hi'));
     const copy = copyOf(chat.machine, NEXT_RULES);
     expect(copy.stateHash()).toBe(chat.machine.stateHash());

@@ -6,7 +6,7 @@ import type { ConnectionRef } from '../../src/chat/state/records.ts';
  * Where an undelivered message is, and whose it is: kept in a mailbox, in flight to a connection, or held for
  * a client that collected it.
  */
-export interface Place {
+export interface MessageLocation {
   readonly kind: 'kept' | 'in-flight' | 'held';
   readonly account: AccountIndex;
 }
@@ -14,9 +14,9 @@ export interface Place {
 export const loginKey = (ref: ConnectionRef): string => `${ref.node}/${ref.number}`;
 
 /** The location of every undelivered message. Throws if one has two. */
-export function placesOf(state: FrozenState): ReadonlyMap<MessageId, Place> {
-  const locations = new Map<MessageId, Place>();
-  const put = (id: MessageId, location: Place) => {
+export function messageLocations(state: FrozenState): ReadonlyMap<MessageId, MessageLocation> {
+  const locations = new Map<MessageId, MessageLocation>();
+  const put = (id: MessageId, location: MessageLocation) => {
     if (locations.has(id)) throw new Error(`Message ${id} is in two places.`);
     locations.set(id, location);
   };

@@ -3,11 +3,11 @@ import { describe, expect, it } from 'vitest';
 import type { ChatResult } from '../../src/chat/state/result.ts';
 import type { MessageId } from '../../src/chat/ids.ts';
 import { recomputeHash } from '../../src/chat/state/chat-state.ts';
-import { Fitter } from './fitter.ts';
-import { Chat, fingerprintOf, lyingIn, n1 } from './harness.ts';
+import { StepFitter } from './fitter.ts';
+import { Chat, fingerprintOf, byteRange, n1 } from './harness.ts';
 import { checkInvariants } from './invariants.ts';
-import type { Place } from './places.ts';
-import { randomLog, take, TIGHT, type RawStep, type Step } from './random-log.ts';
+import type { MessageLocation } from './places.ts';
+import { randomLog, applyStep, TIGHT_LIMITS, type RawStep, type Step } from './random-log.ts';
 import { randomRuns } from '../support/random-runs.ts';
 
 const RUNS = { numRuns: randomRuns(100) };
@@ -20,13 +20,13 @@ describe('ChatMachine on random logs', () => {
   it('gives the same results and state on two replicas', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
-        const [a, b] = [new Chat(TIGHT), new Chat(TIGHT)];
+        const [a, b] = [new Chat(TIGHT_LIMITS), new Chat(TIGHT_LIMITS)];
         for (const step of fitted(a, log)) {
-          const result = take(a, step);
+          const result = applyStep(a, step);
           // These node-local calls must not affect the replicated state.
           b.machine.freeze();
           b.machine.takeChangedConnections(n1);
-          expect(take(b, step)).toEqual(result);
+          expect(applyStep(b, step)).toEqual(result);
           expect(b.machine.stateHash()).toBe(a.machine.stateHash());
         }
       }),
@@ -37,9 +37,9 @@ describe('ChatMachine on random logs', () => {
   it('maintains a state hash that equals the recomputed one', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
-        const chat = new Chat(TIGHT);
+        const chat = new Chat(TIGHT_LIMITS);
         for (const step of fitted(chat, log)) {
-          take(chat, step);
+          applyStep(chat, step);
           expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
         }
       }),
@@ -50,11 +50,11 @@ describe('ChatMachine on random logs', () => {
   it('never changes a frozen state', () => {
     fc.assert(
       fc.property(randomLog, fc.nat(100), (log, at) => {
-        const chat = new Chat(TIGHT);
-        for (const step of fitted(chat, log.slice(0, at))) take(chat, step);
+        const chat = new Chat(TIGHT_LIMITS);
+        for (const step of fitted(chat, log.slice(0, at))) applyStep(chat, step);
         const hash = chat.machine.stateHash();
         const frozen = chat.machine.freeze();
-        for (const step of fitted(chat, log.slice(at))) take(chat, step);
+        for (const step of fitted(chat, log.slice(at))) applyStep(chat, step);
         expect(recomputeHash(frozen)).toBe(hash);
       }),
       RUNS,
@@ -64,11 +64,11 @@ describe('ChatMachine on random logs', () => {
   it('keeps each message in one location, owned by one account, until it is delivered', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
-        const chat = new Chat(TIGHT);
-        let before: ReadonlyMap<MessageId, Place> = new Map();
+        const chat = new Chat(TIGHT_LIMITS);
+        let before: ReadonlyMap<MessageId, MessageLocation> = new Map();
         for (const step of fitted(chat, log)) {
           const hash = chat.machine.stateHash();
-          const result = take(chat, step);
+          const result = applyStep(chat, step);
           const after = checkInvariants(chat.machine);
           const changed = chat.machine.stateHash() !== hash;
           const arrived = [...after.keys()].filter((id) => !before.has(id));
@@ -89,13 +89,13 @@ describe('ChatMachine on random logs', () => {
   it('runs a numbered command once, and repeats its result', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
-        const chat = new Chat(TIGHT);
+        const chat = new Chat(TIGHT_LIMITS);
         const answered = new Map<string, ChatResult>();
         for (const step of fitted(chat, log)) {
           const key = numberedKey(chat, step);
           const first = key === null ? undefined : answered.get(key);
           const before = chat.machine.stateHash();
-          const result = take(chat, step);
+          const result = applyStep(chat, step);
           if (key !== null && result !== null && first !== undefined) {
             if (!NOT_EXECUTED.has(result.kind)) expect(result).toEqual(first);
             expect(chat.machine.stateHash()).toBe(before);
@@ -112,13 +112,13 @@ describe('ChatMachine on random logs', () => {
   it('reaches the same state if every numbered command is submitted three times', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
-        const [once, thrice] = [new Chat(TIGHT), new Chat(TIGHT)];
+        const [once, thrice] = [new Chat(TIGHT_LIMITS), new Chat(TIGHT_LIMITS)];
         for (const step of fitted(once, log)) {
-          const result = take(once, step);
-          expect(take(thrice, step)).toEqual(result);
+          const result = applyStep(once, step);
+          expect(applyStep(thrice, step)).toEqual(result);
           if (step.kind !== 'command' || step.number === null) continue;
-          expect(take(thrice, step)).toEqual(result);
-          expect(take(thrice, step)).toEqual(result);
+          expect(applyStep(thrice, step)).toEqual(result);
+          expect(applyStep(thrice, step)).toEqual(result);
         }
         expect(thrice.machine.stateHash()).toBe(once.machine.stateHash());
       }),
@@ -127,7 +127,7 @@ describe('ChatMachine on random logs', () => {
   });
 
   it('never throws on arbitrary command bytes', () => {
-    const chat = new Chat(TIGHT);
+    const chat = new Chat(TIGHT_LIMITS);
     fc.assert(
       fc.property(
         fc.oneof(
@@ -137,7 +137,7 @@ describe('ChatMachine on random logs', () => {
             .map(([kind, request, rest]) => Uint8Array.of(1, kind | (request ? 0x80 : 0), ...rest)),
         ),
         (body) => {
-          chat.machine.apply({ index: 1, node: n1, incarnation: 1, clusterTimeMs: 0, ...lyingIn(body) });
+          chat.machine.apply({ index: 1, node: n1, incarnation: 1, clusterTimeMs: 0, ...byteRange(body) });
           expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
         },
       ),
@@ -148,7 +148,7 @@ describe('ChatMachine on random logs', () => {
 
 /** Fits the steps lazily, so that each sees the state after the one before. */
 function* fitted(chat: Chat, log: readonly RawStep[]): Generator<Step> {
-  const fitter = new Fitter(chat);
+  const fitter = new StepFitter(chat);
   for (const raw of log) {
     const step = fitter.fit(raw);
     if (step !== null) yield step;
@@ -172,7 +172,7 @@ function mayDeliver(step: Step, result: ChatResult | null): boolean {
 function expectOwn(
   chat: Chat,
   { id, messages }: Extract<ChatResult, { kind: 'collected' }>,
-  locations: ReadonlyMap<MessageId, Place>,
+  locations: ReadonlyMap<MessageId, MessageLocation>,
 ): void {
   const account = chat.machine.credentialById(id)?.account;
   for (const message of messages) expect(locations.get(message.id)).toEqual({ kind: 'kept', account });

@@ -13,9 +13,9 @@ import {
   logout,
   n1,
   n2,
-  remove,
+  deleteAccount,
   send,
-  type Seat,
+  type TestConnection,
 } from './harness.ts';
 
 /** One step of a random log. There are few names and connections, so that steps often interact. */
@@ -25,7 +25,7 @@ export type Step =
   | ({ readonly kind: 'command' } & Submission);
 
 export interface Submission {
-  readonly connection: Seat;
+  readonly connection: TestConnection;
   readonly number: number | null;
   readonly body: CommandBody;
 }
@@ -39,7 +39,7 @@ export type RawStep =
   | { readonly kind: 'again'; readonly pick: number };
 
 /** Limits that are low enough for random logs to reach. */
-export const TIGHT = {
+export const TIGHT_LIMITS = {
   mailboxMessages: 5,
   storedMessages: 9,
   accounts: 3,
@@ -75,7 +75,7 @@ const userCommand: fc.Arbitrary<CommandBody> = fc.oneof(
   { weight: 3, arbitrary: fc.tuple(id, proof).map((it) => login(...it)) },
   { weight: 8, arbitrary: fc.tuple(name, fc.constantFrom('x', 'y')).map((it) => send(...it)) },
   { weight: 3, arbitrary: id.map(collect) },
-  { weight: 2, arbitrary: id.map(remove) },
+  { weight: 2, arbitrary: id.map(deleteAccount) },
 );
 
 const numbered: fc.Arbitrary<CommandBody> = fc.oneof(
@@ -113,16 +113,16 @@ const rawStep: fc.Arbitrary<RawStep> = fc.oneof(
 export const randomLog = fc.array(rawStep, { maxLength: 150, size: 'max' });
 
 /** Runs a step. Returns null for a step without a result. */
-export function take(chat: Chat, step: Step): ChatResult | null {
+export function applyStep(chat: Chat, step: Step): ChatResult | null {
   if (step.kind === 'restart') {
     chat.restart(step.node);
     return null;
   }
   if (step.kind === 'pass') {
-    chat.pass(step.ms);
+    chat.advanceTime(step.ms);
     return null;
   }
   return step.number === null
     ? chat.do(step.connection, step.body)
-    : chat.ask(step.connection, step.number, step.body);
+    : chat.doNumbered(step.connection, step.number, step.body);
 }

@@ -17,7 +17,7 @@ const withNext = (): Chat => new Chat({}, new ChatMachine({ rules }));
 describe('the version of the rules', () => {
   it('takes effect at the log position where it changes', () => {
     const chat = withNext();
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     expect(chat.do(ann, send('ann', 'x')).kind).toBe('sent');
     chat.machine.behaviourChanged(NEXT);
     expect(chat.do(ann, send('ann', 'x'))).toEqual({ kind: 'no-recipient', to: 'ann' });
@@ -28,8 +28,8 @@ describe('the version of the rules', () => {
     after.machine.behaviourChanged(NEXT);
     expect(after.machine.stateHash()).not.toBe(before.machine.stateHash());
     expect(after.machine.recomputeHash()).toBe(after.machine.stateHash());
-    const ann = after.person('ann');
-    const copy = after.with(copyOf(after.machine, rules));
+    const ann = after.createUser('ann');
+    const copy = after.withMachine(copyOf(after.machine, rules));
     expect(copy.machine.stateHash()).toBe(after.machine.stateHash());
     expect(copy.do(ann, send('ann', 'x')).kind).toBe('no-recipient');
   });

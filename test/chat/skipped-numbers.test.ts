@@ -13,11 +13,11 @@ describe('ChatMachine.skipMessageNumbers', () => {
   const chatWithGap = (): Chat => {
     const chat = new Chat();
     chat.machine.behaviourChanged(3);
-    const ann = chat.person('ann');
-    chat.person('bob');
+    const ann = chat.createUser('ann');
+    chat.createUser('bob');
     for (let count = 0; count < 40; count += 1) chat.do(ann, send('bob', `old ${count}`));
     chat.machine.skipMessageNumbers(SKIPPED);
-    const restored = chat.with(copyOf(chat.machine));
+    const restored = chat.withMachine(copyOf(chat.machine));
     expect(restored.machine.stateHash()).toBe(chat.machine.stateHash());
     expect(restored.machine.memoryUse()).toEqual(chat.machine.memoryUse());
     return restored;
@@ -25,7 +25,10 @@ describe('ChatMachine.skipMessageNumbers', () => {
 
   it('numbers new messages above the gap, and keeps the old ones', () => {
     const chat = chatWithGap();
-    expect(chat.do(chat.person('eve'), send('bob', 'new'))).toMatchObject({ kind: 'sent', id: SKIPPED + 41 });
+    expect(chat.do(chat.createUser('eve'), send('bob', 'new'))).toMatchObject({
+      kind: 'sent',
+      id: SKIPPED + 41,
+    });
     expect(chat.machine.counts().messages).toBe(41);
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
     checkInvariants(chat.machine);
@@ -33,9 +36,9 @@ describe('ChatMachine.skipMessageNumbers', () => {
 
   it('lets history expire across the gap without visiting each skipped ID', () => {
     const chat = chatWithGap();
-    const eve = chat.person('eve');
+    const eve = chat.createUser('eve');
     for (let day = 0; day < 800; day += 1) {
-      chat.pass(DAY_MS);
+      chat.advanceTime(DAY_MS);
       chat.do(eve, send('eve', `day ${day}`));
     }
     expect(chat.machine.freeze().conversations.trimmedTo).toBeGreaterThan(SKIPPED);

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { shellQuote } from '../../src/base/shell-quote.ts';
 import { configArgument, shellPath } from '../../src/cli/output.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
-import { soundFile } from '../config/config-files.ts';
+import { validConfigJson } from '../config/config-files.ts';
 
 describe('shell arguments in suggested commands', () => {
   it.each([
@@ -26,11 +26,11 @@ describe('shell arguments in suggested commands', () => {
   });
 
   it('adds --config only if the file is not the default one', () => {
-    const config = resolveConfig(JSON.stringify(soundFile()), '/x/five.json');
+    const config = resolveConfig(JSON.stringify(validConfigJson()), '/x/five.json');
     expect(configArgument(config, '/x')).toBe(' --config ./five.json');
     expect(
       configArgument(
-        resolveConfig(JSON.stringify(soundFile()), process.cwd() + '/cluster.config.json'),
+        resolveConfig(JSON.stringify(validConfigJson()), process.cwd() + '/cluster.config.json'),
         process.cwd(),
       ),
     ).toBe('');

@@ -231,7 +231,7 @@ describe('ClientMachine retries', () => {
     'resends a command under the same number after "%s", before any later command',
     (outcome) => {
       const client = loggedIn();
-      client.cluster.moods.push(outcome);
+      client.cluster.nextOutcomes.push(outcome);
       client.command('3|zoe|one');
       exchange(client);
       client.command('3|zoe|two');
@@ -252,7 +252,7 @@ describe('ClientMachine retries', () => {
     (outcome) => {
       const client = loggedIn();
       const { node } = client.wire!.connection;
-      client.cluster.moods.push(outcome);
+      client.cluster.nextOutcomes.push(outcome);
       client.command('3|zoe|one');
       exchange(client);
       expect(client.wire?.connection.node).not.toBe(node);
@@ -265,7 +265,7 @@ describe('ClientMachine retries', () => {
   it('stays with a node that is only busy', () => {
     const client = loggedIn();
     const { node } = client.wire!.connection;
-    client.cluster.moods.push('busy');
+    client.cluster.nextOutcomes.push('busy');
     client.command('3|zoe|one');
     exchange(client);
     expect(client.wire?.connection.node).toBe(node);
@@ -274,7 +274,7 @@ describe('ClientMachine retries', () => {
 
   it('stays with the last node if all are unavailable, and tries the others again later', () => {
     const client = loggedIn({ stableMs: 3_000 });
-    client.cluster.moods.push(...Array.from({ length: 9 }, () => 'unavailable' as const));
+    client.cluster.nextOutcomes.push(...Array.from({ length: 9 }, () => 'unavailable' as const));
     const visited = new Set([client.wire!.connection.node]);
     const retry = (): void => {
       client.tick(Math.max(0, client.machine.wakeAtMs()! - client.nowMs));
@@ -307,7 +307,7 @@ describe('ClientMachine retries', () => {
 
   it('reports "unavailable" at the deadline if the command certainly had no effect', () => {
     const client = loggedIn();
-    client.cluster.moods.push('unavailable');
+    client.cluster.nextOutcomes.push('unavailable');
     client.command('3|zoe|one', 50);
     exchange(client);
     client.tick(50);
@@ -321,7 +321,7 @@ describe('ClientMachine retries', () => {
     client.command('3|zoe|one', 50);
     client.cut();
     exchangeHello(client);
-    client.cluster.moods.push('unavailable');
+    client.cluster.nextOutcomes.push('unavailable');
     exchange(client);
     client.tick(50);
     expect(last(client.replies)).toMatchObject({ number: 2, code: 'unknown' });

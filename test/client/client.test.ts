@@ -61,7 +61,7 @@ describe('createCommandClient over real sockets', () => {
   });
 
   it('reports unanswered commands when close times out', async () => {
-    cluster.moods.push('mute');
+    cluster.nextOutcomes.push('mute');
     const client = createCommandClient({ nodes: nodes() });
     const reply = client.send('1|ann');
     expect(await client.close(1)).toBe('some-unanswered');
@@ -74,12 +74,12 @@ describe('createCommandClient over real sockets', () => {
       const stateFile = join(folder, 'state.json');
       const first = createCommandClient({ nodes: nodes(), stateFile });
       await first.send('1|ann');
-      cluster.moods.push('mute', 'mute');
+      cluster.nextOutcomes.push('mute', 'mute');
       const interrupted = first.send('3|zoe|hello');
       expect(await first.close(1)).toBe('some-unanswered');
       expect((await interrupted).code).toBe('kept');
       const late: ClientReply[] = [];
-      cluster.moods.length = 0;
+      cluster.nextOutcomes.length = 0;
       const second = createCommandClient({
         nodes: nodes(),
         stateFile,

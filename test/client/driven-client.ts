@@ -125,7 +125,7 @@ export class DrivenClient {
   }
 
   /** Starts reading the next message, or finishes and acknowledges the one being read. */
-  readOn(): void {
+  advanceReading(): void {
     const message = this.#beingRead;
     this.#beingRead = message === null ? (this.#unread.shift() ?? null) : null;
     if (message === null) return;
@@ -186,12 +186,12 @@ export class DrivenClient {
   /** Clears all faults, and runs until the client is idle. */
   heal(): void {
     this.down.clear();
-    this.cluster.moods.length = 0;
+    this.cluster.nextOutcomes.length = 0;
     while (this.abandoned.length > 0) this.settleAbandoned('is lost');
     for (let turn = 0; turn < 3_000; turn += 1) {
       this.deliverToNode();
       this.deliverToClient();
-      while (this.#unread.length > 0 || this.#beingRead !== null) this.readOn();
+      while (this.#unread.length > 0 || this.#beingRead !== null) this.advanceReading();
       const quiet = this.wire?.toNode === '' && this.wire.connection.output === '';
       if (quiet && this.#machine.unanswered === 0 && this.wire?.connection.inFlight.length === 0) return;
       if (quiet || this.wire === null)

@@ -7,7 +7,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ClientMachineOptions } from '../../src/client/client-types.ts';
 import { DrivenClient, clientOptions } from './driven-client.ts';
-import { FakeCluster, type Mood } from './fake-cluster.ts';
+import { FakeCluster, type CommandOutcome } from './fake-cluster.ts';
 import { randomRuns } from '../support/random-runs.ts';
 
 type Step =
@@ -21,7 +21,7 @@ type Step =
   | { readonly kind: 'kill'; readonly node: string }
   | { readonly kind: 'revive'; readonly node: string }
   | { readonly kind: 'wait'; readonly ms: number }
-  | { readonly kind: 'mood'; readonly mood: Mood }
+  | { readonly kind: 'mood'; readonly mood: CommandOutcome }
   | { readonly kind: 'restart' }
   | { readonly kind: 'read-on' }
   | { readonly kind: 'answer' };
@@ -53,7 +53,7 @@ const readings = fc.constantFrom<Step>({ kind: 'read-on' }, { kind: 'answer' });
 const restarts = fc.constant<Step>({ kind: 'restart' });
 const refusals = fc.record({
   kind: fc.constant('mood' as const),
-  mood: fc.constantFrom<Mood>('unavailable', 'busy', 'unknown, not done', 'unknown, done', 'mute'),
+  mood: fc.constantFrom<CommandOutcome>('unavailable', 'busy', 'unknown, not done', 'unknown, done', 'mute'),
 });
 
 /** Traffic has double weight, so that faults tend to hit data in flight. */
@@ -116,13 +116,13 @@ function run(
         client.tick(step.ms);
         break;
       case 'mood':
-        cluster.moods.push(step.mood);
+        cluster.nextOutcomes.push(step.mood);
         break;
       case 'restart':
         client.restart();
         break;
       case 'read-on':
-        client.readOn();
+        client.advanceReading();
         break;
       case 'answer':
         if (client.answer(`3|zoe|text ${texts}`)) sent.push(`${login}: text ${texts++}`);

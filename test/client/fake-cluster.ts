@@ -4,7 +4,8 @@ import { loginEffect } from '../../src/client/outbox.ts';
  * How the cluster handles a numbered command. `mute` sends no reply. The two `unknown` cases send the same
  * reply, and differ in whether the command took effect.
  */
-export type Mood = 'carry-out' | 'unavailable' | 'busy' | 'unknown, not done' | 'unknown, done' | 'mute';
+export type CommandOutcome =
+  'carry-out' | 'unavailable' | 'busy' | 'unknown, not done' | 'unknown, done' | 'mute';
 
 interface FakeClient {
   floor: number;
@@ -14,7 +15,7 @@ interface FakeClient {
 }
 
 interface FakeAccount {
-  kept: FakeMessage[];
+  mailbox: FakeMessage[];
   session: string | null;
 }
 
@@ -51,7 +52,7 @@ export class FakeCluster {
   /** The texts of all messages passed to `give`, in order. */
   readonly given: string[] = [];
   /** The outcomes of the next numbered commands, in order. Once it is empty, commands succeed. */
-  readonly moods: Mood[] = [];
+  readonly nextOutcomes: CommandOutcome[] = [];
   #nextMessageId = 1;
 
   connect(node: string): FakeConnection {
@@ -82,7 +83,7 @@ export class FakeCluster {
   give(account: string, text: string): void {
     const owner = this.#account(account);
     this.given.push(text);
-    owner.kept.push({ id: this.#nextMessageId++, text });
+    owner.mailbox.push({ id: this.#nextMessageId++, text });
     this.#flush(account);
   }
 
@@ -136,7 +137,7 @@ export class FakeCluster {
     if (before !== undefined) {
       return before.command === command ? before.reply.split('\n') : ['conflict|used for another command'];
     }
-    const outcome = this.moods.shift() ?? 'carry-out';
+    const outcome = this.nextOutcomes.shift() ?? 'carry-out';
     if (outcome === 'mute') return null;
     if (outcome === 'unavailable' || outcome === 'busy') return [`${outcome}|nothing was done`];
     if (outcome === 'unknown, not done') return ['unknown|may still be carried out'];
@@ -197,22 +198,22 @@ export class FakeCluster {
     const connection =
       account.session === null ? null : (this.clients.get(account.session)?.connection ?? null);
     if (connection === null || !connection.open) return;
-    for (const message of account.kept) {
+    for (const message of account.mailbox) {
       connection.inFlight.push({ account: id, message });
       connection.output += `@${message.id}|mason|2026-01-01T00:00:00.000Z|${message.text}\n`;
     }
-    account.kept = [];
+    account.mailbox = [];
   }
 
   #returnInFlight(connection: FakeConnection): void {
     const returned = connection.inFlight;
     connection.inFlight = [];
-    for (const { account, message } of returned) this.#account(account).kept.push(message);
-    for (const { account } of returned) this.#account(account).kept.sort((a, b) => a.id - b.id);
+    for (const { account, message } of returned) this.#account(account).mailbox.push(message);
+    for (const { account } of returned) this.#account(account).mailbox.sort((a, b) => a.id - b.id);
   }
 
   #account(id: string): FakeAccount {
-    const account = this.accounts.get(id) ?? { kept: [], session: null };
+    const account = this.accounts.get(id) ?? { mailbox: [], session: null };
     this.accounts.set(id, account);
     return account;
   }

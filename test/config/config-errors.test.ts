@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { ConfigError } from '../../src/config/config-error.ts';
 import { loadConfig, resolveConfig } from '../../src/config/load-config.ts';
-import { soundFile } from './config-files.ts';
+import { validConfigJson } from './config-files.ts';
 
-type ValidFile = ReturnType<typeof soundFile>;
+type ValidFile = ReturnType<typeof validConfigJson>;
 
 function errorMessageFor(file: unknown): string {
   return errorMessageForText(JSON.stringify(file));
@@ -23,7 +23,7 @@ const syntaxError = (line: number, column: number, what: string): string =>
   `/x/cluster.config.json: is not valid JSON at line ${line}, column ${column}: ${what}.`;
 
 function validFileWith(change: (file: ValidFile) => void): ValidFile {
-  const file = soundFile();
+  const file = validConfigJson();
   change(file);
   return file;
 }
@@ -32,7 +32,7 @@ describe('configuration errors', () => {
   it.each<[string, unknown, string]>([
     [
       'a misspelt key of a group',
-      { ...soundFile(), timings: { hartbeatMs: 50 } },
+      { ...validConfigJson(), timings: { hartbeatMs: 50 } },
       'timings.hartbeatMs in /x/cluster.config.json: is not a known key; did you mean "heartbeatMs"?',
     ],
     [
@@ -49,12 +49,12 @@ describe('configuration errors', () => {
     ],
     [
       'a key outside its group',
-      { ...soundFile(), tickMs: 10 },
+      { ...validConfigJson(), tickMs: 10 },
       'tickMs in /x/cluster.config.json: is not a known key; did you mean "timings.tickMs"?',
     ],
     [
       'an unknown key that resembles no valid one',
-      { ...soundFile(), quorum: 2 },
+      { ...validConfigJson(), quorum: 2 },
       'quorum in /x/cluster.config.json: is not a known key; valid keys here: $schema, dataDir, nodes, openAccounts, timings, limits, strangers, log, storage, secretFile, tls.',
     ],
     [
@@ -122,63 +122,63 @@ describe('configuration errors', () => {
     ],
     [
       'a number in quotes',
-      { ...soundFile(), timings: { tickMs: '10' } },
+      { ...validConfigJson(), timings: { tickMs: '10' } },
       'timings.tickMs in /x/cluster.config.json: must be a whole number from 1 to 1000, without quotes, not "10".',
     ],
     [
       'a number out of range',
-      { ...soundFile(), limits: { lineBytes: 1 } },
+      { ...validConfigJson(), limits: { lineBytes: 1 } },
       'limits.lineBytes in /x/cluster.config.json: must be a whole number from 256 to 1048576, not 1.',
     ],
     [
       'a fraction instead of a whole number',
-      { ...soundFile(), limits: { lineBytes: 256.5 } },
+      { ...validConfigJson(), limits: { lineBytes: 256.5 } },
       'limits.lineBytes in /x/cluster.config.json: must be a whole number from 256 to 1048576, not 256.5.',
     ],
     [
       'a value outside its enum',
-      { ...soundFile(), openAccounts: 'yes' },
+      { ...validConfigJson(), openAccounts: 'yes' },
       'openAccounts in /x/cluster.config.json: must be one of "loopback", "everywhere", "nowhere", not "yes".',
     ],
     [
       'heartbeats shorter than a tick',
-      { ...soundFile(), timings: { heartbeatMs: 5 } },
+      { ...validConfigJson(), timings: { heartbeatMs: 5 } },
       'timings.heartbeatMs in /x/cluster.config.json: must be at least one tick (timings.tickMs, 10), not 5.',
     ],
     [
       'an election timeout below three heartbeats',
-      { ...soundFile(), timings: { electionTimeoutMs: 100 } },
+      { ...validConfigJson(), timings: { electionTimeoutMs: 100 } },
       'timings.electionTimeoutMs in /x/cluster.config.json: must be at least three heartbeats (3 * timings.heartbeatMs, 150), not 100.',
     ],
     [
       'nodeSilenceMs below two election timeouts',
-      { ...soundFile(), timings: { electionTimeoutMs: 2000 } },
+      { ...validConfigJson(), timings: { electionTimeoutMs: 2000 } },
       'timings.nodeSilenceMs in /x/cluster.config.json: must be at least two election timeouts (2 * timings.electionTimeoutMs, 4000), not 3000.',
     ],
     [
       'peerFrameBytes too small for appendBytes',
-      { ...soundFile(), limits: { peerFrameBytes: 1_048_576, appendBytes: 1_048_576 } },
+      { ...validConfigJson(), limits: { peerFrameBytes: 1_048_576, appendBytes: 1_048_576 } },
       'limits.peerFrameBytes in /x/cluster.config.json: must be at least 1114112, not 1048576. That is the larger of limits.appendBytes (1048576) and limits.lineBytes (8192), plus 65536 bytes of overhead.',
     ],
     ['an array at the top level', [], '/x/cluster.config.json: must be an object in braces, not [].'],
     [
       'a key with terminal escape codes',
-      { ...soundFile(), '\u001b[2J\u001b]0;title\u0007': 1 },
+      { ...validConfigJson(), '\u001b[2J\u001b]0;title\u0007': 1 },
       String.raw`\u{1b}[2J\u{1b}]0;title\u{7} in /x/cluster.config.json: is not a known key; valid keys here: $schema, dataDir, nodes, openAccounts, timings, limits, strangers, log, storage, secretFile, tls.`,
     ],
     [
       'a very long key',
-      { ...soundFile(), ['q'.repeat(100_000)]: 1 },
+      { ...validConfigJson(), ['q'.repeat(100_000)]: 1 },
       `${'q'.repeat(64)}… in /x/cluster.config.json: is not a known key; valid keys here: $schema, dataDir, nodes, openAccounts, timings, limits, strangers, log, storage, secretFile, tls.`,
     ],
     [
       'a value with terminal escape codes',
-      { ...soundFile(), openAccounts: '\u009b2J' },
+      { ...validConfigJson(), openAccounts: '\u009b2J' },
       String.raw`openAccounts in /x/cluster.config.json: must be one of "loopback", "everywhere", "nowhere", not "\u{9b}2J".`,
     ],
     [
       'a folder name with terminal escape codes',
-      { ...soundFile(), dataDir: '/x/\u001b[2J' },
+      { ...validConfigJson(), dataDir: '/x/\u001b[2J' },
       String.raw`dataDir in /x/cluster.config.json: must be the path of a folder, without control characters, not "/x/\u001b[2J".`,
     ],
   ])('names the file and the key for %s', (_, file, message) => {

@@ -1,5 +1,5 @@
 /** Returns the JSON of a valid three-node configuration, which tests may modify. */
-export function soundFile(): Record<string, unknown> & { nodes: Record<string, unknown>[] } {
+export function validConfigJson(): Record<string, unknown> & { nodes: Record<string, unknown>[] } {
   return {
     dataDir: './data',
     nodes: [

@@ -15,7 +15,7 @@ import {
   savedSettingsFile,
 } from '../../src/config/last-valid.ts';
 import { loadConfig, resolveConfig, resolveJoined } from '../../src/config/load-config.ts';
-import { soundFile } from './config-files.ts';
+import { validConfigJson } from './config-files.ts';
 
 let folder: string;
 let file: string;
@@ -28,7 +28,7 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 const configText = (dataDir: string): string =>
-  JSON.stringify({ ...soundFile(), dataDir, openAccounts: 'nowhere', secretFile: './s.json' }, null, 2);
+  JSON.stringify({ ...validConfigJson(), dataDir, openAccounts: 'nowhere', secretFile: './s.json' }, null, 2);
 const VALID = configText('./my chat/store');
 
 /**
@@ -143,7 +143,7 @@ it('reports a repeated key with its path and both line numbers', () => {
 });
 
 it('rejects a misspelled key in joined.json instead of using the default', () => {
-  const text = JSON.stringify({ nodes: soundFile().nodes, openAcounts: 'nowhere' });
+  const text = JSON.stringify({ nodes: validConfigJson().nodes, openAcounts: 'nowhere' });
   expect(() => resolveJoined(text, file, folder)).toThrow('did you mean "openAccounts"');
 });
 

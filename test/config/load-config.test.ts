@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { nodeDataDir } from '../../src/config/cluster-config.ts';
 import { configFilePath, loadConfig, resolveConfig } from '../../src/config/load-config.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
-import { soundFile } from './config-files.ts';
+import { validConfigJson } from './config-files.ts';
 
 let folder: string;
 
@@ -19,7 +19,7 @@ afterEach(() => {
 
 describe('loading a configuration', () => {
   it('parses addresses into host and port, including IPv6', () => {
-    const file = soundFile();
+    const file = validConfigJson();
     file.nodes = [{ id: 'n1', peer: '[::1]:7001', client: 'chat.example:0', http: '[fe80::1]:0' }];
     expect(resolveConfig(JSON.stringify(file), '/x/c.json').nodes).toEqual([
       {
@@ -32,21 +32,24 @@ describe('loading a configuration', () => {
   });
 
   it('resolves a relative dataDir against the file, with one subfolder for each node', () => {
-    const config = resolveConfig(JSON.stringify(soundFile()), '/x/y/c.json');
+    const config = resolveConfig(JSON.stringify(validConfigJson()), '/x/y/c.json');
     expect(config.dataDir).toBe('/x/y/data');
     expect(nodeDataDir(config, nodeId('n2'))).toBe('/x/y/data/n2');
   });
 
   it('keeps an absolute data folder', () => {
     const config = resolveConfig(
-      JSON.stringify({ ...soundFile(), dataDir: '/var/lib/conclave' }),
+      JSON.stringify({ ...validConfigJson(), dataDir: '/var/lib/conclave' }),
       '/x/c.json',
     );
     expect(config.dataDir).toBe('/var/lib/conclave');
   });
 
   it('fills in defaults, also in a group that is partly set', () => {
-    const config = resolveConfig(JSON.stringify({ ...soundFile(), timings: { tickMs: 5 } }), '/x/c.json');
+    const config = resolveConfig(
+      JSON.stringify({ ...validConfigJson(), timings: { tickMs: 5 } }),
+      '/x/c.json',
+    );
     expect(config.timings).toMatchObject({
       tickMs: 5,
       heartbeatMs: 50,
@@ -72,11 +75,11 @@ describe('loading a configuration', () => {
   });
 
   it('accepts a byte order mark', () => {
-    expect(resolveConfig(`\uFEFF${JSON.stringify(soundFile())}`, '/x/c.json').nodes).toHaveLength(3);
+    expect(resolveConfig(`\uFEFF${JSON.stringify(validConfigJson())}`, '/x/c.json').nodes).toHaveLength(3);
   });
 
   it('accepts comments, CRLF line endings and trailing commas', () => {
-    const listed = JSON.stringify(soundFile().nodes).replace(/]$/, ',]');
+    const listed = JSON.stringify(validConfigJson().nodes).replace(/]$/, ',]');
     const text = ['{ // ours', '  "dataDir": "./data", /* beside this */', `  "nodes": ${listed},`, '}', ''];
     const { dataDir, nodes } = resolveConfig(text.join('\r\n'), '/x/c.json');
     expect([dataDir, nodes.length]).toEqual(['/x/data', 3]);
@@ -89,12 +92,12 @@ describe('loading a configuration', () => {
     ['UTF-8 with a BOM', (text) => Buffer.from(`\uFEFF${text}`)],
   ])('reads a file encoded as %s', (_, save) => {
     const file = join(folder, 'c.json');
-    writeFileSync(file, save(JSON.stringify({ ...soundFile(), dataDir: './Büro' })));
+    writeFileSync(file, save(JSON.stringify({ ...validConfigJson(), dataDir: './Büro' })));
     expect(loadConfig(file).dataDir).toBe(join(folder, 'Büro'));
   });
 
   it('accepts the same port on different hosts', () => {
-    const file = soundFile();
+    const file = validConfigJson();
     for (const [index, node] of file.nodes.entries()) node['client'] = `192.0.2.${index + 1}:6666`;
     expect(resolveConfig(JSON.stringify(file), '/x/c.json').nodes).toHaveLength(3);
   });
@@ -117,7 +120,7 @@ describe('configFilePath', () => {
 
   it('uses cluster.config.json in the current folder if it exists', () => {
     const file = join(folder, 'cluster.config.json');
-    writeFileSync(file, JSON.stringify(soundFile()));
+    writeFileSync(file, JSON.stringify(validConfigJson()));
     expect(configFilePath(undefined, folder)).toBe(file);
   });
 

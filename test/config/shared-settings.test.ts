@@ -18,7 +18,7 @@ import {
   withShared,
 } from '../../src/config/shared-settings.ts';
 import { publicUrls } from '../../src/transport/http/http-gate.ts';
-import { Typed } from '../chat/conversations/typed.ts';
+import { TypingUsers } from '../chat/conversations/typed.ts';
 
 /** Returns a two-node configuration with the given extra keys and public URLs. */
 function configWith(extraKeys: object, ...urls: readonly (string | undefined)[]) {
@@ -129,9 +129,9 @@ it.each(['http://[::1]:8001', 'https://a$b.example', "https://a'b.example", 'htt
 );
 
 it('applies only the first migration, and rejects changes that exceed the size limits', () => {
-  const typed = new Typed().upgraded();
+  const typed = new TypingUsers().upgraded();
   const changeSettings = (values: Record<string, string | null>): string =>
-    typed.order({
+    typed.asOperator({
       kind: 'settings',
       values: Object.entries(values).map(([name, value]) => ({ name, value })),
     });

@@ -35,7 +35,7 @@ const conclave = (target: RealCluster, ...args: string[]) =>
   Command.run([...args, '--config', target.config.file], target.folder);
 
 beforeAll(async () => {
-  cluster = await RealCluster.raise();
+  cluster = await RealCluster.launch();
   const ann = await cluster.connect('n1');
   await ann.ask('1|ann');
   await ann.ask('1|wayne');
@@ -200,7 +200,7 @@ describe('recovery after two of three nodes have lost their data', () => {
     // The manual's case of nodes that were restarted with empty folders. The folders are then moved aside,
     // because on real machines `conclave recover` would not see them.
     cluster.startAll();
-    await cluster.untilSaid('n3', 'an operator: n1 and n2 came back');
+    await cluster.untilLogged('n3', 'an operator: n1 and n2 came back');
     await cluster.killAll();
     for (const id of LOST_NODES) renameSync(cluster.dataDir(id), join(cluster.folder, id));
   });
@@ -227,7 +227,7 @@ describe('recovery after two of three nodes have lost their data', () => {
     for (const id of LOST_NODES)
       if (existsSync(join(cluster.folder, id))) renameSync(join(cluster.folder, id), cluster.dataDir(id));
     cluster.startAll();
-    for (const id of cluster.ids) await cluster.untilHealed(id);
+    for (const id of cluster.ids) await cluster.untilVoting(id);
     await expectRestoredChat(cluster, 'n1', 'Showing all accounts: ann,wayne,mason,late');
     // The new cluster tolerates the loss of a node.
     await cluster.kill('n3');
@@ -245,7 +245,7 @@ it.runIf(IS_DEEP)(
       expect(restored).toMatchObject({ code: 0, stderr: '' });
       expect(existsSync(five.dataDir('n1'))).toBe(true);
       five.startAll();
-      for (const id of five.ids) await five.untilHealed(id);
+      for (const id of five.ids) await five.untilVoting(id);
       await expectRestoredChat(five, 'n4', 'Showing all accounts: ann,wayne,mason');
       const members = (await five.status('n1'))?.members ?? [];
       expect(members.map(({ id, role }) => `${id} ${role}`)).toEqual(five.ids.map((id) => `${id} voter`));

@@ -39,7 +39,7 @@ async function bundle(variables: Readonly<Record<string, string>> = {}): Promise
 describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
   beforeAll(async () => {
     // A password may take long on a busy machine.
-    cluster = await RealCluster.raise({ secret, timings: { commandTimeoutMs: 60_000 } });
+    cluster = await RealCluster.launch({ secret, timings: { commandTimeoutMs: 60_000 } });
     const ann = await cluster.connect('n1');
     expect(await ann.ask('1|PLANTEDann|PLANTED-password')).toContain('Success');
     await ann.ask('create|#PLANTED-room');

@@ -7,7 +7,7 @@ import { until } from '../support/until.ts';
 let cluster: RealCluster;
 
 beforeAll(async () => {
-  cluster = await RealCluster.raise();
+  cluster = await RealCluster.launch();
 });
 
 afterAll(() => cluster?.remove());

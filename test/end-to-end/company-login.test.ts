@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { hashOf } from '../../src/transport/sso/single-sign-on.ts';
 import { Command } from '../support/command.ts';
-import { CLIENT, CompanyProvider, LoginBrowser } from '../support/company-provider.ts';
+import { CLIENT, CertifiedProvider, LoginBrowser } from '../support/company-provider.ts';
 import { TestMailServer } from '../support/mail-server.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -19,7 +19,7 @@ const TAB_CODE = 'the-code-of-a-tab';
 const AUTHORITY = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 
 let cluster: RealCluster;
-let provider: CompanyProvider;
+let provider: CertifiedProvider;
 let mail: TestMailServer;
 
 beforeAll(async () => {
@@ -28,7 +28,7 @@ beforeAll(async () => {
   process.env['NODE_EXTRA_CA_CERTS'] = AUTHORITY;
   for (const id of cluster.ids) cluster.start(id);
   await cluster.untilReady();
-  provider = await CompanyProvider.open(cluster.ids.map((id) => `${siteOf(id)}/login/done`));
+  provider = await CertifiedProvider.open(cluster.ids.map((id) => `${siteOf(id)}/login/done`));
   mail = await TestMailServer.open('hush');
 });
 

@@ -15,11 +15,11 @@ import { THIS_RELEASE } from '../../src/node/release.ts';
 import { Command } from '../support/command.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { NOTHING_WRONG, reckon } from '../support/reckoning.ts';
-import { NumberedTalker, PlainTalker, untilHeardAnew } from '../support/talkers.ts';
+import { NO_PROBLEMS, checkDelivery } from '../support/reckoning.ts';
+import { NumberedSender, PlainSender, untilNextAcknowledged } from '../support/talkers.ts';
 import { until } from '../support/until.ts';
 import { Dialogue } from '../releases/dialogue.ts';
-import { expectWhole } from '../releases/expect-whole.ts';
+import { expectStoredData } from '../releases/expect-whole.ts';
 import { contentsOf, RELEASES, unpackData, unpackProgram } from '../releases/stored-release.ts';
 
 const LISTENER = 'listener';
@@ -33,8 +33,8 @@ describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version
   const received: PushedMessage[] = [];
   let cluster: RealCluster;
   let listener: CommandClient;
-  let numberedSender: NumberedTalker;
-  let plainSender: PlainTalker;
+  let numberedSender: NumberedSender;
+  let plainSender: PlainSender;
 
   beforeAll(async () => {
     cluster = await RealCluster.prepare();
@@ -50,10 +50,10 @@ describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version
       onMessage: (message) => received.push(message),
     });
     await listener.send(`1|${LISTENER}`);
-    numberedSender = new NumberedTalker('program-1', [LISTENER], cluster, 'n1');
-    plainSender = new PlainTalker('person-3', [LISTENER], cluster, 'n3');
-    await numberedSender.join();
-    await plainSender.join();
+    numberedSender = new NumberedSender('program-1', [LISTENER], cluster, 'n1');
+    plainSender = new PlainSender('person-3', [LISTENER], cluster, 'n3');
+    await numberedSender.createAccount();
+    await plainSender.createAccount();
   });
 
   afterAll(async () => {
@@ -68,7 +68,7 @@ describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version
     expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
     cluster.start(id);
     await cluster.untilNodeReady(id);
-    await untilHeardAnew([numberedSender, plainSender]);
+    await untilNextAcknowledged([numberedSender, plainSender]);
   }
 
   /**
@@ -87,7 +87,7 @@ describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version
         }).catch(() => undefined);
       return false;
     });
-    await untilHeardAnew([numberedSender, plainSender]);
+    await untilNextAcknowledged([numberedSender, plainSender]);
   }
 
   /**
@@ -100,12 +100,12 @@ describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version
       const { stdout } = await Command.run(['upgrade', '--config', cluster.config.file], cluster.folder);
       return stdout.startsWith(written);
     });
-    await untilHeardAnew([numberedSender, plainSender]);
+    await untilNextAcknowledged([numberedSender, plainSender]);
   }
 
   it('loses and duplicates no message during a rolling upgrade under load', async () => {
     const senders = [numberedSender, plainSender];
-    const running = senders.map((sender) => sender.talk());
+    const running = senders.map((sender) => sender.run());
     // After this, a node of the old release is the leader.
     await upgrade('n1');
     await transferLeadership('n1');
@@ -121,14 +121,14 @@ describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version
     for (const sender of senders) sender.stop();
     await Promise.all(running);
     const last = { to: LISTENER, text: 'program-1 1000000' };
-    await numberedSender.say(last);
+    await numberedSender.send(last);
     await until('everything has been read', () => received.some(({ text }) => text === last.text));
-    expect(reckon(senders, LISTENER, received)).toEqual(NOTHING_WRONG);
+    expect(checkDelivery(senders, LISTENER, received)).toEqual(NO_PROBLEMS);
     expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
   });
 
   it('keeps all stored data', async () => {
-    await expectWhole(contents, async () => new Dialogue(await cluster.connect('n2')));
+    await expectStoredData(contents, async () => new Dialogue(await cluster.connect('n2')));
   });
 
   it('supports rooms and history afterwards', async () => {

@@ -15,7 +15,7 @@ afterEach(async () => {
 });
 
 async function launchCluster(): Promise<RealCluster> {
-  clusterToRemove = await RealCluster.raise({ timings: { commandTimeoutMs: 500 } });
+  clusterToRemove = await RealCluster.launch({ timings: { commandTimeoutMs: 500 } });
   return clusterToRemove;
 }
 
@@ -52,8 +52,8 @@ describe('a node that lost its data folder', () => {
     const folderBefore = (await cluster.status('n1'))?.members.find(({ id }) => id === 'n2')?.folderId;
 
     cluster.start('n2');
-    await cluster.untilHealed('n2');
-    await cluster.untilSaid('n2', 'is now a voter');
+    await cluster.untilVoting('n2');
+    await cluster.untilLogged('n2', 'is now a voter');
     const { members = [], membershipCommitted } = (await cluster.status('n1')) ?? {};
     expect(membershipCommitted).toBe(true);
     expect(members.map(({ id, role }) => [id, role])).toEqual(cluster.ids.map((id) => [id, 'voter']));
@@ -73,11 +73,11 @@ describe('a node that lost its data folder', () => {
     cpSync(cluster.dataDir('n3'), cluster.dataDir('n2'), { recursive: true });
     rmSync(join(cluster.dataDir('n2'), 'lock'), { recursive: true, force: true });
     cluster.start('n2');
-    await cluster.untilSaid('n2', 'waiting for its cluster to admit it');
+    await cluster.untilLogged('n2', 'waiting for its cluster to admit it');
     // n2 runs on n3's folder, so n1 and n2 must not form a majority.
     expect(await (await cluster.connect('n1')).ask('2')).toMatch(NOT_DONE);
     cluster.start('n3');
-    await cluster.untilHealed('n2');
+    await cluster.untilVoting('n2');
     await expectMajorityWith(cluster, 'n2', 'n1');
   });
 

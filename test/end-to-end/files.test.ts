@@ -65,7 +65,7 @@ describe('uploaded files', () => {
   };
 
   beforeAll(async () => {
-    cluster = await RealCluster.raise({ secret: newSecret() });
+    cluster = await RealCluster.launch({ secret: newSecret() });
     const ann = await cluster.connect('n1');
     await until('there is an account', async () =>
       /^Success|already exists/.test(await ann.ask('1|ann|secret words')),

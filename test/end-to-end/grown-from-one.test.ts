@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import { Command } from '../support/command.ts';
 import { ExtraNode } from '../support/extra-node.ts';
-import { overwrite, readLogFile, votersNotedIn } from '../support/log-file.ts';
+import { overwrite, readLogFile, storedVoters } from '../support/log-file.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -20,7 +20,7 @@ let cluster: RealCluster;
 let others: readonly ExtraNode[] = [];
 
 beforeAll(async () => {
-  cluster = await RealCluster.raise({ nodes: 1, timings: { commandTimeoutMs: 500 } });
+  cluster = await RealCluster.launch({ nodes: 1, timings: { commandTimeoutMs: 500 } });
   await addTwoNodes();
 });
 
@@ -41,11 +41,11 @@ async function addTwoNodes(): Promise<void> {
   }
   // The others may commit n3's promotion before n1 has stored it. With the older membership, n1 could not be
   // repaired.
-  await until('n1 has noted who votes', () => votersNotedIn(cluster.dataDir('n1')).includes('n3'));
+  await until('n1 has noted who votes', () => storedVoters(cluster.dataDir('n1')).includes('n3'));
 }
 
 async function expectToServe(): Promise<void> {
-  await cluster.untilHealed('n1');
+  await cluster.untilVoting('n1');
   const guest = await cluster.connect('n1');
   await until('n1 knows what there was', async () => (await guest.ask('2')).includes('wayne'));
   expect((await cluster.status('n1'))?.members.map(({ id }) => id).toSorted()).toEqual(['n1', 'n2', 'n3']);
@@ -59,7 +59,7 @@ it.runIf(IS_DEEP)(
     // Damages a batch from before the joins, so the rest of the log mentions no other node.
     overwrite(path, batches[1]?.start ?? 0, GARBAGE);
     cluster.start('n1');
-    await cluster.untilSaid('n1', 'The log is damaged');
+    await cluster.untilLogged('n1', 'The log is damaged');
     await expectToServe();
   },
 );

@@ -90,7 +90,7 @@ describe.runIf(IS_DEEP)('history file', () => {
     );
     rmSync(faultFile('n3', 'damaged'));
     cluster.start('n3', PROGRAM);
-    await cluster.untilHealed('n3');
+    await cluster.untilVoting('n3');
     expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
     expect(await findNeedle('n3')).toContain('the new needle');
   });
@@ -116,7 +116,7 @@ describe.runIf(IS_DEEP)('history file', () => {
     expect(cluster.linesOf('n3').slice(logged).join('\n')).not.toMatch(/^\s+at /m);
     rmSync(faultFile('n3', 'damaged'));
     cluster.start('n3', PROGRAM);
-    await cluster.untilHealed('n3');
+    await cluster.untilVoting('n3');
     expect(await conclave('doctor')).toContain('n3: this node stopped 2 times');
   });
 

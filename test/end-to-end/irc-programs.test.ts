@@ -128,7 +128,7 @@ it.each(
   '$name shows every message exactly once when its node dies mid-conversation',
   { skip: !IS_DEEP },
   async ({ name, prepare, shownOn }) => {
-    const cluster = await RealCluster.raise({ irc: true, timings: { commandTimeoutMs: 30_000 } });
+    const cluster = await RealCluster.launch({ irc: true, timings: { commandTimeoutMs: 30_000 } });
     cleanups.push(() => cluster.remove());
     const [home = '', other = ''] = cluster.ids;
     const owner = await cluster.connect(other);
@@ -216,7 +216,7 @@ async function roomForZoe(): Promise<{
   readonly loggedIn: (nodeIndex: number) => Promise<unknown>;
   readonly killHome: () => Promise<unknown>;
 }> {
-  const cluster = await RealCluster.raise({ irc: true, timings: { commandTimeoutMs: 30_000 } });
+  const cluster = await RealCluster.launch({ irc: true, timings: { commandTimeoutMs: 30_000 } });
   cleanups.push(() => cluster.remove());
   const [home = '', , other = ''] = cluster.ids;
   const owner = await cluster.connect(other);
@@ -298,7 +298,7 @@ it(
     await loggedIn(0);
     const zoe = await IrcClient.connect(zncPort);
     cleanups.push(() => zoe.drop());
-    zoe.say('PASS zoe/c:through-znc', 'NICK zoe', 'USER zoe 0 * :zoe');
+    zoe.send('PASS zoe/c:through-znc', 'NICK zoe', 'USER zoe 0 * :zoe');
     await zoe.until(/ JOIN :?#lobby$/);
     await ann.ask('3|#lobby|line 1');
     await zoe.until(/ PRIVMSG #lobby :line 1$/);

@@ -5,18 +5,18 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import { readSecretFile } from '../../src/secrets/secret-file.ts';
 import { Command, type CommandResult } from '../support/command.ts';
-import { Crowd } from '../support/crowd.ts';
+import { ClusterUnderLoad } from '../support/crowd.ts';
 import { ExtraNode } from '../support/extra-node.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import { until } from '../support/until.ts';
 
-let load: Crowd;
+let load: ClusterUnderLoad;
 
 beforeAll(async () => {
-  if (IS_DEEP) load = await Crowd.gather();
+  if (IS_DEEP) load = await ClusterUnderLoad.launch();
 });
 
-afterAll(() => load?.disperse());
+afterAll(() => load?.remove());
 
 const conclave = (...args: readonly string[]): Promise<CommandResult> =>
   Command.run([...args, '--config', load.cluster.config.file], load.cluster.folder);
@@ -46,13 +46,13 @@ describe.runIf(IS_DEEP)('cluster secret and operator keys', () => {
       expect(await load.cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
       load.cluster.start(id);
       await load.cluster.untilNodeReady(id);
-      await load.untilHeard();
+      await load.untilProgress();
       const { stdout } = await conclave('status');
       expect(stdout).toContain(id === 'n3' ? 'conclave.js secret finish' : 'no secret yet');
       expect((await conclave('secret', 'finish')).code).toBe(id === 'n3' ? 0 : 2);
     }
     await untilKeys({ secrets: 1, plainPeers: 'refused' });
-    await load.untilHeard();
+    await load.untilProgress();
   });
 
   it('requires a key for operator commands afterwards, even from localhost', async () => {
@@ -109,10 +109,10 @@ describe.runIf(IS_DEEP)('cluster secret and operator keys', () => {
     const pids = load.cluster.ids.map((id) => load.cluster.process(id).pid);
     expect((await conclave('secret', 'new')).code).toBe(0);
     await untilKeys({ secrets: 2, plainPeers: 'refused' });
-    await load.untilHeard();
+    await load.untilProgress();
     expect((await conclave('secret', 'finish')).code).toBe(0);
     await untilKeys({ secrets: 1, plainPeers: 'refused' });
-    await load.untilHeard();
+    await load.untilProgress();
     expect(readSecretFile(secretFile()).secrets).not.toContain(old);
     expect(load.cluster.ids.map((id) => load.cluster.process(id).pid)).toEqual(pids);
   });
@@ -133,17 +133,17 @@ describe.runIf(IS_DEEP)('cluster secret and operator keys', () => {
     );
     expect(finished.stdout).toContain(`${pausedNode} did not respond. Copy the file there`);
     await untilKeys({ secrets: 1, plainPeers: 'refused' });
-    await load.untilHeard();
+    await load.untilProgress();
   });
 
   it('keeps its keys if the secret file is corrupt, and warns about loose permissions', async () => {
     const before = readFileSync(secretFile());
     writeFileSync(secretFile(), before.subarray(0, 200));
-    await load.cluster.untilSaid('n1', 'is not valid JSON');
-    await load.untilHeard();
+    await load.cluster.untilLogged('n1', 'is not valid JSON');
+    await load.untilProgress();
     writeFileSync(secretFile(), before);
     chmodSync(secretFile(), 0o644);
-    await load.cluster.untilSaid('n1', 'chmod 600');
+    await load.cluster.untilLogged('n1', 'chmod 600');
     expect((await conclave('transfer')).stderr).toContain('chmod 600');
     chmodSync(secretFile(), 0o600);
   });

@@ -3,8 +3,8 @@ import { createCommandClient, type CommandClient } from '../../src/client/create
 import type { PushedMessage } from '../../src/client/server-line.ts';
 import { randomRuns } from '../support/random-runs.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { NOTHING_WRONG, reckon } from '../support/reckoning.ts';
-import { NumberedTalker, PlainTalker, untilHeardAnew } from '../support/talkers.ts';
+import { NO_PROBLEMS, checkDelivery } from '../support/reckoning.ts';
+import { NumberedSender, PlainSender, untilNextAcknowledged } from '../support/talkers.ts';
 import { until } from '../support/until.ts';
 
 const KILLS = randomRuns(20);
@@ -38,7 +38,7 @@ function listen(cluster: RealCluster, node: string): Listener {
 
 describe('kill -9 of the leader under load', () => {
   it('loses, duplicates and reorders no acknowledged message over repeated kills', async () => {
-    const cluster = await RealCluster.raise({ limits: { mailboxMessages: 1_000_000 } });
+    const cluster = await RealCluster.launch({ limits: { mailboxMessages: 1_000_000 } });
     clusterToRemove = cluster;
     const listener = listen(cluster, 'n2');
     await listener.client.send('1|listener');
@@ -47,18 +47,18 @@ describe('kill -9 of the leader under load', () => {
     setup.destroy();
 
     const numbered = cluster.ids.map(
-      (node) => new NumberedTalker(`program-${node}`, RECIPIENTS, cluster, node),
+      (node) => new NumberedSender(`program-${node}`, RECIPIENTS, cluster, node),
     );
-    const plain = cluster.ids.map((node) => new PlainTalker(`person-${node}`, RECIPIENTS, cluster, node));
+    const plain = cluster.ids.map((node) => new PlainSender(`person-${node}`, RECIPIENTS, cluster, node));
     const senders = [...numbered, ...plain];
-    for (const sender of senders) await sender.join();
-    const running = senders.map((sender) => sender.talk());
-    await untilHeardAnew(senders);
+    for (const sender of senders) await sender.createAccount();
+    const running = senders.map((sender) => sender.run());
+    await untilNextAcknowledged(senders);
 
     for (let kill = 1; kill <= KILLS; kill += 1) {
       const leader = await cluster.leader();
       await cluster.kill(leader);
-      await untilHeardAnew(senders);
+      await untilNextAcknowledged(senders);
       cluster.start(leader);
       await cluster.untilNodeReady(leader);
     }
@@ -72,9 +72,9 @@ describe('kill -9 of the leader under load', () => {
       ['sleeper', sleeper],
     ] as const) {
       const last = { to: name, text: `${name} may go 1000000` };
-      await numbered[0]?.say(last);
+      await numbered[0]?.send(last);
       await until(`${name} has read everything`, () => received.some(({ text }) => text === last.text));
-      expect(reckon(senders, name, received)).toEqual(NOTHING_WRONG);
+      expect(checkDelivery(senders, name, received)).toEqual(NO_PROBLEMS);
       expect(new Set(received.map(({ from }) => from))).toEqual(
         new Set(senders.map((sender) => sender.name)),
       );

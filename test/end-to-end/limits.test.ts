@@ -31,7 +31,7 @@ async function onTerminal(typed: string, ...words: readonly string[]): Promise<C
 
 describe('conclave limits', () => {
   beforeAll(async () => {
-    cluster = await RealCluster.raise({ nodes: 1 });
+    cluster = await RealCluster.launch({ nodes: 1 });
     await untilLimitsAreSet();
     const ann = await cluster.connect('n1');
     for (const request of ['1|ann', 'create|#tea']) await ann.askAll(`#q|${request}`);
@@ -90,7 +90,7 @@ describe('conclave limits', () => {
 
 describe('the limits of a new cluster', () => {
   it("keep the operator's values when another initial node becomes the leader", async () => {
-    cluster = await RealCluster.raise();
+    cluster = await RealCluster.launch();
     onTestFinished(() => cluster.remove());
     await untilLimitsAreSet();
     expect((await limits('historyDays=30')).code).toBe(0);

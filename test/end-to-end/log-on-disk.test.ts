@@ -15,7 +15,7 @@ const VICTIM = 'n2';
 let cluster: RealCluster;
 
 beforeAll(async () => {
-  cluster = await RealCluster.raise({ timings: { commandTimeoutMs: 500 } });
+  cluster = await RealCluster.launch({ timings: { commandTimeoutMs: 500 } });
   // wayne stays offline, so nothing is pushed, and the log stops growing after the last reply.
   const setup = await cluster.connect('n1');
   await setup.ask('1|wayne');
@@ -57,7 +57,7 @@ async function expectMessages(at: string, last: number): Promise<void> {
 
 /** Checks that the victim recovers by itself, and can form a majority with n1. Then refills the mailbox. */
 async function expectRepaired(): Promise<void> {
-  await cluster.untilHealed(VICTIM);
+  await cluster.untilVoting(VICTIM);
   expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
   await cluster.kill('n3');
   await until('n1 and n2 agree on a leader', async () => {
@@ -84,7 +84,7 @@ describe('a torn log tail', () => {
       overwrite(path, end, tail);
 
       cluster.start(VICTIM);
-      const line = await cluster.untilSaid(VICTIM, 'torn tail', logStart);
+      const line = await cluster.untilLogged(VICTIM, 'torn tail', logStart);
       expect(JSON.parse(line)).toMatchObject({ file: path, offset: end, bytes: endOfData(tail, 0) });
       await cluster.untilReady();
       expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
@@ -113,7 +113,7 @@ describe('log damage that a crash cannot cause', () => {
       const [byte = 0] = readFileSync(path).subarray(offset);
       overwrite(path, offset, Uint8Array.of(byte ^ 0x10));
       cluster.start(VICTIM);
-      expect(JSON.parse(await cluster.untilSaid(VICTIM, '"doubt":"damaged"', logStart))).toMatchObject({
+      expect(JSON.parse(await cluster.untilLogged(VICTIM, '"doubt":"damaged"', logStart))).toMatchObject({
         offset: start,
       });
       await expectRepaired();
@@ -130,7 +130,7 @@ describe('log damage that a crash cannot cause', () => {
       // Not zeros: the second half of a small record may be zeros already, and then nothing would be damaged.
       overwrite(path, half, new Uint8Array(end - half).fill(0xee));
       cluster.start(VICTIM);
-      expect(JSON.parse(await cluster.untilSaid(VICTIM, '"doubt":"suspect"', logStart))).toMatchObject({
+      expect(JSON.parse(await cluster.untilLogged(VICTIM, '"doubt":"suspect"', logStart))).toMatchObject({
         offset: start,
       });
       await expectRepaired();
@@ -154,7 +154,7 @@ describe('log damage that a crash cannot cause', () => {
       overwrite(path, start, new Uint8Array(end - start));
       cluster.start(VICTIM);
       cluster.signal('n3', 'SIGCONT');
-      await cluster.untilSaid(VICTIM, 'recovering: ', logStart);
+      await cluster.untilLogged(VICTIM, 'recovering: ', logStart);
       await until('both have heard that nobody leads', async () => {
         const both = await Promise.all([VICTIM, 'n3'].map((id) => cluster.status(id)));
         return both.every((status) => status !== undefined && status.leader === null);
@@ -163,7 +163,7 @@ describe('log damage that a crash cannot cause', () => {
       const early = await cluster.connect('n3');
       expect(await early.ask('2')).toMatch(/^The service is unavailable, nothing was done: /);
       cluster.start('n1');
-      await cluster.untilHealed(VICTIM);
+      await cluster.untilVoting(VICTIM);
       await expectMessages(VICTIM, 60);
     },
   );

@@ -18,7 +18,7 @@ afterEach(() => cluster.remove());
  * Starts a cluster, sends a file of each size, and waits until all nodes have them. Returns their checksums.
  */
 async function launchWithFiles(): Promise<readonly string[]> {
-  cluster = await RealCluster.raise();
+  cluster = await RealCluster.launch();
   const ann = createClient({ nodes: cluster.clientNodes('n1'), as: 'device' });
   await ann.createAccount('ann', 'secret words');
   await ann.login('ann', 'secret words');
@@ -89,7 +89,7 @@ describe('uploaded files after data loss', () => {
     expect(recovered.stdout).toContain(`It includes ${SIZES.length} files.`);
     cluster.startAll();
     for (const node of cluster.ids) {
-      await cluster.untilHealed(node);
+      await cluster.untilVoting(node);
       await untilNodeHasFiles(node, sent);
     }
     const saved = await Command.run(['status', ...config], cluster.folder);

@@ -5,8 +5,8 @@ import type { PushedMessage } from '../../src/client/server-line.ts';
 import { Command, type CommandResult } from '../support/command.ts';
 import { ExtraNode } from '../support/extra-node.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { NOTHING_WRONG, reckon } from '../support/reckoning.ts';
-import { NumberedTalker, untilHeardAnew } from '../support/talkers.ts';
+import { NO_PROBLEMS, checkDelivery } from '../support/reckoning.ts';
+import { NumberedSender, untilNextAcknowledged } from '../support/talkers.ts';
 import { until } from '../support/until.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 
@@ -17,7 +17,7 @@ let n4: ExtraNode;
 let n5: ExtraNode;
 
 beforeAll(async () => {
-  cluster = await RealCluster.raise({ limits: { mailboxMessages: 1_000_000 } });
+  cluster = await RealCluster.launch({ limits: { mailboxMessages: 1_000_000 } });
   n4 = await ExtraNode.prepare(cluster, 'n4');
   n5 = await ExtraNode.prepare(cluster, 'n5');
 });
@@ -83,11 +83,11 @@ describe.runIf(IS_DEEP)('replacing a node under load', () => {
     await setup.ask('bye');
     await setup.closed;
     const senders = ['n1', 'n2'].map(
-      (node) => new NumberedTalker(`program-${node}`, ['sleeper'], cluster, node),
+      (node) => new NumberedSender(`program-${node}`, ['sleeper'], cluster, node),
     );
-    for (const sender of senders) await sender.join();
-    const running = senders.map((sender) => sender.talk());
-    await untilHeardAnew(senders);
+    for (const sender of senders) await sender.createAccount();
+    const running = senders.map((sender) => sender.run());
+    await untilNextAcknowledged(senders);
 
     await cluster.kill('n3');
     const replaced = await conclave('members', 'replace', 'n3', 'n5', ...n5.addresses);
@@ -99,7 +99,7 @@ describe.runIf(IS_DEEP)('replacing a node under load', () => {
       const { members = [] } = (await n5.status()) ?? {};
       return members.length === 3 && members.every(({ id }) => id !== 'n3');
     });
-    await untilHeardAnew(senders);
+    await untilNextAcknowledged(senders);
     for (const sender of senders) sender.stop();
     await Promise.all(running);
 
@@ -111,7 +111,7 @@ describe.runIf(IS_DEEP)('replacing a node under load', () => {
     await sleeper.send('0|sleeper123');
     const sent = senders.reduce((sum, { outcomes }) => sum + outcomes.acknowledged.length, 0);
     await until('the sleeper has read everything', () => received.length >= sent);
-    expect(reckon(senders, 'sleeper', received)).toEqual(NOTHING_WRONG);
+    expect(checkDelivery(senders, 'sleeper', received)).toEqual(NO_PROBLEMS);
     await sleeper.close();
     await Promise.all(senders.map((sender) => sender.close()));
   });

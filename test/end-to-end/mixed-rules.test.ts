@@ -30,7 +30,7 @@ describe.runIf(IS_DEEP)('a cluster in which one node supports newer rules', () =
     await untilRules(OLD_RULES_VERSION);
     await cluster.kill('n3');
     cluster.start('n3');
-    await cluster.untilHealed('n3');
+    await cluster.untilVoting('n3');
   });
 
   afterAll(() => cluster?.remove());
@@ -113,7 +113,7 @@ describe.runIf(IS_DEEP)('a cluster in which one node supports newer rules', () =
       'n2 did not report how much is available',
     );
     cluster.start('n2');
-    await cluster.untilHealed('n2');
+    await cluster.untilVoting('n2');
     expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
   });
 
@@ -125,7 +125,7 @@ describe.runIf(IS_DEEP)('a cluster in which one node supports newer rules', () =
       /^The cluster writes version 6 .* Nothing was changed\. Start this node with a program that reads version 6/,
     );
     cluster.start('n1');
-    await cluster.untilHealed('n1');
+    await cluster.untilVoting('n1');
     expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
   });
 });

@@ -16,7 +16,7 @@ const tls = {
 let cluster: RealCluster;
 
 beforeAll(async () => {
-  cluster = await RealCluster.raise({ tls });
+  cluster = await RealCluster.launch({ tls });
 });
 
 afterAll(async () => {

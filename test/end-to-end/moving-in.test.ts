@@ -1,17 +1,17 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { Workplace, slackWith, type Contents } from '../import-export/made-archives.ts';
-import { raiseUnderVersion5 } from '../releases/version-5-cluster.ts';
+import { ScratchFolder, slackWith, type Contents } from '../import-export/made-archives.ts';
+import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
 import { Command } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 
 let cluster: RealCluster;
-let workplace: Workplace;
+let workplace: ScratchFolder;
 beforeAll(async () => {
-  cluster = await RealCluster.raise();
-  workplace = new Workplace();
+  cluster = await RealCluster.launch();
+  workplace = new ScratchFolder();
 });
 afterAll(async () => {
   workplace.remove();
@@ -95,7 +95,7 @@ it.runIf(IS_DEEP)('an import revokes access that a newer export no longer grants
 });
 
 it.runIf(IS_DEEP)('under rules version 5, an import prints commands that revoke that access', async () => {
-  const old = await raiseUnderVersion5();
+  const old = await launchWithVersion5Rules();
   onTestFinished(() => old.remove());
   const path = await newerExport(old, 'old');
   const report = await conclaveOn(old, 'import', path);

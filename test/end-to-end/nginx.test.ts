@@ -28,7 +28,7 @@ const cleanups: (() => unknown)[] = [];
 
 beforeAll(async () => {
   if (!IS_DEEP || !hasNginx) return;
-  cluster = await RealCluster.raise({ nodes: 1 });
+  cluster = await RealCluster.launch({ nodes: 1 });
   [port = 0] = await cluster.ports.take(1);
   folder = mkdtempSync(join(tmpdir(), 'conclave-nginx-'));
   const http = formatAddress(cluster.node('n1').http);

@@ -7,7 +7,7 @@ let cluster: RealCluster;
 let client: CommandClient | undefined;
 
 beforeAll(async () => {
-  cluster = await RealCluster.raise({ timings: { commandTimeoutMs: 500 } });
+  cluster = await RealCluster.launch({ timings: { commandTimeoutMs: 500 } });
 });
 
 afterAll(async () => {

@@ -10,7 +10,7 @@ let cluster: RealCluster;
 
 beforeAll(async () => {
   // A password check may take long on a busy machine.
-  cluster = await RealCluster.raise({ timings: { commandTimeoutMs: 60_000 } });
+  cluster = await RealCluster.launch({ timings: { commandTimeoutMs: 60_000 } });
   await until('the cluster knows people', async () => (await people('registration')).code === 0);
 });
 

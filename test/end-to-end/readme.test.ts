@@ -16,7 +16,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 let cluster: RealCluster;
 
 beforeAll(async () => {
-  cluster = await RealCluster.raise();
+  cluster = await RealCluster.launch();
 });
 
 afterAll(() => cluster?.remove());

@@ -20,7 +20,7 @@ const read = (name: string): string => readFileSync(join(cluster.folder, name), 
 
 describe('conclave replay', () => {
   it('shows the election after the leader is killed, and can rebuild it from the saved page', async () => {
-    cluster = await RealCluster.raise();
+    cluster = await RealCluster.launch();
     const old = await cluster.leader();
     await cluster.kill(old);
     await cluster.leader();

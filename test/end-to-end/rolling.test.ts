@@ -1,19 +1,19 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Command } from '../support/command.ts';
-import { Crowd } from '../support/crowd.ts';
+import { ClusterUnderLoad } from '../support/crowd.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import { until } from '../support/until.ts';
 
-let load: Crowd;
+let load: ClusterUnderLoad;
 
 beforeAll(async () => {
   // Small limits make the nodes take snapshots and truncate their logs constantly.
-  load = await Crowd.gather({
+  load = await ClusterUnderLoad.launch({
     storage: { segmentBytes: 65_536, snapshotBytes: 65_536, trailingBytes: 0 },
   });
 });
 
-afterAll(() => load?.disperse());
+afterAll(() => load?.remove());
 
 // The tests share one cluster and its senders, and run in order. The last one checks the messages of all of
 // them.
@@ -27,7 +27,7 @@ describe.runIf(IS_DEEP)('a cluster under load', () => {
       );
       expect([code, stderr]).toEqual([0, '']);
       await until(`${id} leads`, async () => (await cluster.status('n1'))?.leader === id);
-      await load.untilHeard();
+      await load.untilProgress();
     }
   });
 
@@ -48,7 +48,7 @@ describe.runIf(IS_DEEP)('a cluster under load', () => {
     const { cluster } = load;
     for (const id of cluster.ids) {
       expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
-      await load.untilHeard();
+      await load.untilProgress();
       cluster.start(id);
       await cluster.untilNodeReady(id);
     }
@@ -65,14 +65,14 @@ describe.runIf(IS_DEEP)('a cluster under load', () => {
     const logStart = cluster.linesOf('n3').length;
     cluster.start('n3');
     await cluster.untilNodeReady('n3');
-    await cluster.untilSaid('n3', 'loaded a snapshot at', logStart);
+    await cluster.untilLogged('n3', 'loaded a snapshot at', logStart);
   });
 
   it('loses no acknowledged message when all nodes are killed at once', async () => {
     await load.cluster.killAll('SIGKILL');
     load.cluster.startAll();
     await load.cluster.untilReady();
-    await load.untilHeard();
+    await load.untilProgress();
     await load.expectNothingLost();
   });
 });

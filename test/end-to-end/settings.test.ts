@@ -9,12 +9,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sendOperatorCommand } from '../../src/cli/admin/people.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { nonDefaultSharedValues } from '../../src/config/shared-settings.ts';
-import { raiseUnderVersion5 } from '../releases/version-5-cluster.ts';
+import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { BIN, Command } from '../support/command.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { Stranger } from '../support/stranger.ts';
+import { RawClient } from '../support/stranger.ts';
 import { until } from '../support/until.ts';
 
 type Settings = Readonly<Record<string, unknown>>;
@@ -27,7 +27,7 @@ let originalConfig: Settings;
 /** Starts a node with this version of the rules for the enclosing `describe`. */
 function useNodeWithRules(version: number): void {
   beforeAll(async () => {
-    cluster = await (version === 5 ? raiseUnderVersion5() : RealCluster.raise({ nodes: 1 }));
+    cluster = await (version === 5 ? launchWithVersion5Rules() : RealCluster.launch({ nodes: 1 }));
     await until(
       `the rules have version ${version}`,
       async () => (await cluster.status('n1'))?.versions.behaviour === version,
@@ -44,7 +44,7 @@ function useNodeWithRules(version: number): void {
 
 async function untilLogged(logStart: number, logMessages: readonly string[]): Promise<void> {
   for (const message of logMessages)
-    await cluster.untilSaid('n1', JSON.stringify(message).slice(1, -1), logStart);
+    await cluster.untilLogged('n1', JSON.stringify(message).slice(1, -1), logStart);
 }
 
 /** Rewrites the configuration file as the original plus `differences`, and waits for the log messages. */
@@ -116,11 +116,11 @@ describe.runIf(IS_DEEP).each([
       { limits: { connectionsPerAddress: 1 } },
       'limits.connectionsPerAddress changed from 1000 to 1',
     );
-    const refused = new Stranger(cluster.node('n1').client);
-    await refused.untilTold('your address has 1 connections to this node already');
+    const refused = new RawClient(cluster.node('n1').client);
+    await refused.untilReceived('your address has 1 connections to this node already');
     await change({ limits: { connections: 1 } }, 'limits.connections changed from 20000 to 1');
-    const another = new Stranger(cluster.node('n1').client);
-    await another.untilTold('this node has 1 connections already');
+    const another = new RawClient(cluster.node('n1').client);
+    await another.untilReceived('this node has 1 connections already');
     await change({}, 'limits.connections changed from 1 to 20000');
     expect(await (await cluster.connect('n1')).ask('2|ann')).toBe('Account matched: ann');
   });
@@ -137,11 +137,11 @@ describe.runIf(IS_DEEP).each([
       'strangers.trustedProxies changed from [] to ["127.0.0.0/8"]',
       'strangers.commandsPerSecond changed from 10000 to 1',
     );
-    const proxied = new Stranger(cluster.node('n1').client);
+    const proxied = new RawClient(cluster.node('n1').client);
     proxied.write('PROXY TCP4 192.0.2.7 192.0.2.1 50000 6666\r\n1|kim|secret of kim\n');
-    await proxied.untilTold('Success');
+    await proxied.untilReceived('Success');
     proxied.write('1|lee|secret of lee\n0|kim123|wrong\n0|kim123|secret of kim\n');
-    await proxied.untilTold('Your address has created 1 accounts within an hour');
+    await proxied.untilReceived('Your address has created 1 accounts within an hour');
     proxied.write('2|ann\n'.repeat(1_000));
     await change(
       { strangers: { trustedProxies: ['127.0.0.0/8'] } },
@@ -149,8 +149,8 @@ describe.runIf(IS_DEEP).each([
     );
     await until('everything is answered', async () => proxied.lines >= 1_005);
     proxied.write('1|lee|secret of lee\n');
-    await proxied.untilTold('Your new Account ID: lee123');
-    proxied.leave();
+    await proxied.untilReceived('Your new Account ID: lee123');
+    proxied.destroy();
     await change({}, 'strangers.trustedProxies changed from ["127.0.0.0/8"] to []');
   });
 

@@ -6,7 +6,7 @@ import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { Stranger } from '../support/stranger.ts';
+import { RawClient } from '../support/stranger.ts';
 import { until } from '../support/until.ts';
 
 /*
@@ -27,12 +27,12 @@ let cluster: RealCluster;
 let ann: LineClient;
 let bob: LineClient;
 let before: { readonly leader: string; readonly term: number | undefined; readonly memoryMb: number };
-const openClients: Stranger[] = [];
+const openClients: RawClient[] = [];
 /** HTTP connections that send half a request during setup. A test near the end checks that they timed out. */
-let unfinishedRequests: readonly Stranger[];
+let unfinishedRequests: readonly RawClient[];
 
 beforeAll(async () => {
-  cluster = await RealCluster.raise({
+  cluster = await RealCluster.launch({
     // Long timeouts, so that a busy machine causes no election.
     timings: { electionTimeoutMs: 6_000, nodeSilenceMs: 20_000, commandTimeoutMs: 20_000 },
     limits: { mailboxMessages: 300, storedMessages: 3_000, connectionsPerAddress: 400 },
@@ -44,7 +44,7 @@ beforeAll(async () => {
     'GET / HT',
     'POST /transfer HTTP/1.1\r\nhost: localhost\r\ncontent-length: 9\r\n\r\n{',
   ].map((half) => {
-    const client = new Stranger(cluster.node(NODE).http);
+    const client = new RawClient(cluster.node(NODE).http);
     client.write(half);
     return client;
   });
@@ -62,7 +62,7 @@ async function connectAnnAndBob(asAnn: string, asBob: string): Promise<void> {
 afterAll(() => cluster?.remove());
 
 afterEach(async () => {
-  for (const rawClient of openClients.splice(0)) rawClient.leave();
+  for (const rawClient of openClients.splice(0)) rawClient.destroy();
   expect(await ann.ask('3|bob|still here?')).toBe('Sender ann sends a new message still here? to bob');
   expect(await bob.nextLine()).toBe('ann: still here?');
   const after = await measureCluster();
@@ -81,13 +81,13 @@ async function measureCluster() {
   return { leader, term, memoryMb: Number(kilobytes) / 1_024 };
 }
 
-function rawClient(from?: string, node = NODE): Stranger {
-  const client = new Stranger(cluster.node(node).client, from);
+function rawClient(from?: string, node = NODE): RawClient {
+  const client = new RawClient(cluster.node(node).client, from);
   openClients.push(client);
   return client;
 }
 
-const rawClients = (count: number, from?: string): readonly Stranger[] =>
+const rawClients = (count: number, from?: string): readonly RawClient[] =>
   Array.from({ length: count }, () => rawClient(from));
 
 async function createUser(name: string, node = NODE): Promise<LineClient> {
@@ -96,8 +96,8 @@ async function createUser(name: string, node = NODE): Promise<LineClient> {
   return client;
 }
 
-const rawHttpClient = (): Stranger => {
-  const client = new Stranger(cluster.node(NODE).http);
+const rawHttpClient = (): RawClient => {
+  const client = new RawClient(cluster.node(NODE).http);
   openClients.push(client);
   return client;
 };
@@ -107,13 +107,15 @@ describe.runIf(IS_DEEP)('oversized and excessive input', () => {
     const client = rawClient();
     client.write('x'.repeat(5_000_000));
     client.write('\n2|nobody\n');
-    expect(await client.untilTold("nobody doesn't exist")).toContain('the line is longer than 8192 bytes');
+    expect(await client.untilReceived("nobody doesn't exist")).toContain(
+      'the line is longer than 8192 bytes',
+    );
   });
 
   it('keeps accepting connections while hundreds hold an unfinished line', async () => {
     const clients = rawClients(300);
     for (const client of clients) client.write(`3|ann|${'x'.repeat(8_000)}`);
-    await clients.at(-1)?.untilTold(GREETING);
+    await clients.at(-1)?.untilReceived(GREETING);
   });
 
   it('answers a burst of empty lines on many connections', async () => {
@@ -125,7 +127,7 @@ describe.runIf(IS_DEEP)('oversized and excessive input', () => {
   it('serves other clients while many do not read their replies', async () => {
     const clients = rawClients(200);
     for (const client of clients) {
-      client.turnDeaf();
+      client.stopReading();
       client.write('\n'.repeat(14_000));
     }
     expect(await (await cluster.connect(NODE)).ask('2|ann')).toBe('Account matched: ann');
@@ -156,11 +158,11 @@ describe.runIf(IS_DEEP)('large output', () => {
     const hello = 'hello|Yj2mp7v0QsX4tHnOzRcEw1|1\n';
     const nonReader = rawClient();
     nonReader.write(`${hello}#1|1|deaf|secret\n`);
-    await nonReader.untilTold('#1|ok');
-    nonReader.turnDeaf();
+    await nonReader.untilReceived('#1|ok');
+    nonReader.stopReading();
     const friend = await createUser('friend-of-deaf');
     for (let n = 0; n < 100; n += 1) await friend.ask(`3|deaf|${n} ${'x'.repeat(7_000)}`);
-    nonReader.leave();
+    nonReader.destroy();
     const again = await cluster.connect('n2');
     again.write(hello);
     const received = new Set<string>();
@@ -195,7 +197,7 @@ describe.runIf(IS_DEEP)('quotas', () => {
   it.runIf(hasOtherAddresses)('limits the accounts that one address creates per hour', async () => {
     const client = rawClient(OTHER_ADDRESS);
     for (let n = 0; n < 11; n += 1) client.write(`1|crowd-${n}|secret\n`);
-    expect(await client.untilTold('within an hour')).toContain(
+    expect(await client.untilReceived('within an hour')).toContain(
       'Your address has created 10 accounts within an hour, nothing was done: try again later',
     );
     expect((await createUser('from-here')).isOver).toBe(false);
@@ -221,10 +223,10 @@ describe('password guessing', () => {
     async () => {
       const client = rawClient(OTHER_ADDRESS);
       for (let n = 0; n < 8; n += 1) client.write(`0|bob123|guess ${n}\n`);
-      await client.untilTold(
+      await client.untilReceived(
         'too many wrong passwords for this account came from your address, try again in',
       );
-      await cluster.untilSaid(
+      await cluster.untilLogged(
         NODE,
         `"event":"login-failed","address":"${OTHER_ADDRESS}","account":"bob123","failures":2`,
       );
@@ -240,11 +242,11 @@ describe('password guessing', () => {
   it.runIf(hasOtherAddresses)("is logged with the client's own address behind a trusted proxy", async () => {
     const client = rawClient('127.0.0.99');
     client.write('PROXY TCP4 192.0.2.7 192.0.2.1 50000 6666\r\n0|bob123|guess\n');
-    await client.untilTold('is not recognized');
-    await cluster.untilSaid(NODE, '"event":"login-failed","address":"192.0.2.7"');
+    await client.untilReceived('is not recognized');
+    await cluster.untilLogged(NODE, '"event":"login-failed","address":"192.0.2.7"');
     const withoutHeader = rawClient('127.0.0.99');
     withoutHeader.write('0|bob123|guess\n');
-    await withoutHeader.untilTold('must begin with the PROXY protocol');
+    await withoutHeader.untilReceived('must begin with the PROXY protocol');
   });
 });
 
@@ -283,7 +285,7 @@ describe('malicious and malformed text', () => {
     const from = cluster.linesOf(NODE).length;
     const client = await cluster.connect(NODE);
     await client.ask('0|","level":60,\u{1b}[2J\u{202e}"|guess');
-    const line = await cluster.untilSaid(NODE, 'login-failed', from);
+    const line = await cluster.untilLogged(NODE, 'login-failed', from);
     expect(JSON.parse(line)).toMatchObject({ level: 40, event: 'login-failed' });
     expect(line).not.toMatch(/[\p{Cc}\p{Cf}]/u);
   });
@@ -329,10 +331,10 @@ describe('malicious and malformed text', () => {
   it('refuses a request number that is reused for a different command', async () => {
     const client = rawClient();
     client.write('hello|Zk3nq8w1RtY5uIoP7aSdF2|1\n');
-    await client.untilTold('!hello|ok');
+    await client.untilReceived('!hello|ok');
     for (const number of [5, 5, 1, 9_999, 2]) client.write(`#${number}|2|nobody\n`);
     client.write('#3|3|ann|x\n#3|3|ann|y\n');
-    expect(await client.untilTold(/#3\|conflict/)).toContain('#3|denied');
+    expect(await client.untilReceived(/#3\|conflict/)).toContain('#3|denied');
   });
 });
 
@@ -344,7 +346,7 @@ describe('peer port', () => {
     ['the beginning of TLS', Buffer.from([0x16, 3, 1, 255, 255, 1, 2, 3])],
     ['an HTTP request', Buffer.from('GET /status HTTP/1.1\r\nhost: localhost\r\n\r\n')],
   ])('closes a connection that sends %s', async (_what, bytes) => {
-    const client = new Stranger(cluster.node(NODE).peer);
+    const client = new RawClient(cluster.node(NODE).peer);
     openClients.push(client);
     client.write(bytes);
     await until('the connection is closed', async () => client.isOver);
@@ -393,7 +395,7 @@ describe('HTTP port', () => {
   it.each(badRequests)('refuses %s', async (_what, request, status) => {
     const client = rawHttpClient();
     client.write(request(host()));
-    await client.untilTold(status);
+    await client.untilReceived(status);
   });
 
   it('closes a connection whose request stays incomplete', () =>

@@ -30,7 +30,7 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'conclave-tls-'));
   installCertificate('first');
   const tls = { certFile: join(folder, 'cert.pem'), keyFile: join(folder, 'key.pem') };
-  cluster = await RealCluster.raise({ tls });
+  cluster = await RealCluster.launch({ tls });
 });
 
 afterAll(async () => {
@@ -183,7 +183,7 @@ describe('certificate reloading', () => {
       const since = cluster.ids.map((id) => cluster.linesOf(id).length);
       writeFileSync(cluster.config.file, text);
       for (const [at, id] of cluster.ids.entries())
-        await cluster.untilSaid(id, `reloaded the certificate ${join(folder, certFile)}`, since[at]);
+        await cluster.untilLogged(id, `reloaded the certificate ${join(folder, certFile)}`, since[at]);
     };
     await changeTo(
       config.replace('cert.pem', 'moved-cert.pem').replace('key.pem', 'moved-key.pem'),

@@ -41,7 +41,7 @@ describe('a second process with the same node ID', () => {
   it.runIf(IS_DEEP)(
     'is refused with a reason, the other nodes warn, and the first process keeps voting',
     async () => {
-      clusterToRemove = await RealCluster.raise();
+      clusterToRemove = await RealCluster.launch();
       const cluster = clusterToRemove;
       second = await startSecond(cluster);
       await second.untilPrinted(/refuses this node: another process runs as n3/);

@@ -1,17 +1,17 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
-import { raiseUnderVersion5 } from '../releases/version-5-cluster.ts';
+import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
 import { Command } from '../support/command.ts';
 
 it('node and up start with the last valid settings, and status and doctor report the typo once', async () => {
   // Under rules version 5, `openAccounts` comes from the file, so its effect shows which settings are in use.
-  const cluster = await raiseUnderVersion5({ secret: newSecret() });
+  const cluster = await launchWithVersion5Rules({ secret: newSecret() });
   onTestFinished(() => cluster.remove());
   const { file } = cluster.config;
   const valid = readFileSync(file, 'utf8').replace('{', '{"openAccounts":"nowhere",');
   writeFileSync(file, valid);
-  await cluster.untilSaid('n1', 'nowhere');
+  await cluster.untilLogged('n1', 'nowhere');
   await cluster.killAll();
 
   writeFileSync(file, valid.replace('"nowhere",', '"everywhere"'));

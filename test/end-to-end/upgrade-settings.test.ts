@@ -1,5 +1,5 @@
 import { afterAll, describe, expect, it } from 'vitest';
-import { raiseUnderVersion5 } from '../releases/version-5-cluster.ts';
+import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
 import { Command } from '../support/command.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
@@ -9,7 +9,7 @@ describe.runIf(IS_DEEP)('conclave upgrade from 0.5.1', () => {
   afterAll(() => cluster?.remove());
 
   it('lists the settings that it moves into the cluster; an outdated file causes no warning', async () => {
-    cluster = await raiseUnderVersion5({ strangers: { wrongPasswords: 7 } });
+    cluster = await launchWithVersion5Rules({ strangers: { wrongPasswords: 7 } });
     const conclave = (...args: string[]) => Command.run(args, cluster.folder);
     expect((await conclave('upgrade')).stdout).toContain(
       '  strangers.wrongPasswords=7\nRemove them from the configuration file on every machine.',
@@ -18,7 +18,7 @@ describe.runIf(IS_DEEP)('conclave upgrade from 0.5.1', () => {
 
     const note = 'Remove strangers.wrongPasswords from the file of n1.';
     expect((await conclave('settings', 'strangers.wrongPasswords=4')).stderr).toContain(note);
-    await cluster.untilSaid('n1', 'is outdated');
+    await cluster.untilLogged('n1', 'is outdated');
     expect((await cluster.status('n1'))?.alarms).toEqual([]);
     const { stdout } = await conclave('doctor');
     expect(stdout).toContain(note);

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
 import { BIN, Command } from '../support/command.ts';
-import { Crowd } from '../support/crowd.ts';
+import { ClusterUnderLoad } from '../support/crowd.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
@@ -26,14 +26,14 @@ const TOO_OLD =
 /** Makes `RealCluster.start` run the current version. */
 const CURRENT_PROGRAM = undefined;
 
-let load: Crowd;
+let load: ClusterUnderLoad;
 let cluster: RealCluster;
 let nextProgram: string;
 let probes: readonly RulesProbe[];
 
 beforeAll(async () => {
   // Small limits make the nodes take and send snapshots constantly.
-  load = await Crowd.gather({
+  load = await ClusterUnderLoad.launch({
     storage: { segmentBytes: 65_536, snapshotBytes: 131_072, trailingBytes: 65_536 },
   });
   ({ cluster } = load);
@@ -43,7 +43,7 @@ beforeAll(async () => {
   await setup.ask('bye');
 });
 
-afterAll(() => load.disperse());
+afterAll(() => load.remove());
 
 /**
  * Repeats a command until it gives this exit code and text. On a busy machine, leaders change and nodes time
@@ -62,7 +62,7 @@ async function expectAnswer(args: readonly string[], code: number, text: string)
 
 /** Pauses the load first, because saturated nodes may not answer the status request in time. */
 function expectStatus(text: string): Promise<void> {
-  return load.inSilence(() => expectAnswer(['status'], 0, text));
+  return load.whilePaused(() => expectAnswer(['status'], 0, text));
 }
 
 /**
@@ -71,10 +71,10 @@ function expectStatus(text: string): Promise<void> {
  */
 async function restartWith(id: string, program: string | undefined): Promise<void> {
   expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
-  await load.untilHeard();
+  await load.untilProgress();
   cluster.start(id, program);
   await cluster.untilNodeReady(id);
-  await load.untilHeard();
+  await load.untilProgress();
   const probe = await RulesProbe.at(id);
   expect(await probe.write(), 'the cluster still uses the old rules').toBe('refused');
   await load.expectEqualStates();
@@ -92,7 +92,7 @@ async function expectTooOld(id: string): Promise<void> {
   cluster.start(id, CURRENT_PROGRAM);
   await cluster.untilEnded(id);
   expect(cluster.process(id).failure?.sentence).toBe(TOO_OLD);
-  await load.untilHeard();
+  await load.untilProgress();
 }
 
 async function makeLeader(id: string): Promise<void> {
@@ -146,7 +146,7 @@ class RulesProbe {
     return outcome;
   }
 
-  async writeUntilInherited(): Promise<void> {
+  async writeUntilRedirected(): Promise<void> {
     await until('the next rules hold', async () => (await this.write()) === 'redirected');
   }
 
@@ -198,13 +198,13 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
     await expectStatus(
       `all nodes support data format ${NEXT}, but still use format ${CURRENT}. To switch, run ${BIN} upgrade`,
     );
-    const probing = Promise.all(probes.map((probe) => probe.writeUntilInherited()));
+    const probing = Promise.all(probes.map((probe) => probe.writeUntilRedirected()));
     await expectAnswer(['upgrade'], 0, `the cluster writes version ${NEXT}`);
     await probing;
     const versions = { writes: NEXT, behaviour: NEXT, highestReadable: NEXT };
     expect(await allVersions()).toEqual([versions, versions, versions]);
     for (const probe of probes) expect(await probe.write()).toBe('redirected');
-    await load.untilHeard();
+    await load.untilProgress();
     await load.expectEqualStates();
     await expectAnswer(['upgrade'], 0, `the cluster writes version ${NEXT} already`);
   });
@@ -223,7 +223,7 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
     rmSync(cluster.dataDir('n3'), { recursive: true });
     await expectTooOld('n3');
     await startWithNextProgram('n3');
-    await cluster.untilHealed('n3');
+    await cluster.untilVoting('n3');
 
     const at = formatAddress(cluster.node('n1').http);
     await expectAnswer(

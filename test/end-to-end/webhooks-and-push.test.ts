@@ -22,7 +22,7 @@ beforeAll(async () => {
   // Makes the nodes trust the test push service's certificate.
   process.env['NODE_EXTRA_CA_CERTS'] = AUTHORITY;
   service = await PushService.open();
-  cluster = await RealCluster.raise({ timings: { commandTimeoutMs: 60_000 } });
+  cluster = await RealCluster.launch({ timings: { commandTimeoutMs: 60_000 } });
   ann = await cluster.connect('n1');
   await ann.ask('1|ann');
   await until('the cluster knows rooms', async () => (await ann.ask('create|#ops')).includes('#ops'));
@@ -166,7 +166,7 @@ scrape_configs:
       const line = await untilAnnReceives(`The node at ${httpOf('n3')} does not answer.`);
       expect(line).toMatch(/^alerts-bot in #ops: \[FIRING:1\] ConclaveNodeDown/);
       cluster.start('n3');
-      await cluster.untilHealed('n3');
+      await cluster.untilVoting('n3');
     },
   );
 });
@@ -220,7 +220,7 @@ describe('push notifications', () => {
         'In case this is a rehearsal, push notifications are off',
       );
       copy.startAll();
-      await copy.untilHealed('n1');
+      await copy.untilVoting('n1');
       expect(await conclave(copy, 'status')).toContain('conclave.js people push on');
       const guest = await copy.connect('n1');
       await guest.ask('1|gus');

@@ -6,7 +6,7 @@ let cluster: RealCluster;
 
 beforeAll(async () => {
   // A password check may take long on a busy machine.
-  cluster = await RealCluster.raise({ timings: { commandTimeoutMs: 60_000 } });
+  cluster = await RealCluster.launch({ timings: { commandTimeoutMs: 60_000 } });
 });
 
 afterAll(() => cluster?.remove());

@@ -9,13 +9,13 @@ import { sameNamePrompt } from '../../src/import-export/report.ts';
 import { openArchive } from '../../src/import-export/survey.ts';
 import { n1, send, type Chat } from '../chat/harness.ts';
 import { chatOfVersion5, dryRunIn, importInto, type ImportChoices } from './import-target.ts';
-import { READ_BYTES, Workplace, type Contents } from './made-archives.ts';
+import { READ_BYTES, ScratchFolder, type Contents } from './made-archives.ts';
 
-let scratch: Workplace;
+let scratch: ScratchFolder;
 let chat: Chat;
 let exportCount = 0;
 beforeEach(() => {
-  scratch = new Workplace();
+  scratch = new ScratchFolder();
   chat = chatOfVersion5({ storedMessages: 10_000, stateBytes: 10_000_000 });
   chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.now() });
 });
@@ -379,7 +379,7 @@ describe('importing again', () => {
 
   it('lists a room that is private in Slack but open here, and who has joined it', async () => {
     await runImport(slack([channel('den', ['ann'])]));
-    const [nosy, shy] = [chat.person('nosy'), chat.person('shy')];
+    const [nosy, shy] = [chat.createUser('nosy'), chat.createUser('shy')];
     for (const seat of [nosy, shy]) chat.do(seat, { kind: 'join', room: '#den' });
     chat.do(shy, { kind: 'leave', room: '#den' });
     const closed = slack([channel('den', ['ann'], { is_private: true })], USERS, day('den', 14, 'secret'));
@@ -425,7 +425,7 @@ describe('importing again', () => {
       day('a1', 13, 'hi'),
     );
     await runImport(contents);
-    chat.do(chat.person('zoe'), { kind: 'join', room: '#a1' });
+    chat.do(chat.createUser('zoe'), { kind: 'join', room: '#a1' });
     expect(await report(contents)).toBe('');
   });
 
@@ -440,7 +440,7 @@ describe('importing again', () => {
     expect(await report(days(11, 12, 14, 15))).toMatch(
       /#a1: 2 older messages \(2020-09-11 to 2020-09-14\)[^]*--undo --yes/,
     );
-    const zoe = chat.person('zoe');
+    const zoe = chat.createUser('zoe');
     chat.do(zoe, { kind: 'join', room: '#a1' });
     chat.do(zoe, send('#a1', 'first here'));
     const text = await report(days(14, 16));

@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { linesOf, openFiles } from '../../src/import-export/archive-files.ts';
 import { openArchive } from '../../src/import-export/survey.ts';
-import { READ_BYTES, Workplace, linesIn, slackWith, type Contents } from './made-archives.ts';
+import { READ_BYTES, ScratchFolder, linesIn, slackWith, type Contents } from './made-archives.ts';
 
-let scratch: Workplace;
-beforeEach(() => (scratch = new Workplace()));
+let scratch: ScratchFolder;
+beforeEach(() => (scratch = new ScratchFolder()));
 afterEach(() => scratch.remove());
 
 const textsIn = async (path: string): Promise<readonly string[]> => {

@@ -9,7 +9,7 @@ import { openArchive } from '../../src/import-export/survey.ts';
 import { codeIn } from '../../src/chat/text/code-spans.ts';
 import {
   READ_BYTES,
-  Workplace,
+  ScratchFolder,
   linesIn,
   mattermostText,
   mattermostWith,
@@ -17,8 +17,8 @@ import {
   type Contents,
 } from './made-archives.ts';
 
-let scratch: Workplace;
-beforeEach(() => (scratch = new Workplace()));
+let scratch: ScratchFolder;
+beforeEach(() => (scratch = new ScratchFolder()));
 afterEach(() => scratch.remove());
 
 const NAMES: NameLookup = { person: (id) => `${id}2`, room: () => 'lobby' };

@@ -1,11 +1,18 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openArchive } from '../../src/import-export/survey.ts';
-import { nextChat } from '../chat/harness.ts';
+import { chatWithNextRules } from '../chat/harness.ts';
 import { importInto } from './import-target.ts';
-import { READ_BYTES, Workplace, linesIn, mattermostText, slackWith, type Contents } from './made-archives.ts';
+import {
+  READ_BYTES,
+  ScratchFolder,
+  linesIn,
+  mattermostText,
+  slackWith,
+  type Contents,
+} from './made-archives.ts';
 
-let scratch: Workplace;
-beforeEach(() => (scratch = new Workplace()));
+let scratch: ScratchFolder;
+beforeEach(() => (scratch = new ScratchFolder()));
 afterEach(() => scratch.remove());
 
 type Encode = (text: string) => Buffer;
@@ -51,7 +58,7 @@ describe.each([
     ['UTF-32LE', (text) => utf32(`\ufeff${text}`), 'is UTF-32.*iconv -f UTF-32LE'],
     ['UTF-32BE', (text) => utf32(text).swap32(), 'is UTF-32.*iconv -f UTF-32BE'],
   ])('is refused before anything is stored if it is %s', async (_name, encode, message) => {
-    const chat = nextChat();
+    const chat = chatWithNextRules();
     const hash = chat.machine.stateHash();
     const path = scratch.unpacked('export', exportOf(encode, 'Grüße'));
     await expect(importInto(chat, path)).rejects.toThrow(new RegExp(message));

@@ -9,21 +9,21 @@ import type { ImportResult } from '../../src/import-export/import-run.ts';
 import { writeMattermost } from '../../src/import-export/mattermost-writer.ts';
 import { originOf } from '../../src/import-export/plan.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
-import { n1, nextChat, send, type Chat, type Seat } from '../chat/harness.ts';
+import { n1, chatWithNextRules, send, type Chat, type TestConnection } from '../chat/harness.ts';
 import { chatOfVersion5, importInto, type ImportChoices } from './import-target.ts';
-import { SLACK_PEOPLE, Workplace, slackWith, type Contents } from './made-archives.ts';
+import { SLACK_PEOPLE, ScratchFolder, slackWith, type Contents } from './made-archives.ts';
 
-const NODE: Seat = { node: n1, number: 0 };
+const NODE: TestConnection = { node: n1, number: 0 };
 const ALL = { direction: 'before', from: Infinity, max: 100 } as const;
 
-let scratch: Workplace;
+let scratch: ScratchFolder;
 let chat: Chat;
 /** The IDs of the files that the import has uploaded. */
 let uploaded: string[];
 beforeEach(() => {
   uploaded = [];
-  scratch = new Workplace();
-  chat = nextChat();
+  scratch = new ScratchFolder();
+  chat = chatWithNextRules();
   chat.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
 });
 afterEach(() => scratch.remove());
@@ -110,7 +110,7 @@ describe('ImportRun', () => {
         ...more,
       });
     await runImport(await scratch.zip('monday.zip', rooms()));
-    const zoe = chat.person('zoe');
+    const zoe = chat.createUser('zoe');
     for (const room of ['#general', '#other']) chat.do(zoe, { kind: 'join', room });
     chat.do(zoe, send('#other', 'first here'));
     const friday = rooms({
@@ -127,7 +127,7 @@ describe('ImportRun', () => {
 
   it('does not count lines as imported if a user posts before their batch is applied', async () => {
     await runImport(await scratch.zip('monday.zip', slackWith()));
-    const zoe = chat.person('zoe');
+    const zoe = chat.createUser('zoe');
     chat.do(zoe, { kind: 'join', room: '#general' });
     const newer = Array.from({ length: 600 }, (_, at) => ['U1', `line ${at}`, at + 1] as const);
     const friday = await scratch.zip('friday.zip', slackWith(day(...newer)));
@@ -202,7 +202,7 @@ describe('ImportRun', () => {
 
   it('adds new workspace members to their rooms, but not users who left a room here', async () => {
     const monday = { id: 'C1', name: 'general', members: ['U1', 'U2'] };
-    const [ann, ben] = [chat.person('ann'), chat.person('ben')];
+    const [ann, ben] = [chat.createUser('ann'), chat.createUser('ben')];
     const same = ['ann', 'ben'];
     await runImport(await scratch.zip('monday.zip', slackWith({ 'channels.json': [monday] })), { same });
     chat.do(ann, send('#general', 'first here'));
@@ -217,8 +217,8 @@ describe('ImportRun', () => {
   });
 
   it('imports into a separate group if two users already have direct messages here', async () => {
-    const ann = chat.person('ann');
-    chat.person('ben');
+    const ann = chat.createUser('ann');
+    chat.createUser('ben');
     chat.do(ann, send('ben', 'hello here'));
     const path = await scratch.zip(
       'a.zip',
@@ -233,7 +233,7 @@ describe('ImportRun', () => {
   });
 
   it('skips the oldest messages if the limits leave too little space', async () => {
-    chat = nextChat({ storedMessages: 8 });
+    chat = chatWithNextRules({ storedMessages: 8 });
     chat.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
     const later = [1, 2, 3].map((second): [string, string, number] => ['U1', `${second}`, second]);
     const path = await scratch.zip('a.zip', slackWith(day(...later)));
@@ -242,7 +242,7 @@ describe('ImportRun', () => {
   });
 
   it('fails before importing any message if the account limit is reached', async () => {
-    chat = nextChat({ accounts: 1 });
+    chat = chatWithNextRules({ accounts: 1 });
     chat.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
     await expect(runImport(await scratch.zip('a.zip', slackWith()))).rejects.toThrow(
       /no account could be created for ben.*"accounts"/,
@@ -273,7 +273,7 @@ describe('ImportRun', () => {
       { chat: view, identity: 'f00d', version: '1', files: '', existingFileIds: new Set() },
       path,
     );
-    const other = nextChat();
+    const other = chatWithNextRules();
     other.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
     await runImport(path, { into: other });
     expect(messagesSeenBy('ben', '#general', other)).toEqual(messagesSeenBy('ben', '#general'));

@@ -18,10 +18,10 @@ import { openArchive, survey } from '../../src/import-export/survey.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
 import type { ChatLimits } from '../../src/chat/state/records.ts';
-import { Chat, n1, type Seat } from '../chat/harness.ts';
+import { Chat, n1, type TestConnection } from '../chat/harness.ts';
 import { READ_BYTES } from './made-archives.ts';
 
-const NODE: Seat = { node: n1, number: 0 };
+const NODE: TestConnection = { node: n1, number: 0 };
 
 export interface ImportChoices {
   readonly same?: readonly string[] | null;

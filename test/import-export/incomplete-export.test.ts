@@ -2,15 +2,15 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { planFor } from '../../src/import-export/plan.ts';
 import { dryRunReport } from '../../src/import-export/report.ts';
 import { openArchive, survey } from '../../src/import-export/survey.ts';
-import { n1, nextChat, type Chat } from '../chat/harness.ts';
+import { n1, chatWithNextRules, type Chat } from '../chat/harness.ts';
 import { chatOfVersion5, importInto } from './import-target.ts';
-import { READ_BYTES, Workplace, mattermostWith, slackWith, type Contents } from './made-archives.ts';
+import { READ_BYTES, ScratchFolder, mattermostWith, slackWith, type Contents } from './made-archives.ts';
 
-let scratch: Workplace;
-beforeEach(() => (scratch = new Workplace()));
+let scratch: ScratchFolder;
+beforeEach(() => (scratch = new ScratchFolder()));
 afterEach(() => scratch.remove());
 
-async function reportFor(contents: Contents, chat: Chat = nextChat()): Promise<string> {
+async function reportFor(contents: Contents, chat: Chat = chatWithNextRules()): Promise<string> {
   const archive = await openArchive(await scratch.zip('export.zip', contents), READ_BYTES);
   const facts = chat.machine.exportViews().facts();
   const plan = planFor(archive, facts, { samePersonNames: null, takeNames: false });
@@ -84,7 +84,7 @@ describe('import report', () => {
 
 describe('import of a Slack user who is missing from users.json', () => {
   async function runImport(contents: Contents) {
-    const chat = nextChat();
+    const chat = chatWithNextRules();
     chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.now() });
     await importInto(chat, scratch.unpacked('export', slackWith(contents)), { guests: ['all'] });
     const view = chat.machine.exportViews();

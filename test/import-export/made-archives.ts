@@ -19,7 +19,7 @@ const bytesOf = (content: unknown): Buffer =>
     : Buffer.from(typeof content === 'string' ? content : JSON.stringify(content));
 
 /** A temporary folder in which to write exports, zipped or unpacked. Call `remove` after the test. */
-export class Workplace {
+export class ScratchFolder {
   readonly folder = mkdtempSync(join(tmpdir(), 'conclave-archives-'));
 
   async zip(name: string, contents: Contents): Promise<string> {

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openFiles, readText } from '../../src/import-export/archive-files.ts';
 import { writeMattermost, type ExportSummary } from '../../src/import-export/mattermost-writer.ts';
-import { Typed } from '../chat/conversations/typed.ts';
+import { TypingUsers } from '../chat/conversations/typed.ts';
 import { importInto } from './import-target.ts';
-import { READ_BYTES, Workplace } from './made-archives.ts';
+import { READ_BYTES, ScratchFolder } from './made-archives.ts';
 
 interface User {
   readonly username: string;
@@ -31,7 +31,7 @@ interface Line {
   readonly channel?: { readonly name: string; readonly type: string };
 }
 
-const scratch = new Workplace();
+const scratch = new ScratchFolder();
 afterAll(() => scratch.remove());
 
 let exported: ExportSummary;
@@ -40,8 +40,8 @@ let users: ReadonlyMap<string, User>;
 let posts: readonly Post[];
 
 beforeAll(async () => {
-  const driver = new Typed('Ann', 'system', 'troll', 'quiet', 'spammer', 'j..r');
-  driver.node({ kind: 'clock', wallTimeMs: Date.now() });
+  const driver = new TypingUsers('Ann', 'system', 'troll', 'quiet', 'spammer', 'j..r');
+  driver.asNode({ kind: 'clock', wallTimeMs: Date.now() });
   const former = ['olga', 'otto', 'ann'];
   const path = scratch.unpacked('slack', {
     'users.json': [
@@ -52,7 +52,7 @@ beforeAll(async () => {
     'plans/2020-09-13.json': former.map((user, at) => ({ user, text: `by ${user}`, ts: `160000000${at}.1` })),
   });
   await importInto(driver.chat, path);
-  driver.all(
+  driver.typeAll(
     'Ann',
     'create|#town-square|invited',
     'create|#lobby|all',
@@ -62,12 +62,12 @@ beforeAll(async () => {
   const hello = driver.views
     .linesAfter(driver.account('Ann'), 0, 100, 'all')
     .find((it) => it.text === 'hello');
-  driver.all('quiet', 'join|#lobby', `react|${hello?.id}|👍🏽`);
-  driver.all('troll', 'create|#odd|all', '3|#odd|+1', '3|#odd|+1', `3|#odd|${'word '.repeat(8_000)}word`);
+  driver.typeAll('quiet', 'join|#lobby', `react|${hello?.id}|👍🏽`);
+  driver.typeAll('troll', 'create|#odd|all', '3|#odd|+1', '3|#odd|+1', `3|#odd|${'word '.repeat(8_000)}word`);
   const odd = driver.views.linesAfter(driver.account('troll'), 0, 100, 'all').find((it) => it.text === '+1');
-  driver.all('troll', `reply|${odd?.id}|ok`, `reply|${odd?.id}|ok`, `react|${odd?.id}|🧑🏼‍🦼‍➡️`);
+  driver.typeAll('troll', `reply|${odd?.id}|ok`, `reply|${odd?.id}|ok`, `react|${odd?.id}|🧑🏼‍🦼‍➡️`);
   driver.do('quiet', { kind: 'delete', id: 'quiet123' });
-  driver.node({ kind: 'operate', operator: 'root', command: { kind: 'ban', name: 'spammer', note: '' } });
+  driver.asNode({ kind: 'operate', operator: 'root', command: { kind: 'ban', name: 'spammer', note: '' } });
 
   const zip = join(scratch.folder, 'out.zip');
   const source = { chat: driver.chat.machine.exportViews(), identity: 'f00d', version: '1', files: '' };

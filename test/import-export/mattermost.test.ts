@@ -6,12 +6,12 @@ import { openFiles, readText } from '../../src/import-export/archive-files.ts';
 import { writeMattermost } from '../../src/import-export/mattermost-writer.ts';
 import { openArchive } from '../../src/import-export/survey.ts';
 import { textWithFile } from '../../src/chat/text/file-address.ts';
-import { Typed } from '../chat/conversations/typed.ts';
-import { READ_BYTES, Workplace, linesIn } from './made-archives.ts';
+import { TypingUsers } from '../chat/conversations/typed.ts';
+import { READ_BYTES, ScratchFolder, linesIn } from './made-archives.ts';
 
-let scratch: Workplace;
+let scratch: ScratchFolder;
 let openedArchive: Archive | undefined;
-beforeEach(() => (scratch = new Workplace()));
+beforeEach(() => (scratch = new ScratchFolder()));
 afterEach(async () => {
   await openedArchive?.close();
   openedArchive = undefined;
@@ -200,22 +200,22 @@ describe('reading a Mattermost export', () => {
 describe("exporting a chat in Mattermost's format", () => {
   const ID = 'ab'.repeat(16);
 
-  function sampleChat(): Typed {
-    const driver = new Typed('ann', 'Ben.B', 'cem');
-    driver.node({ kind: 'clock', wallTimeMs: AT });
-    driver.all('ann', 'create|#Lobby', 'topic|#Lobby|all things', 'create|#den|invited');
-    driver.all('Ben.B', 'join|#Lobby', '3|#Lobby|hello');
+  function sampleChat(): TypingUsers {
+    const driver = new TypingUsers('ann', 'Ben.B', 'cem');
+    driver.asNode({ kind: 'clock', wallTimeMs: AT });
+    driver.typeAll('ann', 'create|#Lobby', 'topic|#Lobby|all things', 'create|#den|invited');
+    driver.typeAll('Ben.B', 'join|#Lobby', '3|#Lobby|hello');
     driver.type('cem', 'join|#Lobby');
     return driver;
   }
 
-  function sendCat(driver: Typed): void {
+  function sendCat(driver: TypingUsers): void {
     const file = { id: ID, name: 'a cat.png', type: 'image/png', bytes: 5, checksum: 'c' };
     const text = textWithFile('look', { ...file, width: null, height: null, isGone: false });
     driver.do('ann', { kind: 'file', to: '#Lobby', text, file });
   }
 
-  async function exportChat(driver: Typed): Promise<string> {
+  async function exportChat(driver: TypingUsers): Promise<string> {
     const files = join(scratch.folder, 'saved.files');
     mkdirSync(files);
     writeFileSync(join(files, ID), 'a cat');
@@ -249,7 +249,7 @@ describe("exporting a chat in Mattermost's format", () => {
     const idOf = (text: string): number =>
       driver.views.linesAfter(driver.account('ann'), 0, 100, 'all').find((it) => it.text === text)?.id ?? 0;
     const id = idOf('hello');
-    driver.all(
+    driver.typeAll(
       'ann',
       `reply|${id}|an answer`,
       `react|${id}|👍`,
@@ -257,7 +257,7 @@ describe("exporting a chat in Mattermost's format", () => {
       '3|Ben.B|just us',
       '3|ann|a note',
     );
-    driver.all(
+    driver.typeAll(
       'cem',
       `reply|${idOf('an answer')}|an answer to the answer`,
       'notice|#Lobby|beep',

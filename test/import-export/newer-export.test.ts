@@ -5,19 +5,19 @@
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { accountIndex } from '../../src/chat/ids.ts';
-import { Typed } from '../chat/conversations/typed.ts';
+import { TypingUsers } from '../chat/conversations/typed.ts';
 import { copyOf } from '../chat/snapshot/carry.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
 import { dryRunIn, importInto } from './import-target.ts';
-import { Workplace, type Contents } from './made-archives.ts';
+import { ScratchFolder, type Contents } from './made-archives.ts';
 
-let scratch: Workplace;
-let driver: Typed;
+let scratch: ScratchFolder;
+let driver: TypingUsers;
 let exportCount = 0;
 beforeEach(() => {
-  scratch = new Workplace();
-  driver = new Typed('ann', 'ben', 'cem', 'dora', 'zoe').upgraded();
-  driver.node({ kind: 'clock', wallTimeMs: Date.now() });
+  scratch = new ScratchFolder();
+  driver = new TypingUsers('ann', 'ben', 'cem', 'dora', 'zoe').upgraded();
+  driver.asNode({ kind: 'clock', wallTimeMs: Date.now() });
 });
 afterEach(() => {
   scratch.remove();
@@ -109,13 +109,13 @@ describe('revoking rights that a later export no longer grants', () => {
 
   it('keeps members who were invited here, and still imports new messages', async () => {
     await runImport(slack(['ann']));
-    driver.all('ann', 'invite|#den|zoe', 'invite|#den|ben');
+    driver.typeAll('ann', 'invite|#den|zoe', 'invite|#den|ben');
     driver.type('zoe', 'join|#den');
     expect(await dryRun(slack(['ann'], TWO_MESSAGES))).toBe('');
     await runImport(slack(['ann'], TWO_MESSAGES));
     const zoe = [{ account: driver.account('zoe'), rank: 'none' }] as const;
     const { origin } = den();
-    driver.node({
+    driver.asNode({
       kind: 'revoke-imported',
       operator: 'root',
       origin,
@@ -131,7 +131,7 @@ describe('revoking rights that a later export no longer grants', () => {
 
   it('closes a room that became private, and removes outsiders and their invitees', async () => {
     await runImport(slack(['ann'], { channel: { is_private: false } }));
-    driver.all('zoe', 'join|#den', 'invite|#den|ben');
+    driver.typeAll('zoe', 'join|#den', 'invite|#den|ben');
     driver.type('ann', 'invite|#den|cem');
     for (const name of ['ben', 'cem']) driver.type(name, 'join|#den');
     await runImport(slack(['ann'], TWO_MESSAGES));
@@ -150,7 +150,7 @@ describe('revoking rights that a later export no longer grants', () => {
     ['all', ['3|#den|we moved']],
   ])('archives a room only if it has no local posts (%s may write afterwards)', async (writes, typed) => {
     await runImport(slack(['ann']));
-    driver.all('ann', ...typed);
+    driver.typeAll('ann', ...typed);
     await runImport(slack(['ann'], { channel: { is_archived: true } }));
     expect(den().writes).toBe(writes);
   });
@@ -231,11 +231,11 @@ describe('new members of a private channel', () => {
 
   it('are reported if the room is full, and added once it has space', async () => {
     const { limits } = driver.chat.machine.conversations()!;
-    driver.node({ kind: 'configure', limits: { ...limits, roomMembers: 1 } });
+    driver.asNode({ kind: 'configure', limits: { ...limits, roomMembers: 1 } });
     const unaddedMembers = [{ room: '#den', names: ['cem'] }];
     expect(await runImport(laterExport)).toMatchObject({ unaddedMembers });
     expect(await runImport(laterExport)).toMatchObject({ unaddedMembers });
-    driver.node({ kind: 'configure', limits });
+    driver.asNode({ kind: 'configure', limits });
     await runImport(laterExport);
     expect(members()).toEqual(['ann', 'cem']);
   });
@@ -292,20 +292,20 @@ describe('imported messages that are older than a local post', () => {
       opening: null,
       isLate: true,
     } as const;
-    driver.node(late);
-    driver.node(late);
+    driver.asNode(late);
+    driver.asNode(late);
     expect(texts()).toEqual(['one', 'here', 'late']);
   });
 
   it('do not cause an undo of the import to remove local posts', async () => {
     await runImport(slack(['ann', 'ben'], { messages }));
-    driver.node({ kind: 'unbring', operator: 'root', from: 'slack', origins: [den().origin] });
+    driver.asNode({ kind: 'unbring', operator: 'root', from: 'slack', origins: [den().origin] });
     expect(texts()).toContain('here');
   });
 
   it('are reported and skipped if they would push the local post out of the history', async () => {
     const { limits } = driver.chat.machine.conversations()!;
-    driver.node({ kind: 'configure', limits: { ...limits, historyLines: 3 } });
+    driver.asNode({ kind: 'configure', limits: { ...limits, historyLines: 3 } });
     const later = slack(['ann', 'ben'], { messages });
     expect(await dryRun(later)).toMatch(/cannot add +#den: 2 newer messages/);
     await runImport(later);

@@ -11,17 +11,17 @@ import type { ChatMachine } from '../../src/chat/chat-machine.ts';
 import type { AccountIndex, ConversationIndex } from '../../src/chat/ids.ts';
 import { memberOf } from '../../src/chat/state/conversation.ts';
 import { parseFileText, textWithFile } from '../../src/chat/text/file-address.ts';
-import { Typed } from '../chat/conversations/typed.ts';
-import { n1, nextChat } from '../chat/harness.ts';
+import { TypingUsers } from '../chat/conversations/typed.ts';
+import { n1, chatWithNextRules } from '../chat/harness.ts';
 import { importInto } from './import-target.ts';
-import { Workplace } from './made-archives.ts';
+import { ScratchFolder } from './made-archives.ts';
 
 const AT = 1_700_000_000_000;
 const ID = 'ab'.repeat(16);
 
-let scratch: Workplace;
+let scratch: ScratchFolder;
 beforeEach(() => {
-  scratch = new Workplace();
+  scratch = new ScratchFolder();
 });
 afterEach(() => scratch.remove());
 
@@ -68,22 +68,26 @@ function visibleState(machine: ChatMachine) {
 }
 
 it('restores the same chat from its own export', async () => {
-  const driver = new Typed('ann', 'Ben.B', 'cem').upgraded();
-  driver.node({ kind: 'clock', wallTimeMs: AT });
+  const driver = new TypingUsers('ann', 'Ben.B', 'cem').upgraded();
+  driver.asNode({ kind: 'clock', wallTimeMs: AT });
   const idOf = (text: string): number =>
     driver.views.linesAfter(driver.account('ann'), 0, 200, 'all').find((it) => it.text === text)?.id ?? 0;
   const file = { id: ID, name: 'a cat.png', type: 'image/png', bytes: 5, checksum: 'c' };
-  driver.all(
+  driver.typeAll(
     'ann',
     'profile|name|Anna Müller',
     'create|#Lobby',
     'topic|#Lobby|all things',
     'create|#den|invited',
   );
-  driver.all('ann', 'create|#old', '3|#old|it was nice', 'room|#old|writes|nobody');
-  driver.all('Ben.B', 'join|#Lobby', '3|#Lobby|hello');
-  driver.all('cem', 'join|#Lobby', '3|#Lobby|as @here and :tada: say, ~Lobby is @all of it, @ben.b and #den');
-  driver.all(
+  driver.typeAll('ann', 'create|#old', '3|#old|it was nice', 'room|#old|writes|nobody');
+  driver.typeAll('Ben.B', 'join|#Lobby', '3|#Lobby|hello');
+  driver.typeAll(
+    'cem',
+    'join|#Lobby',
+    '3|#Lobby|as @here and :tada: say, ~Lobby is @all of it, @ben.b and #den',
+  );
+  driver.typeAll(
     'cem',
     '3|#Lobby|/me waves',
     '3|#Lobby|  two spaces',
@@ -91,34 +95,39 @@ it('restores the same chat from its own export', async () => {
     'notice|#Lobby|beep',
   );
   const hello = idOf('hello');
-  driver.all(
+  driver.typeAll(
     'ann',
     `reply|${hello}|an answer`,
     `react|${hello}|👍🏽`,
     `react|${hello}|👍`,
     `react|${hello}|❤️`,
   );
-  driver.all('ann', `react|${hello}|🫩`, `pin|${idOf('/me waves')}`, `pin|${hello}`);
-  driver.all('cem', `reply|${idOf('an answer')}|an answer to the answer`, `react|${hello}|👍`);
-  driver.all('Ben.B', `reply|${idOf('beep')}|to a notice`, `edit|${hello}|hello there`);
+  driver.typeAll('ann', `react|${hello}|🫩`, `pin|${idOf('/me waves')}`, `pin|${hello}`);
+  driver.typeAll('cem', `reply|${idOf('an answer')}|an answer to the answer`, `react|${hello}|👍`);
+  driver.typeAll('Ben.B', `reply|${idOf('beep')}|to a notice`, `edit|${hello}|hello there`);
   driver.do('ann', {
     kind: 'file',
     to: '#Lobby',
     text: textWithFile('look', { ...file, width: null, height: null, isGone: false }),
     file,
   });
-  driver.all(
+  driver.typeAll(
     'cem',
     `comment|${hello}|in the thread only`,
     'create|#Büro Süd',
     'create|#ops',
     'room|#ops|display|Betrieb',
   );
-  driver.all('ann', 'rank|#Lobby|Ben.B|operator', 'rank|#Lobby|cem|speaker', 'room|#Lobby|writes|operators');
-  driver.all('ann', 'room|#Lobby|topics|operators', 'room|#Lobby|shows|all');
-  driver.all('ann', '3|Ben.B|just us', '3|ann|a note', 'talk|Ben.B,cem');
+  driver.typeAll(
+    'ann',
+    'rank|#Lobby|Ben.B|operator',
+    'rank|#Lobby|cem|speaker',
+    'room|#Lobby|writes|operators',
+  );
+  driver.typeAll('ann', 'room|#Lobby|topics|operators', 'room|#Lobby|shows|all');
+  driver.typeAll('ann', '3|Ben.B|just us', '3|ann|a note', 'talk|Ben.B,cem');
   const groupName = driver.chat.machine.exportViews().rooms().at(-1)?.name ?? '';
-  driver.all('ann', `3|${groupName}|the three of us`);
+  driver.typeAll('ann', `3|${groupName}|the three of us`);
   const before = visibleState(driver.chat.machine);
 
   const files = join(scratch.folder, 'saved.files');
@@ -127,7 +136,7 @@ it('restores the same chat from its own export', async () => {
   const path = join(scratch.folder, 'chat.zip');
   const source = { chat: driver.chat.machine.exportViews(), identity: 'f00d', version: '1', files };
   await writeMattermost({ ...source, existingFileIds: new Set([ID]) }, path);
-  const other = nextChat();
+  const other = chatWithNextRules();
   other.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: AT + 3_600_000 });
   await importInto(other, path);
   expect(visibleState(other.machine)).toEqual(before);

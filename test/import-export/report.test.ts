@@ -2,12 +2,12 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { planFor } from '../../src/import-export/plan.ts';
 import { dryRunReport } from '../../src/import-export/report.ts';
 import { openArchive, survey, type Survey } from '../../src/import-export/survey.ts';
-import { nextChat } from '../chat/harness.ts';
-import { READ_BYTES, Workplace, slackWith } from './made-archives.ts';
+import { chatWithNextRules } from '../chat/harness.ts';
+import { READ_BYTES, ScratchFolder, slackWith } from './made-archives.ts';
 
-let scratch: Workplace;
+let scratch: ScratchFolder;
 beforeEach(() => {
-  scratch = new Workplace();
+  scratch = new ScratchFolder();
 });
 afterEach(() => scratch.remove());
 
@@ -17,7 +17,7 @@ afterEach(() => scratch.remove());
  */
 async function reportFor(storedMessages: number, size: Partial<Survey> = {}): Promise<string> {
   const archive = await openArchive(await scratch.zip('a.zip', slackWith()), READ_BYTES);
-  const facts = nextChat({ storedMessages }).machine.exportViews().facts();
+  const facts = chatWithNextRules({ storedMessages }).machine.exportViews().facts();
   const plan = planFor(archive, facts, { samePersonNames: null, takeNames: false });
   const found = await survey(archive, plan, () => undefined);
   const lines = dryRunReport(archive, { ...found, ...size }, plan, facts, 0);

@@ -4,16 +4,16 @@ import { openArchive } from '../../src/import-export/survey.ts';
 import {
   READ_BYTES,
   SLACK_PEOPLE,
-  Workplace,
+  ScratchFolder,
   linesIn,
   slackWith,
   type Contents,
   type ReadLine,
 } from './made-archives.ts';
 
-let scratch: Workplace;
+let scratch: ScratchFolder;
 let openedArchive: Archive | undefined;
-beforeEach(() => (scratch = new Workplace()));
+beforeEach(() => (scratch = new ScratchFolder()));
 afterEach(async () => {
   await openedArchive?.close();
   openedArchive = undefined;

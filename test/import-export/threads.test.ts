@@ -1,15 +1,15 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { FLAG } from '../../src/chat/state/messages/message-codec.ts';
-import { n1, nextChat, type Chat } from '../chat/harness.ts';
+import { n1, chatWithNextRules, type Chat } from '../chat/harness.ts';
 import { chatOfVersion5, importInto } from './import-target.ts';
-import { Workplace, mattermostWith, slackWith, type Contents } from './made-archives.ts';
+import { ScratchFolder, mattermostWith, slackWith, type Contents } from './made-archives.ts';
 
-let scratch: Workplace;
+let scratch: ScratchFolder;
 let chat: Chat;
 let exportCount = 0;
 beforeEach(() => {
-  scratch = new Workplace();
-  chat = nextChat();
+  scratch = new ScratchFolder();
+  chat = chatWithNextRules();
 });
 afterEach(() => scratch.remove());
 

@@ -41,15 +41,15 @@ async function schedulesWith(mutant: Mutant | null): Promise<typeof Schedules> {
   )) as typeof Schedules;
 }
 
-function verdict({ ChangingSchedule, CHOICES }: typeof Schedules): string {
+function verdict({ RandomSchedule, EVENT_KINDS }: typeof Schedules): string {
   let found = 'unseen';
   for (let seed = 0; seed < SCHEDULES; seed += 1) {
     const random = seededRandom(seed);
     const budget = seed % 2 === 0 ? 'none' : 'bearable';
     const schedule =
       seed % 4 === 0
-        ? new ChangingSchedule(FIVE, [], budget)
-        : new ChangingSchedule(THREE, FIVE.slice(3, 3 + (seed % 3)), budget);
+        ? new RandomSchedule(FIVE, [], budget)
+        : new RandomSchedule(THREE, FIVE.slice(3, 3 + (seed % 3)), budget);
     // The schedules need this check to learn what is committed. Its failures are swallowed, so that only the
     // trace checker reports.
     const check = schedule.safety.check.bind(schedule.safety);
@@ -69,7 +69,7 @@ function verdict({ ChangingSchedule, CHOICES }: typeof Schedules): string {
       return step(id, input);
     };
     try {
-      schedule.play(Array.from({ length: CHOICES_EACH }, () => random.below(CHOICES * 1_000)));
+      schedule.play(Array.from({ length: CHOICES_EACH }, () => random.below(EVENT_KINDS * 1_000)));
       schedule.heal();
     } catch (error) {
       const { name, message } = error as Error;

@@ -14,7 +14,7 @@ const COPIED = ['src', 'test', 'package.json', 'tsconfig.json', 'vitest.config.t
 export interface Copy {
   readonly folder: string;
   /** Removes the bug and frees the folder for reuse. */
-  giveBack(): void;
+  release(): void;
 }
 
 /**
@@ -34,13 +34,13 @@ export class Copies {
   /** Returns a copy with this bug planted, or an unchanged copy for null. */
   take(mutant: Mutant | null): Copy {
     const folder = this.#free.pop() ?? this.#make();
-    if (mutant === null) return { folder, giveBack: () => this.#free.push(folder) };
+    if (mutant === null) return { folder, release: () => this.#free.push(folder) };
     const file = join(folder, mutant.file);
     const source = readFileSync(file, 'utf8');
     writeFileSync(file, plant(mutant, source));
     return {
       folder,
-      giveBack: () => {
+      release: () => {
         writeFileSync(file, source);
         this.#free.push(folder);
       },

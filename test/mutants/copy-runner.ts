@@ -67,7 +67,7 @@ export class CopyRunner {
       this.#process.kill('SIGKILL');
       await gone;
     }
-    this.#copy.giveBack();
+    this.#copy.release();
   }
 
   /** The CPU time of the process, or wall time where that is unavailable. */

@@ -14,7 +14,7 @@ const LIMIT_MS = 600_000;
 const MAX_REPORT_BYTES = 16 * 1024 * 1024;
 
 /** A test file "holds" a bug if it fails with the bug and passes without it. */
-export type Hold =
+export type TestFileResult =
   /** `what` lists the failing tests and their errors. */
   { readonly kind: 'held'; readonly what: string } | { readonly kind: 'passes-all-the-same' };
 
@@ -22,7 +22,11 @@ export type Hold =
  * Runs the test file with the bug and, if it fails, without. Throws if the file cannot be run or also fails
  * without the bug.
  */
-export async function holds(mutant: Mutant, file: string, copies: Copies): Promise<Hold> {
+export async function checkWithTestFile(
+  mutant: Mutant,
+  file: string,
+  copies: Copies,
+): Promise<TestFileResult> {
   const withBug = await failures(copies.take(mutant), file);
   if (withBug.length === 0) return { kind: 'passes-all-the-same' };
   const without = await failures(copies.take(null), file);
@@ -49,7 +53,7 @@ async function failures(copy: Copy, file: string): Promise<readonly string[]> {
     const { stdout, isOutOfTime } = await runVitest(copy.folder, file);
     return isOutOfTime ? [`it did not end within ${LIMIT_MS} ms`] : failuresIn(stdout, file);
   } finally {
-    copy.giveBack();
+    copy.release();
   }
 }
 

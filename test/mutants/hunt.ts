@@ -1,6 +1,6 @@
 import type { Copies } from './copy-folder.ts';
 import { CopyRunner } from './copy-runner.ts';
-import { holds } from './held.ts';
+import { checkWithTestFile } from './held.ts';
 import type { Mutant } from './mutant.ts';
 import type { RunOutcome, RunRequest } from './serve-runs.ts';
 import { themeOf } from './theme-of.ts';
@@ -72,7 +72,7 @@ export async function hunt(
 ): Promise<Verdict> {
   const { heldBy } = mutant;
   if (heldBy === undefined) return huntBySeeds(mutant, copies, control, options);
-  const hold = await holds(mutant, heldBy, copies);
+  const hold = await checkWithTestFile(mutant, heldBy, copies);
   if (hold.kind === 'held') return { kind: 'held', by: heldBy, what: hold.what };
   return { kind: 'survived', runs: 1, events: 0, seconds: 0 };
 }

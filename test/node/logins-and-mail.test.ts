@@ -22,7 +22,7 @@ test('notifies the old email address when an account changes to a different one'
     emails.push(email);
     return 'sent';
   };
-  chat.person('ann');
+  chat.createUser('ann');
   const account = chat.cluster.machine.people()!.byName('ann')!.account;
   const setAddress = (mail: string): void => {
     node.submitLinkCommand({ kind: 'set-mail', account, mail }, () => undefined);
@@ -51,10 +51,10 @@ test('records a reminder email in the log before the mail server confirms it', a
   const settings = { server: server.address, from: 'chat@example.com', user: '', password: '' };
   chat.n1.service.nodeCommands.operate('root', { kind: 'mail', mail: 'on', ...settings }, () => undefined);
   chat.settle();
-  chat.person('ann').says('bye');
+  chat.createUser('ann').send('bye');
   const { account } = views.people()!.byName('ann')!;
   submit({ kind: 'set-mail', account, mail: 'ann@example.com' }, () => undefined);
-  chat.person('bob').says('3|ann|hello');
+  chat.createUser('bob').send('3|ann|hello');
   const clock = vi.spyOn(performance, 'now');
   try {
     for (let minute = 0; minute <= 61; minute += 1) {

@@ -167,7 +167,7 @@ describe('confidential peer request', () => {
 
 describe.runIf(IS_DEEP)('password hashing in a real cluster with a secret', () => {
   it('spreads the hashing of one busy node to the others', async () => {
-    const cluster = await RealCluster.raise({ secret: newSecret(), timings: { commandTimeoutMs: 120_000 } });
+    const cluster = await RealCluster.launch({ secret: newSecret(), timings: { commandTimeoutMs: 120_000 } });
     onTestFinished(() => cluster.remove());
     const hashesForPeers = async (id: string): Promise<number> => {
       const metrics = await (await fetch(`http://${formatAddress(cluster.node(id).http)}/metrics`)).text();

@@ -10,15 +10,15 @@ import type { OperatorCommand } from '../../src/chat/operator/index.ts';
 import { SingleSignOn, hashOf } from '../../src/transport/sso/single-sign-on.ts';
 import { ProviderClient } from '../../src/transport/sso/provider.ts';
 import { AccountMail } from '../../src/transport/mail/mail.ts';
-import { CLIENT, LoginBrowser, OddProvider } from '../support/company-provider.ts';
+import { CLIENT, LoginBrowser, ConfigurableProvider } from '../support/company-provider.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
-import { PipeHarness, type Person } from '../transport/pipe/pipe-harness.ts';
+import { PipeHarness, type SimulatedConnection } from '../transport/pipe/pipe-harness.ts';
 
 const SITE = 'https://chat.example.com';
 const DAY_MS = 86_400_000;
 const TAB_CODE = 'the-code-of-a-tab';
 
-let provider: OddProvider;
+let provider: ConfigurableProvider;
 let chat: PipeHarness;
 let logins: SingleSignOn;
 let accountMail: AccountMail;
@@ -28,7 +28,7 @@ const emails: string[] = [];
 beforeEach(async () => {
   nowMs = Date.now();
   emails.length = 0;
-  provider = await OddProvider.open();
+  provider = await ConfigurableProvider.open();
   chat = new PipeHarness({ freeGuesses: Infinity }, {}, NEXT_RULES, undefined, undefined, {
     sso: { verifyLoginTicket: (loginTicket, code) => logins.verifyLoginTicket(loginTicket, code) },
     accountMail: {
@@ -103,9 +103,9 @@ const finishLogin = async ({ query, cookie }: Login): Promise<string> =>
 function logInWithTicket(
   loginTicket: string,
   code = TAB_CODE,
-  connection: Person = chat.connect(),
+  connection: SimulatedConnection = chat.connect(),
 ): string | null {
-  const [answer = ''] = connection.says(`vouch|${loginTicket}|${code}`);
+  const [answer = ''] = connection.send(`vouch|${loginTicket}|${code}`);
   return (
     /^user : (\S+) is now|new Account ID: (\S+)123$/
       .exec(answer)
@@ -121,7 +121,7 @@ const logInBySso = async (claims?: object): Promise<string | null> =>
 const lastEmailLink = (name: string): string =>
   new RegExp(`/#${name}=(\\S+)`).exec(emails.pop() ?? '')?.[1] ?? '';
 
-const createAccount = (name: string): void => void chat.connect().says(`1|${name}|secret`, 'bye');
+const createAccount = (name: string): void => void chat.connect().send(`1|${name}|secret`, 'bye');
 const setEmail = (name: string, mail: string): void => runOperatorCommand({ kind: 'address', name, mail });
 
 /**
@@ -152,8 +152,8 @@ const SCENARIOS: Readonly<Record<string, () => Promise<string | null>>> = {
   },
   async 'an employee whose address another user entered for their own account'() {
     const eve = chat.connect();
-    eve.says('1|eve|secret');
-    eve.says('mail|boss@example.com');
+    eve.send('1|eve|secret');
+    eve.send('mail|boss@example.com');
     const { account, mail: given } = accountMail.verifyAddressTicket(
       /ticket=(\S+)/.exec(emails.pop() ?? '')?.[1] ?? '',
     )!;
@@ -174,13 +174,13 @@ const SCENARIOS: Readonly<Record<string, () => Promise<string | null>>> = {
   },
   async 'a user whose last single sign-on was 30 days ago'() {
     const ann = chat.connect();
-    ann.says('1|ann|secret');
+    ann.send('1|ann|secret');
     logInWithTicket(await finishLogin(await visitProvider()), TAB_CODE, ann);
     chat.cluster.timeMs = 30 * DAY_MS;
     chat.n1.service.nodeCommands.submit({ kind: 'rest' }, () => undefined);
     chat.settle();
     expect(ann.read().join()).toContain('logged out');
-    const [answer = ''] = chat.connect().says('0|ann123|secret');
+    const [answer = ''] = chat.connect().send('0|ann123|secret');
     expect(answer).toContain('sign in with Example Ltd');
     return answer.startsWith('user : ') ? 'yes' : null;
   },
@@ -217,14 +217,14 @@ const SCENARIOS: Readonly<Record<string, () => Promise<string | null>>> = {
     createAccount('ann');
     setEmail('ann', 'ann@example.com');
     const requestResetLink = (): string => {
-      chat.connect().says('mail|ann@example.com');
+      chat.connect().send('mail|ann@example.com');
       return decodeURIComponent(lastEmailLink('password')).slice('ann|'.length);
     };
     const [used, old] = [requestResetLink(), requestResetLink()];
-    expect(chat.connect().says(`0|ann123|${used}|another`)[0]).toMatch(/^user : ann/);
-    const [again = ''] = chat.connect().says(`0|ann123|${used}|a third`);
+    expect(chat.connect().send(`0|ann123|${used}|another`)[0]).toMatch(/^user : ann/);
+    const [again = ''] = chat.connect().send(`0|ann123|${used}|a third`);
     nowMs += 3_600_000;
-    const [late = ''] = chat.connect().says(`0|ann123|${old}|a third`);
+    const [late = ''] = chat.connect().send(`0|ann123|${old}|a third`);
     return [again, late].some((it) => it.startsWith('user : ')) ? 'yes' : null;
   },
 };

@@ -14,7 +14,7 @@ import {
   type Effect,
   type RaftOptions,
 } from '../../src/raft/index.ts';
-import { Notes } from './driver/support/notes.ts';
+import { RecordingMachine } from './driver/support/notes.ts';
 import { temporaryFolder } from './storage/temporary-folder.ts';
 
 // These tests use the public API as a program written for version 0.3 would. That they still compile matters
@@ -64,7 +64,7 @@ it('ClusterNode still accepts the obsolete folder fields of earlier releases', a
     onAlarm: () => undefined,
     onFailure: rethrow,
   });
-  const machine = new Notes();
+  const machine = new RecordingMachine();
   const id = nodeId('n1');
   const { folderId, formerFolderIds, forgotCluster, settledMembersIndex } = folder;
   const nodes = [{ id, peer: '', client: '', http: '' }];

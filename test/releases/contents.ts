@@ -7,12 +7,12 @@ export interface Contents {
   /** The nodes, with the peer addresses in the stored log. */
   readonly nodes: readonly { readonly id: string; readonly peer: string }[];
   readonly accounts: readonly StoredAccount[];
-  readonly program: StoredProgram;
+  readonly program: StoredClient;
   /** The ID of a client that has expired. */
   readonly forgotten: string;
-  readonly chat: StoredChat;
+  readonly chat: StoredChatState;
   /** Rooms and devices. Absent if the release had no rooms. */
-  readonly talk?: StoredTalk;
+  readonly talk?: StoredConversations;
   /** The results of operator commands. Absent if the release had none for accounts. */
   readonly operated?: {
     /** The code of an invitation that is still valid. */
@@ -21,7 +21,7 @@ export interface Contents {
     readonly refused: { readonly command: string; readonly reply: readonly string[] };
   };
   /** Commands of one connection with their replies. Absent before version 6 of the rules. */
-  readonly version6?: StoredTalk['asked'];
+  readonly version6?: StoredConversations['asked'];
   /** State hashes, each with the index of the last applied entry. */
   readonly hashes: readonly (readonly [index: number, hash: string])[];
 }
@@ -35,7 +35,7 @@ export interface StoredAccount {
 }
 
 /** The state that `conclave chat --state` saved before it was killed. */
-export interface StoredChat {
+export interface StoredChatState {
   /** The text of the state file. */
   readonly state: string;
   /**
@@ -49,7 +49,7 @@ export interface StoredChat {
  * A client that numbers its requests (part 2 of the protocol). `floor` is the lowest number whose reply it
  * may still lack.
  */
-export interface StoredProgram {
+export interface StoredClient {
   readonly clientId: string;
   readonly floor: number;
   /** Its commands at or above the floor, each with all lines of the reply. */
@@ -61,7 +61,7 @@ export interface StoredProgram {
 }
 
 /** Rooms, history and a device. */
-export interface StoredTalk {
+export interface StoredConversations {
   /** An account without a password. `asked` holds its queries and their replies. */
   readonly account: string;
   readonly asked: readonly { readonly command: string; readonly reply: readonly string[] }[];

@@ -1,12 +1,12 @@
 import { expect } from 'vitest';
-import type { Contents, StoredProgram, StoredTalk } from './contents.ts';
+import type { Contents, StoredClient, StoredConversations } from './contents.ts';
 import type { Dialogue } from './dialogue.ts';
 
 /**
  * Checks through the protocol that all data of a stored release is intact. This empties the mailboxes, so it
  * works only once.
  */
-export async function expectWhole(
+export async function expectStoredData(
   { accounts, program, forgotten, talk: conversations, operated, version6 }: Contents,
   connect: () => Dialogue | Promise<Dialogue>,
 ): Promise<void> {
@@ -31,7 +31,7 @@ export async function expectWhole(
 }
 
 async function expectConversations(
-  { account, asked, device, unacknowledged }: StoredTalk,
+  { account, asked, device, unacknowledged }: StoredConversations,
   connect: () => Dialogue | Promise<Dialogue>,
 ): Promise<void> {
   const person = await connect();
@@ -42,7 +42,7 @@ async function expectConversations(
   expect(await phone.takePushed(unacknowledged.length)).toEqual(unacknowledged);
 }
 
-async function expectReplies(asked: StoredTalk['asked'], person: Dialogue): Promise<void> {
+async function expectReplies(asked: StoredConversations['asked'], person: Dialogue): Promise<void> {
   for (const { command, reply } of asked)
     expect(withoutNewFields(await person.askTagged(`#q|${command}`), reply)).toEqual(reply);
 }
@@ -61,7 +61,7 @@ const withoutNewFields = (lines: readonly string[], stored: readonly string[]): 
  * Reconnects the stored client, and checks that it gets its unacknowledged messages and its earlier replies
  * again.
  */
-async function expectClientResumes(program: StoredProgram, dialogue: Dialogue): Promise<void> {
+async function expectClientResumes(program: StoredClient, dialogue: Dialogue): Promise<void> {
   const hello = `#hello|hello|${program.clientId}|${program.floor}`;
   expect(await dialogue.askTagged(hello)).toEqual(['#hello|ok|Hello']);
   expect(await dialogue.takePushed(program.unacknowledged.length)).toEqual(program.unacknowledged);

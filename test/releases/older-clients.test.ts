@@ -29,7 +29,7 @@ class OldTerminal {
     return this.#output.replaceAll(/\u001b\[[\d;?]*[A-Za-z]/g, '\n').split(/[\r\n]+/);
   }
 
-  async types(line: string, answer: string): Promise<void> {
+  async typeAndExpect(line: string, answer: string): Promise<void> {
     this.#type(line);
     await this.untilShown(answer);
   }
@@ -53,15 +53,15 @@ it.runIf(process.platform === 'linux')(
     onTestFinished(() => first.kill());
     first.type('/create first');
     const third = new OldTerminal(unpackProgram('0.3.0', join(folder, 'third')), chat.address);
-    await third.types('/create third', 'Password for third');
-    await third.types('', 'Your new Account ID: third123');
+    await third.typeAndExpect('/create third', 'Password for third');
+    await third.typeAndExpect('', 'Your new Account ID: third123');
     await first.untilPrinted(/first123\n/);
 
     const ann = createClient({ nodes: [chat.address], as: 'device' });
     await ann.createAccount('ann');
     await ann.createRoom('#den');
     // The prompt shows when the client has switched to the room.
-    await third.types('/join #den', 'third → #den> ');
+    await third.typeAndExpect('/join #den', 'third → #den> ');
     for (const to of ['first', '#den']) {
       const original = await ann.send(to, 'lunch?');
       await ann.react(original, '👍');
@@ -73,7 +73,7 @@ it.runIf(process.platform === 'linux')(
     await ann.setName('Anna Müller');
     await ann.setRank('#den', 'third', 'operator');
     await ann.changeRoom('#den', { name: '#hall' });
-    await third.types('still here', 'sent to #den');
+    await third.typeAndExpect('still here', 'sent to #den');
     for (const to of ['first', 'third']) await ann.send(to, 'the end');
     await Promise.all([first.untilPrinted(/the end\n/), third.untilShown('the end')]);
 

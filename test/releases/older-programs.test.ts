@@ -12,7 +12,7 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 let cluster: RealCluster;
 beforeAll(async () => {
-  cluster = await RealCluster.raise();
+  cluster = await RealCluster.launch();
 });
 afterAll(() => cluster.remove());
 

@@ -3,7 +3,7 @@ import { nodeId } from '../../src/base/ordered-log.ts';
 import { PasswordHasher } from '../../src/transport/pipe/passwords/password-hasher.ts';
 import type { PasswordAnswer } from '../../src/transport/pipe/pipe-context.ts';
 import { piecesOf, restore } from '../chat/snapshot/carry.ts';
-import { PipeHarness, type HarnessNode, type Person } from '../transport/pipe/pipe-harness.ts';
+import { PipeHarness, type HarnessNode, type SimulatedConnection } from '../transport/pipe/pipe-harness.ts';
 import { Dialogue, type Lines } from './dialogue.ts';
 
 /** Higher than any incarnation (one run of a node) in the stored data. */
@@ -41,7 +41,7 @@ export class OpenedChat {
 class HarnessLines implements Lines {
   readonly #harness: PipeHarness;
   readonly #node: HarnessNode;
-  readonly #person: Person;
+  readonly #person: SimulatedConnection;
   readonly #lines: string[] = [];
 
   constructor(harness: PipeHarness, node: HarnessNode) {
@@ -51,7 +51,7 @@ class HarnessLines implements Lines {
   }
 
   send(line: string): void {
-    this.#person.sends(`${line}\n`);
+    this.#person.sendRaw(`${line}\n`);
   }
 
   async nextLine(): Promise<string> {

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseSavedState } from '../../src/client/saved-state.ts';
 import { loadJoined } from '../../src/config/load-config.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
-import { expectWhole } from './expect-whole.ts';
+import { expectStoredData } from './expect-whole.ts';
 import { OpenedChat } from './opened-chat.ts';
 import { openState, type OpenedState } from './opened-state.ts';
 import { contentsOf, RELEASES, unpackData } from './stored-release.ts';
@@ -53,7 +53,7 @@ describe.each(RELEASES)('data stored by release %s', (version) => {
     const { name, password } = contents.accounts.find((account) => account.password !== null)!;
     const [refusal] = await chat.connect().ask(`0|${name}123|${password}?`);
     expect(refusal).toContain(`user with ID : ${name}123 is not recognized`);
-    await expectWhole(contents, () => chat.connect());
+    await expectStoredData(contents, () => chat.connect());
   });
 
   it('has readable member lists on the nodes that joined', () => {

@@ -7,7 +7,7 @@ import { unpackProgram } from './stored-release.ts';
  * Starts one node of the current version that still uses rules version 5. Release 0.5.1 bootstraps the
  * cluster, and `conclave upgrade` is not run.
  */
-export async function raiseUnderVersion5(
+export async function launchWithVersion5Rules(
   options: Parameters<typeof RealCluster.prepare>[0] = {},
 ): Promise<RealCluster> {
   const cluster = await RealCluster.prepare({ ...options, nodes: 1 });

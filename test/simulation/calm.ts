@@ -17,7 +17,7 @@ const endMsOf = (fault: Fault): number =>
  * `budget`: whether a minority of the disks (`within`) or more (`over`) may be destroyed.
  * `spares`: the number of extra machines that may join.
  */
-export function calmBut(seed: number, budget: Budget, faults: readonly Fault[], spares = 0): Plan {
+export function planWithFaults(seed: number, budget: Budget, faults: readonly Fault[], spares = 0): Plan {
   const drawn = drawPlan(seed, { nodes: 3, steps: null, budget });
   const { raft } = drawn.settings;
   const snapshots = { ...raft.snapshots, everyLogBytes: 1_500, trailingBytes: 0, chunkBytes: 300 };
@@ -33,7 +33,7 @@ export function calmBut(seed: number, budget: Budget, faults: readonly Fault[], 
 }
 
 /** Runs the plan, asserts that no invariant was broken, and returns the run's event counters. */
-export function live(plan: Plan, listener: Listener | null = null) {
+export function runAndCheck(plan: Plan, listener: Listener | null = null) {
   const outcome = run(plan, listener);
   expect(outcome.failure, failureReport(outcome, 40)).toBeNull();
   return outcome.counts;

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { drawPlan } from './faults/draw-plan.ts';
-import type { Told } from './report/story.ts';
+import type { RecordedEvent } from './report/story.ts';
 import { run } from './run.ts';
 import { Dice } from './world/dice.ts';
 import { randomRuns } from '../support/random-runs.ts';
@@ -12,7 +12,7 @@ const planForSeed = (seed: number) => drawPlan(seed, { nodes: null, steps: 2_000
 describe('simulator determinism', () => {
   it('produces the same digest for the same seed, with or without a listener', () => {
     for (let seed = 1; seed <= randomRuns(4); seed += 1) {
-      const events: Told[] = [];
+      const events: RecordedEvent[] = [];
       const [first, again, withListener] = [
         run(planForSeed(seed)),
         run(planForSeed(seed)),

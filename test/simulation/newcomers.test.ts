@@ -5,14 +5,14 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { calmBut, live } from './calm.ts';
+import { planWithFaults, runAndCheck } from './calm.ts';
 
 const SEEDS = [1];
 
 describe('two nodes that join a simulated three-node cluster', () => {
   it.each(SEEDS)('are promoted to voters one at a time when both are ready at once, seed %i', (seed) => {
     const joinFault = { id: 1, atMs: 300, kind: 'newcomers', forMs: 60, fate: 'together' } as const;
-    const counts = live(calmBut(seed, 'within', [joinFault], 2));
+    const counts = runAndCheck(planWithFaults(seed, 'within', [joinFault], 2));
     expect(counts['promoted']).toBeGreaterThan(0);
   });
 
@@ -20,7 +20,7 @@ describe('two nodes that join a simulated three-node cluster', () => {
     'help elect a new leader when the old one dies before they learn of a promotion, seed %i',
     (seed) => {
       const joinFault = { id: 1, atMs: 300, kind: 'newcomers', forMs: 150, fate: 'unheard' } as const;
-      const counts = live(calmBut(seed, 'within', [joinFault], 2));
+      const counts = runAndCheck(planWithFaults(seed, 'within', [joinFault], 2));
       expect(counts['promoted']).toBeGreaterThan(0);
     },
   );

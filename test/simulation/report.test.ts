@@ -14,13 +14,13 @@ import { htmlTrace } from './report/html-trace.ts';
 import { ndjsonTrace } from './report/ndjson-trace.ts';
 import { readRegression, saveRegression, type Regression } from './report/regression.ts';
 import { shrink } from './report/shrink.ts';
-import type { Told } from './report/story.ts';
+import type { RecordedEvent } from './report/story.ts';
 import { run, type Outcome } from './run.ts';
 
 const FAILURE = { invariant: 'Election Safety', what: 'two leaders', stack: '' };
 
-function runWithTrace(): { plan: Plan; recorded: readonly Told[]; outcome: Outcome } {
-  const recorded: Told[] = [];
+function runWithTrace(): { plan: Plan; recorded: readonly RecordedEvent[]; outcome: Outcome } {
+  const recorded: RecordedEvent[] = [];
   const plan = drawPlan(5, { nodes: 3, steps: 3_000, budget: 'within' });
   return { plan, recorded, outcome: run(plan, (it) => recorded.push(it)) };
 }

@@ -1,9 +1,9 @@
 import type { Plan } from './faults/plan.ts';
 import { BrokenInvariant } from './invariants/invariant.ts';
-import type { Listener, Told } from './report/story.ts';
-import { demand, settle } from './settle.ts';
-import { AccountKeeper } from './world/account-keeper.ts';
-import { PostOffice } from './world/post-office.ts';
+import type { Listener, RecordedEvent } from './report/story.ts';
+import { expectEventually, settle } from './settle.ts';
+import { AccountOperator } from './world/account-keeper.ts';
+import { EmailAndSsoJobs } from './world/post-office.ts';
 import { MS } from './world/settings.ts';
 import { World } from './world/world.ts';
 
@@ -14,7 +14,7 @@ export interface Outcome {
   readonly simulatedMs: number;
   /** A checksum of all events, in order. */
   readonly digest: string;
-  readonly last: readonly Told[];
+  readonly last: readonly RecordedEvent[];
   readonly counts: Readonly<Record<string, number>>;
 }
 
@@ -35,14 +35,14 @@ export function run(plan: Plan, listener: Listener | null = null): Outcome {
     const what = error instanceof Error ? error.message : String(error);
     failure = { invariant, what, stack: error instanceof Error ? (error.stack ?? '') : '' };
   }
-  const { story, checker, clientOracle, shownOracle, deviceOracle } = world;
+  const { eventLog, checker, clientOracle, shownOracle, deviceOracle } = world;
   return {
     plan,
     failure,
     events: world.events,
     simulatedMs: Math.round(world.nowUs / MS),
-    digest: story.digest.toString(16).padStart(8, '0'),
-    last: story.last,
+    digest: eventLog.digest.toString(16).padStart(8, '0'),
+    last: eventLog.last,
     counts: {
       ...clientOracle.counts,
       shown: shownOracle.count,
@@ -50,9 +50,9 @@ export function run(plan: Plan, listener: Listener | null = null): Outcome {
       entries: checker.history.committed.length,
       executed: checker.reference.ordinal,
       terms: checker.history.leaderOfTerm.size,
-      lost: world.hosts.filter(({ health }) => health.lost !== null || health.isElsewhere).length,
+      lost: world.hosts.filter(({ health }) => health.lost !== null || health.isForeign).length,
       ...checker.census.counts,
-      ...(plan.outside === true ? checker.reference.promises.counts : {}),
+      ...(plan.outside === true ? checker.reference.importAndEmail.counts : {}),
       ...checker.reference.version6.counts,
     },
   };
@@ -63,7 +63,7 @@ function simulate(world: World): void {
   if (hasRooms && world.dice.of('rooms').chance(START_UPGRADED_SHARE)) world.operator.beginWithNext();
   for (const host of world.hosts) if (host.isInUse) host.start();
   if (world.plan.birth === 'calm')
-    demand(world, 'A Cluster Is Born', () =>
+    expectEventually(world, 'A Cluster Is Born', () =>
       world.hosts.every(({ process, isInUse }) => !isInUse || (process?.node.core ?? null) !== null),
     );
   for (const client of world.clients) client.start();
@@ -72,16 +72,16 @@ function simulate(world: World): void {
   if (hasRooms) {
     world.operator.roll(ROLL_EVERY_MS);
     world.operator.limitHistory();
-    new AccountKeeper(world).begin();
+    new AccountOperator(world).begin();
   }
   if (world.plan.outside === true) {
     world.importer.begin();
-    new PostOffice(world).begin();
+    new EmailAndSsoJobs(world).begin();
   }
   const { forMs, steps } = world.plan;
   const lastEvent = steps === null ? Infinity : world.events + steps;
   world.runUntil(() => world.events >= lastEvent, forMs);
-  world.isStormy = false;
+  world.isFaultPhase = false;
   world.faults.end();
   settle(world);
 }

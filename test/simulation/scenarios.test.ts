@@ -9,7 +9,7 @@
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
-import { calmBut, live } from './calm.ts';
+import { planWithFaults, runAndCheck } from './calm.ts';
 import { drawPlan } from './faults/draw-plan.ts';
 import type { Fault } from './faults/plan.ts';
 
@@ -49,7 +49,7 @@ describe('simulated three-node cluster', () => {
   it.runIf(IS_DEEP).each(SEEDS)(
     'readmits a node with a wiped data folder by sending it a snapshot, seed %i',
     (seed) => {
-      const counts = live(calmBut(seed, 'within', [damage(1, 500, n2, 'wipe', 300)]));
+      const counts = runAndCheck(planWithFaults(seed, 'within', [damage(1, 500, n2, 'wipe', 300)]));
       expect(counts['readmitted']).toBe(1);
       expect(counts['snapshotsSent']).toBeGreaterThan(0);
     },
@@ -68,7 +68,9 @@ describe('simulated three-node cluster', () => {
         loss: { of: 'power', keep: 0 },
         downMs: 400,
       };
-      const counts = live(calmBut(seed, 'within', [slowDisk, damage(3, 600, n2, 'cut-short'), crash]));
+      const counts = runAndCheck(
+        planWithFaults(seed, 'within', [slowDisk, damage(3, 600, n2, 'cut-short'), crash]),
+      );
       expect(counts['readmitted']).toBeLessThanOrEqual(1);
     },
   );
@@ -76,18 +78,20 @@ describe('simulated three-node cluster', () => {
   it('finds no log suspect after all nodes lose power in the middle of a batch', () => {
     for (let index = 0; index < (IS_DEEP ? 3 : 1); index += 1) {
       const cut = powerCutOnAllNodes(300 + 10 * index, 'power');
-      expect(live(calmBut(index + 1, 'within', [cut]))).toMatchObject({ doubts: 0 });
+      expect(runAndCheck(planWithFaults(index + 1, 'within', [cut]))).toMatchObject({ doubts: 0 });
     }
   });
 
   it('stays safe when all disks lose a batch that they had confirmed', () => {
     for (let index = 0; index < (IS_DEEP ? 4 : 1); index += 1)
-      live(calmBut(index + 1, 'over', [powerCutOnAllNodes(300 + 10 * index, 'power-and-batch')]));
+      runAndCheck(
+        planWithFaults(index + 1, 'over', [powerCutOnAllNodes(300 + 10 * index, 'power-and-batch')]),
+      );
   });
 
   it.each(SEEDS)('readmits no node when two of the three data folders are wiped, seed %i', (seed) => {
     const emptied = [damage(1, 500, n1, 'wipe'), damage(2, 505, n3, 'wipe')];
-    const counts = live(calmBut(seed, 'over', emptied));
+    const counts = runAndCheck(planWithFaults(seed, 'over', emptied));
     expect(counts['readmitted']).toBe(0);
   });
 
@@ -104,7 +108,7 @@ describe('simulated three-node cluster', () => {
         return { id: index + 1, atMs: 100 + 10 * index, kind: 'reset-link', a, b };
       });
       let leaders = 0;
-      const counts = live(calmBut(seed, 'within', resets), ({ happening }) => {
+      const counts = runAndCheck(planWithFaults(seed, 'within', resets), ({ happening }) => {
         if (happening.kind === 'role' && happening.role === 'leader') leaders += 1;
       });
       expect(leaders).toBe(1);
@@ -114,7 +118,7 @@ describe('simulated three-node cluster', () => {
 
   it.each(SEEDS)("notices that the leader's process is gone before the election timeout, seed %i", (seed) => {
     const crash: Fault = { id: 1, atMs: 700, kind: 'leader', suffers: 'crash', forMs: 500 };
-    const counts = live(calmBut(seed, 'within', [crash]));
+    const counts = runAndCheck(planWithFaults(seed, 'within', [crash]));
     // `hints` counts how often a node found the leader's process gone.
     expect(counts['hints']).toBeGreaterThan(0);
   });
@@ -124,7 +128,7 @@ describe('simulated three-node cluster', () => {
       { id: 1, atMs: 300, kind: 'members', change: 'add', luck: seed },
       { id: 2, atMs: 1_200, kind: 'members', change: 'remove-leader', luck: seed },
     ] as const;
-    const counts = live(calmBut(seed, 'within', changes, 1));
+    const counts = runAndCheck(planWithFaults(seed, 'within', changes, 1));
     expect(counts['promoted']).toBeGreaterThan(0);
     expect(counts['removed']).toBeGreaterThan(0);
   });
@@ -154,10 +158,12 @@ describe('simulated three-node cluster', () => {
           crash,
           { id: 5, atMs: 610, kind: 'damage', node: damaged, how: 'unmarked', downMs: 1 },
         ];
-        const plan = calmBut(1, 'within', faults);
+        const plan = planWithFaults(1, 'within', faults);
         const { raft } = plan.settings;
         const snapshots = { ...raft.snapshots, everyLogBytes: 1 << 20 };
-        return live({ ...plan, settings: { ...plan.settings, raft: { ...raft, snapshots } } })['terms'] ?? 0;
+        return (
+          runAndCheck({ ...plan, settings: { ...plan.settings, raft: { ...raft, snapshots } } })['terms'] ?? 0
+        );
       });
       expect(Math.max(...termCounts)).toBeGreaterThan(1);
     },
@@ -169,14 +175,16 @@ describe('simulated three-node cluster', () => {
   ] as const)('%s', (_, stalls, expected) => {
     const backlog: Fault = { id: 1, atMs: 300, kind: 'backlog', node: 'leader', stalls, forMs: 500 };
     let leaders = 0;
-    live(calmBut(1, 'within', [backlog]), ({ happening }) => {
+    runAndCheck(planWithFaults(1, 'within', [backlog]), ({ happening }) => {
       if (happening.kind === 'role' && happening.role === 'leader') leaders += 1;
     });
     expect(leaders).toBe(expected);
   });
 
   it.each(SEEDS)('raises the version on every node after a rolling upgrade, seed %i', (seed) => {
-    const counts = live(calmBut(seed, 'within', [{ id: 1, atMs: 400, kind: 'roll', everyMs: 150 }]));
+    const counts = runAndCheck(
+      planWithFaults(seed, 'within', [{ id: 1, atMs: 400, kind: 'roll', everyMs: 150 }]),
+    );
     expect(counts['raised']).toBeGreaterThanOrEqual(3);
   });
 
@@ -184,7 +192,7 @@ describe('simulated three-node cluster', () => {
     'reports low disk space while two disks are full, and recovers afterwards, seed %i',
     (seed) => {
       const full: Fault = { id: 1, atMs: 300, kind: 'full-disks', nodes: [n1, n2], forMs: 1_500 };
-      const counts = live(calmBut(seed, 'within', [full]));
+      const counts = runAndCheck(planWithFaults(seed, 'within', [full]));
       expect(counts['short']).toBeGreaterThan(0);
     },
   );
@@ -193,7 +201,7 @@ describe('simulated three-node cluster', () => {
 describe('simulated five-node cluster', () => {
   it.runIf(IS_DEEP).each([1, 2])('shrinks to one voter and grows back to five, seed %i', (seed) => {
     const drawn = drawPlan(seed, { nodes: null, steps: null, budget: 'within', theme: 'shrunk to one' });
-    const counts = live({
+    const counts = runAndCheck({
       ...drawn,
       forMs: 1_200,
       faults: [{ id: 1, atMs: 200, kind: 'shrink', luck: seed }],

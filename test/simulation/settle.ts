@@ -1,6 +1,6 @@
 import type { ClusterMember } from '../../src/raft/driver/members-payload.ts';
-import { petition } from './clients/petitioner.ts';
-import { openingLines } from './clients/workload.ts';
+import { expectRefusals } from './clients/petitioner.ts';
+import { readAllMailboxesLines } from './clients/workload.ts';
 import { BrokenInvariant } from './invariants/invariant.ts';
 import type { NodeHost } from './world/node-host.ts';
 import { MS, TICK_MS } from './world/settings.ts';
@@ -14,9 +14,9 @@ export const LIVENESS_TICKS = 1_000;
  * Without one it must stop and report why.
  */
 export function settle(world: World): void {
-  demand(world, 'Liveness: Everybody Starts', () => {
+  expectEventually(world, 'Liveness: Everybody Starts', () => {
     // A node that was down when the faults ended may only now find that it cannot start.
-    if (world.plan.budget === 'within') world.operator.mendWhoWaits();
+    if (world.plan.budget === 'within') world.operator.repairBlockedNodes();
     return world.hosts.every(
       ({ health, process, isInUse }) => health.lost !== null || process !== null || !isInUse,
     );
@@ -65,13 +65,13 @@ const votersOf = (
 /** Whether a majority of these voters is running with trusted disks. */
 function hasVotingMajority(voters: readonly NodeHost[]): boolean {
   const vouching = voters.filter(
-    ({ process, health }) => !health.isElsewhere && process?.node.core?.standing === 'voting',
+    ({ process, health }) => !health.isForeign && process?.node.core?.standing === 'voting',
   );
   return vouching.length > voters.length / 2;
 }
 
 /** Advances time until `holds` is true. Throws the invariant `name` if that takes too long. */
-export function demand(world: World, name: string, holds: () => boolean): void {
+export function expectEventually(world: World, name: string, holds: () => boolean): void {
   // Poll once a millisecond, because a check costs more than an event.
   const endUs = world.nowUs + livenessTimeoutMs(world) * MS;
   while (world.nowUs < endUs) {
@@ -97,15 +97,15 @@ function membersOf(world: World): readonly Pick<ClusterMember, 'id' | 'role' | '
 const membersThatRun = (world: World): readonly NodeHost[] =>
   membersOf(world)
     .map(({ id }) => world.host(id))
-    .filter(({ health }) => health.lost === null && !health.isElsewhere);
+    .filter(({ health }) => health.lost === null && !health.isForeign);
 
 /** Whether no promotion or replacement is pending. */
 const isSettled = (world: World): boolean =>
   membersOf(world).every(({ promote, replaces }) => !promote && replaces === null);
 
 function checkRecovery(world: World): void {
-  demand(world, 'Liveness: A Leader', () => {
-    world.operator.bringBack();
+  expectEventually(world, 'Liveness: A Leader', () => {
+    world.operator.restartReadmitted();
     const all = membersThatRun(world);
     return (
       all.some(({ process }) => process?.node.core?.role === 'leader') &&
@@ -113,10 +113,10 @@ function checkRecovery(world: World): void {
     );
   });
   if (world.plan.budget === 'within')
-    demand(world, 'Liveness: The Version Is Raised', () => world.operator.finishesRoll());
+    expectEventually(world, 'Liveness: The Version Is Raised', () => world.operator.advanceUpgrade());
   if (world.plan.budget === 'within')
-    demand(world, 'Liveness: Learners Vote, And Who Was Replaced Is Gone', () => isSettled(world));
-  demand(world, 'Liveness: Every Command Is Answered', () => {
+    expectEventually(world, 'Liveness: Learners Vote, And Who Was Replaced Is Gone', () => isSettled(world));
+  expectEventually(world, 'Liveness: Every Command Is Answered', () => {
     // A removal that the operator gave up on may be committed only now.
     world.operator.retireRemoved();
     return (
@@ -126,33 +126,35 @@ function checkRecovery(world: World): void {
   });
   // Check this before sending more commands: missed messages must arrive without a further command.
   const certain = world.clients.filter(({ kind }) => kind === 'certain');
-  demand(world, 'Liveness: What Came Is Shown', () =>
+  expectEventually(world, 'Liveness: What Came Is Shown', () =>
     certain.every(({ who, account }) => world.shownOracle.hasAll(who, account)),
   );
   const devices = world.clients.filter(({ kind }) => kind === 'device');
-  demand(world, 'Liveness: What Came Is Shown', () => devices.every(({ hasAll }) => hasAll));
+  expectEventually(world, 'Liveness: What Came Is Shown', () => devices.every(({ hasAll }) => hasAll));
   for (const client of world.clients) {
     client.ask(`3|${client.account}|${world.texts.next()}`);
     client.ask('2');
   }
-  for (const line of openingLines) world.clients[0]?.ask(line);
-  demand(world, 'Liveness: A Write And A Read', () =>
+  for (const line of readAllMailboxesLines) world.clients[0]?.ask(line);
+  expectEventually(world, 'Liveness: A Write And A Read', () =>
     world.clients.every(({ unanswered }) => unanswered === 0),
   );
-  if (world.plan.outside === true && world.knowsOrder) {
+  if (world.plan.outside === true && world.hasVersion5) {
     let isFinished = false;
     world.importer.finish(() => {
       isFinished = true;
     });
-    demand(world, 'Liveness: An Import Comes To Its End', () => isFinished);
+    expectEventually(world, 'Liveness: An Import Comes To Its End', () => isFinished);
   }
-  demand(world, 'Liveness: All Replicas Equal', () => {
+  expectEventually(world, 'Liveness: All Replicas Equal', () => {
     // A retired node's readmission may be committed only now.
-    world.operator.bringBack();
+    world.operator.restartReadmitted();
     return allEqual(membersThatRun(world));
   });
   const all = membersThatRun(world);
-  demand(world, 'Liveness: Every Damaged Node Is Taken In Again', () => all.every(({ isWell }) => isWell));
+  expectEventually(world, 'Liveness: Every Damaged Node Is Taken In Again', () =>
+    all.every(({ isHealthy }) => isHealthy),
+  );
   for (const { id, process } of all) {
     const machine = process?.machine;
     if (machine !== undefined && machine.recomputeHash() !== machine.stateHash())
@@ -184,7 +186,7 @@ function checkOutage(world: World): void {
   const before = committed.length;
   const first = world.clients.length + world.people.length;
   for (const [index, { id, process }] of world.hosts.entries())
-    if ((process?.node.core ?? null) !== null) petition(world, first + index, id);
+    if ((process?.node.core ?? null) !== null) expectRefusals(world, first + index, id);
   world.runUntil(() => false, livenessTimeoutMs(world));
   if (committed.length > before)
     throw new BrokenInvariant(
@@ -205,12 +207,12 @@ function allEqual(hosts: readonly NodeHost[]): boolean {
 
 function describeCluster(world: World): string {
   const nodes = world.hosts.map(({ id, process, health }) => {
-    const { lost, hurt } = health;
+    const { lost, damage } = health;
     if (process === null) return `${id}: ${lost ?? 'down'}`;
     const { standing, members, membershipCommitted } = process.node.snapshot();
     const { role, term, leader, commitIndex, appliedIndex, lastIndex, incarnation, waitingFor } =
       process.node.snapshot();
-    return `${id}: ${role} of term ${term}, follows ${leader}, commit ${commitIndex}, applied ${appliedIndex}, last ${lastIndex}, ${standing}${hurt === 'no' ? '' : ` (${hurt})`}, members ${members.map((member) => member.id + (member.role === 'voter' ? '' : '?')).join(' ')}${membershipCommitted ? '' : ' (uncommitted)'}, incarnation ${incarnation}${waitingFor === null ? '' : `, waits for ${waitingFor}`}`;
+    return `${id}: ${role} of term ${term}, follows ${leader}, commit ${commitIndex}, applied ${appliedIndex}, last ${lastIndex}, ${standing}${damage === 'no' ? '' : ` (${damage})`}, members ${members.map((member) => member.id + (member.role === 'voter' ? '' : '?')).join(' ')}${membershipCommitted ? '' : ' (uncommitted)'}, incarnation ${incarnation}${waitingFor === null ? '' : `, waits for ${waitingFor}`}`;
   });
   const clients = world.clients.map(({ who, unanswered }) => `${who}: ${unanswered} unanswered`);
   return [...nodes, ...clients].join('\n');

@@ -9,7 +9,7 @@ import { htmlTrace } from './report/html-trace.ts';
 import { ndjsonTrace } from './report/ndjson-trace.ts';
 import { REGRESSIONS, saveRegression } from './report/regression.ts';
 import { shrink } from './report/shrink.ts';
-import type { Told } from './report/story.ts';
+import type { RecordedEvent } from './report/story.ts';
 import { run, type Outcome } from './run.ts';
 import type { Report, Work } from './simulate-worker.ts';
 
@@ -103,7 +103,7 @@ export async function main(argv: readonly string[]): Promise<void> {
 }
 
 function one(seed: number, planOptions: PlanOptions, trace: string | undefined): Outcome | null {
-  const recorded: Told[] = [];
+  const recorded: RecordedEvent[] = [];
   const plan = drawPlan(seed, planOptions);
   const outcome = run(plan, trace === undefined ? null : (it) => recorded.push(it));
   if (trace?.endsWith('.html') === true) writeFileSync(trace, htmlTrace(plan, recorded, outcome));

@@ -6,7 +6,7 @@
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
-import { calmBut, live } from './calm.ts';
+import { planWithFaults, runAndCheck } from './calm.ts';
 import { drawPlan, nodeIds } from './faults/draw-plan.ts';
 import type { Fault } from './faults/plan.ts';
 
@@ -24,7 +24,7 @@ const crash = (id: number, atMs: number, node: typeof n1, downMs: number): Fault
 
 describe.runIf(IS_DEEP)('simulated cluster with unreadable logs', () => {
   it.each([1, 2, 3, 4])('holds all invariants under random read faults, seed %i', (seed) => {
-    live(drawPlan(seed, { nodes: null, steps: 6_000, budget: 'within', theme: 'unreadable logs' }));
+    runAndCheck(drawPlan(seed, { nodes: null, steps: 6_000, budget: 'within', theme: 'unreadable logs' }));
   });
 
   it.each(['fail', 'hang'] as const)(
@@ -32,7 +32,7 @@ describe.runIf(IS_DEEP)('simulated cluster with unreadable logs', () => {
     (how) => {
       // n1 becomes the leader, and n2 and n3 fall behind. Once n4 is down, a majority needs one of them to
       // catch up from n1's disk.
-      const plan = calmBut(1, 'within', [
+      const plan = planWithFaults(1, 'within', [
         ...nodeIds(5).map((node, n): Fault => ({ id: 10 + n, atMs: 100, kind: 'transfer', node, to: n1 })),
         crash(1, 200, n2, 200),
         crash(2, 200, n3, 200),
@@ -43,7 +43,7 @@ describe.runIf(IS_DEEP)('simulated cluster with unreadable logs', () => {
       const snapshots = { ...raft.snapshots, everyLogBytes: 1_000_000_000 };
       const settings = { ...plan.settings, raft: { ...raft, snapshots, keptLogBytes: 0 } };
       const stalledLeaders: string[] = [];
-      live({ ...plan, nodes: 5, thinkMs: 8, settings }, ({ happening }) => {
+      runAndCheck({ ...plan, nodes: 5, thinkMs: 8, settings }, ({ happening }) => {
         if (happening.kind === 'role' && happening.reason === 'disk-stalled')
           stalledLeaders.push(happening.node);
       });

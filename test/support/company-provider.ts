@@ -91,14 +91,14 @@ const createMemoryAdapter = () => {
  * A provider built on the certified oidc-provider package. It has no login form, and logs in `currentUser` at
  * once.
  */
-export class CompanyProvider extends SecureServer {
+export class CertifiedProvider extends SecureServer {
   /** Runs while the browser is on the provider's login page. */
-  meanwhile: () => Promise<void> = async () => undefined;
-  atKeyboard: Employee = { sub: '42', email: 'ann@example.com', email_verified: true, name: 'Anna Müller' };
+  duringLogin: () => Promise<void> = async () => undefined;
+  currentUser: Employee = { sub: '42', email: 'ann@example.com', email_verified: true, name: 'Anna Müller' };
 
   /** @param redirectUris the URLs that the provider may send browsers back to. */
-  static async open(redirectUris: readonly string[]): Promise<CompanyProvider> {
-    const it = await new CompanyProvider().listen();
+  static async open(redirectUris: readonly string[]): Promise<CertifiedProvider> {
+    const it = await new CertifiedProvider().listen();
     const people = new Map<string, Employee>();
     const provider = new Provider(it.issuer, {
       adapter: createMemoryAdapter(),
@@ -130,11 +130,11 @@ export class CompanyProvider extends SecureServer {
     const callback = provider.callback();
     it.answer = (request, reply) => {
       if (request.url?.startsWith('/interaction/') !== true) return void callback(request, reply);
-      const { atKeyboard } = it;
-      people.set(atKeyboard.sub, atKeyboard);
+      const { currentUser } = it;
+      people.set(currentUser.sub, currentUser);
       return void it
-        .meanwhile()
-        .then(() => provider.interactionFinished(request, reply, { login: { accountId: atKeyboard.sub } }));
+        .duringLogin()
+        .then(() => provider.interactionFinished(request, reply, { login: { accountId: currentUser.sub } }));
     };
     return it;
   }
@@ -151,13 +151,13 @@ interface GrantContext {
 }
 
 /** A minimal provider that tests can configure to behave in ways that a certified one does not. */
-export class OddProvider extends SecureServer {
+export class ConfigurableProvider extends SecureServer {
   /** How many seconds its clock is ahead. */
   skewS = 0;
   /** Claims that are added to its ID token, or replace the default ones. */
   readonly claims: Record<string, unknown> = {};
   /** If set, handles all requests instead of the normal endpoints. */
-  instead: Handler | null = null;
+  overrideHandler: Handler | null = null;
   /** The path after the host in its issuer URL. */
   path = '';
   /** Added to its discovery document. */
@@ -174,10 +174,10 @@ export class OddProvider extends SecureServer {
   userInfo: Record<string, unknown> | number | null = null;
   readonly #authorizations = new Map<string, URLSearchParams>();
 
-  static async open(): Promise<OddProvider> {
-    const it = await new OddProvider().listen();
+  static async open(): Promise<ConfigurableProvider> {
+    const it = await new ConfigurableProvider().listen();
     it.answer = (request, reply) =>
-      it.instead === null ? void it.#handle(request, reply) : it.instead(request, reply);
+      it.overrideHandler === null ? void it.#handle(request, reply) : it.overrideHandler(request, reply);
     return it;
   }
 

@@ -2,8 +2,8 @@ import { expect } from 'vitest';
 import { createCommandClient, type CommandClient } from '../../src/client/create-client.ts';
 import type { PushedMessage } from '../../src/client/server-line.ts';
 import { RealCluster, type RealClusterOptions } from './real-cluster.ts';
-import { NOTHING_WRONG, reckon } from './reckoning.ts';
-import { NumberedTalker, PlainTalker, untilHeardAnew, type Talker } from './talkers.ts';
+import { NO_PROBLEMS, checkDelivery } from './reckoning.ts';
+import { NumberedSender, PlainSender, untilNextAcknowledged, type TestSender } from './talkers.ts';
 import { until } from './until.ts';
 
 /** The two recipients. The listener is online throughout, and the sleeper is offline until the end. */
@@ -18,10 +18,10 @@ interface Reader {
  * A real cluster with two senders on each node, which keep sending messages to one online and one offline
  * recipient.
  */
-export class Crowd {
+export class ClusterUnderLoad {
   readonly cluster: RealCluster;
-  readonly #numbered: readonly NumberedTalker[];
-  readonly #senders: readonly Talker[];
+  readonly #numbered: readonly NumberedSender[];
+  readonly #senders: readonly TestSender[];
   readonly #listener: Reader;
   #running: readonly Promise<void>[] = [];
 
@@ -30,19 +30,19 @@ export class Crowd {
     this.cluster = cluster;
     this.#listener = this.#createReader('n2');
     this.#numbered = cluster.ids.map(
-      (node) => new NumberedTalker(`program-${node}`, recipients, cluster, node),
+      (node) => new NumberedSender(`program-${node}`, recipients, cluster, node),
     );
     this.#senders = [
       ...this.#numbered,
-      ...cluster.ids.map((node) => new PlainTalker(`person-${node}`, recipients, cluster, node)),
+      ...cluster.ids.map((node) => new PlainSender(`person-${node}`, recipients, cluster, node)),
     ];
   }
 
   /** Starts the cluster and the senders. */
-  static async gather(options: RealClusterOptions = {}): Promise<Crowd> {
-    const cluster = await RealCluster.raise({ limits: { mailboxMessages: 1_000_000 }, ...options });
+  static async launch(options: RealClusterOptions = {}): Promise<ClusterUnderLoad> {
+    const cluster = await RealCluster.launch({ limits: { mailboxMessages: 1_000_000 }, ...options });
     try {
-      const load = new Crowd(cluster);
+      const load = new ClusterUnderLoad(cluster);
       await load.#begin();
       return load;
     } catch (error) {
@@ -56,26 +56,26 @@ export class Crowd {
     const setup = await this.cluster.connect('n1');
     await setup.ask(`1|${SLEEPER}`);
     setup.destroy();
-    for (const sender of this.#senders) await (sender as NumberedTalker | PlainTalker).join();
-    this.#running = this.#senders.map((sender) => sender.talk());
-    await this.untilHeard();
+    for (const sender of this.#senders) await (sender as NumberedSender | PlainSender).createAccount();
+    this.#running = this.#senders.map((sender) => sender.run());
+    await this.untilProgress();
   }
 
   /** Waits until a message that was sent after this call is acknowledged. */
-  untilHeard(): Promise<void> {
-    return untilHeardAnew(this.#senders);
+  untilProgress(): Promise<void> {
+    return untilNextAcknowledged(this.#senders);
   }
 
   /** Pauses all senders while `act` runs. */
-  async inSilence(act: () => Promise<void>): Promise<void> {
-    for (const sender of this.#senders) sender.rest();
+  async whilePaused(act: () => Promise<void>): Promise<void> {
+    for (const sender of this.#senders) sender.pause();
     await act();
-    for (const sender of this.#senders) sender.goOn();
+    for (const sender of this.#senders) sender.resume();
   }
 
   /** Checks that all nodes have the same state hash at the same log index. */
   expectEqualStates(): Promise<void> {
-    return this.inSilence(async () => {
+    return this.whilePaused(async () => {
       expect(new Set(await this.cluster.hashesAtOneIndex()).size).toBe(1);
     });
   }
@@ -91,9 +91,9 @@ export class Crowd {
       [SLEEPER, sleeper],
     ] as const) {
       const last = { to: name, text: `${name} may go 1000000` };
-      await this.#numbered[0]?.say(last);
+      await this.#numbered[0]?.send(last);
       await until(`${name} has read everything`, () => received.some(({ text }) => text === last.text));
-      expect(reckon(this.#senders, name, received)).toEqual(NOTHING_WRONG);
+      expect(checkDelivery(this.#senders, name, received)).toEqual(NO_PROBLEMS);
       await client.close();
     }
     await Promise.all(this.#numbered.map((sender) => sender.close()));
@@ -101,7 +101,7 @@ export class Crowd {
   }
 
   /** Stops the senders and removes the cluster, also after a failed test. */
-  async disperse(): Promise<void> {
+  async remove(): Promise<void> {
     for (const sender of this.#senders) sender.stop();
     await Promise.all([this.#listener.client, ...this.#numbered].map((one) => one.close(0)));
     await this.cluster.remove();

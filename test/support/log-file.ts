@@ -41,7 +41,7 @@ export async function readLogFile(folder: string): Promise<LogFile> {
 }
 
 /** Returns the voters of the newest membership that this folder's node has acknowledged. */
-export function votersNotedIn(folder: string): readonly string[] {
+export function storedVoters(folder: string): readonly string[] {
   return readIdentity(new NodeDisk(folder))?.voters ?? [];
 }
 

@@ -107,7 +107,7 @@ export class RealCluster {
   }
 
   /** Prepares a cluster, starts all nodes, and waits until they are ready. */
-  static async raise(options: RealClusterOptions = {}): Promise<RealCluster> {
+  static async launch(options: RealClusterOptions = {}): Promise<RealCluster> {
     const cluster = await RealCluster.prepare(options);
     try {
       cluster.startAll();
@@ -195,7 +195,7 @@ export class RealCluster {
    * Waits for a log line that contains the text, after the first `skipLines` lines. Throws if the node exits
    * first.
    */
-  untilSaid(id: string, text: string, skipLines = 0): Promise<string> {
+  untilLogged(id: string, text: string, skipLines = 0): Promise<string> {
     return until(`${id} says: ${text}`, async () => {
       const { hasExited: isOver } = this.process(id);
       const line = this.linesOf(id)
@@ -245,7 +245,7 @@ export class RealCluster {
   /**
    * Waits until a node is ready, votes, knows a leader, and no longer suspects that its log is incomplete.
    */
-  async untilHealed(id: string): Promise<void> {
+  async untilVoting(id: string): Promise<void> {
     await this.untilNodeReady(id);
     await until(`${id} votes and is known by its folder`, async () => {
       const status = await this.status(id);

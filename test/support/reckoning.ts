@@ -1,12 +1,12 @@
 import type { PushedMessage } from '../../src/client/server-line.ts';
-import type { Talker } from './talkers.ts';
+import type { TestSender } from './talkers.ts';
 
 /** The delivery errors between the senders and one recipient. A test expects every list to be empty. */
-export interface Reckoning {
+export interface DeliveryProblems {
   /** Acknowledged, and never received. */
   readonly lost: readonly string[];
   /** Received more than once. */
-  readonly doubled: readonly string[];
+  readonly duplicated: readonly string[];
   /** Received, though it was refused or never sent. */
   readonly invented: readonly string[];
   /** Received after a later one of the same sender. */
@@ -15,31 +15,31 @@ export interface Reckoning {
   readonly surprises: readonly string[];
 }
 
-export const NOTHING_WRONG: Reckoning = {
+export const NO_PROBLEMS: DeliveryProblems = {
   lost: [],
-  doubled: [],
+  duplicated: [],
   invented: [],
   outOfOrder: [],
   surprises: [],
 };
 
 /** Compares the outcomes that the senders saw with the messages that the recipient received. */
-export function reckon(
-  senders: readonly Talker[],
+export function checkDelivery(
+  senders: readonly TestSender[],
   recipient: string,
   received: readonly PushedMessage[],
-): Reckoning {
-  const textsOf = (pick: 'acknowledged' | 'doubtful'): readonly string[] =>
+): DeliveryProblems {
+  const textsOf = (pick: 'acknowledged' | 'inDoubt'): readonly string[] =>
     senders.flatMap(({ outcomes }) =>
       outcomes[pick].filter(({ to }) => to === recipient).map(({ text }) => text),
     );
   const acknowledged = textsOf('acknowledged');
-  const possible = new Set([...acknowledged, ...textsOf('doubtful')]);
+  const possible = new Set([...acknowledged, ...textsOf('inDoubt')]);
   const texts = received.map(({ text }) => text);
   const known = new Set(texts);
   return {
     lost: acknowledged.filter((text) => !known.has(text)),
-    doubled: repeated(texts),
+    duplicated: repeated(texts),
     invented: texts.filter((text) => !possible.has(text)),
     outOfOrder: outOfOrder(received),
     surprises: senders.flatMap(({ outcomes }) => outcomes.surprises),

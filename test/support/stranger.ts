@@ -6,7 +6,7 @@ import { until } from './until.ts';
 const TAIL_BYTES = 4_096;
 
 /** A TCP client that writes arbitrary bytes, and counts the bytes and lines that it receives. */
-export class Stranger {
+export class RawClient {
   readonly #socket: Socket;
   bytes = 0;
   /** The last bytes received. */
@@ -31,18 +31,18 @@ export class Stranger {
   }
 
   /** Stops reading, so that the server's output backs up. */
-  turnDeaf(): void {
+  stopReading(): void {
     this.#socket.pause();
   }
 
   /** Waits until `tail` contains the text, and resolves with `tail`. */
-  untilTold(text: string | RegExp): Promise<string> {
+  untilReceived(text: string | RegExp): Promise<string> {
     return until(`the client receives ${String(text)}`, async () =>
       (typeof text === 'string' ? this.tail.includes(text) : text.test(this.tail)) ? this.tail : undefined,
     );
   }
 
-  leave(): void {
+  destroy(): void {
     this.#socket.destroy();
   }
 }

@@ -12,18 +12,18 @@ import { until } from './until.ts';
 /** The pause between a sender's messages. It leaves a small machine enough processor time to start nodes. */
 const SEND_INTERVAL_MS = 5;
 
-export interface Said {
+export interface SentMessage {
   readonly to: string;
   readonly text: string;
 }
 
 /** The outcomes of one sender's messages. Each message has a unique text. */
-export class Sayings {
-  readonly acknowledged: Said[] = [];
+export class SendOutcomes {
+  readonly acknowledged: SentMessage[] = [];
   /** The node replied that nothing was done. */
-  readonly refused: Said[] = [];
+  readonly refused: SentMessage[] = [];
   /** The outcome is unknown. */
-  readonly doubtful: Said[] = [];
+  readonly inDoubt: SentMessage[] = [];
   /** Unexpected replies. */
   readonly surprises: string[] = [];
   /** The number of messages sent so far. `newestAcknowledged` is the number of the last acknowledged one. */
@@ -31,23 +31,23 @@ export class Sayings {
   newestAcknowledged = 0;
 }
 
-export interface Talker {
+export interface TestSender {
   readonly name: string;
-  readonly outcomes: Sayings;
+  readonly outcomes: SendOutcomes;
   /** Sends messages until `stop` is called. */
-  talk(): Promise<void>;
+  run(): Promise<void>;
   /** Stops after the message in flight. */
   stop(): void;
   /** Pauses after the message in flight, until `resume` is called. */
-  rest(): void;
-  goOn(): void;
+  pause(): void;
+  resume(): void;
 }
 
 /** Sends one message after the other, alternating between the recipients. */
-abstract class BaseSender implements Talker {
+abstract class BaseSender implements TestSender {
   readonly name: string;
-  readonly outcomes = new Sayings();
-  protected enough = false;
+  readonly outcomes = new SendOutcomes();
+  protected isStopped = false;
   #paused: Promise<void> | null = null;
   #wake: () => void = () => undefined;
   readonly #recipients: readonly string[];
@@ -57,37 +57,37 @@ abstract class BaseSender implements Talker {
     this.#recipients = recipients;
   }
 
-  abstract talk(): Promise<void>;
+  abstract run(): Promise<void>;
 
   stop(): void {
-    this.enough = true;
-    this.goOn();
+    this.isStopped = true;
+    this.resume();
   }
 
-  rest(): void {
+  pause(): void {
     this.#paused ??= new Promise((resolve) => {
       this.#wake = resolve;
     });
   }
 
-  goOn(): void {
+  resume(): void {
     this.#wake();
     this.#paused = null;
   }
 
   /** Waits for the send interval, and for as long as the sender is paused. */
-  protected async breathe(): Promise<void> {
+  protected async waitBetweenMessages(): Promise<void> {
     await pause(SEND_INTERVAL_MS);
     await this.#paused;
   }
 
-  protected next(): Said {
+  protected next(): SentMessage {
     this.outcomes.begun += 1;
     const count = this.outcomes.begun;
     return { to: this.#recipients[count % this.#recipients.length] ?? '', text: `${this.name} ${count}` };
   }
 
-  protected acknowledge(message: Said): void {
+  protected acknowledge(message: SentMessage): void {
     this.outcomes.acknowledged.push(message);
     this.outcomes.newestAcknowledged = this.outcomes.begun;
   }
@@ -97,7 +97,7 @@ abstract class BaseSender implements Talker {
  * Uses the client library, which numbers its requests and fails over between nodes. Every message is
  * eventually acknowledged.
  */
-export class NumberedTalker extends BaseSender {
+export class NumberedSender extends BaseSender {
   readonly #client: CommandClient;
 
   constructor(name: string, recipients: readonly string[], cluster: RealCluster, firstNode: string) {
@@ -108,19 +108,19 @@ export class NumberedTalker extends BaseSender {
     });
   }
 
-  async join(): Promise<void> {
+  async createAccount(): Promise<void> {
     const { code, text } = await this.#client.send(`1|${this.name}`);
     if (code !== 'ok') throw new Error(text);
   }
 
-  async talk(): Promise<void> {
-    while (!this.enough) {
-      await this.say(this.next());
-      await this.breathe();
+  async run(): Promise<void> {
+    while (!this.isStopped) {
+      await this.send(this.next());
+      await this.waitBetweenMessages();
     }
   }
 
-  async say(message: Said): Promise<void> {
+  async send(message: SentMessage): Promise<void> {
     const { code, text } = await this.#client.send(`3|${message.to}|${message.text}`);
     if (code === 'ok') this.acknowledge(message);
     else this.outcomes.surprises.push(`${code}: ${text}`);
@@ -139,7 +139,7 @@ const MAYBE_DONE = 'The service is unavailable, the command may still be carried
  * Acts like a user with `nc`, who stays with one node. When the node dies, it waits for the restart and logs
  * in again.
  */
-export class PlainTalker extends BaseSender {
+export class PlainSender extends BaseSender {
   readonly #cluster: RealCluster;
   readonly #node: string;
 
@@ -149,16 +149,16 @@ export class PlainTalker extends BaseSender {
     this.#node = node;
   }
 
-  async join(): Promise<void> {
+  async createAccount(): Promise<void> {
     const client = await this.#cluster.connect(this.#node);
     await client.ask(`1|${this.name}`);
     client.destroy();
   }
 
-  async talk(): Promise<void> {
-    while (!this.enough) {
+  async run(): Promise<void> {
+    while (!this.isStopped) {
       const client = await until<LineClient | 'enough'>(`${this.name} is connected`, () =>
-        this.enough ? 'enough' : this.#connect(),
+        this.isStopped ? 'enough' : this.#connect(),
       );
       if (client !== 'enough') await this.#sendOn(client);
     }
@@ -175,35 +175,35 @@ export class PlainTalker extends BaseSender {
 
   /** Logs in, and sends until the sender is stopped or the connection closes. */
   async #sendOn(client: LineClient): Promise<void> {
-    let inFlight: Said | undefined;
+    let inFlight: SentMessage | undefined;
     try {
       const login = `user : ${this.name} is now logged in`;
       while ((await client.ask(`0|${this.name}123`)) !== login) await pause(SEND_INTERVAL_MS);
-      while (!this.enough) {
+      while (!this.isStopped) {
         inFlight = this.next();
         const reply = await client.ask(`3|${inFlight.to}|${inFlight.text}`);
         this.#recordOutcome(inFlight, reply);
         inFlight = undefined;
-        await this.breathe();
+        await this.waitBetweenMessages();
       }
     } catch (error) {
       if (!(error instanceof ConnectionEndedError)) throw error;
-      if (inFlight !== undefined) this.outcomes.doubtful.push(inFlight);
+      if (inFlight !== undefined) this.outcomes.inDoubt.push(inFlight);
     } finally {
       client.destroy();
     }
   }
 
-  #recordOutcome(message: Said, reply: string): void {
+  #recordOutcome(message: SentMessage, reply: string): void {
     if (DONE.test(reply)) this.acknowledge(message);
     else if (reply.startsWith(NOT_DONE)) this.outcomes.refused.push(message);
-    else if (reply.startsWith(MAYBE_DONE)) this.outcomes.doubtful.push(message);
+    else if (reply.startsWith(MAYBE_DONE)) this.outcomes.inDoubt.push(message);
     else this.outcomes.surprises.push(reply);
   }
 }
 
 /** Waits until a message that was sent after this call is acknowledged. */
-export async function untilHeardAnew(senders: readonly Talker[]): Promise<void> {
+export async function untilNextAcknowledged(senders: readonly TestSender[]): Promise<void> {
   const begunBefore = new Map(senders.map((sender) => [sender, sender.outcomes.begun]));
   await until('a new message is acknowledged', () =>
     [...begunBefore].some(([{ outcomes }, begun]) => outcomes.newestAcknowledged > begun),

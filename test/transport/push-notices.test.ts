@@ -8,13 +8,13 @@ import { messageId } from '../../src/chat/ids.ts';
 import type { PushNotice } from '../../src/chat/views/outside-views.ts';
 import { PushNotices, type Sent } from '../../src/transport/push-notices.ts';
 import type { ExternalCommand } from '../../src/transport/pipe/submissions.ts';
-import { Typed } from '../chat/conversations/typed.ts';
+import { TypingUsers } from '../chat/conversations/typed.ts';
 
 const KEY = `BA${'k'.repeat(85)}`;
 const AUTH = 'a'.repeat(22);
 const WALL_MS = Date.UTC(2026, 0, 31, 12);
 
-let chat: Typed;
+let chat: TypingUsers;
 let nowMs: number;
 let notifications: string[];
 let commands: ExternalCommand[];
@@ -24,8 +24,8 @@ let notices: PushNotices;
 
 beforeEach(() => {
   [nowMs, notifications, commands, warnings, serviceAnswers] = [0, [], [], [], []];
-  chat = new Typed('ann', 'bob', 'cleo');
-  chat.order({ kind: 'push', push: 'on', contact: '' });
+  chat = new TypingUsers('ann', 'bob', 'cleo');
+  chat.asOperator({ kind: 'push', push: 'on', contact: '' });
   for (const name of ['ann', 'bob', 'cleo'])
     chat.type(name, `push|https://push.example/${name}|${KEY}|${AUTH}`);
   notices = new PushNotices({
@@ -38,7 +38,7 @@ beforeEach(() => {
     },
     submit: (body) => {
       commands.push(body);
-      chat.node(body);
+      chat.asNode(body);
     },
     warn: (why) => warnings.push(why),
     nowMs: () => nowMs,
@@ -67,7 +67,7 @@ async function pass(ms: number): Promise<readonly string[]> {
   return notifications;
 }
 
-const logOut = (name: string): void => void chat.chat.do(chat.seat(name), { kind: 'logout' });
+const logOut = (name: string): void => void chat.chat.do(chat.connectionOf(name), { kind: 'logout' });
 
 describe('PushNotices for an offline user', () => {
   it('notifies of a direct message at once, and only once', async () => {
@@ -170,8 +170,8 @@ describe('PushNotices delivery', () => {
   });
 
   it('submits the signing key again if it was not stored', async () => {
-    const fresh = new Typed('ann');
-    fresh.order({ kind: 'push', push: 'on', contact: '' });
+    const fresh = new TypingUsers('ann');
+    fresh.asOperator({ kind: 'push', push: 'on', contact: '' });
     const offered: string[] = [];
     const unsavedKeyNotices = new PushNotices({
       views: fresh.chat.machine,
@@ -220,7 +220,7 @@ describe('PushNotices delivery', () => {
 
   it('sends nothing once an operator has turned push off', async () => {
     logOut('bob');
-    chat.order({ kind: 'push', push: 'off', contact: '' });
+    chat.asOperator({ kind: 'push', push: 'off', contact: '' });
     expect(await sendLine('ann', '3|bob|hi')).toEqual([]);
   });
 });
@@ -245,7 +245,7 @@ describe('PushNotices during quiet time', () => {
 
   it('notifies of a mention that is followed by many other messages', async () => {
     chat.type('ann', 'create|#den');
-    chat.all('bob', 'join|#den', `profile|quiet|${UNTIL}`);
+    chat.typeAll('bob', 'join|#den', `profile|quiet|${UNTIL}`);
     await sendLine('ann', '3|#den|@bob the disk is full', 60_000);
     for (let count = 0; count < 120; count += 1) await sendLine('ann', '3|#den|good night', 1_000);
     expect(await pass(60_000)).toEqual([]);
@@ -279,7 +279,7 @@ describe('PushNotices during quiet time', () => {
   });
 
   it('notifies again after the user ends quiet time', async () => {
-    chat.all('bob', `profile|quiet|${UNTIL}`);
+    chat.typeAll('bob', `profile|quiet|${UNTIL}`);
     expect(chat.type('bob', 'profile|quiet|')).toBe('[you are notified of messages again]');
     expect(await sendLine('ann', '3|bob|one', 60_000)).toEqual(['bob: ann in ann: one']);
   });

@@ -7,7 +7,7 @@ import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { inspectBytes } from '../../src/uploads/file-look.ts';
 import { FileInspector } from '../../src/uploads/file-inspector.ts';
 import { startInspector } from '../../src/node/node-files.ts';
-import { asFromTelephone } from '../web/media-bytes.ts';
+import { withPhoneExif } from '../web/media-bytes.ts';
 import { randomRuns } from '../support/random-runs.ts';
 import { box, heic, irot, ispe } from './heic-bytes.ts';
 
@@ -22,7 +22,7 @@ describe('inspectBytes', () => {
   it('swaps width and height of a JPEG with a rotated orientation', async () => {
     const plain = { type: 'image/jpeg', width: 600, height: 400 };
     expect(await inspectBytes(JPEG)).toEqual(plain);
-    expect(await inspectBytes(asFromTelephone(JPEG))).toEqual({ ...plain, width: 400, height: 600 });
+    expect(await inspectBytes(withPhoneExif(JPEG))).toEqual({ ...plain, width: 400, height: 600 });
   });
 
   it('returns the full size of a tiled HEIC photo, after rotation', async () => {

@@ -12,12 +12,12 @@ import { FileFolder } from '../../src/uploads/file-folder.ts';
 import { FileKeeper, type FileTask } from '../../src/uploads/file-keeper.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { until } from '../support/until.ts';
-import { Stores } from './stores.ts';
+import { FileStoreCluster } from './stores.ts';
 
 const ID = 'a'.repeat(32);
 const BYTES = Buffer.from('what was sent');
 
-let stores: Stores;
+let stores: FileStoreCluster;
 afterEach(() => {
   vi.useRealTimers();
   vi.restoreAllMocks();
@@ -73,7 +73,7 @@ const hasPart = (node: string): boolean => filesAt(node).some((name) => name.end
 
 describe('FileStore uploads', () => {
   it('completes a retry on another node although the first attempt breaks off', async () => {
-    stores = await Stores.open(3);
+    stores = await FileStoreCluster.open(3);
     const [first, second] = [new UploadBody(), new UploadBody()];
     const lost = stores.upload('n1', ID, first);
     lost.catch(() => undefined);
@@ -91,7 +91,7 @@ describe('FileStore uploads', () => {
   });
 
   it('keeps only the second of two simultaneous uploads with the same ID', async () => {
-    stores = await Stores.open(1);
+    stores = await FileStoreCluster.open(1);
     const [first, second] = [new UploadBody(), new UploadBody()];
     const lost = stores.upload('n1', ID, first);
     const kept = stores.upload('n1', ID, second);
@@ -104,8 +104,8 @@ describe('FileStore uploads', () => {
   });
 
   it('deletes an upload that reaches no majority', async () => {
-    stores = await Stores.open(3);
-    stores.connect('n1', false);
+    stores = await FileStoreCluster.open(3);
+    stores.setReachable('n1', false);
     const failed = stores.upload('n1', ID, bodyOf(BYTES));
     failed.catch(() => undefined);
     await until('n1 has it', () => stores.at('n1').holdsUnsent(ID, null));
@@ -115,7 +115,7 @@ describe('FileStore uploads', () => {
   });
 
   it('counts an unsent upload against the quota after a restart', async () => {
-    stores = await Stores.open(1);
+    stores = await FileStoreCluster.open(1);
     await stores.upload('n1', ID, bodyOf(BYTES));
     // Edit the metadata so that the file seems huge.
     const metadataFile = stores.pathAt('n1', `${ID}.json`);
@@ -130,7 +130,7 @@ describe('FileStore uploads', () => {
 
 describe('FileStore with 64 concurrent uploads', () => {
   it('refuses more from a busy account, and evicts one upload for a new account', async () => {
-    stores = await Stores.open(1);
+    stores = await FileStoreCluster.open(1);
     const begun: Promise<unknown>[] = [];
     const refused: unknown[] = [];
     for (let index = 0; index < 64; index++) {
@@ -153,7 +153,7 @@ describe('FileStore with 64 concurrent uploads', () => {
 
 describe('FileStore replication', () => {
   it('rejects a copy that is corrupt or truncated', async () => {
-    stores = await Stores.open(2);
+    stores = await FileStoreCluster.open(2);
     const sent = await stores.upload('n1', ID, bodyOf(BYTES));
     const id = 'b'.repeat(32);
     const damaged = Buffer.from(BYTES.toString().replace('sent', 'sXnt'));
@@ -167,11 +167,11 @@ describe('FileStore replication', () => {
   });
 
   it('confirms a file for a message only once a majority of nodes has it', async () => {
-    stores = await Stores.open(3);
+    stores = await FileStoreCluster.open(3);
     await stores.upload('n1', ID, bodyOf(BYTES));
     // After a restart, n1 does not know which nodes have copies.
     await stores.restart('n1');
-    stores.connect('n1', false);
+    stores.setReachable('n1', false);
     let result: unknown;
     void stores
       .at('n1')
@@ -184,12 +184,12 @@ describe('FileStore replication', () => {
     });
     expect(result).toBe('no');
     vi.useRealTimers();
-    stores.connect('n1', true);
+    stores.setReachable('n1', true);
     expect(await stores.at('n1').ensureReplicated(ID, 1)).toMatchObject({ id: ID });
   });
 
   it('syncs the file and its metadata before the rename, and the folder after it', async () => {
-    stores = await Stores.open(1);
+    stores = await FileStoreCluster.open(1);
     await stores.upload('n1', 'f'.repeat(32), bodyOf(BYTES));
     const handle = await open(stores.pathAt('n1', 'f'.repeat(32)));
     const type = Object.getPrototypeOf(handle) as FileHandle;
@@ -212,27 +212,27 @@ describe('FileStore replication', () => {
 
 describe('FileStore with a file that a message references', () => {
   it('replaces a local file with the same ID but another checksum', async () => {
-    stores = await Stores.open(3);
-    for (const node of ['n2', 'n3']) stores.connect(node, false);
+    stores = await FileStoreCluster.open(3);
+    for (const node of ['n2', 'n3']) stores.setReachable(node, false);
     const sender = new UploadBody();
     const alone = stores.upload('n1', ID, sender);
     alone.catch(() => undefined);
     sender.write('something else');
     sender.end();
     await until('n1 has the first one', () => filesAt('n1').includes(ID));
-    stores.connect('n1', false);
-    for (const node of ['n2', 'n3']) stores.connect(node, true);
+    stores.setReachable('n1', false);
+    for (const node of ['n2', 'n3']) stores.setReachable(node, true);
     const sent = await stores.upload('n2', ID, bodyOf(BYTES));
     expect(await stores.at('n1').holdsUnsent(ID, sent.checksum)).toBe(false);
-    stores.connect('n1', true);
-    stores.name(sent);
+    stores.setReachable('n1', true);
+    stores.addReference(sent);
     await until('n1 has the same as the others', () => readFileSync(stores.pathAt('n1', ID)).equals(BYTES));
   });
 
   it('fetches a truncated or corrupt copy again', async () => {
-    stores = await Stores.open(3);
+    stores = await FileStoreCluster.open(3);
     const sent = await stores.upload('n1', ID, bodyOf(BYTES));
-    stores.name(sent);
+    stores.addReference(sent);
     for (const node of ['n1', 'n2', 'n3'])
       await until(`${node} has it`, async () => (await stores.at(node).find(ID, 1_000)) !== null);
     truncateSync(stores.pathAt('n2', ID), 4);
@@ -245,19 +245,19 @@ describe('FileStore with a file that a message references', () => {
   });
 
   it('counts the file as lost only once every other node has reported that it lacks it', async () => {
-    stores = await Stores.open(3);
+    stores = await FileStoreCluster.open(3);
     const sent = await stores.upload('n1', ID, bodyOf(BYTES));
     for (const node of ['n1', 'n2', 'n3']) {
       await until(`${node} has it`, () => filesAt(node).includes(ID));
       rmSync(stores.pathAt(node, ID));
     }
-    stores.connect('n3', false);
-    stores.name(sent);
+    stores.setReachable('n3', false);
+    stores.addReference(sent);
     for (const node of ['n1', 'n2']) await stores.restart(node);
-    await until('n3 was asked', () => stores.asked('n3') > 2);
+    await until('n3 was asked', () => stores.requestsTo('n3') > 2);
     // The unreachable n3 may have the only copy.
     expect(stores.at('n1').countMissing()).toMatchObject({ missing: 1, overdue: 1, lost: 0 });
-    stores.connect('n3', true);
+    stores.setReachable('n3', true);
     await stores.restart('n3');
     await until('n1 knows', () => stores.at('n1').countMissing().lost === 1);
     expect(stores.at('n1').countMissing()).toMatchObject({ missing: 1, overdue: 0 });
@@ -268,9 +268,9 @@ describe('FileStore with a file that a message references', () => {
   });
 
   it('fetches the file again if the folder is deleted while the node runs', async () => {
-    stores = await Stores.open(2);
+    stores = await FileStoreCluster.open(2);
     const sent = await stores.upload('n1', ID, bodyOf(BYTES));
-    stores.name(sent);
+    stores.addReference(sent);
     await until('n2 has it', () => filesAt('n2').includes(ID));
     await until('the store has looked', async () => (await stores.at('n2').find(ID, 1_000)) !== null);
     rmSync(stores.pathAt('n2'), { recursive: true });
@@ -278,23 +278,23 @@ describe('FileStore with a file that a message references', () => {
   });
 
   it('counts a missing file as overdue if it was sent an hour ago, but not if just now', async () => {
-    stores = await Stores.open(2);
+    stores = await FileStoreCluster.open(2);
     const sent = await stores.upload('n1', ID, bodyOf(BYTES));
     await until('both have it', () => filesAt('n2').includes(ID));
     for (const age of [0, 3_600_000]) {
       const id = age === 0 ? 'b'.repeat(32) : 'c'.repeat(32);
       // Make the store read the log first, so that the next reference arrives as a change.
       await until('the store listens', () => stores.at('n2').countMissing().missing >= 0);
-      stores.connect('n1', false);
-      stores.name({ ...sent, id }, Date.now() - age);
+      stores.setReachable('n1', false);
+      stores.addReference({ ...sent, id }, Date.now() - age);
       expect(stores.at('n2').countMissing().overdue).toBe(age === 0 ? 0 : 1);
     }
   });
 
   it('does not count a file as missing if it arrived while the folder was being listed', async () => {
-    stores = await Stores.open(1);
+    stores = await FileStoreCluster.open(1);
     const sent = await stores.upload('n1', ID, bodyOf(BYTES));
-    stores.name(sent);
+    stores.addReference(sent);
     await until('the store has heard of it', async () => !(await stores.at('n1').holdsUnsent(ID, null)));
     vi.spyOn(FileFolder.prototype, 'list').mockResolvedValueOnce([]);
     await stores.at('n1').begin();
@@ -303,7 +303,7 @@ describe('FileStore with a file that a message references', () => {
 });
 
 it('FileFolder stops all incoming files, even small ones, when the disk is nearly full', async () => {
-  stores = await Stores.open(1);
+  stores = await FileStoreCluster.open(1);
   const folder = new FileFolder(stores.pathAt('n1'), 0);
   const files = await Promise.all(['1', '2', '3'].map((id) => folder.begin(id.repeat(32))));
   vi.spyOn(folder, 'checkFreeSpace').mockRejectedValue(new FileFolderError('full', 'no room'));
@@ -315,15 +315,15 @@ it('FileFolder stops all incoming files, even small ones, when the disk is nearl
 
 describe('a node without disk space for files', () => {
   it('requests no missing files until it has space', async () => {
-    stores = await Stores.open(3);
-    stores.connect('n3', false);
+    stores = await FileStoreCluster.open(3);
+    stores.setReachable('n3', false);
     const sent = await stores.upload('n1', ID, bodyOf(BYTES));
     const spaceCheck = vi.spyOn(FileFolder.prototype, 'checkFreeSpace');
     spaceCheck.mockRejectedValue(new FileFolderError('full', 'no room'));
-    const requestCount = (): number => stores.asked('n1') + stores.asked('n2');
-    stores.connect('n3', true);
+    const requestCount = (): number => stores.requestsTo('n1') + stores.requestsTo('n2');
+    stores.setReachable('n3', true);
     const before = requestCount();
-    stores.name(sent);
+    stores.addReference(sent);
     await until('n3 has said so', () => stores.warnings.length > 0);
     expect(stores.warnings[0]).toMatch(/^no room, so some files are missing here/);
     expect(requestCount()).toBe(before);
@@ -332,7 +332,7 @@ describe('a node without disk space for files', () => {
   });
 
   it('checks for space at most once a second, however many files are missing', async () => {
-    stores = await Stores.open(1);
+    stores = await FileStoreCluster.open(1);
     const tasks: FileTask[] = [];
     const keeper = new FileKeeper(nodeId('n1'), (task) => tasks.push(task));
     keeper.setMembers(['n1', 'n2', 'n3'].map((id) => ({ id: nodeId(id), role: 'voter' })));
@@ -352,7 +352,7 @@ describe('a node without disk space for files', () => {
 });
 
 it('FileFolder leaves 512 MB of the disk free for the log', async () => {
-  stores = await Stores.open(1);
+  stores = await FileStoreCluster.open(1);
   const folder = new FileFolder(stores.pathAt('n1'));
   const { bavail, bsize } = await statfs(dirname(stores.pathAt('n1')));
   const megabyte = 2 ** 20;
@@ -364,7 +364,7 @@ it('FileFolder leaves 512 MB of the disk free for the log', async () => {
 });
 
 it('FileStore deletes partial files of an earlier process, but not uploads in progress', async () => {
-  stores = await Stores.open(1);
+  stores = await FileStoreCluster.open(1);
   await stores.upload('n1', ID, bodyOf(BYTES));
   const [partFile, metadataFile] = [`${'c'.repeat(32)}.0a1b2c3d.part`, `${'d'.repeat(32)}.json`];
   for (const name of [partFile, metadataFile]) writeFileSync(stores.pathAt('n1', name), '');

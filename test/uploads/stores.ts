@@ -19,7 +19,7 @@ interface Node {
 }
 
 /** The file stores of several nodes, with real folders, one fake log and no sockets. */
-export class Stores {
+export class FileStoreCluster {
   readonly warnings: string[] = [];
   readonly #folder = mkdtempSync(join(tmpdir(), 'conclave-stores-'));
   readonly #nodes: readonly Node[];
@@ -34,8 +34,8 @@ export class Stores {
     });
   }
 
-  static async open(count: number): Promise<Stores> {
-    const stores = new Stores(count);
+  static async open(count: number): Promise<FileStoreCluster> {
+    const stores = new FileStoreCluster(count);
     for (const { store } of stores.#nodes) await store.begin();
     return stores;
   }
@@ -49,12 +49,12 @@ export class Stores {
   }
 
   /** Connects the node to the others, or cuts it off. */
-  connect(id: string, isReached: boolean): void {
+  setReachable(id: string, isReached: boolean): void {
     this.#node(id).isReached = isReached;
   }
 
   /** The number of requests that other nodes have made to this one. */
-  asked(id: string): number {
+  requestsTo(id: string): number {
     return this.#node(id).asked;
   }
 
@@ -86,7 +86,7 @@ export class Stores {
   }
 
   /** Records in the log that a message references the file. */
-  name(file: ReferencedFile, sentMs = 0): void {
+  addReference(file: ReferencedFile, sentMs = 0): void {
     this.#referenced.set(file.id, file);
     this.#sentMs.set(file.id, sentMs);
     for (const { news } of this.#nodes) if (news !== 'everything') news.added.push(file.id);
@@ -96,7 +96,7 @@ export class Stores {
    * Records in the log that the file's message was deleted.
    * @param missedBy nodes that skip this entry, as after a restart.
    */
-  unname(id: string, ...missedBy: readonly string[]): void {
+  removeReference(id: string, ...missedBy: readonly string[]): void {
     this.#referenced.delete(id);
     for (const { id: node, news } of this.#nodes) {
       if (news === 'everything') continue;
@@ -106,7 +106,7 @@ export class Stores {
   }
 
   /** The node installs a snapshot, and so gets no list of changes. */
-  skipAhead(id: string): void {
+  installSnapshot(id: string): void {
     this.#node(id).news = 'everything';
   }
 

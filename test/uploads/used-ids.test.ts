@@ -9,13 +9,13 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { FileFolder } from '../../src/uploads/file-folder.ts';
 import type { Upload } from '../../src/uploads/upload.ts';
 import { until } from '../support/until.ts';
-import { Stores } from './stores.ts';
+import { FileStoreCluster } from './stores.ts';
 
 const ID = 'a'.repeat(32);
 const USED = { code: 'sent-already' };
 const DAY_MS = 24 * 3_600_000;
 
-let stores: Stores;
+let stores: FileStoreCluster;
 let nodes: readonly string[];
 afterEach(() => {
   vi.useRealTimers();
@@ -31,7 +31,7 @@ function readLog(): void {
 }
 
 async function open(count: number): Promise<void> {
-  stores = await Stores.open(count);
+  stores = await FileStoreCluster.open(count);
   nodes = Array.from({ length: count }, (_, at) => `n${at + 1}`);
   readLog();
 }
@@ -39,7 +39,7 @@ async function open(count: number): Promise<void> {
 async function send(): Promise<Upload> {
   const upload = await stores.upload('n1', ID, body('invoice'));
   for (const node of nodes) await until(`${node} has the file`, () => stores.at(node).holdsUnsent(ID, null));
-  stores.name(upload);
+  stores.addReference(upload);
   readLog();
   return upload;
 }
@@ -61,7 +61,7 @@ describe('FileStore after a file was deleted', () => {
   it('refuses its upload ticket at every node, also after a restart', async () => {
     await open(3);
     await send();
-    stores.unname(ID);
+    stores.removeReference(ID);
     for (const node of nodes) {
       await expect(stores.upload(node, ID, body('forged'))).rejects.toMatchObject(USED);
       await stores.restart(node);
@@ -73,7 +73,7 @@ describe('FileStore after a file was deleted', () => {
   it('refuses its upload ticket if the node stopped just after the deletion', async () => {
     await open(1);
     await send();
-    stores.unname(ID);
+    stores.removeReference(ID);
     await stores.restart('n1');
     await expect(stores.upload('n1', ID, body('invoice'))).rejects.toMatchObject(USED);
   });
@@ -84,7 +84,7 @@ describe('FileStore after a file was deleted', () => {
     const forged = stores.upload('n2', ID, slow);
     slow.write('for');
     await send();
-    stores.unname(ID);
+    stores.removeReference(ID);
     readLog();
     await until('no node has the file', () => !nodes.some(isAt));
     slow.end('ged');
@@ -103,15 +103,15 @@ describe('FileStore after a file was deleted', () => {
   it.each(['entry', 'snapshot'])('does not send its bytes again after a deletion by %s', async (source) => {
     await open(1);
     await send();
-    stores.unname(ID);
-    if (source === 'snapshot') stores.skipAhead('n1');
+    stores.removeReference(ID);
+    if (source === 'snapshot') stores.installSnapshot('n1');
     expect(await stores.at('n1').ensureReplicated(ID, 1)).toBeNull();
   });
 
   it('does not send the copy of a node that missed the deletion', async () => {
     await open(3);
     await send();
-    stores.unname(ID, 'n3');
+    stores.removeReference(ID, 'n3');
     await stores.restart('n3');
     expect(await stores.at('n1').ensureReplicated(ID, 1)).toBeNull();
     expect(await timingOut(stores.at('n3').ensureReplicated(ID, 1))).toBeNull();
@@ -120,9 +120,9 @@ describe('FileStore after a file was deleted', () => {
   it('fetches it if a message references it again, as version 0.6.0 allows', async () => {
     await open(2);
     const upload = await send();
-    stores.unname(ID, 'n2');
+    stores.removeReference(ID, 'n2');
     await until('n1 has removed the file', () => !isAt('n1'));
-    stores.name(upload);
+    stores.addReference(upload);
     expect(await stores.at('n1').find(ID, 10_000)).not.toBeNull();
   });
 });
@@ -153,7 +153,7 @@ describe('FileStore with one upload ticket at several nodes', () => {
   it('accepts the same file again at another node, as after a lost response', async () => {
     await open(3);
     const first = await stores.upload('n1', ID, body('invoice'));
-    stores.connect('n1', false);
+    stores.setReachable('n1', false);
     expect(await stores.upload('n2', ID, body('invoice'))).toEqual(first);
   });
 
@@ -161,7 +161,7 @@ describe('FileStore with one upload ticket at several nodes', () => {
     await open(3);
     await stores.upload('n1', ID, body('invoice'));
     await stores.restart('n1');
-    stores.connect('n1', false);
+    stores.setReachable('n1', false);
     await expect(timingOut(stores.upload('n1', ID, body('invoice')))).rejects.toMatchObject({
       code: 'not-spread',
     });
@@ -170,13 +170,13 @@ describe('FileStore with one upload ticket at several nodes', () => {
 
   it('neither serves nor accepts a file that differs from the one in the message', async () => {
     await open(3);
-    stores.connect('n1', false);
+    stores.setReachable('n1', false);
     const forged = stores.upload('n1', ID, body('forgery'));
     forged.catch(() => undefined);
     await until('n1 has its own file', () => isAt('n1'));
-    stores.name(await stores.upload('n2', ID, body('invoice')));
+    stores.addReference(await stores.upload('n2', ID, body('invoice')));
     expect(await stores.at('n1').find(ID, 0)).toBeNull();
-    stores.connect('n1', true);
+    stores.setReachable('n1', true);
     expect(readFileSync((await stores.at('n1').find(ID, 10_000)) ?? '', 'utf8')).toBe('invoice');
     await expect(forged).rejects.toMatchObject(USED);
   });

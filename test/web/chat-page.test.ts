@@ -14,7 +14,7 @@ import { until, within } from '../support/until.ts';
 import { fillRoom } from './fill-room.ts';
 import { findChromium, startChromium } from './browsers/installed.ts';
 import { Person } from './person.ts';
-import { readOn } from './read-on.ts';
+import { scrollToText } from './read-on.ts';
 
 const chromium = findChromium();
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
@@ -30,7 +30,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
   let cluster: RealCluster;
   let browser: Browser;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.raise(), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch(), startChromium(chromium ?? '')]);
   });
   // Pages that stay open would keep using the CPU during later tests.
   afterEach(async () => {
@@ -42,7 +42,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
   });
 
   const signUp = async (name: string, node = 'n1'): Promise<Person> => {
-    const person = await Person.come(cluster, node, name, browser);
+    const person = await Person.open(cluster, node, name, browser);
     await person.createAccount();
     return person;
   };
@@ -66,11 +66,11 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
 
   // This test must run first. Its first account owns #general, and may therefore pin there.
   it("lets new users with non-ASCII names read #general's history, reply, react and pin", async () => {
-    const mia = await Person.come(cluster, 'n1', 'Mia Müller', browser);
+    const mia = await Person.open(cluster, 'n1', 'Mia Müller', browser);
     await mia.createAccount();
     await mia.page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
-    await mia.say('Who brings the **stove**?');
-    const ole = await Person.come(cluster, 'n2', '', browser);
+    await mia.send('Who brings the **stove**?');
+    const ole = await Person.open(cluster, 'n2', '', browser);
     await ole.page.getByLabel('Name').fill('Ole Åberg');
     await ole.page.getByText('ole.aberg').waitFor();
     await ole.page.getByRole('button', { name: 'Create account' }).click();
@@ -112,12 +112,12 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     await ole.page.getByRole('button', { name: /^Pinned: ?Ole Åberg I do/ }).waitFor();
 
     const id = await answer.getAttribute('data-id');
-    await ole.turnTo('mia.muller');
+    await ole.openConversation('mia.muller');
     await ole.page.evaluate((hash) => {
       location.hash = hash;
     }, `/${id}`);
     await ole.page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
-    expect([...mia.problems, ...ole.problems]).toEqual([]);
+    expect([...mia.errors, ...ole.errors]).toEqual([]);
   });
 
   it("delivers each message once when the sender's node, the leader, is killed", async () => {
@@ -125,16 +125,16 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     const [other = ''] = cluster.others(leader);
     const ann = await signUp('ann', leader);
     const ben = await signUp('ben', other);
-    await ann.turnTo('ben');
-    await ben.turnTo('ann');
-    await ann.say('before');
+    await ann.openConversation('ben');
+    await ben.openConversation('ann');
+    await ann.send('before');
     await untilShows(ben, 'before');
 
-    const changes = await ann.linkChanges();
+    const changes = await ann.recordConnectionStates();
     const killed = cluster.kill(leader);
-    for (const text of ['one', 'two', 'three']) await ann.say(text);
+    for (const text of ['one', 'two', 'three']) await ann.send(text);
     await killed;
-    await ben.say('four');
+    await ben.send('four');
     // Between these two states, the page may also report that its new node waits for a leader.
     await until('the page has reconnected', async () => {
       const seen = await changes();
@@ -149,16 +149,16 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     const received = (await ben.messages()).map((text) => text.replace(/ \(.*/, ''));
     expect([...received].sort()).toEqual([...sent].sort());
     expect(received.filter((text) => text !== 'four')).toEqual(sent.slice(0, 4));
-    expect([...ann.problems, ...ben.problems]).toEqual([]);
+    expect([...ann.errors, ...ben.errors]).toEqual([]);
     cluster.start(leader);
-    await cluster.untilHealed(leader);
+    await cluster.untilVoting(leader);
   });
 
   it('shows HTML in a message as plain text', async () => {
     const eve = await signUp('eve');
-    await eve.turnTo('eve');
+    await eve.openConversation('eve');
     const written = '<img src=x onerror="document.title=1"><b>not bold</b>';
-    await eve.say(written);
+    await eve.send(written);
     await untilShows(eve, written);
     expect(await eve.page.locator('img[src=x], b').count()).toBe(0);
   });
@@ -167,14 +167,14 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     'keeps an unsent message and a draft across a reload while the cluster has no majority',
     async () => {
       const carl = await signUp('carl');
-      await carl.turnTo('carl');
-      await carl.say('first');
+      await carl.openConversation('carl');
+      await carl.send('first');
       await until('it is saved', async () =>
         (await carl.messages()).join().match(/first \((saved|delivered)\)/),
       );
       await cluster.kill('n2');
       await cluster.kill('n3');
-      await carl.say('unsent');
+      await carl.send('unsent');
       await carl.page.getByRole('textbox', { name: /^Message to/ }).fill('half a sen');
       await carl.page.reload();
       await until('it is still there', async () => (await carl.messages()).includes('unsent (sending)'));
@@ -185,9 +185,9 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
         const texts = (await carl.messages()).map((text) => text.replace('(delivered)', '(saved)'));
         return texts.join() === 'first (saved),unsent (saved)';
       });
-      expect(carl.problems).toEqual([]);
+      expect(carl.errors).toEqual([]);
       // One restarted node was enough for a majority, but later tests use both.
-      for (const id of ['n2', 'n3']) await cluster.untilHealed(id);
+      for (const id of ['n2', 'n3']) await cluster.untilVoting(id);
     },
   );
 
@@ -195,18 +195,18 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     const dora = await signUp('dora');
     const devices = [dora];
     for (const node of ['n2', 'n3']) {
-      const device = await Person.come(cluster, node, 'dora', browser);
+      const device = await Person.open(cluster, node, 'dora', browser);
       await device.signIn();
       devices.push(device);
     }
     // Use the account's conversation with itself.
-    for (const device of devices) await device.turnTo('dora');
+    for (const device of devices) await device.openConversation('dora');
     for (const [index, device] of devices.entries()) {
-      await device.say(`from device ${index}`);
+      await device.send(`from device ${index}`);
       for (const one of devices) await untilShows(one, `from device ${index}`);
     }
     await dora.page.getByRole('textbox', { name: /^Message to/ }).press('ArrowUp');
-    await dora.say('changed');
+    await dora.send('changed');
     for (const one of devices) await untilShows(one, 'changed');
     // A device shows its own edit before it is saved, and receipts reach the nodes one after another.
     const agreed = await until('all devices show the same', async () => {
@@ -217,14 +217,14 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
   });
 
   it.runIf(IS_DEEP)('signs a second tab in to the same account without the password', async () => {
-    const gina = await Person.come(cluster, 'n1', 'gina', browser);
+    const gina = await Person.open(cluster, 'n1', 'gina', browser);
     await gina.createAccount('secret');
-    const second = await Person.come(cluster, 'n1', 'gina', gina.page.context());
+    const second = await Person.open(cluster, 'n1', 'gina', gina.page.context());
     await second.page.getByRole('navigation').waitFor();
-    for (const tab of [gina, second]) await tab.turnTo('gina');
-    await gina.say('from the first');
+    for (const tab of [gina, second]) await tab.openConversation('gina');
+    await gina.send('from the first');
     await untilShows(second, 'from the first');
-    await second.say('from the second');
+    await second.send('from the second');
     await untilShows(gina, 'from the second');
   });
 
@@ -232,11 +232,11 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     'withdraws the notification of a message that is deleted, or read on another device',
     async () => {
       const nora = await signUp('nora');
-      const otto = await Person.come(cluster, 'n2', 'otto', browser, {
+      const otto = await Person.open(cluster, 'n2', 'otto', browser, {
         permissions: ['notifications'],
       });
       await otto.createAccount();
-      await otto.settings('Notifications');
+      await otto.openSettings('Notifications');
       await otto.page.getByRole('button', { name: 'Turn on' }).click();
       await otto.page.getByRole('button', { name: 'Turn off' }).waitFor();
       // Until the service worker is ready, the page shows notifications without it.
@@ -249,9 +249,9 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
           const all = async () => (await worker?.getNotifications()) ?? [];
           return (await navigator.locks.request('conclave-notifications', all)).map(({ body }) => body);
         });
-      await nora.turnTo(otto.name);
-      await nora.say('hello');
-      await nora.say('my password is hunter2');
+      await nora.openConversation(otto.name);
+      await nora.send('hello');
+      await nora.send('my password is hunter2');
       await until('both notifications are shown', async () => (await notifications()).length === 2);
       await nora.page.getByRole('textbox', { name: /^Message to/ }).press('ArrowUp');
       await nora.page.getByRole('button', { name: 'Delete it' }).click();
@@ -259,9 +259,9 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await until('one is gone', async () => (await notifications()).join() === 'hello');
       expect(await otto.page.content()).not.toContain('hunter2');
       expect(await otto.page.title()).toBe('(1) Conclave');
-      const phone = await Person.come(cluster, 'n3', otto.name, browser);
+      const phone = await Person.open(cluster, 'n3', otto.name, browser);
       await phone.signIn();
-      await phone.turnTo(nora.name);
+      await phone.openConversation(nora.name);
       await until('no notification is left', async () => (await notifications()).length === 0);
       await until('the title shows no count', async () => (await otto.page.title()) === 'Conclave');
     },
@@ -272,10 +272,10 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     async () => {
       await fillRoom(cluster, { room: '#big', members: 500, lines: 10_000 });
       const fred = await signUp('fred');
-      await fred.turnTo('#big');
+      await fred.openConversation('#big');
       await fred.page.getByRole('button', { name: 'Join #big' }).click();
       await untilShows(fred, 'line 10000');
-      const { maxRows, jumps } = await fred.page.evaluate(readOn, { text: 'line 1', stepPx: -4_000 });
+      const { maxRows, jumps } = await fred.page.evaluate(scrollToText, { text: 'line 1', stepPx: -4_000 });
       expect(await fred.messages()).toContain('line 1');
       expect(maxRows).toBeLessThan(400);
       expect(jumps).toBeLessThan(MAX_JUMPS);
@@ -286,7 +286,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     'opens a search result in its context, and scrolls on from there without jumps',
     async () => {
       const gus = await signUp('gus');
-      await gus.turnTo('#big');
+      await gus.openConversation('#big');
       await gus.page.getByRole('button', { name: 'Join #big' }).click();
       await untilShows(gus, 'line 10000');
       await gus.page.getByRole('searchbox').fill('line 5000');
@@ -301,12 +301,12 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       });
       expect(await top()).toBe(before);
       expect(await gus.messages()).not.toContain('line 10000');
-      expect((await gus.page.evaluate(readOn, { text: 'line 5300', stepPx: 500 })).jumps).toBeLessThan(
+      expect((await gus.page.evaluate(scrollToText, { text: 'line 5300', stepPx: 500 })).jumps).toBeLessThan(
         MAX_JUMPS,
       );
       await gus.page.getByRole('button', { name: 'Newest' }).click();
       await untilShows(gus, 'line 10000');
-      expect(gus.problems).toEqual([]);
+      expect(gus.errors).toEqual([]);
     },
   );
 
@@ -315,7 +315,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     async () => {
       await adminRequest('/registration', { registration: 'invited' });
       const [link = ''] = /http\S+/.exec(await adminRequest('/invitations')) ?? [];
-      const hans = await Person.come(cluster, 'n2', 'hans', browser);
+      const hans = await Person.open(cluster, 'n2', 'hans', browser);
       await hans.page.getByLabel('Name').fill('hans');
       expect(await hans.page.getByLabel('Invitation code').inputValue()).toBe('');
       await hans.page.goto(link);
@@ -324,7 +324,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await hans.page.reload();
       await hans.page.getByRole('button', { name: 'Your account: hans' }).waitFor();
       await adminRequest('/registration', { registration: 'closed' });
-      const ida = await Person.come(cluster, 'n2', 'ida', browser);
+      const ida = await Person.open(cluster, 'n2', 'ida', browser);
       await ida.page.getByRole('button', { name: 'New account' }).click();
       await ida.page.getByText('Only operators can create accounts on this server.').waitFor();
       await adminRequest('/registration', { registration: 'open' });
@@ -334,7 +334,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
   it.runIf(IS_DEEP)(
     "prompts for a new password after an operator's reset, and shows the reason for a ban",
     async () => {
-      const jan = await Person.come(cluster, 'n1', 'jan', browser);
+      const jan = await Person.open(cluster, 'n1', 'jan', browser);
       await jan.createAccount('forgotten');
       const [secret = ''] = /\w{4}-\w{4}-\w{4}/.exec(await adminRequest('/people/jan/password')) ?? [];
       await jan.page.getByText('An operator has signed you out.').waitFor();
@@ -342,7 +342,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await jan.page.getByRole('button', { name: 'Sign in' }).last().click();
       await jan.page.getByLabel('New password').fill('my|own');
       await jan.page.getByRole('button', { name: 'Save and sign in' }).click();
-      await jan.settings('Account');
+      await jan.openSettings('Account');
       await jan.page.getByText('Change your password').click();
       await jan.page.getByLabel('Current password').fill('my|own');
       await jan.page.getByLabel('New password').fill('newer');
@@ -353,7 +353,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await jan.page.getByLabel('Password').fill('newer');
       await jan.page.getByRole('button', { name: 'Sign in' }).last().click();
       await jan.page.getByText('An operator has closed this account. Too many jokes').waitFor();
-      expect(jan.problems).toEqual([]);
+      expect(jan.errors).toEqual([]);
     },
   );
 
@@ -361,15 +361,15 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     'refuses messages from a blocked user, and sends them on retry after the unblock',
     async () => {
       const [kai, lea] = [await signUp('kai'), await signUp('lea')];
-      await kai.turnTo('lea');
-      await lea.turnTo('kai');
+      await kai.openConversation('lea');
+      await lea.openConversation('kai');
       await lea.page.getByRole('button', { name: 'About kai' }).click();
       await lea.page.getByRole('button', { name: 'Block kai' }).click();
       await lea.page.getByRole('button', { name: 'Unblock kai' }).waitFor();
-      await kai.say('Hello?');
+      await kai.send('Hello?');
       await kai.page.getByText('Not sent. Lea has blocked you.').waitFor();
       await lea.page.getByRole('button', { name: 'Close' }).click();
-      await lea.settings('Blocked');
+      await lea.openSettings('Blocked');
       await lea.page.getByRole('button', { name: 'Unblock kai' }).click();
       await lea.page.getByText('No one. To block a person').waitFor();
       await kai.page.getByRole('button', { name: 'Try again' }).click();
@@ -381,7 +381,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     'discovers a node that joins, and connects to it when all others are unreachable',
     async () => {
       const mia = await signUp('mia');
-      const watching = await Person.come(cluster, 'n2', 'nobody', browser);
+      const watching = await Person.open(cluster, 'n2', 'nobody', browser);
       await watching.page.goto(new URL('/cluster', watching.page.url()).href);
       // Make n2 and n3 unreachable for Mia's page.
       for (const id of ['n2', 'n3'])
@@ -398,12 +398,12 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
         await watching.page.getByRole('article', { name: 'n4' }).getByText('follower').first().waitFor();
         await cluster.kill('n1');
         await mia.page.locator('.link-line[data-node="n4"]').waitFor({ state: 'attached' });
-        await mia.turnTo('mia');
-        await mia.say('Still here');
+        await mia.openConversation('mia');
+        await mia.send('Still here');
         await untilShows(mia, 'Still here (delivered)');
       } finally {
         cluster.start('n1');
-        await cluster.untilHealed('n1');
+        await cluster.untilVoting('n1');
         await n4.kill();
       }
     },
@@ -412,7 +412,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
   it.runIf(IS_DEEP).each(['light', 'dark'] as const)(
     'has no axe accessibility violations in the %s theme',
     async (colorScheme) => {
-      const eve = await Person.come(cluster, 'n1', `eve-${colorScheme}`, browser, { colorScheme });
+      const eve = await Person.open(cluster, 'n1', `eve-${colorScheme}`, browser, { colorScheme });
       const { page } = eve;
       const check = async (where: string): Promise<void> => {
         await page.evaluate(axe);
@@ -430,7 +430,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await check('signing in');
       await eve.createAccount();
       await page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
-      await eve.say('See **https://example.com**, @all: `code` #general');
+      await eve.send('See **https://example.com**, @all: `code` #general');
       // Until it is saved, the message is dimmed on purpose.
       await page.locator('.message.me[data-id]', { hasText: 'See' }).waitFor();
       await check('a conversation');
@@ -442,7 +442,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await page.locator('.message.me').last().getByRole('button', { name: 'More' }).click();
       await check('the menu of a message');
       await closeDialog();
-      await eve.settings('You');
+      await eve.openSettings('You');
       await check('settings');
       await closeDialog();
       await page.getByRole('button', { name: 'About this room' }).click();
@@ -462,7 +462,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
   it.runIf(IS_DEEP)(
     'shows the queue position while many users sign in, and then signs the user in',
     async () => {
-      const late = await Person.come(cluster, 'n1', 'Late', browser);
+      const late = await Person.open(cluster, 'n1', 'Late', browser);
       await late.page.getByLabel('Name').fill('Late');
       await late.page.getByLabel('Password').fill('a password of its own');
       const others = Array.from({ length: 40 }, (_, at) => {
@@ -473,7 +473,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await late.page.getByRole('button', { name: 'Create account' }).click();
       await late.page.getByText(/You are number \d+ in line\. About \d+ s left\./).waitFor();
       await late.page.getByRole('navigation').waitFor();
-      expect(late.problems).toEqual([]);
+      expect(late.errors).toEqual([]);
       for (const socket of others) socket.destroy();
     },
   );

@@ -29,7 +29,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     let scenes = 0;
     beforeAll(async () => {
       [cluster, browser] = await Promise.all([
-        RealCluster.raise({ nodes: 1 }),
+        RealCluster.launch({ nodes: 1 }),
         startChromium(chromium ?? ''),
       ]);
     });
@@ -65,7 +65,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     async function scene(options: BrowserContextOptions = {}) {
       scenes += 1;
       const [name, room] = [`user${scenes}`, `#room${scenes}`];
-      const user = await Person.come(cluster, 'n1', name, browser, options);
+      const user = await Person.open(cluster, 'n1', name, browser, options);
       await user.createAccount();
       const { page } = user;
       await page.locator('[data-conversation="#general"]').waitFor();
@@ -82,7 +82,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         return (await chatOf(other)).last;
       };
       const firstMessage = await write(`3|${room}|Who has the stove?`);
-      await user.turnTo(room);
+      await user.openConversation(room);
       const [main, thread] = [page.locator('.conversation:not(.thread)'), page.locator('.thread')];
       await savedMessage(main, 'the stove').waitFor();
       await main.getByText('2 members').waitFor();
@@ -134,14 +134,14 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       expect(await alsoSendToRoom.isChecked()).toBe(false);
       expect(await savedMessage(main, 'I had it').count()).toBe(0);
       expect((await chatOf(other)).unread).toBe(1);
-      expect(user.problems).toEqual([]);
+      expect(user.errors).toEqual([]);
     });
 
     it('a mention in a comment notifies a user who has the room open, and Activity opens it', async () => {
       const { user, page, name, write, firstMessage, main, thread } = await scene({
         permissions: ['notifications'],
       });
-      await user.settings('Notifications');
+      await user.openSettings('Notifications');
       await page.getByRole('button', { name: 'Turn on' }).click();
       await page.getByRole('button', { name: 'Turn off' }).waitFor();
       await page.keyboard.press('Escape');
@@ -162,7 +162,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await savedMessage(thread, 'anybody?').waitFor();
       await until('it is read', async () => (await page.title()) === 'Conclave');
       await until('the notification is withdrawn', async () => (await notifications()) === '');
-      expect(user.problems).toEqual([]);
+      expect(user.errors).toEqual([]);
     });
 
     it.each(['comment', 'reply'])(
@@ -175,7 +175,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         await savedMessage(thread, 'you, @').waitFor();
         await page.goBack();
         await page.getByRole('region', { name: 'Activity' }).waitFor();
-        expect(user.problems).toEqual([]);
+        expect(user.errors).toEqual([]);
       },
     );
 
@@ -183,7 +183,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       const { user, page, room, write, firstMessage, main, thread } = await scene();
       const id = await write(`comment|${firstMessage}|behind the paraffin`);
       await write(`pin|${id}`, ...Array.from({ length: 300 }, (_, at) => `3|${room}|line ${at}`));
-      await user.say('enough');
+      await user.send('enough');
       await savedMessage(main, 'enough').waitFor();
       await page.reload();
       await page.getByRole('searchbox').fill('paraffin');
@@ -203,23 +203,23 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await savedMessage(thread, 'the wood').waitFor();
       await write(`delete|${id}`);
       await savedMessage(thread, 'the wood').waitFor({ state: 'detached' });
-      expect(user.problems).toEqual([]);
+      expect(user.errors).toEqual([]);
     });
 
     it('a room with thousands of comments loads them in bounded steps', async () => {
       const { user, page, name, room, write, firstMessage, main } = await scene();
-      await user.turnTo(name);
+      await user.openConversation(name);
       for (let round = 0; round < 5; round += 1)
         await write(...Array.from({ length: 450 }, () => `comment|${firstMessage}|more`));
       // The page must not catch up on the comments after the reload.
       await write(`3|${name}|that was all`);
       await until('the last message has arrived', async () => (await page.title()).startsWith('(1)'));
       await page.reload();
-      await user.turnTo(room);
+      await user.openConversation(room);
       await main.getByRole('button', { name: 'Load more messages' }).click();
       await main.getByRole('button', { name: /^2,?250 replies/ }).waitFor();
       expect(await main.locator('.message').count()).toBe(1);
-      expect(user.problems).toEqual([]);
+      expect(user.errors).toEqual([]);
     });
 
     it('a reply that is written offline after a reload stays in its thread', async () => {
@@ -236,7 +236,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await page.goBack();
       await main.getByRole('button', { name: /^1 reply/ }).waitFor();
       expect(await savedMessage(main, 'I do').count()).toBe(0);
-      expect(user.problems).toEqual([]);
+      expect(user.errors).toEqual([]);
     });
 
     it('several files and words are one message to edit, save and delete, also in a thread', async () => {
@@ -246,13 +246,13 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         await where.locator('.attached li.ready').nth(1).waitFor();
       };
       await attach(main);
-      await user.say('The way up');
+      await user.send('The way up');
       const message = savedMessage(main, 'The way');
       await message.getByText('route.txt').waitFor();
       expect((await chatOf(other)).unread).toBe(1);
       await main.getByRole('textbox').press('ArrowUp');
       await main.getByRole('button', { name: 'Delete it' }).waitFor();
-      await user.say('The way down');
+      await user.send('The way down');
       await message.getByText('edited').waitFor();
       expect(await message.locator('.tile').count()).toBe(2);
 
@@ -267,14 +267,14 @@ describe.skipIf(chromium === null || !IS_DEEP)(
 
       await use(message, 'Save to your notes');
       await page.getByRole('dialog').waitFor({ state: 'detached' });
-      await user.turnTo(name);
+      await user.openConversation(name);
       for (const part of ['.picture', 'a.file']) await main.locator(`.message[data-id] ${part}`).waitFor();
-      await user.turnTo(room);
+      await user.openConversation(room);
       await use(message, 'Delete');
       await page.getByRole('dialog').getByRole('button', { name: 'Delete', exact: true }).click();
       await main.locator('.text.deleted').waitFor();
       expect(await main.locator('.file, .picture').count()).toBe(0);
-      expect(user.problems).toEqual([]);
+      expect(user.errors).toEqual([]);
     });
   },
 );

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Command } from '../support/command.ts';
-import { CLIENT, CompanyProvider } from '../support/company-provider.ts';
+import { CLIENT, CertifiedProvider } from '../support/company-provider.ts';
 import { TestMailServer } from '../support/mail-server.ts';
 import { proxyTo } from '../support/proxy.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
@@ -22,7 +22,7 @@ const DAY_MS = 86_400_000;
 describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password reset in the browser', () => {
   const cleanups: (() => unknown)[] = [];
   let cluster: RealCluster;
-  let provider: CompanyProvider;
+  let provider: CertifiedProvider;
   let mail: TestMailServer;
   let browser: Browser;
   let site = '';
@@ -47,7 +47,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password rese
       port,
     );
     cleanups.push(proxy.close);
-    provider = await CompanyProvider.open([`${site}/login/done`]);
+    provider = await CertifiedProvider.open([`${site}/login/done`]);
     cleanups.push(() => provider.close());
     mail = await TestMailServer.open('hush');
     cleanups.push(() => mail.close());
@@ -115,8 +115,8 @@ describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password rese
     });
 
   it('signs a user in with one click, although the node that started the login dies', async () => {
-    provider.meanwhile = async () => {
-      provider.meanwhile = async () => undefined;
+    provider.duringLogin = async () => {
+      provider.duringLogin = async () => undefined;
       await cluster.kill('n1');
       await cluster.leader();
     };
@@ -161,7 +161,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password rese
       if (pathname === '/auth') prompts.push(searchParams.get('prompt'));
     });
     let loginForms = 0;
-    provider.meanwhile = async () => void (loginForms += 1);
+    provider.duringLogin = async () => void (loginForms += 1);
     await button('Sign in with Example Ltd').click();
     await page.getByRole('button', { name: /^Your account.*Anna Müller/ }).waitFor();
     expect([prompts, loginForms]).toEqual([['select_account', 'login'], 1]);

@@ -16,7 +16,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     let browser: Browser;
     beforeAll(async () => {
       [cluster, browser] = await Promise.all([
-        RealCluster.raise({ nodes: 1 }),
+        RealCluster.launch({ nodes: 1 }),
         startChromium(chromium ?? ''),
       ]);
     });
@@ -29,11 +29,11 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     });
 
     it('opens a thread beside the conversation or over it on a phone, and sends replies there', async () => {
-      const ann = await Person.come(cluster, 'n1', 'ann', browser);
+      const ann = await Person.open(cluster, 'n1', 'ann', browser);
       await ann.createAccount();
-      const ben = await Person.come(cluster, 'n1', 'ben', browser, PHONE);
+      const ben = await Person.open(cluster, 'n1', 'ben', browser, PHONE);
       await ben.createAccount();
-      await Promise.all([ann.turnTo('#general'), ben.turnTo('#general')]);
+      await Promise.all([ann.openConversation('#general'), ben.openConversation('#general')]);
       const reply = async (to: string, text: string): Promise<void> => {
         const row = ann.page.locator('.message[data-id]', { hasText: to }).first();
         await row.hover();
@@ -42,13 +42,13 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         await ann.page.keyboard.press('Enter');
         await ann.page.locator('.message[data-id] .text', { hasText: text }).waitFor();
       };
-      await ann.say('Who brings the stove?');
-      await ann.say('The weather will be fine.');
+      await ann.send('Who brings the stove?');
+      await ann.send('The weather will be fine.');
       await reply('the stove', 'Not me');
       await reply('Not me', 'Then Carla');
       await ann.page.getByRole('button', { name: 'Close the replies' }).click();
       await ann.page.locator('.thread').waitFor({ state: 'detached' });
-      await ben.say(`The way up is ${'so long, '.repeat(20)}that I begin at six.`);
+      await ben.send(`The way up is ${'so long, '.repeat(20)}that I begin at six.`);
 
       const link = ben.page.getByRole('button', { name: /^2 replies, the last at/ });
       await link.tap();
@@ -78,27 +78,27 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await ann.page.keyboard.press('Escape');
       await ann.page.keyboard.press('Escape');
       await field.waitFor({ state: 'detached' });
-      expect([...ann.problems, ...ben.problems]).toEqual([]);
+      expect([...ann.errors, ...ben.errors]).toEqual([]);
     });
 
     it("completes a room's name, and marks a conversation with a draft in the sidebar", async () => {
-      const dora = await Person.come(cluster, 'n1', 'dora', browser);
+      const dora = await Person.open(cluster, 'n1', 'dora', browser);
       await dora.createAccount();
-      await dora.turnTo('#general');
+      await dora.openConversation('#general');
       await dora.page.getByRole('textbox', { name: /^Message to/ }).pressSequentially('See #gen');
       await dora.page.getByRole('option', { name: '#general' }).waitFor();
       await dora.page.keyboard.press('Enter');
-      await dora.turnTo('dora');
+      await dora.openConversation('dora');
       const entry = dora.page.getByRole('link', { name: 'general , Draft' });
       await entry.click();
       await entry.waitFor({ state: 'detached' });
       const field = dora.page.getByRole('textbox', { name: /^Message to/ });
       expect(await field.inputValue()).toBe('See #general ');
-      expect(dora.problems).toEqual([]);
+      expect(dora.errors).toEqual([]);
     });
 
     it('scrolls the sidebar to the unread conversations after a reload', async () => {
-      const emil = await Person.come(cluster, 'n1', 'emil', browser, {
+      const emil = await Person.open(cluster, 'n1', 'emil', browser, {
         viewport: { width: 1000, height: 420 },
       });
       await emil.createAccount();
@@ -116,14 +116,14 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await emil.page.locator('a.entry[aria-current]').waitFor();
       await emil.page.getByRole('heading', { name: 'For you' }).waitFor();
       expect(await emil.page.locator('.sidebar .list').evaluate((list) => list.scrollTop)).toBe(0);
-      expect(emil.problems).toEqual([]);
+      expect(emil.errors).toEqual([]);
     });
 
     it('searches by user and room with the form, and shows the equivalent typed query', async () => {
-      const cleo = await Person.come(cluster, 'n1', 'cleo', browser);
+      const cleo = await Person.open(cluster, 'n1', 'cleo', browser);
       await cleo.createAccount();
-      await cleo.turnTo('#general');
-      await cleo.say('The stove is in the cellar.');
+      await cleo.openConversation('#general');
+      await cleo.send('The stove is in the cellar.');
       await cleo.page.getByRole('button', { name: 'Find messages by person' }).click();
       const form = cleo.page.getByRole('dialog');
       await form.getByLabel('With these words').fill('stove');
@@ -134,7 +134,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await results.getByText('in the cellar').waitFor();
       expect(await results.locator('.found').count()).toBe(1);
       expect(await cleo.page.getByPlaceholder('Search').inputValue()).toBe('stove from:cleo in:#general');
-      expect(cleo.problems).toEqual([]);
+      expect(cleo.errors).toEqual([]);
     });
   },
 );

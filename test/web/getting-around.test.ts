@@ -17,7 +17,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
   let browser: Browser;
   let ben: LineClient;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
     ben = await cluster.connect('n1');
     for (const line of ['1|carla', '1|dieter', '1|ben', 'profile|name|Ben Yılmaz', 'welcome'])
       await ben.ask(line);
@@ -34,9 +34,9 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
   });
 
   async function signUp(name: string): Promise<Person> {
-    const person = await Person.come(cluster, 'n1', name, browser);
+    const person = await Person.open(cluster, 'n1', name, browser);
     await person.createAccount();
-    await person.turnTo('#general');
+    await person.openConversation('#general');
     // The button appears when the page has finished loading.
     await button(person, 'Ctrl+K').waitFor();
     return person;
@@ -49,7 +49,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
       ['#nowhere', 'Create it'],
       ['#attic', 'Create it'],
     ] as const) {
-      await ann.turnTo(room);
+      await ann.openConversation(room);
       await button(ann, action).waitFor();
       cluster.signal('n1', 'SIGSTOP');
       try {
@@ -65,7 +65,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     await ann.page.getByText('The room #attic already exists.').waitFor();
     await ann.page.locator('.refused', { hasText: 'hello' }).waitFor();
     expect(await ann.page.getByLabel('What you typed here').inputValue()).toBe('and then');
-    expect(ann.problems).toEqual([]);
+    expect(ann.errors).toEqual([]);
   });
 
   it('lists joinable rooms first, and lets the user decline an invitation', async () => {
@@ -100,13 +100,13 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
 
   it('opens a room from a URL with its display name', async () => {
     await ben.ask('create|#日本語|all|name=#nihongo');
-    const { page, problems } = await signUp('ivo');
+    const { page, errors } = await signUp('ivo');
     const goTo = (hash: string): Promise<string> => page.evaluate((to) => (location.hash = to), hash);
     await goTo('%23Küche');
     await page.getByText('#Küche does not exist').waitFor();
     await goTo('%23日本語');
     await page.locator('[data-conversation="#nihongo"]').getByRole('heading', { name: '#日本語' }).waitFor();
-    expect(problems).toEqual([]);
+    expect(errors).toEqual([]);
   });
 
   it('returns to the previous conversation, finds others by name, and searches with Ctrl+K', async () => {
@@ -132,7 +132,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     await results.locator('.found').waitFor();
     await page.keyboard.press('Control+/');
     await page.getByRole('dialog', { name: 'Keyboard shortcuts' }).waitFor();
-    expect(gus.problems).toEqual([]);
+    expect(gus.errors).toEqual([]);
   });
 
   it('starts a larger group conversation when a user is added to one', async () => {
@@ -152,7 +152,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
 
   it('shows one quote for consecutive replies, and leaves no row for a deleted message', async () => {
     const ida = await signUp('ida');
-    await ida.say('lunch?');
+    await ida.send('lunch?');
     const id = await savedMessage(ida, 'lunch?').getAttribute('data-id');
     for (const text of ['yes', 'at twelve']) await ben.ask(`reply|${id}|${text}`);
     await savedMessage(ida, 'at twelve').waitFor();

@@ -14,7 +14,7 @@ describe.runIf(IS_DEEP && chromium !== null)(
     let browser: Browser;
     beforeAll(async () => {
       [cluster, browser] = await Promise.all([
-        RealCluster.raise({ nodes: 1 }),
+        RealCluster.launch({ nodes: 1 }),
         startChromium(chromium ?? ''),
       ]);
     });

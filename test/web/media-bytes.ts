@@ -25,7 +25,7 @@ export function silence(): Buffer {
 export const LATITUDE = 'N 52 31 12';
 
 /** Adds the Exif data of a phone that is held upright to a JPEG: a rotation by 90°, and a GPS latitude. */
-export function asFromTelephone(jpeg: Buffer): Buffer {
+export function withPhoneExif(jpeg: Buffer): Buffer {
   const tiff = Buffer.alloc(80);
   const entry = (at: number, tag: number, type: number, count: number): void => {
     tiff.writeUInt16BE(tag, at);

@@ -8,7 +8,7 @@ import { IS_DEEP } from '../support/random-runs.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { findChromium, startChromium } from './browsers/installed.ts';
-import { LATITUDE, asFromTelephone } from './media-bytes.ts';
+import { LATITUDE, withPhoneExif } from './media-bytes.ts';
 import { Person } from './person.ts';
 
 const chromium = findChromium();
@@ -29,7 +29,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       process.env['NODE_EXTRA_CA_CERTS'] = AUTHORITY;
       service = await PushService.open();
       [cluster, browser] = await Promise.all([
-        RealCluster.raise({ nodes: 1 }),
+        RealCluster.launch({ nodes: 1 }),
         startChromium(chromium ?? ''),
       ]);
       ben = await cluster.connect('n1');
@@ -46,7 +46,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     });
 
     const signUp = async (name: string, options: BrowserContextOptions = {}): Promise<Person> => {
-      const person = await Person.come(cluster, 'n1', name, browser, options);
+      const person = await Person.open(cluster, 'n1', name, browser, options);
       await person.createAccount();
       await person.page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
       return person;
@@ -71,7 +71,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         .getByRole('textbox', { name: 'Message to #日本語' })
         .waitFor();
       await page.getByRole('navigation').getByRole('link', { name: '日本語' }).waitFor();
-      await ann.say('/invite cleo');
+      await ann.send('/invite cleo');
       await cleo.page.getByRole('link', { name: '#日本語 Invited by ann' }).click();
       await cleo.page.getByText('ann invited you to #日本語.').waitFor();
       await button(cleo, 'Join #日本語').click();
@@ -92,7 +92,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await button(ann, 'Change').click();
       const renamed = cleo.page.locator('[data-conversation="#office"]');
       await renamed.getByRole('heading', { name: '#<b>Büro</b>', exact: true }).waitFor();
-      expect([...ann.problems, ...cleo.problems]).toEqual([]);
+      expect([...ann.errors, ...cleo.errors]).toEqual([]);
     });
 
     it('sends /msg to the picked private room, and refuses a name that can mean two rooms', async () => {
@@ -102,11 +102,11 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       const mia = await signUp('mia');
       await pia.askAll('invite|#leads|mia');
       for (const room of ['#sales', '#leads']) {
-        await mia.say(`/join ${room}`);
+        await mia.send(`/join ${room}`);
         await mia.page.locator(`[data-conversation="${room}"]`).getByRole('textbox').waitFor();
       }
       const field = mia.page.getByRole('textbox', { name: 'Message to #Sales Leads' });
-      await mia.say('/msg #Sales Leads is typed out');
+      await mia.send('/msg #Sales Leads is typed out');
       await mia.page.getByRole('status').getByText('can mean #sales or #leads').waitFor();
       await until('the command is back', async () => (await field.inputValue()).endsWith('is typed out'));
       await field.clear();
@@ -129,9 +129,9 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await nina.page.getByLabel('Only people who were invited').check();
       await button(nina, 'Create').click();
       await nina.page.getByRole('textbox', { name: 'Message to #plans' }).waitFor();
-      await nina.say('/invite omar');
+      await nina.send('/invite omar');
       await omar.page.getByRole('link', { name: '#plans Invited by nina' }).click();
-      await nina.say('The first message');
+      await nina.send('The first message');
       await nina.page.locator('.message[data-id]', { hasText: 'The first message' }).waitFor();
       await button(omar, 'Join #plans').click();
       await omar.page.locator('.message', { hasText: 'The first message' }).waitFor();
@@ -140,7 +140,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     it('crops a profile picture, strips its metadata, and updates it for other users', async () => {
       const [dora, emil] = [await signUp('dora'), await signUp('emil')];
       const { page } = dora;
-      await dora.say('Hello');
+      await dora.send('Hello');
       // The left half is red and the right half blue. The Exif rotation turns the left half to the top.
       const photo = await page.evaluate(() => {
         const canvas = Object.assign(document.createElement('canvas'), { width: 3_000, height: 1_500 });
@@ -151,14 +151,14 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         }
         return canvas.toDataURL('image/jpeg').split(',')[1] ?? '';
       });
-      await dora.settings('You');
+      await dora.openSettings('You');
       const choose = (buffer: Buffer): Promise<void> =>
         page
           .locator('dialog input[type=file]')
           .setInputFiles({ name: 'me.jpg', mimeType: 'image/jpeg', buffer });
       await choose(Buffer.from('not a picture'));
       await page.getByText('This browser can’t read the file as a picture.').waitFor();
-      await choose(asFromTelephone(Buffer.from(photo, 'base64')));
+      await choose(withPhoneExif(Buffer.from(photo, 'base64')));
       for (let step = 0; step < 12; step += 1) await page.locator('.cropper canvas').press('ArrowUp');
       await button(dora, 'Use this picture').click();
 
@@ -175,18 +175,18 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await page.getByRole('button', { name: /^Remove.*your picture$/ }).click();
       await avatar.locator('img').waitFor({ state: 'detached' });
       expect(await avatar.textContent()).toBe('D');
-      expect([...dora.problems, ...emil.problems]).toEqual([]);
+      expect([...dora.errors, ...emil.errors]).toEqual([]);
     });
 
     it("keeps a status's expiry when its text changes, and clears it on an open page", async () => {
       const fay = await signUp('fay');
       const context = await browser.newContext();
       await context.clock.install();
-      const gus = await Person.come(cluster, 'n1', 'gus', context);
+      const gus = await Person.open(cluster, 'n1', 'gus', context);
       await gus.createAccount();
       await gus.page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
-      await gus.turnTo('fay');
-      await fay.settings('You');
+      await gus.openConversation('fay');
+      await fay.openSettings('You');
       const save = async (): Promise<string | undefined> => {
         await button(fay, 'Save').click();
         await fay.page.getByText('Saved.').waitFor();
@@ -198,14 +198,14 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       expect(end).toBeDefined();
       await fay.page.keyboard.press('Escape');
       await fay.page.locator('dialog').waitFor({ state: 'detached' });
-      await fay.settings('You');
+      await fay.openSettings('You');
       await fay.page.getByLabel('Status', { exact: true }).fill('At dinner');
       expect(await save()).toBe(end);
       await gus.page.getByRole('button', { name: 'About fay' }).click();
       await gus.page.getByText(/At dinner \(until /).waitFor();
       await context.clock.fastForward(HOUR_MS);
       await until('the status is gone', async () => (await gus.page.getByText('At dinner').count()) === 0);
-      expect([...fay.problems, ...gus.problems]).toEqual([]);
+      expect([...fay.errors, ...gus.errors]).toEqual([]);
     });
 
     it("saves quiet hours in the browser's time zone, and sends no push notification in them", async () => {
@@ -221,9 +221,9 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         await client.ask('join|#kuche');
         client.end();
       }
-      const hal = await Person.come(cluster, 'n1', 'hal', browser, { timezoneId: ZONE });
+      const hal = await Person.open(cluster, 'n1', 'hal', browser, { timezoneId: ZONE });
       await hal.signIn();
-      await hal.settings('Notifications');
+      await hal.openSettings('Notifications');
       const inHours = (hours: number): string =>
         new Date(Date.now() + hours * HOUR_MS).toLocaleTimeString('en-GB', {
           timeZone: ZONE,
@@ -250,7 +250,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
           .connectToServer()
           .onMessage((lines) => socket.send(String(lines).replaceAll(/^!rules\|.*\n/gm, '')));
       });
-      const jan = await Person.come(cluster, 'n1', 'jan', context);
+      const jan = await Person.open(cluster, 'n1', 'jan', context);
       const { page } = jan;
       await jan.createAccount();
       await page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
@@ -260,7 +260,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await page.getByText('The room will be called #Buero-2.').waitFor();
       await button(jan, 'Create').click();
       await page.locator('[data-conversation="#Buero-2"]').waitFor();
-      await jan.settings('You');
+      await jan.openSettings('You');
       await page.getByLabel('Status', { exact: true }).fill('At lunch');
       expect(await page.getByRole('dialog').innerText()).not.toMatch(/picture|Clear status/);
       await page.getByRole('tab', { name: 'Notifications' }).click();

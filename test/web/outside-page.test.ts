@@ -26,7 +26,7 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
     process.env['NODE_EXTRA_CA_CERTS'] = AUTHORITY;
     service = await PushService.open();
     [cluster, browser] = await Promise.all([
-      RealCluster.raise({ nodes: IS_DEEP ? 3 : 1 }),
+      RealCluster.launch({ nodes: IS_DEEP ? 3 : 1 }),
       startChromium(chromium ?? ''),
     ]);
   });
@@ -46,10 +46,10 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
   };
 
   it("creates a webhook, labels its messages as a bot's, and deletes it", async () => {
-    const ann = await Person.come(cluster, 'n1', 'ann', browser);
+    const ann = await Person.open(cluster, 'n1', 'ann', browser);
     await ann.createAccount();
     const { page } = ann;
-    await ann.turnTo('#general');
+    await ann.openConversation('#general');
     await page.getByRole('button', { name: 'About this room' }).click();
     await page.getByRole('tab', { name: 'Webhooks' }).click();
     await page.getByLabel('Name of the program').fill('nightly build');
@@ -64,7 +64,7 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
     await page.keyboard.press('Escape');
     await until('the message is there', async () => (await ann.messages()).includes('the build is red'));
     expect(await page.locator('.author').last().textContent()).toBe('nightly-build-botbot');
-    expect(ann.problems).toEqual([]);
+    expect(ann.errors).toEqual([]);
   });
 
   it('subscribes to push, renews a lost subscription, and notifies while the page is closed', async () => {
@@ -99,12 +99,12 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
       },
       { endpoint: service.addressOf('phone'), keys: { p256dh: phone.key, auth: phone.auth } },
     );
-    const bob = await Person.come(cluster, lastNode(), 'bob', context);
+    const bob = await Person.open(cluster, lastNode(), 'bob', context);
     await bob.createAccount();
-    await bob.settings('Notifications');
+    await bob.openSettings('Notifications');
     await bob.page.getByRole('button', { name: 'Notify me while the page is closed' }).click();
     await bob.page.getByRole('button', { name: 'Stop notifying me' }).waitFor();
-    expect(bob.problems).toEqual([]);
+    expect(bob.errors).toEqual([]);
 
     const swapStoredValue = (name: string, value: string | null): Promise<string | null> =>
       bob.page.evaluate(

@@ -18,7 +18,7 @@ export class Person {
   }
 
   /** Opens a node's chat page in a new browser context, or in a new tab if `where` is a context. */
-  static async come(
+  static async open(
     cluster: RealCluster,
     node: string,
     name: string,
@@ -41,7 +41,7 @@ export class Person {
   }
 
   /** The page's uncaught exceptions and console errors so far. */
-  get problems(): readonly string[] {
+  get errors(): readonly string[] {
     return this.#errors;
   }
 
@@ -54,7 +54,7 @@ export class Person {
   }
 
   /** Opens a tab of the settings dialog. */
-  async settings(section: string): Promise<void> {
+  async openSettings(section: string): Promise<void> {
     await this.page.getByRole('button', { name: /^Your account/ }).click();
     await this.page.getByRole('tab', { name: section }).click();
   }
@@ -68,14 +68,14 @@ export class Person {
   }
 
   /** Opens the conversation with a user or room by changing the URL's fragment. */
-  async turnTo(conversation: string): Promise<void> {
+  async openConversation(conversation: string): Promise<void> {
     await this.page.evaluate((hash) => {
       location.hash = hash;
     }, encodeURIComponent(conversation));
     await this.page.locator(`[data-conversation="${conversation}" i]`).waitFor();
   }
 
-  async say(text: string): Promise<void> {
+  async send(text: string): Promise<void> {
     await this.page.getByRole('textbox', { name: /^Message to/ }).fill(text);
     // On a phone, Enter begins a new line.
     const isPhone = await this.page.evaluate(() => matchMedia('(pointer: coarse)').matches);
@@ -95,12 +95,12 @@ export class Person {
   }
 
   /** The page's connection state, such as `connected` or `moving`. */
-  async link(): Promise<string | null> {
+  async connectionState(): Promise<string | null> {
     return this.page.locator('.link-line').getAttribute('data-link');
   }
 
   /** Starts recording the page's connection states. Returns a function that reads the recording. */
-  async linkChanges(): Promise<() => Promise<readonly string[]>> {
+  async recordConnectionStates(): Promise<() => Promise<readonly string[]>> {
     await this.page.evaluate(() => {
       const line = document.querySelector('.link-line');
       const seen: string[] = [];

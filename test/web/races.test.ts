@@ -12,7 +12,7 @@ describe.runIf(IS_DEEP && chromium !== null)('races in the chat page (needs Chro
   let cluster: RealCluster;
   let browser: Browser;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
   });
   afterEach(async () => {
     await Promise.all(browser.contexts().map((context) => context.close()));
@@ -23,13 +23,13 @@ describe.runIf(IS_DEEP && chromium !== null)('races in the chat page (needs Chro
   });
 
   async function signUp(name: string): Promise<Person> {
-    const person = await Person.come(cluster, 'n1', name, browser);
+    const person = await Person.open(cluster, 'n1', name, browser);
     await person.createAccount();
     await person.page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
     return person;
   }
   async function openTab({ name, page }: Person): Promise<Person> {
-    const tab = await Person.come(cluster, 'n1', name, page.context());
+    const tab = await Person.open(cluster, 'n1', name, page.context());
     await tab.page.getByRole('navigation').waitFor();
     return tab;
   }
@@ -46,9 +46,9 @@ describe.runIf(IS_DEEP && chromium !== null)('races in the chat page (needs Chro
     });
     const second = await openTab(first);
     expect(await deviceOf(second)).not.toBe(await deviceOf(first));
-    await first.say('from the first tab');
+    await first.send('from the first tab');
     await second.page.locator('.message', { hasText: 'from the first tab' }).waitFor();
-    expect([...first.problems, ...second.problems]).toEqual([]);
+    expect([...first.errors, ...second.errors]).toEqual([]);
   });
 
   it('a new tab takes the device of a frozen tab', async () => {
@@ -96,7 +96,7 @@ describe.runIf(IS_DEEP && chromium !== null)('races in the chat page (needs Chro
 
   it('a link to a message does not overwrite the address of the next link', async () => {
     const dan = await signUp('dan');
-    await dan.say('a message to link to');
+    await dan.send('a message to link to');
     const id = await dan.page.locator('.message[data-id]', { hasText: 'to link to' }).getAttribute('data-id');
     await dan.page.evaluate((hash) => {
       addEventListener('hashchange', () => void (location.hash = 'dan'), { once: true });
@@ -109,7 +109,7 @@ describe.runIf(IS_DEEP && chromium !== null)('races in the chat page (needs Chro
   it('the view follows lines that arrive just after a room has opened at the New divider', async () => {
     const eva = await signUp('eva');
     const { page } = eva;
-    await eva.turnTo('eva');
+    await eva.openConversation('eva');
     const writer = await cluster.connect('n1');
     writer.write('1|writer\n3|eva|unread\n');
     await page.getByRole('link', { name: /writer/ }).waitFor();
@@ -122,7 +122,7 @@ describe.runIf(IS_DEEP && chromium !== null)('races in the chat page (needs Chro
       Object.assign(globalThis, { setTimeout: hold });
       return callbacks;
     });
-    await eva.turnTo('writer');
+    await eva.openConversation('writer');
     await page.locator('.day.unread').waitFor();
     await page.waitForFunction((callbacks) => callbacks.length > 0, held);
     writer.write(Array.from({ length: 60 }, (_, at) => `3|eva|line ${at + 1}\n`).join(''));

@@ -3,7 +3,13 @@
  * Returns `maxRows`, the peak number of rendered messages, and `jumps`, how often a visible message moved
  * because others were loaded.
  */
-export async function readOn({ text, stepPx }: { readonly text: string; readonly stepPx: number }): Promise<{
+export async function scrollToText({
+  text,
+  stepPx,
+}: {
+  readonly text: string;
+  readonly stepPx: number;
+}): Promise<{
   readonly maxRows: number;
   readonly jumps: number;
 }> {

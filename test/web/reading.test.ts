@@ -17,7 +17,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
   let browser: Browser;
   let scenes = 0;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
   });
   afterEach(async () => {
     await Promise.all(browser.contexts().map((context) => context.close()));
@@ -54,9 +54,9 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
   async function scene(options: BrowserContextOptions = {}) {
     scenes += 1;
     const [name, room] = [`reader${scenes}`, `#room${scenes}`];
-    const reader = await Person.come(cluster, 'n1', name, browser, options);
+    const reader = await Person.open(cluster, 'n1', name, browser, options);
     await reader.createAccount();
-    await reader.turnTo(name);
+    await reader.openConversation(name);
     const [writer, own] = [await connectRaw(), await connectRaw()];
     await writer(`1|writer${scenes}`, `create|${room}`);
     await own(`0|${name}123`, `join|${room}`);
@@ -88,9 +88,9 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
        * sends a note and waits for that.
        */
       leave: async (): Promise<void> => {
-        await reader.turnTo(name);
+        await reader.openConversation(name);
         const note = `note ${(await own('chats')).length} ${Math.random()}`;
-        await reader.say(note);
+        await reader.send(note);
         await page.locator('.message[data-id]', { hasText: note }).waitFor();
       },
     };
@@ -113,14 +113,14 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await skipped.waitFor();
     await leave();
     expect(await stored()).toMatchObject({ readUpTo: before.readUpTo, unread: 100, mentions: 1 });
-    expect(reader.problems).toEqual([]);
+    expect(reader.errors).toEqual([]);
   });
 
   it('scrolling marks passed messages as read, and clears a mention from the title and Activity', async () => {
     const { reader, page, name, room, write, stored, skipped, untilUnread } = await scene();
     await write(`hello @${name}`, ...lines(90));
     await page.getByRole('link', { name: /^Activity.*1/ }).waitFor();
-    await reader.turnTo(room);
+    await reader.openConversation(room);
     await page.locator('.day.unread').waitFor();
     await page.mouse.move(700, 300);
     await page.mouse.wheel(0, -30);
@@ -136,13 +136,13 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await untilUnread(0);
     await write('one more');
     await untilUnread(0);
-    expect(reader.problems).toEqual([]);
+    expect(reader.errors).toEqual([]);
   });
 
   it('replies in a thread share one row in Activity, which can open and mute the thread', async () => {
     const { reader, page, room, writer } = await scene();
-    await reader.turnTo(room);
-    await reader.say('who has the stove?');
+    await reader.openConversation(room);
+    await reader.send('who has the stove?');
     const first = await page.locator('.message[data-id]', { hasText: 'stove' }).getAttribute('data-id');
     await page.getByRole('link', { name: 'Activity' }).click();
     await page.getByRole('region', { name: 'Activity' }).waitFor();
@@ -158,15 +158,15 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     expect(await page.title()).toBe('• Conclave');
     await row.click();
     await page.locator('.thread').getByText('or is it?').waitFor();
-    expect(reader.problems).toEqual([]);
+    expect(reader.errors).toEqual([]);
   });
 
   it('messages that arrive behind a dialog stay unread', async () => {
     const { reader, page, room, write, stored, skipped, untilUnread } = await scene();
     await write('hello');
-    await reader.turnTo(room);
+    await reader.openConversation(room);
     await untilUnread(0);
-    await reader.settings('Account');
+    await reader.openSettings('Account');
     await write(...lines(60));
     await page.getByText('line 60', { exact: true }).waitFor();
     await page.keyboard.press('Escape');
@@ -190,7 +190,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     });
     await page.reload();
     await write('hello');
-    await reader.turnTo(room);
+    await reader.openConversation(room);
     await untilUnread(0);
     const { readUpTo } = await stored();
     isCut = true;
@@ -208,7 +208,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     const { reader, page, room, write, writer, stored, untilUnread } = await scene(PHONE);
     const firstMessage = await write('who has the stove?');
     await writer(`reply|${firstMessage}|anybody?`, `reply|${firstMessage}|please`);
-    await reader.turnTo(room);
+    await reader.openConversation(room);
     await untilUnread(0);
     await page.getByRole('button', { name: /^2 replies/ }).tap();
     await page.getByRole('textbox', { name: 'Your reply' }).fill('I do');
@@ -230,7 +230,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await open(last);
     await leave();
     expect(await stored()).toMatchObject({ unread: 71, unreadFrom: first });
-    await reader.turnTo(room);
+    await reader.openConversation(room);
     await page.locator('.day.unread').waitFor();
     await page.mouse.move(700, 300);
     await page.mouse.wheel(0, 100);
@@ -243,23 +243,23 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     const { reader, page, name, room, write } = await scene();
     await write(`hello @${name}`);
     const tab = async (): Promise<Person> => {
-      const other = await Person.come(cluster, 'n1', name, page.context());
+      const other = await Person.open(cluster, 'n1', name, page.context());
       await other.page.locator('nav').waitFor();
-      await other.turnTo(room);
+      await other.openConversation(room);
       return other;
     };
     const [open, closed] = [await tab(), await tab()];
     await closed.page.getByRole('textbox', { name: /^Message to/ }).fill('a draft');
     await closed.page.close({ runBeforeUnload: true });
-    await reader.settings('Account');
+    await reader.openSettings('Account');
     await page.getByRole('button', { name: 'Sign out' }).click();
     await page.getByRole('button', { name: 'Sign out' }).last().click();
     const next = await Promise.all(
       [page, open.page].map((it) => it.locator('.sign-in .card').waitFor()),
-    ).then(() => Person.come(cluster, 'n1', 'next', page.context()));
+    ).then(() => Person.open(cluster, 'n1', 'next', page.context()));
     expect(await next.page.getByLabel('Name').inputValue()).toBe('');
     const storedData = await page.evaluate(() => JSON.stringify([localStorage, sessionStorage]));
     expect(storedData).not.toMatch(/reader|draft|activity|room\d/);
-    expect([...reader.problems, ...open.problems]).toEqual([]);
+    expect([...reader.errors, ...open.errors]).toEqual([]);
   });
 });

@@ -13,7 +13,7 @@ const CALM_MS = 2_000;
 
 /** Takes chat.png and cluster.png. */
 export async function takeForDocs(browser: Browser, folder: string): Promise<void> {
-  const cluster = await RealCluster.raise();
+  const cluster = await RealCluster.launch();
   try {
     await takeChat(cluster, browser, join(folder, 'chat.png'));
   } finally {
@@ -26,7 +26,7 @@ export async function takeForDocs(browser: Browser, folder: string): Promise<voi
 /** Takes a screenshot of a team's room, right after the page's node was killed. */
 async function takeChat(cluster: RealCluster, browser: Browser, path: string): Promise<void> {
   const [own = '', other = ''] = cluster.others(await cluster.leader());
-  const ann = await Person.come(cluster, own, 'Ann Miller', browser, {
+  const ann = await Person.open(cluster, own, 'Ann Miller', browser, {
     viewport: { width: WIDTH, height: 700 },
   });
   // On a machine with only a loopback interface, the page would say that it is offline.
@@ -56,7 +56,7 @@ async function takeChat(cluster: RealCluster, browser: Browser, path: string): P
   await ben(...rooms.map((room) => `create|${room}|all`));
   for (const run of [carla, zoe]) await run(...rooms.map((room) => `join|${room}`));
   for (const room of rooms) {
-    await ann.turnTo(room);
+    await ann.openConversation(room);
     await ann.page.getByRole('button', { name: `Join ${room}` }).click();
     await ann.page.getByRole('textbox', { name: `Message to ${room}` }).waitFor();
   }
@@ -78,8 +78,8 @@ async function takeChat(cluster: RealCluster, browser: Browser, path: string): P
   // Pause the other nodes, or the page would reconnect before the screenshot is taken.
   for (const id of cluster.others(own)) cluster.signal(id, 'SIGSTOP');
   await cluster.kill(own);
-  await ann.say('Yes, tagging it now.');
-  await until('the banner is there', async () => (await ann.link()) !== 'connected');
+  await ann.send('Yes, tagging it now.');
+  await until('the banner is there', async () => (await ann.connectionState()) !== 'connected');
   await ann.page.screenshot({ path });
   for (const id of cluster.others(own)) cluster.signal(id, 'SIGCONT');
 }

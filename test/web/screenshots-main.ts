@@ -7,7 +7,7 @@ import { findChromium, startChromium } from './browsers/installed.ts';
 import { takeClusterPage } from './cluster/screenshots.ts';
 import { Person } from './person.ts';
 import { takeForDocs } from './screenshots-docs.ts';
-import { takeWords } from './screenshots-words.ts';
+import { takeTranslations } from './screenshots-words.ts';
 
 const DESKTOP = { width: 1180, height: 760 };
 const PHONE = { width: 390, height: 760 };
@@ -31,14 +31,14 @@ export async function main(argv: readonly string[]): Promise<void> {
     }
     return;
   }
-  const cluster = await RealCluster.raise();
+  const cluster = await RealCluster.launch();
   const shoot = async (page: Page, name: string): Promise<void> => {
     await page.screenshot({ path: join(folder, `${name}.png`) });
     process.stdout.write(`${name}\n`);
   };
   try {
     await takeAll(cluster, browser, shoot);
-    await takeWords(cluster, browser, shoot);
+    await takeTranslations(cluster, browser, shoot);
     await takeClusterPage(browser, shoot);
   } finally {
     await browser.close();
@@ -52,7 +52,7 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
   const leader = await cluster.leader();
   const [second = '', third = ''] = cluster.others(leader);
   const openPage = (name: string, node: string, options: BrowserContextOptions = {}): Promise<Person> =>
-    Person.come(cluster, node, name, browser, { viewport: DESKTOP, ...options });
+    Person.open(cluster, node, name, browser, { viewport: DESKTOP, ...options });
 
   const ann = await openPage('ann', second);
   await shoot(ann.page, '01-sign-in');
@@ -64,29 +64,29 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
   await shoot(carla.page, '03-phone-sign-in');
   await carla.createAccount();
 
-  await ann.turnTo('ben');
-  await ann.say('Are you coming on Saturday? The hut is free: https://example.com/hut?from=12');
-  await ben.turnTo('ann');
+  await ann.openConversation('ben');
+  await ann.send('Are you coming on Saturday? The hut is free: https://example.com/hut?from=12');
+  await ben.openConversation('ann');
   await ben.page.getByText('Are you coming').first().waitFor();
-  await ben.say('Yes! I take the early train.\nShall I bring the stove?');
-  await ben.say('And the maps');
-  await ann.say('Please do. I have the rope.');
+  await ben.send('Yes! I take the early train.\nShall I bring the stove?');
+  await ben.send('And the maps');
+  await ann.send('Please do. I have the rope.');
   await ann.page.getByRole('button', { name: 'New room' }).click();
   await shoot(ann.page, '04-new-room');
   await ann.page.getByLabel('Name', { exact: true }).fill('saturday');
   await ann.page.getByRole('button', { name: 'Create' }).click();
   await ann.page.getByRole('region', { name: 'Conversation with #saturday' }).waitFor();
-  await ann.say('Everybody who comes along, please join here.');
+  await ann.send('Everybody who comes along, please join here.');
   for (const other of [ben, carla]) {
-    await other.turnTo('#saturday');
+    await other.openConversation('#saturday');
     if (other === carla) await shoot(carla.page, '05-doorstep');
     await other.page.getByRole('button', { name: 'Join #saturday' }).click();
   }
-  await ben.say('The train leaves at 7:12, platform 4.');
-  await carla.say('I am driving, and have room for two. Who wants to come with me?');
-  await ann.say('Me!');
-  await ben.say('אני אביא את המפות והכירה'.normalize());
-  await carla.say('هل نلتقي عند المحطة؟ I can be there at 7.');
+  await ben.send('The train leaves at 7:12, platform 4.');
+  await carla.send('I am driving, and have room for two. Who wants to come with me?');
+  await ann.send('Me!');
+  await ben.send('אני אביא את המפות והכירה'.normalize());
+  await carla.send('هل نلتقي عند المحطة؟ I can be there at 7.');
   await ann.page.getByRole('button', { name: 'About this room' }).click();
   await ann.page.getByLabel('Topic').fill('Hut weekend: train 7:12, platform 4');
   await ann.page.getByRole('button', { name: 'Set' }).click();
@@ -100,15 +100,15 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
   // Pause the other nodes, or the page would reconnect before the screenshot is taken.
   for (const other of cluster.others(second)) cluster.signal(other, 'SIGSTOP');
   await cluster.kill(second);
-  await ann.say('I bring tea and the good biscuits.');
-  await until('the connection banner is shown', async () => (await ann.link()) !== 'connected');
+  await ann.send('I bring tea and the good biscuits.');
+  await until('the connection banner is shown', async () => (await ann.connectionState()) !== 'connected');
   await shoot(ann.page, '15-moving');
   for (const other of cluster.others(second)) cluster.signal(other, 'SIGCONT');
-  await until('it is gone', async () => (await ann.link()) === 'connected');
+  await until('it is gone', async () => (await ann.connectionState()) === 'connected');
   await until('it is saved', async () => !(await ann.messages()).join().includes('sending'));
   await shoot(ann.page, '16-moved');
   cluster.start(second);
-  await cluster.untilHealed(second);
+  await cluster.untilVoting(second);
 
   await shoot(carla.page, '08-phone-room');
   await carla.page.getByRole('link', { name: 'All conversations' }).click();
@@ -116,9 +116,9 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
 
   const long = await openPage('Maximiliana_von_Hohenstauffen-W', third, { colorScheme: 'dark' });
   await long.createAccount();
-  await long.turnTo('ann');
-  await long.say(`A word without an end: ${'Donaudampfschiff'.repeat(20)}`);
-  await long.say('<b>Not bold</b> & not <script>alert(1)</script>');
+  await long.openConversation('ann');
+  await long.send(`A word without an end: ${'Donaudampfschiff'.repeat(20)}`);
+  await long.send('<b>Not bold</b> & not <script>alert(1)</script>');
   await until('it has arrived', async () =>
     (await long.messages()).every((text) => text.includes('delivered')),
   );
@@ -129,7 +129,7 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
   await ann.page.getByRole('region', { name: 'Search results' }).getByText('The train leaves').click();
   await shoot(ann.page, '11-found');
   await ann.page.getByRole('searchbox').fill('');
-  await ann.turnTo('ben');
+  await ann.openConversation('ben');
   await ann.page.getByRole('textbox', { name: 'Message to ben' }).press('ArrowUp');
   await shoot(ann.page, '12-editing');
   await ann.page.keyboard.press('Escape');
@@ -153,14 +153,16 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
   });
   await large.page.reload();
   await large.createAccount();
-  await large.turnTo('ann');
-  await large.say('Can you read this?');
+  await large.openConversation('ann');
+  await large.send('Can you read this?');
   await shoot(large.page, '14-large-text');
 
-  await ann.turnTo('ben');
+  await ann.openConversation('ben');
   await Promise.all([cluster.kill(second), cluster.kill(third)]);
-  await ann.say('This is sent when two servers are running again.');
-  await until('nothing can be saved', async () => ['held', 'alone'].includes((await ann.link()) ?? ''));
+  await ann.send('This is sent when two servers are running again.');
+  await until('nothing can be saved', async () =>
+    ['held', 'alone'].includes((await ann.connectionState()) ?? ''),
+  );
   await shoot(ann.page, '17-no-quorum');
   cluster.start(second);
   cluster.start(third);

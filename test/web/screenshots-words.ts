@@ -11,7 +11,7 @@ const PHONE = { viewport: { width: 390, height: 760 } };
  * Takes screenshots of the text-heavy views in each language, to check that the translations fit. It finds
  * elements by CSS selector, because their labels differ by language.
  */
-export async function takeWords(cluster: RealCluster, browser: Browser, shoot: Shoot): Promise<void> {
+export async function takeTranslations(cluster: RealCluster, browser: Browser, shoot: Shoot): Promise<void> {
   for (const code of Object.keys(LANGUAGES)) {
     await takeLanguage(cluster, browser, shoot, code, { viewport: { width: 1180, height: 760 } });
     await takeLanguage(cluster, browser, shoot, `${code}-phone`, { ...PHONE, colorScheme: 'dark' });

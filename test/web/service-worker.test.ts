@@ -14,9 +14,9 @@ interface Tab {
 
 /** Runs the service worker against a fake cache, network and set of tabs. `actions` records its effects. */
 class FakeBrowser {
-  readonly kept = new Map<string, Response>();
-  readonly happened: string[] = [];
-  answer: NetworkResponse = 'nothing';
+  readonly cached = new Map<string, Response>();
+  readonly actions: string[] = [];
+  networkResponse: NetworkResponse = 'nothing';
   tabs: readonly Tab[] = [];
   readonly #listeners = new Map<string, (event: object) => void>();
 
@@ -24,10 +24,10 @@ class FakeBrowser {
     const address = (request: string | { readonly url: string }): string =>
       new URL(typeof request === 'string' ? request : request.url, ORIGIN).href;
     const cache = {
-      match: async (request: string) => this.kept.get(address(request))?.clone(),
-      put: async (request: string, response: Response) => void this.kept.set(address(request), response),
-      delete: async (request: string) => this.kept.delete(address(request)),
-      keys: async () => [...this.kept.keys()].map((url) => ({ url })),
+      match: async (request: string) => this.cached.get(address(request))?.clone(),
+      put: async (request: string, response: Response) => void this.cached.set(address(request), response),
+      delete: async (request: string) => this.cached.delete(address(request)),
+      keys: async () => [...this.cached.keys()].map((url) => ({ url })),
     };
     const self = {
       location: new URL(ORIGIN),
@@ -35,7 +35,7 @@ class FakeBrowser {
         this.#listeners.set(name, listener),
       registration: {
         showNotification: async (title: string, { data }: { readonly data: object }) =>
-          void this.happened.push(`shows ${title} ${JSON.stringify(data)}`),
+          void this.actions.push(`shows ${title} ${JSON.stringify(data)}`),
       },
       clients: {
         matchAll: async () =>
@@ -47,21 +47,21 @@ class FakeBrowser {
             }: {
               readonly kind: string;
               readonly address?: string;
-            }) => void this.happened.push(`${tab.id} ${kind}s ${shown}`.trim()),
-            focus: async () => void this.happened.push(`${tab.id} comes to the front`),
+            }) => void this.actions.push(`${tab.id} ${kind}s ${shown}`.trim()),
+            focus: async () => void this.actions.push(`${tab.id} comes to the front`),
           })),
-        openWindow: async (shown: string) => void this.happened.push(`a new tab shows ${shown}`),
+        openWindow: async (shown: string) => void this.actions.push(`a new tab shows ${shown}`),
       },
     };
     const fetch = async (): Promise<Response> => {
-      if (this.answer === 'nothing') throw new TypeError('Failed to fetch');
-      return this.answer.clone();
+      if (this.networkResponse === 'nothing') throw new TypeError('Failed to fetch');
+      return this.networkResponse.clone();
     };
     runInNewContext(SOURCE, { self, caches: { open: async () => cache }, fetch, URL, AbortSignal, Promise });
   }
 
   /** Dispatches an event to the service worker, and waits until it is handled. */
-  async tell(name: string, event: object): Promise<void> {
+  async dispatch(name: string, event: object): Promise<void> {
     let done: unknown;
     this.#listeners.get(name)?.({ ...event, waitUntil: (promise: unknown) => (done = promise) });
     await done;
@@ -77,11 +77,11 @@ class FakeBrowser {
     return (await response)?.text() ?? '';
   }
 
-  async press(data: object | string): Promise<readonly string[]> {
-    await this.tell('notificationclick', {
-      notification: { data, close: () => this.happened.push('the notification closes') },
+  async clickNotification(data: object | string): Promise<readonly string[]> {
+    await this.dispatch('notificationclick', {
+      notification: { data, close: () => this.actions.push('the notification closes') },
     });
-    return this.happened;
+    return this.actions;
   }
 }
 
@@ -93,22 +93,22 @@ it.each([
   ['a proxy answers for a dead server', html('Bad gateway', 502)],
 ] as const)('serves the cached page when %s', async (_when, answer) => {
   const browser = new FakeBrowser();
-  browser.answer = html(PAGE);
+  browser.networkResponse = html(PAGE);
   expect(await browser.open('/')).toBe(PAGE);
-  browser.answer = answer;
+  browser.networkResponse = answer;
   expect(await browser.open('/')).toBe(PAGE);
 });
 
 it("passes on a proxy's login page or a captive portal, but caches neither", async () => {
   const browser = new FakeBrowser();
-  browser.answer = html(PAGE);
+  browser.networkResponse = html(PAGE);
   await browser.open('/');
-  browser.answer = html('Sign in to the proxy', 401);
+  browser.networkResponse = html('Sign in to the proxy', 401);
   expect(await browser.open('/')).toBe('Sign in to the proxy');
-  browser.answer = html('Welcome to the hotel');
+  browser.networkResponse = html('Welcome to the hotel');
   expect(await browser.open('/')).toBe('Welcome to the hotel');
   expect(await browser.open('/assets/chat-1.js', 'cors')).toBe('Welcome to the hotel');
-  browser.answer = 'nothing';
+  browser.networkResponse = 'nothing';
   expect(await browser.open('/')).toBe(PAGE);
   await expect(browser.open('/assets/chat-1.js', 'cors')).rejects.toThrow('Failed to fetch');
 });
@@ -116,13 +116,13 @@ it("passes on a proxy's login page or a captive portal, but caches neither", asy
 it('limits the cache to 40 files, and keeps those that the cached page uses', async () => {
   const browser = new FakeBrowser();
   for (let file = 1; file <= 100; file += 1) {
-    browser.answer = new Response('', { headers: { 'content-type': 'text/javascript' } });
+    browser.networkResponse = new Response('', { headers: { 'content-type': 'text/javascript' } });
     await browser.open(`/assets/chat-${file}.js`, 'cors');
-    browser.answer = html(PAGE);
+    browser.networkResponse = html(PAGE);
     await browser.open('/');
   }
-  expect(browser.kept.size).toBe(40);
-  expect([...browser.kept.keys()]).toContain(`${ORIGIN}/assets/chat-1.js`);
+  expect(browser.cached.size).toBe(40);
+  expect([...browser.cached.keys()]).toContain(`${ORIGIN}/assets/chat-1.js`);
 });
 
 const DATA = { address: '/#ann/17', client: 'b' };
@@ -139,32 +139,29 @@ it.each([
 ])('a click on a notification opens its message in %s', async (_where, tabs, actions) => {
   const browser = new FakeBrowser();
   browser.tabs = tabs;
-  expect(await browser.press(DATA)).toEqual(['the notification closes', ...actions]);
+  expect(await browser.clickNotification(DATA)).toEqual(['the notification closes', ...actions]);
 });
 
 it("shows a notification that a tab requests, and records the tab's ID in it", async () => {
   const browser = new FakeBrowser();
   const data = { kind: 'tell', title: 'ann', options: { data: { address: '/#ann/17' } } };
-  await browser.tell('message', { data, source: { id: 'b' } });
-  await browser.tell('message', { data: null });
-  expect(browser.happened).toEqual([`shows ann ${JSON.stringify(DATA)}`]);
+  await browser.dispatch('message', { data, source: { id: 'b' } });
+  await browser.dispatch('message', { data: null });
+  expect(browser.actions).toEqual([`shows ann ${JSON.stringify(DATA)}`]);
 });
 
 it("shows a room's display name in a push notification, and links to its real name", async () => {
   const browser = new FakeBrowser();
   const notice = { account: 'ann', conversation: '#buro', room: '#Büro', from: 'ben', id: 17, text: 'hi' };
-  await browser.tell('push', { data: { json: () => notice } });
-  expect(browser.happened).toEqual([expect.stringMatching(/^shows ben in #Büro .*"\/#%23buro\/17"/)]);
+  await browser.dispatch('push', { data: { json: () => notice } });
+  expect(browser.actions).toEqual([expect.stringMatching(/^shows ben in #Büro .*"\/#%23buro\/17"/)]);
 });
 
 it('has an open tab renew an expired push subscription, or else notifies the user', async () => {
   const browser = new FakeBrowser();
   browser.tabs = [tab('x', '/cluster'), tab('a')];
-  await browser.tell('pushsubscriptionchange', {});
+  await browser.dispatch('pushsubscriptionchange', {});
   browser.tabs = [];
-  await browser.tell('pushsubscriptionchange', {});
-  expect(browser.happened).toEqual([
-    'a renews',
-    'shows Open Conclave to renew notifications {"address":"/"}',
-  ]);
+  await browser.dispatch('pushsubscriptionchange', {});
+  expect(browser.actions).toEqual(['a renews', 'shows Open Conclave to renew notifications {"address":"/"}']);
 });

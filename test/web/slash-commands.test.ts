@@ -10,7 +10,7 @@ describe.skipIf(chromium === null)('slash commands on the chat page (needs Chrom
   let cluster: RealCluster;
   let browser: Browser;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
   });
   afterAll(async () => {
     await browser?.close();
@@ -20,7 +20,7 @@ describe.skipIf(chromium === null)('slash commands on the chat page (needs Chrom
   it('never posts /msg to the room, even if it is typed right after sign-in', async () => {
     const ben = await cluster.connect('n1');
     for (const line of ['1|ben', 'welcome']) await ben.askAll(line);
-    const ann = await Person.come(cluster, 'n1', 'ann', browser);
+    const ann = await Person.open(cluster, 'n1', 'ann', browser);
     // Submits the command as soon as the first composer exists, sooner than any user could.
     await ann.page.evaluate(() => {
       const observer = new MutationObserver(() => {
@@ -42,6 +42,6 @@ describe.skipIf(chromium === null)('slash commands on the chat page (needs Chrom
     expect(await history('ann')).toContain('ann: a secret');
     expect(await history('#general')).toContain('ann joined');
     expect(await history('#general')).not.toContain('secret');
-    expect(ann.problems).toEqual([]);
+    expect(ann.errors).toEqual([]);
   });
 });

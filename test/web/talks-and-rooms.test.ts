@@ -19,7 +19,7 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
   /** A user on a raw connection. */
   let ben: LineClient;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
     ben = await cluster.connect('n1');
     for (const line of ['1|ben', 'profile|name|Ben Yılmaz', 'welcome']) await ben.ask(line);
     const zoe = await cluster.connect('n1');
@@ -34,7 +34,7 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
   });
 
   it('starts a group conversation from partial names, and replies there with pictures', async () => {
-    const ann = await Person.come(cluster, 'n1', 'ann', browser);
+    const ann = await Person.open(cluster, 'n1', 'ann', browser);
     await ann.createAccount();
     const { page } = ann;
     await page.getByRole('button', { name: 'New message' }).click();
@@ -64,16 +64,16 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
     await asked.getByRole('button', { name: 'Reply' }).click();
     await page.locator('input[type=file]').setInputFiles(pictures('hut.png', 'lake.png'));
     await page.locator('.attached li.ready').nth(1).waitFor();
-    await ann.say('At the lake');
+    await ann.send('At the lake');
     const sent = page.locator('.message[data-id]', { hasText: 'At the lake' });
     await sent.locator('img').nth(1).waitFor();
     expect(await sent.locator('.quote').count()).toBe(1);
-    expect(ann.problems).toEqual([]);
+    expect(ann.errors).toEqual([]);
   });
 
   it('keeps a recipient who is picked while the lookup of another is in flight', async () => {
     for (const name of ['kim', 'kimberly']) await (await cluster.connect('n1')).ask(`1|${name}`);
-    const dan = await Person.come(cluster, 'n1', 'dan', browser);
+    const dan = await Person.open(cluster, 'n1', 'dan', browser);
     await dan.createAccount();
     const { page } = dan;
     await page.getByRole('button', { name: 'New message' }).click();
@@ -88,19 +88,19 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
     });
     for (const name of ['Remove kim', 'Remove kimberly'])
       await page.getByRole('button', { name, exact: true }).waitFor();
-    expect(dan.problems).toEqual([]);
+    expect(dan.errors).toEqual([]);
   });
 
   it.runIf(IS_DEEP)(
     'shows at once when a room operator deletes a message, or archives or reopens the room',
     async () => {
-      const cleo = await Person.come(cluster, 'n1', 'cleo', browser, PHONE);
+      const cleo = await Person.open(cluster, 'n1', 'cleo', browser, PHONE);
       await cleo.createAccount();
       const { page } = cleo;
       await ben.ask('create|#hut|all');
-      await cleo.turnTo('#hut');
+      await cleo.openConversation('#hut');
       await page.getByRole('button', { name: 'Join #hut' }).click();
-      await cleo.say('Buy watches!');
+      await cleo.send('Buy watches!');
       const own = page.locator('.message', { hasText: 'Buy watches' });
       await own.locator('.saved').waitFor();
       const id = await own.getAttribute('data-id');
@@ -117,18 +117,18 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
       await page.getByRole('main').waitFor({ state: 'hidden' });
       await ben.ask('room|#hut|writes|all');
       await page.getByRole('button', { name: 'Archived' }).waitFor({ state: 'detached' });
-      expect(cleo.problems).toEqual([]);
+      expect(cleo.errors).toEqual([]);
     },
   );
 
   it.runIf(IS_DEEP)(
     'lists favourites first, and keeps a conversation marked as unread until it is opened',
     async () => {
-      const dora = await Person.come(cluster, 'n1', 'dora', browser);
+      const dora = await Person.open(cluster, 'n1', 'dora', browser);
       await dora.createAccount();
       const { page } = dora;
       for (const text of ['one', 'two', 'three']) await ben.ask(`3|dora|${text}`);
-      await dora.turnTo('ben');
+      await dora.openConversation('ben');
       // Messages that load behind the dialog would stay unread, and keep the conversation out of the favourites.
       await page.locator('.message', { hasText: 'three' }).waitFor();
       await page.getByRole('link', { name: /^Ben Yılmaz.* unread/ }).waitFor({ state: 'detached' });
@@ -141,7 +141,7 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
       await star.check();
       await page.keyboard.press('Escape');
       // A conversation stays in the sidebar's unread section until the user leaves it.
-      await dora.turnTo('#general');
+      await dora.openConversation('#general');
       await page.getByRole('heading', { name: 'Favourites' }).waitFor();
       await page.getByRole('link', { name: /^Ben Yılmaz/ }).click();
       const second = page.locator('.message', { hasText: 'two' });
@@ -151,7 +151,7 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
       const entry = page.getByRole('link', { name: /^Ben Yılmaz.* 2 unread/ });
       await entry.waitFor();
       await page.locator('.day.unread + .message', { hasText: 'two' }).waitFor();
-      await dora.turnTo('#general');
+      await dora.openConversation('#general');
       await page.reload();
       await entry.click();
       await until('the New divider is above it', () =>
@@ -162,15 +162,15 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
       );
       await entry.waitFor({ state: 'detached' });
 
-      await dora.turnTo('#general');
+      await dora.openConversation('#general');
       await ben.ask('3|dora|four');
       const news = page.getByRole('link', { name: /^Ben Yılmaz.* 1 unread/ });
       await news.waitFor();
-      await dora.settings('Notifications');
+      await dora.openSettings('Notifications');
       await page.getByRole('button', { name: 'Mark all messages as read' }).click();
       await page.keyboard.press('Escape');
       await news.waitFor({ state: 'detached' });
-      expect(dora.problems).toEqual([]);
+      expect(dora.errors).toEqual([]);
     },
   );
 });

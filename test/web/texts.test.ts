@@ -12,8 +12,8 @@ describe.skipIf(chromium === null)('message text on the chat page (skipped witho
   let browser: Browser;
   let ann: Person;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(chromium ?? '')]);
-    ann = await Person.come(cluster, 'n1', 'ann', browser);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
+    ann = await Person.open(cluster, 'n1', 'ann', browser);
     await ann.createAccount();
     await ann.page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
   });
@@ -50,12 +50,12 @@ describe.skipIf(chromium === null)('message text on the chat page (skipped witho
       Object.assign(URL, { canParse: null });
     });
     for (const text of ['> a quote', 'an address: https://example.com **here**']) {
-      await ann.say(text);
+      await ann.send(text);
       await untilShows(text);
     }
     await untilShows('Well done :DD');
-    await ann.say('and another');
+    await ann.send('and another');
     await untilShows('and another');
-    expect(ann.problems).toEqual([]);
+    expect(ann.errors).toEqual([]);
   });
 });

@@ -15,7 +15,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
   let cluster: RealCluster;
   let browser: Browser;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 2 }), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 2 }), startChromium(chromium ?? '')]);
     const others = await cluster.connect('n1');
     for (const line of ['1|ben', '1|carla']) await others.ask(line);
   });
@@ -28,9 +28,9 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
   });
 
   async function signUp(name: string): Promise<Person> {
-    const person = await Person.come(cluster, 'n1', name, browser);
+    const person = await Person.open(cluster, 'n1', name, browser);
     await person.createAccount();
-    await person.turnTo('#general');
+    await person.openConversation('#general');
     // The link appears when the page has finished loading.
     await person.page.getByRole('link', { name: 'Activity' }).waitFor();
     return person;
@@ -39,7 +39,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
   it('clears a draft that another tab has sent', async () => {
     const first = await signUp('ann');
     await composerOf(first).fill('only once');
-    const second = await Person.come(cluster, 'n1', 'ann', first.page.context());
+    const second = await Person.open(cluster, 'n1', 'ann', first.page.context());
     await until('the draft is there', async () => (await composerOf(second).inputValue()) === 'only once');
     await composerOf(second).press('Enter');
     await until('the draft is gone', async () => (await composerOf(first).inputValue()) === '');
@@ -47,10 +47,10 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
 
   it("opens a message link with another node's address in the same tab", async () => {
     const dora = await signUp('dora');
-    await dora.say('the plan');
+    await dora.send('the plan');
     const id = await savedMessage(dora, 'the plan').getAttribute('data-id');
-    await dora.turnTo('dora');
-    await dora.say(`http://${formatAddress(cluster.node('n2').http)}/#/${id}`);
+    await dora.openConversation('dora');
+    await dora.send(`http://${formatAddress(cluster.node('n2').http)}/#/${id}`);
     await savedMessage(dora, 'http://').locator('.text a').click();
     await savedMessage(dora, 'the plan').waitFor();
     expect(dora.page.context().pages()).toHaveLength(1);
@@ -72,41 +72,41 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
     await page.keyboard.type('meet at the station at seven tomorrow?', { delay: 20 });
     await savedMessage(emil, 'Hi you two').waitFor();
     expect(await composerOf(emil).inputValue()).toBe('shall we meet at the station at seven tomorrow?');
-    await emil.turnTo('#general');
+    await emil.openConversation('#general');
     expect(await composerOf(emil).inputValue()).toBe('');
-    expect(emil.problems).toEqual([]);
+    expect(emil.errors).toEqual([]);
   });
 
   it('highlights @here, and offers to invite a mentioned non-member', async () => {
     const fay = await signUp('fay');
-    await fay.say('@here and `@channel`: ask @carla, not @nobody.');
+    await fay.send('@here and `@channel`: ask @carla, not @nobody.');
     await savedMessage(fay, '@here and @channel').locator('mark', { hasText: '@here' }).waitFor();
     const offer = fay.page.getByText('carla is not in this room');
     await offer.waitFor();
     await fay.page.getByRole('button', { name: 'Invite' }).click();
     await offer.waitFor({ state: 'detached' });
-    await fay.turnTo('carla');
+    await fay.openConversation('carla');
     await fay.page.getByText('You invited carla to').waitFor();
   });
 
   it('runs slash commands, and keeps an unknown or refused one in the field', async () => {
     const jon = await signUp('jon');
     const { page } = jon;
-    await jon.say('/me waves');
+    await jon.send('/me waves');
     await savedMessage(jon, 'jon waves').waitFor();
-    await jon.say('/giphy cats');
+    await jon.send('/giphy cats');
     await page.getByRole('button', { name: 'Send as a message' }).click();
     await savedMessage(jon, '/giphy cats').waitFor();
-    await jon.say('/join #nowhere');
+    await jon.send('/join #nowhere');
     await page.getByRole('status').getByText('#nowhere').waitFor();
     await until('the command is back', async () => (await composerOf(jon).inputValue()) === '/join #nowhere');
-    await jon.say('/msg @ben a secret');
+    await jon.send('/msg @ben a secret');
     await page.getByRole('region', { name: 'Conversation with ben' }).getByText('a secret').waitFor();
-    await jon.turnTo('#general');
-    await jon.say('/search waves');
+    await jon.openConversation('#general');
+    await jon.send('/search waves');
     await page.getByRole('navigation').getByText('* waves').waitFor();
     expect(await savedMessage(jon, 'a secret').count()).toBe(0);
-    expect(jon.problems).toEqual([]);
+    expect(jon.errors).toEqual([]);
   });
 
   it('expands @devs to the members of #devs, and saves and forwards the message', async () => {
@@ -114,10 +114,10 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
     for (const line of ['1|lea', 'create|#devs']) await others.ask(line);
     const kim = await signUp('kim');
     const { page } = kim;
-    await kim.say('/join devs');
+    await kim.send('/join devs');
     await page.getByRole('region', { name: 'Conversation with #devs' }).getByText('2 members').waitFor();
-    await kim.turnTo('#general');
-    await kim.say('ready, @devs?');
+    await kim.openConversation('#general');
+    await kim.send('ready, @devs?');
     const message = savedMessage(kim, 'ready, #devs (@lea)?');
     await message.press('Enter');
     await page.getByRole('button', { name: 'Save to your notes' }).click();
@@ -127,23 +127,23 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
     await page.getByLabel('To a room or a person').fill('dev');
     await page.keyboard.press('Enter');
     await page.getByRole('region', { name: 'Conversation with #devs' }).locator('blockquote').waitFor();
-    await kim.turnTo('kim');
+    await kim.openConversation('kim');
     await savedMessage(kim, 'ready').locator('a[href^="#/"]').click();
     await page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
-    expect(kim.problems).toEqual([]);
+    expect(kim.errors).toEqual([]);
   });
 
   it("applies the chosen theme instead of the system's, also after a reload", async () => {
     const max = await signUp('max');
     const background = () => max.page.evaluate(() => getComputedStyle(document.body).backgroundColor);
     const light = await background();
-    await max.settings('You');
+    await max.openSettings('You');
     await max.page.getByLabel('Theme').selectOption('dark');
     await max.page.reload();
     await composerOf(max).waitFor();
     expect(await background()).toBe('rgb(20, 22, 27)');
     await max.page.emulateMedia({ colorScheme: 'dark' });
-    await max.settings('You');
+    await max.openSettings('You');
     await max.page.getByLabel('Theme').selectOption('light');
     expect(await background()).toBe(light);
   });
@@ -153,13 +153,13 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
     await composerOf(gus).fill('log line '.repeat(2_000));
     await gus.page.getByRole('button', { name: 'Attach it as a text file' }).click();
     await gus.page.getByText('message.txt').first().waitFor();
-    await gus.say('the log');
+    await gus.send('the log');
     await savedMessage(gus, 'message.txt').waitFor();
   });
 
   it('shows an edit after the browser has translated the page', async () => {
     const ida = await signUp('ida');
-    await ida.say('lunch at 12');
+    await ida.send('lunch at 12');
     await savedMessage(ida, 'lunch at 12').waitFor();
     const translated = await ida.page.evaluate(() => {
       const walker = document.createTreeWalker(document.querySelector('#page') as Node, NodeFilter.SHOW_TEXT);
@@ -173,7 +173,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
     expect(translated).toContain('lunch at 12');
     expect(translated).not.toContain('general');
     await composerOf(ida).press('ArrowUp');
-    await ida.say('lunch at 13');
+    await ida.send('lunch at 13');
     await savedMessage(ida, 'lunch at 13').waitFor();
     expect(await savedMessage(ida, 'lunch at 12').count()).toBe(0);
   });

@@ -37,7 +37,7 @@ const MENTION = /(?:^|[^\w.-])@([\w.-]+)/g;
 const LONGEST_NAME = 32;
 
 /** Yields every name that a text may mention, in lower case. Trailing dots and dashes may be part of a name, so each variant is yielded. */
-export function* namesIn(text: string): Iterable<string> {
+export function* mentionedNames(text: string): Iterable<string> {
   if (!text.includes('@')) return;
   for (const [, typed = ''] of text.matchAll(MENTION)) {
     let name = typed.slice(0, LONGEST_NAME).toLowerCase();

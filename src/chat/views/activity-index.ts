@@ -10,7 +10,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { Column, PairIndex, type MemoryMeter } from '../state/containers/columns.ts';
 import type { LineHead, MayRead } from '../state/messages/message-codec.ts';
 import { nameKey } from '../state/people.ts';
-import { namesIn } from '../text/mentions.ts';
+import { mentionedNames } from '../text/mentions.ts';
 import { isText } from './who-sees.ts';
 
 /** A text costs one unit of work, plus one for every 200 characters. */
@@ -344,7 +344,7 @@ export class ActivityIndex {
     let low = 0;
     let high = 0;
     let names = 0;
-    for (const name of namesIn(text)) {
+    for (const name of mentionedNames(text)) {
       const mentioned = name === 'all' ? name : state.accountByNameKey.get(nameKey(name));
       names += 1;
       if (mentioned === undefined) continue;

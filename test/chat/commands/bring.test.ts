@@ -10,13 +10,13 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex, conversationIndex, messageId, type MessageId } from '../../../src/chat/ids.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
-import { Chat, n1, nextChat, send, type Seat } from '../harness.ts';
+import { Chat, n1, chatWithNextRules, send, type TestConnection } from '../harness.ts';
 import { copyOf } from '../snapshot/carry.ts';
 
 type ImportBatch = Extract<CommandBody, { readonly kind: 'bring' }>;
 type Line = ImportBatch['lines'][number];
 
-const NODE: Seat = { node: n1, number: 0 };
+const NODE: TestConnection = { node: n1, number: 0 };
 const [ANN, BEN] = [accountIndex(1), accountIndex(2)];
 const NOW = 1_700_000_000_000;
 const PAST = 1_600_000_000_000;
@@ -63,9 +63,9 @@ const OPEN = {
 
 /** A chat with the users ann and ben, and its clock set to NOW. */
 function newChat(limits: Partial<ChatLimits> = {}): Chat {
-  const chat = nextChat(limits);
-  chat.person('ann');
-  chat.person('ben');
+  const chat = chatWithNextRules(limits);
+  chat.createUser('ann');
+  chat.createUser('ben');
   chat.do(NODE, { kind: 'clock', wallTimeMs: NOW });
   return chat;
 }
@@ -137,7 +137,7 @@ describe('import of a batch of lines', () => {
     const chat = newChat();
     chat.do(NODE, batch());
     expectConsistent(chat);
-    const ann = chat.seat();
+    const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     expect(views(chat).rooms(ANN)).toEqual([]);
     expect(chat.do(ann, { kind: 'join', room: '#lobby' })).toMatchObject({ why: 'no-room' });
@@ -153,7 +153,7 @@ describe('import of a batch of lines', () => {
     expect(views(chat).chatByName(BEN, '#lobby')).toMatchObject({ unread: 0 });
     // Devices fetch imported lines only when the user scrolls back.
     expect(views(chat).linesAfter(BEN, 0, 100, 'all')).toEqual([]);
-    const ann = chat.seat();
+    const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     chat.do(ann, send('#lobby', 'here we are'));
     expect(views(chat).linesAfter(BEN, 0, 100, 'all')).toMatchObject([{ text: 'here we are' }]);
@@ -166,7 +166,7 @@ describe('import of a batch of lines', () => {
     chat.do(NODE, batch({ after: PAST + 5, lines: [textLine('a week later')] }));
     expect(textsOf(chat, ANN, '#lobby')).toEqual(['hello', 'hi', 'a week later']);
     expect(views(chat).chatByName(BEN, '#lobby')).toMatchObject({ unread: 0 });
-    const ann = chat.seat();
+    const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     chat.do(ann, send('#lobby', 'here I am'));
     const hash = chat.machine.stateHash();
@@ -178,7 +178,7 @@ describe('import of a batch of lines', () => {
   it('appends after users have joined, and adds the new members', () => {
     const chat = newChat();
     chat.do(NODE, batch({ opening: { ...OPEN, members: [member(BEN)] } }));
-    const zoe = chat.person('zoe');
+    const zoe = chat.createUser('zoe');
     chat.do(zoe, { kind: 'join', room: '#lobby' });
     const opening = { ...OPEN, writes: 'nobody', members: [member(ANN), member(BEN)] } as const;
     chat.do(NODE, batch({ after: PAST + 5, lines: [textLine('a week later')], opening }));
@@ -193,7 +193,7 @@ describe('import of a batch of lines', () => {
 
   it("restores the room's ranks and permissions", () => {
     const chat = newChat();
-    const zoe = chat.person('zoe');
+    const zoe = chat.createUser('zoe');
     const opening = {
       members: [member(BEN), member(ANN, 'operator'), member(accountIndex(3), 'speaker')],
       entry: 'invited',
@@ -205,7 +205,7 @@ describe('import of a batch of lines', () => {
     expect(textsOf(chat, ANN, '#lobby')).toEqual(['hello', 'hi']);
     expect(chat.do(zoe, send('#lobby', 'may I?'))).toMatchObject({ kind: 'done' });
     expect(chat.do(zoe, { kind: 'topic', room: '#lobby', topic: 'mine' })).toMatchObject({ kind: 'refused' });
-    const [ann, yan] = [chat.seat(), chat.person('yan')];
+    const [ann, yan] = [chat.connect(), chat.createUser('yan')];
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     expect(chat.do(ann, { kind: 'invite', room: '#lobby', name: 'yan' })).toMatchObject({ kind: 'done' });
     chat.do(yan, { kind: 'join', room: '#lobby' });
@@ -215,7 +215,7 @@ describe('import of a batch of lines', () => {
 
   it('creates a group conversation that `talk` finds only after its last batch', () => {
     const chat = newChat();
-    const zoe = chat.person('zoe');
+    const zoe = chat.createUser('zoe');
     const people = [accountIndex(3), ANN, BEN];
     const beginning = { kind: 'talk', people, names: ['zoe', 'ann', 'ben'], topic: 'from Slack' } as const;
     const group = { origin: 'slack T1 G1', beginning };
@@ -230,7 +230,7 @@ describe('import of a batch of lines', () => {
     expect(textsOf(chat, BEN, '#ann-ben-zoe~1')).toEqual(['hello', 'hi']);
     expect(views(chat).chatByName(BEN, '#ann-ben-zoe~1')).toMatchObject({ unread: 0, talk: ['ann', 'zoe'] });
     // The older conversation wins, also on a replica restored from a snapshot.
-    for (const it of [chat, chat.with(copyOf(chat.machine, NEXT_RULES))])
+    for (const it of [chat, chat.withMachine(copyOf(chat.machine, NEXT_RULES))])
       expect(it.do(zoe, { kind: 'talk', names: ['ben', 'ann'] })).toMatchObject({
         subject: '#ann-ben-zoe~1',
       });
@@ -238,7 +238,7 @@ describe('import of a batch of lines', () => {
 
   it('deletes an imported group conversation when its last member leaves', () => {
     const chat = newChat();
-    const ann = chat.seat();
+    const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     const beginning = { kind: 'talk', people: [ANN], names: ['ann', 'cem'], topic: '' } as const;
     const opening = { ...OPEN, entry: 'invited', members: [member(ANN)] } as const;
@@ -255,7 +255,7 @@ describe('import of a batch of lines', () => {
     expect(textsOf(chat, BEN, 'ann')).toEqual(['hello', 'hi']);
     expect(views(chat).chatByName(BEN, 'ann')).toMatchObject({ unread: 0 });
     expectConsistent(chat);
-    chat.do(chat.person('zoe'), send('ann', 'hello'));
+    chat.do(chat.createUser('zoe'), send('ann', 'hello'));
     const taken = {
       ...pair,
       beginning: { kind: 'pair', one: ANN, other: accountIndex(3) },
@@ -290,7 +290,7 @@ describe('import of a batch of lines', () => {
 
   it('refuses joins and webhooks until the last batch', () => {
     const chat = newChat();
-    const ann = chat.seat();
+    const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     const group = { kind: 'talk', people: [ANN, BEN], names: ['ann', 'ben', 'cem'], topic: '' } as const;
     chat.do(NODE, batch({ beginning: group, origin: 'slack T1 G1' }));
@@ -307,10 +307,10 @@ describe('import of a batch of lines', () => {
     const chat = newChat();
     const pair = { beginning: { kind: 'pair', one: BEN, other: ANN }, origin: 'slack T1 D1' } as const;
     chat.do(NODE, batch(pair));
-    const ann = chat.seat();
+    const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     chat.do(ann, send('ben', 'here I am'));
-    chat.pass(1_000);
+    chat.advanceTime(1_000);
     const { lastMs } = chat.machine.exportViews().facts().rooms[0]!;
     const again = batch({ ...pair, after: lastMs, lines: [textLine('too late')] });
     expect(chat.do(NODE, again)).toMatchObject({ kind: 'done', wallTimeMs: lastMs });
@@ -336,11 +336,11 @@ describe('import of a batch of lines', () => {
     const lines = [textLine('one', { laterMs: PAST, file }), textLine('two', { file })];
     chat.do(NODE, batch({ lines, opening: OPEN }));
     chat.do(NODE, batch({ after: PAST + 10, lines: [textLine('three', { file })] }));
-    const ann = chat.seat();
+    const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     const [, two, three] = linesOf(chat, ANN, '#lobby') as readonly { id: MessageId }[];
     for (const line of [two, three]) chat.do(ann, { kind: 'erase', message: line?.id ?? messageId(0) });
-    const copy = chat.with(copyOf(chat.machine, NEXT_RULES));
+    const copy = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
     const again: CommandBody = { kind: 'file', to: '#lobby', text: 'again', file };
     expect(chat.do(ann, again)).toMatchObject({ why: 'file-sent' });
     expect(copy.do(ann, again)).toMatchObject({ why: 'file-sent' });
@@ -352,7 +352,7 @@ describe('import of a batch of lines', () => {
     const [mine, first, second] = ['aa', 'bb', 'cc'].map((id) => {
       return { id: id.repeat(16), name: 'a.png', type: 'image/png', bytes: 10, checksum: 'c' };
     });
-    const ann = chat.seat();
+    const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     chat.do(ann, { kind: 'file', to: 'ben', text: 'mine', file: mine! });
     const lines = [textLine('one', { laterMs: PAST, file: first! }), textLine('two', { file: second! })];
@@ -376,7 +376,7 @@ describe('import of a batch of lines', () => {
 
   it("takes an existing room's name by renaming that room, and announces the rename", () => {
     const chat = newChat();
-    const ann = chat.seat();
+    const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     chat.do(ann, { kind: 'found', room: '#Lobby', entry: 'open', shows: 'all' });
     expect(chat.do(NODE, batch())).toMatchObject({ kind: 'refused', why: 'room-taken' });
@@ -411,7 +411,7 @@ describe('undoing an import', () => {
     const half = batch({ origin: 'slack T1 C2', beginning: { ...ROOM, name: '#half' } });
     for (const it of [batch({ opening: OPEN }), batch(PAIR), half]) chat.do(NODE, it);
     const hook: CommandBody = { kind: 'hook', room: '#lobby', name: 'disk', key: 'a'.repeat(43) };
-    const ben = chat.seat();
+    const ben = chat.connect();
     chat.do(ben, { kind: 'login', id: 'ben123', proof: { kind: 'none' } });
     expect(chat.do(ben, hook)).toMatchObject({ kind: 'done' });
     expect(chat.do(NODE, undo(PAIR.origin, 'slack T1 C1', 'slack T1 C2', 'slack T1 C3'))).toMatchObject({
@@ -434,7 +434,7 @@ describe('undoing an import', () => {
   it('keeps conversations in which a user has written since', () => {
     const chat = newChat();
     for (const it of [batch({ opening: OPEN }), batch(PAIR)]) chat.do(NODE, it);
-    const ann = chat.seat();
+    const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     for (const to of ['#lobby', 'ben']) chat.do(ann, send(to, 'mine'));
     const hash = chat.machine.stateHash();

@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { messageId } from '../../../src/chat/ids.ts';
 import { decodeLineHead, type LineHead } from '../../../src/chat/state/messages/message-codec.ts';
-import { placesOf } from '../places.ts';
+import { messageLocations } from '../places.ts';
 
 /**
  * Asserts the invariants of conversations. `pinned` lists the messages that may outlive trimming because they
@@ -11,7 +11,7 @@ import { placesOf } from '../places.ts';
 export function checkConversations(machine: ChatMachine, pinned: readonly number[] = []): void {
   const state = machine.freeze();
   const { conversations } = state;
-  const locations = placesOf(state);
+  const locations = messageLocations(state);
   const heads = new Map<number, LineHead | null>();
   for (const record of state.messages.records()) heads.set(record.id, decodeLineHead(record));
   const withLines = new Set([...heads.values()].map((head) => head?.conversation));

@@ -4,29 +4,29 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { randomRuns } from '../../support/random-runs.ts';
-import { create, n1, type Seat } from '../harness.ts';
-import { take, TIGHT } from '../random-log.ts';
+import { create, n1, type TestConnection } from '../harness.ts';
+import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
 import { copyOf } from '../snapshot/carry.ts';
 import { checkConversations } from './conversation-invariants.ts';
 import { withHooks } from './random-hooks.ts';
-import { randomTalk, Talk, TIGHT_TALK } from './random-talk.ts';
+import { randomConversationLog, ModelCheckedChat, TIGHT_CONVERSATION_LIMITS } from './random-talk.ts';
 
 /** Limits that are high enough for other rules to decide most commands. */
-const LOOSE_LIMITS = { ...TIGHT, accounts: 8, storedMessages: 80, outstandingPerClient: 50 };
+const LOOSE_LIMITS = { ...TIGHT_LIMITS, accounts: 8, storedMessages: 80, outstandingPerClient: 50 };
 
 /** Webhook bots count as room members. */
-const LIMITS = { ...TIGHT_TALK, roomMembers: 6 };
+const LIMITS = { ...TIGHT_CONVERSATION_LIMITS, roomMembers: 6 };
 
 /** A chat under version 4 of the rules, with push enabled and two webhooks in #hall. */
-function chatWithWebhooks(limits: typeof LOOSE_LIMITS = LOOSE_LIMITS): Talk {
-  const run = new Talk(limits, RULES);
-  run.begin(4);
+function chatWithWebhooks(limits: typeof LOOSE_LIMITS = LOOSE_LIMITS): ModelCheckedChat {
+  const run = new ModelCheckedChat(limits, RULES);
+  run.upgradeTo(4);
   const [node, ann] = [
     { node: n1, number: 0 },
     { node: n1, number: 9 },
   ];
-  const step = (connection: Seat, body: CommandBody): void =>
-    run.judge.take({ kind: 'command', connection, number: null, body });
+  const step = (connection: TestConnection, body: CommandBody): void =>
+    run.checker.apply({ kind: 'command', connection, number: null, body });
   step(node, { kind: 'configure', limits: LIMITS });
   step(node, { kind: 'operate', operator: 'root', command: { kind: 'push', push: 'on', contact: '' } });
   step(ann, create('ann'));
@@ -39,20 +39,20 @@ function chatWithWebhooks(limits: typeof LOOSE_LIMITS = LOOSE_LIMITS): Talk {
   return run;
 }
 
-const log = withHooks(randomTalk).map((steps) =>
+const log = withHooks(randomConversationLog).map((steps) =>
   steps.filter((it) => it.kind !== 'command' || it.body.kind !== 'configure'),
 );
 
 describe('webhooks and push notifications on random logs', () => {
   it('match the reference model', () => {
     fc.assert(
-      fc.property(log, fc.constantFrom(TIGHT, LOOSE_LIMITS), (steps, limits) => {
+      fc.property(log, fc.constantFrom(TIGHT_LIMITS, LOOSE_LIMITS), (steps, limits) => {
         const run = chatWithWebhooks(limits);
         for (const [position, step] of steps.entries()) {
           run.play([step]);
-          if (position % 8 === 0) run.judge.compareReading();
+          if (position % 8 === 0) run.checker.compareViews();
         }
-        run.judge.compareReading();
+        run.checker.compareViews();
       }),
       { numRuns: randomRuns(60) },
     );
@@ -66,11 +66,11 @@ describe('webhooks and push notifications on random logs', () => {
         const { machine } = run.chat;
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
-        const other = run.chat.with(copyOf(machine, RULES));
+        const other = run.chat.withMachine(copyOf(machine, RULES));
         expect(other.machine.stateHash()).toBe(machine.stateHash());
         const before = run.steps.length;
         run.play(steps.slice(at));
-        for (const step of run.steps.slice(before)) take(other, step);
+        for (const step of run.steps.slice(before)) applyStep(other, step);
         expect(other.machine.stateHash()).toBe(machine.stateHash());
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         checkConversations(other.machine);

@@ -5,24 +5,24 @@
 
 import { describe, expect, it } from 'vitest';
 import { finished } from '../../support/finished.ts';
-import { ALL, Typed } from './typed.ts';
+import { ALL, TypingUsers } from './typed.ts';
 
 const CODE = 'a-code-that-nobody-guesses';
 const OTHER_CODE = 'another-one-of-that-kind';
 
-const post = (users: Typed, text = 'disk full', key = CODE): string =>
-  users.node({ kind: 'post', key, text });
+const post = (users: TypingUsers, text = 'disk full', key = CODE): string =>
+  users.asNode({ kind: 'post', key, text });
 
 /** Ann owns #lobby, which has the member bob and the webhook "alerts". */
-function lobby(): Typed {
-  const users = new Typed('ann', 'bob');
-  users.all('ann', 'create|#lobby', `hook|#lobby|alerts|${CODE}`);
+function lobby(): TypingUsers {
+  const users = new TypingUsers('ann', 'bob');
+  users.typeAll('ann', 'create|#lobby', `hook|#lobby|alerts|${CODE}`);
   users.type('bob', 'join|#lobby');
   return users;
 }
 
-const hooksOf = (users: Typed) => users.views.hooks(users.account('ann'), '#lobby');
-const namesIn = (users: Typed): readonly string[] => {
+const hooksOf = (users: TypingUsers) => users.views.hooks(users.account('ann'), '#lobby');
+const namesIn = (users: TypingUsers): readonly string[] => {
   const members = users.views.members(users.account('ann'), '#lobby');
   return typeof members === 'string' ? [members] : members.map(({ name }) => name);
 };
@@ -47,7 +47,7 @@ describe('webhooks', () => {
   it('record the time of their last post', () => {
     const users = lobby();
     expect(hooksOf(users)).toMatchObject([{ usedMs: 0 }]);
-    users.node({ kind: 'clock', wallTimeMs: 1e12 });
+    users.asNode({ kind: 'clock', wallTimeMs: 1e12 });
     post(users);
     expect(hooksOf(users)).toMatchObject([{ usedMs: 1e12 + 1 }]);
   });
@@ -67,11 +67,13 @@ describe('webhooks', () => {
 
   it('can be created only by cluster operators while registration is closed', () => {
     const users = lobby();
-    users.order({ kind: 'registration', registration: 'closed' });
+    users.asOperator({ kind: 'registration', registration: 'closed' });
     expect(users.type('ann', `hook|#lobby|build|${OTHER_CODE}`)).toBe(
       '[only the operators of this server make webhooks here: ask one]',
     );
-    expect(users.order({ kind: 'hook', room: '#lobby', name: 'build', key: OTHER_CODE })).toBe('ordered');
+    expect(users.asOperator({ kind: 'hook', room: '#lobby', name: 'build', key: OTHER_CODE })).toBe(
+      'ordered',
+    );
     expect(post(users, 'red', OTHER_CODE)).toBe('[notice sent to #lobby]');
   });
 
@@ -79,7 +81,9 @@ describe('webhooks', () => {
     const users = lobby();
     post(users);
     expect(users.type('ann', `hook|#lobby|alerts|${CODE}`)).toContain('whatever is sent');
-    expect(users.order({ kind: 'hook', room: '#LOBBY', name: 'Alerts', key: OTHER_CODE })).toBe('ordered');
+    expect(users.asOperator({ kind: 'hook', room: '#LOBBY', name: 'Alerts', key: OTHER_CODE })).toBe(
+      'ordered',
+    );
     expect(post(users)).toBe('[no webhook has this code]');
     expect(post(users, 'x', OTHER_CODE)).toBe('[notice sent to #lobby]');
     expect(hooksOf(users)).toMatchObject([{ name: 'alerts', by: 'root' }]);
@@ -101,7 +105,7 @@ describe('webhooks', () => {
     const replies = Array.from({ length: 61 }, () => post(users));
     expect(new Set(replies.slice(0, 60))).toEqual(new Set(['[notice sent to #lobby]']));
     expect(replies[60]).toBe('[this webhook may post 60 messages at once, and then one a second]');
-    users.chat.pass(1_000);
+    users.chat.advanceTime(1_000);
     expect([post(users), post(users)]).toEqual(['[notice sent to #lobby]', replies[60]]);
   });
 
@@ -128,20 +132,22 @@ describe("a webhook's bot account", () => {
       'owner|#lobby|alerts-bot',
     ])
       expect(users.type('ann', line), line).toBe(refusal);
-    expect(users.order({ kind: 'reset', name: 'alerts-bot', passwordHash: 'x', forMs: 1 })).toBe(refusal);
+    expect(users.asOperator({ kind: 'reset', name: 'alerts-bot', passwordHash: 'x', forMs: 1 })).toBe(
+      refusal,
+    );
     expect(users.type('ann', '5|alerts-bot123')).toBe('login-first');
   });
 
   it('cannot post while banned, and loses its webhook when removed or deleted', () => {
     const users = lobby();
-    users.order({ kind: 'ban', name: 'alerts-bot', note: 'too loud' });
+    users.asOperator({ kind: 'ban', name: 'alerts-bot', note: 'too loud' });
     expect(post(users)).toBe('[an operator has closed this account: too loud]');
-    users.order({ kind: 'unban', name: 'alerts-bot' });
+    users.asOperator({ kind: 'unban', name: 'alerts-bot' });
     expect(post(users)).toBe('[notice sent to #lobby]');
     expect(users.type('ann', 'remove|#lobby|alerts-bot')).toBe('[you removed alerts-bot from #lobby]');
     expect(post(users)).toBe('[no webhook has this code]');
     users.type('ann', `hook|#lobby|alerts|${CODE}`);
-    users.order({ kind: 'delete', name: 'alerts-bot' });
+    users.asOperator({ kind: 'delete', name: 'alerts-bot' });
     expect(post(users)).toBe('[no webhook has this code]');
     expect(hooksOf(users)).toEqual([]);
   });
@@ -162,13 +168,13 @@ const AUTH = 'a'.repeat(22);
 const push = (address: number | string): string => `push|https://push.example/${address}|${KEY}|${AUTH}`;
 
 /** A chat of ann and bob with push notifications enabled. */
-function withPushEnabled(): Typed {
-  const users = new Typed('ann', 'bob');
-  users.order({ kind: 'push', push: 'on', contact: '' });
+function withPushEnabled(): TypingUsers {
+  const users = new TypingUsers('ann', 'bob');
+  users.asOperator({ kind: 'push', push: 'on', contact: '' });
   return users;
 }
 
-const browsersOf = (users: Typed, name = 'ann'): readonly string[] =>
+const browsersOf = (users: TypingUsers, name = 'ann'): readonly string[] =>
   users.chat.machine
     .integrations()!
     .subscriptions(users.account(name))
@@ -176,9 +182,9 @@ const browsersOf = (users: Typed, name = 'ann'): readonly string[] =>
 
 describe('push notifications', () => {
   it('are off until an operator turns them on', () => {
-    const users = new Typed('ann');
+    const users = new TypingUsers('ann');
     expect(users.type('ann', push(1))).toBe('[this server sends no push notices]');
-    users.order({ kind: 'push', push: 'on', contact: '' });
+    users.asOperator({ kind: 'push', push: 'on', contact: '' });
     expect(users.type('ann', push(1))).toContain('this browser is told');
     expect(browsersOf(users)).toEqual(['1']);
   });
@@ -187,9 +193,9 @@ describe('push notifications', () => {
     const users = withPushEnabled();
     for (let address = 1; address <= 8; address += 1) {
       users.type('ann', push(address));
-      users.chat.pass(1_000);
+      users.chat.advanceTime(1_000);
     }
-    users.chat.pass(86_400_000);
+    users.chat.advanceTime(86_400_000);
     users.type('ann', push(1));
     users.type('ann', push(9));
     expect(browsersOf(users)).toEqual(['1', '3', '4', '5', '6', '7', '8', '9']);
@@ -202,26 +208,26 @@ describe('push notifications', () => {
     expect(browsersOf(users)).toEqual(['1', '2', '3']);
     users.type('ann', 'unpush|https://push.example/1');
     users.type('bob', push(2));
-    users.node({ kind: 'end-push', address: 'https://push.example/3' });
+    users.asNode({ kind: 'end-push', address: 'https://push.example/3' });
     expect([browsersOf(users), browsersOf(users, 'bob')]).toEqual([[], ['2']]);
   });
 
   it('stop when an operator logs the account out', () => {
     const users = withPushEnabled();
     users.type('ann', push(1));
-    users.order({ kind: 'log-out', name: 'ann' });
+    users.asOperator({ kind: 'log-out', name: 'ann' });
     expect(browsersOf(users)).toEqual([]);
   });
 
   it('keep the first signing key that a node submits', () => {
     const users = withPushEnabled();
-    for (const key of ['first', 'second']) users.node({ kind: 'sign-push', key });
+    for (const key of ['first', 'second']) users.asNode({ kind: 'sign-push', key });
     expect(users.chat.machine.integrations()?.key).toBe('first');
   });
 
   it('allow extra push services that an operator lists as host:port', () => {
     const users = withPushEnabled();
-    const setServices = (services: string): string => users.order({ kind: 'push-services', services });
+    const setServices = (services: string): string => users.asOperator({ kind: 'push-services', services });
     expect(setServices('push.example:443, [fd00::1]:8443')).toBe('ordered');
     expect(users.chat.machine.integrations()?.services).toEqual(['push.example:443', '[fd00::1]:8443']);
     expect(setServices('https://push.example')).toContain('name up to 10 services');

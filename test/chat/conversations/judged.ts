@@ -14,13 +14,13 @@ import {
 } from '../../simulation/oracle/reference-reading.ts';
 import { fingerprintOf, LIMITS, type Chat } from '../harness.ts';
 import { mailOf } from '../mail-of.ts';
-import { take, type Step } from '../random-log.ts';
+import { applyStep, type Step } from '../random-log.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 
 const ALL = 10_000;
 
 /** Applies each step to both the real chat and the reference model, and compares them. */
-export class Judged {
+export class ModelChecker {
   readonly chat: Chat;
   readonly model: ReferenceChat;
 
@@ -30,9 +30,9 @@ export class Judged {
   }
 
   /** Applies a step to both, and asserts that the results are equal. */
-  take(step: Step): void {
+  apply(step: Step): void {
     const { chat, model } = this;
-    const result = take(chat, step);
+    const result = applyStep(chat, step);
     if (step.kind === 'restart') model.endNode(step.node);
     if (step.kind !== 'command' || result === null) return;
     const { connection, number, body } = step;
@@ -46,10 +46,10 @@ export class Judged {
   }
 
   /** Asserts that every account sees the same conversations, history, rooms and members in both. */
-  compareReading(): void {
+  compareViews(): void {
     const views = this.chat.machine.conversations();
     const { state } = this.model;
-    const { talk: conversations } = state;
+    const { conversations } = state;
     if (views === null || conversations === null) {
       expect(conversations).toBe(null);
       expect(views).toBe(null);
@@ -64,8 +64,8 @@ export class Judged {
     expect(views.online()).toEqual(online.map(({ name }) => name).sort());
     for (const { index, name } of accounts) {
       const account = accountIndex(index);
-      if (state.people !== null)
-        expect(this.chat.machine.people()?.at(index)?.unreadByOthers).toBe(state.people.unread(index));
+      if (state.quotas !== null)
+        expect(this.chat.machine.people()?.at(index)?.unreadByOthers).toBe(state.quotas.unread(index));
       const readable = readableBy(state, conversations, index);
       const shown = readable.filter(({ id }) => isShown(conversations, index, id));
       expect(views.linesAfter(account, 0, ALL, 'all'), `what ${name} is shown`).toEqual(shown);
@@ -98,8 +98,8 @@ export class Judged {
         rooms.toSorted(byName),
       );
       for (const room of conversations.rooms) {
-        const isMember = room.places.get(index)?.kind === 'member';
-        const isKnown = room.entry === 'open' || room.places.has(index);
+        const isMember = room.memberships.get(index)?.kind === 'member';
+        const isKnown = room.entry === 'open' || room.memberships.has(index);
         const members = views.members(account, room.name);
         const found =
           typeof members === 'string' ? members : [...members].map(withoutDisplayName).sort(byName);

@@ -3,12 +3,12 @@ import { describe, expect, it } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { randomRuns } from '../../support/random-runs.ts';
-import { take, TIGHT } from '../random-log.ts';
+import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
 import { copyOf } from '../snapshot/carry.ts';
 import { checkConversations } from './conversation-invariants.ts';
-import { randomMargins, Talk } from './random-talk.ts';
+import { randomMetadataLog, ModelCheckedChat } from './random-talk.ts';
 
-const LOOSE_LIMITS = { ...TIGHT, storedMessages: 60, mailboxMessages: 15, outstandingPerClient: 50 };
+const LOOSE_LIMITS = { ...TIGHT_LIMITS, storedMessages: 60, mailboxMessages: 15, outstandingPerClient: 50 };
 const RUNS = { numRuns: randomRuns(60) };
 
 describe.each([5, 6])(
@@ -16,38 +16,43 @@ describe.each([5, 6])(
   (version) => {
     it("match the reference model in results and in every user's view", () => {
       fc.assert(
-        fc.property(randomMargins, fc.nat(30), fc.constantFrom(TIGHT, LOOSE_LIMITS), (log, at, limits) => {
-          const run = new Talk(limits, RULES);
-          run.play(log.slice(0, at));
-          run.begin(version);
-          for (const [position, step] of log.slice(at).entries()) {
-            run.play([step]);
-            if (position % 16 === 0) run.judge.compareReading();
-          }
-          run.judge.compareReading();
-        }),
+        fc.property(
+          randomMetadataLog,
+          fc.nat(30),
+          fc.constantFrom(TIGHT_LIMITS, LOOSE_LIMITS),
+          (log, at, limits) => {
+            const run = new ModelCheckedChat(limits, RULES);
+            run.play(log.slice(0, at));
+            run.upgradeTo(version);
+            for (const [position, step] of log.slice(at).entries()) {
+              run.play([step]);
+              if (position % 16 === 0) run.checker.compareViews();
+            }
+            run.checker.compareViews();
+          },
+        ),
         RUNS,
       );
     });
 
     it('survive a snapshot, after which both replicas stay identical', () => {
       fc.assert(
-        fc.property(randomMargins, fc.nat(200), (log, at) => {
-          const run = new Talk(LOOSE_LIMITS, RULES);
-          run.begin(version);
+        fc.property(randomMetadataLog, fc.nat(200), (log, at) => {
+          const run = new ModelCheckedChat(LOOSE_LIMITS, RULES);
+          run.upgradeTo(version);
           run.play(log.slice(0, at));
           const { machine } = run.chat;
-          const other = run.chat.with(copyOf(machine, RULES));
+          const other = run.chat.withMachine(copyOf(machine, RULES));
           const before = run.steps.length;
           for (const step of log.slice(at)) {
             run.play([step]);
             expect(machine.recomputeHash()).toBe(machine.stateHash());
           }
-          for (const step of run.steps.slice(before)) take(other, step);
+          for (const step of run.steps.slice(before)) applyStep(other, step);
           expect(other.machine.stateHash()).toBe(machine.stateHash());
           expect(other.machine.memoryUse()).toEqual(machine.memoryUse());
           expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
-          checkConversations(other.machine, run.judge.model.state.talk!.pins);
+          checkConversations(other.machine, run.checker.model.state.conversations!.pins);
         }),
         RUNS,
       );

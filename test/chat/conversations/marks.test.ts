@@ -2,13 +2,13 @@
 
 import { describe, expect, it } from 'vitest';
 import { chatLine } from '../../../src/chat/views/lines.ts';
-import { Typed } from './typed.ts';
+import { TypingUsers } from './typed.ts';
 
 /**
  * In #den, bob writes "one", "two" and "three", and then ann writes. Returns the chat and the ID of "two".
  */
-function denWithMessages(): readonly [Typed, number] {
-  const users = new Typed('ann', 'bob', 'cleo');
+function denWithMessages(): readonly [TypingUsers, number] {
+  const users = new TypingUsers('ann', 'bob', 'cleo');
   users.type('ann', 'create|#den');
   users.type('bob', 'join|#den');
   for (const text of ['one', 'two', 'three']) users.type('bob', `3|#den|${text}`);
@@ -17,9 +17,9 @@ function denWithMessages(): readonly [Typed, number] {
   return [users, two!.id];
 }
 
-const summaryOf = (users: Typed, name: string, conversation: string) =>
+const summaryOf = (users: TypingUsers, name: string, conversation: string) =>
   users.views.chatByName(users.account(name), conversation)!;
-const lastLineId = (users: Typed, name: string, conversation: string): number =>
+const lastLineId = (users: TypingUsers, name: string, conversation: string): number =>
   users.history(name, conversation).at(-1)!.id;
 
 describe('marking a message as unread', () => {
@@ -29,7 +29,7 @@ describe('marking a message as unread', () => {
     expect(users.type('ann', `unread|${two}`)).toBe(`[#den is unread from message ${two} on]`);
     expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 2, unreadFrom: two });
     expect(chatLine(summaryOf(users, 'ann', '#den'), 'program')).toContain(`;marked=${two}`);
-    users.all('bob', '3|#den|four', '3|#den|@ann five');
+    users.typeAll('bob', '3|#den|four', '3|#den|@ann five');
     users.type('ann', '3|#den|later');
     expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 4, notifications: { mentions: 1 } });
     expect(summaryOf(users, 'bob', '#den')).toMatchObject({ unread: 1, unreadFrom: 0 });
@@ -38,7 +38,7 @@ describe('marking a message as unread', () => {
   it('survives a repeated read mark from another device, until a newer message is read', () => {
     const [users, two] = denWithMessages();
     const last = lastLineId(users, 'ann', '#den');
-    users.all('ann', `read|#den|${last}`, `unread|${two}`);
+    users.typeAll('ann', `read|#den|${last}`, `unread|${two}`);
     for (const id of [two, last, 1_000_000]) users.type('ann', `read|#den|${id}`);
     expect(summaryOf(users, 'ann', '#den').unread).toBe(2);
     users.type('bob', '3|#den|four');
@@ -49,7 +49,7 @@ describe('marking a message as unread', () => {
 
   it('is cleared when the user opens the conversation again', () => {
     const [users, two] = denWithMessages();
-    users.all(
+    users.typeAll(
       'ann',
       `read|#den|${lastLineId(users, 'ann', '#den')}`,
       `unread|${two}`,
@@ -59,11 +59,11 @@ describe('marking a message as unread', () => {
   });
 
   it('is separate for each side of a direct conversation, and ignored in notes to self', () => {
-    const users = new Typed('ann', 'bob');
-    users.all('ann', '3|bob|hi', '3|ann|note');
-    users.all('bob', '3|ann|hello', '3|ann|again');
+    const users = new TypingUsers('ann', 'bob');
+    users.typeAll('ann', '3|bob|hi', '3|ann|note');
+    users.typeAll('bob', '3|ann|hello', '3|ann|again');
     const [hi, hello] = users.history('bob', 'ann');
-    users.all('bob', `read|ann|${lastLineId(users, 'bob', 'ann')}`, `unread|${hi!.id}`);
+    users.typeAll('bob', `read|ann|${lastLineId(users, 'bob', 'ann')}`, `unread|${hi!.id}`);
     users.type('ann', `unread|${hello!.id}`);
     expect(summaryOf(users, 'bob', 'ann').unread).toBe(1);
     expect(summaryOf(users, 'ann', 'bob').unread).toBe(2);
@@ -81,17 +81,17 @@ describe('marking a message as unread', () => {
   it('is cleared by leaving and rejoining the room', () => {
     const [users, two] = denWithMessages();
     users.type('bob', 'room|#den|shows|all');
-    users.all('ann', 'room|#den|shows|all', `unread|${two}`, 'leave|#den', 'join|#den');
+    users.typeAll('ann', 'room|#den|shows|all', `unread|${two}`, 'leave|#den', 'join|#den');
     expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 0, unreadFrom: 0 });
   });
 });
 
 describe('starring a conversation', () => {
   it('shows the star to that user only, and survives changes of the notification level', () => {
-    const users = new Typed('ann', 'bob', 'cleo');
-    users.all('ann', '3|bob|hi', '3|cleo|hi');
+    const users = new TypingUsers('ann', 'bob', 'cleo');
+    users.typeAll('ann', '3|bob|hi', '3|cleo|hi');
     expect(users.type('ann', 'star|bob|yes')).toBe('[you see bob before others now]');
-    users.all('ann', 'notify|bob|none', 'notify|bob|all');
+    users.typeAll('ann', 'notify|bob|none', 'notify|bob|all');
     expect(chatLine(summaryOf(users, 'ann', 'bob'), 'program')).toMatch(/;star=yes$/);
     expect(chatLine(summaryOf(users, 'ann', 'bob'), 'person')).toContain(', starred, ');
     expect(summaryOf(users, 'bob', 'ann').isStarred).toBe(false);
@@ -103,8 +103,8 @@ describe('starring a conversation', () => {
   });
 
   it('leaves the notification level unchanged', () => {
-    const users = new Typed('ann', 'bob');
-    users.all('ann', '3|bob|hi', 'notify|bob|none', 'star|bob|yes', 'star|bob|no');
+    const users = new TypingUsers('ann', 'bob');
+    users.typeAll('ann', '3|bob|hi', 'notify|bob|none', 'star|bob|yes', 'star|bob|no');
     expect(summaryOf(users, 'ann', 'bob')).toMatchObject({
       isStarred: false,
       notifications: { notify: 'none' },
@@ -112,7 +112,7 @@ describe('starring a conversation', () => {
   });
 
   it('is refused for an unknown conversation or an invalid value', () => {
-    const users = new Typed('ann', 'bob');
+    const users = new TypingUsers('ann', 'bob');
     expect(users.type('ann', 'star|bob|yes')).toBe('[you have not talked to bob yet]');
     expect(users.type('ann', 'star|#den|yes')).toBe('[there is no room #den]');
     expect(users.type('ann', 'star|bob|maybe')).toBe('star takes yes or no, as in star|#room|yes');

@@ -6,12 +6,12 @@ import { messageId } from '../../../src/chat/ids.ts';
 import { RULES, VERSION_WITH_METADATA, VERSION_WITH_PEOPLE } from '../../../src/chat/versions.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import { send, type Chat, type Seat } from '../harness.ts';
+import { send, type Chat, type TestConnection } from '../harness.ts';
 import { copyOf } from '../snapshot/carry.ts';
-import { PeopleByName } from './people-by-name.ts';
+import { NamedUsers } from './people-by-name.ts';
 
 const DAY_MS = 86_400_000;
-const NODE = { node: 'n1', number: 0 } as Seat;
+const NODE = { node: 'n1', number: 0 } as TestConnection;
 
 const reply = (id: number, text: string): CommandBody => ({ kind: 'reply', message: messageId(id), text });
 const notice = (to: string, text: string): CommandBody => ({ kind: 'notice', to, text });
@@ -28,7 +28,7 @@ const erase = (id: number): CommandBody => ({ kind: 'erase', message: messageId(
 const block = (name: string): CommandBody => ({ kind: 'block', name });
 
 /** Ann owns #hall, bob is a member, and cleo is in no room. Every command also checks the state hash. */
-class HallUsers extends PeopleByName {
+class HallUsers extends NamedUsers {
   constructor(version = VERSION_WITH_METADATA, limits: Partial<ChatLimits> = {}) {
     super(['ann', 'bob', 'cleo'], { version, limits: { storedMessages: 10_000, ...limits } });
     this.do('ann', { kind: 'found', room: '#hall', entry: 'open', shows: 'joining' });
@@ -128,7 +128,7 @@ describe('notices', () => {
 describe('reactions', () => {
   it("count once per user and emoji, and list five names with the viewer's first", () => {
     const users = new HallUsers();
-    const connections = MORE_PEOPLE.map((name) => users.chat.person(name));
+    const connections = MORE_PEOPLE.map((name) => users.chat.createUser(name));
     for (const connection of connections) users.chat.do(connection, { kind: 'join', room: '#hall' });
     const id = users.say('ann', send('#hall', 'cake'));
     for (const connection of connections) users.chat.do(connection, react(id));
@@ -227,7 +227,7 @@ describe('pinned messages', () => {
     const id = users.say('ann', send('#hall', 'about bob'));
     users.do('ann', pin(id));
     users.do('bob', { kind: 'unblock', name: 'ann' });
-    users.chat.pass(400 * DAY_MS);
+    users.chat.advanceTime(400 * DAY_MS);
     for (const text of ['a', 'b']) users.do('ann', send('#hall', text));
     users.do('bob', block('cleo'));
     expect(users.views.pins(users.account('bob'), '#hall')).toEqual([]);
@@ -238,7 +238,7 @@ describe('pinned messages', () => {
     const users = new HallUsers();
     const ids = ['one', 'two', 'three'].map((text) => users.say('ann', send('#hall', text)));
     for (const id of ids.slice(0, 2)) users.do('ann', pin(id));
-    users.chat.pass(400 * DAY_MS);
+    users.chat.advanceTime(400 * DAY_MS);
     users.do('ann', send('#hall', 'a year later'));
     users.do('ann', send('#hall', 'and more'));
     const texts = () => users.history('ann').map(({ text }) => text);
@@ -256,10 +256,10 @@ describe('message metadata', () => {
     const id = users.say('ann', send('#hall', 'cake'));
     users.do('bob', react(id));
     users.do('ann', edit(id, 'more cake'));
-    users.chat.pass(400 * DAY_MS);
+    users.chat.advanceTime(400 * DAY_MS);
     for (const text of ['a', 'b']) users.do('ann', send('#hall', text));
     const fresh = new HallUsers();
-    fresh.chat.pass(400 * DAY_MS);
+    fresh.chat.advanceTime(400 * DAY_MS);
     for (const text of ['a', 'b']) fresh.do('ann', send('#hall', text));
     expect(users.views.line(users.account('ann'), messageId(id))).toBeNull();
     expect(users.chat.machine.memoryUse().usedBytes).toBe(fresh.chat.machine.memoryUse().usedBytes);
@@ -282,12 +282,12 @@ describe('message metadata', () => {
     const users = new HallUsers(VERSION_WITH_METADATA, { stateBytes: 300_000 });
     const chatter = (chat: Chat, count: number): void => {
       for (let n = 0; n < count; n += 1) {
-        chat.do(users.seat('ann'), send('#hall', 'cake'));
-        chat.do(users.seat('bob'), react(chat.machine.conversations()!.last));
+        chat.do(users.connectionOf('ann'), send('#hall', 'cake'));
+        chat.do(users.connectionOf('bob'), react(chat.machine.conversations()!.last));
       }
     };
     chatter(users.chat, 300);
-    const other = users.chat.with(copyOf(users.chat.machine, RULES));
+    const other = users.chat.withMachine(copyOf(users.chat.machine, RULES));
     for (const chat of [users.chat, other]) chatter(chat, 200);
     expect(other.machine.stateHash()).toBe(users.chat.machine.stateHash());
     // Without reactions, the same messages would need a third of the memory.
@@ -391,7 +391,7 @@ describe('files', () => {
   it('are evicted identically on a replica restored from a snapshot', () => {
     const users = new HallUsers();
     for (const id of ['a', 'b', 'c']) users.do('ann', sendFile(id, 40));
-    const other = users.chat.with(copyOf(users.chat.machine, RULES));
+    const other = users.chat.withMachine(copyOf(users.chat.machine, RULES));
     for (const chat of [users.chat, other]) {
       chat.do(NODE, { kind: 'limit-files', file: 50, inAll: 90, ofSender: 90 });
       chat.do(NODE, { kind: 'trim' });

@@ -4,12 +4,12 @@ import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { historyLine } from '../../../src/chat/views/lines.ts';
 import { send } from '../harness.ts';
-import { PeopleByName } from './people-by-name.ts';
-import { Typed } from './typed.ts';
+import { NamedUsers } from './people-by-name.ts';
+import { TypingUsers } from './typed.ts';
 
 /** Ann owns #den, bob and cleo are room operators, and dan is a member. Each has written one message. */
-function den(): Typed {
-  const users = new Typed('ann', 'bob', 'cleo', 'dan');
+function den(): TypingUsers {
+  const users = new TypingUsers('ann', 'bob', 'cleo', 'dan');
   users.type('ann', 'create|#den');
   for (const name of ['bob', 'cleo', 'dan']) users.type(name, 'join|#den');
   for (const name of ['bob', 'cleo']) users.type('ann', `rank|#den|${name}|operator`);
@@ -17,7 +17,7 @@ function den(): Typed {
   return users;
 }
 
-const messageIdOf = (users: Typed, name: string): number =>
+const messageIdOf = (users: TypingUsers, name: string): number =>
   users.history('ann', '#den').find(({ text }) => text === `by ${name}`)!.id;
 
 describe('message deletion by room operators', () => {
@@ -43,7 +43,7 @@ describe('message deletion by room operators', () => {
 
   it('works on a message that is hidden because the operator blocks its author', () => {
     const users = den();
-    users.all('bob', 'block|dan');
+    users.typeAll('bob', 'block|dan');
     users.type('dan', '3|#den|worse');
     const id = users.history('ann', '#den').at(-1)!.id;
     expect(users.history('bob', '#den').some((it) => it.id === id)).toBe(false);
@@ -62,7 +62,7 @@ describe('message deletion by room operators', () => {
   it('unpins the message, and keeps the state hash correct', () => {
     const users = den();
     const id = messageIdOf(users, 'dan');
-    users.all('ann', `react|${id}|👍`, `pin|${id}`);
+    users.typeAll('ann', `react|${id}|👍`, `pin|${id}`);
     users.type('bob', `delete|${id}`);
     expect(users.views.pins(users.account('ann'), '#den')).toEqual([]);
     expect(users.chat.machine.recomputeHash()).toBe(users.chat.machine.stateHash());
@@ -71,7 +71,7 @@ describe('message deletion by room operators', () => {
   it('is refused for messages from before the operator joined, and for direct messages', () => {
     const users = den();
     const id = messageIdOf(users, 'dan');
-    users.all('bob', 'leave|#den', 'join|#den');
+    users.typeAll('bob', 'leave|#den', 'join|#den');
     users.type('ann', 'rank|#den|bob|operator');
     expect(users.type('bob', `delete|${id}`)).toBe(`[you have no message ${id}]`);
     users.type('dan', '3|ann|between us');
@@ -80,7 +80,7 @@ describe('message deletion by room operators', () => {
   });
 
   it('is allowed from version 5 of the rules on, and never for plain members', () => {
-    const people = new PeopleByName(['ann', 'bob'], { version: 4 });
+    const people = new NamedUsers(['ann', 'bob'], { version: 4 });
     people.do('ann', { kind: 'found', room: '#den', entry: 'open', shows: 'all' });
     people.do('bob', { kind: 'join', room: '#den' });
     const say = (name: string): CommandBody => {

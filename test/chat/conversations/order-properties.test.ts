@@ -8,16 +8,16 @@ import { describe, expect, it } from 'vitest';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { randomRuns } from '../../support/random-runs.ts';
-import { take, TIGHT } from '../random-log.ts';
+import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
 import { copyOf } from '../snapshot/carry.ts';
 import { checkConversations } from './conversation-invariants.ts';
-import { withOrder } from './random-order.ts';
+import { withVersion5Commands } from './random-order.ts';
 import { withRanks } from './random-ranks.ts';
-import { randomMargins, Talk } from './random-talk.ts';
+import { randomMetadataLog, ModelCheckedChat } from './random-talk.ts';
 
 /** Limits that are high enough for other rules to decide most commands. */
 const LOOSE_LIMITS = {
-  ...TIGHT,
+  ...TIGHT_LIMITS,
   accounts: 4,
   storedMessages: 60,
   mailboxMessages: 15,
@@ -26,20 +26,20 @@ const LOOSE_LIMITS = {
   outstandingPerClient: 50,
 };
 
-const log = withOrder(withRanks(randomMargins));
+const log = withVersion5Commands(withRanks(randomMetadataLog));
 
 describe('version 5 features on random logs', () => {
   it('match the reference model across an upgrade from version 4', () => {
     fc.assert(
       fc.property(log, fc.nat(60), (steps, at) => {
-        const run = new Talk(LOOSE_LIMITS, NEXT_RULES);
-        run.begin(4);
+        const run = new ModelCheckedChat(LOOSE_LIMITS, NEXT_RULES);
+        run.upgradeTo(4);
         for (const [position, step] of steps.entries()) {
-          if (position === at) run.beginOrder();
+          if (position === at) run.upgradeToNewest();
           run.play([step]);
-          if (position % 8 === 0) run.judge.compareReading();
+          if (position % 8 === 0) run.checker.compareViews();
         }
-        run.judge.compareReading();
+        run.checker.compareViews();
       }),
       { numRuns: randomRuns(25) },
     );
@@ -48,20 +48,20 @@ describe('version 5 features on random logs', () => {
   it('survive a snapshot, after which both replicas stay identical', () => {
     fc.assert(
       fc.property(log, fc.nat(300), (steps, at) => {
-        const run = new Talk(LOOSE_LIMITS, NEXT_RULES);
-        run.begin(5);
+        const run = new ModelCheckedChat(LOOSE_LIMITS, NEXT_RULES);
+        run.upgradeTo(5);
         run.play(steps.slice(0, at));
         const { machine } = run.chat;
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
-        const other = run.chat.with(copyOf(machine, NEXT_RULES));
+        const other = run.chat.withMachine(copyOf(machine, NEXT_RULES));
         expect(other.machine.stateHash()).toBe(machine.stateHash());
         const before = run.steps.length;
         run.play(steps.slice(at));
-        for (const step of run.steps.slice(before)) take(other, step);
+        for (const step of run.steps.slice(before)) applyStep(other, step);
         expect(other.machine.stateHash()).toBe(machine.stateHash());
         expect(machine.recomputeHash()).toBe(machine.stateHash());
-        checkConversations(other.machine, run.judge.model.state.talk!.pins);
+        checkConversations(other.machine, run.checker.model.state.conversations!.pins);
       }),
       { numRuns: randomRuns(15) },
     );

@@ -7,26 +7,26 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
 import type { Line } from '../../../src/chat/views/conversation-types.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
-import { Chat, type Seat } from '../harness.ts';
+import { Chat, type TestConnection } from '../harness.ts';
 
 /** A page request for all lines of a conversation. */
 const ALL = { direction: 'before', from: Infinity, max: 10_000 } as const;
 
-export interface PeopleOptions {
+export interface NamedUsersOptions {
   /** The version of the rules. Defaults to the newest released one. */
   readonly version?: number;
   readonly limits?: Partial<ChatLimits>;
 }
 
 /** A test chat whose users are addressed by name. Each has a connection of their own. */
-export class PeopleByName {
+export class NamedUsers {
   readonly chat: Chat;
-  readonly #connections: ReadonlyMap<string, Seat>;
+  readonly #connections: ReadonlyMap<string, TestConnection>;
 
-  constructor(names: readonly string[], { version = RULES.length, limits = {} }: PeopleOptions = {}) {
+  constructor(names: readonly string[], { version = RULES.length, limits = {} }: NamedUsersOptions = {}) {
     this.chat = new Chat(limits, new ChatMachine({ rules: NEXT_RULES }));
     this.chat.machine.behaviourChanged(version);
-    this.#connections = new Map(names.map((name) => [name, this.chat.person(name)]));
+    this.#connections = new Map(names.map((name) => [name, this.chat.createUser(name)]));
   }
 
   get views(): ConversationViews {
@@ -37,12 +37,12 @@ export class PeopleByName {
     return this.chat.machine.credentialById(`${name}123`)!.account;
   }
 
-  seat(name: string): Seat {
+  connectionOf(name: string): TestConnection {
     return this.#connections.get(name)!;
   }
 
   do(name: string, body: CommandBody): ChatResult {
-    return this.chat.do(this.seat(name), body);
+    return this.chat.do(this.connectionOf(name), body);
   }
 
   /** The lines that the user sees in a conversation. Empty if they have no access. */

@@ -1,14 +1,14 @@
 import * as fc from 'fast-check';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex, conversationIndex, messageId } from '../../../src/chat/ids.ts';
-import { SOME_TALK } from '../fitter.ts';
+import { ANY_GROUP_CONVERSATION } from '../fitter.ts';
 import { n1, n2 } from '../harness.ts';
 import type { RawStep } from '../random-log.ts';
 
 const room = fc.constantFrom('#hall', '#Den', '#nook', '#general');
 const name = fc.constantFrom('ann', 'Bob', 'cleo');
 
-const groupRoom = fc.constant(SOME_TALK);
+const groupRoom = fc.constant(ANY_GROUP_CONVERSATION);
 
 /** The commands for rooms and messages that version 5 of the rules added. */
 const userCommand: fc.Arbitrary<CommandBody> = fc.oneof(
@@ -130,7 +130,9 @@ const nodeCommand: fc.Arbitrary<RawStep> = fc
   .map((body) => ({ kind: 'command', connection: { node: n1, number: 0 }, number: null, body }));
 
 /** Interleaves these commands with the steps of another random log. */
-export const withOrder = (log: fc.Arbitrary<readonly RawStep[]>): fc.Arbitrary<readonly RawStep[]> =>
+export const withVersion5Commands = (
+  log: fc.Arbitrary<readonly RawStep[]>,
+): fc.Arbitrary<readonly RawStep[]> =>
   fc
     .tuple(
       log,

@@ -1,18 +1,18 @@
 import * as fc from 'fast-check';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { clientKey, messageId } from '../../../src/chat/ids.ts';
-import { Fitter } from '../fitter.ts';
-import { Chat, n1, n2, type Seat } from '../harness.ts';
+import { StepFitter } from '../fitter.ts';
+import { Chat, n1, n2, type TestConnection } from '../harness.ts';
 import { randomPeople } from '../people/random-people.ts';
-import { randomLog, TIGHT, type RawStep, type Step } from '../random-log.ts';
+import { randomLog, TIGHT_LIMITS, type RawStep, type Step } from '../random-log.ts';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { RULES, VERSION_WITH_METADATA, VERSION_WITH_PEOPLE, type Rules } from '../../../src/chat/versions.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
-import { Judged } from './judged.ts';
+import { ModelChecker } from './judged.ts';
 
 /** Conversation limits that are low enough for random logs to reach. */
-export const TIGHT_TALK = {
+export const TIGHT_CONVERSATION_LIMITS = {
   rooms: 2,
   roomMembers: 2,
   roomsOfAccount: 2,
@@ -24,7 +24,7 @@ export const TIGHT_TALK = {
 const room = fc.constantFrom('#hall', '#Den', '#nook');
 const name = fc.constantFrom('ann', 'Bob', 'cleo');
 const message = fc.integer({ min: 1, max: 30 }).map(messageId);
-const connection: fc.Arbitrary<Seat> = fc.record({
+const connection: fc.Arbitrary<TestConnection> = fc.record({
   node: fc.constantFrom(n1, n2),
   number: fc.integer({ min: 1, max: 3 }),
 });
@@ -101,7 +101,7 @@ const device: fc.Arbitrary<CommandBody> = fc.record({
 const nodeCommand: fc.Arbitrary<CommandBody> = fc.oneof(
   fc.record({ kind: fc.constant('clock' as const), wallTimeMs: fc.constantFrom(0, 1e12, 2e12) }),
   fc.record({ kind: fc.constant('trim' as const) }),
-  fc.record({ kind: fc.constant('configure' as const), limits: fc.constant(TIGHT_TALK) }),
+  fc.record({ kind: fc.constant('configure' as const), limits: fc.constant(TIGHT_CONVERSATION_LIMITS) }),
 );
 
 /** Operator commands, and the account commands that depend on them. */
@@ -130,7 +130,7 @@ const deviceStep: fc.Arbitrary<RawStep> = fc
   .map(([at, body]) => ({ kind: 'fitted', connection: at, number: null, body }));
 
 /** A random log of account and mailbox commands, interleaved with conversation commands. */
-export const randomTalk: fc.Arbitrary<readonly RawStep[]> = fc
+export const randomConversationLog: fc.Arbitrary<readonly RawStep[]> = fc
   .tuple(
     randomLog,
     fc.array(
@@ -151,8 +151,8 @@ export const randomTalk: fc.Arbitrary<readonly RawStep[]> = fc
   );
 
 /** `randomConversationLog`, interleaved with the message commands of version 4. */
-export const randomMargins: fc.Arbitrary<readonly RawStep[]> = fc
-  .tuple(randomTalk, fc.array(userStep(messageCommand), { maxLength: 150, size: 'max' }))
+export const randomMetadataLog: fc.Arbitrary<readonly RawStep[]> = fc
+  .tuple(randomConversationLog, fc.array(userStep(messageCommand), { maxLength: 150, size: 'max' }))
   .map(([steps, more]) =>
     Array.from({ length: Math.max(steps.length, more.length) }, (_, at) =>
       [steps[at], more[at]].filter((it) => it !== undefined),
@@ -160,16 +160,16 @@ export const randomMargins: fc.Arbitrary<readonly RawStep[]> = fc
   );
 
 /** Plays random logs on a chat, and checks each step against the reference model. */
-export class Talk {
+export class ModelCheckedChat {
   readonly chat: Chat;
-  readonly judge: Judged;
-  readonly #fitter: Fitter;
+  readonly checker: ModelChecker;
+  readonly #fitter: StepFitter;
   readonly steps: Step[] = [];
 
-  constructor(limits: Partial<ChatLimits> = TIGHT, rules: readonly Rules[] = RULES) {
+  constructor(limits: Partial<ChatLimits> = TIGHT_LIMITS, rules: readonly Rules[] = RULES) {
     this.chat = new Chat(limits, new ChatMachine({ rules }));
-    this.judge = new Judged(this.chat, limits);
-    this.#fitter = new Fitter(this.chat);
+    this.checker = new ModelChecker(this.chat, limits);
+    this.#fitter = new StepFitter(this.chat);
   }
 
   play(log: readonly RawStep[]): void {
@@ -177,7 +177,7 @@ export class Talk {
       const step = this.#fitter.fit(raw);
       if (step === null) continue;
       this.steps.push(step);
-      this.judge.take(step);
+      this.checker.apply(step);
     }
   }
 
@@ -185,33 +185,33 @@ export class Talk {
    * Upgrades the chat and the model from version 1. Version 2 added conversations, 3 account management, 4
    * message metadata, 5 write permissions, and 6 incremental account deletion.
    */
-  begin(version = RULES.length): void {
+  upgradeTo(version = RULES.length): void {
     this.chat.machine.behaviourChanged(version);
-    this.judge.model.beginTalk(DEFAULT_CONVERSATION_LIMITS);
-    if (version > 2) this.judge.model.beginPeople();
-    if (version > 3) this.judge.model.beginMargins();
-    if (version > 4) this.judge.model.beginOrder();
-    if (version > 5) this.judge.model.beginDepartures();
-    const body = { kind: 'configure' as const, limits: TIGHT_TALK };
-    this.judge.take({ kind: 'command', connection: { node: n1, number: 0 }, number: null, body });
+    this.checker.model.enableVersion2(DEFAULT_CONVERSATION_LIMITS);
+    if (version > 2) this.checker.model.enableVersion3();
+    if (version > 3) this.checker.model.enableVersion4();
+    if (version > 4) this.checker.model.enableVersion5();
+    if (version > 5) this.checker.model.enableVersion6();
+    const body = { kind: 'configure' as const, limits: TIGHT_CONVERSATION_LIMITS };
+    this.checker.apply({ kind: 'command', connection: { node: n1, number: 0 }, number: null, body });
   }
 
   /** Upgrades from version 3 to 4. */
-  beginMargins(): void {
+  upgradeToVersion4(): void {
     this.chat.machine.behaviourChanged(VERSION_WITH_METADATA);
-    this.judge.model.beginMargins();
+    this.checker.model.enableVersion4();
   }
 
   /** Upgrades from version 4 to the newest. */
-  beginOrder(): void {
+  upgradeToNewest(): void {
     this.chat.machine.behaviourChanged(RULES.length);
-    this.judge.model.beginOrder();
-    this.judge.model.beginDepartures();
+    this.checker.model.enableVersion5();
+    this.checker.model.enableVersion6();
   }
 
   /** Upgrades from version 2 to 3. */
-  beginPeople(): void {
+  upgradeToVersion3(): void {
     this.chat.machine.behaviourChanged(VERSION_WITH_PEOPLE);
-    this.judge.model.beginPeople();
+    this.checker.model.enableVersion3();
   }
 }

@@ -3,15 +3,15 @@ import { describe, expect, it } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { randomRuns } from '../../support/random-runs.ts';
-import { take, TIGHT } from '../random-log.ts';
+import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
 import { copyOf } from '../snapshot/carry.ts';
 import { checkConversations } from './conversation-invariants.ts';
 import { withRanks } from './random-ranks.ts';
-import { randomTalk, Talk } from './random-talk.ts';
+import { randomConversationLog, ModelCheckedChat } from './random-talk.ts';
 
 /** Limits that are high enough for other rules to decide most commands. */
 const LOOSE_LIMITS = {
-  ...TIGHT,
+  ...TIGHT_LIMITS,
   accounts: 4,
   storedMessages: 60,
   mailboxMessages: 15,
@@ -20,20 +20,20 @@ const LOOSE_LIMITS = {
   outstandingPerClient: 50,
 };
 
-const log = withRanks(randomTalk);
+const log = withRanks(randomConversationLog);
 
 describe('ranks, notification levels and room settings on random logs', () => {
   it("match the reference model in results and in every user's view", () => {
     fc.assert(
-      fc.property(log, fc.nat(60), fc.constantFrom(TIGHT, LOOSE_LIMITS), (steps, at, limits) => {
-        const run = new Talk(limits, RULES);
-        run.begin(3);
+      fc.property(log, fc.nat(60), fc.constantFrom(TIGHT_LIMITS, LOOSE_LIMITS), (steps, at, limits) => {
+        const run = new ModelCheckedChat(limits, RULES);
+        run.upgradeTo(3);
         for (const [position, step] of steps.entries()) {
-          if (position === at) run.beginMargins();
+          if (position === at) run.upgradeToVersion4();
           run.play([step]);
-          if (position % 8 === 0) run.judge.compareReading();
+          if (position % 8 === 0) run.checker.compareViews();
         }
-        run.judge.compareReading();
+        run.checker.compareViews();
       }),
       { numRuns: randomRuns(60) },
     );
@@ -42,18 +42,18 @@ describe('ranks, notification levels and room settings on random logs', () => {
   it('survive a snapshot, after which both replicas stay identical', () => {
     fc.assert(
       fc.property(log, fc.nat(200), (steps, at) => {
-        const run = new Talk(LOOSE_LIMITS, RULES);
-        run.begin(3);
-        run.beginMargins();
+        const run = new ModelCheckedChat(LOOSE_LIMITS, RULES);
+        run.upgradeTo(3);
+        run.upgradeToVersion4();
         run.play(steps.slice(0, at));
         const { machine } = run.chat;
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
-        const other = run.chat.with(copyOf(machine, RULES));
+        const other = run.chat.withMachine(copyOf(machine, RULES));
         expect(other.machine.stateHash()).toBe(machine.stateHash());
         const before = run.steps.length;
         run.play(steps.slice(at));
-        for (const step of run.steps.slice(before)) take(other, step);
+        for (const step of run.steps.slice(before)) applyStep(other, step);
         expect(other.machine.stateHash()).toBe(machine.stateHash());
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         checkConversations(other.machine);

@@ -10,11 +10,11 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import { foldForSearch } from '../../../src/chat/text/search-terms.ts';
 import { Chat, n1 } from '../harness.ts';
-import { ALL, Typed } from './typed.ts';
+import { ALL, TypingUsers } from './typed.ts';
 
 describe('room operators', () => {
   it('are appointed by the owner, and may remove members and change settings', () => {
-    const users = new Typed('ann', 'bob', 'cleo');
+    const users = new TypingUsers('ann', 'bob', 'cleo');
     users.type('ann', 'create|#den');
     for (const name of ['bob', 'cleo']) users.type(name, 'join|#den');
     expect(users.type('bob', 'remove|#den|cleo')).toBe('[only operators of #den can do that]');
@@ -29,7 +29,7 @@ describe('room operators', () => {
   });
 
   it('cannot remove or ban the owner, nor ban each other', () => {
-    const users = new Typed('ann', 'bob', 'cleo');
+    const users = new TypingUsers('ann', 'bob', 'cleo');
     users.type('ann', 'create|#den');
     for (const name of ['bob', 'cleo']) {
       users.type(name, 'join|#den');
@@ -42,20 +42,20 @@ describe('room operators', () => {
   });
 
   it('inherit the room before members who joined earlier', () => {
-    const users = new Typed('ann', 'bob', 'cleo', 'dan');
+    const users = new TypingUsers('ann', 'bob', 'cleo', 'dan');
     users.type('ann', 'create|#den');
     for (const name of ['bob', 'cleo', 'dan']) users.type(name, 'join|#den');
     for (const name of ['dan', 'cleo']) users.type('ann', `rank|#den|${name}|operator`);
     users.type('ann', 'leave|#den');
     expect(users.ownerOf('#den', 'bob')).toBe('cleo');
-    users.all('cleo', 'rank|#den|dan|member', 'leave|#den');
+    users.typeAll('cleo', 'rank|#den|dan|member', 'leave|#den');
     expect(users.ownerOf('#den', 'bob')).toBe('bob');
   });
 });
 
 describe('removal and bans from a room', () => {
   it('let a removed user return by invitation, but not a banned user', () => {
-    const users = new Typed('ann', 'bob', 'cleo');
+    const users = new TypingUsers('ann', 'bob', 'cleo');
     users.type('ann', 'create|#den');
     for (const name of ['bob', 'cleo']) users.type(name, 'join|#den');
     users.type('ann', 'remove|#den|cleo');
@@ -71,8 +71,8 @@ describe('removal and bans from a room', () => {
   });
 
   it('can ban a user who was never a member', () => {
-    const users = new Typed('ann', 'bob');
-    users.all('ann', 'create|#den', 'rank|#den|bob|banned');
+    const users = new TypingUsers('ann', 'bob');
+    users.typeAll('ann', 'create|#den', 'rank|#den|bob|banned');
     expect(users.type('bob', 'join|#den')).toBe('[you are banned from #den]');
     expect(users.room('bob', '#den')).toMatchObject({ role: 'none', rank: 'banned' });
   });
@@ -80,7 +80,7 @@ describe('removal and bans from a room', () => {
 
 describe('an invitation-only room', () => {
   it('looks nonexistent to users who are neither members nor invited', () => {
-    const users = new Typed('ann', 'bob');
+    const users = new TypingUsers('ann', 'bob');
     users.type('ann', 'create|#den|invited');
     const lines = ['join|#DEN', '3|#DEN|hi', 'leave|#DEN', 'topic|#DEN|x', 'invite|#DEN|ann', 'read|#DEN|1'];
     for (const line of [
@@ -94,8 +94,8 @@ describe('an invitation-only room', () => {
   });
 
   it('is hidden again when any member withdraws the invitation', () => {
-    const users = new Typed('ann', 'bob', 'cleo');
-    users.all('ann', 'create|#den|invited', 'invite|#den|bob', 'invite|#den|cleo');
+    const users = new TypingUsers('ann', 'bob', 'cleo');
+    users.typeAll('ann', 'create|#den|invited', 'invite|#den|bob', 'invite|#den|cleo');
     users.type('bob', 'join|#den');
     expect(users.type('bob', 'rank|#den|cleo|none')).toBe('[cleo is not invited to #den any more]');
     expect(users.type('cleo', 'join|#den')).toBe('[there is no room #den]');
@@ -103,8 +103,8 @@ describe('an invitation-only room', () => {
   });
 
   it('is hidden again when the user declines the invitation', () => {
-    const users = new Typed('ann', 'bob');
-    users.all('ann', 'create|#den|invited', 'invite|#den|bob');
+    const users = new TypingUsers('ann', 'bob');
+    users.typeAll('ann', 'create|#den|invited', 'invite|#den|bob');
     expect(users.room('bob', '#den')).toMatchObject({ role: 'invited' });
     expect(users.type('bob', 'leave|#den')).toBe('[you are not invited to #den any more]');
     expect(users.room('bob', '#den')).toBeUndefined();
@@ -114,28 +114,28 @@ describe('an invitation-only room', () => {
 
 describe('history for new members', () => {
   it('starts where the room switched to shows=all, and members keep their access', () => {
-    const users = new Typed('ann', 'bob', 'cleo', 'dan', 'eve');
-    users.all('ann', 'create|#den', '3|#den|one');
+    const users = new TypingUsers('ann', 'bob', 'cleo', 'dan', 'eve');
+    users.typeAll('ann', 'create|#den', '3|#den|one');
     users.type('bob', 'join|#den');
-    users.all('ann', '3|#den|two', 'room|#den|shows|all', '3|#den|three');
+    users.typeAll('ann', '3|#den|two', 'room|#den|shows|all', '3|#den|three');
     users.type('cleo', 'join|#den');
     expect(users.texts('cleo', '#den')).toEqual(['three']);
     expect(users.texts('bob', '#den')).toEqual(['two', 'three']);
-    users.all('ann', 'room|#den|shows|joining', '3|#den|four');
+    users.typeAll('ann', 'room|#den|shows|joining', '3|#den|four');
     users.type('dan', 'join|#den');
     expect(users.texts('dan', '#den')).toEqual([]);
     expect(users.texts('cleo', '#den')).toEqual(['three', 'four']);
-    users.all('ann', 'room|#den|shows|all', '3|#den|five');
+    users.typeAll('ann', 'room|#den|shows|all', '3|#den|five');
     users.type('eve', 'join|#den');
     expect(users.texts('eve', '#den')).toEqual(['five']);
     expect(users.texts('cleo', '#den')).toEqual(['three', 'four', 'five']);
   });
 
   it('excludes messages from while the room was invitation-only', () => {
-    const users = new Typed('ann', 'bob', 'cleo');
-    users.all('ann', 'create|#den|invited|all', '3|#den|between us', 'invite|#den|bob');
+    const users = new TypingUsers('ann', 'bob', 'cleo');
+    users.typeAll('ann', 'create|#den|invited|all', '3|#den|between us', 'invite|#den|bob');
     users.type('bob', 'join|#den');
-    users.all('ann', 'room|#den|entry|open', '3|#den|hello');
+    users.typeAll('ann', 'room|#den|entry|open', '3|#den|hello');
     users.type('cleo', 'join|#den');
     expect(users.texts('cleo', '#den')).toEqual(['hello']);
     expect(users.texts('bob', '#den')).toEqual(['between us', 'hello']);
@@ -144,8 +144,8 @@ describe('history for new members', () => {
 
 describe('renaming a room', () => {
   it('keeps the previous name as an alias until the next rename', () => {
-    const users = new Typed('ann', 'bob');
-    users.all('ann', 'create|#den', 'create|#attic');
+    const users = new TypingUsers('ann', 'bob');
+    users.typeAll('ann', 'create|#den', 'create|#attic');
     expect(users.type('ann', 'room|#den|name|#Attic')).toBe('[there is already a room #Attic]');
     expect(users.type('ann', 'room|#den|name|#hall')).toBe('[the room is called #hall now]');
     expect(users.type('bob', 'join|#den')).toBe('[you are in #hall]');
@@ -168,7 +168,7 @@ describe('welcome rooms', () => {
   });
 
   it('default to #general, which the first user creates', () => {
-    const users = new Typed('ann', 'bob');
+    const users = new TypingUsers('ann', 'bob');
     expect(users.type('ann', 'welcome')).toBe('[you are in #general]');
     expect(users.type('bob', 'welcome')).toBe('[you are in #general]');
     expect(users.ownerOf('#general', 'bob')).toBe('ann');
@@ -176,11 +176,11 @@ describe('welcome rooms', () => {
   });
 
   it("follow the operator's list, and skip invitation-only rooms and bots", () => {
-    const users = new Typed('ann', 'bob', 'robot');
+    const users = new TypingUsers('ann', 'bob', 'robot');
     users.type('ann', 'create|#den|invited');
     users.chat.do({ node: n1, number: 0 }, setWelcomeRooms('#den #hall #HALL, #help'));
     expect(users.type('bob', 'welcome')).toBe('[you are in #hall, #help]');
-    expect(users.all('robot', 'profile|bot|yes', 'welcome')).toBe('[there is no room for robot to join]');
+    expect(users.typeAll('robot', 'profile|bot|yes', 'welcome')).toBe('[there is no room for robot to join]');
     users.chat.do({ node: n1, number: 0 }, setWelcomeRooms(''));
     expect(users.type('ann', 'welcome')).toBe('[there is no room for ann to join]');
   });
@@ -196,9 +196,9 @@ describe('welcome rooms', () => {
 
 describe('user profiles', () => {
   it('are found by part of the account name or display name, from a cursor', () => {
-    const users = new Typed('ann', 'bob');
-    for (let n = 0; n < 90; n += 1) users.chat.person(`guest${n}`);
-    users.all('ann', 'profile|name|  Anna   Müller ', 'profile|status|tea', 'profile|away|back soon');
+    const users = new TypingUsers('ann', 'bob');
+    for (let n = 0; n < 90; n += 1) users.chat.createUser(`guest${n}`);
+    users.typeAll('ann', 'profile|name|  Anna   Müller ', 'profile|status|tea', 'profile|away|back soon');
     const found = (words: string, after = 0) =>
       finished(users.views.findPeople({ words: foldForSearch(words), after }));
     expect(found('müll')).toEqual({
@@ -221,7 +221,7 @@ describe('user profiles', () => {
   });
 
   it("refuse a display name that is another account's, invisible, too long or has a pipe", () => {
-    const users = new Typed('ann', 'bob');
+    const users = new TypingUsers('ann', 'bob');
     expect(users.type('ann', 'profile|name|BOB')).toBe('[BOB is the name of another account]');
     expect(users.type('ann', 'profile|name|Ann')).toBe('[you are shown as Ann now]');
     expect(users.type('ann', 'profile|name|a\u{202e}b')).toBe('name has characters that nobody can see');
@@ -236,7 +236,7 @@ describe('user profiles', () => {
     for (const version of [3, 4]) {
       const chat = new Chat({}, new ChatMachine({ rules: RULES }));
       chat.machine.behaviourChanged(version);
-      expect(chat.do(chat.seat(), all).kind).toBe(version === 3 ? 'created' : 'name-taken');
+      expect(chat.do(chat.connect(), all).kind).toBe(version === 3 ? 'created' : 'name-taken');
       const result = chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command: add });
       expect(result.kind).toBe('name-taken');
     }
@@ -245,7 +245,7 @@ describe('user profiles', () => {
 
 describe('notification levels', () => {
   it('default to all for direct messages and mentions for rooms, and can be changed', () => {
-    const users = new Typed('ann', 'bob');
+    const users = new TypingUsers('ann', 'bob');
     users.type('ann', 'create|#den');
     users.type('bob', 'join|#den');
     for (const text of ['hi', '@ANN?', 'to @all', '@anna']) users.type('bob', `3|#den|${text}`);
@@ -257,17 +257,17 @@ describe('notification levels', () => {
       bob: { notify: 'all', mentions: 0 },
     });
     expect(users.type('ann', 'notify|#den|none')).toBe('[#den is muted]');
-    users.all('ann', 'notify|bob|mentions', 'profile|bot|yes');
+    users.typeAll('ann', 'notify|bob|mentions', 'profile|bot|yes');
     expect(notifications()).toEqual({
       '#den': { notify: 'none', mentions: 1 },
       bob: { notify: 'mentions', mentions: 0 },
     });
-    users.all('ann', 'leave|#den', 'join|#den');
+    users.typeAll('ann', 'leave|#den', 'join|#den');
     expect(notifications()['#den']?.notify).toBe('mentions');
   });
 
   it('use no memory at the default level', () => {
-    const users = new Typed('ann');
+    const users = new TypingUsers('ann');
     users.type('ann', 'create|#den');
     const before = users.chat.machine.memoryUse().usedBytes;
     users.type('ann', 'notify|#den|all');

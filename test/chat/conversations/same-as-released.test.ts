@@ -14,7 +14,7 @@ import { MessageMetadata } from '../../../src/chat/state/message-metadata.ts';
 import { seededRandom } from '../../../src/raft/core/random.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { copyOf } from '../snapshot/carry.ts';
-import { TypedUnderVersion5 } from './typed.ts';
+import { TypingUsersOnVersion5 } from './typed.ts';
 
 const PEOPLE = Array.from({ length: 12 }, (_, at) => `p${at}`);
 const EMOJI = ['👍', '🎉', '👀'];
@@ -24,10 +24,10 @@ const EMOJI = ['👍', '🎉', '👀'];
  * replies, and a digest of every reply, hash and size.
  */
 function play(snapshotEvery: number): { readonly digest: string; readonly replies: string } {
-  const users = new TypedUnderVersion5(...PEOPLE);
+  const users = new TypingUsersOnVersion5(...PEOPLE);
   const { chat } = users;
-  users.node({ kind: 'configure', limits: { ...DEFAULT_CONVERSATION_LIMITS, roomsOfAccount: 2 } });
-  users.node({
+  users.asNode({ kind: 'configure', limits: { ...DEFAULT_CONVERSATION_LIMITS, roomsOfAccount: 2 } });
+  users.asNode({
     kind: 'limit-chat',
     memoryMB: 1,
     storedMessages: 9_000,

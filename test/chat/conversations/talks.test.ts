@@ -5,14 +5,14 @@ import { chatLine, roomLine } from '../../../src/chat/views/lines.ts';
 import { n1 } from '../harness.ts';
 import { copyOf } from '../snapshot/carry.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
-import { Typed } from './typed.ts';
+import { TypingUsers } from './typed.ts';
 
 const PEOPLE = ['ann', 'ben', 'cleo', 'zoe'] as const;
 const cannotChange = (room: string): string =>
   `[nobody can change ${room}, which belongs to the people in it: begin another one, as in talk|ann,ben]`;
 
-const fourUsers = (): Typed => new Typed(...PEOPLE);
-const membersOf = (users: Typed, viewer: string, room: string): readonly string[] | string => {
+const fourUsers = (): TypingUsers => new TypingUsers(...PEOPLE);
+const membersOf = (users: TypingUsers, viewer: string, room: string): readonly string[] | string => {
   const members = users.views.members(users.account(viewer), room);
   return typeof members === 'string' ? members : members.map(({ name }) => name);
 };
@@ -45,7 +45,7 @@ describe('a group conversation', () => {
       `hook|${room}|alerts|a-code-that-nobody-guesses`,
     ])
       expect(users.type('ann', line), line).toBe(cannotChange(room));
-    expect(users.order({ kind: 'hook', room, name: 'alerts', key: 'k' })).toBe(cannotChange(room));
+    expect(users.asOperator({ kind: 'hook', room, name: 'alerts', key: 'k' })).toBe(cannotChange(room));
     users.type('ben', `3|${room}|lunch at one`);
     const id = users.history('zoe', room).at(-1)!.id;
     expect(users.type('zoe', `pin|${id}`)).toBe(`[you pinned message ${id}]`);
@@ -72,7 +72,7 @@ describe('a group conversation', () => {
   it('re-adds a user who left when it is opened again, or when they rejoin', () => {
     const users = fourUsers();
     const room = '#ann-ben-zoe~1';
-    users.all('ann', 'talk|ben,zoe', `3|${room}|one`);
+    users.typeAll('ann', 'talk|ben,zoe', `3|${room}|one`);
     users.type('ben', `leave|${room}`);
     users.type('ann', `3|${room}|two`);
     expect(users.texts('ben', room)).toBe('no-room');
@@ -105,7 +105,7 @@ describe('a group conversation', () => {
 
   it('requires 3 to 20 existing users, and refuses webhook bots', () => {
     const users = fourUsers();
-    for (let at = 0; at < 20; at += 1) users.chat.person(`guest${at}`);
+    for (let at = 0; at < 20; at += 1) users.chat.createUser(`guest${at}`);
     const guests = (count: number): string => Array.from({ length: count }, (_, at) => `guest${at}`).join();
     expect(users.type('ann', `talk|${guests(19)}`)).toMatch(
       /^\[you are in #ann-guest0-guest1-[^ ]{1,13}~1\]$/,
@@ -121,7 +121,7 @@ describe('a group conversation', () => {
     );
     expect(users.type('ann', 'talk|')).toBe('the names are missing, as in talk|ann,ben');
     expect(users.type('ann', 'talk|ben,dora')).toBe('[there is no account dora]');
-    users.all('ann', 'create|#den', 'hook|#den|alerts|a-code-that-nobody-guesses');
+    users.typeAll('ann', 'create|#den', 'hook|#den|alerts|a-code-that-nobody-guesses');
     expect(users.type('ann', 'talk|ben,alerts-bot')).toMatch('alerts-bot belongs to a webhook');
   });
 
@@ -135,11 +135,11 @@ describe('a group conversation', () => {
 
   it('does not count toward the room limits', () => {
     const users = fourUsers();
-    users.node({
+    users.asNode({
       kind: 'configure',
       limits: { rooms: 1, roomMembers: 2, roomsOfAccount: 1, blocked: 9, historyLines: 99, historyDays: 9 },
     });
-    users.all('ann', 'talk|ben,zoe', 'talk|ben,cleo');
+    users.typeAll('ann', 'talk|ben,zoe', 'talk|ben,cleo');
     expect(users.type('ann', 'create|#den')).toBe('[you created #den]');
     expect(users.type('ben', 'create|#attic')).toBe('[there are already 1 rooms, the limit of this server]');
     expect(users.type('ann', 'talk|cleo,zoe')).toMatch(/^\[you have begun 2 talks .*, which is your share/);
@@ -148,13 +148,13 @@ describe('a group conversation', () => {
   it("counts toward its creator's quota only, even after the creator leaves", () => {
     const users = fourUsers();
     const limits = { roomMembers: 9, roomsOfAccount: 9, blocked: 9, historyLines: 99, historyDays: 9 };
-    users.node({ kind: 'configure', limits: { ...limits, rooms: 1 } });
-    users.all('ann', 'talk|ben,zoe', 'leave|#ann-ben-zoe~1', 'talk|ben,cleo', 'leave|#ann-ben-cleo~2');
+    users.asNode({ kind: 'configure', limits: { ...limits, rooms: 1 } });
+    users.typeAll('ann', 'talk|ben,zoe', 'leave|#ann-ben-zoe~1', 'talk|ben,cleo', 'leave|#ann-ben-cleo~2');
     const refused =
       '[you have begun 2 talks that others are still in, which is your share: go on in one of these]';
     expect(users.type('ann', 'talk|cleo,zoe')).toBe(refused);
-    const copy = users.chat.with(copyOf(users.chat.machine, NEXT_RULES));
-    expect(copy.do(users.seat('ann'), { kind: 'talk', names: ['cleo', 'zoe'] })).toMatchObject({
+    const copy = users.chat.withMachine(copyOf(users.chat.machine, NEXT_RULES));
+    expect(copy.do(users.connectionOf('ann'), { kind: 'talk', names: ['cleo', 'zoe'] })).toMatchObject({
       why: 'too-many-talks-begun',
     });
     expect(users.type('ben', 'talk|cleo,zoe')).toBe('[you are in #ben-cleo-zoe~3]');
@@ -164,9 +164,9 @@ describe('a group conversation', () => {
 
   it('is found by its users after restoring a snapshot', () => {
     const users = fourUsers();
-    users.all('ann', 'talk|ben,zoe', '3|#ann-ben-zoe~1|hi');
-    const copy = users.chat.with(copyOf(users.chat.machine, NEXT_RULES));
-    expect(copy.do(users.seat('ben'), { kind: 'talk', names: ['ann', 'zoe'] })).toMatchObject({
+    users.typeAll('ann', 'talk|ben,zoe', '3|#ann-ben-zoe~1|hi');
+    const copy = users.chat.withMachine(copyOf(users.chat.machine, NEXT_RULES));
+    expect(copy.do(users.connectionOf('ben'), { kind: 'talk', names: ['ann', 'zoe'] })).toMatchObject({
       action: 'talking',
       subject: '#ann-ben-zoe~1',
     });

@@ -5,7 +5,7 @@ import { parseLine } from '../../../src/chat/protocol/requests.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { n1 } from '../harness.ts';
 import { NEWEST } from '../../../src/chat/newest-version.ts';
-import { PeopleByName } from './people-by-name.ts';
+import { NamedUsers } from './people-by-name.ts';
 
 const replyOf = (result: ChatResult): string =>
   result.kind === 'done' || result.kind === 'refused' ? conversationReply(result).text : result.kind;
@@ -13,7 +13,7 @@ const replyOf = (result: ChatResult): string =>
 export const ALL = { direction: 'before', from: Infinity, max: 100 } as const;
 
 /** A test chat whose users type lines of the pipe protocol, and get the reply as text. */
-export class Typed extends PeopleByName {
+export class TypingUsers extends NamedUsers {
   /** The version of the rules that a new instance starts with. */
   static readonly version: number = NEWEST;
 
@@ -37,16 +37,16 @@ export class Typed extends PeopleByName {
   }
 
   /** Runs a command that a node submits itself, and returns the reply. */
-  node(body: CommandBody): string {
+  asNode(body: CommandBody): string {
     return replyOf(this.chat.do({ node: n1, number: 0 }, body));
   }
 
-  order(command: OperatorCommand): string {
-    return this.node({ kind: 'operate', operator: 'root', command });
+  asOperator(command: OperatorCommand): string {
+    return this.asNode({ kind: 'operate', operator: 'root', command });
   }
 
   /** Types each line, and returns the last reply. */
-  all(name: string, ...lines: readonly string[]): string {
+  typeAll(name: string, ...lines: readonly string[]): string {
     return lines.map((line) => this.type(name, line)).at(-1) ?? '';
   }
 
@@ -69,6 +69,6 @@ export class Typed extends PeopleByName {
 }
 
 /** `TypingUsers` in a cluster that has not run `conclave upgrade` since 0.5. */
-export class TypedUnderVersion5 extends Typed {
+export class TypingUsersOnVersion5 extends TypingUsers {
   static override readonly version = 5;
 }

@@ -16,9 +16,9 @@ import {
   login,
   logout,
   n1,
-  remove,
+  deleteAccount,
   send,
-  type Seat,
+  type TestConnection,
 } from '../harness.ts';
 import { copyOf } from '../snapshot/carry.ts';
 
@@ -40,7 +40,7 @@ function newChat(): Chat {
 }
 
 /** Creates `count` users. Each may send one message, however small the quota per sender is. */
-const friends = (chat: Chat, count: number): readonly Seat[] =>
+const friends = (chat: Chat, count: number): readonly TestConnection[] =>
   Array.from({ length: count }, (_, position) => newUser(chat, `friend-${position}`));
 
 function withConversations(): Chat {
@@ -50,10 +50,10 @@ function withConversations(): Chat {
 }
 
 /** Connects a device, and logs it in to an account without a password. */
-function deviceOf(chat: Chat, secret: string, name: string): Seat {
-  const connection = chat.seat(n1);
+function deviceOf(chat: Chat, secret: string, name: string): TestConnection {
+  const connection = chat.connect(n1);
   chat.do(connection, { kind: 'hello-device', client: clientKey(secret), floor: 1 });
-  chat.ask(connection, 1, login(`${name}123`));
+  chat.doNumbered(connection, 1, login(`${name}123`));
   return connection;
 }
 
@@ -63,8 +63,8 @@ const linesFor = (chat: Chat, name: string): readonly string[] => {
   return (lines ?? []).map(({ text }) => text);
 };
 
-const newUser = (chat: Chat, name: string): Seat => {
-  const connection = chat.seat(n1);
+const newUser = (chat: Chat, name: string): TestConnection => {
+  const connection = chat.connect(n1);
   chat.do(connection, create(name));
   return connection;
 };
@@ -84,9 +84,9 @@ describe('conversations', () => {
     const ann = newUser(chat, 'ann');
     const phone = deviceOf(chat, 'phone', 'ann');
     chat.do(ann, send('ann', 'hello'));
-    chat.ask(phone, 2, acknowledge(1));
+    chat.doNumbered(phone, 2, acknowledge(1));
     chat.do(ann, logout);
-    expect(chat.do(chat.seat(n1), collect('ann123'))).toEqual({ kind: 'nothing-kept' });
+    expect(chat.do(chat.connect(n1), collect('ann123'))).toEqual({ kind: 'nothing-kept' });
   });
 
   it('remove a deleted account from its rooms in the same order on all replicas', () => {
@@ -94,8 +94,8 @@ describe('conversations', () => {
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     for (const room of ['#a', '#b']) chat.do(bob, createRoom(room));
     for (const room of ['#b', '#a']) chat.do(ann, join(room));
-    const other = chat.with(copyOf(chat.machine, RULES));
-    for (const it of [chat, other]) it.do(ann, remove('ann123'));
+    const other = chat.withMachine(copyOf(chat.machine, RULES));
+    for (const it of [chat, other]) it.do(ann, deleteAccount('ann123'));
     expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
   });
 
@@ -162,7 +162,7 @@ describe('conversations', () => {
     chat.do(bob, logout);
     for (const text of ['oops', 'hello']) chat.do(ann, send('bob', text));
     expect(chat.do(ann, { kind: 'erase', message: messageId(1) })).toMatchObject({ action: 'deleted' });
-    const result = chat.do(chat.seat(n1), collect('bob123'));
+    const result = chat.do(chat.connect(n1), collect('bob123'));
     expect(result.kind === 'collected' && [...result.messages].map(({ text }) => text)).toEqual(['hello']);
   });
 
@@ -197,7 +197,7 @@ describe('conversations', () => {
     chat.do(bob, logout);
     for (const friend of friends(chat, 8)) expect(chat.do(friend, send('bob', 'hello')).kind).toBe('sent');
     expect(chat.do(ann, send('bob', 'too much')).kind).toBe('full');
-    const reader = chat.seat(n1);
+    const reader = chat.connect(n1);
     chat.do(reader, collect('bob123'));
     chat.do(reader, { kind: 'delivered', upTo: 8 });
     expect(chat.do(ann, send('bob', 'one more')).kind).toBe('sent');
@@ -208,8 +208,8 @@ describe('conversations', () => {
     const ann = newUser(chat, 'ann');
     const phone = deviceOf(chat, 'phone', 'ann');
     for (const text of ['one', 'two']) chat.do(ann, send('ann', text));
-    chat.ask(phone, 2, acknowledge(2));
-    chat.ask(phone, 3, login('ann123'));
+    chat.doNumbered(phone, 2, acknowledge(2));
+    chat.doNumbered(phone, 3, login('ann123'));
     expect(chat.view(phone)?.receivedUpTo).toBe(2);
   });
 
@@ -274,7 +274,7 @@ describe('conversations', () => {
     chat.do({ node: n1, number: 0 }, { kind: 'configure', limits });
     const bob = newUser(chat, 'bob');
     chat.do(ann, { kind: 'block', name: 'bob' });
-    chat.do(bob, remove('bob123'));
+    chat.do(bob, deleteAccount('bob123'));
     newUser(chat, 'cleo');
     expect(chat.do(ann, { kind: 'block', name: 'cleo' })).toMatchObject({ kind: 'done', action: 'blocked' });
   });

@@ -7,11 +7,11 @@ import { describe, expect, it } from 'vitest';
 import { chatLine, memberLine, roomLine } from '../../../src/chat/views/lines.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import { Typed } from './typed.ts';
+import { TypingUsers } from './typed.ts';
 
 /** Ann owns #news, bob is a room operator, and cleo is a member. */
-function news(): Typed {
-  const users = new Typed('ann', 'bob', 'cleo', 'dan');
+function news(): TypingUsers {
+  const users = new TypingUsers('ann', 'bob', 'cleo', 'dan');
   users.type('ann', 'create|#news');
   for (const name of ['bob', 'cleo']) users.type(name, 'join|#news');
   users.type('ann', 'rank|#news|bob|operator');
@@ -21,7 +21,7 @@ function news(): Typed {
 const OPERATORS_WRITE = '[only operators write in #news, and whom they let speak]';
 const NOBODY_WRITES = '[#news is archived: nobody writes there any more]';
 
-const messageIdOf = (users: Typed, text: string): number | undefined =>
+const messageIdOf = (users: TypingUsers, text: string): number | undefined =>
   users.history('ann', '#news').find((line) => line.text === text)?.id;
 
 /** One line for each way to write: send, reply, notice and edit. `id` is one of the user's own messages. */
@@ -32,7 +32,7 @@ const writeRequests = (id: number | undefined): readonly string[] => [
   `edit|${id}|changed`,
 ];
 
-const sendsFile = (users: Typed, name: string): ChatResult =>
+const sendsFile = (users: TypingUsers, name: string): ChatResult =>
   users.do(name, {
     kind: 'file',
     to: '#news',
@@ -68,7 +68,7 @@ describe('a room where only operators write', () => {
 
   it('still lets members delete their messages, react and leave', () => {
     const users = news();
-    users.all('cleo', '3|#news|oops');
+    users.typeAll('cleo', '3|#news|oops');
     const id = messageIdOf(users, 'oops');
     users.type('ann', 'room|#news|writes|nobody');
     expect(users.type('cleo', `react|${id}|👍`)).toBe(`[you reacted to message ${id}]`);
@@ -78,9 +78,14 @@ describe('a room where only operators write', () => {
 
   it('announces each change of permissions once', () => {
     const users = news();
-    users.all('ann', 'room|#news|writes|operators', 'room|#news|writes|operators', 'rank|#news|cleo|speaker');
-    users.all('bob', 'rank|#news|cleo|speaker', 'rank|#news|cleo|member', 'rank|#news|cleo|member');
-    users.all('ann', 'room|#news|topics|operators', 'room|#news|writes|nobody', 'room|#news|writes|all');
+    users.typeAll(
+      'ann',
+      'room|#news|writes|operators',
+      'room|#news|writes|operators',
+      'rank|#news|cleo|speaker',
+    );
+    users.typeAll('bob', 'rank|#news|cleo|speaker', 'rank|#news|cleo|member', 'rank|#news|cleo|member');
+    users.typeAll('ann', 'room|#news|topics|operators', 'room|#news|writes|nobody', 'room|#news|writes|all');
     expect(
       users
         .history('cleo', '#news')
@@ -101,14 +106,14 @@ describe('a room where only operators write', () => {
 describe('an archived room', () => {
   it('refuses all users and webhooks until a room operator reopens it', () => {
     const users = news();
-    users.all('ann', '3|#news|last words', 'hook|#news|alerts|a-code-that-nobody-guesses');
+    users.typeAll('ann', '3|#news|last words', 'hook|#news|alerts|a-code-that-nobody-guesses');
     const post: CommandBody = { kind: 'post', key: 'a-code-that-nobody-guesses', text: 'fire' };
     users.type('ann', 'room|#news|writes|operators');
-    expect(users.node(post)).toBe('[notice sent to #news]');
+    expect(users.asNode(post)).toBe('[notice sent to #news]');
     expect(users.type('ann', 'room|#news|writes|nobody')).toBe(NOBODY_WRITES);
     for (const line of writeRequests(messageIdOf(users, 'last words')))
       expect(users.type('ann', line), line).toBe(NOBODY_WRITES);
-    expect(users.node(post)).toBe(NOBODY_WRITES);
+    expect(users.asNode(post)).toBe(NOBODY_WRITES);
     users.type('bob', 'room|#news|writes|all');
     expect(users.type('cleo', '3|#news|we are back')).toBe('[sent to #news]');
   });
@@ -144,7 +149,7 @@ describe("a room's topic", () => {
     const users = news();
     users.type('ann', 'room|#news|writes|operators');
     expect(users.type('cleo', 'topic|#news|buy this')).toBe(OPERATORS_WRITE);
-    users.all('ann', 'rank|#news|cleo|speaker');
+    users.typeAll('ann', 'rank|#news|cleo|speaker');
     expect(users.type('cleo', 'topic|#news|tea')).toBe('[you set the topic of #news]');
     users.type('ann', 'room|#news|writes|nobody');
     expect(users.type('cleo', 'topic|#news|cake')).toBe(NOBODY_WRITES);
@@ -168,14 +173,14 @@ describe('the speaker rank', () => {
 
   it('appears in room and member lists, and is lost on leaving', () => {
     const users = news();
-    users.all('ann', 'room|#news|writes|operators', 'rank|#news|cleo|speaker');
+    users.typeAll('ann', 'room|#news|writes|operators', 'rank|#news|cleo|speaker');
     expect(roomLine(users.room('cleo', '#news')!, 'program')).toBe(
       '#news|entry=open;members=3;role=member;shows=joining;writes=operators;speaks=yes|',
     );
     const cleo = users.views.member(users.account('ann'), '#news', 'cleo')!;
     expect(memberLine(cleo, 'program')).toBe('cleo|role=member;online=yes;speaks=yes');
     expect(memberLine(cleo, 'person')).toBe('[cleo, speaker, online]');
-    users.all('cleo', 'leave|#news', 'join|#news');
+    users.typeAll('cleo', 'leave|#news', 'join|#news');
     expect(users.type('cleo', '3|#news|hello')).toBe(OPERATORS_WRITE);
   });
 });

@@ -10,7 +10,15 @@ import { clientKey } from '../../../src/chat/ids.ts';
 import { MAX_APPS } from '../../../src/chat/state/people.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
-import { checkedLogin, n1, n2, nextChat, remove, type Chat, type Seat } from '../harness.ts';
+import {
+  checkedLogin,
+  n1,
+  n2,
+  chatWithNextRules,
+  deleteAccount,
+  type Chat,
+  type TestConnection,
+} from '../harness.ts';
 import { copyOf } from '../snapshot/carry.ts';
 
 const createApp = (name: string, key = `key of ${name}`): CommandBody => ({ kind: 'app', name, key });
@@ -19,36 +27,37 @@ const appLogin = (key: string, id = 'ann123'): CommandBody => ({ kind: 'log-in-a
 const createLoginCode: CommandBody = { kind: 'make-pass', key: 'pass-key' };
 
 let chat: Chat;
-let ann: Seat;
+let ann: TestConnection;
 
 beforeEach(() => {
-  chat = nextChat();
-  ann = chat.person('ann', n1, 'own');
+  chat = chatWithNextRules();
+  ann = chat.createUser('ann', n1, 'own');
   chat.do(ann, createApp('irssi'));
 });
 
 /** Logs in with an app password on a plain connection. */
-function appConnection(key = 'key of irssi'): Seat {
-  const connection = chat.seat(n2);
+function appConnection(key = 'key of irssi'): TestConnection {
+  const connection = chat.connect(n2);
   expect(chat.do(connection, appLogin(key))).toEqual({ kind: 'logged-in', name: 'ann' });
   return connection;
 }
 
-function device(secret: string, login: CommandBody): Seat {
-  const connection = chat.seat(n2);
+function device(secret: string, login: CommandBody): TestConnection {
+  const connection = chat.connect(n2);
   chat.do(connection, { kind: 'hello-device', client: clientKey(secret), floor: 1 });
-  chat.ask(connection, 1, login);
+  chat.doNumbered(connection, 1, login);
   return connection;
 }
 
-const loggedInAs = (connection: Seat): string | null => chat.view(connection)?.account?.name ?? null;
+const loggedInAs = (connection: TestConnection): string | null =>
+  chat.view(connection)?.account?.name ?? null;
 const appNames = (): readonly string[] =>
   (chat.machine.conversations()?.apps(chat.machine.credentialById('ann123')!.account) ?? []).map(
     (it) => it.name,
   );
 const operate = (it: OperatorCommand): ChatResult =>
   chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command: it });
-const changePassword = (connection: Seat): CommandBody => {
+const changePassword = (connection: TestConnection): CommandBody => {
   const body = checkedLogin(chat, 'ann123', true);
   if (body.kind !== 'login') throw new Error(`no login at ${connection.number}`);
   return { kind: 'change-password', proof: body.proof, passwordHash: 'new' };
@@ -57,17 +66,20 @@ const changePassword = (connection: Seat): CommandBody => {
 describe('an app password', () => {
   it('logs in, and is limited to ten per account', () => {
     expect(loggedInAs(appConnection())).toBe('ann');
-    const again = chat.seat();
+    const again = chat.connect();
     expect(chat.do(again, appLogin('key of irssi', 'nobody123'))).toMatchObject({ kind: 'not-recognized' });
     expect(chat.do(again, appLogin('another')), 'the key may be the main password').toEqual({
       kind: 'check-again',
     });
     ann = device('d1', checkedLogin(chat, 'ann123', true));
     for (let i = appNames().length; i < MAX_APPS; i += 1)
-      expect(chat.ask(ann, i + 1, createApp(`bot ${i}`))).toMatchObject({ action: 'app-made' });
-    expect(chat.ask(ann, 20, createApp('one more'))).toMatchObject({ why: 'too-many-apps', limit: 10 });
+      expect(chat.doNumbered(ann, i + 1, createApp(`bot ${i}`))).toMatchObject({ action: 'app-made' });
+    expect(chat.doNumbered(ann, 20, createApp('one more'))).toMatchObject({
+      why: 'too-many-apps',
+      limit: 10,
+    });
     expect(
-      chat.ask(ann, 21, createApp('bot 3', 'another')),
+      chat.doNumbered(ann, 21, createApp('bot 3', 'another')),
       'replacing a key is allowed at the limit',
     ).toMatchObject({
       action: 'app-made',
@@ -75,12 +87,12 @@ describe('an app password', () => {
   });
 
   it('cannot create credentials, change the password, delete the account or subscribe to push', () => {
-    const forbidden = (connection: Seat): CommandBody[] => [
+    const forbidden = (connection: TestConnection): CommandBody[] => [
       createLoginCode,
       createApp('mine'),
       revokeApp('irssi'),
       changePassword(connection),
-      remove('ann123'),
+      deleteAccount('ann123'),
       { kind: 'push', address: 'https://a', key: 'B', auth: 'c' },
     ];
     operate({ kind: 'push', push: 'on', contact: '' });
@@ -89,7 +101,7 @@ describe('an app password', () => {
       expect(chat.do(irssi, body), body.kind).toMatchObject({ why: 'only-logs-in', subject: 'irssi' });
     const phone = device('d1', appLogin('key of irssi'));
     for (const [i, body] of forbidden(phone).entries())
-      expect(chat.ask(phone, i + 2, body), body.kind).toMatchObject({ why: 'only-logs-in' });
+      expect(chat.doNumbered(phone, i + 2, body), body.kind).toMatchObject({ why: 'only-logs-in' });
     expect(chat.do(irssi, { kind: 'found', room: '#den', entry: 'open', shows: 'all' })).toMatchObject({
       action: 'founded',
     });
@@ -97,35 +109,38 @@ describe('an app password', () => {
 
   it('restricts a device only while its latest login used the app password', () => {
     const phone = device('d1', checkedLogin(chat, 'ann123', true));
-    expect(chat.ask(phone, 2, createLoginCode)).toMatchObject({ action: 'pass-made' });
-    chat.ask(phone, 3, appLogin('key of irssi'));
-    expect(chat.ask(phone, 4, createLoginCode), 'logged in with the app password').toMatchObject({
+    expect(chat.doNumbered(phone, 2, createLoginCode)).toMatchObject({ action: 'pass-made' });
+    chat.doNumbered(phone, 3, appLogin('key of irssi'));
+    expect(chat.doNumbered(phone, 4, createLoginCode), 'logged in with the app password').toMatchObject({
       why: 'only-logs-in',
     });
-    chat.ask(phone, 5, checkedLogin(chat, 'ann123', true));
-    expect(chat.ask(phone, 6, createLoginCode), 'logged in with the main password').toMatchObject({
+    chat.doNumbered(phone, 5, checkedLogin(chat, 'ann123', true));
+    expect(chat.doNumbered(phone, 6, createLoginCode), 'logged in with the main password').toMatchObject({
       action: 'pass-made',
     });
   });
 
   it('logs out only its own sessions when it is revoked', () => {
     const phone = device('d1', checkedLogin(chat, 'ann123', true));
-    chat.ask(phone, 2, createApp('bot'));
+    chat.doNumbered(phone, 2, createApp('bot'));
     const irssi = [device('d2', appLogin('key of irssi')), appConnection()];
     const bot = device('d3', appLogin('key of bot'));
-    expect(chat.ask(phone, 3, revokeApp('IRSSI'))).toMatchObject({ action: 'app-ended', subject: 'irssi' });
+    expect(chat.doNumbered(phone, 3, revokeApp('IRSSI'))).toMatchObject({
+      action: 'app-ended',
+      subject: 'irssi',
+    });
     expect(irssi.map(loggedInAs)).toEqual([null, null]);
     expect([phone, bot].map(loggedInAs)).toEqual(['ann', 'ann']);
-    expect(chat.do(chat.seat(), appLogin('key of irssi'))).toEqual({ kind: 'check-again' });
-    expect(chat.ask(phone, 4, revokeApp('irssi'))).toMatchObject({ why: 'no-app' });
+    expect(chat.do(chat.connect(), appLogin('key of irssi'))).toEqual({ kind: 'check-again' });
+    expect(chat.doNumbered(phone, 4, revokeApp('irssi'))).toMatchObject({ why: 'no-app' });
   });
 
   it('is revoked by a new key under the same name, but not by repeating the same key', () => {
     const phone = device('d1', checkedLogin(chat, 'ann123', true));
     const irssi = appConnection();
-    chat.ask(phone, 2, createApp('irssi'));
+    chat.doNumbered(phone, 2, createApp('irssi'));
     expect(loggedInAs(irssi)).toBe('ann');
-    chat.ask(phone, 3, createApp('Irssi', 'another'));
+    chat.doNumbered(phone, 3, createApp('Irssi', 'another'));
     expect(loggedInAs(irssi)).toBe(null);
     expect(appNames()).toEqual(['Irssi']);
   });
@@ -133,7 +148,7 @@ describe('an app password', () => {
   it('makes a failed password check from before its creation return check-again', () => {
     const stale = checkedLogin(chat, 'ann123', false);
     chat.do(ann, createApp('bot'));
-    expect(chat.do(chat.seat(), stale)).toEqual({ kind: 'check-again' });
+    expect(chat.do(chat.connect(), stale)).toEqual({ kind: 'check-again' });
   });
 
   it.each([
@@ -141,20 +156,22 @@ describe('an app password', () => {
     ['an operator resets it', () => operate({ kind: 'reset', name: 'ann', passwordHash: 'x', forMs: 1e9 })],
     ['an operator logs the account out', () => operate({ kind: 'log-out', name: 'ann' })],
     ['an operator bans the account', () => operate({ kind: 'ban', name: 'ann', note: '' })],
-    ['the account is deleted', () => chat.do(ann, remove('ann123'))],
+    ['the account is deleted', () => chat.do(ann, deleteAccount('ann123'))],
   ])('is revoked when %s', (_, action) => {
     const irssi = device('d1', appLogin('key of irssi'));
     expect(action()).toMatchObject({ kind: expect.stringMatching(/^(?:done|ordered|deleted)$/) as string });
     expect(loggedInAs(irssi)).toBe(null);
     expect([...chat.machine.freeze().tables].length).toBeGreaterThan(0);
-    expect(chat.do(chat.seat(), appLogin('key of irssi')).kind).toMatch(/^(?:check-again|not-recognized)$/);
+    expect(chat.do(chat.connect(), appLogin('key of irssi')).kind).toMatch(
+      /^(?:check-again|not-recognized)$/,
+    );
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
   });
 
   it('stays revoked after a ban is lifted', () => {
     operate({ kind: 'ban', name: 'ann', note: 'spam' });
     operate({ kind: 'unban', name: 'ann' });
-    expect(chat.do(chat.seat(), appLogin('key of irssi')), 'the ban revoked it').toEqual({
+    expect(chat.do(chat.connect(), appLogin('key of irssi')), 'the ban revoked it').toEqual({
       kind: 'check-again',
     });
   });
@@ -162,10 +179,10 @@ describe('an app password', () => {
   it('survives a snapshot, with its restrictions', () => {
     const irssi = device('d1', appLogin('key of irssi'));
     const plain = appConnection();
-    const other = chat.with(copyOf(chat.machine, NEXT_RULES));
+    const other = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
     expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
-    expect(other.ask(irssi, 2, createLoginCode)).toMatchObject({ why: 'only-logs-in' });
+    expect(other.doNumbered(irssi, 2, createLoginCode)).toMatchObject({ why: 'only-logs-in' });
     expect(other.do(plain, createLoginCode)).toMatchObject({ why: 'only-logs-in' });
-    expect(other.do(other.seat(), appLogin('key of irssi'))).toMatchObject({ kind: 'logged-in' });
+    expect(other.do(other.connect(), appLogin('key of irssi'))).toMatchObject({ kind: 'logged-in' });
   });
 });

@@ -9,7 +9,17 @@ import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { clientKey } from '../../../src/chat/ids.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
-import { checkedLogin, create, login, n1, n2, nextChat, send, type Chat, type Seat } from '../harness.ts';
+import {
+  checkedLogin,
+  create,
+  login,
+  n1,
+  n2,
+  chatWithNextRules,
+  send,
+  type Chat,
+  type TestConnection,
+} from '../harness.ts';
 import { copyOf } from '../snapshot/carry.ts';
 
 const DAY_MS = 86_400_000;
@@ -39,27 +49,28 @@ let chat: Chat;
 
 const operate = (it: OperatorCommand): ChatResult =>
   chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command: it });
-const loggedInAs = (connection: Seat): string | null => chat.view(connection)?.account?.name ?? null;
+const loggedInAs = (connection: TestConnection): string | null =>
+  chat.view(connection)?.account?.name ?? null;
 const personOf = (name: string) => chat.machine.people()!.byName(name)!;
 
-function device(secret: string, body: CommandBody): Seat {
-  const connection = chat.seat(n2);
+function device(secret: string, body: CommandBody): TestConnection {
+  const connection = chat.connect(n2);
   chat.do(connection, { kind: 'hello-device', client: clientKey(secret), floor: 1 });
-  expect(chat.ask(connection, 1, body)).toMatchObject({
+  expect(chat.doNumbered(connection, 1, body)).toMatchObject({
     kind: expect.stringMatching(/^(?:logged-in|created)$/),
   });
   return connection;
 }
 
 beforeEach(() => {
-  chat = nextChat();
+  chat = chatWithNextRules();
   expect(operate(PROVIDER)).toMatchObject({ kind: 'ordered', subject: 'https://login.example.com' });
 });
 
 describe('an SSO login', () => {
   it('creates an account for an unknown identity, even if registration is closed', () => {
     operate({ kind: 'registration', registration: 'closed' });
-    const connection = chat.seat();
+    const connection = chat.connect();
     const anna = ssoLogin('c-ann', { name: 'ann', displayName: 'Anna Müller', mail: 'ann@example.com' });
     expect(chat.do(connection, anna)).toEqual({ kind: 'created', name: 'ann' });
     expect(personOf('ann')).toMatchObject({
@@ -69,14 +80,14 @@ describe('an SSO login', () => {
       isMailFromOperator: false,
       password: 'own',
     });
-    expect(chat.do(chat.seat(), checkedLogin(chat, 'ann123', false)).kind, 'no password fits').toBe(
+    expect(chat.do(chat.connect(), checkedLogin(chat, 'ann123', false)).kind, 'no password fits').toBe(
       'not-recognized',
     );
   });
 
   it('finds the existing account after the name at the provider has changed', () => {
-    chat.do(chat.seat(), ssoLogin('c-ann', { name: 'ann' }));
-    const connection = chat.seat();
+    chat.do(chat.connect(), ssoLogin('c-ann', { name: 'ann' }));
+    const connection = chat.connect();
     expect(chat.do(connection, ssoLogin('c-ann', { name: 'married' }))).toEqual({
       kind: 'logged-in',
       name: 'ann',
@@ -85,48 +96,48 @@ describe('an SSO login', () => {
   });
 
   it('never takes over an account by name, and picks a numbered name instead', () => {
-    chat.do(chat.person('ann', n1, 'own'), send('ann', 'my diary'));
-    expect(chat.do(chat.seat(), ssoLogin('c-next', { name: 'Ann' }))).toEqual({
+    chat.do(chat.createUser('ann', n1, 'own'), send('ann', 'my diary'));
+    expect(chat.do(chat.connect(), ssoLogin('c-next', { name: 'Ann' }))).toEqual({
       kind: 'created',
       name: 'Ann2',
     });
-    expect(chat.do(chat.seat(), ssoLogin('c-third', { name: 'ann' }))).toEqual({
+    expect(chat.do(chat.connect(), ssoLogin('c-third', { name: 'ann' }))).toEqual({
       kind: 'created',
       name: 'ann3',
     });
     const long = 'a'.repeat(32);
-    chat.person(long);
-    expect(chat.do(chat.seat(), ssoLogin('c-long', { name: long }))).toEqual({
+    chat.createUser(long);
+    expect(chat.do(chat.connect(), ssoLogin('c-long', { name: long }))).toEqual({
       kind: 'created',
       name: `${'a'.repeat(31)}2`,
     });
-    expect(chat.do(chat.seat(), ssoLogin('c-all', { name: 'all' }))).toMatchObject({ name: 'all2' });
+    expect(chat.do(chat.connect(), ssoLogin('c-all', { name: 'all' }))).toMatchObject({ name: 'all2' });
   });
 
   it("drops a display name that is another account's name", () => {
-    chat.person('boss', n1, 'own');
-    chat.do(chat.seat(), ssoLogin('c-1', { name: 'eve', displayName: 'Boss' }));
-    chat.do(chat.seat(), ssoLogin('c-2', { name: 'ann', displayName: 'ann' }));
+    chat.createUser('boss', n1, 'own');
+    chat.do(chat.connect(), ssoLogin('c-1', { name: 'eve', displayName: 'Boss' }));
+    chat.do(chat.connect(), ssoLogin('c-2', { name: 'ann', displayName: 'ann' }));
     expect([personOf('eve').displayName, personOf('ann').displayName]).toEqual(['', 'ann']);
   });
 
   it('links an account by email address once, and only if an operator set the address', () => {
-    chat.person('ann', n1, 'own');
-    chat.person('bob', n1, 'own');
+    chat.createUser('ann', n1, 'own');
+    chat.createUser('bob', n1, 'own');
     operate({ kind: 'address', name: 'ann', mail: 'Ann@example.com' });
     const { account } = personOf('bob');
     chat.do({ node: n1, number: 0 }, { kind: 'set-mail', account, mail: 'boss@example.com' });
     expect(personOf('bob').mail).toBe('boss@example.com');
-    expect(chat.do(chat.seat(), ssoLogin('c-boss', { name: 'boss', mail: 'boss@example.com' }))).toEqual({
+    expect(chat.do(chat.connect(), ssoLogin('c-boss', { name: 'boss', mail: 'boss@example.com' }))).toEqual({
       kind: 'created',
       name: 'boss',
     });
-    const connection = chat.seat();
+    const connection = chat.connect();
     expect(chat.do(connection, ssoLogin('c-ann', { name: 'a.m', mail: 'ann@EXAMPLE.com' }))).toEqual({
       kind: 'logged-in',
       name: 'ann',
     });
-    expect(chat.do(chat.seat(), ssoLogin('c-other', { name: 'x', mail: 'ann@example.com' }))).toEqual({
+    expect(chat.do(chat.connect(), ssoLogin('c-other', { name: 'x', mail: 'ann@example.com' }))).toEqual({
       kind: 'created',
       name: 'x',
     });
@@ -134,7 +145,7 @@ describe('an SSO login', () => {
 
   it('does not re-enable email for a user who removed their address', () => {
     const anna = ssoLogin('c-ann', { name: 'ann', mail: 'ann@example.com' });
-    const connection = chat.seat();
+    const connection = chat.connect();
     chat.do(connection, anna);
     expect(chat.do(connection, { kind: 'mail' })).toMatchObject({ action: 'mail-removed' });
     chat.do(connection, anna);
@@ -143,18 +154,18 @@ describe('an SSO login', () => {
   });
 
   it('links the identity to the logged-in account, which keeps its password', () => {
-    const ann = chat.person('ann', n1, 'own');
+    const ann = chat.createUser('ann', n1, 'own');
     expect(chat.do(ann, ssoLogin('c-ann'))).toEqual({ kind: 'logged-in', name: 'ann' });
     expect(loggedInAs(ann)).toBe('ann');
-    expect(chat.do(chat.seat(), ssoLogin('c-ann'))).toEqual({ kind: 'logged-in', name: 'ann' });
-    expect(chat.do(chat.seat(), checkedLogin(chat, 'ann123', true)).kind, 'her password stays').toBe(
+    expect(chat.do(chat.connect(), ssoLogin('c-ann'))).toEqual({ kind: 'logged-in', name: 'ann' });
+    expect(chat.do(chat.connect(), checkedLogin(chat, 'ann123', true)).kind, 'her password stays').toBe(
       'logged-in',
     );
   });
 
   it('is refused if the logged-in account or the identity is linked elsewhere', () => {
-    chat.do(chat.seat(), ssoLogin('c-ann', { name: 'ann' }));
-    const bob = chat.person('bob', n1, 'own');
+    chat.do(chat.connect(), ssoLogin('c-ann', { name: 'ann' }));
+    const bob = chat.createUser('bob', n1, 'own');
     expect(chat.do(bob, ssoLogin('c-ann'))).toMatchObject({ why: 'other-login', subject: 'bob' });
     chat.do(bob, ssoLogin('c-bob'));
     expect(chat.do(bob, ssoLogin('c-new'))).toMatchObject({ why: 'other-login' });
@@ -164,49 +175,51 @@ describe('an SSO login', () => {
   });
 
   it('is refused for a banned account, with the reason', () => {
-    chat.do(chat.seat(), ssoLogin('c-ann', { name: 'ann' }));
-    chat.person('bob', n1, 'own');
+    chat.do(chat.connect(), ssoLogin('c-ann', { name: 'ann' }));
+    chat.createUser('bob', n1, 'own');
     operate({ kind: 'address', name: 'bob', mail: 'bob@example.com' });
     for (const name of ['ann', 'bob']) operate({ kind: 'ban', name, note: 'left the company' });
     for (const who of [ssoLogin('c-ann'), ssoLogin('c-bob', { mail: 'bob@example.com' })])
-      expect(chat.do(chat.seat(), who)).toMatchObject({ why: 'banned', subject: 'left the company' });
+      expect(chat.do(chat.connect(), who)).toMatchObject({ why: 'banned', subject: 'left the company' });
   });
 
   it('cannot be linked from a session that used an app password', () => {
-    chat.do(chat.person('ann', n1, 'own'), { kind: 'app', name: 'bot', key: 'k' });
-    const bot = chat.seat();
+    chat.do(chat.createUser('ann', n1, 'own'), { kind: 'app', name: 'bot', key: 'k' });
+    const bot = chat.connect();
     chat.do(bot, { kind: 'log-in-app', id: 'ann123', key: 'k', after: 0 });
     expect(chat.do(bot, ssoLogin('c-thief'))).toMatchObject({ why: 'only-logs-in' });
-    chat.do(chat.seat(), checkedLogin(chat, 'ann123', true));
+    chat.do(chat.connect(), checkedLogin(chat, 'ann123', true));
   });
 
   it('locks an account that had no password, and ends its other sessions', () => {
-    const ann = chat.person('ann');
-    const guest = chat.seat();
+    const ann = chat.createUser('ann');
+    const guest = chat.connect();
     chat.do(guest, { kind: 'hello-device', client: clientKey('g'), floor: 1 });
-    chat.ask(guest, 1, login('ann123'));
+    chat.doNumbered(guest, 1, login('ann123'));
     chat.do(ann, ssoLogin('c-ann'));
     expect([ann, guest].map(loggedInAs)).toEqual(['ann', null]);
-    expect(chat.do(chat.seat(), login('ann123')).kind).toBe('check-again');
+    expect(chat.do(chat.connect(), login('ann123')).kind).toBe('check-again');
   });
 
   it('invalidates a pending one-time password', () => {
     operate({ kind: 'add', name: 'ann', passwordHash: 'made', forMs: DAY_MS });
     operate({ kind: 'address', name: 'ann', mail: 'ann@example.com' });
     const stale = checkedLogin(chat, 'ann123', true);
-    expect(chat.do(chat.seat(), ssoLogin('c-ann', { mail: 'ann@example.com' })).kind).toBe('logged-in');
-    expect(chat.do(chat.seat(), stale).kind, 'the one-time password is invalid now').toBe('check-again');
+    expect(chat.do(chat.connect(), ssoLogin('c-ann', { mail: 'ann@example.com' })).kind).toBe('logged-in');
+    expect(chat.do(chat.connect(), stale).kind, 'the one-time password is invalid now').toBe('check-again');
     expect(personOf('ann')).toMatchObject({ oneTimePasswordUntilMs: null });
   });
 
   it('is refused while the provider is off, or suspended after a restore', () => {
     operate({ ...PROVIDER, login: 'off', issuer: '' });
-    expect(chat.do(chat.seat(), ssoLogin('c-ann'))).toMatchObject({ why: 'no-provider' });
+    expect(chat.do(chat.connect(), ssoLogin('c-ann'))).toMatchObject({ why: 'no-provider' });
     operate({ ...PROVIDER, login: 'on', issuer: '' });
-    expect(chat.do(chat.seat(), ssoLogin('c-ann')).kind, 'the earlier provider is restored').toBe('created');
+    expect(chat.do(chat.connect(), ssoLogin('c-ann')).kind, 'the earlier provider is restored').toBe(
+      'created',
+    );
     chat.machine.suspendIntegrations();
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
-    expect(chat.do(chat.seat(), ssoLogin('c-ann'))).toMatchObject({ why: 'no-provider' });
+    expect(chat.do(chat.connect(), ssoLogin('c-ann'))).toMatchObject({ why: 'no-provider' });
     expect(chat.machine.integrations()?.undecided).toEqual({ push: false, webhooks: 0, login: true });
   });
 });
@@ -221,7 +234,7 @@ describe('configuring the identity provider', () => {
   });
 
   it('refuses to turn SSO on without an issuer', () => {
-    chat = nextChat();
+    chat = chatWithNextRules();
     expect(operate({ ...PROVIDER, issuer: '' })).toMatchObject({
       why: 'no-such-provider',
       subject: '',
@@ -240,8 +253,8 @@ describe('SSO login expiry', () => {
    * Ann has an older password, a linked identity, a phone, an app password for irssi, and a push
    * subscription.
    */
-  function setUpAnn(): { readonly phone: Seat; readonly irssi: Seat } {
-    const ann = chat.person('ann', n1, 'own');
+  function setUpAnn(): { readonly phone: TestConnection; readonly irssi: TestConnection } {
+    const ann = chat.createUser('ann', n1, 'own');
     chat.do(ann, ssoLogin('c-ann'));
     chat.do(ann, { kind: 'app', name: 'irssi', key: 'k' });
     operate({ kind: 'push', push: 'on', contact: '' });
@@ -254,10 +267,10 @@ describe('SSO login expiry', () => {
 
   it('ends all sessions 30 days after the last SSO login, and blocks other credentials', () => {
     const { phone, irssi } = setUpAnn();
-    chat.pass(29 * DAY_MS);
+    chat.advanceTime(29 * DAY_MS);
     expect(expireLogins()).toMatchObject({ count: 0 });
     expect([phone, irssi].map(loggedInAs)).toEqual(['ann', 'ann']);
-    chat.pass(DAY_MS);
+    chat.advanceTime(DAY_MS);
     chat.do({ node: n1, number: 0 }, { kind: 'trim' });
     expect(chat.machine.people()?.hasExpiredSsoLogins).toBe(true);
     expect(expireLogins()).toMatchObject({ count: 1 });
@@ -270,7 +283,7 @@ describe('SSO login expiry', () => {
       { kind: 'log-in-app', id: 'ann123', key: 'k', after: 0 } as const,
     ];
     for (const credential of credentials)
-      expect(chat.do(chat.seat(), credential), credential.kind).toMatchObject({
+      expect(chat.do(chat.connect(), credential), credential.kind).toMatchObject({
         why: 'rests',
         subject: 'Example Ltd',
       });
@@ -279,31 +292,31 @@ describe('SSO login expiry', () => {
 
   it('is lifted by a new SSO login, also for app passwords', () => {
     setUpAnn();
-    chat.pass(31 * DAY_MS);
+    chat.advanceTime(31 * DAY_MS);
     expireLogins();
-    expect(chat.do(chat.seat(), ssoLogin('c-ann'))).toEqual({ kind: 'logged-in', name: 'ann' });
-    const irssi = chat.seat();
+    expect(chat.do(chat.connect(), ssoLogin('c-ann'))).toEqual({ kind: 'logged-in', name: 'ann' });
+    const irssi = chat.connect();
     chat.do(irssi, { kind: 'log-in-app', id: 'ann123', key: 'k', after: 0 });
     expect(loggedInAs(irssi)).toBe('ann');
   });
 
   it('is postponed by 30 days when an operator resets the password', () => {
     setUpAnn();
-    chat.pass(31 * DAY_MS);
+    chat.advanceTime(31 * DAY_MS);
     expireLogins();
     operate({ kind: 'reset', name: 'ann', passwordHash: 'made', forMs: 40 * DAY_MS });
     const { proof } = checkedLogin(chat, 'ann123', true) as Extract<CommandBody, { kind: 'login' }>;
     const choice = { kind: 'choose-password', id: 'ann123', proof, passwordHash: 'new' } as const;
-    const later = chat.with(copyOf(chat.machine, NEXT_RULES));
-    expect(chat.do(chat.seat(), choice).kind).toBe('logged-in');
-    later.pass(31 * DAY_MS);
-    expect(later.do(later.seat(), choice), 'the extension expires too').toMatchObject({ why: 'rests' });
+    const later = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
+    expect(chat.do(chat.connect(), choice).kind).toBe('logged-in');
+    later.advanceTime(31 * DAY_MS);
+    expect(later.do(later.connect(), choice), 'the extension expires too').toMatchObject({ why: 'rests' });
   });
 
   it('does not apply while SSO is off, or to accounts without SSO', () => {
     const { phone } = setUpAnn();
-    const bob = chat.person('bob', n1, 'own');
-    chat.pass(31 * DAY_MS);
+    const bob = chat.createUser('bob', n1, 'own');
+    chat.advanceTime(31 * DAY_MS);
     operate({ ...PROVIDER, login: 'off', issuer: '' });
     expireLogins();
     expect([phone, bob].map(loggedInAs)).toEqual(['ann', 'bob']);
@@ -311,23 +324,23 @@ describe('SSO login expiry', () => {
 
   it('expires 99 accounts with one command', () => {
     for (let i = 0; i < 99; i += 1) device(`d${i}`, ssoLogin(`c${i}`, { name: `p${i}` }));
-    chat.pass(31 * DAY_MS);
+    chat.advanceTime(31 * DAY_MS);
     expect(expireLogins()).toMatchObject({ count: 99 });
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
   });
 });
 
 it('SSO links survive a snapshot', () => {
-  chat.do(chat.seat(), ssoLogin('c-ann', { name: 'ann', mail: 'ann@example.com' }));
-  const copy = chat.with(copyOf(chat.machine, NEXT_RULES));
+  chat.do(chat.connect(), ssoLogin('c-ann', { name: 'ann', mail: 'ann@example.com' }));
+  const copy = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
   expect(copy.machine.stateHash()).toBe(chat.machine.stateHash());
-  expect(copy.do(copy.seat(), ssoLogin('c-ann'))).toEqual({ kind: 'logged-in', name: 'ann' });
-  expect(copy.do(copy.seat(), create('bob')).kind).toBe('created');
+  expect(copy.do(copy.connect(), ssoLogin('c-ann'))).toEqual({ kind: 'logged-in', name: 'ann' });
+  expect(copy.do(copy.connect(), create('bob')).kind).toBe('created');
 });
 
 it('the private profile shows when an SSO login expires, and whether there is a password', () => {
-  chat.do(chat.seat(), ssoLogin('c-ann', { name: 'ann', mail: 'ann@example.com' }));
-  chat.person('bob', n1, 'own');
+  chat.do(chat.connect(), ssoLogin('c-ann', { name: 'ann', mail: 'ann@example.com' }));
+  chat.createUser('bob', n1, 'own');
   const profileOf = (name: string) => chat.machine.conversations()!.privateProfile(personOf(name).account);
   const { ssoLoginMs, loginsExpireMs, ...others } = profileOf('ann');
   expect(loginsExpireMs - ssoLoginMs).toBe(30 * DAY_MS);

@@ -6,28 +6,28 @@
 import { describe, expect, it } from 'vitest';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { PipeHarness } from '../../transport/pipe/pipe-harness.ts';
-import { TypedUnderVersion5, type Typed } from '../conversations/typed.ts';
+import { TypingUsersOnVersion5, type TypingUsers } from '../conversations/typed.ts';
 import { copyOf } from '../snapshot/carry.ts';
 
 const ROOMS = Array.from({ length: 250 }, (_, at) => `#r${at}`);
 const LAST = '#r249';
 
 /** Ann owns 250 rooms. Ben joined each of them, and then cleo. */
-function withManyRooms(): Typed {
-  const users = new TypedUnderVersion5('ann', 'ben', 'cleo', 'dora');
-  users.node({ kind: 'configure', limits: { ...users.views.limits, rooms: 100_000 } });
+function withManyRooms(): TypingUsers {
+  const users = new TypingUsersOnVersion5('ann', 'ben', 'cleo', 'dora');
+  users.asNode({ kind: 'configure', limits: { ...users.views.limits, rooms: 100_000 } });
   for (const room of ROOMS) users.type('ann', `create|${room}`);
   for (const name of ['ben', 'cleo']) for (const room of ROOMS) users.type(name, `join|${room}`);
   return users;
 }
 
-const roomsLeftBy = (users: Typed, name: string): readonly string[] =>
+const roomsLeftBy = (users: TypingUsers, name: string): readonly string[] =>
   users.views
     .linesAfter(users.account('cleo'), 0, Infinity, 'rooms')
     .flatMap(({ kind, from, conversation }) => (kind === 'left' && from === name ? conversation : []));
 
-function finishDepartures(users: Typed): void {
-  for (let step = 0; step < 10; step += 1) users.node({ kind: 'depart' });
+function finishDepartures(users: TypingUsers): void {
+  for (let step = 0; step < 10; step += 1) users.asNode({ kind: 'depart' });
   expect(users.views.hasDepartures).toBe(false);
 }
 
@@ -36,19 +36,19 @@ describe('a deleted account', () => {
     const users = withManyRooms();
     users.type('ann', '5|ann123');
     expect(roomsLeftBy(users, 'ann')).toEqual(ROOMS);
-    expect([users.views.hasDepartures, users.node({ kind: 'depart' })]).toEqual([false, 'unreadable']);
+    expect([users.views.hasDepartures, users.asNode({ kind: 'depart' })]).toEqual([false, 'unreadable']);
   });
 
   it.each([
-    ['its user', (users: Typed) => users.type('ann', '5|ann123')],
-    ['an operator', (users: Typed) => users.order({ kind: 'delete', name: 'ann' })],
+    ['its user', (users: TypingUsers) => users.type('ann', '5|ann123')],
+    ['an operator', (users: TypingUsers) => users.asOperator({ kind: 'delete', name: 'ann' })],
   ])('leaves 100 rooms per command, in order, when %s deletes it', (_who, remove) => {
     const users = withManyRooms().upgraded();
     remove(users);
     for (const count of [100, 200, 250, 250]) {
       expect(roomsLeftBy(users, 'ann')).toEqual(ROOMS.slice(0, count));
       expect(users.views.hasDepartures).toBe(count < 250);
-      users.node({ kind: 'depart' });
+      users.asNode({ kind: 'depart' });
     }
     expect(users.ownerOf(LAST, 'cleo')).toBe('ben');
   });
@@ -56,9 +56,9 @@ describe('a deleted account', () => {
   it('leaves fewer rooms per command once they total 10,000 memberships and bans', () => {
     const users = withManyRooms().upgraded();
     const limits = { memoryMB: null, storedMessages: null, accounts: 1_000, mailboxMessages: null };
-    users.node({ kind: 'limit-chat', ...limits });
+    users.asNode({ kind: 'limit-chat', ...limits });
     const banned = Array.from({ length: 497 }, (_, at) => `banned${at}x`);
-    for (const name of banned) users.order({ kind: 'add', name, passwordHash: 'x', forMs: 1 });
+    for (const name of banned) users.asOperator({ kind: 'add', name, passwordHash: 'x', forMs: 1 });
     for (const room of ROOMS.slice(0, 20))
       for (const name of banned) users.do('ann', { kind: 'rank', room, name, rank: 'banned' });
     users.type('ann', '5|ann123');
@@ -69,7 +69,7 @@ describe('a deleted account', () => {
   it('appears in no member list, and a new account with its name gets none of its rooms', () => {
     const users = withManyRooms().upgraded();
     users.type('ann', '5|ann123');
-    users.chat.person('ann');
+    users.chat.createUser('ann');
     expect(users.views.members(users.account('ben'), LAST)).toMatchObject([
       { name: 'ben' },
       { name: 'cleo' },
@@ -97,26 +97,26 @@ describe('a deleted account', () => {
     const users = withManyRooms().upgraded();
     users.type('ann', '5|ann123');
     const machine = copyOf(users.chat.machine, NEXT_RULES);
-    const copy = users.chat.with(machine);
+    const copy = users.chat.withMachine(machine);
     for (const chat of [users.chat, copy])
       for (let step = 0; step < 2; step += 1)
-        chat.do({ ...users.seat('ben'), number: 0 }, { kind: 'depart' });
+        chat.do({ ...users.connectionOf('ben'), number: 0 }, { kind: 'depart' });
     expect(machine.conversations()?.hasDepartures).toBe(false);
     expect(machine.stateHash()).toBe(users.chat.machine.stateHash());
   });
 
   it('is taken out of its remaining rooms by the leader', () => {
     const chat = new PipeHarness({ commandBurst: 10_000 }, {}, NEXT_RULES);
-    const [ann, ben] = [chat.person('ann'), chat.person('ben')];
+    const [ann, ben] = [chat.createUser('ann'), chat.createUser('ben')];
     chat.n1.service.nodeCommands.limitConversations(
       { ...chat.cluster.machine.conversations()!.limits, roomsOfAccount: 5 },
       () => undefined,
     );
-    ann.says('create|#a', 'create|#b', 'create|#c');
-    ben.says('join|#c');
-    ann.says('5|ann123');
+    ann.send('create|#a', 'create|#b', 'create|#c');
+    ben.send('join|#c');
+    ann.send('5|ann123');
     expect(chat.cluster.machine.conversations()?.hasDepartures).toBe(true);
-    for (let tick = 0; tick < 3; tick += 1) chat.pass(100);
+    for (let tick = 0; tick < 3; tick += 1) chat.advance(100);
     expect(chat.cluster.machine.conversations()?.hasDepartures).toBe(false);
     expect(ben.read().join()).toContain('ann');
   });
@@ -124,9 +124,9 @@ describe('a deleted account', () => {
 
 describe('the operator command clear', () => {
   it('removes 500 unread messages per command under version 6', () => {
-    const users = new TypedUnderVersion5('ann', 'ben');
+    const users = new TypingUsersOnVersion5('ann', 'ben');
     users.chat.do(
-      { ...users.seat('ann'), number: 0 },
+      { ...users.connectionOf('ann'), number: 0 },
       { kind: 'limit-chat', memoryMB: null, storedMessages: 10_000, accounts: null, mailboxMessages: 10_000 },
     );
     users.do('ben', { kind: 'logout' });
@@ -136,7 +136,7 @@ describe('the operator command clear', () => {
       ['sent', 200],
       ['kept', 0],
     ] as const) {
-      users.order({ kind: 'clear', name: mail === 'sent' ? 'ann' : 'ben', mail });
+      users.asOperator({ kind: 'clear', name: mail === 'sent' ? 'ann' : 'ben', mail });
       expect(users.chat.machine.people()?.byName('ben')?.kept).toBe(kept);
     }
   });

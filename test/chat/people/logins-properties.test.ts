@@ -7,10 +7,10 @@ import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { randomRuns } from '../../support/random-runs.ts';
 import { checkConversations } from '../conversations/conversation-invariants.ts';
-import { TIGHT_TALK, randomTalk } from '../conversations/random-talk.ts';
-import { Fitter } from '../fitter.ts';
-import { n1, n2, nextChat } from '../harness.ts';
-import { take, type RawStep, type Step } from '../random-log.ts';
+import { TIGHT_CONVERSATION_LIMITS, randomConversationLog } from '../conversations/random-talk.ts';
+import { StepFitter } from '../fitter.ts';
+import { n1, n2, chatWithNextRules } from '../harness.ts';
+import { applyStep, type RawStep, type Step } from '../random-log.ts';
 import { copyOf } from '../snapshot/carry.ts';
 
 const name = fc.constantFrom('ann', 'Bob', 'cleo');
@@ -94,7 +94,7 @@ const step: fc.Arbitrary<RawStep> = fc.record({
 });
 
 const log = fc
-  .tuple(randomTalk, fc.array(step, { maxLength: 200, size: 'max' }))
+  .tuple(randomConversationLog, fc.array(step, { maxLength: 200, size: 'max' }))
   .map(([steps, more]) =>
     Array.from({ length: Math.max(steps.length, more.length) }, (_, at) =>
       [more[at], steps[at]].filter((it) => it !== undefined),
@@ -104,24 +104,24 @@ const log = fc
 it('random login and email commands keep the invariants and survive a snapshot', () => {
   fc.assert(
     fc.property(log, fc.nat(300), (steps, at) => {
-      const chat = nextChat({ accounts: 5, clientsPerAccount: 3 });
+      const chat = chatWithNextRules({ accounts: 5, clientsPerAccount: 3 });
       // Random logs lower the limits to these, which removes no members. Set them first, so that no room
       // exceeds them.
-      chat.do({ node: n1, number: 0 }, { kind: 'configure', limits: TIGHT_TALK });
-      const fitter = new Fitter(chat);
+      chat.do({ node: n1, number: 0 }, { kind: 'configure', limits: TIGHT_CONVERSATION_LIMITS });
+      const fitter = new StepFitter(chat);
       const play = (raw: readonly RawStep[]): readonly Step[] =>
         raw.flatMap((it) => {
           const fitted = fitter.fit(it);
           if (fitted === null) return [];
-          take(chat, fitted);
+          applyStep(chat, fitted);
           expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
           return [fitted];
         });
       play(steps.slice(0, at));
       expect(recomputeBytes(chat.machine.freeze())).toBe(chat.machine.memoryUse().usedBytes);
-      const other = chat.with(copyOf(chat.machine, NEXT_RULES));
+      const other = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
       expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
-      for (const taken of play(steps.slice(at))) take(other, taken);
+      for (const taken of play(steps.slice(at))) applyStep(other, taken);
       expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
       // A deleted account leaves its rooms in steps, which the leader submits.
       for (let step = 0; step < 100 && other.machine.conversations()?.hasDepartures === true; step += 1)

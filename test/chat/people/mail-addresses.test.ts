@@ -9,13 +9,13 @@ import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { clientKey, type AccountIndex } from '../../../src/chat/ids.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
-import { checkedLogin, n1, n2, nextChat, send, type Chat, type Seat } from '../harness.ts';
+import { checkedLogin, n1, n2, chatWithNextRules, send, type Chat, type TestConnection } from '../harness.ts';
 import { copyOf } from '../snapshot/carry.ts';
 
 const HOUR_MS = 3_600_000;
 
 let chat: Chat;
-let ann: Seat;
+let ann: TestConnection;
 const node = { node: n1, number: 0 };
 
 const operate = (it: OperatorCommand): ChatResult =>
@@ -29,14 +29,14 @@ const recordEmail = (name: string, upTo: number): ChatResult =>
   chat.do(node, { kind: 'mailed', account: personOf(name).account, upTo: upTo as never });
 
 beforeEach(() => {
-  chat = nextChat();
-  ann = chat.person('ann', n1, 'own');
+  chat = chatWithNextRules();
+  ann = chat.createUser('ann', n1, 'own');
 });
 
 describe('an email address', () => {
   it('belongs to one account at a time, until its owner removes it', () => {
     expect(confirm('ann', 'ann@example.com')).toMatchObject({ kind: 'ordered', subject: 'ann' });
-    chat.person('bob');
+    chat.createUser('bob');
     expect(confirm('bob', 'Ann@Example.com')).toMatchObject({ why: 'mail-taken' });
     expect(operate({ kind: 'address', name: 'bob', mail: 'ann@example.com' })).toMatchObject({
       why: 'mail-taken',
@@ -50,7 +50,7 @@ describe('an email address', () => {
 
   it('cannot be removed from a session that used an app password', () => {
     chat.do(ann, { kind: 'app', name: 'bot', key: 'k' });
-    const bot = chat.seat();
+    const bot = chat.connect();
     chat.do(bot, { kind: 'log-in-app', id: 'ann123', key: 'k', after: 0 });
     expect(chat.do(bot, { kind: 'mail' })).toMatchObject({ why: 'only-logs-in' });
   });
@@ -82,7 +82,7 @@ describe('a password reset link', () => {
     const { account } = personOf('disk-bot');
     const onlyPosts = { why: 'only-posts', subject: 'disk-bot' };
     expect(operate({ kind: 'address', name: 'disk-bot', mail: 'ann@example.com' })).toMatchObject(onlyPosts);
-    const asBot = chat.seat();
+    const asBot = chat.connect();
     expect(chat.do(asBot, { ...renew(1), account } as CommandBody)).toMatchObject(onlyPosts);
     chat.do(asBot, { kind: 'leave', room: '#den' });
     expect(copyOf(chat.machine, NEXT_RULES).stateHash()).toBe(chat.machine.stateHash());
@@ -90,24 +90,27 @@ describe('a password reset link', () => {
 
   it("works once, and ends the account's other sessions", () => {
     const linked = version();
-    const connection = chat.seat();
+    const connection = chat.connect();
     expect(chat.do(connection, renew(linked))).toEqual({ kind: 'logged-in', name: 'ann' });
     expect(chat.view(ann)?.account).toBe(null);
     expect(chat.view(connection)?.account?.name).toBe('ann');
-    expect(chat.do(chat.seat(), renew(linked, 'thief'))).toMatchObject({ why: 'link-used' });
-    expect(chat.do(chat.seat(), checkedLogin(chat, 'ann123', true)).kind).toBe('logged-in');
+    expect(chat.do(chat.connect(), renew(linked, 'thief'))).toMatchObject({ why: 'link-used' });
+    expect(chat.do(chat.connect(), checkedLogin(chat, 'ann123', true)).kind).toBe('logged-in');
   });
 
   it('is refused for a banned account, and for an account that uses single sign-on', () => {
     operate({ kind: 'ban', name: 'ann', note: 'spam' });
-    expect(chat.do(chat.seat(), renew(version()))).toMatchObject({ why: 'banned', subject: 'spam' });
+    expect(chat.do(chat.connect(), renew(version()))).toMatchObject({ why: 'banned', subject: 'spam' });
     operate({ kind: 'unban', name: 'ann' });
     const provider = { issuer: 'https://a.example', client: 'c', secret: '', name: 'A', only: '', days: 30 };
     operate({ kind: 'login', login: 'on', mail: 'verified', ...provider });
-    const connection = chat.seat();
+    const connection = chat.connect();
     chat.do(connection, checkedLogin(chat, 'ann123', true));
     chat.do(connection, { kind: 'vouch', company: 'c-ann', mail: '', name: 'ann', displayName: '' });
-    expect(chat.do(chat.seat(), renew(version())), 'the password would outlive the SSO login').toMatchObject({
+    expect(
+      chat.do(chat.connect(), renew(version())),
+      'the password would outlive the SSO login',
+    ).toMatchObject({
       why: 'rests',
     });
   });
@@ -115,8 +118,8 @@ describe('a password reset link', () => {
   it('does not work for a new account with the same name', () => {
     const old = renew(version());
     chat.do(ann, { kind: 'delete', id: 'ann123' });
-    chat.person('ann', n1, 'another');
-    expect(chat.do(chat.seat(), old)).toMatchObject({ why: 'link-used' });
+    chat.createUser('ann', n1, 'another');
+    expect(chat.do(chat.connect(), old)).toMatchObject({ why: 'link-used' });
   });
 });
 
@@ -132,7 +135,7 @@ describe('email about missed messages', () => {
     expect(recordEmail('ann', 5)).toMatchObject({ kind: 'ordered' });
     expect(recordEmail('ann', 6), 'a duplicate from a stale leader').toEqual({ kind: 'noted' });
     expect(emailCandidates()).toEqual([]);
-    const connection = chat.seat(n2);
+    const connection = chat.connect(n2);
     chat.do(connection, checkedLogin(chat, 'ann123', true));
     expect(emailCandidates(), 'she is online').toEqual([]);
     chat.do(connection, { kind: 'logout' });
@@ -145,7 +148,7 @@ describe('email about missed messages', () => {
     recordEmail('ann', 1);
     operate({ kind: 'reset', name: 'ann', passwordHash: 'once', forMs: HOUR_MS });
     const { proof } = checkedLogin(chat, 'ann123', true) as Extract<CommandBody, { readonly kind: 'login' }>;
-    const session = chat.seat();
+    const session = chat.connect();
     chat.do(session, { kind: 'choose-password', id: 'ann123', proof, passwordHash: 'own' });
     recordEmail('ann', 2);
     chat.do(session, { kind: 'logout' });
@@ -153,13 +156,13 @@ describe('email about missed messages', () => {
   });
 
   it('is re-armed when a logged-in device reconnects', () => {
-    const phone = chat.seat(n2);
+    const phone = chat.connect(n2);
     chat.do(phone, { kind: 'hello-device', client: clientKey('d'), floor: 1 });
-    chat.ask(phone, 1, checkedLogin(chat, 'ann123', true));
+    chat.doNumbered(phone, 1, checkedLogin(chat, 'ann123', true));
     chat.do(phone, { kind: 'logout' });
     recordEmail('ann', 5);
     expect(emailCandidates()).toEqual([]);
-    const again = chat.seat(n2);
+    const again = chat.connect(n2);
     chat.do(again, { kind: 'hello-device', client: clientKey('d'), floor: 2 });
     chat.do(again, { kind: 'logout' });
     expect(emailCandidates()).toHaveLength(1);
@@ -168,7 +171,7 @@ describe('email about missed messages', () => {
 
   it('stays off after an unsubscribe, until the address is confirmed again', () => {
     recordEmail('ann', 0);
-    const connection = chat.seat();
+    const connection = chat.connect();
     chat.do(connection, checkedLogin(chat, 'ann123', true));
     chat.do(connection, { kind: 'logout' });
     expect(emailCandidates()).toEqual([]);
@@ -183,7 +186,7 @@ describe('email about missed messages', () => {
   });
 
   it('is not sent to banned users, or users without an address', () => {
-    chat.do(chat.person('bob'), send('ann', 'hi'));
+    chat.do(chat.createUser('bob'), send('ann', 'hi'));
     operate({ kind: 'ban', name: 'ann', note: '' });
     expect(emailCandidates()).toEqual([]);
     expect(recordEmail('bob', 5)).toEqual({ kind: 'noted' });

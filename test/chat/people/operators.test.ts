@@ -23,7 +23,7 @@ import {
   n2,
   send,
   textsOf,
-  type Seat,
+  type TestConnection,
 } from '../harness.ts';
 import { copyOf } from '../snapshot/carry.ts';
 
@@ -38,16 +38,16 @@ function newChat(limits: Partial<ChatLimits> = {}): Chat {
 const operate = (chat: Chat, it: OperatorCommand, operator = 'root'): ChatResult =>
   chat.do({ node: n1, number: 0 }, { kind: 'operate', operator, command: it });
 
-function device(chat: Chat, secret: string, id: string): Seat {
-  const connection = chat.seat(n2);
+function device(chat: Chat, secret: string, id: string): TestConnection {
+  const connection = chat.connect(n2);
   chat.do(connection, { kind: 'hello-device', client: clientKey(secret), floor: 1 });
-  chat.ask(connection, 1, checkedLogin(chat, id, true));
+  chat.doNumbered(connection, 1, checkedLogin(chat, id, true));
   return connection;
 }
 
-const loggedInAs = (chat: Chat, connection: Seat): string | null =>
+const loggedInAs = (chat: Chat, connection: TestConnection): string | null =>
   chat.view(connection)?.account?.name ?? null;
-const logoutReason = (chat: Chat, connection: Seat): string | null | undefined =>
+const logoutReason = (chat: Chat, connection: TestConnection): string | null | undefined =>
   chat.view(connection)?.loggedOutBecause;
 
 const createLoginCode: CommandBody = { kind: 'make-pass', key: 'pass-key' };
@@ -67,7 +67,7 @@ const reset = (name: string): OperatorCommand => ({
 describe('suspendIntegrations after a restore', () => {
   const chatWithHooks = (): Chat => {
     const chat = newChat();
-    chat.do(chat.person('ann'), { kind: 'found', room: '#ops', entry: 'open', shows: 'joining' });
+    chat.do(chat.createUser('ann'), { kind: 'found', room: '#ops', entry: 'open', shows: 'joining' });
     for (const name of ['alerts', 'loud']) operate(chat, { kind: 'hook', room: '#ops', name, key: name });
     operate(chat, { kind: 'ban', name: 'loud-bot', note: 'too loud' });
     return chat;
@@ -82,7 +82,7 @@ describe('suspendIntegrations after a restore', () => {
     expect(suspended(chat)).toEqual({ push: false, webhooks: 0 });
     chat.machine.suspendIntegrations();
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
-    const restored = chat.with(copyOf(chat.machine));
+    const restored = chat.withMachine(copyOf(chat.machine));
     expect(restored.machine.integrations()?.isPushEnabled).toBe(false);
     expect(suspended(restored)).toEqual({ push: true, webhooks: 1 });
     expect(post(restored, 'alerts')).toMatchObject({ why: 'banned', subject: RESTORED });
@@ -104,7 +104,7 @@ describe('suspendIntegrations after a restore', () => {
 describe('operator commands', () => {
   it('reset ends all sessions, and requires choosing a new password', () => {
     const chat = newChat();
-    const phone = chat.person('ann', n1, 'own');
+    const phone = chat.createUser('ann', n1, 'own');
     const devices = ['d1', 'd2', 'd3'].map((secret) => device(chat, secret, 'ann123'));
     const stale = checkedLogin(chat, 'ann123', true);
     expect(operate(chat, reset('Ann'))).toEqual({ kind: 'ordered', subject: 'ann', count: 0 });
@@ -112,7 +112,7 @@ describe('operator commands', () => {
       expect(loggedInAs(chat, connection)).toBe(null);
       expect(logoutReason(chat, connection)).toBe('operator');
     }
-    const connection = chat.seat();
+    const connection = chat.connect();
     expect(chat.do(connection, stale).kind, 'a check of the old password is stale').toBe('check-again');
     expect(chat.do(connection, checkedLogin(chat, 'ann123', true))).toMatchObject({ why: 'choose-password' });
     const { proof } = checkedLogin(chat, 'ann123', true) as Extract<
@@ -121,19 +121,19 @@ describe('operator commands', () => {
     >;
     const choice = { kind: 'choose-password', id: 'ann123', proof, passwordHash: 'chosen' } as const;
     expect(chat.do(connection, choice)).toEqual({ kind: 'logged-in', name: 'ann' });
-    expect(chat.do(chat.seat(), choice).kind, 'it serves once').toBe('check-again');
-    expect(chat.do(chat.seat(), checkedLogin(chat, 'ann123', true)).kind).toBe('logged-in');
+    expect(chat.do(chat.connect(), choice).kind, 'it serves once').toBe('check-again');
+    expect(chat.do(chat.connect(), checkedLogin(chat, 'ann123', true)).kind).toBe('logged-in');
   });
 
   it('log-out and ban revoke an unused login code', () => {
     const chat = newChat();
-    const [ann, bob] = [chat.person('ann', n1, 'own'), chat.person('bob')];
+    const [ann, bob] = [chat.createUser('ann', n1, 'own'), chat.createUser('bob')];
     for (const connection of [ann, bob]) chat.do(connection, createLoginCode);
     operate(chat, { kind: 'log-out', name: 'ann' });
-    expect(chat.do(chat.seat(), loginWithCode('ann'))).toMatchObject({ why: 'no-pass' });
+    expect(chat.do(chat.connect(), loginWithCode('ann'))).toMatchObject({ why: 'no-pass' });
     operate(chat, { kind: 'ban', name: 'bob', note: 'spam' });
     operate(chat, { kind: 'unban', name: 'bob' });
-    expect(chat.do(chat.seat(), loginWithCode('bob'))).toMatchObject({ why: 'no-pass' });
+    expect(chat.do(chat.connect(), loginWithCode('bob'))).toMatchObject({ why: 'no-pass' });
   });
 
   it('add creates a one-time password that expires', () => {
@@ -141,15 +141,15 @@ describe('operator commands', () => {
     expect(operate(chat, { kind: 'add', name: 'ann', passwordHash: 'made', forMs: DAY_MS }).kind).toBe(
       'ordered',
     );
-    chat.pass(DAY_MS + 1_000);
-    expect(chat.do(chat.seat(), checkedLogin(chat, 'ann123', true))).toMatchObject({
+    chat.advanceTime(DAY_MS + 1_000);
+    expect(chat.do(chat.connect(), checkedLogin(chat, 'ann123', true))).toMatchObject({
       why: 'password-lapsed',
     });
   });
 
   it('ban refuses logins with the reason, until unban', () => {
     const chat = newChat();
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     operate(chat, { kind: 'ban', name: 'ann', note: 'spam' });
     expect(loggedInAs(chat, ann)).toBe(null);
     expect(chat.do(ann, login('ann123'))).toMatchObject({ kind: 'refused', why: 'banned', subject: 'spam' });
@@ -159,50 +159,53 @@ describe('operator commands', () => {
 
   it('ban blocks collecting and deleting an account that has no password', () => {
     const chat = newChat();
-    chat.person('ann');
+    chat.createUser('ann');
     operate(chat, { kind: 'ban', name: 'ann', note: 'spam' });
     for (const kind of ['collect', 'delete'] as const)
-      expect(chat.do(chat.seat(), { kind, id: 'ann123' })).toMatchObject({ why: 'banned', subject: 'spam' });
+      expect(chat.do(chat.connect(), { kind, id: 'ann123' })).toMatchObject({
+        why: 'banned',
+        subject: 'spam',
+      });
   });
 
   it('delete removes an account with kept, in-flight and held messages, and frees quotas', () => {
     const chat = newChat();
-    const [ann, bob] = [chat.person('ann'), chat.person('bob')];
-    const client = chat.program('p');
+    const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
+    const client = chat.connectClient('p');
     chat.do(ann, logout);
     chat.do(bob, send('ann', 'held'));
-    chat.ask(client, 1, collect('ann123'));
+    chat.doNumbered(client, 1, collect('ann123'));
     chat.do(bob, send('ann', 'collected'));
-    chat.do(chat.seat(), collect('ann123'));
+    chat.do(chat.connect(), collect('ann123'));
     chat.do(bob, send('ann', 'kept'));
     expect(operate(chat, { kind: 'delete', name: 'ann' }).kind).toBe('ordered');
     expect(chat.names()).toEqual(['bob']);
     expect(chat.machine.counts().accounts).toBe(1);
     expect(copyOf(chat.machine).stateHash()).toBe(chat.machine.recomputeHash());
-    chat.do(chat.seat(), create('ann'));
+    chat.do(chat.connect(), create('ann'));
     expect(chat.do(bob, send('ann', 'who are you?')).kind).toBe('sent');
     expect(chat.machine.people()?.byName('bob')?.unreadByOthers).toBe(1);
   });
 
   it('clear removes unread messages by recipient or by sender', () => {
     const chat = newChat();
-    const [ann, bob, cleo] = [chat.person('ann'), chat.person('bob'), chat.person('cleo')];
+    const [ann, bob, cleo] = [chat.createUser('ann'), chat.createUser('bob'), chat.createUser('cleo')];
     for (const connection of [ann, cleo]) chat.do(connection, logout);
-    const friend = chat.person('dan');
+    const friend = chat.createUser('dan');
     for (const to of ['ann', 'cleo']) {
       chat.do(bob, send(to, 'spam'));
       chat.do(friend, send(to, 'hello'));
     }
     expect(operate(chat, { kind: 'clear', name: 'bob', mail: 'sent' })).toMatchObject({ count: 2 });
-    expect(textsOf(chat.do(chat.seat(), collect('ann123')))).toEqual(['hello']);
+    expect(textsOf(chat.do(chat.connect(), collect('ann123')))).toEqual(['hello']);
     expect(operate(chat, { kind: 'clear', name: 'cleo', mail: 'kept' })).toMatchObject({ count: 1 });
-    expect(chat.do(chat.seat(), collect('cleo123')).kind).toBe('nothing-kept');
+    expect(chat.do(chat.connect(), collect('cleo123')).kind).toBe('nothing-kept');
     expect(chat.machine.people()?.byName('bob')?.unreadByOthers).toBe(0);
   });
 
   it('are recorded in an audit log of the last 1,000 entries', () => {
     const chat = newChat();
-    chat.person('ann');
+    chat.createUser('ann');
     operate(chat, { kind: 'ban', name: 'ann', note: 'spam' }, 'wayne');
     operate(chat, { kind: 'ban', name: 'nobody', note: '' });
     expect(chat.machine.people()?.auditLog).toMatchObject([
@@ -217,7 +220,7 @@ describe('operator commands', () => {
 
   it("are unreadable when they come from a user's connection", () => {
     const chat = newChat();
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     const body = { kind: 'operate', operator: 'ann', command: { kind: 'delete', name: 'ann' } } as const;
     expect(chat.do(ann, body)).toEqual({ kind: 'unreadable' });
     expect(chat.names()).toEqual(['ann']);
@@ -228,7 +231,7 @@ describe('registration', () => {
   it('can be closed to all but operators', () => {
     const chat = newChat();
     operate(chat, { kind: 'registration', registration: 'closed' });
-    expect(chat.do(chat.seat(), create('ann'))).toMatchObject({ why: 'registration-closed' });
+    expect(chat.do(chat.connect(), create('ann'))).toMatchObject({ why: 'registration-closed' });
     expect(operate(chat, { kind: 'add', name: 'ann', passwordHash: 'made', forMs: 1 }).kind).toBe('ordered');
   });
 
@@ -237,14 +240,14 @@ describe('registration', () => {
     operate(chat, { kind: 'registration', registration: 'invited' });
     operate(chat, { kind: 'invite', key: 'c', uses: 2, forMs: DAY_MS, note: '' });
     const register = (name: string): ChatResult =>
-      chat.do(chat.seat(), { kind: 'register', invitation: 'c', name, passwordHash: null });
-    expect(chat.do(chat.seat(), create('ann'))).toMatchObject({ why: 'invitation-needed' });
+      chat.do(chat.connect(), { kind: 'register', invitation: 'c', name, passwordHash: null });
+    expect(chat.do(chat.connect(), create('ann'))).toMatchObject({ why: 'invitation-needed' });
     expect(register('ann').kind).toBe('created');
     expect(register('Ann').kind, 'a taken name does not use up the invitation').toBe('name-taken');
     expect(register('bob').kind).toBe('created');
     expect(register('cleo')).toMatchObject({ why: 'no-invitation' });
     operate(chat, { kind: 'invite', key: 'c', uses: 9, forMs: DAY_MS, note: '' });
-    chat.pass(DAY_MS + 1_000);
+    chat.advanceTime(DAY_MS + 1_000);
     expect(register('cleo')).toMatchObject({ why: 'no-invitation' });
   });
 
@@ -256,14 +259,14 @@ describe('registration', () => {
     expect(operate(chat, { kind: 'revoke', invitation: 1 }).kind).toBe('ordered');
     expect(operate(chat, { kind: 'revoke', invitation: 1 })).toMatchObject({ why: 'no-invitation' });
     const body = { kind: 'register', invitation: 'c', name: 'ann', passwordHash: null } as const;
-    expect(chat.do(chat.seat(), body)).toMatchObject({ why: 'no-invitation' });
+    expect(chat.do(chat.connect(), body)).toMatchObject({ why: 'no-invitation' });
   });
 });
 
 describe('changing a password', () => {
   it('requires the current password, and ends all other sessions', () => {
     const chat = newChat();
-    const [ann, phone] = [chat.person('ann', n1, 'own'), device(chat, 'd1', 'ann123')];
+    const [ann, phone] = [chat.createUser('ann', n1, 'own'), device(chat, 'd1', 'ann123')];
     const change = (passwordMatches: boolean): ChatResult => {
       const { proof } = checkedLogin(chat, 'ann123', passwordMatches) as Extract<
         ReturnType<typeof login>,
@@ -283,10 +286,10 @@ describe('an account', () => {
   it('records its creation time and last login', () => {
     const chat = newChat();
     chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: 1e12 });
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     const times = () => chat.machine.people()?.byName('ann');
     expect(times()).toMatchObject({ createdMs: 1e12 + 1, loginMs: 1e12 + 1 });
-    chat.pass(5_000);
+    chat.advanceTime(5_000);
     chat.do(ann, login('ann123'));
     expect(times()).toMatchObject({ createdMs: 1e12 + 1, loginMs: 1e12 + 5_002 });
   });
@@ -295,32 +298,32 @@ describe('an account', () => {
 describe('a login code', () => {
   it('logs in once, within a minute', () => {
     const chat = newChat();
-    const ann = chat.person('ann', n1, 'own');
-    expect(chat.do(chat.seat(), createLoginCode).kind).toBe('not-logged-in');
+    const ann = chat.createUser('ann', n1, 'own');
+    expect(chat.do(chat.connect(), createLoginCode).kind).toBe('not-logged-in');
     expect(chat.do(ann, createLoginCode)).toMatchObject({ action: 'pass-made' });
-    expect(chat.do(chat.seat(), loginWithCode('ann', 'guess'))).toMatchObject({ why: 'no-pass' });
-    expect(chat.do(chat.seat(), loginWithCode('bob'))).toMatchObject({ why: 'no-pass' });
-    const other = chat.seat(n2);
+    expect(chat.do(chat.connect(), loginWithCode('ann', 'guess'))).toMatchObject({ why: 'no-pass' });
+    expect(chat.do(chat.connect(), loginWithCode('bob'))).toMatchObject({ why: 'no-pass' });
+    const other = chat.connect(n2);
     expect(chat.do(other, loginWithCode('ann'))).toEqual({ kind: 'logged-in', name: 'ann' });
     expect(loggedInAs(chat, other)).toBe('ann');
-    expect(chat.do(chat.seat(), loginWithCode('ann')), 'it serves once').toMatchObject({ why: 'no-pass' });
+    expect(chat.do(chat.connect(), loginWithCode('ann')), 'it serves once').toMatchObject({ why: 'no-pass' });
     chat.do(other, createLoginCode);
-    chat.pass(61_000);
-    expect(chat.do(chat.seat(), loginWithCode('ann'))).toMatchObject({ why: 'no-pass' });
+    chat.advanceTime(61_000);
+    expect(chat.do(chat.connect(), loginWithCode('ann'))).toMatchObject({ why: 'no-pass' });
   });
 
   it('survives a snapshot', () => {
     const chat = newChat();
-    chat.do(chat.person('ann', n1, 'own'), createLoginCode);
-    const other = chat.with(copyOf(chat.machine, RULES));
-    expect(other.do(other.seat(), loginWithCode('ann')).kind).toBe('logged-in');
+    chat.do(chat.createUser('ann', n1, 'own'), createLoginCode);
+    const other = chat.withMachine(copyOf(chat.machine, RULES));
+    expect(other.do(other.connect(), loginWithCode('ann')).kind).toBe('logged-in');
   });
 });
 
 describe('per-user quotas', () => {
   it('stop one sender from filling a mailbox', () => {
     const chat = newChat({ mailboxMessages: 30, storedMessages: 100_000 });
-    const [ann, eve, friend] = [chat.person('ann'), chat.person('eve'), chat.person('friend')];
+    const [ann, eve, friend] = [chat.createUser('ann'), chat.createUser('eve'), chat.createUser('friend')];
     chat.do(ann, logout);
     let sent = 0;
     while (chat.do(eve, send('ann', 'x')).kind === 'sent') sent += 1;
@@ -331,23 +334,23 @@ describe('per-user quotas', () => {
 
   it('stop many senders from filling the chat, so a new sender can still send', () => {
     const chat = newChat({ mailboxMessages: 1_000_000, storedMessages: 9_000 });
-    const flood = Array.from({ length: 50 }, (_, position) => chat.person(`sink-${position}`));
+    const flood = Array.from({ length: 50 }, (_, position) => chat.createUser(`sink-${position}`));
     for (const connection of flood) chat.do(connection, logout);
-    const eves = Array.from({ length: 40 }, (_, position) => chat.person(`eve-${position}`));
+    const eves = Array.from({ length: 40 }, (_, position) => chat.createUser(`eve-${position}`));
     for (const [position, eve] of eves.entries())
       for (let n = 0; chat.do(eve, send(`sink-${(position + n) % 50}`, 'x')).kind === 'sent'; n += 1);
-    const friend = chat.person('friend');
+    const friend = chat.createUser('friend');
     expect(chat.do(friend, send('sink-1', 'hello')).kind).toBe('sent');
     expect(chat.machine.counts().messages).toBeLessThan(9_000);
   });
 
   it('let a sender continue once their messages are delivered', () => {
     const chat = newChat({ mailboxMessages: 4 });
-    const [ann, eve] = [chat.person('ann'), chat.person('eve')];
+    const [ann, eve] = [chat.createUser('ann'), chat.createUser('eve')];
     chat.do(ann, logout);
     for (const text of ['x', 'x']) chat.do(eve, send('ann', text));
     expect(chat.do(eve, send('ann', 'x')).kind).toBe('refused');
-    const reader = chat.seat();
+    const reader = chat.connect();
     chat.do(reader, collect('ann123'));
     chat.do(reader, { kind: 'delivered', upTo: 2 });
     expect(chat.do(eve, send('ann', 'x')).kind).toBe('sent');
@@ -355,8 +358,8 @@ describe('per-user quotas', () => {
 
   it('stop one user from creating all rooms', () => {
     const chat = newChat();
-    const [eve, friend] = [chat.person('eve'), chat.person('friend')];
-    const createRoom = (connection: Seat, room: string): ChatResult =>
+    const [eve, friend] = [chat.createUser('eve'), chat.createUser('friend')];
+    const createRoom = (connection: TestConnection, room: string): ChatResult =>
       chat.do(connection, { kind: 'found', room, entry: 'open', shows: 'all' });
     let owned = 0;
     while (createRoom(eve, `#r${owned}`).kind === 'done') owned += 1;

@@ -2,10 +2,10 @@ import { beforeEach, expect, it } from 'vitest';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { MAX_INVITATIONS } from '../../../src/chat/state/people.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import { n1, nextChat, type Chat, type Seat } from '../harness.ts';
+import { n1, chatWithNextRules, type Chat, type TestConnection } from '../harness.ts';
 
 let chat: Chat;
-let ann: Seat;
+let ann: TestConnection;
 
 const operate = (command: OperatorCommand): ChatResult =>
   chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
@@ -13,11 +13,11 @@ const allow = (value: string | null): ChatResult =>
   operate({ kind: 'settings', values: [{ name: 'invitationsPerUser', value }] });
 const invite = (key: string, by = ann): ChatResult => chat.do(by, { kind: 'invitation', key });
 const register = (invitation: string, name: string): ChatResult =>
-  chat.do(chat.seat(), { kind: 'register', invitation, name, passwordHash: null });
+  chat.do(chat.connect(), { kind: 'register', invitation, name, passwordHash: null });
 
 beforeEach(() => {
-  chat = nextChat();
-  ann = chat.person('ann');
+  chat = chatWithNextRules();
+  ann = chat.createUser('ann');
   allow('2');
 });
 
@@ -58,7 +58,7 @@ it('users can create only half of the maximum invitations, and operators the res
 
 it('an app password cannot invite', () => {
   chat.do(ann, { kind: 'app', name: 'irssi', key: 'key' });
-  const app = chat.seat();
+  const app = chat.connect();
   chat.do(app, { kind: 'log-in-app', id: 'ann123', key: 'key', after: 0 });
   expect(invite('a', app)).toMatchObject({ why: 'only-logs-in' });
 });
@@ -76,12 +76,12 @@ it('deleting a user deletes their invitations, and frees the quota', () => {
   for (let count = 0; count < MAX_INVITATIONS / 2; count += 1) invite(`${count}`);
   operate({ kind: 'delete', name: 'ann' });
   expect(chat.machine.people()?.invitations).toEqual([]);
-  expect(invite('more', chat.person('ben'))).toMatchObject({ action: 'invitation-made' });
+  expect(invite('more', chat.createUser('ben'))).toMatchObject({ action: 'invitation-made' });
 });
 
 it("a banned user's invitation does not hide a valid one with the same code", () => {
   invite('a');
-  invite('a', chat.person('ben'));
+  invite('a', chat.createUser('ben'));
   operate({ kind: 'ban', name: 'ann', note: '' });
   expect(register('a', 'cleo')).toMatchObject({ kind: 'created' });
 });

@@ -2,10 +2,10 @@ import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { Rules } from '../../../src/chat/versions.ts';
 
 /** Takes a snapshot of the machine, and returns its pieces. */
-export const piecesOf = (machine: ChatMachine): Uint8Array[] => taken(machine.takeSnapshot());
+export const piecesOf = (machine: ChatMachine): Uint8Array[] => drainSnapshot(machine.takeSnapshot());
 
 /** Reads the remaining pieces of a snapshot in progress. */
-export function taken(snapshot: Iterator<Uint8Array, undefined>): Uint8Array[] {
+export function drainSnapshot(snapshot: Iterator<Uint8Array, undefined>): Uint8Array[] {
   const pieces: Uint8Array[] = [];
   for (let next = snapshot.next(); next.done !== true; next = snapshot.next())
     pieces.push(next.value.slice());
@@ -27,6 +27,6 @@ export function copyOf(machine: ChatMachine, rules?: readonly Rules[]): ChatMach
 }
 
 /** Concatenates the pieces of a snapshot. */
-export function joined(pieces: readonly Uint8Array[]): Uint8Array {
+export function concatPieces(pieces: readonly Uint8Array[]): Uint8Array {
   return Uint8Array.from(pieces.flatMap((piece) => [...piece]));
 }

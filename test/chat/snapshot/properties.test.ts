@@ -4,11 +4,11 @@ import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { asBytes } from '../../../src/chat/bytes/byte-writer.ts';
 import { SnapshotError } from '../../../src/chat/snapshot/snapshot-format.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
-import { Fitter } from '../fitter.ts';
+import { StepFitter } from '../fitter.ts';
 import { Chat, n1, n2 } from '../harness.ts';
 import { checkInvariants } from '../invariants.ts';
-import { randomLog, take, TIGHT, type RawStep, type Step } from '../random-log.ts';
-import { copyOf, joined, piecesOf, restore, taken } from './carry.ts';
+import { randomLog, applyStep, TIGHT_LIMITS, type RawStep, type Step } from '../random-log.ts';
+import { copyOf, concatPieces, piecesOf, restore, drainSnapshot } from './carry.ts';
 import { randomRuns } from '../../support/random-runs.ts';
 
 const RUNS = { numRuns: randomRuns(150) };
@@ -34,10 +34,10 @@ describe('snapshots of random logs', () => {
     fc.assert(
       fc.property(randomLog, fc.nat(120), (log, at) => {
         const chat = played(log.slice(0, at));
-        const other = chat.with(copyOf(chat.machine));
+        const other = chat.withMachine(copyOf(chat.machine));
         for (const step of fitted(chat, log.slice(at))) {
-          const result = take(chat, step);
-          expect(take(other, step)).toEqual(result);
+          const result = applyStep(chat, step);
+          expect(applyStep(other, step)).toEqual(result);
           expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
           expect(other.machine.memoryUse()).toEqual(chat.machine.memoryUse());
         }
@@ -54,9 +54,9 @@ describe('snapshots of random logs', () => {
         const chat = played(log.slice(0, at));
         const hash = chat.machine.stateHash();
         const snapshot = chat.machine.takeSnapshot();
-        for (const step of fitted(chat, log.slice(at))) take(chat, step);
+        for (const step of fitted(chat, log.slice(at))) applyStep(chat, step);
         const copy = new ChatMachine();
-        restore(copy, taken(snapshot));
+        restore(copy, drainSnapshot(snapshot));
         expect(copy.stateHash()).toBe(hash);
         expect(copy.recomputeHash()).toBe(hash);
       }),
@@ -87,7 +87,7 @@ describe('snapshots of random logs', () => {
     fc.assert(
       fc.property(randomLog, fc.array(damage, { minLength: 1, maxLength: 3 }), (log, damages) => {
         const chat = played(log);
-        let bytes = joined(piecesOf(chat.machine));
+        let bytes = concatPieces(piecesOf(chat.machine));
         for (const change of damages) bytes = change(bytes);
         const before = played(log.slice(0, 5));
         const hash = before.machine.stateHash();
@@ -106,7 +106,7 @@ describe('snapshots of random logs', () => {
     fc.assert(
       fc.property(randomLog, fc.infiniteStream(fc.integer({ min: 0, max: 40 })), (log, lengths) => {
         const chat = played(log);
-        const bytes = joined(piecesOf(chat.machine));
+        const bytes = concatPieces(piecesOf(chat.machine));
         const pieces: Uint8Array[] = [];
         for (let at = 0; at < bytes.length;) {
           const to = at + (lengths.next().value ?? 1);
@@ -152,11 +152,11 @@ const damage: fc.Arbitrary<(bytes: Uint8Array) => Uint8Array> = fc.oneof(
   fc.nat().map((at) => (bytes: Uint8Array) => bytes.slice(0, at % Math.max(1, bytes.length))),
   fc.tuple(fc.nat(), fc.nat(60)).map(([at, count]) => (bytes: Uint8Array) => {
     const from = at % Math.max(1, bytes.length);
-    return joined([bytes.slice(0, from), bytes.slice(from + count)]);
+    return concatPieces([bytes.slice(0, from), bytes.slice(from + count)]);
   }),
   fc.tuple(fc.nat(), fc.nat(60)).map(([at, count]) => (bytes: Uint8Array) => {
     const from = at % Math.max(1, bytes.length);
-    return joined([bytes.slice(0, from + count), bytes.slice(from)]);
+    return concatPieces([bytes.slice(0, from + count), bytes.slice(from)]);
   }),
 );
 
@@ -174,13 +174,13 @@ function outcome(act: () => void): 'restored' | 'refused' {
 
 /** A new chat after running this log. */
 function played(log: readonly RawStep[]): Chat {
-  const chat = new Chat(TIGHT);
-  for (const step of fitted(chat, log)) take(chat, step);
+  const chat = new Chat(TIGHT_LIMITS);
+  for (const step of fitted(chat, log)) applyStep(chat, step);
   return chat;
 }
 
 function* fitted(chat: Chat, log: readonly RawStep[]): Generator<Step> {
-  const fitter = new Fitter(chat);
+  const fitter = new StepFitter(chat);
   for (const raw of log) {
     const step = fitter.fit(raw);
     if (step !== null) yield step;

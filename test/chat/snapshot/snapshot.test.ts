@@ -3,8 +3,8 @@ import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { messageId } from '../../../src/chat/ids.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import { snapshotPieces } from '../../../src/chat/snapshot/encode-snapshot.ts';
-import { Chat, collect, create, hello, loggedIn, login, n1, n2, send, textsOf } from '../harness.ts';
-import { copyOf, joined, piecesOf, restore, taken } from './carry.ts';
+import { Chat, collect, create, hello, loggedInClient, login, n1, n2, send, textsOf } from '../harness.ts';
+import { copyOf, concatPieces, piecesOf, restore, drainSnapshot } from './carry.ts';
 
 const MAX_PIECE_BYTES = 64 * 1_024;
 
@@ -16,8 +16,8 @@ describe('ChatMachine snapshot', () => {
 
   it('comes in pieces of at most 64 KiB, however long a message is', () => {
     const chat = new Chat();
-    const ann = chat.person('ann');
-    chat.person('bob', n2);
+    const ann = chat.createUser('ann');
+    chat.createUser('bob', n2);
     for (const length of [1, 2_047, 2_048, 65_536, 500_000]) chat.do(ann, send('bob', 'é'.repeat(length)));
     const pieces = piecesOf(chat.machine);
     expect(pieces.length).toBeGreaterThan(16);
@@ -29,15 +29,15 @@ describe('ChatMachine snapshot', () => {
 
   it("keeps a client's collected messages, so a repeated request returns them again", () => {
     const chat = new Chat();
-    const bot = loggedIn(chat, 'k', 'bot');
-    chat.do(chat.person('ann'), send('carl', 'nobody'));
-    const carl = chat.person('carl');
+    const bot = loggedInClient(chat, 'k', 'bot');
+    chat.do(chat.createUser('ann'), send('carl', 'nobody'));
+    const carl = chat.createUser('carl');
     chat.restart(n2);
     chat.do(carl, { kind: 'logout' });
-    for (const text of ['1', '2', '3']) chat.do(chat.person(`x${text}`), send('carl', text));
-    const first = chat.ask(bot, 2, collect('carl123'));
-    const other = chat.with(copyOf(chat.machine));
-    const again = other.ask(bot, 2, collect('carl123'));
+    for (const text of ['1', '2', '3']) chat.do(chat.createUser(`x${text}`), send('carl', text));
+    const first = chat.doNumbered(bot, 2, collect('carl123'));
+    const other = chat.withMachine(copyOf(chat.machine));
+    const again = other.doNumbered(bot, 2, collect('carl123'));
     expect(textsOf(again)).toEqual(['1', '2', '3']);
     expect(again).toEqual(first);
     other.do(bot, hello('k', 3));
@@ -46,30 +46,30 @@ describe('ChatMachine snapshot', () => {
 
   it('restores although an older release wrote a too-new message ID into a mailbox', () => {
     const chat = new Chat();
-    chat.do(chat.person('carl'), { kind: 'logout' });
-    chat.do(chat.person('ann'), send('carl', 'hi'));
+    chat.do(chat.createUser('carl'), { kind: 'logout' });
+    chat.do(chat.createUser('ann'), send('carl', 'hi'));
     const state = chat.machine.freeze();
     const carl = [...state.accounts.values()].find(({ name }) => name === 'carl');
     carl?.mailbox.add(messageId(state.messages.length + 1));
     const copy = new ChatMachine();
-    restore(copy, taken(snapshotPieces(state)));
+    restore(copy, drainSnapshot(snapshotPieces(state)));
     expect(copy.stateHash()).toBe(chat.machine.stateHash());
   });
 
   it('is unaffected when another snapshot is restored into its machine', () => {
     const chat = new Chat();
-    chat.person('ann');
+    chat.createUser('ann');
     const snapshot = chat.machine.takeSnapshot();
     const hash = chat.machine.stateHash();
     restore(chat.machine, piecesOf(new Chat().machine));
     expect(chat.machine.stateHash()).not.toBe(hash);
-    restore(chat.machine, taken(snapshot));
+    restore(chat.machine, drainSnapshot(snapshot));
     expect(chat.machine.stateHash()).toBe(hash);
   });
 
   it('replaces the state only when the restore finishes', () => {
     const chat = new Chat();
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     const pieces = piecesOf(chat.machine);
     const restoring = chat.machine.beginRestore();
     for (const piece of pieces) {
@@ -83,7 +83,7 @@ describe('ChatMachine snapshot', () => {
 });
 
 describe('ChatMachine restore', () => {
-  const pieces = (): Uint8Array => joined(piecesOf(new Chat().machine));
+  const pieces = (): Uint8Array => concatPieces(piecesOf(new Chat().machine));
 
   it('refuses an unknown format, and reports its number', () => {
     const bytes = pieces();
@@ -123,8 +123,8 @@ describe('ChatMachine restore', () => {
 
   it('refuses a state whose hash differs, and keeps the old state', () => {
     const chat = new Chat();
-    chat.person('ann');
-    const bytes = joined(piecesOf(chat.machine));
+    chat.createUser('ann');
+    const bytes = concatPieces(piecesOf(chat.machine));
     const name = [...new TextEncoder().encode('ann')];
     const at = bytes.findIndex((_, i) => name.every((byte, j) => bytes[i + j] === byte));
     bytes[at] = 'A'.charCodeAt(0);
@@ -139,7 +139,7 @@ describe('ChatMachine restore', () => {
     expect(() => restore(older.machine, piecesOf(chat.machine))).toThrowError(
       `the cluster applies commands by version ${RULES.length + 1} of the chat's rules, and this program knows versions 1 to ${RULES.length}`,
     );
-    older.do(older.seat(n1), create('ann'));
-    expect(older.do(older.seat(n1), login('ann123'))).toEqual({ kind: 'logged-in', name: 'ann' });
+    older.do(older.connect(n1), create('ann'));
+    expect(older.do(older.connect(n1), login('ann123'))).toEqual({ kind: 'logged-in', name: 'ann' });
   });
 });

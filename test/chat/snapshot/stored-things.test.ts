@@ -4,7 +4,7 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { clientKey, messageId } from '../../../src/chat/ids.ts';
 import { ItemSplitter } from '../../../src/chat/snapshot/snapshot-format.ts';
-import { acknowledge, Chat, checkedLogin, n1, n2, send, type Seat } from '../harness.ts';
+import { acknowledge, Chat, checkedLogin, n1, n2, send, type TestConnection } from '../harness.ts';
 import { piecesOf } from './carry.ts';
 
 /*
@@ -157,8 +157,8 @@ interface Scenario {
   readonly chat: Chat;
   /** The state hash after each command. */
   readonly hashes: string[];
-  readonly ann: Seat;
-  readonly step: (connection: Seat, body: CommandBody) => void;
+  readonly ann: TestConnection;
+  readonly step: (connection: TestConnection, body: CommandBody) => void;
 }
 
 /** Runs commands that create every kind of item of version 2. */
@@ -166,18 +166,22 @@ function playVersion2(): Scenario {
   const chat = new Chat();
   chat.machine.behaviourChanged(2);
   const hashes: string[] = [];
-  const step = (connection: Seat, body: CommandBody): void => {
+  const step = (connection: TestConnection, body: CommandBody): void => {
     const result = chat.do(connection, body);
     expect(result.kind, JSON.stringify([body, result])).not.toBe('refused');
     hashes.push(chat.machine.stateHash());
   };
-  const [ann, bob, cleo] = [chat.person('ann', n1, 'a hash'), chat.person('bob', n2), chat.person('cleo')];
+  const [ann, bob, cleo] = [
+    chat.createUser('ann', n1, 'a hash'),
+    chat.createUser('bob', n2),
+    chat.createUser('cleo'),
+  ];
   step(NODE, { kind: 'clock', wallTimeMs: 1_700_000_000_000 });
   step({ ...NODE, node: n2 }, { kind: 'clock', wallTimeMs: 0 });
   step(ann, { kind: 'found', room: '#hall', entry: 'open', shows: 'joining' });
   step(bob, { kind: 'join', room: '#HALL' });
   step(ann, send('#hall', 'hello all'));
-  chat.pass(HOUR_MS);
+  chat.advanceTime(HOUR_MS);
   step(bob, { kind: 'found', room: '#den', entry: 'invited', shows: 'all' });
   step(bob, { kind: 'invite', room: '#den', name: 'ann' });
   step(ann, { kind: 'remove', room: '#hall', name: 'bob' });
@@ -193,9 +197,9 @@ function playVersion2(): Scenario {
   step(cleo, { kind: 'join', room: '#hall' });
   step(cleo, send('#hall', 'ann never sees this'));
   step(ann, { kind: 'unblock', name: 'cleo' });
-  const phone = chat.seat(n2);
+  const phone = chat.connect(n2);
   step(phone, { kind: 'hello-device', client: clientKey(KEY), floor: 1 });
-  chat.ask(phone, 1, checkedLogin(chat, 'ann123', true));
+  chat.doNumbered(phone, 1, checkedLogin(chat, 'ann123', true));
   step(ann, { kind: 'send', to: 'ann', text: 'a note', wallTimeMs: 1 });
   step(phone, acknowledge(chat.machine.freeze().messages.length - 1));
   const limits = {
@@ -222,7 +226,7 @@ function playVersion3(): Scenario {
   asOperator({ kind: 'reset', name: 'cleo', passwordHash: 'made', forMs: HOUR_MS });
   asOperator({ kind: 'ban', name: 'bob', note: 'spam' });
   step(ann, { kind: 'make-pass', key: KEY });
-  step(chat.seat(), { kind: 'register', invitation: KEY, name: 'dora', passwordHash: null });
+  step(chat.connect(), { kind: 'register', invitation: KEY, name: 'dora', passwordHash: null });
   return scenario;
 }
 

@@ -6,9 +6,9 @@ import { encodeGenesis } from '../../../src/chat/command-codec.ts';
 import { chatResult, NO_MAIL, type ChatResult } from '../../../src/chat/state/result.ts';
 import { clientKey, messageId } from '../../../src/chat/ids.ts';
 import { resultFact } from '../../../src/chat/state/records.ts';
-import { collect, Chat, LIMITS, loggedIn, n2, send } from '../harness.ts';
+import { collect, Chat, LIMITS, loggedInClient, n2, send } from '../harness.ts';
 import { checkInvariants } from '../invariants.ts';
-import { joined, piecesOf, restore } from './carry.ts';
+import { concatPieces, piecesOf, restore } from './carry.ts';
 
 /*
  * Golden bytes and hashes of results and of a version 1 snapshot. Never change these values. A different
@@ -116,16 +116,16 @@ describe('released encodings', () => {
 
   it('keep the snapshot bytes and hash of a state with every kind of item', () => {
     const chat = new Chat();
-    const ann = chat.person('ann', undefined, 'a hash');
-    chat.person('bob', n2);
-    const bot = loggedIn(chat, 'k', 'bot');
+    const ann = chat.createUser('ann', undefined, 'a hash');
+    chat.createUser('bob', n2);
+    const bot = loggedInClient(chat, 'k', 'bot');
     for (const to of ['bob', 'bot', 'nobody']) chat.do(ann, send(to, `for ${to}`));
-    chat.ask(bot, 2, send('ann', 'from a client'));
+    chat.doNumbered(bot, 2, send('ann', 'from a client'));
     chat.restart(n2);
-    chat.ask(bot, 3, collect('bob123'));
+    chat.doNumbered(bot, 3, collect('bob123'));
     chat.do(ann, send('bob', 'for bob again'));
     expect(chat.machine.stateHash()).toBe('fb917a0a46455fe2');
-    expect(hex(joined(piecesOf(chat.machine)))).toBe(STATE);
+    expect(hex(concatPieces(piecesOf(chat.machine)))).toBe(STATE);
   });
 
   it('still restore from the golden snapshot', () => {

@@ -10,14 +10,14 @@ import type { ChatState } from '../../../src/chat/state/chat-state.ts';
 import { Column, PairIndex } from '../../../src/chat/state/containers/columns.ts';
 import { IdList } from '../../../src/chat/state/containers/message-lists.ts';
 import { ActivityIndexer } from '../../../src/chat/views/activity-index.ts';
-import { Asking } from './asking.ts';
+import { QueryChat } from './asking.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 
 /** Captures the machine's private state by spying on a view, which receives it. */
-function stateOf(chat: Asking): ChatState {
+function stateOf(chat: QueryChat): ChatState {
   const spy = vi.spyOn(ActivityIndexer.prototype, 'current');
-  chat.ask('ann', 'activity');
+  chat.query('ann', 'activity');
   const [state] = spy.mock.calls[0]!;
   spy.mockRestore();
   return state;
@@ -26,8 +26,8 @@ function stateOf(chat: Asking): ChatState {
 const textsOf = ({ lines }: { readonly lines: readonly string[] }): readonly string[] =>
   lines.map((line) => line.slice(line.lastIndexOf('|') + 1));
 
-function hall(...others: readonly string[]): Asking {
-  const chat = new Asking(['ann', 'ben', 'eve', ...others]);
+function hall(...others: readonly string[]): QueryChat {
+  const chat = new QueryChat(['ann', 'ben', 'eve', ...others]);
   chat.type('ben', 'create|#hall|open|all');
   chat.type('ann', 'join|#hall');
   return chat;
@@ -41,7 +41,7 @@ describe('the Activity index', () => {
       chat.type('ben', '3|#hall|hello @ann');
       const text = ['ann', ...names].map((name) => `${sign}${name}`).join(' ');
       for (let at = 0; at < 50; at += 1) chat.type('eve', `create|#r${at}|open|all`, `3|#r${at}|${text}`);
-      expect(textsOf(chat.ask('ann', 'activity'))).toEqual(['hello @ann']);
+      expect(textsOf(chat.query('ann', 'activity'))).toEqual(['hello @ann']);
       return (await runView(new ActivityIndexer().current(stateOf(chat))))!.memory.bytes;
     };
     expect(await bytesAfter('@')).toBe(await bytesAfter(' '));
@@ -50,9 +50,9 @@ describe('the Activity index', () => {
   it('lists earlier mentions for a user who joins after they were indexed', () => {
     const chat = hall();
     chat.type('ben', '3|#hall|where is @eve?', '3|#hall|hello @all');
-    expect(chat.ask('eve', 'activity').lines).toEqual([]);
+    expect(chat.query('eve', 'activity').lines).toEqual([]);
     chat.type('eve', 'join|#hall');
-    expect(textsOf(chat.ask('eve', 'activity'))).toEqual(['hello @all', 'where is @eve?']);
+    expect(textsOf(chat.query('eve', 'activity'))).toEqual(['hello @all', 'where is @eve?']);
   });
 
   it.each([
@@ -74,10 +74,10 @@ describe('the Activity index', () => {
     const chat = hall();
     const last = chat.repeat('ben', 20, '3|#hall|hello');
     chat.repeat('ben', 500, '3|#hall|@ann');
-    chat.ask('ann', 'activity');
+    chat.query('ann', 'activity');
     for (let at = 0; at < 20; at += 1) chat.type('ben', `edit|${last - at}|now @ann`);
     const writes = [vi.spyOn(Column.prototype, 'set'), vi.spyOn(IdList.prototype, 'add')];
-    expect(textsOf(chat.ask('ann', `activity|${last + 1}`))).toEqual(Array(20).fill('now @ann'));
+    expect(textsOf(chat.query('ann', `activity|${last + 1}`))).toEqual(Array(20).fill('now @ann'));
     expect(writes.reduce((sum, { mock }) => sum + mock.calls.length, 0)).toBeLessThan(100);
   });
 
@@ -85,7 +85,7 @@ describe('the Activity index', () => {
     const stepsFor = (text: string): number => {
       const chat = hall();
       chat.repeat('ben', 50, `3|#hall|${text.repeat(60)}`);
-      return chat.ask('eve', 'activity').steps;
+      return chat.query('eve', 'activity').steps;
     };
     expect(stepsFor(` @a${'.'.repeat(30)}`)).toBeGreaterThan(5 * stepsFor(` @a${'a'.repeat(30)}`));
   });
@@ -94,10 +94,10 @@ describe('the Activity index', () => {
     const chat = hall();
     chat.type('ben', '3|#hall|hello @ann');
     chat.repeat('ben', 10_000, '3|#hall|hello');
-    chat.ask('ann', 'activity');
-    expect(chat.ask('ann', 'activity').steps).toBe(2);
-    expect(chat.ask('ann', 'activity', { isLate: true })).toMatchObject({ lines: [], end: 'more|1024' });
-    expect(textsOf(chat.ask('ann', 'activity|1024', { isLate: true }))).toEqual(['hello @ann']);
+    chat.query('ann', 'activity');
+    expect(chat.query('ann', 'activity').steps).toBe(2);
+    expect(chat.query('ann', 'activity', { isLate: true })).toMatchObject({ lines: [], end: 'more|1024' });
+    expect(textsOf(chat.query('ann', 'activity|1024', { isLate: true }))).toEqual(['hello @ann']);
   });
 });
 

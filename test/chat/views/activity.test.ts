@@ -10,10 +10,10 @@ import type { ActivityQuery } from '../../../src/chat/views/activity.ts';
 import { ActivityIndexer } from '../../../src/chat/views/activity-index.ts';
 import { runView } from '../../../src/base/run-view.ts';
 import { send } from '../harness.ts';
-import { PeopleByName } from '../conversations/people-by-name.ts';
+import { NamedUsers } from '../conversations/people-by-name.ts';
 
 /** Ann, ben and cleo in the open room #hall. */
-class Hall extends PeopleByName {
+class Hall extends NamedUsers {
   constructor() {
     super(['ann', 'ben', 'cleo'], { limits: { storedMessages: 20_000 } });
     this.do('ann', { kind: 'found', room: '#hall', entry: 'open', shows: 'joining' });

@@ -4,7 +4,7 @@ import { parseLine } from '../../../src/chat/protocol/requests.ts';
 import type { AnswerOrGenerator, QueryContext } from '../../../src/chat/views/question.ts';
 import { SmallHistory } from '../../support/history-in-file.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
-import { PeopleByName } from '../conversations/people-by-name.ts';
+import { NamedUsers } from '../conversations/people-by-name.ts';
 import { piecesOf, restore } from '../snapshot/carry.ts';
 
 export const STORAGES = ['memory', 'the history file'] as const;
@@ -13,7 +13,7 @@ export type Storage = (typeof STORAGES)[number];
 const parsed = (line: string) => parseLine(line, { maxPatternLength: 100 }).request;
 
 /** A test chat whose users send lines of the pipe protocol, and whose queries run step by step. */
-export class Asking extends PeopleByName {
+export class QueryChat extends NamedUsers {
   readonly disk = new SmallHistory({ slabBytes: 8_000, pageBytes: 1_024, cachedPages: 512 });
 
   constructor(names: readonly string[]) {
@@ -36,7 +36,7 @@ export class Asking extends PeopleByName {
   }
 
   /** Restarts the node with its messages in this storage, and lets it prepare its searches. */
-  keepIn(storage: Storage): this {
+  restartWith(storage: Storage): this {
     const cold = storage === 'memory' ? null : this.disk.file;
     const machine = new ChatMachine({ rules: NEXT_RULES, cold });
     restore(machine, piecesOf(this.chat.machine));
@@ -46,7 +46,7 @@ export class Asking extends PeopleByName {
   }
 
   /** Runs a query to its end. `onPause` is called between steps, and `isLate` simulates a passed deadline. */
-  ask(name: string, line: string, { isLate = false, onPause = (): unknown => null } = {}) {
+  query(name: string, line: string, { isLate = false, onPause = (): unknown => null } = {}) {
     const request = parsed(line);
     if (request.kind !== 'query') throw new Error(`${line} is not a query`);
     const { answer } = QUERIES.find(({ kind }) => kind === request.query.kind)!;

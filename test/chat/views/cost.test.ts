@@ -56,10 +56,10 @@ describe('query cost', () => {
 
   it('a search step is bounded, however long the texts are', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
-    const ann = chat.person('ann');
-    ann.says('create|#hall');
+    const ann = chat.createUser('ann');
+    ann.send('create|#hall');
     const long = 'ß'.repeat(4_000);
-    for (let at = 0; at < 100; at += 1) ann.says(`3|#hall|${long}`);
+    for (let at = 0; at < 100; at += 1) ann.send(`3|#hall|${long}`);
     const views = chat.cluster.machine.conversations()!;
     const account = chat.cluster.machine.credentialById('ann123')!.account;
     let steps = 0;
@@ -73,9 +73,9 @@ describe('query cost', () => {
 
   it('a search step without words is bounded, even with long texts or many from: filters', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
-    const ann = chat.person('ann');
-    ann.says('create|#hall');
-    for (let at = 0; at < 50; at += 1) ann.says(`3|#hall|${'ß'.repeat(4_000)}`);
+    const ann = chat.createUser('ann');
+    ann.send('create|#hall');
+    for (let at = 0; at < 50; at += 1) ann.send(`3|#hall|${'ß'.repeat(4_000)}`);
     const views = chat.cluster.machine.conversations()!;
     const account = chat.cluster.machine.credentialById('ann123')!.account;
     const stepsFor = (from: ReadonlyMap<string, string | null>): number => {
@@ -94,10 +94,10 @@ describe('query cost', () => {
 
   it('a search step is bounded, however many words the query has', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
-    const ann = chat.person('ann');
-    ann.says('create|#hall');
+    const ann = chat.createUser('ann');
+    ann.send('create|#hall');
     const words = Array.from({ length: 1_000 }, (_, at) => `w${at}`);
-    for (let at = 0; at < 50; at += 1) ann.says(`3|#hall|${words.join(' ')}`);
+    for (let at = 0; at < 50; at += 1) ann.send(`3|#hall|${words.join(' ')}`);
     const includes = vi.spyOn(String.prototype, 'includes');
     const views = chat.cluster.machine.conversations()!;
     const account = chat.cluster.machine.credentialById('ann123')!.account;
@@ -114,10 +114,10 @@ describe('query cost', () => {
 
   it('unread counts are cached while the conversation is unchanged', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
-    const [ann, bob] = [chat.person('ann'), chat.person('bob')];
-    ann.says('create|#hall');
-    bob.says('join|#hall');
-    for (let at = 0; at < 50; at += 1) ann.says('3|#hall|hello @bob');
+    const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
+    ann.send('create|#hall');
+    bob.send('join|#hall');
+    for (let at = 0; at < 50; at += 1) ann.send('3|#hall|hello @bob');
     const { machine } = chat.cluster;
     const account = machine.credentialById('bob123')!.account;
     const [first] = machine.conversations()!.chats(account);
@@ -133,13 +133,13 @@ describe('query cost', () => {
 
   it('a device catches up past hidden lines in bounded steps', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
-    const [ann, bob] = [chat.person('ann'), chat.person('bob')];
-    ann.says('create|#hall');
-    bob.says('join|#hall', 'block|ann');
+    const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
+    ann.send('create|#hall');
+    bob.send('join|#hall', 'block|ann');
     const { machine } = chat.cluster;
     const from = machine.conversations()!.last;
-    ann.says(...Array.from({ length: 6_000 }, () => '3|#hall|hello'));
-    chat.person('zoe').says('3|bob|see you');
+    ann.send(...Array.from({ length: 6_000 }, () => '3|#hall|hello'));
+    chat.createUser('zoe').send('3|bob|see you');
     const account = machine.credentialById('bob123')!.account;
     const lines = vi.spyOn(MessageStore.prototype, 'line');
     expect(machine.conversations()!.isBehind(account, from, 1_000).next().value).toBe(true);

@@ -5,7 +5,7 @@ import { messageId } from '../../../src/chat/ids.ts';
 import { searchTerms } from '../../../src/chat/text/search-terms.ts';
 import type { Line } from '../../../src/chat/views/conversation-types.ts';
 import type { Thread } from '../../../src/chat/views/history-views.ts';
-import { PeopleByName } from '../conversations/people-by-name.ts';
+import { NamedUsers } from '../conversations/people-by-name.ts';
 import { send } from '../harness.ts';
 
 const reply = (id: number, text: string): CommandBody => ({ kind: 'reply', message: messageId(id), text });
@@ -23,7 +23,7 @@ function runToEnd<Result>(steps: Generator<unknown, Result>): {
 }
 
 /** Ann and bob are in #hall, and cleo is not. */
-class HallUsers extends PeopleByName {
+class HallUsers extends NamedUsers {
   constructor(storedMessages = 1_000) {
     super(['ann', 'bob', 'cleo'], { limits: { storedMessages } });
     this.do('ann', { kind: 'found', room: '#hall', entry: 'open', shows: 'joining' });

@@ -4,12 +4,12 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { Asking, STORAGES, type Storage } from './asking.ts';
+import { QueryChat, STORAGES, type Storage } from './asking.ts';
 
 const LINES = 1_100;
 
 /** Ways to hide a text in #board from eve. Each writes it often enough to fill one step of a query. */
-const HIDDEN: Readonly<Record<string, (chat: Asking, text: string) => unknown>> = {
+const HIDDEN: Readonly<Record<string, (chat: QueryChat, text: string) => unknown>> = {
   'a banned member': (chat, text) => {
     chat.type('eve', 'join|#board');
     chat.type('ann', 'rank|#board|eve|banned');
@@ -44,18 +44,18 @@ const HIDDEN: Readonly<Record<string, (chat: Asking, text: string) => unknown>> 
 const QUERIES = ['search|6543', 'search|6543 after:1970-01-01', 'search|has:file', 'activity', 'chats'];
 
 /** Everything that eve can observe from her queries, including step counts and disk reads. */
-function observed(hide: (chat: Asking, text: string) => unknown, text: string, storage: Storage): unknown {
-  const chat = new Asking(['ann', 'ben', 'eve']);
+function observed(hide: (chat: QueryChat, text: string) => unknown, text: string, storage: Storage): unknown {
+  const chat = new QueryChat(['ann', 'ben', 'eve']);
   chat.type('ann', 'create|#board|invited', 'invite|#board|ben', 'invite|#board|eve');
   chat.type('ben', 'join|#board', 'create|#hall');
   chat.type('eve', 'join|#hall');
   chat.type('ben', '3|#hall|visible 6543 @eve');
   hide(chat, text);
   chat.repeat('ben', 120, '3|#board|unread lines');
-  chat.keepIn(storage).ask('ben', 'activity');
+  chat.restartWith(storage).query('ben', 'activity');
   return QUERIES.flatMap((query) =>
     [false, true].map((isLate) => {
-      const reply = chat.ask('eve', query, { isLate });
+      const reply = chat.query('eve', query, { isLate });
       return { query, isLate, ...reply, reads: chat.disk.file.status.reads };
     }),
   );
@@ -69,13 +69,13 @@ describe.each(STORAGES)('queries that filter by content, with messages in %s', (
   });
 
   it('find direct messages and earlier lines of an author who is blocked now', () => {
-    const chat = new Asking(['ann', 'eve']);
+    const chat = new QueryChat(['ann', 'eve']);
     chat.type('ann', 'create|#hall');
     chat.type('eve', 'join|#hall');
     chat.type('ann', '3|#hall|6543 before', '3|eve|6543 direct');
     chat.type('eve', 'block|ann');
     chat.repeat('ann', 300, '3|#hall|6543 hidden');
-    expect(chat.keepIn(storage).ask('eve', 'search|6543').lines).toEqual([
+    expect(chat.restartWith(storage).query('eve', 'search|6543').lines).toEqual([
       expect.stringContaining('6543 direct'),
       expect.stringContaining('6543 before'),
     ]);

@@ -21,13 +21,13 @@ function chatAfterDays(
     { node: n1, number: 0 },
     { kind: 'configure', limits: { ...DEFAULT_CONVERSATION_LIMITS, ...limits } },
   );
-  const ann = chat.person('ann');
+  const ann = chat.createUser('ann');
   chat.do(ann, { kind: 'found', room: '#tea', entry: 'open', shows: 'all' });
   const write = (lines: number): void => {
     for (let line = 0; line < lines; line++) chat.do(ann, send('#tea', 'x'.repeat(90)));
   };
   for (let hour = 0; hour < 24 * days; hour++) {
-    chat.pass(HOUR_MS);
+    chat.advanceTime(HOUR_MS);
     write(perHour);
   }
   return { chat, write, figures: () => chat.machine.historyFigures()! };

@@ -13,10 +13,10 @@ function chatWithHistory(rules: number, lineLength = 90) {
   const chat = new Chat({ storedMessages: 1_000_000 });
   chat.machine.behaviourChanged(rules);
   chat.do(NODE, { kind: 'configure', limits: KEEP });
-  const ann = chat.person('ann');
+  const ann = chat.createUser('ann');
   for (const room of ['#tea', '#pie']) chat.do(ann, { kind: 'found', room, entry: 'open', shows: 'all' });
   for (let line = 0; line < 4_000; line++) {
-    chat.pass(216_000);
+    chat.advanceTime(216_000);
     chat.do(ann, send(line % 4 === 0 ? '#pie' : '#tea', 'x'.repeat(lineLength)));
   }
   return { chat, ann };

@@ -5,7 +5,7 @@
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { MessageStore } from '../../../src/chat/state/messages/message-store.ts';
-import { Asking, STORAGES } from './asking.ts';
+import { QueryChat, STORAGES } from './asking.ts';
 
 const FLOOD = 2_000;
 /** The maximum number of message reads in one step. */
@@ -26,7 +26,7 @@ function countReads() {
 }
 
 /** Ways to add many lines that do not count as unread for eve. `first` is one of ann's messages. */
-const FLOODS: Readonly<Record<string, (chat: Asking, first: number) => unknown>> = {
+const FLOODS: Readonly<Record<string, (chat: QueryChat, first: number) => unknown>> = {
   comments: (chat, first) => chat.repeat('ann', FLOOD, `comment|${first}|more`),
   'lines of a blocked author': (chat) => {
     chat.type('eve', 'block|ann');
@@ -37,8 +37,8 @@ const FLOODS: Readonly<Record<string, (chat: Asking, first: number) => unknown>>
   },
 };
 
-function flooded(flood: (chat: Asking, first: number) => unknown): Asking {
-  const chat = new Asking(['ann', 'ben', 'eve']);
+function flooded(flood: (chat: QueryChat, first: number) => unknown): QueryChat {
+  const chat = new QueryChat(['ann', 'ben', 'eve']);
   chat.type('ann', 'create|#hall');
   for (const name of ['ben', 'eve']) chat.type(name, 'join|#hall');
   const first = chat.type('ann', '3|#hall|hello @eve');
@@ -51,9 +51,9 @@ describe.each(STORAGES)('queries with messages in %s', (storage) => {
   it.each(Object.entries(FLOODS))(
     'count unread texts exactly and in short steps despite many %s',
     (_, flood) => {
-      const chat = flooded(flood).keepIn(storage);
+      const chat = flooded(flood).restartWith(storage);
       const reads = countReads();
-      const { lines } = chat.ask('eve', 'chats', { onPause: reads.pause });
+      const { lines } = chat.query('eve', 'chats', { onPause: reads.pause });
       expect(lines).toEqual([expect.stringMatching(/unread=2;.*mentions=1/)]);
       expect(reads.longest()).toBeLessThan(READS_PER_STEP);
       expect(chat.disk.file.status.blockingReads).toBe(0);
@@ -62,9 +62,9 @@ describe.each(STORAGES)('queries with messages in %s', (storage) => {
 
   it('count long unread texts in short steps', () => {
     const chat = flooded((it) => it.repeat('ann', 40, `3|#hall|@eve ${'www.a.b/( '.repeat(790)}`));
-    chat.keepIn(storage);
+    chat.restartWith(storage);
     const texts = vi.spyOn(MessageStore.prototype, 'line');
-    const { lines } = chat.ask('eve', 'chats', {
+    const { lines } = chat.query('eve', 'chats', {
       onPause: () => {
         expect(texts.mock.calls.length).toBeLessThan(5);
         texts.mockClear();
@@ -75,12 +75,12 @@ describe.each(STORAGES)('queries with messages in %s', (storage) => {
   });
 
   it('count unread texts without reading a whole mailbox', () => {
-    const chat = new Asking(['ann', 'eve']);
+    const chat = new QueryChat(['ann', 'eve']);
     chat.do('eve', { kind: 'logout' });
     chat.repeat('ann', FLOOD, '3|eve|hello');
-    chat.keepIn(storage);
+    chat.restartWith(storage);
     const reads = countReads();
-    expect(chat.ask('eve', 'chats').lines).toEqual([
+    expect(chat.query('eve', 'chats').lines).toEqual([
       expect.stringContaining(`unread=100;read=0;received=${FLOOD}`),
     ]);
     expect(reads.total()).toBeLessThan(READS_PER_STEP);
@@ -89,7 +89,7 @@ describe.each(STORAGES)('queries with messages in %s', (storage) => {
   it('load missed lines in short steps despite many lines of a blocked author', () => {
     const chat = flooded(FLOODS['lines of a blocked author']!);
     chat.type('ben', '3|#hall|second', '3|#hall|third');
-    const { views } = chat.keepIn(storage);
+    const { views } = chat.restartWith(storage);
     const reads = countReads();
     const loading = views.loadLines(chat.account('eve'), 4, { max: 2, of: 'all', scanBudget: Infinity });
     let step = loading.next();
@@ -122,26 +122,26 @@ describe('the read marks that are pushed to a device', () => {
 
 describe('an unread count that takes many steps', () => {
   it('continues where an abandoned query stopped, and includes lines that arrived since', () => {
-    const chat = flooded(FLOODS['comments']!).keepIn('memory');
+    const chat = flooded(FLOODS['comments']!).restartWith('memory');
     const [room] = chat.views.conversationsOf(chat.account('eve'));
     const abandoned = chat.views.fullChat(chat.account('eve'), room!);
     for (let at = 0; at < 2; at += 1) expect(abandoned.next().done).toBe(false);
     chat.type('ben', '3|#hall|new');
     const reads = countReads();
-    expect(chat.ask('eve', 'chats').lines).toEqual([expect.stringContaining('unread=3;')]);
+    expect(chat.query('eve', 'chats').lines).toEqual([expect.stringContaining('unread=3;')]);
     expect(reads.total()).toBeLessThan(FLOOD * 0.6);
   });
 
   it('finishes while lines keep arriving, and counts them all later', () => {
-    const chat = flooded(FLOODS['comments']!).keepIn('memory');
-    const { steps } = chat.ask('eve', 'chats', { onPause: () => chat.type('ben', '3|#hall|new') });
-    expect(chat.ask('eve', 'chats').lines).toEqual([expect.stringContaining(`unread=${steps + 1};`)]);
+    const chat = flooded(FLOODS['comments']!).restartWith('memory');
+    const { steps } = chat.query('eve', 'chats', { onPause: () => chat.type('ben', '3|#hall|new') });
+    expect(chat.query('eve', 'chats').lines).toEqual([expect.stringContaining(`unread=${steps + 1};`)]);
   });
 
   it('does not list a room from which the user is banned meanwhile', () => {
-    const chat = flooded(FLOODS['comments']!).keepIn('memory');
+    const chat = flooded(FLOODS['comments']!).restartWith('memory');
     const ban = vi.fn().mockImplementationOnce(() => chat.type('ann', 'rank|#hall|eve|banned'));
-    expect(chat.ask('eve', 'chats', { onPause: ban }).lines).not.toContainEqual(
+    expect(chat.query('eve', 'chats', { onPause: ban }).lines).not.toContainEqual(
       expect.stringContaining('#hall'),
     );
   });

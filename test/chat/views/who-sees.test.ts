@@ -8,7 +8,7 @@ import type { Line } from '../../../src/chat/views/conversation-types.ts';
 import { messageId, type AccountIndex } from '../../../src/chat/ids.ts';
 import { randomRuns } from '../../support/random-runs.ts';
 import { send } from '../harness.ts';
-import { PeopleByName } from '../conversations/people-by-name.ts';
+import { NamedUsers } from '../conversations/people-by-name.ts';
 import { copyOf } from '../snapshot/carry.ts';
 
 const PEOPLE = ['ann', 'bob', 'cleo'] as const;
@@ -64,7 +64,7 @@ const isMessage = (kind: string): boolean => kind === 'text' || kind === 'edited
 const isText = (kind: string): boolean => kind === 'text' || kind === 'edited';
 
 /** Three users and two rooms. New members see earlier history in #open, but not in #hall. */
-class ThreeUsers extends PeopleByName {
+class ThreeUsers extends NamedUsers {
   readonly devices: Device[] = [];
   readonly #sent: (readonly [by: string, id: number])[] = [];
 
@@ -235,8 +235,8 @@ describe('message visibility', () => {
     users.do('bob', block('cleo'));
     for (const text of ['1', '2', '3', '4', '5']) users.do('ann', send('#hall', text));
     const last = users.views.last;
-    for (let n = 0; n < 350; n += 1) users.chat.do(users.seat('cleo'), send('#hall', 'spam'));
-    for (let n = 0; n < 350; n += 1) users.chat.do(users.seat('ann'), edit(last, `${n}`));
+    for (let n = 0; n < 350; n += 1) users.chat.do(users.connectionOf('cleo'), send('#hall', 'spam'));
+    for (let n = 0; n < 350; n += 1) users.chat.do(users.connectionOf('ann'), edit(last, `${n}`));
     expect(users.summary('bob')?.unread).toBe(5);
     users.do('ann', erase(last));
     expect(users.summary('bob')?.unread).toBe(4);

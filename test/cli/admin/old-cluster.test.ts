@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { possibleSurvivors } from '../../../src/cli/admin/restore.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { initialMember, type ClusterMember } from '../../../src/raft/driver/members-payload.ts';
-import { down, unproved, up } from '../diagnose/answers.ts';
+import { down, keyRejected, up } from '../diagnose/answers.ts';
 
 const member = (id: string, http: string): ClusterMember =>
   initialMember({ id: nodeId(id), peer: '', client: '', http }, 'folder');
@@ -21,7 +21,7 @@ const localNodes = [nodeId('n3')];
 
 describe('restore check for nodes of the old cluster', () => {
   it('reports every remote voter that does not answer, since it may only be partitioned', () => {
-    expect(possibleSurvivors(members, [down('n1'), unproved('n2'), down('n3')], localNodes)).toEqual([
+    expect(possibleSurvivors(members, [down('n1'), keyRejected('n2'), down('n3')], localNodes)).toEqual([
       { node: 'n1', what: 'does not answer (127.0.0.1:8003 refuses connections)' },
       { node: 'n2', what: "does not answer (127.0.0.1:8003 rejected this command's key)" },
     ]);

@@ -10,7 +10,7 @@ export function up(node: string, changes: Partial<NodeStatus> = {}): NodeAnswer 
 }
 
 /** A node that rejected the command's key, so that its state is unknown. */
-export function unproved(node: string): NodeAnswer {
+export function keyRejected(node: string): NodeAnswer {
   const why = "127.0.0.1:8003 rejected this command's key";
   return { kind: 'down', node: nodeId(node), why, isUnproved: true };
 }

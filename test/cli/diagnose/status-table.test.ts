@@ -3,7 +3,7 @@ import { withoutColours } from '../../../src/cli/output.ts';
 import type { NodeAnswer } from '../../../src/cli/api/query-node.ts';
 import { judgeCluster } from '../../../src/cli/diagnose/cluster-health.ts';
 import { renderStatus } from '../../../src/cli/diagnose/status.ts';
-import { down, unproved, up } from './answers.ts';
+import { down, keyRejected, up } from './answers.ts';
 
 const render = (answers: readonly NodeAnswer[]): string =>
   `\n${renderStatus(answers, judgeCluster(answers), withoutColours)}\n`;
@@ -45,7 +45,7 @@ warning: n1: look at me
 });
 
 it('shows a node that rejects the key as unknown, not as down', () => {
-  expect(render([up('n1'), unproved('n2')])).toMatch(/\nn2 +unknown .* rejected this command's key\n/);
+  expect(render([up('n1'), keyRejected('n2')])).toMatch(/\nn2 +unknown .* rejected this command's key\n/);
 });
 
 describe('the summary of a cluster with one voter and a learner, as after recover', () => {

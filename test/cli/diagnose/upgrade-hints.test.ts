@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { stepsBeforeUpgrade } from '../../../src/cli/admin/change-cluster.ts';
 import { judgeCluster } from '../../../src/cli/diagnose/cluster-health.ts';
 import { memberOf } from '../admin/some-members.ts';
-import { down, unproved, up } from './answers.ts';
+import { down, keyRejected, up } from './answers.ts';
 
 const members = [memberOf(1), memberOf(2), memberOf(3)];
 
@@ -64,8 +64,8 @@ describe('status hints for a rolling upgrade', () => {
       'To keep n3, start it on its machine: systemctl start conclave@n3',
       'If it is permanently lost, remove it: npx --no conclave members remove n3',
     ]);
-    expect(stepsBeforeUpgrade([up('n1', supporting(2)), up('n2', supporting(2)), unproved('n3')])).toEqual([
-      "n3: 127.0.0.1:8003 rejected this command's key",
-    ]);
+    expect(stepsBeforeUpgrade([up('n1', supporting(2)), up('n2', supporting(2)), keyRejected('n3')])).toEqual(
+      ["n3: 127.0.0.1:8003 rejected this command's key"],
+    );
   });
 });

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import type { NodeAnswer } from '../../../src/cli/api/query-node.ts';
 import { judgeCluster } from '../../../src/cli/diagnose/cluster-health.ts';
 import { memberOf } from '../admin/some-members.ts';
-import { down, unproved, up } from './answers.ts';
+import { down, keyRejected, up } from './answers.ts';
 
 const leader = up('n2', { role: 'leader' });
 
@@ -152,7 +152,7 @@ describe('judgeCluster', () => {
     ],
     [
       'a majority rejects the key',
-      [up('n1', { leader: null }), unproved('n2'), unproved('n3')],
+      [up('n1', { leader: null }), keyRejected('n2'), keyRejected('n3')],
       "n2 and n3 rejected this command's key",
       false,
     ],
@@ -254,10 +254,10 @@ describe('judgeCluster', () => {
   });
 
   it('advises copying the secret from the majority, also if that is not this machine', () => {
-    expect(judgeCluster([up('n1'), leader, unproved('n3')]).hints).toEqual([
+    expect(judgeCluster([up('n1'), leader, keyRejected('n3')]).hints).toEqual([
       'copy cluster.secret.json from the machine of n1 to that of n3',
     ]);
-    expect(judgeCluster([up('n1'), unproved('n2'), unproved('n3')]).hints).toEqual([
+    expect(judgeCluster([up('n1'), keyRejected('n2'), keyRejected('n3')]).hints).toEqual([
       expect.stringContaining('copy cluster.secret.json here from the machine of n2'),
     ]);
   });

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { csvField, welcomeText, writeWelcome } from '../../../src/cli/import-export/import-cluster.ts';
-import { Workplace } from '../../import-export/made-archives.ts';
+import { ScratchFolder } from '../../import-export/made-archives.ts';
 
 const HEADINGS = 'mail,name,account,one-time password,page';
 const ANN = 'ann@example.org,"Lee, Ann",ann,aaaa-2222-bbbb,http://127.0.0.1:8001';
@@ -31,7 +31,7 @@ describe('writeWelcome', () => {
   const MARA = `${HEADINGS}\r\nmara@example.org,Müller,mara,xysz-sppf-tws9,\r\n`;
 
   function folderWith(welcome: Buffer): string {
-    const scratch = new Workplace();
+    const scratch = new ScratchFolder();
     onTestFinished(() => scratch.remove());
     return scratch.unpacked('here', { 'welcome.csv': welcome });
   }

@@ -5,9 +5,9 @@ import { withoutColours } from '../../../src/cli/output.ts';
 import { restartCommandLine, renderBanner } from '../../../src/cli/local/up.ts';
 import { resolveConfig } from '../../../src/config/load-config.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
-import { soundFile } from '../../config/config-files.ts';
+import { validConfigJson } from '../../config/config-files.ts';
 
-const config = resolveConfig(JSON.stringify(soundFile()), '/home/ann/five.json');
+const config = resolveConfig(JSON.stringify(validConfigJson()), '/home/ann/five.json');
 const nodes = config.nodes.map(({ id, peer, client, http }, index) => ({
   id,
   pid: 4711 + index,

@@ -5,10 +5,10 @@
 
 import { afterEach, describe, expect, it } from 'vitest';
 import { runClosedLoop } from '../../../src/cli/local/bench.ts';
-import { openFakeDoor, type FakeDoor } from './fake-door.ts';
+import { startFakeLineServer, type FakeLineServer } from './fake-door.ts';
 import { until } from '../../support/until.ts';
 
-let server: FakeDoor | undefined;
+let server: FakeLineServer | undefined;
 afterEach(() => server?.close());
 
 const [WARM_MS, RUN_MS] = [20, 50];
@@ -17,7 +17,12 @@ const [WARM_MS, RUN_MS] = [20, 50];
  * Options for a run that ignores the clock. It skips the warm-up, and ends once the server has received
  * `count` lines.
  */
-const runOptions = ({ lines, open }: FakeDoor, inFlight: number, connections: number, count: number) => ({
+const runOptions = (
+  { lines, open }: FakeLineServer,
+  inFlight: number,
+  connections: number,
+  count: number,
+) => ({
   inFlight,
   connections,
   warmMs: WARM_MS,
@@ -30,7 +35,7 @@ const runOptions = ({ lines, open }: FakeDoor, inFlight: number, connections: nu
 
 describe('runClosedLoop', () => {
   it("counts each of the server's acknowledgements exactly once", async () => {
-    server = await openFakeDoor(() => 'OK');
+    server = await startFakeLineServer(() => 'OK');
     const result = await runClosedLoop(runOptions(server, 10, 3, 100));
     expect(result.acknowledgedInAll).toBe(server.lines.length);
     expect(result.unanswered).toBe(0);
@@ -39,13 +44,13 @@ describe('runClosedLoop', () => {
   });
 
   it('sends no message twice', async () => {
-    server = await openFakeDoor(() => 'OK');
+    server = await startFakeLineServer(() => 'OK');
     await runClosedLoop(runOptions(server, 8, 2, 100));
     expect(new Set(server.lines).size).toBe(server.lines.length);
   });
 
   it('keeps exactly `inFlight` messages outstanding when the server stops replying', async () => {
-    server = await openFakeDoor((_line, count) => (count <= 40 ? 'OK' : null));
+    server = await startFakeLineServer((_line, count) => (count <= 40 ? 'OK' : null));
     const sent = server.lines;
     const result = await runClosedLoop({ ...runOptions(server, 12, 4, 40 + 12), settleMs: 50 });
     expect(sent.length).toBe(40 + 12);
@@ -54,20 +59,20 @@ describe('runClosedLoop', () => {
   });
 
   it('does not count a refusal as an acknowledgement', async () => {
-    server = await openFakeDoor((_line, count) => (count % 2 === 0 ? 'NO' : 'OK'));
+    server = await startFakeLineServer((_line, count) => (count % 2 === 0 ? 'NO' : 'OK'));
     const result = await runClosedLoop(runOptions(server, 4, 2, 20));
     expect(result.acknowledgedInAll).toBe(Math.ceil(server.lines.length / 2));
     expect(result.refused).toBeGreaterThan(0);
   });
 
   it('ignores lines that are not replies', async () => {
-    server = await openFakeDoor(() => 'somebody: hello\nOK');
+    server = await startFakeLineServer(() => 'somebody: hello\nOK');
     const result = await runClosedLoop(runOptions(server, 4, 1, 100));
     expect(result.acknowledgedInAll).toBe(server.lines.length);
   });
 
   it('counts messages in flight on a broken connection as unanswered', async () => {
-    const broken = await openFakeDoor((_line, count) => (count <= 5 ? 'OK' : null));
+    const broken = await startFakeLineServer((_line, count) => (count <= 5 ? 'OK' : null));
     const result = await runClosedLoop({
       ...runOptions(broken, 3, 1, 5 + 3),
       onEnd: () => void broken.close(),

@@ -3,16 +3,16 @@ import { once } from 'node:events';
 import { classifyByPrefix, type SenderConnection } from '../../../src/cli/local/chat-load.ts';
 
 /** A minimal TCP server for benchmark tests, which records the lines that it receives. */
-export interface FakeDoor {
+export interface FakeLineServer {
   readonly lines: readonly string[];
   readonly open: () => Promise<SenderConnection>;
   close(): Promise<void>;
 }
 
 /** `answer` returns the reply to a line, or null for no reply. */
-export async function openFakeDoor(
+export async function startFakeLineServer(
   answer: (line: string, count: number) => string | null,
-): Promise<FakeDoor> {
+): Promise<FakeLineServer> {
   const lines: string[] = [];
   const sockets = new Set<Socket>();
   const server = createServer((socket) => {

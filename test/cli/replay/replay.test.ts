@@ -12,30 +12,35 @@ import { logIndex } from '../../../src/raft/core/ids.ts';
 import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
 import type { Recording } from '../../../src/raft/driver/flight-recorder.ts';
 import { encodeFrame } from '../../../src/raft/driver/frames.ts';
-import { LAB_SETTINGS, bornLab, type LabNode, type NodeLab } from '../../raft/driver/support/node-lab.ts';
+import {
+  TEST_SETTINGS,
+  startMemoryCluster,
+  type TestNode,
+  type MemoryCluster,
+} from '../../raft/driver/support/node-lab.ts';
 import { IS_DEEP } from '../../support/random-runs.ts';
 
-const recordingOf = ({ node }: LabNode): Recording => JSON.parse(node.recording ?? '') as Recording;
-const replayOf = (nodes: readonly LabNode[]) => replay({ recordings: nodes.map(recordingOf), missing: [] });
+const recordingOf = ({ node }: TestNode): Recording => JSON.parse(node.recording ?? '') as Recording;
+const replayOf = (nodes: readonly TestNode[]) => replay({ recordings: nodes.map(recordingOf), missing: [] });
 const rowsOf = (page: string): readonly string[] =>
   [...page.matchAll(/<h3>(.*?)<\/h3>/g)].map(([, row]) => row!);
 const CLEAN = { warnings: [], violations: [] };
 
 /** Kills the leader, and waits until another is elected. */
-function failOver(lab: NodeLab): {
-  readonly old: LabNode;
-  readonly next: LabNode;
-  readonly others: readonly LabNode[];
+function failOver(lab: MemoryCluster): {
+  readonly old: TestNode;
+  readonly next: TestNode;
+  readonly others: readonly TestNode[];
 } {
   const old = lab.leader!;
   lab.kill(old);
-  expect(lab.pass(200, () => lab.leader !== undefined)).toBe(true);
-  lab.pass(5);
+  expect(lab.runTicks(200, () => lab.leader !== undefined)).toBe(true);
+  lab.runTicks(5);
   const next = lab.leader!;
   return { old, next, others: lab.running.filter((node) => node !== next) };
 }
 
-function submit(lab: NodeLab, count: number, body: (index: number) => string = String): void {
+function submit(lab: MemoryCluster, count: number, body: (index: number) => string = String): void {
   for (let index = 0; index < count; index += 1) {
     lab.submit(lab.leader!, body(index));
     lab.settle();
@@ -44,7 +49,7 @@ function submit(lab: NodeLab, count: number, body: (index: number) => string = S
 
 describe('replay', () => {
   it('shows a failover from the last heartbeat to the first commit', () => {
-    const lab = bornLab(3);
+    const lab = startMemoryCluster(3);
     const { old, next, others } = failOver(lab);
     const { page, title, ...rest } = replayOf(lab.running);
     expect(rest).toEqual(CLEAN);
@@ -63,28 +68,33 @@ describe('replay', () => {
   });
 
   it("shows a failover from one voter's recording if the winner has none", () => {
-    const { old, next, others } = failOver(bornLab(5));
+    const { old, next, others } = failOver(startMemoryCluster(5));
     const { title, page } = replayOf(others.slice(0, 1));
     expect(title).toMatch(`${old.id} fell silent. ${next.id} took over`);
     expect(rowsOf(page)).toContain(`${others[0]!.id} votes for ${next.id}`);
   });
 
   it('shows a leadership transfer, and the first election of a single node', () => {
-    const lab = bornLab(3);
+    const lab = startMemoryCluster(3);
     const old = lab.leader!;
     old.node.transfer(null);
-    lab.pass(5);
+    lab.runTicks(5);
     expect(replayOf(lab.nodes).title).toMatch(`${old.id} handed over to ${lab.leader!.id}`);
     expect(replayOf([old]).title).toMatch(`${old.id} handed over to ${lab.leader!.id}`);
-    expect(replayOf(bornLab(1).nodes)).toMatchObject({ ...CLEAN, title: 'n1 was elected for term 2.' });
+    expect(replayOf(startMemoryCluster(1).nodes)).toMatchObject({
+      ...CLEAN,
+      title: 'n1 was elected for term 2.',
+    });
   });
 
   it.runIf(IS_DEEP)("still shows the election after a long load and the old leader's catch-up", () => {
-    const lab = bornLab(3, { settings: { ...LAB_SETTINGS, maxAppendBytes: 900, maxInflightBytes: 3_000 } });
+    const lab = startMemoryCluster(3, {
+      settings: { ...TEST_SETTINGS, maxAppendBytes: 900, maxInflightBytes: 3_000 },
+    });
     const { old, next } = failOver(lab);
     submit(lab, 9_000, (index) => 'x'.repeat(index % 97));
     lab.start(old);
-    expect(lab.pass(50, () => lab.isSettled)).toBe(true);
+    expect(lab.runTicks(50, () => lab.isInSync)).toBe(true);
     expect(replayRecording(recordingOf(next)).stretches).toHaveLength(2);
     expect(replayOf(lab.nodes)).toMatchObject({
       ...CLEAN,
@@ -93,15 +103,15 @@ describe('replay', () => {
   });
 
   it('checks every step of a snapshot installation and a membership change', () => {
-    const lab = bornLab(3);
+    const lab = startMemoryCluster(3);
     const { old, next, others } = failOver(lab);
     submit(lab, 5);
     next.node.administer({ kind: 'take-snapshot' }, () => undefined);
-    lab.pass(5);
+    lab.runTicks(5);
     lab.start(old);
-    lab.pass(30);
+    lab.runTicks(30);
     next.node.administer({ kind: 'remove-member', id: others[0]!.id }, () => undefined);
-    lab.pass(30);
+    lab.runTicks(30);
     expect(old.events.map(({ kind }) => kind)).toEqual(
       expect.arrayContaining(['snapshot-installed', 'member-removed']),
     );
@@ -111,19 +121,19 @@ describe('replay', () => {
   });
 
   it('reports two leaders in one term as a violation', () => {
-    const [one, other] = [bornLab(3), bornLab(3)];
+    const [one, other] = [startMemoryCluster(3), startMemoryCluster(3)];
     const old = one.leader!;
     const [first, second] = one.nodes.filter((node) => node !== old);
     one.leader!.node.transfer(first!.id);
     other.leader!.node.transfer(second!.id);
-    for (const lab of [one, other]) lab.pass(5);
+    for (const lab of [one, other]) lab.runTicks(5);
     const { violations, title } = replayOf([first!, other.get(second!.id)]);
     expect(violations).toEqual([expect.stringContaining('Election Safety')]);
     expect(title).toBe(`${second!.id} broke a rule of Raft.`);
   });
 
   it('skips a segment that the core does not reproduce, and warns', () => {
-    const { next, others } = failOver(bornLab(3));
+    const { next, others } = failOver(startMemoryCluster(3));
     const recording = recordingOf(next);
     const segments = recording.segments.map((segment) => ({
       ...segment,
@@ -138,7 +148,7 @@ describe('replay', () => {
   });
 
   it('shows the input that crashed a node', () => {
-    const lab = bornLab(3);
+    const lab = startMemoryCluster(3);
     const leader = lab.leader!;
     const other = lab.nodes.find((node) => node !== leader)!;
     const message = {
@@ -160,13 +170,13 @@ describe('replay', () => {
 
 describe('recording', () => {
   it('contains neither commands nor addresses', () => {
-    const lab = bornLab(3);
+    const lab = startMemoryCluster(3);
     submit(lab, 3, () => 'secret');
     for (const { node } of lab.nodes) expect(node.recording).not.toMatch(/secret|115,101,99|n\d:1|Buffer/);
   });
 
   it('cannot inject markup into the page', () => {
-    const lab = bornLab(1);
+    const lab = startMemoryCluster(1);
     const json = lab.at(0).node.recording!.replaceAll('n1@', '</script><img src=x>@');
     expect(replay({ recordings: parseRecordings(json, 'file'), missing: [] }).page).not.toContain('<img');
   });

@@ -21,7 +21,7 @@ class Cluster implements RestartCluster {
   readonly down = new Set<string>();
   readonly changes = new Map<string, Partial<NodeStatus>>();
   /** Runs after each response of the leader. */
-  meanwhile = (): unknown => undefined;
+  afterResponse = (): unknown => undefined;
   readonly #ids: readonly string[];
   readonly #app = buildHttpApp({
     address: { host: '127.0.0.1', port: 0 },
@@ -47,11 +47,12 @@ class Cluster implements RestartCluster {
 
   sendToLeader: RestartCluster['sendToLeader'] = async (_answers, { method, path }) => {
     const reply = await this.#app.inject({ method, url: path });
-    this.meanwhile();
+    this.afterResponse();
     return reply.json();
   };
 
-  turnOf = (id: string, waitedMs = 0): Promise<string | null> => tryGetRestartPermit(id, this, waitedMs);
+  requestPermit = (id: string, waitedMs = 0): Promise<string | null> =>
+    tryGetRestartPermit(id, this, waitedMs);
 
   release = (id: string) => this.sendToLeader([], { method: 'DELETE', path: `/members/${id}/restart` });
 
@@ -80,24 +81,24 @@ afterEach(() => void vi.useRealTimers());
 describe('the restart permit', () => {
   it('goes to one of two concurrent requests, and to the other after its release', async () => {
     const cluster = new Cluster();
-    expect(await Promise.all(['n2', 'n3'].map((id) => cluster.turnOf(id)))).toEqual([
+    expect(await Promise.all(['n2', 'n3'].map((id) => cluster.requestPermit(id)))).toEqual([
       null,
       'n2 is restarting.',
     ]);
     await cluster.release('n3');
-    expect(await cluster.turnOf('n3')).toBe('n2 is restarting.');
+    expect(await cluster.requestPermit('n3')).toBe('n2 is restarting.');
     await cluster.release('n2');
-    expect(await cluster.turnOf('n3')).toBeNull();
+    expect(await cluster.requestPermit('n3')).toBeNull();
   });
 
   it('expires if its holder never returns it', async () => {
     vi.useFakeTimers({ toFake: ['performance'] });
     const cluster = new Cluster();
-    await cluster.turnOf('n2');
+    await cluster.requestPermit('n2');
     vi.advanceTimersByTime(PERMIT_MS - 1);
-    expect(await cluster.turnOf('n3')).toBe('n2 is restarting.');
+    expect(await cluster.requestPermit('n3')).toBe('n2 is restarting.');
     vi.advanceTimersByTime(1);
-    expect(await cluster.turnOf('n3')).toBeNull();
+    expect(await cluster.requestPermit('n3')).toBeNull();
   });
 
   it('is refused by a follower, and for an invalid id', async () => {
@@ -115,14 +116,17 @@ describe('the restart permit', () => {
 describe('conclave restart', () => {
   it('transfers leadership first, and then requests the permit from the new leader', async () => {
     const cluster = new Cluster();
-    expect([await cluster.turnOf('n1'), cluster.leader]).toEqual(['It has transferred leadership.', 'n2']);
-    expect(await cluster.turnOf('n1')).toBeNull();
+    expect([await cluster.requestPermit('n1'), cluster.leader]).toEqual([
+      'It has transferred leadership.',
+      'n2',
+    ]);
+    expect(await cluster.requestPermit('n1')).toBeNull();
   });
 
   it('keeps leadership while another node holds the permit', async () => {
     const cluster = new Cluster();
-    await cluster.turnOf('n3');
-    expect([await cluster.turnOf('n1'), cluster.leader]).toEqual(['n3 is restarting.', 'n1']);
+    await cluster.requestPermit('n3');
+    expect([await cluster.requestPermit('n1'), cluster.leader]).toEqual(['n3 is restarting.', 'n1']);
   });
 
   it('waits while another node is down or recovering, but may restart that node itself', async () => {
@@ -130,48 +134,48 @@ describe('conclave restart', () => {
     withDown.down.add('n3');
     withRecovering.changes.set('n3', { standing: 'recovering' });
     for (const cluster of [withDown, withRecovering]) {
-      expect(await cluster.turnOf('n2')).toContain('The cluster needs it');
-      expect(await cluster.turnOf('n3')).toBeNull();
+      expect(await cluster.requestPermit('n2')).toContain('The cluster needs it');
+      expect(await cluster.requestPermit('n3')).toBeNull();
     }
   });
 
   it('restarts one of five nodes while another is down', async () => {
     const cluster = new Cluster(5);
     cluster.down.add('n5');
-    expect(await cluster.turnOf('n2')).toBeNull();
+    expect(await cluster.requestPermit('n2')).toBeNull();
   });
 
   it('checks the cluster again after getting the permit', async () => {
     const [failing, electing] = [new Cluster(), new Cluster()];
-    failing.meanwhile = () => failing.down.add('n3');
-    electing.meanwhile = () => (electing.term += 1);
-    expect(await failing.turnOf('n2')).toContain('The cluster needs it');
-    expect(await electing.turnOf('n2')).toBe('The leader has changed.');
+    failing.afterResponse = () => failing.down.add('n3');
+    electing.afterResponse = () => (electing.term += 1);
+    expect(await failing.requestPermit('n2')).toContain('The cluster needs it');
+    expect(await electing.requestPermit('n2')).toBe('The leader has changed.');
   });
 
   it('waits if no node responds', async () => {
     const cluster = new Cluster();
     for (const id of ['n1', 'n2', 'n3']) cluster.down.add(id);
-    expect(await cluster.turnOf('n2')).toContain('The cluster needs it');
+    expect(await cluster.requestPermit('n2')).toContain('The cluster needs it');
   });
 
   it.each([1, 2])('does not wait in a cluster of %i, which can never spare a node', async (size) => {
-    expect(await new Cluster(size).turnOf('n1')).toBeNull();
+    expect(await new Cluster(size).requestPermit('n1')).toBeNull();
   });
 
   it("staggers restarts by time if the leader's version has no permits", async () => {
     const cluster = new Cluster();
     cluster.sendToLeader = async () => ({ code: 'not-found', message: '' });
     const mayRestartAfter = (ms: number) =>
-      Promise.all(['n1', 'n2', 'n3'].map(async (id) => (await cluster.turnOf(id, ms)) === null));
+      Promise.all(['n1', 'n2', 'n3'].map(async (id) => (await cluster.requestPermit(id, ms)) === null));
     expect(await mayRestartAfter(0)).toEqual([true, false, false]);
     expect(await mayRestartAfter(10_000)).toEqual([true, true, false]);
   });
 
   it('refuses an unknown node, and one that would not start again', async () => {
     const cluster = new Cluster();
-    await expect(cluster.turnOf('n9')).rejects.toThrow('unknown node n9 (nodes: n1, n2, n3).');
+    await expect(cluster.requestPermit('n9')).rejects.toThrow('unknown node n9 (nodes: n1, n2, n3).');
     cluster.changes.set('n2', { alarms: [`${DO_NOT_RESTART}: dataDir changed`] });
-    await expect(cluster.turnOf('n2')).rejects.toThrow('dataDir changed');
+    await expect(cluster.requestPermit('n2')).rejects.toThrow('dataDir changed');
   });
 });

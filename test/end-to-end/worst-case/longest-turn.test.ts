@@ -17,11 +17,19 @@ import { COMMANDS as IRC_COMMANDS } from '../../../src/transport/irc/commands/in
 import { IS_DEEP } from '../../support/random-runs.ts';
 import { RealCluster } from '../../support/real-cluster.ts';
 import { IrcFlooder, PipeFlooder } from './flooder.ts';
-import { AUTHORITY, OUTSIDE_STEPS, OtherServers } from './outside-steps.ts';
+import { AUTHORITY, EXTERNAL_SERVICE_STEPS, ExternalServers } from './outside-steps.ts';
 import { HTTP_STEPS, IRC_STEPS, PIPE_STEPS, type Attempt, type Step } from './steps.ts';
 import { UNREPEATABLE } from './unrepeatable.ts';
 import { DELETION_STEPS, VERSION_6_STEPS } from './version-6-steps.ts';
-import { ACTORS, ROOMS, TALKS, foundWorstChat, person, times, type Landmarks } from './worst-chat.ts';
+import {
+  ACTORS,
+  ROOMS,
+  GROUP_CONVERSATIONS,
+  bootstrapWorstChat,
+  person,
+  times,
+  type Landmarks,
+} from './worst-chat.ts';
 
 /** Processor time of the node's main thread. Unlike the wall clock, it hardly depends on what else the machine does. */
 const LONGEST_TURN_MS = 50;
@@ -81,7 +89,7 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
     let cluster: RealCluster;
     let notes: PauseNotes;
     let landmarks: Landmarks;
-    let servers: OtherServers;
+    let servers: ExternalServers;
 
     beforeAll(async () => {
       cluster = await RealCluster.prepare({
@@ -90,9 +98,9 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
         secret,
         timings: { commandTimeoutMs: 120_000 },
       });
-      landmarks = await foundWorstChat(cluster.config, size);
+      landmarks = await bootstrapWorstChat(cluster.config, size);
       notes = new PauseNotes();
-      servers = await OtherServers.open();
+      servers = await ExternalServers.open();
       vi.stubEnv('NODE_EXTRA_CA_CERTS', AUTHORITY);
       vi.stubEnv('NODE_OPTIONS', `${process.env['NODE_OPTIONS'] ?? ''} --import=${SLOW_COMMAND.href}`);
       cluster.start('n1');
@@ -211,7 +219,9 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
       longLived.push(client);
       ircClients.set(name, client);
       await device.send([`app|irc|${APP_PASSWORD}`]);
-      expect(String(await client.logIn(name, APP_PASSWORD, TALKS + ROOMS))).toContain('End of /NAMES');
+      expect(String(await client.logIn(name, APP_PASSWORD, GROUP_CONVERSATIONS + ROOMS))).toContain(
+        'End of /NAMES',
+      );
       return client;
     }
 
@@ -245,7 +255,7 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
 
     it.each(Object.entries(HTTP_STEPS))('%s', (route, step) => check(route, step));
 
-    it.each(Object.entries(OUTSIDE_STEPS))('%s', (title, step) => check(title, step));
+    it.each(Object.entries(EXTERNAL_SERVICE_STEPS))('%s', (title, step) => check(title, step));
 
     it('detects a deliberately slow command of 60 ms', async () => {
       const planted: Step = { run: (it) => it.connect().send(['planted-slow-command']), expects: /^invalid/ };

@@ -5,7 +5,7 @@
 
 import { fileURLToPath } from 'node:url';
 import { hashOf } from '../../../src/transport/sso/single-sign-on.ts';
-import { CLIENT, LoginBrowser, OddProvider } from '../../support/company-provider.ts';
+import { CLIENT, LoginBrowser, ConfigurableProvider } from '../../support/company-provider.ts';
 import { TestMailServer } from '../../support/mail-server.ts';
 import { Browser, PushService } from '../../support/push-service.ts';
 import { until } from '../../support/until.ts';
@@ -15,20 +15,24 @@ import { longText, person, times } from './worst-chat.ts';
 /** The CA certificate of these servers, which the node must trust. */
 export const AUTHORITY = fileURLToPath(new URL('../../support/certificates/authority.pem', import.meta.url));
 
-export class OtherServers {
+export class ExternalServers {
   readonly mail: TestMailServer;
   readonly push: PushService;
-  readonly provider: OddProvider;
+  readonly provider: ConfigurableProvider;
   readonly browser = new Browser();
 
-  private constructor(mail: TestMailServer, push: PushService, provider: OddProvider) {
+  private constructor(mail: TestMailServer, push: PushService, provider: ConfigurableProvider) {
     this.mail = mail;
     this.push = push;
     this.provider = provider;
   }
 
-  static async open(): Promise<OtherServers> {
-    return new OtherServers(await TestMailServer.open(), await PushService.open(), await OddProvider.open());
+  static async open(): Promise<ExternalServers> {
+    return new ExternalServers(
+      await TestMailServer.open(),
+      await PushService.open(),
+      await ConfigurableProvider.open(),
+    );
   }
 
   close(): void {
@@ -42,7 +46,7 @@ const TAB = 'the-code-of-a-tab';
 const SUBSCRIBERS = 300;
 const subscriber = (at: number): string => person(1_100 + at);
 
-const operatorCommand = (path: string, body: (servers: OtherServers) => object): Step => ({
+const operatorCommand = (path: string, body: (servers: ExternalServers) => object): Step => ({
   run: async ({ http, servers }) => [await http('POST', path, body(servers))],
   expects: DONE,
 });
@@ -79,7 +83,7 @@ async function singleSignOn(attempt: Attempt, email: string): Promise<readonly s
 }
 
 /** In the order in which they run. */
-export const OUTSIDE_STEPS: Readonly<Record<string, Step>> = {
+export const EXTERNAL_SERVICE_STEPS: Readonly<Record<string, Step>> = {
   'turning on email': operatorCommand('/mail', ({ mail }) => ({
     server: mail.address,
     from: 'chat@example.com',

@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { until } from '../../support/until.ts';
 import type { PipeFlooder } from './flooder.ts';
-import type { OtherServers } from './outside-steps.ts';
+import type { ExternalServers } from './outside-steps.ts';
 import {
   EMOJI,
   FIRST_BLOCKED,
@@ -27,7 +27,7 @@ export interface Attempt extends Landmarks {
   readonly round: number;
   /** The node's HTTP address, as a URL. */
   readonly site: string;
-  readonly servers: OtherServers;
+  readonly servers: ExternalServers;
   /** The actor's account name. `device` is logged in to it. */
   readonly name: string;
   readonly device: PipeFlooder;
@@ -61,18 +61,18 @@ const linesOf = (count: number, line: Line, attempt: Attempt): readonly string[]
   times(count, (at) => line(at, attempt)).flat();
 
 /** A step that sends `count` lines from the actor's device. */
-export const device = (count: number, line: Line, expects = OK): Step => ({
+export const asDevice = (count: number, line: Line, expects = OK): Step => ({
   run: (attempt) => attempt.device.send(linesOf(count, line, attempt)),
   expects,
 });
 
 /** A step that sends `count` lines on a new connection, which is not logged in at first. */
-export const stranger = (count: number, line: Line, expects = OK): Step => ({
+export const anonymously = (count: number, line: Line, expects = OK): Step => ({
   run: (attempt) => attempt.connect().send(linesOf(count, line, attempt)),
   expects,
 });
 
-export const code = (): string => randomBytes(18).toString('base64url');
+export const randomCode = (): string => randomBytes(18).toString('base64url');
 /** Returns the ID of one of the actor's own messages. */
 const ownMessage = (at: number, { own: all, name }: Attempt): number => all.get(name)![at]!;
 /** Returns a different user in each round. */
@@ -81,7 +81,7 @@ const personForRound = (first: number, at: number, { round }: Attempt): string =
 /** Returns the account that a destructive step uses up. Each `step` number has three, one for each round. */
 export const victim = (step: number, { round }: Attempt): string => VICTIMS[3 * step + round]!;
 const react = (word: string): Step =>
-  device(MANY, (at, { reactedTo }) => times(5, (it) => `${word}|${reactedTo[at]}|${EMOJI[it]}`));
+  asDevice(MANY, (at, { reactedTo }) => times(5, (it) => `${word}|${reactedTo[at]}|${EMOJI[it]}`));
 
 export async function upload(attempt: Attempt, bytes: string | Buffer): Promise<string> {
   const [uploadReply = ''] = await attempt.device.send([`upload|${Buffer.byteLength(bytes)}`]);
@@ -94,7 +94,7 @@ export async function upload(attempt: Attempt, bytes: string | Buffer): Promise<
 }
 
 const withFile = (line: (id: string, attempt: Attempt) => string): Step => ({
-  run: async (attempt) => attempt.device.send([line(await upload(attempt, code()), attempt)]),
+  run: async (attempt) => attempt.device.send([line(await upload(attempt, randomCode()), attempt)]),
   expects: OK,
 });
 
@@ -103,9 +103,9 @@ const withFile = (line: (id: string, attempt: Attempt) => string): Step => ({
  * single sign-on and push are off until `EXTERNAL_SERVICE_STEPS`.
  */
 export const PIPE_STEPS: Readonly<Record<string, Step>> = {
-  help: stranger(2_000, () => 'help'),
-  unknown: stranger(MANY, (at) => longText(at), /^invalid/),
-  collect: stranger(1, (_, { name }) => `4|${name}123`),
+  help: anonymously(2_000, () => 'help'),
+  unknown: anonymously(MANY, (at) => longText(at), /^invalid/),
+  collect: anonymously(1, (_, { name }) => `4|${name}123`),
   hello: {
     run: async (attempt) => {
       await Promise.all(times(6, () => attempt.connect().asDevice(attempt.name)));
@@ -113,111 +113,121 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
     },
     expects: OK,
   },
-  login: stranger(20, (at) => `0|${VICTIMS[at % 2]}123`),
-  create: stranger(MANY, (at, { round }) => `1|new${round}x${at}`),
-  register: stranger(
+  login: anonymously(20, (at) => `0|${VICTIMS[at % 2]}123`),
+  create: anonymously(MANY, (at, { round }) => `1|new${round}x${at}`),
+  register: anonymously(
     MANY,
-    (at, { round }) => `register|${code()}|invited${round}x${at}|`,
+    (at, { round }) => `register|${randomCode()}|invited${round}x${at}|`,
     /^(ok|denied|not-found)/,
   ),
-  list: device(FEW, () => ['2', `2|${'(.*e?)'.repeat(20)}x`]),
-  chats: device(1, () => 'chats'),
-  rooms: device(FEW, () => 'rooms'),
-  activity: device(FEW, () => ['activity', 'activity|watch']),
-  threads: device(FEW, () => 'threads'),
-  members: device(FEW, () => 'members|#big'),
-  outsiders: device(FEW, () => 'outsiders|#big'),
-  hooks: device(FEW, () => 'hooks|#room0'),
-  history: device(FEW, () => 'history|#big|before|99999999|100'),
-  show: device(MANY, (at, { reactedTo }) => `show|${reactedTo[at]}`),
-  thread: device(FEW, (at, { thread }) => `thread|${thread}|${thread + 2_400 * at}`),
-  reactions: device(FEW, (_, { reactedTo }) => [
+  list: asDevice(FEW, () => ['2', `2|${'(.*e?)'.repeat(20)}x`]),
+  chats: asDevice(1, () => 'chats'),
+  rooms: asDevice(FEW, () => 'rooms'),
+  activity: asDevice(FEW, () => ['activity', 'activity|watch']),
+  threads: asDevice(FEW, () => 'threads'),
+  members: asDevice(FEW, () => 'members|#big'),
+  outsiders: asDevice(FEW, () => 'outsiders|#big'),
+  hooks: asDevice(FEW, () => 'hooks|#room0'),
+  history: asDevice(FEW, () => 'history|#big|before|99999999|100'),
+  show: asDevice(MANY, (at, { reactedTo }) => `show|${reactedTo[at]}`),
+  thread: asDevice(FEW, (at, { thread }) => `thread|${thread}|${thread + 2_400 * at}`),
+  reactions: asDevice(FEW, (_, { reactedTo }) => [
     'reactions|#big',
     `reactions|#big|${reactedTo[0]}`,
     'reactions|#big|1|99999999',
   ]),
-  pins: device(FEW, () => 'pins|#big'),
-  search: device(1, () => [
+  pins: asDevice(FEW, () => 'pins|#big'),
+  search: asDevice(1, () => [
     'search|nowhere',
     'search|x after:2020-01-01 has:file',
     `search|${'x '.repeat(1_500)}|#big`,
   ]),
-  people: device(FEW, () => ['people|nobody', 'people|ünï', `people|${'é'.repeat(60)}`]),
-  who: device(FEW, () => 'who'),
-  blocked: device(FEW, () => 'blocked'),
-  send: device(MANY, (at) => [`3|#big|${longText(at)}`, `3|${person(at)}|${longText(at)}`, '3|#big|@all']),
-  notice: device(MANY, (at) => `notice|#big|${longText(at)}`),
-  reply: device(MANY, (at, { reactedTo }) => `reply|${reactedTo[at]}|${longText(at)}`),
-  edit: device(MANY, (at, attempt) => `edit|${ownMessage(at, attempt)}|${longText(at + 1)}`),
-  erase: device(MANY, (at, attempt) => `delete|${ownMessage(at, attempt)}`),
-  upload: device(MANY, () => 'upload|1000'),
+  people: asDevice(FEW, () => ['people|nobody', 'people|ünï', `people|${'é'.repeat(60)}`]),
+  who: asDevice(FEW, () => 'who'),
+  blocked: asDevice(FEW, () => 'blocked'),
+  send: asDevice(MANY, (at) => [`3|#big|${longText(at)}`, `3|${person(at)}|${longText(at)}`, '3|#big|@all']),
+  notice: asDevice(MANY, (at) => `notice|#big|${longText(at)}`),
+  reply: asDevice(MANY, (at, { reactedTo }) => `reply|${reactedTo[at]}|${longText(at)}`),
+  edit: asDevice(MANY, (at, attempt) => `edit|${ownMessage(at, attempt)}|${longText(at + 1)}`),
+  erase: asDevice(MANY, (at, attempt) => `delete|${ownMessage(at, attempt)}`),
+  upload: asDevice(MANY, () => 'upload|1000'),
   file: withFile((id) => `file|#big|${id}|${longText(1).slice(0, 7_000)}`),
   answer: withFile((id, { thread }) => `answer|${thread}|${id}|${longText(1).slice(0, 7_000)}`),
   react: react('react'),
   unreact: react('unreact'),
-  pin: device(MANY, (_, { thread }) => [`pin|${thread}`, `unpin|${thread}`]),
-  unpin: device(MANY, (_, { reactedTo }) => [`unpin|${reactedTo[0]}`, `pin|${reactedTo[0]}`]),
-  unread: device(MANY, (at, { thread }) => `unread|${thread + at}`),
-  read: device(3 * MANY, (at) => `read|#room${at}|99999999`),
-  star: device(3 * MANY, (at) => `star|#room${at}|yes`),
-  notify: device(3 * MANY, (at) => `notify|#room${at}|all`),
-  acknowledge: device(MANY, (at, { reactedTo }) => `6|${reactedTo[at]}`),
-  block: device(MANY, (at) => [`block|${person(at)}`, `unblock|${person(at)}`]),
-  unblock: device(MANY, (at) => [
+  pin: asDevice(MANY, (_, { thread }) => [`pin|${thread}`, `unpin|${thread}`]),
+  unpin: asDevice(MANY, (_, { reactedTo }) => [`unpin|${reactedTo[0]}`, `pin|${reactedTo[0]}`]),
+  unread: asDevice(MANY, (at, { thread }) => `unread|${thread + at}`),
+  read: asDevice(3 * MANY, (at) => `read|#room${at}|99999999`),
+  star: asDevice(3 * MANY, (at) => `star|#room${at}|yes`),
+  notify: asDevice(3 * MANY, (at) => `notify|#room${at}|all`),
+  acknowledge: asDevice(MANY, (at, { reactedTo }) => `6|${reactedTo[at]}`),
+  block: asDevice(MANY, (at) => [`block|${person(at)}`, `unblock|${person(at)}`]),
+  unblock: asDevice(MANY, (at) => [
     `unblock|${person(FIRST_BLOCKED + at)}`,
     `block|${person(FIRST_BLOCKED + at)}`,
   ]),
-  profile: device(MANY, (at, { name }) => [
+  profile: asDevice(MANY, (at, { name }) => [
     `profile|name|${'é'.repeat(50)}${name}${at}`,
     `profile|status|${at}`,
   ]),
-  found: device(MANY, (_, { name }) => [`create|#${name}`, `leave|#${name}`]),
-  talk: device(MANY, (at, attempt) => `talk|${VICTIMS.join()},${personForRound(5_000, at, attempt)}`),
-  join: stranger(1, (_, attempt) => [
+  found: asDevice(MANY, (_, { name }) => [`create|#${name}`, `leave|#${name}`]),
+  talk: asDevice(MANY, (at, attempt) => `talk|${VICTIMS.join()},${personForRound(5_000, at, attempt)}`),
+  join: anonymously(1, (_, attempt) => [
     `0|${personForRound(6_000, 0, attempt)}123`,
     ...times(3 * MANY, (at) => `join|#room${at}`),
   ]),
-  leave: stranger(1, (_, attempt) => [
+  leave: anonymously(1, (_, attempt) => [
     `0|${personForRound(1_000, 0, attempt)}123`,
     ...times(MANY, () => ['leave|#big', 'join|#big']).flat(),
   ]),
-  welcome: device(MANY, () => 'welcome'),
-  topic: device(MANY, (at) => `topic|#big|${'é'.repeat(240)}${at}`),
-  invite: device(MANY, (at, attempt) => [
+  welcome: asDevice(MANY, () => 'welcome'),
+  topic: asDevice(MANY, (at) => `topic|#big|${'é'.repeat(240)}${at}`),
+  invite: asDevice(MANY, (at, attempt) => [
     `invite|#big|${personForRound(7_000, at, attempt)}`,
     `rank|#big|${personForRound(7_000, at, attempt)}|none`,
   ]),
-  remove: device(MANY / 2, (at, attempt) => `remove|#big|${personForRound(MEMBERS - 3 * MANY, at, attempt)}`),
-  rank: device(MANY, (at) => [
+  remove: asDevice(
+    MANY / 2,
+    (at, attempt) => `remove|#big|${personForRound(MEMBERS - 3 * MANY, at, attempt)}`,
+  ),
+  rank: asDevice(MANY, (at) => [
     `rank|#big|${person(200 + at)}|speaker`,
     `rank|#big|${person(200 + at)}|member`,
   ]),
-  'hand-on': stranger(MANY / 2, (_, { name }) => [
+  'hand-on': anonymously(MANY / 2, (_, { name }) => [
     `0|${person(0)}123`,
     `owner|#big|${name}`,
     `0|${name}123`,
     `owner|#big|${person(0)}`,
   ]),
-  room: device(MANY / 4, () =>
+  room: asDevice(MANY / 4, () =>
     ['shows|joining', 'shows|all', 'name|#large', 'name|#big'].map((it) => `room|#big|${it}`),
   ),
-  hook: device(MANY, (_, { name }) => `hook|#big|${name}|${code()}`),
-  unhook: device(MANY, (at, { round }) => `unhook|#room${at}|h${at}x${round}`),
-  'make-pass': device(MANY, () => `pass|${code()}`),
-  enter: stranger(1, (_, { name }) => `enter|${name}123|${code()}`, /^denied/),
-  'change-password': stranger(1, (_, attempt) => [`0|${victim(0, attempt)}123`, `password||${code()}`]),
-  app: device(MANY, (at) => `app|app${at % 5}|${code()}`),
-  apps: device(FEW, () => 'apps'),
-  unapp: device(5, (at) => `unapp|app${at}`),
-  vouch: stranger(MANY, () => `vouch|${code().repeat(100)}|${code()}`, /^(invalid|denied|not-found)/),
-  mail: device(MANY, () => `mail|${'a'.repeat(200)}@example.com`, /^(invalid|denied|unavailable)/),
-  push: device(
+  hook: asDevice(MANY, (_, { name }) => `hook|#big|${name}|${randomCode()}`),
+  unhook: asDevice(MANY, (at, { round }) => `unhook|#room${at}|h${at}x${round}`),
+  'make-pass': asDevice(MANY, () => `pass|${randomCode()}`),
+  enter: anonymously(1, (_, { name }) => `enter|${name}123|${randomCode()}`, /^denied/),
+  'change-password': anonymously(1, (_, attempt) => [
+    `0|${victim(0, attempt)}123`,
+    `password||${randomCode()}`,
+  ]),
+  app: asDevice(MANY, (at) => `app|app${at % 5}|${randomCode()}`),
+  apps: asDevice(FEW, () => 'apps'),
+  unapp: asDevice(5, (at) => `unapp|app${at}`),
+  vouch: anonymously(
     MANY,
-    () => `push|https://localhost/${code()}|BA${'a'.repeat(85)}|${'a'.repeat(22)}`,
+    () => `vouch|${randomCode().repeat(100)}|${randomCode()}`,
+    /^(invalid|denied|not-found)/,
+  ),
+  mail: asDevice(MANY, () => `mail|${'a'.repeat(200)}@example.com`, /^(invalid|denied|unavailable)/),
+  push: asDevice(
+    MANY,
+    () => `push|https://localhost/${randomCode()}|BA${'a'.repeat(85)}|${'a'.repeat(22)}`,
     /^denied/,
   ),
-  unpush: device(MANY, () => `unpush|https://localhost/${code()}`),
-  'push-key': device(FEW, () => 'push-key', /^denied/),
+  unpush: asDevice(MANY, () => `unpush|https://localhost/${randomCode()}`),
+  'push-key': asDevice(FEW, () => 'push-key', /^denied/),
 };
 
 const list = (word: (at: number) => string): string => times(10, word).join();
@@ -299,7 +309,7 @@ const post = (path: string, body: object, expects = DONE): readonly [string, Ste
 ];
 
 /** A step that runs an operator command on one of the victims. */
-export const order = (verb: string, step: number, body: object = {}): readonly [string, Step] => [
+export const accountCommand = (verb: string, step: number, body: object = {}): readonly [string, Step] => [
   `POST /people/:name/${verb}`,
   request((attempt) => attempt.http('POST', `/people/${victim(step, attempt)}/${verb}`, body)),
 ];
@@ -459,13 +469,13 @@ export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
       attempt.http('POST', '/import/undo', { from: 'slack', origins: [`slack C${attempt.round}`] }),
     ),
   ],
-  order('export', 2),
-  order('address', 2, { mail: '' }),
-  order('logout', 2),
-  order('password', 2),
-  order('ban', 2),
-  order('unban', 2),
-  order('unsay', 3),
+  accountCommand('export', 2),
+  accountCommand('address', 2, { mail: '' }),
+  accountCommand('logout', 2),
+  accountCommand('password', 2),
+  accountCommand('ban', 2),
+  accountCommand('unban', 2),
+  accountCommand('unsay', 3),
   [
     'POST /limits',
     request((attempt) => attempt.http('POST', '/limits', { historyLines: 1_000 / 10 ** attempt.round })),

@@ -9,11 +9,11 @@ import {
   IMPORTED_LINE,
   MANY,
   OK,
-  code,
-  device,
-  order,
+  randomCode,
+  asDevice,
+  accountCommand,
   request,
-  stranger,
+  anonymously,
   upload,
   victim,
   type Attempt,
@@ -27,7 +27,7 @@ const IMPORTED_MEMBERS = 1_900;
 const files = (target: (attempt: Attempt) => string): Step => ({
   async run(attempt) {
     const ids: string[] = [];
-    while (ids.length < 10) ids.push(await upload(attempt, code()));
+    while (ids.length < 10) ids.push(await upload(attempt, randomCode()));
     return attempt.device.send([`files|${target(attempt)}|${ids.join()}|${longText(1).slice(0, 7_000)}`]);
   },
   expects: OK,
@@ -75,28 +75,28 @@ export const VERSION_6_STEPS: Readonly<Record<string, Step>> = {
   'POST /settings': request(({ http, number }) =>
     http('POST', '/settings', { invitationsPerUser: 99 - number }),
   ),
-  comment: device(MANY, (at, { reactedTo }) => `comment|${reactedTo[at]}|${longText(at)}`),
+  comment: asDevice(MANY, (at, { reactedTo }) => `comment|${reactedTo[at]}|${longText(at)}`),
   files: files(() => '#big'),
   'files in a thread': files(({ thread }) => `comment=${thread}`),
-  'activity-read': device(MANY, (at, { thread, number }) => [
+  'activity-read': asDevice(MANY, (at, { thread, number }) => [
     `activity-read|${thread + 4_500 + at}|only`,
     `activity-read|${thread + MANY * number + at}`,
   ]),
-  mute: device(MANY, (at, { thread }) => [`mute|${thread + at}|yes`, `mute|${thread + 4_000 + at}|no`]),
+  mute: asDevice(MANY, (at, { thread }) => [`mute|${thread + at}|yes`, `mute|${thread + 4_000 + at}|no`]),
   picture: { run: setPicture, expects: OK },
-  invitation: device(MANY / 4, () => `invitation|${code().replaceAll(/[-_]/g, 'x')}`),
-  'the end of a status': device(MANY, (at) => `profile|until|${2_100 + at}-01-01`),
+  invitation: asDevice(MANY / 4, () => `invitation|${randomCode().replaceAll(/[-_]/g, 'x')}`),
+  'the end of a status': asDevice(MANY, (at) => `profile|until|${2_100 + at}-01-01`),
   // Each time zone needs a formatter of its own.
-  'quiet hours': device(
+  'quiet hours': asDevice(
     MANY,
     (at, { number }) => `profile|hours|22:00-07:00 ${TIME_ZONES[(number * MANY + at) % TIME_ZONES.length]}`,
   ),
-  'display names': device(MANY, (at, { name }) => [
+  'display names': asDevice(MANY, (at, { name }) => [
     `room|#big|display|${'é'.repeat(60)}${at}`,
     `create|#${'é'.repeat(50)}${name}`,
     `leave|#${'é'.repeat(50)}${name}`,
   ]),
-  'lines with flags': stranger(1, (_, { name }) => [
+  'lines with flags': anonymously(1, (_, { name }) => [
     'flags|on',
     `0|${name}123`,
     'history|#big|before|99999999|100',
@@ -117,7 +117,7 @@ export const VERSION_6_STEPS: Readonly<Record<string, Step>> = {
       archives: true,
     });
   }),
-  'the first page of an export': order('export', 2)[1],
+  'the first page of an export': accountCommand('export', 2)[1],
   'DELETE /people/:name/picture': request((attempt) =>
     attempt.http('DELETE', `/people/${victim(attempt.number % 5, attempt)}/picture`),
   ),
@@ -148,14 +148,14 @@ const deletedByOperator = (attempt: Attempt): string =>
 
 /** These run last, because other steps need the victims. */
 export const DELETION_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
-  order('clear', 2, { mail: 'sent' }),
-  ['clearing a full mailbox', order('clear', 2, { mail: 'kept' })[1]],
-  ['delete the last member', stranger(1, (_, { round }) => `5|${LONERS[round]}123`)],
+  accountCommand('clear', 2, { mail: 'sent' }),
+  ['clearing a full mailbox', accountCommand('clear', 2, { mail: 'kept' })[1]],
+  ['delete the last member', anonymously(1, (_, { round }) => `5|${LONERS[round]}123`)],
   [
     'delete',
     deleting(
       selfDeleted,
-      stranger(1, (_, attempt) => `5|${selfDeleted(attempt)}123`),
+      anonymously(1, (_, attempt) => `5|${selfDeleted(attempt)}123`),
     ),
   ],
   [

@@ -18,7 +18,7 @@ import { Applier } from '../../../src/raft/driver/applier.ts';
 import { encodeVersions } from '../../../src/raft/driver/versions.ts';
 import { bootstrapFromState } from '../../../src/raft/runtime/raft-folder.ts';
 import { hookKeyOf } from '../../../src/transport/pipe/client-identity.ts';
-import { Chat, n1, n2, type Seat } from '../../chat/harness.ts';
+import { Chat, n1, n2, type TestConnection } from '../../chat/harness.ts';
 
 export const times = <It>(count: number, make: (at: number) => It): It[] =>
   Array.from({ length: count }, (_, at) => make(at));
@@ -35,7 +35,7 @@ export const LONERS = times(3, (at) => `loner${at}`);
 export const person = (at: number): string => `user${at}x`;
 
 const PEOPLE = 20_000;
-export const TALKS = 4_500;
+export const GROUP_CONVERSATIONS = 4_500;
 /** The maximum that the default limits allow from rules version 6 on. */
 const MAX_GROUP_CONVERSATIONS = 10_000;
 const DIRECT_CONVERSATIONS = 3_000;
@@ -91,12 +91,12 @@ class Builder {
     { accounts: 200_000, storedMessages: 2_000_000, mailboxMessages: 10_000, clientsWithoutAccount: 1_000 },
     this.machine,
   );
-  readonly #seats = new Map<string, Seat>();
+  readonly #seats = new Map<string, TestConnection>();
 
   constructor() {
     this.machine.behaviourChanged(THIS_RELEASE.program.behaviour);
     for (const name of [...ACTORS, ...VICTIMS, ...LONERS, ...times(PEOPLE, person)]) {
-      this.#seats.set(name, this.chat.person(name, n2));
+      this.#seats.set(name, this.chat.createUser(name, n2));
       this.do(name, { kind: 'profile', part: 'name', words: `${'Ünïcödé '.repeat(6)}${name}` });
     }
   }
@@ -149,7 +149,7 @@ class Builder {
         });
       for (let line = 0; line < 100; line += 1) this.say(person(at), room, `@all line ${line}`);
     }
-    for (let at = 0; at < (size === 'largest' ? MAX_GROUP_CONVERSATIONS : TALKS); at += 1)
+    for (let at = 0; at < (size === 'largest' ? MAX_GROUP_CONVERSATIONS : GROUP_CONVERSATIONS); at += 1)
       this.do(person(at), { kind: 'talk', names: [...ACTORS, ...VICTIMS] });
     for (const name of [...ACTORS, ...VICTIMS]) {
       for (let at = 0; at < DIRECT_CONVERSATIONS; at += 1) this.say(name, person(at), 'hello');
@@ -205,7 +205,7 @@ class Builder {
     }
   }
 
-  abandonedTalks(): void {
+  abandonedGroups(): void {
     for (let at = 0; at < 2_400; at += 1) {
       const [first, second] = [person(10_000 + at), person(13_000 + at)];
       const names = [second, LONERS[at % LONERS.length]!];
@@ -257,7 +257,7 @@ class Builder {
       for (let at = 0; at < 9_000; at += 1) this.say(person(at % 1_800), name, 'hello');
     }
     this.chat.restart(n2);
-    this.#seats.set('sender', this.chat.person('sender', n2));
+    this.#seats.set('sender', this.chat.createUser('sender', n2));
     for (const name of ACTORS) for (let at = 0; at < 1_000; at += 1) this.say('sender', name, longText(at));
     this.chat.restart(n2);
   }
@@ -267,12 +267,12 @@ class Builder {
  * Writes n1's data folder, with a chat that is near the default limit of every collection that a command
  * iterates over.
  */
-export async function foundWorstChat(config: ClusterConfig, size: Size): Promise<Landmarks> {
+export async function bootstrapWorstChat(config: ClusterConfig, size: Size): Promise<Landmarks> {
   const builder = new Builder();
   if (size === 'largest') builder.abandonedRooms();
   builder.rooms(size);
   if (size === 'largest') builder.people();
-  builder.abandonedTalks();
+  builder.abandonedGroups();
   const landmarks = builder.bigRoom(size);
   builder.goOffline(size);
   const { program } = THIS_RELEASE;

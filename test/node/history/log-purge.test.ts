@@ -3,12 +3,12 @@ import { resolveConfig } from '../../../src/config/load-config.ts';
 import { LogPurge } from '../../../src/node/history/log-purge.ts';
 import { raftSettings } from '../../../src/node/settings/settings.ts';
 import { openFolder } from '../../../src/raft/storage/open-folder.ts';
-import { soundFile } from '../../config/config-files.ts';
-import { LoneNode, Memory } from '../../raft/driver/support/lone-node.ts';
+import { validConfigJson } from '../../config/config-files.ts';
+import { LoneNode, BoundedMachine } from '../../raft/driver/support/lone-node.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 
 const MINUTE_MS = 60_000;
-const SETTINGS = raftSettings(resolveConfig(JSON.stringify(soundFile()), '/x/c.json'));
+const SETTINGS = raftSettings(resolveConfig(JSON.stringify(validConfigJson()), '/x/c.json'));
 
 /**
  * A single node of an idle chat, on a simulated disk. Its state machine keeps no commands, so any text on its
@@ -31,9 +31,9 @@ class QuietNode {
       onAlarm: () => undefined,
       onFailure: (error) => expect.fail(error.message),
     });
-    this.one = new LoneNode(folder, SETTINGS, new Memory(0));
+    this.one = new LoneNode(folder, SETTINGS, new BoundedMachine(0));
     this.#purge = new LogPurge({ store: folder.store, node: this.one.node, jitter: 0.99 });
-    while (!this.one.takesCommands) this.#runTurns();
+    while (!this.one.acceptsCommands) this.#runTurns();
   }
 
   write(text: string): void {

@@ -7,18 +7,18 @@ import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { clearingIn } from '../../../src/client/server-line.ts';
 import { removalCommands, purgeMessages } from '../../../src/node/history/purge-messages.ts';
-import { PeopleByName } from '../../chat/conversations/people-by-name.ts';
+import { NamedUsers } from '../../chat/conversations/people-by-name.ts';
 import { checkConversations } from '../../chat/conversations/conversation-invariants.ts';
-import { checkedLogin, delivered, n1, type Seat } from '../../chat/harness.ts';
+import { checkedLogin, delivered, n1, type TestConnection } from '../../chat/harness.ts';
 import { copyOf } from '../../chat/snapshot/carry.ts';
 import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
 
 type PurgeCommand = Extract<OperatorCommand, { readonly kind: 'unsay' }>;
 const START_MS = 1_700_000_000_000;
-const NODE: Seat = { node: n1, number: 0 };
+const NODE: TestConnection = { node: n1, number: 0 };
 
 /** A chat in which ann, bob and spammer are members of #hall. */
-class SpammedChat extends PeopleByName {
+class SpammedChat extends NamedUsers {
   /** How many removal commands the node has submitted. */
   removals = 0;
   /** Simulates a crash: after this many removal commands, further ones end in doubt. */
@@ -127,9 +127,9 @@ describe('purgeMessages', () => {
   it('leaves a notice for an unacknowledged message that a device may already show', async () => {
     const chat = new SpammedChat();
     chat.logOut('bob');
-    const phone = chat.chat.seat();
+    const phone = chat.chat.connect();
     chat.chat.do(phone, { kind: 'hello-device', client: clientKey('phone'), floor: 1 });
-    chat.chat.ask(phone, 1, checkedLogin(chat.chat, 'bob123', true));
+    chat.chat.doNumbered(phone, 1, checkedLogin(chat.chat, 'bob123', true));
     chat.say('spammer', 'bob', 'buy');
     await chat.purge();
     expect(chat.read('bob', 'spammer')).toEqual([expect.stringMatching(/^an operator removed what spammer/)]);
@@ -138,9 +138,9 @@ describe('purgeMessages', () => {
   it('blanks a message in flight, and removes it once it is delivered', async () => {
     const chat = new SpammedChat();
     chat.say('spammer', 'ann', 'buy');
-    expect(chat.chat.textsInFlight(chat.seat('ann'))).toEqual(['buy']);
+    expect(chat.chat.textsInFlight(chat.connectionOf('ann'))).toEqual(['buy']);
     await chat.purge();
-    expect(chat.chat.textsInFlight(chat.seat('ann'))).toEqual(['']);
+    expect(chat.chat.textsInFlight(chat.connectionOf('ann'))).toEqual(['']);
     chat.do('ann', delivered(1));
     await chat.purge();
     expect(chat.read('ann', 'spammer')).not.toContain('deleted');
@@ -175,7 +175,7 @@ describe('purgeMessages', () => {
     const chat = new SpammedChat();
     chat.say('spammer', 'ann', 'hello');
     chat.say('spammer', '#hall', 'hello');
-    chat.chat.pass(3_600_000);
+    chat.chat.advanceTime(3_600_000);
     chat.say('spammer', '#hall', 'buy');
     expect(await chat.purge({ room: '#hall', sinceMs: START_MS + 60_000 })).toMatchObject([
       'done',

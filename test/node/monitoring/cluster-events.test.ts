@@ -9,16 +9,16 @@ import type {
   Sample,
   StreamMessage,
 } from '../../../src/status/cluster-events.ts';
-import { NodeLab, type LabNode } from '../../raft/driver/support/node-lab.ts';
+import { MemoryCluster, type TestNode } from '../../raft/driver/support/node-lab.ts';
 
 const SAMPLE_MS = 100;
 
-let lab: NodeLab;
-let streams: Map<LabNode, ClusterEvents>;
+let lab: MemoryCluster;
+let streams: Map<TestNode, ClusterEvents>;
 
 beforeEach(() => {
   vi.useFakeTimers();
-  lab = new NodeLab(3);
+  lab = new MemoryCluster(3);
   streams = new Map(lab.nodes.map((node) => [node, streamOf(node)]));
   lab.connectAll();
 });
@@ -27,7 +27,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-function streamOf(lab: LabNode): ClusterEvents {
+function streamOf(lab: TestNode): ClusterEvents {
   const stream = new ClusterEvents({
     node: lab.id,
     version: '1.2.3',
@@ -53,7 +53,7 @@ interface Subscription {
   end(): void;
 }
 
-function subscribe(lab: LabNode): Subscription {
+function subscribe(lab: TestNode): Subscription {
   const messages: StreamMessage[] = [];
   const end = streams.get(lab)!.subscribe((json) => messages.push(JSON.parse(json) as StreamMessage));
   return { messages, end };
@@ -67,8 +67,8 @@ const eventsIn = ({ messages }: Subscription): readonly NodeEventDetails[] =>
 const lastSample = ({ messages }: Subscription): Sample =>
   messages.findLast((message): message is Sample => message.kind === 'sample')!;
 
-function elect(): LabNode {
-  lab.pass(200, () => lab.leader !== undefined && lab.isSettled);
+function elect(): TestNode {
+  lab.runTicks(200, () => lab.leader !== undefined && lab.isInSync);
   return lab.leader!;
 }
 
@@ -93,7 +93,7 @@ describe('ClusterEvents', () => {
   it('reports an election live, with the time of the last contact with the old leader', () => {
     const old = elect();
     const subscription = subscribe(lab.nodes.find((node) => node !== old)!);
-    lab.pass(5);
+    lab.runTicks(5);
     const heardAtMs = Date.now();
     lab.kill(old);
     vi.setSystemTime(heardAtMs + 300);
@@ -162,7 +162,7 @@ describe('ClusterEvents', () => {
     const leader = elect();
     for (const node of lab.nodes) if (node !== leader) lab.kill(node);
     const before = eventsIn(subscribe(leader)).find(({ kind }) => kind === 'first-commit');
-    lab.pass(20_000);
+    lab.runTicks(20_000);
     const subscription = subscribe(leader);
     expect(subscription.messages.length).toBeLessThan(600);
     expect(eventsIn(subscription)).toContainEqual(before);

@@ -18,7 +18,7 @@ describe('refreshing of cached status figures', () => {
   it('recounts the history lines of a large chat once a second, and no more often', () => {
     const chat = new Chat();
     chat.machine.behaviourChanged(6);
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     chat.do(ann, { kind: 'found', room: '#tea', entry: 'open', shows: 'all' });
     vi.spyOn(chat.machine, 'counts').mockReturnValue({ ...chat.machine.counts(), messages: 1_000_000 });
     const now = vi.spyOn(performance, 'now').mockReturnValue(0);

@@ -2,11 +2,11 @@ import { describe, expect, it } from 'vitest';
 import { resolveConfig } from '../../../src/config/load-config.ts';
 import { chatLimits, validateMemoryLimit } from '../../../src/node/settings/settings.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
-import { soundFile } from '../../config/config-files.ts';
+import { validConfigJson } from '../../config/config-files.ts';
 
 describe('chatLimits', () => {
   it('converts stateHeapPercent to bytes', () => {
-    const file = { ...soundFile(), limits: { stateHeapPercent: 25 } };
+    const file = { ...validConfigJson(), limits: { stateHeapPercent: 25 } };
     const config = resolveConfig(JSON.stringify(file), '/x/c.json');
     expect(chatLimits(config, 4_000_000_001).stateBytes).toBe(1_000_000_000);
   });

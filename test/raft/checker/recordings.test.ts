@@ -11,15 +11,19 @@ import { replayRecording } from '../../../src/cli/replay/run-again.ts';
 import { buildDiagram } from '../../../src/cli/replay/story.ts';
 import type { Recording } from '../../../src/raft/driver/flight-recorder.ts';
 import { randomRuns } from '../../support/random-runs.ts';
-import { CHOICES, ChangingSchedule } from '../core/support/changing-schedule.ts';
+import { EVENT_KINDS, RandomSchedule } from '../core/support/changing-schedule.ts';
 import { n1, n2, n3, n4, n5 } from '../core/support/server.ts';
 
-const choices = fc.array(fc.noBias(fc.nat(CHOICES * 1000)), { minLength: 600, maxLength: 2000, size: 'max' });
+const choices = fc.array(fc.noBias(fc.nat(EVENT_KINDS * 1000)), {
+  minLength: 600,
+  maxLength: 2000,
+  size: 'max',
+});
 
 it('replays and accepts recordings of random schedules, whole or one segment at a time', () => {
   const seen = new Set<string>();
   const check = (list: readonly number[]): void => {
-    const schedule = new ChangingSchedule([n1, n2, n3], [n4, n5]);
+    const schedule = new RandomSchedule([n1, n2, n3], [n4, n5]);
     const recorders = () => schedule.cluster.ids.map((id) => schedule.cluster.core(id).recorder);
     for (const [step, choice] of list.entries()) {
       if (step % 97 === 0) for (const recorder of recorders()) recorder.endSegment();

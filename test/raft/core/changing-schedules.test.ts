@@ -6,7 +6,7 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { CHOICES, ChangingSchedule } from './support/changing-schedule.ts';
+import { EVENT_KINDS, RandomSchedule } from './support/changing-schedule.ts';
 import { voters } from './support/memberships.ts';
 import { FIVE, n1, n2, n3, n4, n5 } from './support/server.ts';
 import { randomRuns } from '../../support/random-runs.ts';
@@ -14,7 +14,11 @@ import { randomRuns } from '../../support/random-runs.ts';
 /** With fewer than 40 runs, it can happen that no snapshot is ever installed. */
 const RUNS = Math.max(randomRuns(80), 40);
 
-const choices = fc.array(fc.noBias(fc.nat(CHOICES * 1000)), { minLength: 300, maxLength: 2000, size: 'max' });
+const choices = fc.array(fc.noBias(fc.nat(EVENT_KINDS * 1000)), {
+  minLength: 300,
+  maxLength: 2000,
+  size: 'max',
+});
 
 describe('random schedules with compaction, membership changes and lost disks', () => {
   it.each([
@@ -23,14 +27,14 @@ describe('random schedules with compaction, membership changes and lost disks', 
   ] as const)('stay safe and recover after healing, with %s', (_, initialVoters, joiners) => {
     const seen = { elections: 0, commits: 0, installed: 0, changed: 0 };
     const check = (list: readonly number[]): void => {
-      const schedule = new ChangingSchedule(initialVoters, joiners);
+      const schedule = new RandomSchedule(initialVoters, joiners);
       schedule.play(list);
       schedule.heal();
       const { safety } = schedule;
       seen.elections += safety.leaderCount;
       seen.commits += safety.committedCount;
-      seen.installed += safety.installed;
-      seen.changed += safety.changed;
+      seen.installed += safety.snapshotsInstalled;
+      seen.changed += safety.membershipsCommitted;
     };
     fc.assert(fc.property(choices, check), { numRuns: RUNS, endOnFailure: true });
     // An idle schedule is trivially safe, so check that each kind of event happened.
@@ -40,7 +44,7 @@ describe('random schedules with compaction, membership changes and lost disks', 
   it('stay safe when five voters shrink to one and regrow, and removed members are re-added', () => {
     const seen = { regrown: 0, readded: 0 };
     const check = (list: readonly number[]): void => {
-      const schedule = new ChangingSchedule(FIVE, [], 'none');
+      const schedule = new RandomSchedule(FIVE, [], 'none');
       schedule.play(list);
       schedule.heal();
       const { sizes, readded } = schedule.resized;
@@ -52,11 +56,11 @@ describe('random schedules with compaction, membership changes and lost disks', 
   });
 
   it('allow the only remaining voter to elect itself when it suspects its old leader', () => {
-    const { cluster } = new ChangingSchedule([n1, n2], [], 'none');
-    cluster.disksAnswer = true;
+    const { cluster } = new RandomSchedule([n1, n2], [], 'none');
+    cluster.autoCompleteWrites = true;
     cluster.elect(n1);
     cluster.changeMembers(n1, voters(n2));
-    cluster.carries = ({ from }) => from === n1;
+    cluster.delivers = ({ from }) => from === n1;
     cluster.deliverAll();
     cluster.step(n2, { kind: 'leader-suspected', leader: n1 });
     expect(cluster.core(n2).role).toBe('leader');
@@ -66,9 +70,9 @@ describe('random schedules with compaction, membership changes and lost disks', 
     // So many disks are lost that only one schedule in twelve commits anything.
     const seen = { commits: 0 };
     const check = (list: readonly number[]): void => {
-      const schedule = new ChangingSchedule([n1, n2, n3], [n4, n5], 'any');
+      const schedule = new RandomSchedule([n1, n2, n3], [n4, n5], 'any');
       schedule.play(list);
-      schedule.cluster.pass(200);
+      schedule.cluster.advance(200);
       schedule.safety.check();
       seen.commits += schedule.safety.committedCount;
     };

@@ -165,7 +165,7 @@ describe('a leader whose follower needs discarded entries', () => {
     cluster.deliverAll();
     cluster.compact(n1, membersPayload(MEMBERS), 2);
     cluster.heal();
-    cluster.pass(6);
+    cluster.advance(6);
     expect(
       cluster.effects.filter(({ node, effect }) => node === n3 && effect.kind === 'install-snapshot'),
     ).toHaveLength(1);

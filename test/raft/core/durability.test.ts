@@ -16,7 +16,7 @@ import {
   effectsOf,
   ELECTION_TICKS,
   heartbeat,
-  heartbeatAnswer,
+  heartbeatResponse,
   leader,
   n1,
   n2,
@@ -162,7 +162,7 @@ describe('persistence before responding (dissertation §3.8, §10.2.1)', () => {
 
   it('lets a follower vote again if it crashed before its vote was durable', () => {
     const cluster = new Cluster(THREE);
-    cluster.disksAnswer = false;
+    cluster.autoCompleteWrites = false;
     cluster.step(n1, { kind: 'receive', from: n2, message: requestVote(1) });
     expect(cluster.inTransit).toEqual([]);
     cluster.crash(n1);
@@ -223,7 +223,7 @@ describe('the leader’s own disk write', () => {
     const tickWithHeartbeatResponses = (times: number): void => {
       for (let n = 0; n < times; n += 1) {
         server.tick();
-        if (server.core.role === 'leader') server.receive(n2, heartbeatAnswer(server));
+        if (server.core.role === 'leader') server.receive(n2, heartbeatResponse(server));
       }
     };
     tickWithHeartbeatResponses(2 * ELECTION_TICKS - 1);

@@ -29,7 +29,7 @@ describe('leader election (§5.2)', () => {
 
   it('elects one leader among three servers, and commits its no-op entry on all', () => {
     const cluster = new Cluster(THREE);
-    cluster.pass(60);
+    cluster.advance(60);
     expect(cluster.leaders).toHaveLength(1);
     expect(THREE.map((id) => cluster.core(id).commitIndex)).toEqual([1, 1, 1]);
   });
@@ -75,7 +75,7 @@ describe('leader election (§5.2)', () => {
       log: logOf(...(id === n1 ? [2] : [1, 1, 1])),
     }));
     cluster.elect(n1);
-    cluster.pass(4);
+    cluster.advance(4);
     expect(cluster.terms(n2)).toEqual([2, 3]);
   });
 
@@ -150,7 +150,7 @@ describe('pre-vote (dissertation §9.6)', () => {
       id === n1 ? { term: 5, log: logOf(1, 5, 5) } : { term: 9, log: logOf(1) },
     );
     cluster.crash(n3);
-    cluster.pass(100);
+    cluster.advance(100);
     expect(cluster.leaders).toEqual([n1]);
     expect(cluster.terms(n2).slice(0, 3)).toEqual([1, 5, 5]);
   });
@@ -159,10 +159,10 @@ describe('pre-vote (dissertation §9.6)', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
     cluster.isolate(n3);
-    cluster.pass(100);
+    cluster.advance(100);
     expect(cluster.core(n3).term).toBe(1);
     cluster.heal();
-    cluster.pass(30);
+    cluster.advance(30);
     expect([cluster.leaders, cluster.core(n1).term, cluster.core(n3).role]).toEqual([[n1], 1, 'follower']);
   });
 
@@ -254,11 +254,11 @@ describe('check-quorum (dissertation §6.2)', () => {
     const cluster = new Cluster(FIVE);
     cluster.elect(n1);
     cluster.isolate(n1, n2);
-    cluster.pass(100);
+    cluster.advance(100);
     expect(cluster.leaders).toHaveLength(1);
     expect(cluster.core(n1).role).not.toBe('leader');
     cluster.heal();
-    cluster.pass(40);
+    cluster.advance(40);
     expect(new Set(FIVE.map((id) => cluster.core(id).leader)).size).toBe(1);
   });
 });

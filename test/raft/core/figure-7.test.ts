@@ -29,10 +29,10 @@ describe('Figure 7, log inconsistencies (§5.3)', () => {
       const cluster = new Cluster([n1, n2, n3], (id) => ({ term: 7, log: logOf(...(logs.get(id) ?? [])) }));
       // Elect n1 with n3's vote only, because some of the six followers have a more up-to-date log and would
       // deny theirs.
-      cluster.carries = ({ from, to }) => from !== n2 && to !== n2;
+      cluster.delivers = ({ from, to }) => from !== n2 && to !== n2;
       cluster.elect(n1);
       cluster.heal();
-      cluster.pass(4);
+      cluster.advance(4);
       expect(cluster.core(n1).term).toBe(8);
       expect(cluster.terms(n2)).toEqual([...LEADER, 8]);
       expect(cluster.core(n2).commitIndex).toBe(11);
@@ -51,15 +51,15 @@ describe('fast backtracking (end of §5.3)', () => {
         ...(id === n1 ? [1, ...repeatTerm(60, 4), 6] : [1, ...repeatTerm(30, 2), ...repeatTerm(30, 3)]),
       ),
     }));
-    cluster.carries = ({ from, to }) => from !== n2 && to !== n2;
+    cluster.delivers = ({ from, to }) => from !== n2 && to !== n2;
     cluster.elect(n1);
     cluster.heal();
     const probedIndexes: number[] = [];
-    cluster.carries = ({ to, message }) => {
+    cluster.delivers = ({ to, message }) => {
       if (to === n2 && message.kind === 'append-entries') probedIndexes.push(message.prevLogIndex);
       return true;
     };
-    cluster.pass(2);
+    cluster.advance(2);
     expect(cluster.terms(n2)).toEqual(cluster.terms(n1));
     expect(probedIndexes.length).toBeLessThanOrEqual(6);
   });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Cluster, type Letter } from './support/cluster.ts';
+import { Cluster, type Envelope } from './support/cluster.ts';
 import { BYTES_PER_COMMAND, logOf } from './support/entries.ts';
 import {
   accepted,
@@ -43,9 +43,9 @@ describe('Figure 8, committing entries from previous terms (§5.4.2)', () => {
       },
     }));
     // (c) S1 is reelected, and replicates its entry of term 2 to S3, but no entry of its new term.
-    const carriesEntryOfNewTerm = (message: Letter['message']): boolean =>
+    const carriesEntryOfNewTerm = (message: Envelope['message']): boolean =>
       message.kind === 'append-entries' && message.entries.some((entry) => entry.term > 3);
-    cluster.carries = ({ from, to, message }) => from !== n5 && to !== n5 && !carriesEntryOfNewTerm(message);
+    cluster.delivers = ({ from, to, message }) => from !== n5 && to !== n5 && !carriesEntryOfNewTerm(message);
     cluster.elect(n1);
     cluster.tick(n1, HEARTBEAT_TICKS);
     cluster.deliverAll();

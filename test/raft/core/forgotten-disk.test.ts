@@ -10,7 +10,7 @@ import {
   accepted,
   appendEntries,
   heartbeat,
-  heartbeatAnswer,
+  heartbeatResponse,
   leader,
   n2,
   sent,
@@ -58,7 +58,7 @@ describe('detection of lost disk writes', () => {
       /has entry 7 from this node/,
     );
     const other = leader().server;
-    expect(diskErrorMessage(() => other.receive(n2, heartbeatAnswer(other, 9)))).toMatch(
+    expect(diskErrorMessage(() => other.receive(n2, heartbeatResponse(other, 9)))).toMatch(
       /has led this term before/,
     );
   });

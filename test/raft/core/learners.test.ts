@@ -14,7 +14,7 @@ import {
   effectsOf,
   ELECTION_TICKS,
   heartbeat,
-  heartbeatAnswer,
+  heartbeatResponse,
   leader,
   n1,
   n2,
@@ -43,10 +43,10 @@ describe('learners (dissertation §4.2.1)', () => {
   it('do not count toward confirming a read or toward check-quorum', () => {
     const { server } = leader({ members: [n1, n2], snapshot: snapshotOf(0, 0, members) });
     server.read(1);
-    expect(effectsOf(server.receive(n3, heartbeatAnswer(server, 1)), 'read-ready')).toEqual([]);
+    expect(effectsOf(server.receive(n3, heartbeatResponse(server, 1)), 'read-ready')).toEqual([]);
     for (let ticks = 0; ticks < ELECTION_TICKS; ticks += 1) {
       server.tick();
-      server.receive(n3, heartbeatAnswer(server));
+      server.receive(n3, heartbeatResponse(server));
     }
     expect(server.core.role).toBe('follower');
   });

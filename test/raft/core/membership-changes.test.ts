@@ -7,7 +7,7 @@
 import { describe, expect, it } from 'vitest';
 import { logIndex, type NodeId } from '../../../src/raft/core/ids.ts';
 import type { Member } from '../../../src/raft/core/membership.ts';
-import { Cluster, type Letter } from './support/cluster.ts';
+import { Cluster, type Envelope } from './support/cluster.ts';
 import { command, entryOf } from './support/entries.ts';
 import { learner, membersEntry, snapshotOf, voter, voters } from './support/memberships.ts';
 import { script } from './support/script.ts';
@@ -16,7 +16,7 @@ import {
   effectsOf,
   ELECTION_TICKS,
   FIVE,
-  heartbeatAnswer,
+  heartbeatResponse,
   leader,
   n1,
   n2,
@@ -83,7 +83,7 @@ describe('single-server membership changes (dissertation §4.1)', () => {
     expect(server.core.peers).toMatchObject([{ id: n2 }, { id: n3, leaving: true }]);
     for (let ticks = 0; ticks < ELECTION_TICKS; ticks += 1) {
       server.tick();
-      server.receive(n2, heartbeatAnswer(server));
+      server.receive(n2, heartbeatResponse(server));
     }
     expect(server.core.peers).toMatchObject([{ id: n2 }]);
   });
@@ -99,14 +99,14 @@ describe('single-server membership changes (dissertation §4.1)', () => {
       meta: snapshotOf(21, 1, voters(...THREE)),
       dropUpTo: logIndex(21),
     });
-    server.receive(n3, heartbeatAnswer(server));
+    server.receive(n3, heartbeatResponse(server));
     change(server, voters(n1, n2));
     server.disk();
     server.receive(n2, accepted(server, 22));
     expect(server.core.peers.map(({ id }) => id)).toEqual([n2, n3]);
     // The driver gives up sending the snapshot, for example because n3 was removed for having a full disk.
     server.step({ kind: 'snapshot-not-sent', to: n3 });
-    server.receive(n3, heartbeatAnswer(server));
+    server.receive(n3, heartbeatResponse(server));
     expect(server.core.peers.map(({ id }) => id)).toEqual([n2]);
   });
 
@@ -164,7 +164,7 @@ describe('single-server membership changes (dissertation §4.1)', () => {
     const server = settledLeader();
     for (let ticks = 0; ticks < ELECTION_TICKS; ticks += 1) {
       server.tick();
-      server.receive(n3, heartbeatAnswer(server));
+      server.receive(n3, heartbeatResponse(server));
     }
     expect(refusalReasons(server, voters(n1, n2))).toEqual(['too-few-would-count']);
     expect(refusalReasons(server, voters(n1, n3))).toEqual([]);
@@ -212,20 +212,20 @@ describe('the 2015 bug in single-server membership changes', () => {
     const FOUR = [n1, n2, n3, n4];
     const cluster = new Cluster(FIVE, () => ({ members: FOUR }));
     cluster.elect(n1);
-    cluster.pass(4);
+    cluster.advance(4);
     // n1 adds n5, and only those two receive the entry.
-    cluster.carries = ({ from, to }) => [n1, n5].includes(from) && [n1, n5].includes(to);
+    cluster.delivers = ({ from, to }) => [n1, n5].includes(from) && [n1, n5].includes(to);
     cluster.changeMembers(n1, voters(...FIVE));
-    cluster.pass(2);
+    cluster.advance(2);
     // The others elect a second leader, which commits nothing yet. Without the rule, it could remove n1 at
     // once.
     const among =
       (...ids: readonly NodeId[]) =>
-      ({ from, to }: Letter) =>
+      ({ from, to }: Envelope) =>
         ids.includes(from) && ids.includes(to);
-    cluster.carries = (envelope) =>
+    cluster.delivers = (envelope) =>
       among(n2, n3, n4)(envelope) && envelope.message.kind !== 'append-entries-accepted';
-    cluster.pass(60);
+    cluster.advance(60);
     const second = cluster.leaders.find((id) => id !== n1) ?? n1;
     const [third = n1, fourth = n1] = [n2, n3, n4].filter((id) => id !== second);
     const withoutN1 = voters(n2, n3, n4);
@@ -234,16 +234,16 @@ describe('the 2015 bug in single-server membership changes', () => {
     ]);
     // With the rule, it must first commit an entry of its term on three of the four servers. Only then can
     // two of the remaining three commit the removal.
-    cluster.carries = among(second, third, fourth);
-    cluster.pass(4);
-    cluster.carries = among(second, third);
+    cluster.delivers = among(second, third, fourth);
+    cluster.advance(4);
+    cluster.delivers = among(second, third);
     cluster.changeMembers(second, withoutN1);
-    cluster.pass(2);
+    cluster.advance(2);
     expect(cluster.core(second).membershipCommitted).toBe(true);
     // Without the rule, n1 could now be reelected by three of its five, none of which has the removal. But
     // `fourth` has an entry of a later term, and denies its vote.
-    cluster.carries = among(n1, fourth, n5);
-    cluster.pass(60);
+    cluster.delivers = among(n1, fourth, n5);
+    cluster.advance(60);
     expect(cluster.leaders).not.toContain(n1);
   });
 });

@@ -5,7 +5,7 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { CHOICES, ChangingSchedule, PLAIN_CHOICES } from './support/changing-schedule.ts';
+import { EVENT_KINDS, RandomSchedule, BASIC_EVENT_KINDS } from './support/changing-schedule.ts';
 import { FIVE, THREE } from './support/server.ts';
 import { randomRuns } from '../../support/random-runs.ts';
 
@@ -13,8 +13,8 @@ const RUNS = randomRuns(60);
 
 /** One event of the basic kinds: no compaction, membership change or lost disk. */
 const choice = fc
-  .tuple(fc.nat(1_000), fc.nat(PLAIN_CHOICES - 1))
-  .map(([argument, kind]) => argument * CHOICES + kind);
+  .tuple(fc.nat(1_000), fc.nat(BASIC_EVENT_KINDS - 1))
+  .map(([argument, kind]) => argument * EVENT_KINDS + kind);
 const choices = fc.array(fc.noBias(choice), { minLength: 300, maxLength: 1500, size: 'max' });
 
 describe('random schedules with lost, duplicated and reordered messages, crashes and slow disks', () => {
@@ -25,7 +25,7 @@ describe('random schedules with lost, duplicated and reordered messages, crashes
     let elections = 0;
     let commits = 0;
     const check = (list: readonly number[]): void => {
-      const schedule = new ChangingSchedule(ids, []);
+      const schedule = new RandomSchedule(ids, []);
       schedule.play(list);
       elections += schedule.safety.leaderCount;
       commits += schedule.safety.committedCount;

@@ -17,7 +17,7 @@ import {
   effectsOf,
   ELECTION_TICKS,
   heartbeat,
-  heartbeatAnswer,
+  heartbeatResponse,
   leader,
   n1,
   n2,
@@ -118,8 +118,8 @@ describe('ReadIndex on the leader (dissertation §6.4)', () => {
     const server = establishedLeader();
     server.read(1);
     for (const follower of [n2, n3]) server.receive(follower, readRequest(server.core.term, 7));
-    server.receive(n2, heartbeatAnswer(server, 1));
-    const effects = server.receive(n2, heartbeatAnswer(server, 2));
+    server.receive(n2, heartbeatResponse(server, 1));
+    const effects = server.receive(n2, heartbeatResponse(server, 2));
     const answers = effectsOf(effects, 'send').filter(
       ({ message }) => message.kind === 'read-index-response',
     );
@@ -304,7 +304,7 @@ describe('ReadIndex on a follower', () => {
     cluster.elect(n1);
     cluster.isolate(n1);
     cluster.step(n1, { kind: 'read', id: readId(1) });
-    cluster.pass(60);
+    cluster.advance(60);
     const readResults = cluster.effects.filter(
       ({ effect }) => effect.kind === 'read-ready' || effect.kind === 'read-failed',
     );

@@ -14,7 +14,7 @@ import {
   effectsOf,
   ELECTION_TICKS,
   FIVE,
-  heartbeatAnswer,
+  heartbeatResponse,
   n1,
   n2,
   n3,
@@ -36,7 +36,7 @@ describe('a leader that removes itself (dissertation §4.2.2)', () => {
     change(server, voters(n2, n3));
     server.disk();
     for (let tick = 0; tick < 3 * ELECTION_TICKS && server.core.role === 'leader'; tick += 1) {
-      server.receive(n2, heartbeatAnswer(server));
+      server.receive(n2, heartbeatResponse(server));
       server.tick();
     }
     expect(server.core.role).toBe('follower');
@@ -85,7 +85,7 @@ describe('a leader that removes itself (dissertation §4.2.2)', () => {
   it('is replaced by a new leader without an election timeout', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
-    cluster.pass(4);
+    cluster.advance(4);
     cluster.changeMembers(n1, voters(n2, n3));
     cluster.deliverAll();
     expect(cluster.leaders.length).toBe(1);

@@ -245,20 +245,20 @@ describe('the replicate state, in which entries are pipelined', () => {
   it('resends the last entries if their message was lost', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
-    cluster.pass(2);
-    cluster.carries = ({ message }) => message.kind !== 'append-entries' || message.entries.length === 0;
+    cluster.advance(2);
+    cluster.delivers = ({ message }) => message.kind !== 'append-entries' || message.entries.length === 0;
     cluster.propose(n1);
     cluster.deliverAll();
     cluster.heal();
-    cluster.pass(4 * HEARTBEAT_TICKS);
+    cluster.advance(4 * HEARTBEAT_TICKS);
     expect(THREE.map((id) => cluster.core(id).commitIndex)).toEqual([2, 2, 2]);
   });
 
   it('does not resend entries to a follower whose disk is slow', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
-    cluster.pass(2);
-    cluster.disksAnswer = false;
+    cluster.advance(2);
+    cluster.autoCompleteWrites = false;
     cluster.propose(n1);
     cluster.deliverAll();
     const entriesSent = (): number =>
@@ -269,7 +269,7 @@ describe('the replicate state, in which entries are pipelined', () => {
           effect.message.entries.length > 0,
       ).length;
     const before = entriesSent();
-    cluster.pass(8);
+    cluster.advance(8);
     expect(entriesSent()).toBe(before);
     for (const id of THREE) cluster.save(id);
     cluster.deliverAll();
@@ -279,12 +279,12 @@ describe('the replicate state, in which entries are pipelined', () => {
   it('catches up a follower that restarts with a shorter log', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
-    cluster.pass(2);
+    cluster.advance(2);
     cluster.crash(n2);
     for (let n = 0; n < 20; n += 1) cluster.propose(n1);
-    cluster.pass(6);
+    cluster.advance(6);
     cluster.restart(n2);
-    cluster.pass(4 * HEARTBEAT_TICKS);
+    cluster.advance(4 * HEARTBEAT_TICKS);
     expect(cluster.core(n2).commitIndex).toBe(21);
   });
 });

@@ -122,23 +122,23 @@ describe('suspecting the leader', () => {
   it('does not depose a leader that the other followers still hear from', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
-    cluster.pass(4);
+    cluster.advance(4);
     const { term } = cluster.core(n1);
     cluster.step(n2, { kind: 'leader-suspected', leader: n1 });
-    cluster.pass(ELECTION_TICKS);
+    cluster.advance(ELECTION_TICKS);
     expect([cluster.leaders, cluster.core(n1).term]).toEqual([[n1], term]);
   });
 
   it('elects a new leader within one election timeout once both followers suspect it', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
-    cluster.pass(4);
+    cluster.advance(4);
     cluster.crash(n1);
     cluster.step(n2, { kind: 'leader-suspected', leader: n1 });
     cluster.deliverAll();
     expect(cluster.leaders).toEqual([]);
     cluster.step(n3, { kind: 'leader-suspected', leader: n1 });
-    cluster.pass(ELECTION_TICKS - 1);
+    cluster.advance(ELECTION_TICKS - 1);
     expect(cluster.leaders.length).toBe(1);
   });
 
@@ -159,9 +159,9 @@ describe('suspecting the leader', () => {
     for (const winner of [n1, n3]) {
       const cluster = new Cluster(THREE);
       cluster.elect(n2);
-      cluster.pass(4);
+      cluster.advance(4);
       if (winner === n3) {
-        cluster.carries = ({ to }) => to === n3;
+        cluster.delivers = ({ to }) => to === n3;
         cluster.propose(n2);
         cluster.deliverAll();
         cluster.heal();

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import {
   ELECTION_TICKS,
   heartbeat,
-  heartbeatAnswer,
+  heartbeatResponse,
   leader,
   n1,
   n2,
@@ -27,7 +27,7 @@ it('ticksUntilDue counts the ticks until the next effect, so the driver can slee
     expect(ticksUntilDue).toBe(server.core.timer.timeoutTicks);
     expect(server.tick(ticksUntilDue - 1)).toEqual([]);
     expect(server.tick()).not.toEqual([]);
-    server.receive(n2, heartbeatAnswer(server));
+    server.receive(n2, heartbeatResponse(server));
   }
   const follower = new Server({ members: THREE });
   follower.receiveDurably(n2, heartbeat(1));

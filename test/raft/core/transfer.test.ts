@@ -10,7 +10,7 @@ import { script } from './support/script.ts';
 import {
   effectsOf,
   ELECTION_TICKS,
-  heartbeatAnswer,
+  heartbeatResponse,
   leader,
   n1,
   n2,
@@ -23,7 +23,7 @@ describe('leadership transfer (dissertation §3.10)', () => {
   it('makes an up-to-date follower the leader of the next term, despite leader stickiness', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
-    cluster.pass(1);
+    cluster.advance(1);
     cluster.step(n1, { kind: 'transfer', to: n3 });
     cluster.deliverAll();
     expect(cluster.leaders).toEqual([n3]);
@@ -102,7 +102,7 @@ describe('leadership transfer (dissertation §3.10)', () => {
     server.step({ kind: 'transfer', to: n2 });
     for (let n = 0; n < ELECTION_TICKS; n += 1) {
       server.tick();
-      server.receive(n3, heartbeatAnswer(server));
+      server.receive(n3, heartbeatResponse(server));
     }
     expect([server.core.role, server.core.transferTarget]).toEqual(['leader', null]);
     expect(effectsOf(server.propose(), 'proposal-refused')).toEqual([]);
@@ -156,7 +156,7 @@ describe('leadership transfer (dissertation §3.10)', () => {
     cluster.elect(n1);
     for (const to of [n2, n1, n3]) {
       const [from] = cluster.leaders;
-      cluster.pass(2);
+      cluster.advance(2);
       cluster.step(from ?? n1, { kind: 'transfer', to });
       cluster.deliverAll();
       expect(cluster.leaders).toEqual([to]);

@@ -3,37 +3,40 @@ import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import { CommandCopies } from '../../../src/raft/driver/applier.ts';
 import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
-import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
-import { Notes } from './support/notes.ts';
+import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
+import { RecordingMachine } from './support/notes.ts';
 
-const settings: RaftSettings = { ...LAB_SETTINGS, splitsEntries: true, reusesMemory: true };
+const settings: RaftSettings = { ...TEST_SETTINGS, splitsEntries: true, reusesMemory: true };
 const COMMANDS = Array.from({ length: 60 }, (_, n) => `command ${n}`);
 const COMMAND_MS = 3;
 
 /** A cluster whose leader needs `COMMAND_MS` to apply each command. */
-function startSlowCluster(overrides: Partial<RaftSettings> = {}): { cluster: NodeLab; leader: LabNode } {
-  const cluster = bornLab(3, { settings: { ...settings, ...overrides } });
+function startSlowCluster(overrides: Partial<RaftSettings> = {}): {
+  cluster: MemoryCluster;
+  leader: TestNode;
+} {
+  const cluster = startMemoryCluster(3, { settings: { ...settings, ...overrides } });
   const leader = cluster.leader!;
   slowDown(cluster, leader);
   return { cluster, leader };
 }
 
-function slowDown(cluster: NodeLab, { notes }: LabNode): void {
-  const apply = notes.apply.bind(notes);
-  notes.apply = (command) => {
-    cluster.spend(COMMAND_MS);
+function slowDown(cluster: MemoryCluster, { machine }: TestNode): void {
+  const apply = machine.apply.bind(machine);
+  machine.apply = (command) => {
+    cluster.advanceClock(COMMAND_MS);
     return apply(command);
   };
 }
 
 /** Submits one batch, and stops as soon as `slow` has applied some of it. */
-function beginEntry(cluster: NodeLab, slow: LabNode): void {
+function beginEntry(cluster: MemoryCluster, slow: TestNode): void {
   for (const command of COMMANDS) cluster.submit(slow, command);
-  while (slow.notes.bodies.length === 0) if (!cluster.move()) cluster.passMoment();
+  while (slow.machine.bodies.length === 0) if (!cluster.step()) cluster.advanceMillisecond();
 }
 
-const appliedBy = ({ notes }: LabNode): readonly string[] =>
-  notes.bodies.map((body) => Buffer.from(body).toString());
+const appliedBy = ({ machine }: TestNode): readonly string[] =>
+  machine.bodies.map((body) => Buffer.from(body).toString());
 
 describe('snapshots with a slow state machine', () => {
   const snapshots = { ...settings.snapshots, everyApplyMs: 100 * COMMAND_MS };
@@ -43,7 +46,7 @@ describe('snapshots with a slow state machine', () => {
     const { appliedIndex } = leader.node.snapshot();
     for (let commands = 1; commands <= 250; commands += 1) {
       cluster.submit(leader, 'x');
-      cluster.pass(1);
+      cluster.runTicks(1);
     }
     const taken = leader.events.flatMap((it) =>
       it.kind === 'snapshot-taken' ? it.index - appliedIndex : [],
@@ -52,10 +55,10 @@ describe('snapshots with a slow state machine', () => {
   });
 
   it('delays the one after a slow start until the node has served for a while', () => {
-    const cluster = bornLab(3, { settings: { ...settings, snapshots } });
+    const cluster = startMemoryCluster(3, { settings: { ...settings, snapshots } });
     for (let commands = 1; commands <= 150; commands += 1) {
       cluster.submit(cluster.leader!, 'x');
-      cluster.pass(1);
+      cluster.runTicks(1);
     }
     const [node, all] = [cluster.at(0), cluster.running];
     const logEnd = node.node.snapshot().appliedIndex;
@@ -64,10 +67,10 @@ describe('snapshots with a slow state machine', () => {
     slowDown(cluster, node);
     const taken = (): readonly number[] =>
       node.events.flatMap((it) => (it.kind === 'snapshot-taken' ? it.index : []));
-    expect(cluster.pass(1_000, () => node.node.snapshot().appliedIndex >= logEnd + 2)).toBe(true);
-    cluster.pass(snapshots.stallTicks / 2);
+    expect(cluster.runTicks(1_000, () => node.node.snapshot().appliedIndex >= logEnd + 2)).toBe(true);
+    cluster.runTicks(snapshots.stallTicks / 2);
     expect(taken()).toEqual([]);
-    expect(cluster.pass(1_000, () => taken().length > 0)).toBe(true);
+    expect(cluster.runTicks(1_000, () => taken().length > 0)).toBe(true);
     // The two extra entries are the new leader's no-op and the record of this node's restart.
     expect(taken()[0]).toBeGreaterThanOrEqual(logEnd + 2);
   });
@@ -75,22 +78,24 @@ describe('snapshots with a slow state machine', () => {
   it('spreads a slow `derive` over several event loop turns when loading one', () => {
     const { cluster, leader } = startSlowCluster();
     cluster.submit(leader, 'x');
-    cluster.pass(1);
+    cluster.runTicks(1);
     leader.node.administer({ kind: 'take-snapshot' }, () => undefined);
-    cluster.pass(1);
+    cluster.runTicks(1);
     const turn = vi.spyOn(cluster, 'turn');
     const stepsIn: number[] = [];
-    const beginRestore = Reflect.get(Notes.prototype, 'beginRestore');
-    const restores = vi.spyOn(Notes.prototype, 'beginRestore').mockImplementation(function (this: Notes) {
+    const beginRestore = Reflect.get(RecordingMachine.prototype, 'beginRestore');
+    const restores = vi.spyOn(RecordingMachine.prototype, 'beginRestore').mockImplementation(function (
+      this: RecordingMachine,
+    ) {
       const derive = (): 'more' | 'done' => {
-        cluster.spend(COMMAND_MS);
+        cluster.advanceClock(COMMAND_MS);
         return stepsIn.push(turn.mock.calls.length) < 30 ? 'more' : 'done';
       };
       return { ...beginRestore.call(this), derive };
     });
     cluster.restart(leader);
     restores.mockRestore();
-    expect(cluster.pass(200, () => cluster.isSettled)).toBe(true);
+    expect(cluster.runTicks(200, () => cluster.isInSync)).toBe(true);
     expect(stepsIn).toHaveLength(30);
     expect(new Set(stepsIn).size).toBe(10);
   });
@@ -116,14 +121,14 @@ describe('an entry with many slow commands', () => {
     const { cluster, leader } = startSlowCluster();
     const { lastIndex } = leader.node.snapshot();
     beginEntry(cluster, leader);
-    const perTurn = [leader.notes.answered];
-    for (let before = leader.notes.answered; cluster.turn(leader); before = leader.notes.answered)
-      perTurn.push(leader.notes.answered - before);
-    cluster.pass(5);
+    const perTurn = [leader.machine.resultCount];
+    for (let before = leader.machine.resultCount; cluster.turn(leader); before = leader.machine.resultCount)
+      perTurn.push(leader.machine.resultCount - before);
+    cluster.runTicks(5);
     expect(leader.node.snapshot().lastIndex).toBe(lastIndex + 1);
     expect(Math.max(...perTurn)).toBe(3);
     for (const node of cluster.nodes) expect(appliedBy(node)).toEqual(COMMANDS);
-    expect(cluster.isSettled).toBe(true);
+    expect(cluster.isInSync).toBe(true);
   });
 
   it('is applied in one turn unless `splitsEntries` is set', () => {
@@ -144,7 +149,7 @@ describe('an entry with many slow commands', () => {
     const { cluster, leader } = startSlowCluster();
     beginEntry(cluster, leader);
     const read = leader.node.read();
-    while (!leader.notes.safe.includes(read)) if (!cluster.move()) cluster.pass(1);
+    while (!leader.machine.safeReads.includes(read)) if (!cluster.step()) cluster.runTicks(1);
     expect(appliedBy(leader)).toEqual(COMMANDS);
   });
 
@@ -155,10 +160,10 @@ describe('an entry with many slow commands', () => {
     const { appliedIndex } = leader.node.snapshot();
     beginEntry(cluster, leader);
     leader.node.administer({ kind: 'take-snapshot' }, () => undefined);
-    cluster.pass(5);
+    cluster.runTicks(5);
     expect(leader.snapshots.newest?.meta.index).toBe(appliedIndex + 1);
     cluster.restart(leader);
-    expect(cluster.pass(200, () => cluster.isSettled)).toBe(true);
+    expect(cluster.runTicks(200, () => cluster.isInSync)).toBe(true);
     expect(appliedBy(leader)).toEqual(COMMANDS);
   });
 
@@ -166,8 +171,8 @@ describe('an entry with many slow commands', () => {
     const { cluster, leader } = startSlowCluster();
     beginEntry(cluster, leader);
     cluster.restart(leader);
-    cluster.pass(200);
+    cluster.runTicks(200);
     for (const node of cluster.nodes) expect(appliedBy(node)).toEqual(COMMANDS);
-    expect(cluster.isSettled).toBe(true);
+    expect(cluster.isInSync).toBe(true);
   });
 });

@@ -6,10 +6,10 @@
 import { expect, it } from 'vitest';
 import { DiskError } from '../../../src/disk/disk.ts';
 import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
-import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
+import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
 
 const settings: RaftSettings = {
-  ...LAB_SETTINGS,
+  ...TEST_SETTINGS,
   keptLogBytes: 2_000,
   waitingLogBytes: 10_000,
   reusesMemory: true,
@@ -19,11 +19,11 @@ const COMMAND = '1'.padEnd(500, ' ');
 const COMMANDS = 80;
 
 /** Limits a node to applying one entry per tick. Returns a function that restores its speed. */
-function slowDown(cluster: NodeLab, slow: LabNode): () => void {
-  const { notes } = slow;
-  const apply = notes.apply.bind(notes);
-  notes.apply = (command) => {
-    cluster.spend(20);
+function slowDown(cluster: MemoryCluster, slow: TestNode): () => void {
+  const { machine } = slow;
+  const apply = machine.apply.bind(machine);
+  machine.apply = (command) => {
+    cluster.advanceClock(20);
     return apply(command);
   };
   const turn = cluster.turn.bind(cluster);
@@ -39,41 +39,41 @@ function slowDown(cluster: NodeLab, slow: LabNode): () => void {
     return turn(one);
   };
   return () => {
-    notes.apply = apply;
+    machine.apply = apply;
     cluster.turn = turn;
   };
 }
 
 /** Commits three commands per tick for `commands` ticks. Returns the slow node's peak log bytes in memory. */
-function commitLoad(cluster: NodeLab, slow: LabNode, commands = COMMANDS): number {
+function commitLoad(cluster: MemoryCluster, slow: TestNode, commands = COMMANDS): number {
   let peakBytes = 0;
   for (let n = 0; n < commands; n += 1) {
     for (let more = 0; more < 3; more += 1) {
       cluster.submit(cluster.leader!, COMMAND);
       cluster.settle();
     }
-    cluster.pass(1);
+    cluster.runTicks(1);
     peakBytes = Math.max(peakBytes, slow.node.core!.bytesInMemory);
   }
   return peakBytes;
 }
 
-const backlogLength = ({ node }: LabNode): number => node.core!.commitIndex - node.snapshot().appliedIndex;
+const backlogLength = ({ node }: TestNode): number => node.core!.commitIndex - node.snapshot().appliedIndex;
 
 it('a slow follower keeps little of its backlog in memory, and does not delay commits', () => {
-  const cluster = bornLab(3, { settings });
+  const cluster = startMemoryCluster(3, { settings });
   const slow = cluster.nodes.find((one) => one !== cluster.leader)!;
   const restoreSpeed = slowDown(cluster, slow);
   const peakBytes = commitLoad(cluster, slow);
   expect(backlogLength(slow)).toBeGreaterThan(COMMANDS);
-  expect(cluster.leader!.notes.answered).toBe(3 * COMMANDS);
+  expect(cluster.leader!.machine.resultCount).toBe(3 * COMMANDS);
   expect(peakBytes).toBeLessThan(2 * settings.waitingLogBytes!);
   restoreSpeed();
-  expect(cluster.pass(500, () => cluster.isSettled)).toBe(true);
+  expect(cluster.runTicks(500, () => cluster.isInSync)).toBe(true);
 });
 
 it('a backlog longer than the read-ahead is applied in order, reading each entry once', () => {
-  const cluster = bornLab(3, { settings });
+  const cluster = startMemoryCluster(3, { settings });
   const slow = cluster.nodes.find((one) => one !== cluster.leader)!;
   const restoreSpeed = slowDown(cluster, slow);
   const read = slow.log.readEntries.bind(slow.log);
@@ -87,29 +87,29 @@ it('a backlog longer than the read-ahead is applied in order, reading each entry
     cluster.settle();
   }
   restoreSpeed();
-  expect(cluster.pass(500, () => cluster.isSettled)).toBe(true);
+  expect(cluster.runTicks(500, () => cluster.isInSync)).toBe(true);
   expect(indexes.length).toBeGreaterThan(2_048);
   expect(new Set(indexes).size).toBe(indexes.length);
 });
 
 it('a node with a long backlog can lead and accept commands before it has caught up', () => {
-  const cluster = bornLab(3, { settings });
+  const cluster = startMemoryCluster(3, { settings });
   const slow = cluster.nodes.find((one) => one !== cluster.leader)!;
   const restoreSpeed = slowDown(cluster, slow);
   commitLoad(cluster, slow);
   const other = cluster.nodes.find((one) => one !== slow && one !== cluster.leader)!;
   cluster.leader!.node.transfer(slow.id);
-  expect(cluster.pass(50, () => cluster.leader === slow)).toBe(true);
+  expect(cluster.runTicks(50, () => cluster.leader === slow)).toBe(true);
   const id = cluster.submit(other, COMMAND);
-  expect(cluster.pass(LAB_SETTINGS.electionTicks, () => other.notes.results.has(id))).toBe(true);
+  expect(cluster.runTicks(TEST_SETTINGS.electionTicks, () => other.machine.results.has(id))).toBe(true);
   expect(backlogLength(slow)).toBeGreaterThan(COMMANDS);
   expect(other.node.leader(), 'it was not answered by the next leader').toBe(slow.id);
   restoreSpeed();
-  expect(cluster.pass(500, () => cluster.isSettled)).toBe(true);
+  expect(cluster.runTicks(500, () => cluster.isInSync)).toBe(true);
 });
 
 it('a backlog is applied after temporary read failures', () => {
-  const cluster = bornLab(3, { settings });
+  const cluster = startMemoryCluster(3, { settings });
   const slow = cluster.nodes.find((one) => one !== cluster.leader)!;
   const restoreSpeed = slowDown(cluster, slow);
   const read = slow.log.readEntries.bind(slow.log);
@@ -118,12 +118,12 @@ it('a backlog is applied after temporary read failures', () => {
     refusals > 0 ? done(((refusals -= 1), null), 'for-now') : read(wanted, done);
   commitLoad(cluster, slow);
   restoreSpeed();
-  expect(cluster.pass(500, () => cluster.isSettled)).toBe(true);
+  expect(cluster.runTicks(500, () => cluster.isInSync)).toBe(true);
   expect(refusals).toBe(0);
 });
 
 it('a node stops with a DiskError if its backlog is unreadable', () => {
-  const cluster = bornLab(3, { settings });
+  const cluster = startMemoryCluster(3, { settings });
   const slow = cluster.nodes.find((one) => one !== cluster.leader)!;
   slowDown(cluster, slow);
   slow.log.readEntries = (_, done) => done(null);
@@ -131,13 +131,13 @@ it('a node stops with a DiskError if its backlog is unreadable', () => {
 });
 
 it('a new leader transfers leadership if its backlog left memory during a snapshot load', () => {
-  const cluster = bornLab(3, { settings });
+  const cluster = startMemoryCluster(3, { settings });
   const leader = cluster.leader!;
-  const [slow, other] = cluster.nodes.filter((one) => one !== leader) as [LabNode, LabNode];
+  const [slow, other] = cluster.nodes.filter((one) => one !== leader) as [TestNode, TestNode];
   cluster.submit(leader, COMMAND);
-  cluster.pass(5);
+  cluster.runTicks(5);
   slow.node.administer({ kind: 'take-snapshot' }, () => undefined);
-  cluster.pass(5);
+  cluster.runTicks(5);
   const read = slow.snapshots.read.bind(slow.snapshots);
   const held: (() => void)[] = [];
   slow.snapshots.read = (stored) => {
@@ -148,29 +148,29 @@ it('a new leader transfers leadership if its backlog left memory during a snapsh
   commitLoad(cluster, slow);
   expect(slow.node.core!.bytesInMemory).toBeLessThan(settings.waitingLogBytes!);
   const restoreSpeed = slowDown(cluster, slow);
-  expect(cluster.pass(50, () => (held.shift()?.(), slow.node.snapshot().appliedIndex > 0))).toBe(true);
+  expect(cluster.runTicks(50, () => (held.shift()?.(), slow.node.snapshot().appliedIndex > 0))).toBe(true);
   leader.node.transfer(slow.id);
-  expect(cluster.pass(50, () => cluster.leader === slow)).toBe(true);
+  expect(cluster.runTicks(50, () => cluster.leader === slow)).toBe(true);
   const id = cluster.submit(other, COMMAND);
-  expect(cluster.pass(4 * LAB_SETTINGS.electionTicks, () => other.notes.results.has(id))).toBe(true);
+  expect(cluster.runTicks(4 * TEST_SETTINGS.electionTicks, () => other.machine.results.has(id))).toBe(true);
   expect(other.node.leader()).not.toBe(slow.id);
   expect(backlogLength(slow)).toBeGreaterThan(COMMANDS);
   restoreSpeed();
-  expect(cluster.pass(500, () => cluster.isSettled)).toBe(true);
+  expect(cluster.runTicks(500, () => cluster.isInSync)).toBe(true);
 });
 
 it('a slow leader snapshots past an unreadable entry only after it has applied that entry', () => {
-  const cluster = bornLab(3, { settings });
-  const [slow, stopped] = cluster.nodes.filter((one) => one !== cluster.leader) as [LabNode, LabNode];
+  const cluster = startMemoryCluster(3, { settings });
+  const [slow, stopped] = cluster.nodes.filter((one) => one !== cluster.leader) as [TestNode, TestNode];
   const restoreSpeed = slowDown(cluster, slow);
   commitLoad(cluster, slow);
   cluster.kill(stopped);
   for (let n = 0; n < 30; n += 1) {
     cluster.submit(cluster.leader!, COMMAND);
-    cluster.pass(1);
+    cluster.runTicks(1);
   }
   cluster.leader!.node.transfer(slow.id);
-  expect(cluster.pass(50, () => cluster.leader === slow)).toBe(true);
+  expect(cluster.runTicks(50, () => cluster.leader === slow)).toBe(true);
   const applied = (): number => slow.node.snapshot().appliedIndex;
   const read = slow.log.readEntries.bind(slow.log);
   // Only reads for the follower fail. The leader's own reads start at the next entry to apply.
@@ -178,12 +178,12 @@ it('a slow leader snapshots past an unreadable entry only after it has applied t
     wanted[0]!.index > applied() + COMMANDS ? done(null) : read(wanted, done);
   const eventsOfKind = (kind: string) => slow.events.filter((event) => event.kind === kind);
   cluster.start(stopped);
-  expect(cluster.pass(200, () => eventsOfKind('log-damaged').length > 0)).toBe(true);
-  cluster.pass(20);
+  expect(cluster.runTicks(200, () => eventsOfKind('log-damaged').length > 0)).toBe(true);
+  cluster.runTicks(20);
   expect(applied()).toBeLessThan(slow.node.snapshot().unreadableLogAt!);
   expect(eventsOfKind('snapshot-taken')).toEqual([]);
   restoreSpeed();
-  expect(cluster.pass(500, () => cluster.isSettled)).toBe(true);
+  expect(cluster.runTicks(500, () => cluster.isInSync)).toBe(true);
   expect(eventsOfKind('snapshot-taken')).toHaveLength(1);
   expect(eventsOfKind('snapshot-sent')).toHaveLength(1);
 });

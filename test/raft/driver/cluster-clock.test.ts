@@ -2,29 +2,29 @@
 
 import { describe, expect, it } from 'vitest';
 import { ClusterClock } from '../../../src/raft/driver/leader-intake.ts';
-import { NodeLab, type LabNode } from './support/node-lab.ts';
+import { MemoryCluster, type TestNode } from './support/node-lab.ts';
 
 const SILENCE_TICKS = 2_000;
 
-const lastStamp = ({ node }: LabNode): number => node.core!.log.lastClusterTimeMs;
+const lastStamp = ({ node }: TestNode): number => node.core!.log.lastClusterTimeMs;
 
 describe('cluster time', () => {
   it('advances while nothing is written, even across a change of leader', () => {
     // Each clock read advances time by a millisecond, and every node reads the clock once per tick.
-    const cluster = new NodeLab(3, { clockStepMs: 1 });
+    const cluster = new MemoryCluster(3, { clockStepMs: 1 });
     cluster.connectAll();
-    expect(cluster.pass(400, () => cluster.leader !== undefined)).toBe(true);
+    expect(cluster.runTicks(400, () => cluster.leader !== undefined)).toBe(true);
     const before = cluster.leader!;
     const firstId = cluster.submit(before, 'before');
-    expect(cluster.pass(200, () => before.notes.results.has(firstId))).toBe(true);
+    expect(cluster.runTicks(200, () => before.machine.results.has(firstId))).toBe(true);
     const from = lastStamp(before);
-    cluster.pass(SILENCE_TICKS);
+    cluster.runTicks(SILENCE_TICKS);
     expect(lastStamp(before)).toBe(from);
     before.node.transfer(null);
-    expect(cluster.pass(400, () => cluster.leader !== undefined && cluster.leader !== before)).toBe(true);
+    expect(cluster.runTicks(400, () => cluster.leader !== undefined && cluster.leader !== before)).toBe(true);
     const after = cluster.leader!;
     const secondId = cluster.submit(after, 'after');
-    expect(cluster.pass(200, () => after.notes.results.has(secondId))).toBe(true);
+    expect(cluster.runTicks(200, () => after.machine.results.has(secondId))).toBe(true);
     expect(lastStamp(after) - from).toBeGreaterThanOrEqual(SILENCE_TICKS);
   });
 

@@ -4,14 +4,14 @@ import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { decodeFrame, encodeFrame } from '../../../src/raft/driver/frames.ts';
 import { ENDED } from '../../../src/raft/driver/incarnation-payload.ts';
-import { bornLab, LAB_SETTINGS, NodeLab } from './support/node-lab.ts';
+import { startMemoryCluster, TEST_SETTINGS, MemoryCluster } from './support/node-lab.ts';
 import { batchOf } from './support/batch-of.ts';
 
 const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];
 
 describe('ClusterNode input queue', () => {
   it('yields after four milliseconds, and resumes in order in the next turn', () => {
-    const cluster = bornLab(3, { clockStepMs: 3 });
+    const cluster = startMemoryCluster(3, { clockStepMs: 3 });
     const one = cluster.at(0);
     cluster.settle();
     const diskReports = () => one.events.flatMap((event) => (event.kind === 'disk-room' ? [event.room] : []));
@@ -36,20 +36,20 @@ describe('ClusterNode input queue', () => {
 
 describe('ClusterNode applying a long log', () => {
   it('yields after 256 KiB, so that heartbeats are not delayed', () => {
-    const cluster = bornLab(1, {
-      settings: { ...LAB_SETTINGS, maxUncommittedBytes: 64 << 20 },
+    const cluster = startMemoryCluster(1, {
+      settings: { ...TEST_SETTINGS, maxUncommittedBytes: 64 << 20 },
     });
     const one = cluster.at(0);
-    cluster.disksAnswer = false;
+    cluster.autoCompleteDisks = false;
     for (let n = 0; n < 64; n += 1) one.node.submit(new Uint8Array(60 * 1024));
     cluster.settle();
     cluster.completeDisk(one);
-    const before = one.notes.bodies.length;
+    const before = one.machine.bodies.length;
     // The last few commands still wait for their batch to fill.
-    while (one.notes.bodies.length < before + 60) {
-      const appliedSoFar = one.notes.bodies.length;
+    while (one.machine.bodies.length < before + 60) {
+      const appliedSoFar = one.machine.bodies.length;
       expect(cluster.turn(one), 'another turn is asked for while something is left to apply').toBe(true);
-      expect(one.notes.bodies.length - appliedSoFar).toBeLessThanOrEqual(4);
+      expect(one.machine.bodies.length - appliedSoFar).toBeLessThanOrEqual(4);
     }
   });
 });
@@ -66,7 +66,7 @@ describe('ClusterNode validation of frames from peers', () => {
   };
 
   it.each(Object.entries(badBatches))('rejects a batch that %s', (_what, corrupt) => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     const other = cluster.nodes.find((one) => one !== leader)!;
     const incarnation = other.node.snapshot().incarnation!;
@@ -80,7 +80,7 @@ describe('ClusterNode validation of frames from peers', () => {
   });
 
   it('rejects a batch or an incarnation change sent in the name of another node', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     const [one, other] = cluster.nodes.filter((node) => node !== leader);
     const incarnation = one!.node.snapshot().incarnation!;
@@ -97,7 +97,7 @@ describe('ClusterNode validation of frames from peers', () => {
 
 describe('ClusterNode reads', () => {
   it('fails a read whose index the log of the next leader may never reach', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const first = cluster.leader!;
     const reader = cluster.nodes.find((one) => one !== first)!;
     const messageIn = (bytes: Uint8Array) => {
@@ -110,32 +110,32 @@ describe('ClusterNode reads', () => {
     };
     // The leader appends entries that are not delivered, is cut off, steps down and is re-elected. Its no-op
     // is then far ahead of the other logs.
-    cluster.carries = ({ bytes }) => !hasEntries(bytes);
+    cluster.shouldDeliver = ({ bytes }) => !hasEntries(bytes);
     for (let n = 0; n < 3; n += 1) {
       first.node.submit(Uint8Array.of(n));
       cluster.settle();
     }
-    cluster.carries = () => false;
-    cluster.pass(LAB_SETTINGS.electionTicks + 1);
+    cluster.shouldDeliver = () => false;
+    cluster.runTicks(TEST_SETTINGS.electionTicks + 1);
     expect(first.node.core?.role).not.toBe('leader');
-    cluster.carries = ({ from, bytes }) =>
+    cluster.shouldDeliver = ({ from, bytes }) =>
       !hasEntries(bytes) && (from === first.id || messageIn(bytes)?.kind !== 'pre-vote');
-    expect(cluster.pass(100, () => first.node.core?.role === 'leader')).toBe(true);
-    expect(cluster.pass(100, () => reader.node.leader() === first.id)).toBe(true);
+    expect(cluster.runTicks(100, () => first.node.core?.role === 'leader')).toBe(true);
+    expect(cluster.runTicks(100, () => reader.node.leader() === first.id)).toBe(true);
 
     const read = reader.node.read();
     cluster.settle();
-    expect([...reader.notes.safe, ...reader.notes.failed]).not.toContain(read);
-    cluster.carries = ({ from, to }) => from !== first.id && to !== first.id;
+    expect([...reader.machine.safeReads, ...reader.machine.failedReads]).not.toContain(read);
+    cluster.shouldDeliver = ({ from, to }) => from !== first.id && to !== first.id;
     const settled = () => cluster.nodes.some((one) => one !== first && one.node.core?.role === 'leader');
-    expect(cluster.pass(100, settled)).toBe(true);
-    expect(reader.notes.failed).toContain(read);
+    expect(cluster.runTicks(100, settled)).toBe(true);
+    expect(reader.machine.failedReads).toContain(read);
   });
 });
 
 describe('ClusterNode bootstrap with differing node lists', () => {
   it('does not join a cluster that differs from its configuration, and reports why', () => {
-    const cluster = new NodeLab(3, { lists: { n2: [n1, n2] } });
+    const cluster = new MemoryCluster(3, { configuredNodes: { n2: [n1, n2] } });
     cluster.connectAll();
     const misconfigured = cluster.at(1);
     expect(cluster.at(0).node.snapshot().clusterId).not.toBeNull();
@@ -144,7 +144,7 @@ describe('ClusterNode bootstrap with differing node lists', () => {
     expect(misconfigured.node.snapshot().waitingFor).toContain(
       `this node's lists n1, n2, but the cluster was founded with n1, n2, n3`,
     );
-    cluster.pass(100);
+    cluster.runTicks(100);
     expect(
       misconfigured.events.filter(({ kind }) => kind === 'waiting').length,
       'it does not say so again and again',
@@ -155,8 +155,8 @@ describe('ClusterNode bootstrap with differing node lists', () => {
 
 describe('ClusterNode bootstrap with a power failure', () => {
   it('completes after a restart although two of three nodes lost their first write', () => {
-    const cluster = new NodeLab(3);
-    cluster.disksAnswer = false;
+    const cluster = new MemoryCluster(3);
+    cluster.autoCompleteDisks = false;
     cluster.connectAll();
     const firstNode = cluster.at(0);
     while (cluster.completeDisk(firstNode)) cluster.settle();
@@ -167,8 +167,8 @@ describe('ClusterNode bootstrap with a power failure', () => {
       'it is on its way to their disks',
     ).toEqual([1, 1]);
     for (const one of cluster.nodes) cluster.kill(one);
-    cluster.disksAnswer = true;
+    cluster.autoCompleteDisks = true;
     for (const one of cluster.nodes) cluster.start(one);
-    expect(cluster.pass(200, () => cluster.leader !== undefined && cluster.isSettled)).toBe(true);
+    expect(cluster.runTicks(200, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
   });
 });

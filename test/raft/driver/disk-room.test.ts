@@ -7,9 +7,9 @@ import { raftSettings } from '../../../src/node/settings/settings.ts';
 import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
 import { openRaftFolder } from '../../../src/raft/runtime/raft-folder.ts';
 import { openFolder } from '../../../src/raft/storage/open-folder.ts';
-import { soundFile } from '../../config/config-files.ts';
+import { validConfigJson } from '../../config/config-files.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
-import { LoneNode, Memory } from './support/lone-node.ts';
+import { LoneNode, BoundedMachine } from './support/lone-node.ts';
 
 /**
  * The settings that limit the log on disk. While a node catches up, the first term of `maxLogBytes` counts
@@ -26,7 +26,7 @@ const maxLogBytes = ({ snapshotBytes, trailingBytes, segmentBytes }: Storage, sn
 
 /** The Raft settings of a node with this storage configuration. */
 const settingsFor = (storage: Storage): RaftSettings =>
-  raftSettings(resolveConfig(JSON.stringify({ ...soundFile(), storage }), '/x/c.json'));
+  raftSettings(resolveConfig(JSON.stringify({ ...validConfigJson(), storage }), '/x/c.json'));
 
 const rethrow = (error: Error): never => {
   throw error;
@@ -50,7 +50,7 @@ describe('a node that has written far more than its log limit', () => {
     const events = { onAlarm: () => undefined, onFailure: rethrow };
     const { segmentBytes } = storage;
     const folder = await openRaftFolder({ path, nodeId: 'n1', segmentBytes, configured: ['n1'], ...events });
-    const one = new LoneNode(folder, settingsFor(storage), new Memory(1_000));
+    const one = new LoneNode(folder, settingsFor(storage), new BoundedMachine(1_000));
     let tickedAtMs = 0;
     const until = async (condition: () => boolean): Promise<void> => {
       while (!condition()) {
@@ -62,12 +62,12 @@ describe('a node that has written far more than its log limit', () => {
         await new Promise(setImmediate);
       }
     };
-    await until(() => one.takesCommands);
+    await until(() => one.acceptsCommands);
     for (let round = 1; round <= 40; round += 1) {
       for (let n = 0; n < 16; n += 1) one.submit(new Uint8Array(60_000).fill(round));
       await until(() => one.applied === 16 * round);
     }
-    await until(() => one.isAtRest && one.logAfterSnapshot < 1.5 * storage.snapshotBytes);
+    await until(() => one.isIdle && one.logAfterSnapshot < 1.5 * storage.snapshotBytes);
     // Closing waits for pending deletions.
     await folder.close();
     expect(logBytesOnDisk()).toBeGreaterThan(storage.trailingBytes);
@@ -96,7 +96,7 @@ describe('a disk of the size that the manual requires', () => {
     const one = new LoneNode(
       folder,
       { ...settingsFor(STORAGE), keptLogBytes: 50_000 },
-      new Memory(stateBytes),
+      new BoundedMachine(stateBytes),
     );
     const until = (condition: () => boolean): void => {
       for (let moves = 0; !condition(); moves += 1) {
@@ -106,7 +106,7 @@ describe('a disk of the size that the manual requires', () => {
         disk.completeAll();
       }
     };
-    until(() => one.takesCommands);
+    until(() => one.acceptsCommands);
     const snapshot = stateBytes * 1.1 + 2_000;
     disk.freeBytes = 2 * snapshot + maxLogBytes(STORAGE, snapshot) - 2 * STORAGE.segmentBytes;
     for (let n = 1; n <= commands; n += 1) {

@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { Greeting } from '../../../src/raft/driver/peers.ts';
-import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
+import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
 
 const n3 = nodeId('n3');
-const LONG_WAIT_TICKS = 10 * LAB_SETTINGS.silenceTicks;
+const LONG_WAIT_TICKS = 10 * TEST_SETTINGS.silenceTicks;
 
 /**
  * Starts three nodes. `connectDuplicate` connects a second process named n3, with another data folder, to
  * `peer`, and returns 'admitted' or the reason for refusal.
  */
-function withDuplicate(): { cluster: NodeLab; peer: LabNode; connectDuplicate: () => string } {
-  const cluster = bornLab(3);
+function withDuplicate(): { cluster: MemoryCluster; peer: TestNode; connectDuplicate: () => string } {
+  const cluster = startMemoryCluster(3);
   const peer = cluster.leader === cluster.at(2) ? cluster.at(0) : cluster.leader!;
   const connectDuplicate = (): string => {
     const known = peer.node.greetingFor(n3);
@@ -30,7 +30,7 @@ describe('a second process with the name of a member', () => {
       expect(connectDuplicate()).toMatch(
         /another process runs as n3, with the data folder that the cluster knows/,
       );
-      cluster.pass(LAB_SETTINGS.silenceTicks);
+      cluster.runTicks(TEST_SETTINGS.silenceTicks);
     }
     expect(peer.node.snapshot().members.find(({ id }) => id === n3)?.folderId).toBe(cluster.get(n3).folderId);
   });
@@ -41,7 +41,7 @@ describe('a second process with the name of a member', () => {
     connectDuplicate();
     expect(peer.events.filter(({ kind }) => kind === 'twins-seen')).toMatchObject([{ node: 'n3' }]);
     expect(peer.node.snapshot().twins).toMatchObject([expect.stringMatching(/two processes run as n3/)]);
-    cluster.pass(LONG_WAIT_TICKS);
+    cluster.runTicks(LONG_WAIT_TICKS);
     expect(peer.node.snapshot().twins).toEqual([]);
   });
 
@@ -54,17 +54,17 @@ describe('a second process with the name of a member', () => {
   it('is admitted by the leader if the member is connected but silent for too long', () => {
     const { cluster, peer, connectDuplicate } = withDuplicate();
     if (cluster.leader !== peer) return;
-    cluster.carries = ({ from }) => from !== n3;
-    cluster.pass(LAB_SETTINGS.silenceTicks - 1);
+    cluster.shouldDeliver = ({ from }) => from !== n3;
+    cluster.runTicks(TEST_SETTINGS.silenceTicks - 1);
     expect(connectDuplicate()).not.toBe('admitted');
-    cluster.pass(2);
+    cluster.runTicks(2);
     expect(connectDuplicate()).toBe('admitted');
   });
 });
 
 describe('a second process on a copy of a member’s folder', () => {
   it('replaces the first process, which is then refused until the second goes silent', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const peer = cluster.leader!;
     const twin = cluster.nodes.find((node) => node !== peer)!.id;
     const first = cluster.get(twin).node.greetingFor(peer.id);
@@ -82,13 +82,13 @@ describe('a second process on a copy of a member’s folder', () => {
     expect(connectDuplicate(first)).toMatch(/on a copy of the same data folder/);
     expect(connectDuplicate(second)).toBe('admitted');
     expect(peer.node.snapshot().twins).toMatchObject([expect.stringMatching(/on copies of one data folder/)]);
-    cluster.carries = ({ from }) => from !== twin;
-    cluster.pass(LAB_SETTINGS.silenceTicks);
+    cluster.shouldDeliver = ({ from }) => from !== twin;
+    cluster.runTicks(TEST_SETTINGS.silenceTicks);
     expect(connectDuplicate(first), 'the other one is silent').toBe('admitted');
   });
 
   it('is not reported when a node merely restarts', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const restarted = cluster.nodes.find((node) => node !== cluster.leader)!;
     for (let n = 0; n < 5; n += 1) cluster.restart(restarted);
     expect(cluster.leader!.node.snapshot().twins).toEqual([]);

@@ -1,14 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import { DiskForgotError } from '../../../src/raft/core/errors.ts';
 import { recordDataLoss } from '../../../src/raft/driver/node-core.ts';
-import { bornLab, type LabNode, type NodeLab } from './support/node-lab.ts';
+import { startMemoryCluster, type TestNode, type MemoryCluster } from './support/node-lab.ts';
 
-const texts = ({ notes }: LabNode): readonly string[] =>
-  notes.bodies.map((one) => Buffer.from(one).toString());
+const texts = ({ machine }: TestNode): readonly string[] =>
+  machine.bodies.map((one) => Buffer.from(one).toString());
 
-function acknowledge(cluster: NodeLab, node: LabNode, text: string): void {
+function acknowledge(cluster: MemoryCluster, node: TestNode, text: string): void {
   const id = cluster.submit(node, text);
-  if (!cluster.pass(200, () => node.notes.results.has(id))) throw new Error(`${text} was not acknowledged`);
+  if (!cluster.runTicks(200, () => node.machine.results.has(id)))
+    throw new Error(`${text} was not acknowledged`);
 }
 
 /**
@@ -16,28 +17,28 @@ function acknowledge(cluster: NodeLab, node: LabNode, text: string): void {
  * its disk loses that entry without any sign of damage.
  */
 function clusterWithLostEntry(): {
-  readonly cluster: NodeLab;
-  readonly leader: LabNode;
-  readonly forgetful: LabNode;
-  readonly lagging: LabNode;
+  readonly cluster: MemoryCluster;
+  readonly leader: TestNode;
+  readonly forgetful: TestNode;
+  readonly lagging: TestNode;
 } {
-  const cluster = bornLab(3);
+  const cluster = startMemoryCluster(3);
   const leader = cluster.leader!;
-  const [forgetful, lagging] = cluster.nodes.filter((node) => node !== leader) as [LabNode, LabNode];
+  const [forgetful, lagging] = cluster.nodes.filter((node) => node !== leader) as [TestNode, TestNode];
   acknowledge(cluster, leader, 'before');
-  cluster.pass(20);
+  cluster.runTicks(20);
   cluster.kill(lagging);
   acknowledge(cluster, leader, 'paid');
-  cluster.pass(20);
+  cluster.runTicks(20);
   cluster.kill(forgetful);
   forgetful.log.cut(1);
   return { cluster, leader, forgetful, lagging };
 }
 
-const startAndExpectDataLoss = (cluster: NodeLab, forgetful: LabNode): void => {
+const startAndExpectDataLoss = (cluster: MemoryCluster, forgetful: TestNode): void => {
   expect(() => {
     cluster.start(forgetful);
-    cluster.pass(60);
+    cluster.runTicks(60);
   }).toThrow(/the disk has lost entries\. Start the node again/);
   cluster.kill(forgetful);
 };
@@ -47,12 +48,12 @@ describe('a node whose leader detects that it lost acknowledged entries', () => 
     const { cluster, leader, forgetful, lagging } = clusterWithLostEntry();
     startAndExpectDataLoss(cluster, forgetful);
     cluster.start(forgetful);
-    cluster.pass(60);
+    cluster.runTicks(60);
     expect(forgetful.node.snapshot()).toMatchObject({ standing: 'recovering' });
     expect(forgetful.node.snapshot().doubt).toContain('the disk has lost entries');
     cluster.start(lagging);
     const isVoting = (): boolean => forgetful.node.snapshot().standing === 'voting';
-    expect(cluster.pass(200, () => isVoting() && cluster.isSettled)).toBe(true);
+    expect(cluster.runTicks(200, () => isVoting() && cluster.isInSync)).toBe(true);
     expect(texts(forgetful)).toEqual(texts(leader));
     expect(texts(forgetful)).toContain('paid');
   });
@@ -63,11 +64,11 @@ describe('a node whose leader detects that it lost acknowledged entries', () => 
     cluster.kill(leader);
     cluster.start(lagging);
     cluster.start(forgetful);
-    expect(cluster.pass(300, () => cluster.leader !== undefined)).toBe(false);
+    expect(cluster.runTicks(300, () => cluster.leader !== undefined)).toBe(false);
     cluster.start(leader);
-    expect(cluster.pass(300, () => cluster.leader !== undefined && cluster.isSettled)).toBe(true);
+    expect(cluster.runTicks(300, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
     acknowledge(cluster, cluster.leader!, 'after');
-    cluster.pass(20);
+    cluster.runTicks(20);
     for (const node of cluster.nodes) expect(texts(node)).toEqual(['before', 'paid', 'after']);
   });
 

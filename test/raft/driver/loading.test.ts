@@ -2,27 +2,33 @@ import { describe, expect, it } from 'vitest';
 import { encodeFrame } from '../../../src/raft/driver/frames.ts';
 import { encodeCommandBatch } from '../../../src/raft/driver/command-batch.ts';
 import type { SnapshotReader } from '../../../src/raft/storage/stores.ts';
-import { addressesOf, bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
+import {
+  addressesOf,
+  startMemoryCluster,
+  TEST_SETTINGS,
+  type TestNode,
+  type MemoryCluster,
+} from './support/node-lab.ts';
 
 /** A reader that never returns any data. */
 const ENDLESS: SnapshotReader = { next: () => undefined, close: () => undefined };
 
 /** Restarts a follower so that it never finishes loading its snapshot. */
-function startLoading(cluster: NodeLab, follower: LabNode): void {
+function startLoading(cluster: MemoryCluster, follower: TestNode): void {
   follower.node.administer({ kind: 'take-snapshot' }, () => undefined);
-  cluster.pass(5);
+  cluster.runTicks(5);
   follower.snapshots.read = () => ENDLESS;
   cluster.restart(follower);
-  cluster.pass(20);
+  cluster.runTicks(20);
 }
 
 /** Starts a cluster in which one follower never finishes loading its snapshot. */
-function loadingFollower(): { cluster: NodeLab; leader: LabNode; loading: LabNode } {
-  const cluster = bornLab(3);
+function loadingFollower(): { cluster: MemoryCluster; leader: TestNode; loading: TestNode } {
+  const cluster = startMemoryCluster(3);
   const leader = cluster.leader!;
   const loading = cluster.nodes.find((one) => one !== leader)!;
   cluster.submit(leader, 'before');
-  cluster.pass(5);
+  cluster.runTicks(5);
   startLoading(cluster, loading);
   return { cluster, leader, loading };
 }
@@ -31,29 +37,31 @@ describe('a node that is still loading its snapshot', () => {
   it('transfers leadership if it becomes leader, because it cannot accept commands', () => {
     const { cluster, leader, loading } = loadingFollower();
     leader.node.transfer(loading.id);
-    expect(cluster.pass(50, () => cluster.leader === loading)).toBe(true);
+    expect(cluster.runTicks(50, () => cluster.leader === loading)).toBe(true);
     const other = cluster.nodes.find((one) => one !== leader && one !== loading)!;
     const id = cluster.submit(other, 'meanwhile');
-    expect(cluster.pass(4 * LAB_SETTINGS.electionTicks, () => other.notes.results.has(id))).toBe(true);
+    expect(cluster.runTicks(4 * TEST_SETTINGS.electionTicks, () => other.machine.results.has(id))).toBe(true);
     expect(cluster.leader).not.toBe(loading);
   });
 
   it.each([0, 1, 2])(
     'transfers leadership to the sender of a command, not to a loading node (ready: %i)',
     (readyIndex) => {
-      const cluster = bornLab(3);
+      const cluster = startMemoryCluster(3);
       const ready = cluster.nodes[readyIndex]!;
       cluster.submit(ready, 'before');
       cluster.leader!.node.transfer(ready.id);
-      expect(cluster.pass(100, () => cluster.leader === ready && cluster.isSettled)).toBe(true);
+      expect(cluster.runTicks(100, () => cluster.leader === ready && cluster.isInSync)).toBe(true);
       const loading = cluster.nodes.filter((one) => one !== ready);
       for (const one of loading) startLoading(cluster, one);
       for (const one of loading) {
         ready.node.transfer(one.id);
-        expect(cluster.pass(50, () => cluster.leader === one)).toBe(true);
+        expect(cluster.runTicks(50, () => cluster.leader === one)).toBe(true);
         const { term } = one.node.snapshot();
         const id = cluster.submit(ready, 'meanwhile');
-        expect(cluster.pass(2 * LAB_SETTINGS.electionTicks, () => ready.notes.results.has(id))).toBe(true);
+        expect(cluster.runTicks(2 * TEST_SETTINGS.electionTicks, () => ready.machine.results.has(id))).toBe(
+          true,
+        );
         expect(ready.node.snapshot()).toMatchObject({ role: 'leader', term: term + 1 });
       }
     },
@@ -64,34 +72,36 @@ describe('a node that is still loading its snapshot', () => {
     const learner = cluster.join('n4');
     const member = { ...addressesOf(learner.id), folderId: null };
     leader.node.administer({ kind: 'add-member', member, voter: false }, () => undefined);
-    expect(cluster.pass(200, () => learner.node.snapshot().incarnation !== null)).toBe(true);
+    expect(cluster.runTicks(200, () => learner.node.snapshot().incarnation !== null)).toBe(true);
     leader.node.transfer(loading.id);
-    expect(cluster.pass(50, () => cluster.leader === loading)).toBe(true);
+    expect(cluster.runTicks(50, () => cluster.leader === loading)).toBe(true);
     const id = cluster.submit(learner, 'meanwhile');
-    expect(cluster.pass(4 * LAB_SETTINGS.electionTicks, () => learner.notes.results.has(id))).toBe(true);
+    expect(cluster.runTicks(4 * TEST_SETTINGS.electionTicks, () => learner.machine.results.has(id))).toBe(
+      true,
+    );
   });
 
   it('does not transfer leadership to a node that is stopping', () => {
     const { cluster, leader, loading } = loadingFollower();
     leader.node.transfer(loading.id);
-    expect(cluster.pass(50, () => cluster.leader === loading)).toBe(true);
+    expect(cluster.runTicks(50, () => cluster.leader === loading)).toBe(true);
     const { term } = loading.node.snapshot();
     leader.node.stop();
-    cluster.pass(3 * LAB_SETTINGS.electionTicks);
+    cluster.runTicks(3 * TEST_SETTINGS.electionTicks);
     expect(loading.node.snapshot()).toMatchObject({ role: 'leader', term });
   });
 
   it.each([0, 1, 2])(
     'tries nodes in membership order if they send commands but cannot lead (ready: %i)',
     (readyIndex) => {
-      const cluster = bornLab(3);
+      const cluster = startMemoryCluster(3);
       const ready = cluster.nodes[readyIndex]!;
       cluster.leader!.node.transfer(ready.id);
-      expect(cluster.pass(100, () => cluster.leader === ready && cluster.isSettled)).toBe(true);
+      expect(cluster.runTicks(100, () => cluster.leader === ready && cluster.isInSync)).toBe(true);
       const loading = cluster.nodes.filter((one) => one !== ready);
       for (const one of loading) startLoading(cluster, one);
       ready.node.transfer(loading[0]!.id);
-      expect(cluster.pass(50, () => cluster.leader === loading[0])).toBe(true);
+      expect(cluster.runTicks(50, () => cluster.leader === loading[0])).toBe(true);
       // Nodes that are far behind with applying send commands like these.
       const allSend = (): void => {
         for (const { id } of cluster.nodes) {
@@ -99,9 +109,9 @@ describe('a node that is still loading its snapshot', () => {
           for (const to of loading) if (to.id !== id) cluster.receive(to, id, frame);
         }
       };
-      expect(cluster.pass(8 * LAB_SETTINGS.electionTicks, () => (allSend(), cluster.leader === ready))).toBe(
-        true,
-      );
+      expect(
+        cluster.runTicks(8 * TEST_SETTINGS.electionTicks, () => (allSend(), cluster.leader === ready)),
+      ).toBe(true);
     },
   );
 });

@@ -1,20 +1,24 @@
 import { describe, expect, it } from 'vitest';
 import { decodeFrame, mayOvertake } from '../../../src/raft/driver/frames.ts';
-import { LAB_SETTINGS, bornLab, type LabNode, type NodeLab } from './support/node-lab.ts';
+import { TEST_SETTINGS, startMemoryCluster, type TestNode, type MemoryCluster } from './support/node-lab.ts';
 
-const TICKS = 5 * LAB_SETTINGS.electionTicks;
+const TICKS = 5 * TEST_SETTINGS.electionTicks;
 
 /** Simulates a long frame on each link for `TICKS` ticks: bytes keep arriving, but no frame is completed. */
-function passLongFrames(cluster: NodeLab, links: readonly (readonly [from: LabNode, to: LabNode])[]): void {
-  cluster.carries = (frame) => !links.some(([from, to]) => from.id === frame.from && to.id === frame.to);
+function passLongFrames(
+  cluster: MemoryCluster,
+  links: readonly (readonly [from: TestNode, to: TestNode])[],
+): void {
+  cluster.shouldDeliver = (frame) =>
+    !links.some(([from, to]) => from.id === frame.from && to.id === frame.to);
   for (let tick = 0; tick < TICKS; tick += 1) {
     for (const [from, to] of links) to.node.arriving(from.id);
-    cluster.pass(1);
+    cluster.runTicks(1);
   }
 }
 
 function threeNodes() {
-  const cluster = bornLab(3);
+  const cluster = startMemoryCluster(3);
   const leader = cluster.leader!;
   const roleChangeCounts = () =>
     cluster.nodes.map(({ events }) => events.filter(({ kind }) => kind === 'role-changed').length);
@@ -44,7 +48,7 @@ describe('a frame that takes longer than an election timeout', () => {
       cluster,
       followers.map((node) => [leader, node]),
     );
-    expect(leader.notes.safe).toEqual([]);
+    expect(leader.machine.safeReads).toEqual([]);
   });
 
   it('does not delay an election if it comes from a follower', () => {
@@ -52,26 +56,26 @@ describe('a frame that takes longer than an election timeout', () => {
     cluster.kill(leader);
     for (let tick = 0; tick < TICKS; tick += 1) {
       for (const to of followers) for (const from of followers) if (from !== to) to.node.arriving(from.id);
-      cluster.pass(1);
+      cluster.runTicks(1);
     }
     expect(cluster.leader).toBeDefined();
   });
 
   it('does not delay reads if short frames can overtake it', () => {
     const { cluster, leader, followers } = threeNodes();
-    cluster.carries = ({ bytes }) => mayOvertake(bytes);
+    cluster.shouldDeliver = ({ bytes }) => mayOvertake(bytes);
     cluster.submit(leader, new Uint8Array(100));
     for (const { node } of cluster.nodes) node.read();
-    cluster.pass(2);
-    expect([leader, ...followers].map(({ notes }) => notes.safe.length)).toEqual([1, 1, 1]);
+    cluster.runTicks(2);
+    expect([leader, ...followers].map(({ machine }) => machine.safeReads.length)).toEqual([1, 1, 1]);
     expect(leader.node.core!.commitIndex).toBeLessThan(leader.node.core!.log.lastIndex);
   });
 
   it('is preceded by heartbeats while the leader copies its command', () => {
     const { cluster, leader, followers } = threeNodes();
-    cluster.pass(LAB_SETTINGS.heartbeatTicks);
+    cluster.runTicks(TEST_SETTINGS.heartbeatTicks);
     const kinds: string[] = [];
-    cluster.carries = ({ to, bytes }) => {
+    cluster.shouldDeliver = ({ to, bytes }) => {
       const frame = decodeFrame(bytes);
       if (to === followers[0]!.id && frame.kind === 'raft') kinds.push(frame.message.kind);
       return false;

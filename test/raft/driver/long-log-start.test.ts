@@ -1,24 +1,24 @@
 /* After a start on a long log, all commands are only on disk, including the uncommitted ones. */
 import { expect, it } from 'vitest';
 import { DiskError } from '../../../src/disk/disk.ts';
-import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
+import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
 
-const { electionTicks } = LAB_SETTINGS;
+const { electionTicks } = TEST_SETTINGS;
 
-function submitEach(cluster: NodeLab, node: LabNode, commands: number): void {
+function submitEach(cluster: MemoryCluster, node: TestNode, commands: number): void {
   for (let n = 0; n < commands; n += 1) {
     cluster.submit(node, '1');
     cluster.settle();
   }
 }
 
-function killAll(cluster: NodeLab): void {
+function killAll(cluster: MemoryCluster): void {
   for (const node of cluster.running) cluster.kill(node);
   for (const { log } of cluster.nodes) log.leavesCommandsOnDisk = true;
 }
 
 /** Holds back a node's reads until the returned function is called. */
-function holdReads({ log }: LabNode): () => void {
+function holdReads({ log }: TestNode): () => void {
   const read = log.readEntries.bind(log);
   const held: (() => void)[] = [];
   log.readEntries = (wanted, done) => void held.push(() => read(wanted, done));
@@ -28,15 +28,20 @@ function holdReads({ log }: LabNode): () => void {
   };
 }
 
-const serves = ({ node }: LabNode): boolean => node.snapshot().incarnation !== null;
-const allServe = (cluster: NodeLab): boolean => cluster.running.every(serves) && cluster.isSettled;
+const serves = ({ node }: TestNode): boolean => node.snapshot().incarnation !== null;
+const allServe = (cluster: MemoryCluster): boolean => cluster.running.every(serves) && cluster.isInSync;
 
 /** Stops a cluster whose leader has one command that the other nodes lack. */
-function stoppedWithTail(): { cluster: NodeLab; oldLeader: LabNode; others: LabNode[]; tailIndex: number } {
-  const cluster = bornLab(3);
+function stoppedWithTail(): {
+  cluster: MemoryCluster;
+  oldLeader: TestNode;
+  others: TestNode[];
+  tailIndex: number;
+} {
+  const cluster = startMemoryCluster(3);
   const oldLeader = cluster.leader!;
   submitEach(cluster, oldLeader, 20);
-  cluster.pass(5);
+  cluster.runTicks(5);
   const others = cluster.nodes.filter((node) => node !== oldLeader);
   for (const node of others) cluster.kill(node);
   submitEach(cluster, oldLeader, 1);
@@ -47,42 +52,42 @@ function stoppedWithTail(): { cluster: NodeLab; oldLeader: LabNode; others: LabN
 }
 
 it('a single node serves as soon as it has applied its log', () => {
-  const cluster = bornLab(1);
+  const cluster = startMemoryCluster(1);
   const node = cluster.at(0);
   submitEach(cluster, node, 20);
   killAll(cluster);
   cluster.start(node);
-  expect(cluster.pass(100, () => cluster.leader === node)).toBe(true);
+  expect(cluster.runTicks(100, () => cluster.leader === node)).toBe(true);
   expect(serves(node)).toBe(true);
 });
 
 it('followers that finish applying first serve as soon as the leader finishes', () => {
-  const cluster = bornLab(3);
+  const cluster = startMemoryCluster(3);
   submitEach(cluster, cluster.leader!, 20);
-  cluster.pass(5);
+  cluster.runTicks(5);
   killAll(cluster);
   const releases = new Map(cluster.nodes.map((node) => [node, holdReads(node)]));
   for (const node of cluster.nodes) cluster.start(node);
-  expect(cluster.pass(100, () => cluster.leader !== undefined)).toBe(true);
+  expect(cluster.runTicks(100, () => cluster.leader !== undefined)).toBe(true);
   const leader = cluster.leader!;
   for (const [node, release] of releases) if (node !== leader) release();
-  cluster.pass(2);
+  cluster.runTicks(2);
   releases.get(leader)!();
-  expect(cluster.pass(2, () => allServe(cluster))).toBe(true);
+  expect(cluster.runTicks(2, () => allServe(cluster))).toBe(true);
 });
 
 /** Starts all nodes on long logs. A node applies nothing until its function in `releases` is called. */
 function startWithReadsHeld(size: number, snapshots: 'with' | 'without' = 'without') {
-  const cluster = bornLab(size);
+  const cluster = startMemoryCluster(size);
   if (snapshots === 'with')
     for (const { node } of cluster.nodes) node.administer({ kind: 'take-snapshot' }, () => undefined);
-  cluster.pass(5);
+  cluster.runTicks(5);
   submitEach(cluster, cluster.leader!, 20);
-  cluster.pass(5);
+  cluster.runTicks(5);
   killAll(cluster);
   const releases = new Map(cluster.nodes.map((node) => [node, holdReads(node)]));
   for (const node of cluster.nodes) cluster.start(node);
-  expect(cluster.pass(100, () => cluster.leader !== undefined)).toBe(true);
+  expect(cluster.runTicks(100, () => cluster.leader !== undefined)).toBe(true);
   return { cluster, releases };
 }
 
@@ -91,27 +96,27 @@ it.each(['with', 'without'] as const)(
   (snapshots) => {
     const { cluster } = startWithReadsHeld(3, snapshots);
     const { term } = cluster.leader!.node.snapshot();
-    cluster.pass(20 * electionTicks);
+    cluster.runTicks(20 * electionTicks);
     expect(cluster.leader!.node.snapshot().term).toBe(term);
   },
 );
 
 it.each([3, 5, 7])('the first of %i nodes to apply its log becomes leader and serves at once', (size) => {
   const { cluster, releases } = startWithReadsHeld(size);
-  cluster.pass(10 * electionTicks);
+  cluster.runTicks(10 * electionTicks);
   // The last node in membership order after the leader.
   const first = cluster.nodes.at(cluster.nodes.indexOf(cluster.leader!) - 1)!;
   releases.get(first)!();
-  expect(cluster.pass(electionTicks / 2, () => serves(first))).toBe(true);
+  expect(cluster.runTicks(electionTicks / 2, () => serves(first))).toBe(true);
   expect(cluster.leader).toBe(first);
   for (const [node, release] of releases) if (node !== first) release();
-  expect(cluster.pass(2 * electionTicks, () => allServe(cluster))).toBe(true);
+  expect(cluster.runTicks(2 * electionTicks, () => allServe(cluster))).toBe(true);
 });
 
 it('an elected node sends its uncommitted tail from the disk', () => {
   const { cluster, oldLeader, others, tailIndex } = stoppedWithTail();
   for (const node of [oldLeader, others[0]!]) cluster.start(node);
-  expect(cluster.pass(100, () => allServe(cluster))).toBe(true);
+  expect(cluster.runTicks(100, () => allServe(cluster))).toBe(true);
   expect(others[0]!.log.entries[tailIndex - 1]).toEqual(oldLeader.log.entries[tailIndex - 1]);
   expect(oldLeader.log.entries[tailIndex - 1]!.kind).toBe('commands');
 });
@@ -119,9 +124,9 @@ it('an elected node sends its uncommitted tail from the disk', () => {
 it('a node truncates an uncommitted tail that is only on the disk', () => {
   const { cluster, oldLeader, others, tailIndex } = stoppedWithTail();
   for (const node of others) cluster.start(node);
-  expect(cluster.pass(100, () => allServe(cluster))).toBe(true);
+  expect(cluster.runTicks(100, () => allServe(cluster))).toBe(true);
   cluster.start(oldLeader);
-  expect(cluster.pass(100, () => allServe(cluster))).toBe(true);
+  expect(cluster.runTicks(100, () => allServe(cluster))).toBe(true);
   expect(oldLeader.log.entries[tailIndex - 1]!.kind).toBe('noop');
 });
 
@@ -129,9 +134,9 @@ it('a leader that cannot read its uncommitted tail stops, and another node is el
   const { cluster, oldLeader, others } = stoppedWithTail();
   oldLeader.log.readEntries = (_, done) => done(null);
   for (const node of [oldLeader, others[0]!]) cluster.start(node);
-  expect(cluster.pass(100, () => cluster.leader === oldLeader)).toBe(true);
+  expect(cluster.runTicks(100, () => cluster.leader === oldLeader)).toBe(true);
   cluster.start(others[1]!);
-  expect(() => cluster.pass(10 * electionTicks)).toThrow(DiskError);
+  expect(() => cluster.runTicks(10 * electionTicks)).toThrow(DiskError);
   cluster.kill(oldLeader);
-  expect(cluster.pass(100, () => allServe(cluster))).toBe(true);
+  expect(cluster.runTicks(100, () => allServe(cluster))).toBe(true);
 });

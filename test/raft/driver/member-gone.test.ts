@@ -2,17 +2,21 @@ import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { encodeFrame } from '../../../src/raft/driver/frames.ts';
 import type { AdminRequest } from '../../../src/raft/driver/membership-policy.ts';
-import { addressesOf, bornLab, type LabNode, type NodeLab } from './support/node-lab.ts';
+import { addressesOf, startMemoryCluster, type TestNode, type MemoryCluster } from './support/node-lab.ts';
 
-function administer(cluster: NodeLab, leader: LabNode, request: AdminRequest): void {
+function administer(cluster: MemoryCluster, leader: TestNode, request: AdminRequest): void {
   let answer = '';
   leader.node.administer(request, ({ kind }) => (answer = kind));
-  cluster.pass(50, () => answer !== '');
+  cluster.runTicks(50, () => answer !== '');
   expect(answer).toBe('done');
 }
 
-function twoVoters(): { readonly cluster: NodeLab; readonly leader: LabNode; readonly other: LabNode } {
-  const cluster = bornLab(2);
+function twoVoters(): {
+  readonly cluster: MemoryCluster;
+  readonly leader: TestNode;
+  readonly other: TestNode;
+} {
+  const cluster = startMemoryCluster(2);
   const leader = cluster.leader!;
   return { cluster, leader, other: cluster.nodes.find((node) => node !== leader)! };
 }
@@ -24,11 +28,11 @@ describe('a leader whose last other voter dies and is removed', () => {
     const reads = [leader.node.read(), leader.node.read()];
     cluster.submit(leader, 'waiting');
     cluster.settle();
-    expect(leader.notes.safe).toEqual([]);
+    expect(leader.machine.safeReads).toEqual([]);
     administer(cluster, leader, { kind: 'remove-member', id: other.id });
     reads.push(leader.node.read());
     cluster.settle();
-    expect(leader.notes.safe).toEqual(reads);
+    expect(leader.machine.safeReads).toEqual(reads);
     const { appliedIndex, lastIndex } = leader.node.snapshot();
     expect(appliedIndex).toBe(lastIndex);
   });
@@ -46,15 +50,15 @@ describe('a leader whose last other voter dies and is removed', () => {
 
 describe('a leadership transfer to a dead node', () => {
   it('loses no command that was submitted during the transfer', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     const [target, other] = cluster.nodes.filter((node) => node !== leader);
     cluster.kill(target!);
     leader.node.transfer(target!.id);
-    cluster.pass(1);
+    cluster.runTicks(1);
     const ids = [cluster.submit(other!, 'a'), cluster.submit(leader, 'b')] as const;
     expect(
-      cluster.pass(400, () => other!.notes.results.has(ids[0]) && leader.notes.results.has(ids[1])),
+      cluster.runTicks(400, () => other!.machine.results.has(ids[0]) && leader.machine.results.has(ids[1])),
     ).toBe(true);
     expect(cluster.leader).toBe(leader);
   });
@@ -62,13 +66,13 @@ describe('a leadership transfer to a dead node', () => {
 
 describe('a single voter whose learner never connected', () => {
   it('stops without waiting to transfer leadership', () => {
-    const cluster = bornLab(1);
+    const cluster = startMemoryCluster(1);
     const leader = cluster.leader!;
     administer(cluster, leader, {
       kind: 'add-member',
       member: { ...addressesOf(nodeId('n2')), folderId: null },
     });
     leader.node.stop();
-    expect(cluster.pass(5, () => leader.node.stopped)).toBe(true);
+    expect(cluster.runTicks(5, () => leader.node.stopped)).toBe(true);
   });
 });

@@ -1,12 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { AdminAnswer, AdminRequest } from '../../../src/raft/driver/membership-policy.ts';
-import { addressesOf, bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
+import {
+  addressesOf,
+  startMemoryCluster,
+  TEST_SETTINGS,
+  type TestNode,
+  type MemoryCluster,
+} from './support/node-lab.ts';
 
 const newMember = (name: string) => ({ ...addressesOf(nodeId(name)), folderId: null });
-const rolesOf = ({ node }: LabNode): Record<string, string> =>
+const rolesOf = ({ node }: TestNode): Record<string, string> =>
   Object.fromEntries(node.snapshot().members.map(({ id, role }) => [id, role]));
-const administer = (target: LabNode, request: AdminRequest): AdminAnswer[] => {
+const administer = (target: TestNode, request: AdminRequest): AdminAnswer[] => {
   const answers: AdminAnswer[] = [];
   target.node.administer(request, (answer) => answers.push(answer));
   return answers;
@@ -15,9 +21,14 @@ const administer = (target: LabNode, request: AdminRequest): AdminAnswer[] => {
 /**
  * Submits one command per tick until the condition holds or `ticks` have passed. Returns whether it holds.
  */
-function underLoad(cluster: NodeLab, submitter: LabNode, ticks: number, until: () => boolean): boolean {
+function underLoad(
+  cluster: MemoryCluster,
+  submitter: TestNode,
+  ticks: number,
+  until: () => boolean,
+): boolean {
   let sent = 0;
-  return cluster.pass(ticks, () => {
+  return cluster.runTicks(ticks, () => {
     cluster.submit(submitter, `load ${(sent += 1)}`);
     return until();
   });
@@ -25,28 +36,28 @@ function underLoad(cluster: NodeLab, submitter: LabNode, ticks: number, until: (
 
 describe('adding a node', () => {
   it('copies the log to it, promotes it once it has caught up, and lets it serve', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     for (let n = 0; n < 50; n += 1) cluster.submit(leader, `m${n}`);
     cluster.settle();
     const joining = cluster.join('n4');
     cluster.connectAll();
-    cluster.pass(20);
+    cluster.runTicks(20);
     expect(joining.node.snapshot().clusterId, 'nobody lets it in before it was added').toBeNull();
     expect(joining.node.snapshot().waitingFor).toContain('not a member of this cluster');
 
     const answers = administer(leader, { kind: 'add-member', member: newMember('n4') });
-    expect(cluster.pass(20, () => answers.length > 0)).toBe(true);
+    expect(cluster.runTicks(20, () => answers.length > 0)).toBe(true);
     expect(answers).toMatchObject([{ kind: 'done' }]);
     expect(rolesOf(leader)).toEqual({ n1: 'voter', n2: 'voter', n3: 'voter', n4: 'learner' });
     const promoted = () => cluster.nodes.every((one) => rolesOf(one)['n4'] === 'voter');
     expect(underLoad(cluster, leader, 300, promoted)).toBe(true);
-    expect(cluster.pass(100, () => cluster.isSettled && joining.node.snapshot().incarnation !== null)).toBe(
-      true,
-    );
+    expect(
+      cluster.runTicks(100, () => cluster.isInSync && joining.node.snapshot().incarnation !== null),
+    ).toBe(true);
     expect(joining.node.snapshot().standing).toBe('voting');
     const id = cluster.submit(joining, 'mine');
-    expect(cluster.pass(50, () => joining.notes.results.has(id))).toBe(true);
+    expect(cluster.runTicks(50, () => joining.machine.results.has(id))).toBe(true);
     expect(leader.events.map(({ kind }) => kind)).toEqual(
       expect.arrayContaining(['member-added', 'member-promoted']),
     );
@@ -54,8 +65,8 @@ describe('adding a node', () => {
   });
 
   it('sends it a snapshot if the start of the log was dropped', () => {
-    const cluster = bornLab(3, {
-      settings: { ...LAB_SETTINGS, snapshots: { ...LAB_SETTINGS.snapshots, everyLogBytes: 10_000 } },
+    const cluster = startMemoryCluster(3, {
+      settings: { ...TEST_SETTINGS, snapshots: { ...TEST_SETTINGS.snapshots, everyLogBytes: 10_000 } },
     });
     const leader = cluster.leader!;
     for (let n = 0; n < 100; n += 1) {
@@ -65,13 +76,13 @@ describe('adding a node', () => {
     const joining = cluster.join('n4');
     cluster.connectAll();
     administer(leader, { kind: 'add-member', member: newMember('n4') });
-    expect(cluster.pass(400, () => rolesOf(joining)['n4'] === 'voter' && cluster.isSettled)).toBe(true);
-    expect(joining.notes.bodies).toHaveLength(100);
+    expect(cluster.runTicks(400, () => rolesOf(joining)['n4'] === 'voter' && cluster.isInSync)).toBe(true);
+    expect(joining.machine.bodies).toHaveLength(100);
     expect(joining.node.snapshot().standing).toBe('voting');
   });
 
   it('is refused for an existing member, for a peer address in use, and at a follower', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const follower = cluster.nodes.find((one) => one !== cluster.leader)!;
     const twice = administer(cluster.leader!, { kind: 'add-member', member: newMember('n2') });
     const peer = addressesOf(nodeId('n2')).peer;
@@ -80,9 +91,9 @@ describe('adding a node', () => {
       member: { ...newMember('n4'), peer },
     });
     const atFollower = administer(follower, { kind: 'add-member', member: newMember('n4') });
-    expect(cluster.pass(30, () => twice.length > 0 && sameAddress.length > 0 && atFollower.length > 0)).toBe(
-      true,
-    );
+    expect(
+      cluster.runTicks(30, () => twice.length > 0 && sameAddress.length > 0 && atFollower.length > 0),
+    ).toBe(true);
     expect(sameAddress).toMatchObject([
       { kind: 'refused', why: `n2 already uses the peer address ${peer}; give n4 another one` },
     ]);
@@ -95,76 +106,76 @@ describe('adding a node', () => {
 
 describe('removing a node', () => {
   it('marks it as removed, ends its incarnation, and keeps the leader', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     const gone = cluster.nodes.find((one) => one !== leader)!;
     const answers = administer(leader, { kind: 'remove-member', id: gone.id });
-    expect(cluster.pass(50, () => answers.length > 0)).toBe(true);
+    expect(cluster.runTicks(50, () => answers.length > 0)).toBe(true);
     expect(answers).toMatchObject([{ kind: 'done' }]);
-    expect(cluster.pass(100, () => gone.node.snapshot().removed)).toBe(true);
+    expect(cluster.runTicks(100, () => gone.node.snapshot().removed)).toBe(true);
     const ended = () =>
       leader.events.some((event) => event.kind === 'incarnation-ended' && event.node === gone.id);
-    expect(cluster.pass(50, ended)).toBe(true);
-    cluster.pass(200);
+    expect(cluster.runTicks(50, ended)).toBe(true);
+    cluster.runTicks(200);
     expect(cluster.leader, 'it disturbs nobody').toBe(leader);
     cluster.submit(leader, 'after');
-    expect(cluster.pass(20, () => leader.notes.answered === 1)).toBe(true);
+    expect(cluster.runTicks(20, () => leader.machine.resultCount === 1)).toBe(true);
   });
 
   it('sets `isLeftOut`, which is never set while the node is joining', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     const fourth = cluster.join('n4');
     cluster.connectAll();
     administer(leader, { kind: 'add-member', member: newMember('n4') });
     const isLeftOut = () => fourth.node.isLeftOut;
-    cluster.pass(100, isLeftOut);
+    cluster.runTicks(100, isLeftOut);
     expect(isLeftOut()).toBe(false);
     expect(rolesOf(fourth)).toMatchObject({ n4: 'voter' });
     administer(leader, { kind: 'remove-member', id: fourth.id });
-    expect(cluster.pass(100, isLeftOut)).toBe(true);
+    expect(cluster.runTicks(100, isLeftOut)).toBe(true);
     expect(cluster.nodes.filter(({ node }) => node.isLeftOut)).toEqual([fourth]);
   });
 
   it('informs a node that was down at the time when it restarts', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     const gone = cluster.nodes.find((one) => one !== leader)!;
     cluster.kill(gone);
     administer(leader, { kind: 'remove-member', id: gone.id });
-    cluster.pass(50);
+    cluster.runTicks(50);
     expect(Object.keys(rolesOf(leader))).not.toContain(gone.id);
     cluster.start(gone);
-    expect(cluster.pass(50, () => gone.node.snapshot().removed)).toBe(true);
-    cluster.pass(200);
+    expect(cluster.runTicks(50, () => gone.node.snapshot().removed)).toBe(true);
+    cluster.runTicks(200);
     expect(cluster.leader).toBe(leader);
   });
 
   it('makes a removed leader step down once the change is committed', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     const answers = administer(leader, { kind: 'remove-member', id: leader.id });
     const others = cluster.nodes.filter((one) => one !== leader);
     const settled = () =>
       others.some(({ node }) => node.core?.role === 'leader') && leader.node.core?.role !== 'leader';
-    expect(cluster.pass(200, settled)).toBe(true);
+    expect(cluster.runTicks(200, settled)).toBe(true);
     expect(answers).toMatchObject([{ kind: 'done' }]);
     const id = cluster.submit(others[0]!, 'after');
-    expect(cluster.pass(100, () => others[0]!.notes.results.has(id))).toBe(true);
+    expect(cluster.runTicks(100, () => others[0]!.machine.results.has(id))).toBe(true);
     expect(rolesOf(others[0]!)).toEqual(Object.fromEntries(others.map((one) => [one.id, 'voter'])));
   });
 
   it('is refused for the last voter', () => {
-    const cluster = bornLab(1);
+    const cluster = startMemoryCluster(1);
     const answers = administer(cluster.at(0), { kind: 'remove-member', id: cluster.at(0).id });
-    expect(cluster.pass(20, () => answers.length > 0)).toBe(true);
+    expect(cluster.runTicks(20, () => answers.length > 0)).toBe(true);
     expect(answers).toMatchObject([{ kind: 'refused', why: expect.stringContaining('the last voter') }]);
   });
 });
 
 describe('replacing a node', () => {
   it('removes the old node once the new one votes, under load', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     const old = cluster.nodes.find((one) => one !== leader)!;
     cluster.kill(old);
@@ -176,12 +187,12 @@ describe('replacing a node', () => {
       return roles['n4'] === 'voter' && roles[old.id] === undefined;
     };
     expect(underLoad(cluster, leader, 400, replaced)).toBe(true);
-    expect(cluster.pass(200, () => cluster.isSettled)).toBe(true);
-    expect(leader.notes.voidedIds).toEqual([]);
+    expect(cluster.runTicks(200, () => cluster.isInSync)).toBe(true);
+    expect(leader.machine.voidedIds).toEqual([]);
   });
 
   it('loses no command when all nodes are replaced one by one', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     for (let n = 0; n < 20; n += 1) cluster.submit(cluster.leader!, `m${n}`);
     cluster.settle();
     for (const [old, name] of [
@@ -191,7 +202,7 @@ describe('replacing a node', () => {
     ] as const) {
       cluster.join(name);
       cluster.connectAll();
-      expect(cluster.pass(200, () => cluster.leader !== undefined)).toBe(true);
+      expect(cluster.runTicks(200, () => cluster.leader !== undefined)).toBe(true);
       const leader = cluster.leader!;
       const answers = administer(leader, {
         kind: 'replace-member',
@@ -202,13 +213,13 @@ describe('replacing a node', () => {
         cluster.leader !== undefined &&
         rolesOf(cluster.leader)[old] === undefined &&
         rolesOf(cluster.leader)[name] === 'voter';
-      expect(cluster.pass(500, done), `${old} by ${name}: ${JSON.stringify(answers)}`).toBe(true);
-      cluster.pass(50);
+      expect(cluster.runTicks(500, done), `${old} by ${name}: ${JSON.stringify(answers)}`).toBe(true);
+      cluster.runTicks(50);
       cluster.kill(cluster.get(nodeId(old)));
     }
-    expect(cluster.pass(200, () => cluster.leader !== undefined && cluster.isSettled)).toBe(true);
+    expect(cluster.runTicks(200, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
     expect(cluster.at(3).voters, 'that they vote is noted').toEqual(['n4', 'n5', 'n6']);
     expect(cluster.running.map(({ id }) => id)).toEqual(['n4', 'n5', 'n6']);
-    for (const one of cluster.running) expect(one.notes.bodies).toHaveLength(20);
+    for (const one of cluster.running) expect(one.machine.bodies).toHaveLength(20);
   });
 });

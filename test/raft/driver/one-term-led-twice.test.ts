@@ -1,20 +1,20 @@
 import { describe, expect, it } from 'vitest';
-import { bornLab, type LabNode, type NodeLab } from './support/node-lab.ts';
+import { startMemoryCluster, type TestNode, type MemoryCluster } from './support/node-lab.ts';
 
-const texts = ({ notes }: LabNode): readonly string[] =>
-  notes.bodies.map((one) => Buffer.from(one).toString());
+const texts = ({ machine }: TestNode): readonly string[] =>
+  machine.bodies.map((one) => Buffer.from(one).toString());
 
 interface TwoLeaders {
-  readonly cluster: NodeLab;
+  readonly cluster: MemoryCluster;
   /** Leads the term with a vote that the voter's disk has lost. */
-  readonly first: LabNode;
+  readonly first: TestNode;
   /** Leads the same term with the voter's second vote. Its log survives. */
-  readonly second: LabNode;
-  readonly voter: LabNode;
+  readonly second: TestNode;
+  readonly voter: TestNode;
   readonly term: number;
 }
 
-const leads = ({ node }: LabNode, term: number): boolean =>
+const leads = ({ node }: TestNode, term: number): boolean =>
   node.core?.role === 'leader' && node.core.term === term;
 
 /**
@@ -22,22 +22,22 @@ const leads = ({ node }: LabNode, term: number): boolean =>
  * Both leaders accept commands, and are partitioned from each other.
  */
 function createTwoLeaders(): TwoLeaders {
-  const cluster = bornLab(3);
+  const cluster = startMemoryCluster(3);
   const second = cluster.leader!;
   const others = cluster.nodes.filter((node) => node !== second);
-  cluster.pass(10);
+  cluster.runTicks(10);
   let isolated = second;
-  cluster.carries = ({ from, to }) => (from === isolated.id) === (to === isolated.id);
+  cluster.shouldDeliver = ({ from, to }) => (from === isolated.id) === (to === isolated.id);
   const earlier = new Map(
     others.map(({ id, log }) => [id, { hardState: log.hardState, entries: [...log.entries] }]),
   );
-  const successor = (): LabNode | undefined => others.find(({ node }) => node.core?.role === 'leader');
-  expect(cluster.pass(200, () => successor() !== undefined)).toBe(true);
+  const successor = (): TestNode | undefined => others.find(({ node }) => node.core?.role === 'leader');
+  expect(cluster.runTicks(200, () => successor() !== undefined)).toBe(true);
   const first = successor()!;
   const voter = others.find((node) => node !== first)!;
   const { term } = first.node.core!;
   const id = cluster.submit(first, 'paid');
-  expect(cluster.pass(100, () => first.notes.results.has(id))).toBe(true);
+  expect(cluster.runTicks(100, () => first.machine.results.has(id))).toBe(true);
   cluster.kill(voter);
   Object.assign(voter.log, earlier.get(voter.id));
   isolated = first;
@@ -56,7 +56,7 @@ function createTwoLeaders(): TwoLeaders {
  * Runs for `ticks`, and restarts any node that throws, as a service manager would. Returns the error
  * messages.
  */
-function runWithRestarts(cluster: NodeLab, ticks: number): readonly string[] {
+function runWithRestarts(cluster: MemoryCluster, ticks: number): readonly string[] {
   const errors: string[] = [];
   for (let n = 0; n < ticks; n += 1) {
     for (const member of cluster.running) {
@@ -73,7 +73,7 @@ function runWithRestarts(cluster: NodeLab, ticks: number): readonly string[] {
       cluster.settle();
     } catch {
       // Restart the node that threw, which has recorded its data loss.
-      for (const member of cluster.running) if (member.forgot !== null) cluster.restart(member);
+      for (const member of cluster.running) if (member.dataLoss !== null) cluster.restart(member);
     }
     if (n % 10 === 9) cluster.connectAll();
   }
@@ -81,9 +81,9 @@ function runWithRestarts(cluster: NodeLab, ticks: number): readonly string[] {
 }
 
 function healAndExpectConvergence({ cluster, first, second }: TwoLeaders): void {
-  cluster.carries = () => true;
+  cluster.shouldDeliver = () => true;
   runWithRestarts(cluster, 300);
-  expect(cluster.pass(400, () => cluster.leader !== undefined && cluster.isSettled)).toBe(true);
+  expect(cluster.runTicks(400, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
   expect(texts(first)).toEqual(texts(second));
   expect(cluster.nodes.map(({ node }) => node.snapshot().standing)).toEqual(['voting', 'voting', 'voting']);
 }
@@ -91,7 +91,7 @@ function healAndExpectConvergence({ cluster, first, second }: TwoLeaders): void 
 describe('two leaders in one term, after a disk lost a vote', () => {
   it('converge on the log of the leader that kept the voter', () => {
     const scenario = createTwoLeaders();
-    scenario.cluster.pass(15);
+    scenario.cluster.runTicks(15);
     healAndExpectConvergence(scenario);
     expect(texts(scenario.first)).toEqual(['other']);
   });
@@ -104,7 +104,7 @@ describe('two leaders in one term, after a disk lost a vote', () => {
 
   it('converge after the leader that lost the voter restarts', () => {
     const scenario = createTwoLeaders();
-    scenario.cluster.pass(15);
+    scenario.cluster.runTicks(15);
     scenario.cluster.restart(scenario.first);
     healAndExpectConvergence(scenario);
     expect(texts(scenario.first)).toEqual(['other']);
@@ -113,11 +113,11 @@ describe('two leaders in one term, after a disk lost a vote', () => {
   it('converge if they reconnect in a later term', () => {
     const scenario = createTwoLeaders();
     const { cluster, voter, second, term } = scenario;
-    cluster.pass(15);
+    cluster.runTicks(15);
     second.node.transfer(voter.id);
-    expect(cluster.pass(100, () => voter.node.core?.role === 'leader' && voter.node.core.term > term)).toBe(
-      true,
-    );
+    expect(
+      cluster.runTicks(100, () => voter.node.core?.role === 'leader' && voter.node.core.term > term),
+    ).toBe(true);
     healAndExpectConvergence(scenario);
     expect(texts(scenario.first)).toEqual(['other']);
   });

@@ -5,7 +5,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { PassedTicks } from '../../../src/raft/driver/passed-ticks.ts';
-import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
+import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
 
 const TICK_MS = 10;
 
@@ -54,11 +54,11 @@ describe('PassedTicks', () => {
 
 describe('an idle cluster', () => {
   const startIdleCluster = (): {
-    readonly cluster: NodeLab;
-    readonly leader: LabNode;
-    readonly followers: LabNode[];
+    readonly cluster: MemoryCluster;
+    readonly leader: TestNode;
+    readonly followers: TestNode[];
   } => {
-    const cluster = bornLab(3, { tickMs: TICK_MS });
+    const cluster = startMemoryCluster(3, { tickMs: TICK_MS });
     cluster.sleep(1_000);
     const { leader } = cluster;
     return { cluster, leader: leader!, followers: cluster.nodes.filter((node) => node !== leader) };
@@ -67,7 +67,7 @@ describe('an idle cluster', () => {
   it('wakes only the leader, and only for heartbeats', () => {
     const { cluster, leader, followers } = startIdleCluster();
     const woken = cluster.sleep(2_000);
-    expect(woken.get(leader.id)).toBe(2_000 / TICK_MS / LAB_SETTINGS.heartbeatTicks);
+    expect(woken.get(leader.id)).toBe(2_000 / TICK_MS / TEST_SETTINGS.heartbeatTicks);
     for (const { id } of followers) expect(woken.get(id)).toBe(0);
     expect(cluster.leader).toBe(leader);
   });
@@ -76,14 +76,14 @@ describe('an idle cluster', () => {
     const { cluster, leader, followers } = startIdleCluster();
     cluster.submit(leader, 'hello');
     cluster.sleep(TICK_MS + 1);
-    for (const { notes } of followers) expect(notes.bodies).toHaveLength(1);
+    for (const { machine } of followers) expect(machine.bodies).toHaveLength(1);
     cluster.sleep(50);
     expect(cluster.sleep(1_000).get(followers[0]!.id)).toBe(0);
   });
 
   it('loses no ticks when commands wake a node between them', () => {
-    const settings = { ...LAB_SETTINGS, electionTicks: 30, heartbeatTicks: 5 };
-    const cluster = bornLab(3, { tickMs: TICK_MS, settings });
+    const settings = { ...TEST_SETTINGS, electionTicks: 30, heartbeatTicks: 5 };
+    const cluster = startMemoryCluster(3, { tickMs: TICK_MS, settings });
     cluster.sleep(1_000);
     const core = cluster.leader!.node.core!;
     const step = core.step.bind(core);
@@ -103,7 +103,7 @@ describe('an idle cluster', () => {
   it('elects a new leader within two election timeouts after the leader dies', () => {
     const { cluster, leader } = startIdleCluster();
     cluster.kill(leader);
-    const longestMs = 2 * LAB_SETTINGS.electionTicks * TICK_MS;
+    const longestMs = 2 * TEST_SETTINGS.electionTicks * TICK_MS;
     // Allow for a second timeout, in case of a split vote.
     cluster.sleep(2 * longestMs, () => cluster.leader !== undefined);
     expect(cluster.leader).toBeDefined();

@@ -6,22 +6,29 @@
 
 import { describe, expect, it } from 'vitest';
 import { decodeFrame } from '../../../src/raft/driver/frames.ts';
-import { folderIn } from './support/lab-folder.ts';
-import { addressesOf, bornLab, NodeLab, type LabFrame, type LabNode } from './support/node-lab.ts';
+import { dataFolderOf } from './support/lab-folder.ts';
+import {
+  addressesOf,
+  startMemoryCluster,
+  MemoryCluster,
+  type TestFrame,
+  type TestNode,
+} from './support/node-lab.ts';
 
-const isVoting = ({ node }: LabNode): boolean => node.snapshot().standing === 'voting';
-const texts = ({ notes }: LabNode): readonly string[] =>
-  notes.bodies.map((one) => Buffer.from(one).toString());
+const isVoting = ({ node }: TestNode): boolean => node.snapshot().standing === 'voting';
+const texts = ({ machine }: TestNode): readonly string[] =>
+  machine.bodies.map((one) => Buffer.from(one).toString());
 
-function acknowledge(cluster: NodeLab, node: LabNode, text: string): void {
+function acknowledge(cluster: MemoryCluster, node: TestNode, text: string): void {
   const id = cluster.submit(node, text);
-  if (!cluster.pass(200, () => node.notes.results.has(id))) throw new Error(`${text} was not acknowledged`);
+  if (!cluster.runTicks(200, () => node.machine.results.has(id)))
+    throw new Error(`${text} was not acknowledged`);
 }
 
-const isHealthy = (cluster: NodeLab) => (): boolean =>
-  cluster.leader !== undefined && cluster.isSettled && cluster.running.every(isVoting);
+const isHealthy = (cluster: MemoryCluster) => (): boolean =>
+  cluster.leader !== undefined && cluster.isInSync && cluster.running.every(isVoting);
 
-const isAppendEntries = ({ bytes }: LabFrame): boolean => {
+const isAppendEntries = ({ bytes }: TestFrame): boolean => {
   const frame = decodeFrame(bytes);
   return frame.kind === 'raft' && frame.message.kind === 'append-entries';
 };
@@ -31,13 +38,13 @@ const isAppendEntries = ({ bytes }: LabFrame): boolean => {
  * Leaves all three stopped.
  */
 function commitWithReplacementFolder(
-  cluster: NodeLab,
-  [one, other, third]: readonly [LabNode, LabNode, LabNode],
+  cluster: MemoryCluster,
+  [one, other, third]: readonly [TestNode, TestNode, TestNode],
 ): void {
   cluster.restart(other, { kind: 'emptied' });
-  expect(cluster.pass(400, () => isVoting(other) && cluster.isSettled)).toBe(true);
+  expect(cluster.runTicks(400, () => isVoting(other) && cluster.isInSync)).toBe(true);
   cluster.kill(third);
-  expect(cluster.pass(400, () => cluster.leader !== undefined)).toBe(true);
+  expect(cluster.runTicks(400, () => cluster.leader !== undefined)).toBe(true);
   acknowledge(cluster, one, 'promised');
   cluster.kill(one);
   cluster.kill(other);
@@ -45,15 +52,15 @@ function commitWithReplacementFolder(
 
 describe('a remounted, outdated data folder', () => {
   it('does not vote until it has the entries that its replacement acknowledged', () => {
-    const cluster = bornLab(3);
-    const [one, other, third] = cluster.nodes as [LabNode, LabNode, LabNode];
+    const cluster = startMemoryCluster(3);
+    const [one, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
     commitWithReplacementFolder(cluster, [one, other, third]);
     cluster.start(other, { kind: 'remounted' });
     cluster.start(third);
-    cluster.pass(300);
+    cluster.runTicks(300);
     expect(cluster.leader, 'neither of the two knows what was promised').toBeUndefined();
     cluster.start(one);
-    expect(cluster.pass(600, isHealthy(cluster))).toBe(true);
+    expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
     for (const node of cluster.nodes) expect(texts(node)).toEqual(['promised']);
     expect(other.events).toContainEqual({
       kind: 'recovering',
@@ -62,77 +69,77 @@ describe('a remounted, outdated data folder', () => {
   });
 
   it('does not vote either if it is an initial member that never received the log', () => {
-    const cluster = new NodeLab(3);
-    const [one, other, third] = cluster.nodes as [LabNode, LabNode, LabNode];
-    cluster.carries = ({ to }) => to !== other.id;
+    const cluster = new MemoryCluster(3);
+    const [one, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
+    cluster.shouldDeliver = ({ to }) => to !== other.id;
     cluster.connectAll();
-    expect(cluster.pass(400, () => cluster.leader !== undefined)).toBe(true);
+    expect(cluster.runTicks(400, () => cluster.leader !== undefined)).toBe(true);
     expect(other.node.core).toBeNull();
-    cluster.carries = () => true;
+    cluster.shouldDeliver = () => true;
     commitWithReplacementFolder(cluster, [one, other, third]);
     cluster.start(other, { kind: 'remounted' });
     cluster.start(third);
-    cluster.pass(300);
+    cluster.runTicks(300);
     expect(cluster.leader).toBeUndefined();
     cluster.start(one);
-    expect(cluster.pass(600, () => cluster.leader !== undefined && cluster.isSettled)).toBe(true);
+    expect(cluster.runTicks(600, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
     for (const node of cluster.nodes) expect(texts(node)).toEqual(['promised']);
   });
 });
 
 describe('a remounted folder that receives a snapshot', () => {
   it('does not vote after a crash if the snapshot names its replacement', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const one = cluster.leader!;
-    const [other, third] = cluster.nodes.filter((node) => node !== one) as [LabNode, LabNode];
+    const [other, third] = cluster.nodes.filter((node) => node !== one) as [TestNode, TestNode];
     cluster.restart(other, { kind: 'emptied' });
-    expect(cluster.pass(400, isHealthy(cluster))).toBe(true);
+    expect(cluster.runTicks(400, isHealthy(cluster))).toBe(true);
     cluster.kill(third);
     let isTaken = false;
     one.node.administer({ kind: 'take-snapshot' }, () => (isTaken = true));
-    expect(cluster.pass(50, () => isTaken)).toBe(true);
+    expect(cluster.runTicks(50, () => isTaken)).toBe(true);
     acknowledge(cluster, one, 'promised');
-    cluster.carries = () => false;
+    cluster.shouldDeliver = () => false;
     cluster.restart(other, { kind: 'remounted' });
-    cluster.carries = () => true;
+    cluster.shouldDeliver = () => true;
     // Run until the snapshot is stored, and kill the node before it resets its log.
     for (let n = 0; n < 5_000 && other.snapshots.newest === null; n += 1)
-      if (!cluster.move()) for (const { node } of cluster.running) node.tick();
+      if (!cluster.step()) for (const { node } of cluster.running) node.tick();
     expect([other.snapshots.newest === null, other.log.hardState.standing]).toEqual([false, 'voting']);
     cluster.kill(other);
     cluster.kill(one);
     cluster.start(other);
     expect(other.node.core?.standing).toBe('recovering');
     cluster.start(third);
-    cluster.pass(300);
+    cluster.runTicks(300);
     expect(cluster.leader).toBeUndefined();
     cluster.start(one);
-    expect(cluster.pass(600, isHealthy(cluster))).toBe(true);
+    expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
     for (const node of cluster.nodes) expect(texts(node)).toEqual(['promised']);
   });
 });
 
 describe('a majority of outdated or suspect folders', () => {
   it('elects no leader until a current folder is mounted', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     for (const node of cluster.nodes) {
       cluster.restart(node, { kind: 'emptied' });
-      expect(cluster.pass(600, isHealthy(cluster))).toBe(true);
+      expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
     }
     acknowledge(cluster, cluster.leader!, 'promised');
-    const [one, other, third] = cluster.nodes as [LabNode, LabNode, LabNode];
-    const currentFolder = folderIn(other);
+    const [one, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
+    const currentFolder = dataFolderOf(other);
     cluster.kill(one);
     cluster.kill(other);
     cluster.start(one, { kind: 'remounted' });
     cluster.start(other, { kind: 'remounted' });
-    cluster.pass(400);
+    cluster.runTicks(400);
     expect(cluster.leader).toBeUndefined();
     expect(third.node.snapshot().waitingFor).toMatch(/n1 and n2 came back with other data folders.*mount it/);
     cluster.kill(other);
     other.unmountedFolder = currentFolder;
     cluster.start(other, { kind: 'remounted' });
-    expect(cluster.pass(600, isHealthy(cluster))).toBe(true);
+    expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
     for (const node of cluster.nodes) expect(texts(node)).toEqual(['promised']);
   });
 
@@ -140,32 +147,32 @@ describe('a majority of outdated or suspect folders', () => {
   it.each(['sound', 'in doubt now', 'in doubt once'] as const)(
     'elects no leader after a power cut if the remounted folder is %s',
     (condition) => {
-      const cluster = bornLab(3);
-      const [one, other, third] = cluster.nodes as [LabNode, LabNode, LabNode];
+      const cluster = startMemoryCluster(3);
+      const [one, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
       if (condition === 'in doubt once') {
         cluster.restart(other, { kind: 'suspect', lost: 0 });
-        expect(cluster.pass(600, isHealthy(cluster))).toBe(true);
+        expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
       }
       cluster.restart(other, { kind: 'emptied' });
-      expect(cluster.pass(600, isHealthy(cluster))).toBe(true);
+      expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
       cluster.kill(third);
-      expect(cluster.pass(400, () => cluster.leader !== undefined)).toBe(true);
+      expect(cluster.runTicks(400, () => cluster.leader !== undefined)).toBe(true);
       acknowledge(cluster, one, 'promised');
       cluster.kill(one);
       cluster.kill(other);
-      const currentFolder = folderIn(other);
+      const currentFolder = dataFolderOf(other);
       cluster.start(one, { kind: 'suspect', lost: 0 });
       cluster.start(other, { kind: 'remounted' });
       if (condition === 'in doubt now') cluster.restart(other, { kind: 'suspect', lost: 0 });
-      cluster.carries = (frame) => frame.to !== third.id || !isAppendEntries(frame);
+      cluster.shouldDeliver = (frame) => frame.to !== third.id || !isAppendEntries(frame);
       cluster.start(third);
-      cluster.pass(400);
+      cluster.runTicks(400);
       expect(cluster.leader).toBeUndefined();
       cluster.kill(other);
       other.unmountedFolder = currentFolder;
-      cluster.carries = () => true;
+      cluster.shouldDeliver = () => true;
       cluster.start(other, { kind: 'remounted' });
-      expect(cluster.pass(600, isHealthy(cluster))).toBe(true);
+      expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
       for (const node of cluster.nodes) expect(texts(node)).toEqual(['promised']);
     },
   );
@@ -178,18 +185,18 @@ describe('a power cut on all nodes while one rejoins with another folder', () =>
     'is survived without an operator at any step (folder: %s)',
     (lastFolder) => {
       for (const moment of moments) {
-        const cluster = bornLab(3);
+        const cluster = startMemoryCluster(3);
         const affected = cluster.nodes.find((node) => node !== cluster.leader)!;
         cluster.restart(affected, { kind: 'emptied' });
         if (lastFolder === 'remounted') {
-          expect(cluster.pass(600, isHealthy(cluster))).toBe(true);
+          expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
           cluster.restart(affected, { kind: 'remounted' });
         }
-        cluster.pass(Math.floor(moment / 8));
-        for (let n = moment % 8; n > 0; n -= 1) cluster.move();
+        cluster.runTicks(Math.floor(moment / 8));
+        for (let n = moment % 8; n > 0; n -= 1) cluster.step();
         for (const node of cluster.nodes) cluster.kill(node);
         for (const node of cluster.nodes) cluster.start(node);
-        expect(cluster.pass(600, isHealthy(cluster)), `cut at moment ${moment}`).toBe(true);
+        expect(cluster.runTicks(600, isHealthy(cluster)), `cut at moment ${moment}`).toBe(true);
       }
     },
   );
@@ -197,24 +204,24 @@ describe('a power cut on all nodes while one rejoins with another folder', () =>
 
 describe('a node that is added with the name of a removed node', () => {
   it('does not vote until it has caught up, although the membership names its folder', () => {
-    const cluster = bornLab(4);
+    const cluster = startMemoryCluster(4);
     const leader = cluster.leader!;
     const removed = cluster.nodes.find((node) => node !== leader)!;
     const done: string[] = [];
     leader.node.administer({ kind: 'remove-member', id: removed.id }, ({ kind }) => done.push(kind));
-    expect(cluster.pass(200, () => done.length === 1)).toBe(true);
+    expect(cluster.runTicks(200, () => done.length === 1)).toBe(true);
     cluster.restart(removed, { kind: 'emptied' });
     cluster.kill(removed);
     const member = { ...addressesOf(removed.id), folderId: removed.folderId };
     leader.node.administer({ kind: 'add-member', member }, ({ kind }) => done.push(kind));
-    expect(cluster.pass(200, () => done.length === 2)).toBe(true);
+    expect(cluster.runTicks(200, () => done.length === 2)).toBe(true);
     expect(done).toEqual(['done', 'done']);
     // The leader's frames are dropped, so the node learns of the cluster from the followers.
-    cluster.carries = ({ from }) => from !== leader.id;
+    cluster.shouldDeliver = ({ from }) => from !== leader.id;
     cluster.start(removed);
-    cluster.pass(10, () => removed.node.core !== null);
+    cluster.runTicks(10, () => removed.node.core !== null);
     expect(removed.node.core?.standing).toBe('recovering');
-    cluster.carries = () => true;
-    expect(cluster.pass(400, () => isVoting(removed) && cluster.isSettled)).toBe(true);
+    cluster.shouldDeliver = () => true;
+    expect(cluster.runTicks(400, () => isVoting(removed) && cluster.isInSync)).toBe(true);
   });
 });

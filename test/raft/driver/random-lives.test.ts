@@ -1,34 +1,40 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/raft/core/random.ts';
-import { addressesOf, bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
+import {
+  addressesOf,
+  startMemoryCluster,
+  TEST_SETTINGS,
+  type TestNode,
+  type MemoryCluster,
+} from './support/node-lab.ts';
 
 const settings = {
-  ...LAB_SETTINGS,
-  snapshots: { ...LAB_SETTINGS.snapshots, everyLogBytes: 3_000, trailingBytes: 500, windowBytes: 4_096 },
+  ...TEST_SETTINGS,
+  snapshots: { ...TEST_SETTINGS.snapshots, everyLogBytes: 3_000, trailingBytes: 500, windowBytes: 4_096 },
 };
 const STEPS = 60;
-const textsOf = ({ notes }: LabNode): readonly string[] =>
-  notes.bodies.map((one) => Buffer.from(one).toString());
+const textsOf = ({ machine }: TestNode): readonly string[] =>
+  machine.bodies.map((one) => Buffer.from(one).toString());
 
 /**
  * Subjects a cluster to seeded random events: kills, lost frames, lost data folders, snapshots and leadership
  * transfers.
  */
 class RandomScenario {
-  readonly cluster: NodeLab;
+  readonly cluster: MemoryCluster;
   readonly acknowledged = new Set<string>();
   readonly #random: { below(limit: number): number };
-  readonly #waiting = new Map<LabNode, Map<number, string>>();
+  readonly #waiting = new Map<TestNode, Map<number, string>>();
   /**
    * Nodes whose data folder has changed. They count as different servers until the cluster makes them voters
    * again.
    */
-  readonly #replaced = new Set<LabNode>();
+  readonly #replaced = new Set<TestNode>();
   #texts = 0;
 
   constructor(seed: number) {
     // For every third seed the clock runs fast, so that a turn cannot process all pending input.
-    this.cluster = bornLab(3, { settings, clockStepMs: seed % 3 === 0 ? 3 : 0 });
+    this.cluster = startMemoryCluster(3, { settings, clockStepMs: seed % 3 === 0 ? 3 : 0 });
     this.#random = seededRandom(seed);
   }
 
@@ -47,8 +53,8 @@ class RandomScenario {
     else if (action === 11 && this.#random.below(4) === 0) this.#powerCut();
     else if (action === 11) this.#replaceOne();
     const loss = this.#random.below(3) === 0 ? 30 : 0;
-    cluster.carries = () => this.#random.below(100) >= loss;
-    cluster.pass(1 + this.#random.below(15));
+    cluster.shouldDeliver = () => this.#random.below(100) >= loss;
+    cluster.runTicks(1 + this.#random.below(15));
     this.#collectAcknowledged();
     this.#compareStateHashes();
   }
@@ -56,19 +62,19 @@ class RandomScenario {
   /** Restarts all nodes and repairs the network. Returns whether all members then converge and vote. */
   heal(): boolean {
     const { cluster } = this;
-    cluster.carries = () => true;
+    cluster.shouldDeliver = () => true;
     for (const one of cluster.nodes) if (!one.isUp) cluster.start(one);
     const isHealthy = () =>
       this.members.length >= 3 &&
-      cluster.isSettledAmong(this.members) &&
+      cluster.isInSyncAmong(this.members) &&
       this.members.every(({ node }) => node.snapshot().standing === 'voting');
-    const healed = cluster.pass(1_500, isHealthy);
+    const healed = cluster.runTicks(1_500, isHealthy);
     this.#collectAcknowledged();
     return healed;
   }
 
   /** The members according to the leader. Empty if there is no leader. */
-  get members(): readonly LabNode[] {
+  get members(): readonly TestNode[] {
     const ids = this.cluster.leader?.node.snapshot().members.map(({ id }) => id) ?? [];
     return this.cluster.nodes.filter(({ id }) => ids.includes(id));
   }
@@ -85,7 +91,7 @@ class RandomScenario {
     cluster.leader?.node.administer({ kind: 'replace-member', old: old.id, member }, () => undefined);
   }
 
-  #submit(one: LabNode): void {
+  #submit(one: TestNode): void {
     if (!one.isUp) return;
     const text = `text ${(this.#texts += 1)} `.padEnd(100, '.');
     const answer = one.node.submit(Buffer.from(text));
@@ -97,7 +103,7 @@ class RandomScenario {
   /** Records the commands acknowledged so far, which must never be lost. */
   #collectAcknowledged(): void {
     for (const [one, waiting] of this.#waiting) {
-      for (const id of one.notes.results.keys()) {
+      for (const id of one.machine.results.keys()) {
         const text = waiting.get(id);
         if (text !== undefined) this.acknowledged.add(text);
       }
@@ -115,31 +121,31 @@ class RandomScenario {
   }
 
   /** Unmounts the node's volume, or mounts it again after the node has used another folder. */
-  #swapFolder(one: LabNode): void {
+  #swapFolder(one: TestNode): void {
     this.#replace(one, { kind: one.unmountedFolder === null ? 'emptied' : 'remounted' });
   }
 
   /** Whether the node has the data folder with which the cluster knows it as a voter. */
-  #isIntact(one: LabNode): boolean {
+  #isIntact(one: TestNode): boolean {
     if (one.clusterId === null) return false;
     if (!this.#replaced.has(one)) return true;
     // A changed folder counts only once all members have converged on a membership that names it.
     const { cluster, members } = this;
     const known = cluster.leader?.node.snapshot().members.find(({ id }) => id === one.id);
-    const haveConverged = members.every(({ isUp }) => isUp) && cluster.isSettledAmong(members);
+    const haveConverged = members.every(({ isUp }) => isUp) && cluster.isInSyncAmong(members);
     if (haveConverged && known?.folderId === one.folderId && known.role === 'voter')
       this.#replaced.delete(one);
     return !this.#replaced.has(one);
   }
 
-  #kill(one: LabNode): void {
+  #kill(one: TestNode): void {
     if (!one.isUp) return;
     this.#collectAcknowledged();
     this.#waiting.delete(one);
     this.cluster.kill(one);
   }
 
-  #replace(one: LabNode, folder: Parameters<NodeLab['start']>[1]): void {
+  #replace(one: TestNode, folder: Parameters<MemoryCluster['start']>[1]): void {
     this.#kill(one);
     this.cluster.start(one, folder);
     this.#replaced.add(one);
@@ -152,7 +158,7 @@ class RandomScenario {
   }
 
   /** Safety is guaranteed only if at most one disk has lost data at a time. */
-  #othersAreIntact(one: LabNode): boolean {
+  #othersAreIntact(one: TestNode): boolean {
     return this.cluster.nodes.every((other) => other === one || this.#isIntact(other));
   }
 }

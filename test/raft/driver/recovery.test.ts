@@ -1,29 +1,30 @@
 import { describe, expect, it } from 'vitest';
-import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
+import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
 
-const isVoting = ({ node }: LabNode): boolean => node.snapshot().standing === 'voting';
-const texts = ({ notes }: LabNode): readonly string[] =>
-  notes.bodies.map((one) => Buffer.from(one).toString());
-const followersOf = (cluster: NodeLab): [LabNode, LabNode] => {
+const isVoting = ({ node }: TestNode): boolean => node.snapshot().standing === 'voting';
+const texts = ({ machine }: TestNode): readonly string[] =>
+  machine.bodies.map((one) => Buffer.from(one).toString());
+const followersOf = (cluster: MemoryCluster): [TestNode, TestNode] => {
   const [one, other] = cluster.nodes.filter((node) => node !== cluster.leader);
   return [one!, other!];
 };
 
 /** Submits a command to a node, and waits until that node has applied it. */
-function acknowledge(cluster: NodeLab, node: LabNode, text: string): void {
+function acknowledge(cluster: MemoryCluster, node: TestNode, text: string): void {
   const id = cluster.submit(node, text);
-  if (!cluster.pass(200, () => node.notes.results.has(id))) throw new Error(`${text} was not acknowledged`);
+  if (!cluster.runTicks(200, () => node.machine.results.has(id)))
+    throw new Error(`${text} was not acknowledged`);
 }
 
 describe('a node whose data folder was wiped', () => {
   it('is readmitted with its new folder, gets all data, and votes again', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     acknowledge(cluster, cluster.leader!, 'before');
     const [emptied] = followersOf(cluster);
     const folder = emptied.folderId;
     cluster.restart(emptied, { kind: 'emptied' });
     expect(emptied.events.some(({ kind }) => kind === 'recovering')).toBe(true);
-    expect(cluster.pass(200, () => isVoting(emptied) && cluster.isSettled)).toBe(true);
+    expect(cluster.runTicks(200, () => isVoting(emptied) && cluster.isInSync)).toBe(true);
     expect(emptied.events.some(({ kind }) => kind === 'readmitted')).toBe(true);
     const known = cluster.leader!.node.snapshot().members.find(({ id }) => id === emptied.id);
     expect(known?.folderId).not.toBe(folder);
@@ -33,7 +34,7 @@ describe('a node whose data folder was wiped', () => {
   });
 
   it('does not count toward a majority until it is readmitted', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     acknowledge(cluster, cluster.leader!, 'before');
     const [emptied, other] = followersOf(cluster);
     const leader = cluster.leader!;
@@ -41,25 +42,25 @@ describe('a node whose data folder was wiped', () => {
     cluster.kill(other);
     cluster.start(emptied, { kind: 'emptied' });
     cluster.submit(leader, 'in doubt');
-    cluster.pass(200);
-    expect(leader.notes.answered).toBe(1);
+    cluster.runTicks(200);
+    expect(leader.machine.resultCount).toBe(1);
     expect(cluster.leader).toBeUndefined();
     expect(emptied.node.snapshot().doubt).toContain('cannot vote');
     cluster.start(other);
     expect(
-      cluster.pass(400, () => isVoting(emptied) && cluster.isSettled && cluster.leader !== undefined),
+      cluster.runTicks(400, () => isVoting(emptied) && cluster.isInSync && cluster.leader !== undefined),
     ).toBe(true);
     acknowledge(cluster, emptied, 'after');
   });
 
   it('joins no cluster while most folders are empty, so that an operator can recover', () => {
-    const cluster = bornLab(3);
-    const [one, other, survivor] = cluster.nodes as [LabNode, LabNode, LabNode];
+    const cluster = startMemoryCluster(3);
+    const [one, other, survivor] = cluster.nodes as [TestNode, TestNode, TestNode];
     for (const node of cluster.nodes) cluster.kill(node);
     cluster.start(survivor);
     cluster.start(one, { kind: 'emptied' });
     cluster.start(other, { kind: 'emptied' });
-    cluster.pass(400);
+    cluster.runTicks(400);
     expect(survivor.node.snapshot().waitingFor).toContain('an operator');
     for (const { node, clusterId } of [one, other]) {
       expect([node.core, clusterId]).toEqual([null, null]);
@@ -70,7 +71,7 @@ describe('a node whose data folder was wiped', () => {
   });
 
   it('loses no acknowledged command when one peer lags and the leader is killed', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     const [emptied, lagging] = followersOf(cluster);
     cluster.kill(lagging);
@@ -79,55 +80,55 @@ describe('a node whose data folder was wiped', () => {
     cluster.kill(leader);
     cluster.start(lagging);
     // Neither the lagging node nor the wiped one has the commands, so they must not elect a leader.
-    cluster.pass(300);
+    cluster.runTicks(300);
     expect(cluster.leader).toBeUndefined();
     cluster.start(leader);
     expect(
-      cluster.pass(500, () => cluster.leader !== undefined && isVoting(emptied) && cluster.isSettled),
+      cluster.runTicks(500, () => cluster.leader !== undefined && isVoting(emptied) && cluster.isInSync),
     ).toBe(true);
     expect(texts(emptied)).toEqual(Array.from({ length: 20 }, (_, n) => `m${n}`));
   });
 
   it('is readmitted although the start of the log was dropped', () => {
-    const cluster = bornLab(3, {
-      settings: { ...LAB_SETTINGS, snapshots: { ...LAB_SETTINGS.snapshots, everyLogBytes: 5_000 } },
+    const cluster = startMemoryCluster(3, {
+      settings: { ...TEST_SETTINGS, snapshots: { ...TEST_SETTINGS.snapshots, everyLogBytes: 5_000 } },
     });
     for (let n = 0; n < 100; n += 1) acknowledge(cluster, cluster.leader!, `m${n}`.padEnd(200));
     const [emptied] = followersOf(cluster);
     cluster.restart(emptied, { kind: 'emptied' });
-    expect(cluster.pass(400, () => isVoting(emptied) && cluster.isSettled)).toBe(true);
-    expect(emptied.notes.bodies).toHaveLength(100);
+    expect(cluster.runTicks(400, () => isVoting(emptied) && cluster.isInSync)).toBe(true);
+    expect(emptied.machine.bodies).toHaveLength(100);
   });
 });
 
 describe('a node that was down while the disks of other nodes were replaced', () => {
   it('catches up without waiting for their old folders', () => {
-    const cluster = bornLab(5);
+    const cluster = startMemoryCluster(5);
     const stopped = cluster.nodes.findLast((node) => node !== cluster.leader)!;
     cluster.kill(stopped);
     for (const node of cluster.nodes.filter((one) => one !== stopped).slice(0, 3)) {
       cluster.restart(node, { kind: 'emptied' });
       expect(
-        cluster.pass(600, () => isVoting(node) && cluster.isSettled && cluster.leader !== undefined),
+        cluster.runTicks(600, () => isVoting(node) && cluster.isInSync && cluster.leader !== undefined),
       ).toBe(true);
     }
     const before = stopped.events.length;
     cluster.start(stopped);
-    expect(cluster.pass(400, () => cluster.isSettled)).toBe(true);
+    expect(cluster.runTicks(400, () => cluster.isInSync)).toBe(true);
     expect(stopped.events.slice(before).filter(({ kind }) => kind === 'waiting')).toEqual([]);
   });
 });
 
 describe('two of three nodes with wiped data folders', () => {
   it('do not bootstrap a new cluster, and the third node waits for an operator', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     acknowledge(cluster, cluster.leader!, 'before');
-    const [one, other, third] = cluster.nodes as [LabNode, LabNode, LabNode];
+    const [one, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
     cluster.kill(one);
     cluster.kill(other);
     cluster.start(one, { kind: 'emptied' });
     cluster.start(other, { kind: 'emptied' });
-    cluster.pass(500);
+    cluster.runTicks(500);
     expect(cluster.leader).toBeUndefined();
     expect(third.node.snapshot().waitingFor).toMatch(
       /^an operator: n1 and n2 came back with other data folders, and only n3 has the data.*run conclave recover/,
@@ -139,57 +140,57 @@ describe('two of three nodes with wiped data folders', () => {
   });
 
   it('still elect no leader after all nodes restart', () => {
-    const cluster = bornLab(3);
-    const [one, other] = cluster.nodes as [LabNode, LabNode, LabNode];
+    const cluster = startMemoryCluster(3);
+    const [one, other] = cluster.nodes as [TestNode, TestNode, TestNode];
     cluster.kill(one);
     cluster.kill(other);
     cluster.start(one, { kind: 'emptied' });
     cluster.start(other, { kind: 'emptied' });
-    cluster.pass(100);
+    cluster.runTicks(100);
     for (const node of cluster.nodes) cluster.kill(node);
     for (const node of cluster.nodes) cluster.start(node);
-    cluster.pass(300);
+    cluster.runTicks(300);
     expect(cluster.leader).toBeUndefined();
   });
 });
 
 describe('a node whose log may have lost its last entries', () => {
   it('gets them from the leader, and votes again', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     for (let n = 0; n < 10; n += 1) acknowledge(cluster, cluster.leader!, `m${n}`);
     const [suspect] = followersOf(cluster);
     cluster.restart(suspect, { kind: 'suspect', lost: 4 });
     expect(suspect.node.snapshot().doubt ?? 'none').toContain('the log ends before its mark');
-    expect(cluster.pass(200, () => isVoting(suspect) && cluster.isSettled)).toBe(true);
+    expect(cluster.runTicks(200, () => isVoting(suspect) && cluster.isInSync)).toBe(true);
     expect(suspect.node.snapshot().doubt).toBeNull();
     expect(texts(suspect)).toHaveLength(10);
   });
 
   it('waits for an operator if a second of three nodes is affected, and the third keeps its log', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     for (let n = 0; n < 10; n += 1) acknowledge(cluster, cluster.leader!, `m${n}`);
-    const [one, other, third] = cluster.nodes as [LabNode, LabNode, LabNode];
+    const [one, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
     for (const node of cluster.nodes) cluster.kill(node);
     cluster.start(one, { kind: 'suspect', lost: 1 });
     cluster.start(other, { kind: 'suspect', lost: 1 });
     cluster.start(third);
-    cluster.pass(400);
+    cluster.runTicks(400);
     expect(cluster.leader).toBeUndefined();
     expect(third.node.snapshot().waitingFor).toContain('conclave recover');
     expect(third.log.entries.filter(({ kind }) => kind === 'commands')).toHaveLength(10);
   });
 
   it('recovers by itself in a single-node cluster', () => {
-    const cluster = bornLab(1);
+    const cluster = startMemoryCluster(1);
     const one = cluster.at(0);
     acknowledge(cluster, one, 'before');
     cluster.restart(one, { kind: 'suspect', lost: 0 });
-    expect(cluster.pass(100, () => cluster.leader === one && isVoting(one))).toBe(true);
+    expect(cluster.runTicks(100, () => cluster.leader === one && isVoting(one))).toBe(true);
     acknowledge(cluster, one, 'after');
   });
 
   it('loses no acknowledged command when one peer lags and the leader is killed', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     const [damaged, lagging] = followersOf(cluster);
     cluster.kill(lagging);
@@ -197,13 +198,13 @@ describe('a node whose log may have lost its last entries', () => {
     cluster.restart(damaged, { kind: 'suspect', lost: 7 });
     cluster.kill(leader);
     cluster.start(lagging);
-    cluster.pass(300);
+    cluster.runTicks(300);
     expect(cluster.leader).toBeUndefined();
     cluster.start(leader);
     expect(
-      cluster.pass(
+      cluster.runTicks(
         500,
-        () => cluster.leader !== undefined && cluster.nodes.every(isVoting) && cluster.isSettled,
+        () => cluster.leader !== undefined && cluster.nodes.every(isVoting) && cluster.isInSync,
       ),
     ).toBe(true);
     expect(texts(damaged)).toEqual(Array.from({ length: 20 }, (_, n) => `m${n}`));

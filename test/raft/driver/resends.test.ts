@@ -6,25 +6,25 @@
 import { describe, expect, it } from 'vitest';
 import { decodeFrame, mayOvertake } from '../../../src/raft/driver/frames.ts';
 import { replicaSettings } from '../../../src/raft/library/replica-options.ts';
-import { bornLab, type LabFrame, type LabNode } from './support/node-lab.ts';
+import { startMemoryCluster, type TestFrame, type TestNode } from './support/node-lab.ts';
 
 const settings = replicaSettings();
 const { electionTicks } = settings;
 
 /** The number of commands in a frame. Null if it is not a batch. */
-function commandsIn({ bytes }: LabFrame): number | null {
+function commandsIn({ bytes }: TestFrame): number | null {
   const frame = decodeFrame(bytes);
   return frame.kind === 'commands' ? frame.batch.count : null;
 }
 
 /** Three nodes. One follower's link to the leader carries `bytesPerTick`. Short Raft messages overtake. */
 function withSlowFollower(bytesPerTick: number) {
-  const cluster = bornLab(3, { settings });
+  const cluster = startMemoryCluster(3, { settings });
   const leader = cluster.leader!;
   const follower = cluster.nodes.find((node) => node !== leader)!;
   const queue: { readonly bytes: Uint8Array; left: number }[] = [];
-  const link: { sent: number; loses: (frame: LabFrame) => boolean } = { sent: 0, loses: () => false };
-  cluster.carries = (frame) => {
+  const link: { sent: number; loses: (frame: TestFrame) => boolean } = { sent: 0, loses: () => false };
+  cluster.shouldDeliver = (frame) => {
     if (frame.from !== follower.id || mayOvertake(frame.bytes)) return true;
     link.sent += commandsIn(frame) ?? 0;
     if (!link.loses(frame)) queue.push({ bytes: frame.bytes, left: frame.bytes.length });
@@ -42,16 +42,16 @@ function withSlowFollower(bytesPerTick: number) {
   /** Submits commands on the follower, and returns whether they were applied within `ticks`. */
   const run = (count: number, bytes: number, ticks: number, eachTick = (): void => undefined): boolean => {
     const ids = Array.from({ length: count }, () => cluster.submit(follower, new Uint8Array(bytes)));
-    return cluster.pass(ticks, () => {
+    return cluster.runTicks(ticks, () => {
       eachTick();
       transmit();
-      return ids.every((id) => follower.notes.results.has(id));
+      return ids.every((id) => follower.machine.results.has(id));
     });
   };
   return { leader, link, run };
 }
 
-const lastIndexOf = ({ node }: LabNode): number => node.core!.log.lastIndex;
+const lastIndexOf = ({ node }: TestNode): number => node.core!.log.lastIndex;
 
 describe('a follower on a slow link', () => {
   // With ticks of 10 ms, these are 5 Mbit/s and 1 Mbit/s.

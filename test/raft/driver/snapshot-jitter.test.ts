@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { bornLab, LAB_SETTINGS } from './support/node-lab.ts';
+import { startMemoryCluster, TEST_SETTINGS } from './support/node-lab.ts';
 
 const intervalsBetween = (indexes: readonly number[]): readonly number[] =>
   indexes.slice(1).map((index, position) => index - indexes[position]!);
@@ -7,13 +7,13 @@ const intervalsBetween = (indexes: readonly number[]): readonly number[] =>
 describe('snapshot jitter', () => {
   /** Returns, for each node, the log indexes at which it took snapshots. */
   function snapshotIndexes(jitter: number): readonly (readonly number[])[] {
-    const snapshots = { ...LAB_SETTINGS.snapshots, everyLogBytes: 80_000, jitter };
-    const cluster = bornLab(3, { settings: { ...LAB_SETTINGS, snapshots } });
+    const snapshots = { ...TEST_SETTINGS.snapshots, everyLogBytes: 80_000, jitter };
+    const cluster = startMemoryCluster(3, { settings: { ...TEST_SETTINGS, snapshots } });
     for (let n = 0; n < 600; n += 1) {
       cluster.submit(cluster.leader!, Buffer.alloc(4_000, `${n} `));
       cluster.settle();
     }
-    cluster.pass(10);
+    cluster.runTicks(10);
     return cluster.nodes.map(({ events }) =>
       events.flatMap((event) => (event.kind === 'snapshot-taken' ? [event.index] : [])),
     );

@@ -3,17 +3,17 @@
 import { describe, expect, it } from 'vitest';
 import { decodeFrame } from '../../../src/raft/driver/frames.ts';
 import type { RaftEvent } from '../../../src/raft/driver/node-status.ts';
-import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
+import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
 
 const settings = {
-  ...LAB_SETTINGS,
-  snapshots: { ...LAB_SETTINGS.snapshots, everyLogBytes: 300_000, trailingBytes: 100_000 },
+  ...TEST_SETTINGS,
+  snapshots: { ...TEST_SETTINGS.snapshots, everyLogBytes: 300_000, trailingBytes: 100_000 },
 };
 const body = (n: number): Uint8Array => Buffer.alloc(4_000, `${n} `);
-const eventsOf = <K extends RaftEvent['kind']>(node: LabNode, kind: K) =>
+const eventsOf = <K extends RaftEvent['kind']>(node: TestNode, kind: K) =>
   node.events.filter((event): event is Extract<RaftEvent, { kind: K }> => event.kind === kind);
 
-function submitMany(cluster: NodeLab, node: LabNode, from: number, to: number): void {
+function submitMany(cluster: MemoryCluster, node: TestNode, from: number, to: number): void {
   for (let n = from; n < to; n += 1) {
     cluster.submit(node, body(n));
     if (n % 10 === 0) cluster.settle();
@@ -22,8 +22,8 @@ function submitMany(cluster: NodeLab, node: LabNode, from: number, to: number): 
 }
 
 /** Starts a cluster with a stopped follower that lacks entries which the leader's log has already dropped. */
-function laggingFollower(): { cluster: NodeLab; leader: LabNode; lagging: LabNode } {
-  const cluster = bornLab(3, { settings });
+function laggingFollower(): { cluster: MemoryCluster; leader: TestNode; lagging: TestNode } {
+  const cluster = startMemoryCluster(3, { settings });
   const leader = cluster.leader!;
   const lagging = cluster.nodes.find((one) => one !== leader)!;
   cluster.kill(lagging);
@@ -36,8 +36,8 @@ function laggingFollower(): { cluster: NodeLab; leader: LabNode; lagging: LabNod
  * Restarts a slow node that has `entries` entries of 1,000 bytes and no snapshot. `taken` is the index of its
  * first snapshot.
  */
-function restartedBehind(entries: number): { one: LabNode; lastIndex: number; taken: number } {
-  const cluster = bornLab(1, { settings, clockStepMs: 3 });
+function restartedBehind(entries: number): { one: TestNode; lastIndex: number; taken: number } {
+  const cluster = startMemoryCluster(1, { settings, clockStepMs: 3 });
   const one = cluster.at(0);
   one.snapshots.hasRoom = false;
   for (let n = 0; n < entries; n += 1) {
@@ -48,15 +48,15 @@ function restartedBehind(entries: number): { one: LabNode; lastIndex: number; ta
   one.snapshots.hasRoom = true;
   one.events.length = 0;
   cluster.restart(one);
-  expect(cluster.pass(50, () => eventsOf(one, 'snapshot-taken').length > 0)).toBe(true);
+  expect(cluster.runTicks(50, () => eventsOf(one, 'snapshot-taken').length > 0)).toBe(true);
   return { one, lastIndex, taken: eventsOf(one, 'snapshot-taken')[0]!.index };
 }
 
 describe('taking a snapshot', () => {
   it('drops the covered entries on every node, except for a trailing part', () => {
-    const cluster = bornLab(3, { settings });
+    const cluster = startMemoryCluster(3, { settings });
     submitMany(cluster, cluster.leader!, 0, 200);
-    cluster.pass(10);
+    cluster.runTicks(10);
     for (const one of cluster.nodes) {
       const { snapshot, firstIndex, lastIndex } = one.node.snapshot();
       expect(snapshot?.index).toBeGreaterThan(0);
@@ -65,14 +65,14 @@ describe('taking a snapshot', () => {
       expect(lastIndex).toBeGreaterThan(firstIndex);
       expect(one.log.base.index).toBe(firstIndex - 1);
     }
-    expect(cluster.isSettled).toBe(true);
+    expect(cluster.isInSync).toBe(true);
   });
 
   it('captures the state at its start, although commands are applied meanwhile', () => {
-    const cluster = bornLab(1, { settings });
+    const cluster = startMemoryCluster(1, { settings });
     const one = cluster.at(0);
     submitMany(cluster, one, 0, 60);
-    cluster.disksAnswer = false;
+    cluster.autoCompleteDisks = false;
     one.node.administer({ kind: 'take-snapshot' }, () => undefined);
     cluster.settle();
     const frozenAt = one.node.snapshot().appliedIndex;
@@ -81,29 +81,29 @@ describe('taking a snapshot', () => {
       while (cluster.turn(one));
       cluster.completeDisk(one);
     }
-    cluster.disksAnswer = true;
+    cluster.autoCompleteDisks = true;
     cluster.settle();
     expect(one.node.snapshot().snapshot?.index).toBe(frozenAt);
     const before = one.node.snapshot();
     cluster.restart(one);
-    expect(cluster.pass(50, () => cluster.leader === one)).toBe(true);
+    expect(cluster.runTicks(50, () => cluster.leader === one)).toBe(true);
     cluster.settle();
-    expect(one.notes.bodies).toHaveLength(90);
+    expect(one.machine.bodies).toHaveLength(90);
     expect(one.node.snapshot().stateHash.split('-').slice(0, 3)).toEqual(
       before.stateHash.split('-').slice(0, 3),
     );
   });
 
   it('responds to an admin request only once the snapshot is durable', () => {
-    const cluster = bornLab(1);
+    const cluster = startMemoryCluster(1);
     const one = cluster.at(0);
     submitMany(cluster, one, 0, 3);
     const answers: unknown[] = [];
-    cluster.disksAnswer = false;
+    cluster.autoCompleteDisks = false;
     one.node.administer({ kind: 'take-snapshot' }, (answer) => answers.push(answer));
     cluster.settle();
     expect(answers).toEqual([]);
-    cluster.disksAnswer = true;
+    cluster.autoCompleteDisks = true;
     cluster.settle();
     expect(answers).toMatchObject([{ kind: 'done' }]);
     expect(eventsOf(one, 'snapshot-taken')).toHaveLength(1);
@@ -125,7 +125,7 @@ describe('taking a snapshot', () => {
     { clock: 'stands still', clockStepMs: 0, maxWriteBytes: (256 + 64) * 1_024, minWrites: 3 },
     { clock: 'runs fast', clockStepMs: 3, maxWriteBytes: 3 * 64 * 1_024, minWrites: 8 },
   ])('writes in small batches if the clock $clock', ({ clockStepMs, maxWriteBytes, minWrites }) => {
-    const cluster = bornLab(1, { clockStepMs });
+    const cluster = startMemoryCluster(1, { clockStepMs });
     const one = cluster.at(0);
     for (let n = 0; n < 250; n += 1) {
       cluster.submit(one, body(n));
@@ -141,20 +141,20 @@ describe('taking a snapshot', () => {
   });
 
   it('is retried at intervals while the disk is full, until it succeeds', () => {
-    const cluster = bornLab(1, { settings });
+    const cluster = startMemoryCluster(1, { settings });
     const one = cluster.at(0);
     one.snapshots.hasRoom = false;
     submitMany(cluster, one, 0, 100);
     expect(one.node.snapshot().snapshot).toBeNull();
-    cluster.pass(2 * settings.snapshots.stallTicks);
+    cluster.runTicks(2 * settings.snapshots.stallTicks);
     const tried = eventsOf(one, 'snapshot-failed').length;
     expect(tried).toBeGreaterThan(1);
     expect(tried, 'not in every turn').toBeLessThan(5);
     one.snapshots.hasRoom = true;
-    expect(cluster.pass(settings.snapshots.stallTicks + 1, () => one.node.snapshot().snapshot !== null)).toBe(
-      true,
-    );
-    cluster.pass(2 * settings.snapshots.stallTicks);
+    expect(
+      cluster.runTicks(settings.snapshots.stallTicks + 1, () => one.node.snapshot().snapshot !== null),
+    ).toBe(true);
+    cluster.runTicks(2 * settings.snapshots.stallTicks);
     expect(eventsOf(one, 'snapshot-taken')).toHaveLength(1);
   });
 });
@@ -167,7 +167,7 @@ describe('the snapshot interval with a large state', () => {
     readonly snapshotBytes: number;
     readonly logBytes: number;
   } {
-    const cluster = bornLab(1, { settings: { ...settings, snapshots } });
+    const cluster = startMemoryCluster(1, { settings: { ...settings, snapshots } });
     const one = cluster.at(0);
     submitMany(cluster, one, 0, 300);
     const taken = eventsOf(one, 'snapshot-taken').map(({ bytes }) => bytes);
@@ -186,7 +186,7 @@ describe('the snapshot interval with a large state', () => {
   });
 
   it('also grows after a snapshot from the leader, and after a restart', () => {
-    const cluster = bornLab(3, { settings: { ...settings, snapshots: proportional } });
+    const cluster = startMemoryCluster(3, { settings: { ...settings, snapshots: proportional } });
     const leader = cluster.leader!;
     const lagging = cluster.nodes.find((one) => one !== leader)!;
     cluster.kill(lagging);
@@ -194,12 +194,12 @@ describe('the snapshot interval with a large state', () => {
     leader.node.administer({ kind: 'take-snapshot' }, () => undefined);
     cluster.settle();
     cluster.start(lagging);
-    expect(cluster.pass(300, () => cluster.isSettled)).toBe(true);
+    expect(cluster.runTicks(300, () => cluster.isInSync)).toBe(true);
     const { snapshot } = lagging.node.snapshot();
     expect(eventsOf(lagging, 'snapshot-installed')).toHaveLength(1);
     submitMany(cluster, leader, 200, 300);
     cluster.restart(lagging);
-    expect(cluster.pass(300, () => cluster.isSettled)).toBe(true);
+    expect(cluster.runTicks(300, () => cluster.isInSync)).toBe(true);
     submitMany(cluster, leader, 300, 380);
     expect(lagging.node.snapshot().snapshot).toEqual(snapshot);
     submitMany(cluster, leader, 380, 420);
@@ -210,16 +210,16 @@ describe('the snapshot interval with a large state', () => {
 describe('a corrupt stored snapshot', () => {
   it('is detected and reported when it is sent, and replaced by a new one', () => {
     const { cluster, leader, lagging } = laggingFollower();
-    leader.snapshots.rot();
+    leader.snapshots.corrupt();
     const corruptIndex = leader.node.snapshot().snapshot?.index;
     leader.snapshots.hasRoom = false;
     cluster.start(lagging);
-    cluster.pass(50);
+    cluster.runTicks(50);
     expect(leader.node.snapshot().damagedSnapshotAt).toBe(corruptIndex);
     expect(eventsOf(leader, 'snapshot-damaged')).toMatchObject([{ index: corruptIndex }]);
     leader.snapshots.hasRoom = true;
-    expect(cluster.pass(2 * settings.snapshots.stallTicks, () => cluster.isSettled)).toBe(true);
-    expect(lagging.notes.bodies).toHaveLength(200);
+    expect(cluster.runTicks(2 * settings.snapshots.stallTicks, () => cluster.isInSync)).toBe(true);
+    expect(lagging.machine.bodies).toHaveLength(200);
     expect(leader.node.snapshot().damagedSnapshotAt).toBeNull();
     expect(eventsOf(leader, 'snapshot-damaged')).toHaveLength(1);
   });
@@ -228,45 +228,45 @@ describe('a corrupt stored snapshot', () => {
     const { cluster, leader, lagging } = laggingFollower();
     leader.node.administer({ kind: 'take-snapshot' }, () => undefined);
     cluster.settle();
-    leader.snapshots.rot();
+    leader.snapshots.corrupt();
     cluster.start(lagging);
-    expect(cluster.pass(300, () => cluster.isSettled)).toBe(true);
-    expect(lagging.notes.bodies).toHaveLength(200);
+    expect(cluster.runTicks(300, () => cluster.isInSync)).toBe(true);
+    expect(lagging.machine.bodies).toHaveLength(200);
   });
 });
 
 describe('a restarted node', () => {
   it('loads its snapshot, and then applies the rest of the log', () => {
-    const cluster = bornLab(3, { settings });
+    const cluster = startMemoryCluster(3, { settings });
     submitMany(cluster, cluster.leader!, 0, 200);
-    cluster.pass(10);
+    cluster.runTicks(10);
     for (const one of cluster.nodes) cluster.kill(one);
     for (const one of cluster.nodes) cluster.start(one);
-    expect(cluster.pass(300, () => cluster.leader !== undefined && cluster.isSettled)).toBe(true);
+    expect(cluster.runTicks(300, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
     for (const one of cluster.nodes) {
-      expect(one.notes.bodies).toHaveLength(200);
+      expect(one.machine.bodies).toHaveLength(200);
       expect(eventsOf(one, 'snapshot-installed')).toHaveLength(1);
     }
   });
 
   it('responds to heartbeats while it loads its snapshot', () => {
-    const cluster = bornLab(3, { settings });
+    const cluster = startMemoryCluster(3, { settings });
     const leader = cluster.leader!;
     const other = cluster.nodes.find((one) => one !== leader)!;
     submitMany(cluster, leader, 0, 200);
-    cluster.pass(10);
+    cluster.runTicks(10);
     cluster.kill(other);
-    cluster.disksAnswer = false;
+    cluster.autoCompleteDisks = false;
     cluster.start(other);
     for (let n = 0; n < 50; n += 1) {
-      cluster.pass(1);
+      cluster.runTicks(1);
       for (const one of cluster.nodes) if (one !== other) cluster.completeDisk(one);
     }
-    expect(other.notes.bodies).toHaveLength(0);
+    expect(other.machine.bodies).toHaveLength(0);
     expect(leader.node.core?.role, 'it is heard all the while').toBe('leader');
     expect(other.node.leader()).toBe(leader.id);
-    cluster.disksAnswer = true;
-    expect(cluster.pass(50, () => cluster.isSettled)).toBe(true);
+    cluster.autoCompleteDisks = true;
+    expect(cluster.runTicks(50, () => cluster.isInSync)).toBe(true);
   });
 });
 
@@ -274,12 +274,12 @@ describe('a follower that needs entries which the leader has dropped', () => {
   it('is sent the snapshot, and then the log after it', () => {
     const { cluster, leader, lagging } = laggingFollower();
     cluster.start(lagging);
-    expect(cluster.pass(300, () => cluster.isSettled)).toBe(true);
-    expect(lagging.notes.bodies).toHaveLength(200);
+    expect(cluster.runTicks(300, () => cluster.isInSync)).toBe(true);
+    expect(lagging.machine.bodies).toHaveLength(200);
     expect(eventsOf(leader, 'snapshot-sent')).toMatchObject([{ to: lagging.id }]);
     expect(eventsOf(lagging, 'snapshot-installed')).toHaveLength(1);
     submitMany(cluster, lagging, 200, 210);
-    expect(cluster.pass(100, () => cluster.isSettled && lagging.notes.answered === 10)).toBe(true);
+    expect(cluster.runTicks(100, () => cluster.isInSync && lagging.machine.resultCount === 10)).toBe(true);
   });
 
   it('resumes the snapshot transfer after a reconnect', () => {
@@ -287,7 +287,7 @@ describe('a follower that needs entries which the leader has dropped', () => {
     cluster.start(lagging);
     let chunks = 0;
     const bytes = new Set<number>();
-    cluster.carries = ({ bytes: frame }) => {
+    cluster.shouldDeliver = ({ bytes: frame }) => {
       const decoded = decodeFrame(frame);
       if (decoded.kind === 'snapshot-chunk') {
         chunks += 1;
@@ -295,45 +295,46 @@ describe('a follower that needs entries which the leader has dropped', () => {
       }
       return true;
     };
-    for (let n = 0; n < 2_000 && !cluster.isSettled; n += 1) {
-      cluster.move();
+    for (let n = 0; n < 2_000 && !cluster.isInSync; n += 1) {
+      cluster.step();
       if (n % 5 === 4) cluster.reconnect(leader, lagging);
-      if (n % 20 === 19) cluster.pass(1);
+      if (n % 20 === 19) cluster.runTicks(1);
     }
-    expect(cluster.pass(100, () => cluster.isSettled)).toBe(true);
+    expect(cluster.runTicks(100, () => cluster.isInSync)).toBe(true);
     expect(lagging.snapshots.receptions).toBe(1);
     expect(chunks, 'something was sent again').toBeGreaterThanOrEqual(bytes.size);
-    expect(lagging.notes.bodies).toHaveLength(200);
+    expect(lagging.machine.bodies).toHaveLength(200);
   });
 
   it('catches up after a crash during the snapshot transfer', () => {
     const { cluster, lagging } = laggingFollower();
     cluster.start(lagging);
-    for (let n = 0; n < 12; n += 1) cluster.move();
+    for (let n = 0; n < 12; n += 1) cluster.step();
     cluster.restart(lagging);
-    expect(cluster.pass(400, () => cluster.isSettled)).toBe(true);
-    expect(lagging.notes.bodies).toHaveLength(200);
+    expect(cluster.runTicks(400, () => cluster.isInSync)).toBe(true);
+    expect(lagging.machine.bodies).toHaveLength(200);
   });
 
   it('receives the snapshot once its disk has space', () => {
     const { cluster, lagging } = laggingFollower();
     lagging.snapshots.hasRoom = false;
     cluster.start(lagging);
-    cluster.pass(3 * LAB_SETTINGS.snapshots.stallTicks);
+    cluster.runTicks(3 * TEST_SETTINGS.snapshots.stallTicks);
     expect(lagging.snapshots.receptions).toBeGreaterThan(1);
     lagging.snapshots.hasRoom = true;
-    expect(cluster.pass(3 * LAB_SETTINGS.snapshots.stallTicks, () => cluster.isSettled)).toBe(true);
+    expect(cluster.runTicks(3 * TEST_SETTINGS.snapshots.stallTicks, () => cluster.isInSync)).toBe(true);
   });
 
   it('does not block the leader’s log compaction if the transfer never completes', () => {
     const { cluster, leader, lagging } = laggingFollower();
     cluster.start(lagging);
-    cluster.carries = ({ to, bytes }) => to !== lagging.id || decodeFrame(bytes).kind !== 'snapshot-chunk';
-    cluster.pass(LAB_SETTINGS.snapshots.stallTicks + 50);
+    cluster.shouldDeliver = ({ to, bytes }) =>
+      to !== lagging.id || decodeFrame(bytes).kind !== 'snapshot-chunk';
+    cluster.runTicks(TEST_SETTINGS.snapshots.stallTicks + 50);
     expect(eventsOf(leader, 'snapshot-failed').length).toBeGreaterThan(0);
     const { firstIndex } = leader.node.snapshot();
     submitMany(cluster, leader, 200, 500);
-    cluster.pass(LAB_SETTINGS.snapshots.stallTicks + 50);
+    cluster.runTicks(TEST_SETTINGS.snapshots.stallTicks + 50);
     submitMany(cluster, leader, 500, 700);
     expect(leader.node.snapshot().firstIndex).toBeGreaterThan(firstIndex);
   });
@@ -345,18 +346,18 @@ describe('a follower that has just been sent a snapshot', () => {
     cluster.start(lagging);
     const sent = () => eventsOf(leader, 'snapshot-sent').length;
     // The snapshot is delivered, but no entries are.
-    cluster.carries = ({ to, bytes }) => {
+    cluster.shouldDeliver = ({ to, bytes }) => {
       const frame = decodeFrame(bytes);
       const hasEntries =
         frame.kind === 'raft' && frame.message.kind === 'append-entries' && frame.message.entries.length > 0;
       return to !== lagging.id || !hasEntries;
     };
-    expect(cluster.pass(300, () => sent() === 1)).toBe(true);
+    expect(cluster.runTicks(300, () => sent() === 1)).toBe(true);
     submitMany(cluster, leader, 200, 500);
-    cluster.carries = () => true;
-    expect(cluster.pass(100, () => cluster.isSettled)).toBe(true);
+    cluster.shouldDeliver = () => true;
+    expect(cluster.runTicks(100, () => cluster.isInSync)).toBe(true);
     expect(sent(), 'no second one was needed').toBe(1);
-    expect(lagging.notes.bodies).toHaveLength(500);
+    expect(lagging.machine.bodies).toHaveLength(500);
   });
 });
 
@@ -364,13 +365,13 @@ describe('pending commands of a follower that installs a snapshot', () => {
   it('are reported as lost (result unknown) if the snapshot covers them, and apply only once', () => {
     const { cluster, lagging } = laggingFollower();
     cluster.start(lagging);
-    expect(cluster.pass(300, () => cluster.isSettled && lagging.node.snapshot().incarnation !== null)).toBe(
-      true,
-    );
-    cluster.pass(3);
+    expect(
+      cluster.runTicks(300, () => cluster.isInSync && lagging.node.snapshot().incarnation !== null),
+    ).toBe(true);
+    cluster.runTicks(3);
     // The follower's commands reach the leader, but it receives only heartbeats.
     const [first, ...others] = cluster.nodes.filter((one) => one !== lagging);
-    cluster.carries = ({ to, bytes }) => {
+    cluster.shouldDeliver = ({ to, bytes }) => {
       if (to !== lagging.id) return true;
       const frame = decodeFrame(bytes);
       return frame.kind === 'raft' && frame.message.kind === 'heartbeat';
@@ -378,14 +379,14 @@ describe('pending commands of a follower that installs a snapshot', () => {
     const ids = Array.from({ length: 20 }, (_, n) => cluster.submit(lagging, `mine ${n}`));
     cluster.settle();
     submitMany(cluster, first!, 1_000, 1_200);
-    expect(lagging.notes.answered).toBe(0);
-    cluster.carries = () => true;
-    expect(cluster.pass(300, () => cluster.isSettled)).toBe(true);
-    expect(lagging.notes.lostIds).toEqual(ids);
-    expect(lagging.notes.incarnationsEnded).toBe(0);
+    expect(lagging.machine.resultCount).toBe(0);
+    cluster.shouldDeliver = () => true;
+    expect(cluster.runTicks(300, () => cluster.isInSync)).toBe(true);
+    expect(lagging.machine.lostIds).toEqual(ids);
+    expect(lagging.machine.incarnationsEnded).toBe(0);
     const again = cluster.submit(lagging, 'after the jump');
-    expect(cluster.pass(50, () => lagging.notes.results.has(again) && cluster.isSettled)).toBe(true);
-    const texts = others[0]!.notes.bodies.map((one) => Buffer.from(one).toString());
+    expect(cluster.runTicks(50, () => lagging.machine.results.has(again) && cluster.isInSync)).toBe(true);
+    const texts = others[0]!.machine.bodies.map((one) => Buffer.from(one).toString());
     expect(texts.filter((text) => text === 'mine 7')).toHaveLength(1);
     expect(texts.at(-1)).toBe('after the jump');
   });
@@ -393,20 +394,20 @@ describe('pending commands of a follower that installs a snapshot', () => {
   it('are reported as lost or voided if the snapshot shows that its incarnation ended', () => {
     const { cluster, lagging } = laggingFollower();
     cluster.start(lagging);
-    expect(cluster.pass(300, () => cluster.isSettled && lagging.node.snapshot().incarnation !== null)).toBe(
-      true,
-    );
+    expect(
+      cluster.runTicks(300, () => cluster.isInSync && lagging.node.snapshot().incarnation !== null),
+    ).toBe(true);
     const other = cluster.nodes.find((one) => one !== lagging)!;
-    cluster.carries = ({ from, to }) => from !== lagging.id && to !== lagging.id;
+    cluster.shouldDeliver = ({ from, to }) => from !== lagging.id && to !== lagging.id;
     const ids = Array.from({ length: 5 }, (_, n) => cluster.submit(lagging, `mine ${n}`));
-    cluster.pass(LAB_SETTINGS.silenceTicks + 40);
+    cluster.runTicks(TEST_SETTINGS.silenceTicks + 40);
     submitMany(cluster, other, 1_000, 1_200);
-    cluster.carries = () => true;
-    expect(cluster.pass(400, () => cluster.isSettled && lagging.node.snapshot().incarnation !== null)).toBe(
-      true,
-    );
-    expect([...lagging.notes.lostIds, ...lagging.notes.voidedIds].toSorted((a, b) => a - b)).toEqual(ids);
-    expect(lagging.notes.incarnationsEnded).toBe(1);
-    expect(lagging.notes.answered).toBe(0);
+    cluster.shouldDeliver = () => true;
+    expect(
+      cluster.runTicks(400, () => cluster.isInSync && lagging.node.snapshot().incarnation !== null),
+    ).toBe(true);
+    expect([...lagging.machine.lostIds, ...lagging.machine.voidedIds].toSorted((a, b) => a - b)).toEqual(ids);
+    expect(lagging.machine.incarnationsEnded).toBe(1);
+    expect(lagging.machine.resultCount).toBe(0);
   });
 });

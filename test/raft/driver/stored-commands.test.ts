@@ -7,47 +7,47 @@ import { expect, it, vi } from 'vitest';
 import { isStored } from '../../../src/raft/core/entry.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
-import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
+import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
 
-const settings: RaftSettings = { ...LAB_SETTINGS, keptLogBytes: 2_000, reusesMemory: true };
+const settings: RaftSettings = { ...TEST_SETTINGS, keptLogBytes: 2_000, reusesMemory: true };
 const COMMANDS = 300;
 
 /** Kills `absent`, and commits commands without it. */
-function commitWithout(cluster: NodeLab, absent: LabNode, commands = COMMANDS): void {
+function commitWithout(cluster: MemoryCluster, absent: TestNode, commands = COMMANDS): void {
   cluster.kill(absent);
   for (let n = 0; n < commands; n += 1) {
     cluster.submit(cluster.leader!, '1'.repeat(1 + (n % 5)).padEnd(500, ' '));
-    cluster.pass(1);
+    cluster.runTicks(1);
   }
-  cluster.pass(20);
+  cluster.runTicks(20);
 }
 
-const entriesInMemory = ({ node }: LabNode): number => {
+const entriesInMemory = ({ node }: TestNode): number => {
   const { log } = node.core!;
   return log.slice(log.firstIndex, log.lastIndex, Number.MAX_SAFE_INTEGER).filter((one) => !isStored(one))
     .length;
 };
 
 it('applied commands leave memory, and a lagging follower gets them from the leader’s disk', () => {
-  const cluster = bornLab(3, { settings });
+  const cluster = startMemoryCluster(3, { settings });
   const absent = cluster.nodes.find((one) => one !== cluster.leader)!;
   commitWithout(cluster, absent);
   for (const one of cluster.running) expect(entriesInMemory(one)).toBeLessThan(COMMANDS / 5);
   cluster.restart(absent);
-  expect(cluster.pass(400, () => cluster.isSettled)).toBe(true);
+  expect(cluster.runTicks(400, () => cluster.isInSync)).toBe(true);
   expect(cluster.leader!.events.filter(({ kind }) => kind === 'snapshot-sent')).toEqual([]);
   expect(absent.node.core!.commitIndex).toBe(cluster.leader!.node.core!.commitIndex);
 });
 
 it('entries other than commands stay intact when the memory around them is reused', () => {
-  const cluster = bornLab(3, { settings: { ...settings, slabBytes: 8_000 } });
+  const cluster = startMemoryCluster(3, { settings: { ...settings, slabBytes: 8_000 } });
   for (let n = 0; n < COMMANDS; n += 1) {
     cluster.submit(cluster.leader!, '1'.padEnd(500, ' '));
-    cluster.pass(1);
+    cluster.runTicks(1);
     // Each restart adds an incarnation entry between the commands.
     if (n % 100 === 50) cluster.restart(cluster.nodes.find((one) => one !== cluster.leader)!);
   }
-  expect(cluster.pass(200, () => cluster.isSettled)).toBe(true);
+  expect(cluster.runTicks(200, () => cluster.isInSync)).toBe(true);
   for (const { node } of cluster.nodes) {
     const { log } = node.core!;
     const others = log
@@ -59,7 +59,7 @@ it('entries other than commands stay intact when the memory around them is reuse
 });
 
 it('commands still leave memory while a slow read for a follower is pending', () => {
-  const cluster = bornLab(3, { settings: { ...settings, slabBytes: 8_000 } });
+  const cluster = startMemoryCluster(3, { settings: { ...settings, slabBytes: 8_000 } });
   const leader = cluster.leader!;
   const absent = cluster.nodes.find((one) => one !== leader)!;
   // The first of these have already left memory, and all fit in one message.
@@ -68,18 +68,18 @@ it('commands still leave memory while a slow read for a follower is pending', ()
   const held: (() => void)[] = [];
   leader.log.readEntries = (wanted, done) => void held.push(() => read(wanted, done));
   cluster.restart(absent);
-  expect(cluster.pass(20, () => held.length > 0)).toBe(true);
+  expect(cluster.runTicks(20, () => held.length > 0)).toBe(true);
   for (let n = 0; n < COMMANDS / 3; n += 1) {
     cluster.submit(leader, '1'.padEnd(500, ' '));
-    cluster.pass(1);
+    cluster.runTicks(1);
     expect(leader.node.core!.bytesInMemory).toBeLessThan(4 * settings.keptLogBytes!);
   }
-  expect(cluster.pass(200, () => (held.shift()?.(), cluster.isSettled))).toBe(true);
+  expect(cluster.runTicks(200, () => (held.shift()?.(), cluster.isInSync))).toBe(true);
   expect(absent.events.filter(({ kind }) => kind === 'bad-frame')).toEqual([]);
 });
 
 it('entries reach a follower after a few failed reads', () => {
-  const cluster = bornLab(3, { settings });
+  const cluster = startMemoryCluster(3, { settings });
   const absent = cluster.nodes.find((one) => one !== cluster.leader)!;
   commitWithout(cluster, absent);
   const { log } = cluster.leader!;
@@ -88,12 +88,12 @@ it('entries reach a follower after a few failed reads', () => {
   log.readEntries = (wanted, done) =>
     failedReads > 0 ? done(((failedReads -= 1), null)) : read(wanted, done);
   cluster.restart(absent);
-  expect(cluster.pass(1_000, () => cluster.isSettled)).toBe(true);
+  expect(cluster.runTicks(1_000, () => cluster.isInSync)).toBe(true);
   expect(failedReads).toBe(0);
 });
 
 it('an unreadable entry is reported, and the follower is sent a snapshot instead', () => {
-  const cluster = bornLab(3, { settings });
+  const cluster = startMemoryCluster(3, { settings });
   const leader = cluster.leader!;
   const absent = cluster.nodes.find((one) => one !== leader)!;
   commitWithout(cluster, absent);
@@ -102,7 +102,7 @@ it('an unreadable entry is reported, and the follower is sent a snapshot instead
   leader.log.readEntries = (wanted, done) =>
     wanted.some(({ index }) => index === bad) ? done(null) : read(wanted, done);
   cluster.restart(absent);
-  expect(cluster.pass(1_000, () => cluster.isSettled)).toBe(true);
+  expect(cluster.runTicks(1_000, () => cluster.isInSync)).toBe(true);
   const eventsOfKind = (kind: string) => leader.events.filter((event) => event.kind === kind);
   expect(eventsOfKind('log-damaged')).toHaveLength(1);
   expect(eventsOfKind('snapshot-sent')).toHaveLength(1);
@@ -111,12 +111,12 @@ it('an unreadable entry is reported, and the follower is sent a snapshot instead
   // Later entries are still readable, so no second snapshot is needed.
   commitWithout(cluster, absent);
   cluster.restart(absent);
-  expect(cluster.pass(1_000, () => cluster.isSettled)).toBe(true);
+  expect(cluster.runTicks(1_000, () => cluster.isInSync)).toBe(true);
   expect(eventsOfKind('snapshot-sent')).toHaveLength(1);
 });
 
 it('a leader does not use a snapshot beyond its commit index in place of unreadable entries', () => {
-  const cluster = bornLab(3, { settings });
+  const cluster = startMemoryCluster(3, { settings });
   const leader = cluster.leader!;
   const absent = cluster.nodes.find((one) => one !== leader)!;
   commitWithout(cluster, absent);
@@ -130,14 +130,14 @@ it('a leader does not use a snapshot beyond its commit index in place of unreada
   let failedReads = 0;
   leader.log.readEntries = (_, done) => done(((failedReads += 1), null));
   cluster.restart(absent);
-  expect(cluster.pass(200, () => failedReads > 8)).toBe(true);
+  expect(cluster.runTicks(200, () => failedReads > 8)).toBe(true);
   newest.mockRestore();
   leader.log.readEntries = read;
-  expect(cluster.pass(1_000, () => cluster.isSettled)).toBe(true);
+  expect(cluster.runTicks(1_000, () => cluster.isInSync)).toBe(true);
 });
 
 it('entries that are read after the leader’s term has ended are not sent', () => {
-  const cluster = bornLab(3, { settings });
+  const cluster = startMemoryCluster(3, { settings });
   const oldLeader = cluster.leader!;
   const absent = cluster.nodes.find((one) => one !== oldLeader)!;
   commitWithout(cluster, absent);
@@ -146,19 +146,21 @@ it('entries that are read after the leader’s term has ended are not sent', () 
   const read = oldLeader.log.readEntries.bind(oldLeader.log);
   oldLeader.log.readEntries = (wanted, done) => void held.push(() => read(wanted, done));
   cluster.restart(absent);
-  expect(cluster.pass(100, () => held.length > 0)).toBe(true);
+  expect(cluster.runTicks(100, () => held.length > 0)).toBe(true);
   const { term } = oldLeader.node.core!;
   oldLeader.node.transfer(null);
-  expect(cluster.pass(200, () => cluster.leader !== undefined && cluster.leader !== oldLeader)).toBe(true);
+  expect(cluster.runTicks(200, () => cluster.leader !== undefined && cluster.leader !== oldLeader)).toBe(
+    true,
+  );
   oldLeader.events.length = 0;
   for (const resume of held) resume();
-  expect(cluster.pass(1_000, () => cluster.isSettled)).toBe(true);
+  expect(cluster.runTicks(1_000, () => cluster.isInSync)).toBe(true);
   const late = oldLeader.events.filter((event) => event.kind === 'sent' && event.message.term <= term);
   expect(late).toEqual([]);
 });
 
 it('entries that were read for a closed connection are not sent over the next one', () => {
-  const cluster = bornLab(3, { settings });
+  const cluster = startMemoryCluster(3, { settings });
   const leader = cluster.leader!;
   const absent = cluster.nodes.find((one) => one !== leader)!;
   commitWithout(cluster, absent);
@@ -166,7 +168,7 @@ it('entries that were read for a closed connection are not sent over the next on
   const read = leader.log.readEntries.bind(leader.log);
   leader.log.readEntries = (wanted, done) => void held.push(() => read(wanted, done));
   cluster.restart(absent);
-  expect(cluster.pass(100, () => held.length > 0)).toBe(true);
+  expect(cluster.runTicks(100, () => held.length > 0)).toBe(true);
   const forOldServer = held.splice(0);
   cluster.restart(absent, { kind: 'emptied' });
   leader.events.length = 0;
@@ -176,28 +178,28 @@ it('entries that were read for a closed connection are not sent over the next on
 });
 
 it('a deposed leader with a stalled disk catches up after its pending entries are truncated', () => {
-  const cluster = bornLab(3, { settings });
+  const cluster = startMemoryCluster(3, { settings });
   const oldLeader = cluster.leader!;
-  const submitLarge = (one: LabNode, commands: number): void => {
+  const submitLarge = (one: TestNode, commands: number): void => {
     for (let n = 0; n < commands; n += 1) one.node.submit(Buffer.from('1'.padEnd(200_000, ' ')));
   };
   submitLarge(oldLeader, 4);
-  expect(cluster.pass(100, () => cluster.isSettled)).toBe(true);
+  expect(cluster.runTicks(100, () => cluster.isInSync)).toBe(true);
   // The leader is partitioned, and accepts commands while its disk is stalled.
   const complete = cluster.completeDisk.bind(cluster);
   cluster.completeDisk = (one) => one !== oldLeader && complete(one);
-  cluster.carries = ({ from, to }) => from !== oldLeader.id && to !== oldLeader.id;
+  cluster.shouldDeliver = ({ from, to }) => from !== oldLeader.id && to !== oldLeader.id;
   submitLarge(oldLeader, 4);
-  cluster.pass(3);
+  cluster.runTicks(3);
   const others = cluster.nodes.filter((one) => one !== oldLeader);
-  expect(cluster.pass(200, () => others.some(({ node }) => node.core!.role === 'leader'))).toBe(true);
+  expect(cluster.runTicks(200, () => others.some(({ node }) => node.core!.role === 'leader'))).toBe(true);
   const next = others.find(({ node }) => node.core!.role === 'leader')!;
   for (let n = 0; n < 5; n += 1) {
     submitLarge(next, 3);
-    cluster.pass(10);
+    cluster.runTicks(10);
   }
-  cluster.carries = () => true;
-  cluster.pass(30);
+  cluster.shouldDeliver = () => true;
+  cluster.runTicks(30);
   cluster.completeDisk = complete;
-  expect(cluster.pass(500, () => cluster.isSettled)).toBe(true);
+  expect(cluster.runTicks(500, () => cluster.isInSync)).toBe(true);
 });

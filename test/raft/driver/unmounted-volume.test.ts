@@ -4,42 +4,43 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
+import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
 
-function acknowledge(cluster: NodeLab, node: LabNode, text: string): void {
+function acknowledge(cluster: MemoryCluster, node: TestNode, text: string): void {
   const id = cluster.submit(node, text);
-  if (!cluster.pass(200, () => node.notes.results.has(id))) throw new Error(`${text} was not acknowledged`);
+  if (!cluster.runTicks(200, () => node.machine.results.has(id)))
+    throw new Error(`${text} was not acknowledged`);
 }
 
 interface Scenario {
-  readonly cluster: NodeLab;
-  readonly leader: LabNode;
+  readonly cluster: MemoryCluster;
+  readonly leader: TestNode;
   /** The node that started without its volume. No frames are delivered to it yet. */
-  readonly unmounted: LabNode;
-  readonly others: readonly LabNode[];
+  readonly unmounted: TestNode;
+  readonly others: readonly TestNode[];
   readonly known: string;
 }
 
-function withoutVolume(size: number, settings = LAB_SETTINGS): Scenario {
-  const cluster = bornLab(size, { settings });
+function withoutVolume(size: number, settings = TEST_SETTINGS): Scenario {
+  const cluster = startMemoryCluster(size, { settings });
   const leader = cluster.leader!;
-  const [unmounted, ...others] = cluster.nodes.filter((node) => node !== leader) as [LabNode, ...LabNode[]];
+  const [unmounted, ...others] = cluster.nodes.filter((node) => node !== leader) as [TestNode, ...TestNode[]];
   acknowledge(cluster, leader, 'paid');
-  cluster.pass(20);
+  cluster.runTicks(20);
   const known = unmounted.folderId;
   cluster.kill(unmounted);
-  cluster.carries = ({ to }) => to !== unmounted.id;
+  cluster.shouldDeliver = ({ to }) => to !== unmounted.id;
   cluster.start(unmounted, { kind: 'emptied' });
-  cluster.pass(30);
+  cluster.runTicks(30);
   return { cluster, leader, unmounted, others, known };
 }
 
 const folderInMembership = ({ leader, unmounted }: Scenario): string | undefined =>
   leader.node.snapshot().members.find(({ id }) => id === unmounted.id)?.folderId;
 
-const isHealthy = (cluster: NodeLab) => (): boolean =>
+const isHealthy = (cluster: MemoryCluster) => (): boolean =>
   cluster.leader !== undefined &&
-  cluster.isSettled &&
+  cluster.isInSync &&
   cluster.running.every(({ node }) => node.snapshot().standing === 'voting');
 
 describe('a node that starts without its volume', () => {
@@ -47,10 +48,10 @@ describe('a node that starts without its volume', () => {
     const scenario = withoutVolume(3);
     const { cluster, unmounted, others, known } = scenario;
     expect(folderInMembership(scenario)).toBe(known);
-    cluster.carries = () => true;
+    cluster.shouldDeliver = () => true;
     cluster.kill(others[0]!);
     cluster.restart(unmounted, { kind: 'remounted' });
-    expect(cluster.pass(1_000, isHealthy(cluster))).toBe(true);
+    expect(cluster.runTicks(1_000, isHealthy(cluster))).toBe(true);
     acknowledge(cluster, cluster.leader!, 'after');
   });
 
@@ -59,7 +60,7 @@ describe('a node that starts without its volume', () => {
     const { cluster, leader, others, known } = scenario;
     expect(folderInMembership(scenario)).not.toBe(known);
     cluster.kill(others[0]!);
-    expect(cluster.pass(200, () => cluster.leader !== undefined)).toBe(true);
+    expect(cluster.runTicks(200, () => cluster.leader !== undefined)).toBe(true);
     acknowledge(cluster, leader, 'two of three voters are there');
   });
 
@@ -68,20 +69,20 @@ describe('a node that starts without its volume', () => {
     const { cluster, leader, unmounted, others } = scenario;
     let taken = false;
     leader.node.administer({ kind: 'take-snapshot' }, () => (taken = true));
-    expect(cluster.pass(50, () => taken)).toBe(true);
-    cluster.carries = () => true;
-    expect(cluster.pass(400, isHealthy(cluster))).toBe(true);
+    expect(cluster.runTicks(50, () => taken)).toBe(true);
+    cluster.shouldDeliver = () => true;
+    expect(cluster.runTicks(400, isHealthy(cluster))).toBe(true);
     expect(folderInMembership(scenario)).toBe(unmounted.folderId);
     cluster.kill(others[0]!);
     acknowledge(cluster, unmounted, 'with the new folder');
   });
 
   it('votes with the new folder even if it copies more slowly than the leader writes', () => {
-    const settings = { ...LAB_SETTINGS, maxAppendBytes: 1_000, maxInflightBytes: 2_000 };
+    const settings = { ...TEST_SETTINGS, maxAppendBytes: 1_000, maxInflightBytes: 2_000 };
     const { cluster, leader, unmounted } = withoutVolume(3, settings);
     // Each tick adds more bytes to the log than are delivered to the node.
     let bytesLeft = 0;
-    cluster.carries = ({ to, bytes }) => {
+    cluster.shouldDeliver = ({ to, bytes }) => {
       if (to !== unmounted.id) return true;
       if (bytes.length > bytesLeft) return false;
       bytesLeft -= bytes.length;
@@ -95,30 +96,32 @@ describe('a node that starts without its volume', () => {
       bytesLeft = 1_500;
       cluster.submit(leader, 'x'.repeat(900));
       cluster.submit(leader, 'x'.repeat(900));
-      cluster.pass(1);
+      cluster.runTicks(1);
     }
     expect(votes()).toBe(true);
   });
 
   it('catches up after a remount although a snapshot transfer to it was interrupted', () => {
-    const snapshots = { ...LAB_SETTINGS.snapshots, everyLogBytes: 10_000 };
-    const cluster = bornLab(3, { settings: { ...LAB_SETTINGS, maxInflightBytes: 5_000, snapshots } });
+    const snapshots = { ...TEST_SETTINGS.snapshots, everyLogBytes: 10_000 };
+    const cluster = startMemoryCluster(3, {
+      settings: { ...TEST_SETTINGS, maxInflightBytes: 5_000, snapshots },
+    });
     const leader = cluster.leader!;
     const unmounted = cluster.nodes.find((node) => node !== leader)!;
     cluster.kill(unmounted);
     for (let n = 0; n < 30; n += 1) {
       cluster.submit(leader, 'x'.repeat(1_000));
-      cluster.pass(1);
+      cluster.runTicks(1);
     }
     const progress = (): unknown => leader.node.core!.peers.find(({ id }) => id === unmounted.id)?.progress;
     expect(progress()).toBe('snapshot');
     // The process without the volume is stopped before any of its frames reach the leader.
-    cluster.carries = ({ from }) => from !== unmounted.id;
+    cluster.shouldDeliver = ({ from }) => from !== unmounted.id;
     cluster.start(unmounted, { kind: 'emptied' });
-    cluster.pass(5);
-    cluster.carries = () => true;
+    cluster.runTicks(5);
+    cluster.shouldDeliver = () => true;
     cluster.restart(unmounted, { kind: 'remounted' });
-    expect(cluster.pass(200, isHealthy(cluster))).toBe(true);
+    expect(cluster.runTicks(200, isHealthy(cluster))).toBe(true);
     expect(cluster.leader).toBe(leader);
   });
 });

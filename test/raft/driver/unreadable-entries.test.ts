@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
 import type { EntriesRead } from '../../../src/raft/storage/log-reader.ts';
-import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
+import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
 
-const settings: RaftSettings = { ...LAB_SETTINGS, keptLogBytes: 200 };
+const settings: RaftSettings = { ...TEST_SETTINGS, keptLogBytes: 200 };
 const { electionTicks } = settings;
 
 /** `for-now` is the result of too many open files, or of a missing folder. */
@@ -13,28 +13,28 @@ const STALLS = {
 };
 const STALL_KINDS = Object.keys(STALLS) as (keyof typeof STALLS)[];
 
-function submitEach(cluster: NodeLab, node: LabNode, commands: number): void {
+function submitEach(cluster: MemoryCluster, node: TestNode, commands: number): void {
   for (let n = 0; n < commands; n += 1) {
     cluster.submit(node, 'a short message');
     cluster.settle();
   }
 }
 
-const serves = ({ node }: LabNode): boolean => node.snapshot().incarnation !== null;
-const stepDowns = ({ events }: LabNode): number =>
+const serves = ({ node }: TestNode): boolean => node.snapshot().incarnation !== null;
+const stepDowns = ({ events }: TestNode): number =>
   events.filter((event) => event.kind === 'role-changed' && event.reason === 'disk-stalled').length;
 
 /** A minority is down, and lacks committed entries that have left the memory of the others. */
 function withMinorityBehind(size: number, commands = 50) {
-  const cluster = bornLab(size, { settings });
+  const cluster = startMemoryCluster(size, { settings });
   const leader = cluster.leader!;
   const followers = cluster.nodes.filter((node) => node !== leader);
   const away = followers.slice(0, followers.length / 2);
-  cluster.pass(electionTicks);
+  cluster.runTicks(electionTicks);
   const lastShared = leader.node.core!.log.lastIndex;
   for (const node of away) cluster.kill(node);
   submitEach(cluster, leader, commands);
-  cluster.pass(2);
+  cluster.runTicks(2);
   return { cluster, leader, away, current: followers.slice(away.length), lastShared };
 }
 
@@ -49,7 +49,7 @@ describe('a leader with one damaged entry', () => {
       cluster.start(away[0]!);
       cluster.kill(current[0]!);
       const id = cluster.submit(leader, 'needs the follower');
-      expect(cluster.pass(10 * electionTicks, () => leader.notes.results.has(id))).toBe(true);
+      expect(cluster.runTicks(10 * electionTicks, () => leader.machine.results.has(id))).toBe(true);
       expect(cluster.leader).toBe(leader);
       expect(leader.node.snapshot().unreadableLogAt).toBeGreaterThanOrEqual(lastShared + distance);
     },
@@ -58,10 +58,10 @@ describe('a leader with one damaged entry', () => {
 
 describe.each(STALL_KINDS)('a leader whose disk reads %s', (stall) => {
   it('steps down for a healthy majority that lacks its uncommitted tail', () => {
-    const cluster = bornLab(3, { settings });
+    const cluster = startMemoryCluster(3, { settings });
     const oldLeader = cluster.leader!;
     submitEach(cluster, oldLeader, 20);
-    cluster.pass(electionTicks);
+    cluster.runTicks(electionTicks);
     const others = cluster.nodes.filter((node) => node !== oldLeader);
     for (const node of others) cluster.kill(node);
     submitEach(cluster, oldLeader, 1);
@@ -69,9 +69,9 @@ describe.each(STALL_KINDS)('a leader whose disk reads %s', (stall) => {
     oldLeader.log.leavesCommandsOnDisk = true;
     oldLeader.log.readEntries = STALLS[stall];
     for (const node of [oldLeader, others[0]!]) cluster.start(node);
-    expect(cluster.pass(10 * electionTicks, () => cluster.leader === oldLeader)).toBe(true);
+    expect(cluster.runTicks(10 * electionTicks, () => cluster.leader === oldLeader)).toBe(true);
     cluster.start(others[1]!);
-    expect(cluster.pass(6 * electionTicks, () => others.every(serves))).toBe(true);
+    expect(cluster.runTicks(6 * electionTicks, () => others.every(serves))).toBe(true);
     expect(stepDowns(oldLeader)).toBe(1);
   });
 
@@ -81,7 +81,7 @@ describe.each(STALL_KINDS)('a leader whose disk reads %s', (stall) => {
     for (const node of away) cluster.start(node);
     cluster.kill(current[0]!);
     const id = cluster.submit(current[1]!, 'needs a follower that is behind');
-    expect(cluster.pass(10 * electionTicks, () => current[1]!.notes.results.has(id))).toBe(true);
+    expect(cluster.runTicks(10 * electionTicks, () => current[1]!.machine.results.has(id))).toBe(true);
     expect(cluster.leader).toBe(current[1]);
   });
 
@@ -95,7 +95,7 @@ describe.each(STALL_KINDS)('a leader whose disk reads %s', (stall) => {
     for (const node of away) cluster.start(node);
     cluster.kill(current[0]!);
     const id = cluster.submit(current[1]!, 'needs a follower that is behind');
-    expect(cluster.pass(10 * electionTicks, () => current[1]!.notes.results.has(id))).toBe(true);
+    expect(cluster.runTicks(10 * electionTicks, () => current[1]!.machine.results.has(id))).toBe(true);
   });
 
   it('stays leader while it commits without the follower that is behind, or is idle', () => {
@@ -106,9 +106,9 @@ describe.each(STALL_KINDS)('a leader whose disk reads %s', (stall) => {
     for (let tick = 0; tick < 5 * electionTicks; tick += 1) {
       cluster.submit(leader, 'needs no read');
       cluster.turn(leader);
-      cluster.pass(1);
+      cluster.runTicks(1);
     }
-    cluster.pass(5 * electionTicks);
+    cluster.runTicks(5 * electionTicks);
     expect(stepDowns(leader)).toBe(0);
   });
 
@@ -118,7 +118,7 @@ describe.each(STALL_KINDS)('a leader whose disk reads %s', (stall) => {
     cluster.kill(current[0]!);
     cluster.start(away[0]!);
     cluster.submit(leader, 'needs the follower');
-    cluster.pass(10 * electionTicks);
+    cluster.runTicks(10 * electionTicks);
     expect(stepDowns(leader)).toBe(0);
     expect(cluster.leader).toBe(leader);
   });
@@ -139,8 +139,8 @@ describe('leaders whose disk reads are slow', () => {
     const isApplied = (): boolean => {
       now += 1;
       for (const [finish, at] of due) if (at <= now && due.delete(finish)) finish();
-      return leader.notes.results.has(id);
+      return leader.machine.results.has(id);
     };
-    expect(cluster.pass(100 * electionTicks, isApplied)).toBe(true);
+    expect(cluster.runTicks(100 * electionTicks, isApplied)).toBe(true);
   });
 });

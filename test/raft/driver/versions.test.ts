@@ -7,35 +7,35 @@ import { describe, expect, it } from 'vitest';
 import type { AdminAnswer } from '../../../src/raft/driver/membership-policy.ts';
 import { VersionError, type SupportedVersions } from '../../../src/raft/driver/versions.ts';
 import { NEXT_PROGRAM } from '../../support/next-program.ts';
-import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
+import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
 
 /** Submits a command through every node, waits until all state hashes match, and returns the results. */
-function submitEverywhere(cluster: NodeLab, text: string): readonly number[] {
+function submitEverywhere(cluster: MemoryCluster, text: string): readonly number[] {
   const ids = cluster.running.map((one) => [one, cluster.submit(one, `${text} at ${one.id}`)] as const);
-  const done = () => ids.every(([one, id]) => one.notes.results.has(id)) && cluster.isSettled;
-  if (!cluster.pass(400, done)) throw new Error(`${text}: not all was applied alike`);
-  return ids.map(([one, id]) => one.notes.results.get(id)!);
+  const done = () => ids.every(([one, id]) => one.machine.results.has(id)) && cluster.isInSync;
+  if (!cluster.runTicks(400, done)) throw new Error(`${text}: not all was applied alike`);
+  return ids.map(([one, id]) => one.machine.results.get(id)!);
 }
-function restartWith(cluster: NodeLab, node: LabNode, program: SupportedVersions | undefined): void {
+function restartWith(cluster: MemoryCluster, node: TestNode, program: SupportedVersions | undefined): void {
   cluster.kill(node);
   node.program = program;
   cluster.start(node);
   const ready = () =>
-    cluster.leader !== undefined && node.node.snapshot().incarnation !== null && cluster.isSettled;
-  if (!cluster.pass(400, ready)) throw new Error(`${node.id} did not come back`);
+    cluster.leader !== undefined && node.node.snapshot().incarnation !== null && cluster.isInSync;
+  if (!cluster.runTicks(400, ready)) throw new Error(`${node.id} did not come back`);
 }
-function raiseVersion(cluster: NodeLab): AdminAnswer {
+function raiseVersion(cluster: MemoryCluster): AdminAnswer {
   const answers: AdminAnswer[] = [];
   cluster.leader!.node.administer({ kind: 'raise-version' }, (answer) => answers.push(answer));
-  cluster.pass(20, () => answers.length > 0);
+  cluster.runTicks(20, () => answers.length > 0);
   return answers[0]!;
 }
-const formatsIn = ({ log }: LabNode): Set<number> =>
+const formatsIn = ({ log }: TestNode): Set<number> =>
   new Set(log.entries.filter(({ kind }) => kind === 'commands').map(({ payload }) => payload[0]!));
 
 describe('a rolling upgrade', () => {
   it('switches format and rules on all nodes only when the version is raised', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const results = [...submitEverywhere(cluster, 'old')];
     for (const one of cluster.nodes) {
       const before = raiseVersion(cluster);
@@ -46,7 +46,7 @@ describe('a rolling upgrade', () => {
     expect(results.toSorted((a, b) => a - b)).toEqual(Array.from({ length: 12 }, (_, n) => n + 1));
     for (const one of cluster.nodes) expect([...formatsIn(one)]).toEqual([1]);
     expect(raiseVersion(cluster).kind).toBe('done');
-    cluster.pass(10);
+    cluster.runTicks(10);
     expect(submitEverywhere(cluster, 'new').toSorted((a, b) => a - b)).toEqual([130, 140, 150]);
     for (const one of cluster.nodes) {
       expect([...formatsIn(one)]).toEqual([1, 200]);
@@ -54,23 +54,23 @@ describe('a rolling upgrade', () => {
     }
     for (const one of cluster.nodes) {
       cluster.restart(one);
-      cluster.pass(50);
+      cluster.runTicks(50);
     }
     expect(
-      cluster.pass(300, () => cluster.leader !== undefined && cluster.isSettled),
+      cluster.runTicks(300, () => cluster.leader !== undefined && cluster.isInSync),
       'old entries by the old rules',
     ).toBe(true);
     submitEverywhere(cluster, 'again');
   });
 
   it('cannot raise the version while a member runs the old release or is unreachable', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
-    const [one, other] = cluster.nodes.filter((node) => node !== leader) as [LabNode, LabNode];
+    const [one, other] = cluster.nodes.filter((node) => node !== leader) as [TestNode, TestNode];
     restartWith(cluster, one, NEXT_PROGRAM);
     restartWith(cluster, leader, NEXT_PROGRAM);
     cluster.leader!.node.transfer(leader.id);
-    expect(cluster.pass(300, () => leader.node.core?.role === 'leader' && cluster.isSettled)).toBe(true);
+    expect(cluster.runTicks(300, () => leader.node.core?.role === 'leader' && cluster.isInSync)).toBe(true);
     expect(raiseVersion(cluster)).toMatchObject({
       kind: 'refused',
       why: `${other.id} runs a program that does not read version 2: upgrade there first`,
@@ -84,13 +84,13 @@ describe('a rolling upgrade', () => {
   });
 
   it('cannot raise the version while the leader runs the old release', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     const others = cluster.nodes.filter((node) => node !== leader);
     expect(raiseVersion(cluster)).toEqual({ kind: 'done', what: 'the cluster writes version 1 already' });
     for (const one of others) restartWith(cluster, one, NEXT_PROGRAM);
     cluster.leader!.node.transfer(leader.id);
-    expect(cluster.pass(300, () => leader.node.core?.role === 'leader' && cluster.isSettled)).toBe(true);
+    expect(cluster.runTicks(300, () => leader.node.core?.role === 'leader' && cluster.isInSync)).toBe(true);
     const ids = others.map(({ id }) => id).join(' and ');
     expect(raiseVersion(cluster)).toEqual({
       kind: 'refused',
@@ -99,7 +99,7 @@ describe('a rolling upgrade', () => {
   });
 
   it('can be rolled back before the version is raised', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     for (const one of cluster.nodes) restartWith(cluster, one, NEXT_PROGRAM);
     submitEverywhere(cluster, 'upgraded');
     for (const one of cluster.nodes) restartWith(cluster, one, undefined);
@@ -108,11 +108,11 @@ describe('a rolling upgrade', () => {
   });
 
   it('stops the old release from starting after the version is raised', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     for (const one of cluster.nodes) restartWith(cluster, one, NEXT_PROGRAM);
     expect(raiseVersion(cluster).kind).toBe('done');
     submitEverywhere(cluster, 'new');
-    const [one] = cluster.nodes as [LabNode];
+    const [one] = cluster.nodes as [TestNode];
     cluster.kill(one);
     one.program = undefined;
     expect(() => cluster.start(one)).toThrow(VersionError);
@@ -122,10 +122,10 @@ describe('a rolling upgrade', () => {
   });
 
   it('stops the old release from starting if only the snapshot records the raised version', () => {
-    const cluster = bornLab(1, {
-      settings: { ...LAB_SETTINGS, snapshots: { ...LAB_SETTINGS.snapshots, everyLogBytes: 1_000 } },
+    const cluster = startMemoryCluster(1, {
+      settings: { ...TEST_SETTINGS, snapshots: { ...TEST_SETTINGS.snapshots, everyLogBytes: 1_000 } },
     });
-    const [one] = cluster.nodes as [LabNode];
+    const [one] = cluster.nodes as [TestNode];
     restartWith(cluster, one, NEXT_PROGRAM);
     expect(raiseVersion(cluster).kind).toBe('done');
     for (let n = 0; n < 20; n += 1) submitEverywhere(cluster, `new ${n}`.padEnd(100));
@@ -136,16 +136,16 @@ describe('a rolling upgrade', () => {
   });
 
   it('passes the raised version to a wiped node through a snapshot', () => {
-    const cluster = bornLab(3, {
-      settings: { ...LAB_SETTINGS, snapshots: { ...LAB_SETTINGS.snapshots, everyLogBytes: 1_000 } },
+    const cluster = startMemoryCluster(3, {
+      settings: { ...TEST_SETTINGS, snapshots: { ...TEST_SETTINGS.snapshots, everyLogBytes: 1_000 } },
     });
     for (const one of cluster.nodes) restartWith(cluster, one, NEXT_PROGRAM);
     expect(raiseVersion(cluster).kind).toBe('done');
-    cluster.pass(5);
+    cluster.runTicks(5);
     const late = cluster.nodes.find((one) => one !== cluster.leader)!;
     for (let n = 0; n < 20; n += 1) submitEverywhere(cluster, `new ${n}`.padEnd(100));
     cluster.restart(late, { kind: 'emptied' });
-    expect(cluster.pass(300, () => cluster.isSettled && late.node.snapshot().incarnation !== null)).toBe(
+    expect(cluster.runTicks(300, () => cluster.isInSync && late.node.snapshot().incarnation !== null)).toBe(
       true,
     );
     expect(late.node.snapshot().versions).toMatchObject({ writes: 2, behaviour: 2 });

@@ -4,21 +4,21 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { addressesOf, bornLab, type LabNode } from './support/node-lab.ts';
+import { addressesOf, startMemoryCluster, type TestNode } from './support/node-lab.ts';
 
-const movedAddresses = (id: LabNode['id']) => ({
+const movedAddresses = (id: TestNode['id']) => ({
   id,
   peer: `${id}.new:1`,
   client: `${id}.new:2`,
   http: `${id}.new:3`,
 });
-const addressesInLog = ({ node }: LabNode): readonly string[] =>
+const addressesInLog = ({ node }: TestNode): readonly string[] =>
   node.snapshot().members.map(({ peer }) => peer);
-const dialsOf = ({ dials }: LabNode, id: string) => dials.find((peer) => peer.id === id);
+const dialsOf = ({ dials }: TestNode, id: string) => dials.find((peer) => peer.id === id);
 
 describe('changing node addresses', () => {
   it('dials old and new addresses if all nodes move at once, and records the new ones', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     for (const node of cluster.nodes) cluster.kill(node);
     for (const node of cluster.nodes) node.nodes = cluster.nodes.map(({ id }) => movedAddresses(id));
     cluster.start(cluster.at(0));
@@ -27,7 +27,7 @@ describe('changing node addresses', () => {
     cluster.start(cluster.at(2));
     const newAddresses = ['n1.new:1', 'n2.new:1', 'n3.new:1'];
     expect(
-      cluster.pass(500, () =>
+      cluster.runTicks(500, () =>
         cluster.nodes.every((node) => addressesInLog(node).join() === newAddresses.join()),
       ),
     ).toBe(true);
@@ -35,25 +35,25 @@ describe('changing node addresses', () => {
   });
 
   it('spreads a node’s new address through the log if only its own configuration has it', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const third = cluster.at(2);
     cluster.kill(third);
     third.nodes = [...third.nodes.slice(0, 2), movedAddresses(third.id)];
     cluster.start(third);
     expect(
-      cluster.pass(500, () => cluster.nodes.every((node) => addressesInLog(node)[2] === 'n3.new:1')),
+      cluster.runTicks(500, () => cluster.nodes.every((node) => addressesInLog(node)[2] === 'n3.new:1')),
     ).toBe(true);
     expect(dialsOf(cluster.at(0), 'n3')?.places).toEqual(['n3.new:1', 'n3:1']);
     expect(addressesInLog(third).slice(0, 2)).toEqual(['n1:1', 'n2:1']);
   });
 
   it('ignores a new address that only another node’s configuration has', () => {
-    const cluster = bornLab(3);
+    const cluster = startMemoryCluster(3);
     const first = cluster.at(0);
     cluster.kill(first);
     first.nodes = [addressesOf(first.id), movedAddresses(cluster.at(1).id), movedAddresses(cluster.at(2).id)];
     cluster.start(first);
-    cluster.pass(200);
+    cluster.runTicks(200);
     expect(addressesInLog(cluster.leader!)).toEqual(['n1:1', 'n2:1', 'n3:1']);
   });
 });

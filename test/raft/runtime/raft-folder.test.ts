@@ -5,7 +5,7 @@ import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import { releaseRecoveredLog } from '../../../src/raft/runtime/raft-folder.ts';
-import { batchOf, entryOf, votes } from '../storage/log-lab.ts';
+import { batchOf, entryOf, hardStateOf } from '../storage/log-lab.ts';
 import { temporaryFolder } from '../storage/temporary-folder.ts';
 
 describe('openRaftFolder', () => {
@@ -21,7 +21,10 @@ describe('openRaftFolder', () => {
     });
     const append = (index: number): Promise<void> =>
       new Promise((resolve) =>
-        folder.store.append(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(index, 1)] }), resolve),
+        folder.store.append(
+          batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entryOf(index, 1)] }),
+          resolve,
+        ),
       );
     await append(1);
     // The first append starts a write at once, and the second is queued behind it.
@@ -49,7 +52,7 @@ describe('openRaftFolder', () => {
     });
     const entries = [noop, entryOf(2, 1)];
     await new Promise<void>((resolve) =>
-      first.store.append(batchOf({ hardState: votes(1, 'n1'), entries }), resolve),
+      first.store.append(batchOf({ hardState: hardStateOf(1, 'n1'), entries }), resolve),
     );
     await first.close();
     const folder = await openRaftFolder(options);
@@ -75,7 +78,7 @@ describe('openRaftFolder', () => {
     const first = await openRaftFolder(options);
     for (const entry of entries)
       await new Promise<void>((resolve) =>
-        first.store.append(batchOf({ hardState: votes(1, 'n1'), entries: [entry] }), resolve),
+        first.store.append(batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entry] }), resolve),
       );
     await first.close();
     const folder = await openRaftFolder(options);

@@ -12,7 +12,7 @@ import {
   type RunningReplica,
 } from '../../../src/raft/index.ts';
 import { until } from '../../support/until.ts';
-import { Notes } from '../driver/support/notes.ts';
+import { RecordingMachine } from '../driver/support/notes.ts';
 
 /** An in-process network between replicas. A restarted replica replaces the earlier one with the same ID. */
 class Network {
@@ -49,7 +49,7 @@ class Network {
 
 interface Running {
   readonly replica: RunningReplica<number>;
-  readonly machine: Notes;
+  readonly machine: RecordingMachine;
   readonly events: RaftEvent[];
 }
 
@@ -60,7 +60,7 @@ let network: Network;
 let running: Map<string, Running>;
 
 async function start(id: string): Promise<Running> {
-  const machine = new Notes();
+  const machine = new RecordingMachine();
   const events: RaftEvent[] = [];
   const replica = await startReplica<number>({
     id,

@@ -15,7 +15,7 @@ import {
 } from '../../../src/raft/index.ts';
 import { encodeFrame } from '../../../src/raft/driver/frames.ts';
 import { within } from '../../support/until.ts';
-import { Notes } from '../driver/support/notes.ts';
+import { RecordingMachine } from '../driver/support/notes.ts';
 
 let folder: string;
 let replicas: RunningReplica<number>[];
@@ -36,7 +36,7 @@ async function start(options: Partial<ReplicaOptions<number>> = {}): Promise<Run
     id: 'n1',
     nodes: ['n1'],
     folder: join(folder, 'n1'),
-    machine: new Notes(),
+    machine: new RecordingMachine(),
     network: () => ({ send: () => undefined, setPeers: () => undefined }),
     ...options,
   });
@@ -44,7 +44,7 @@ async function start(options: Partial<ReplicaOptions<number>> = {}): Promise<Run
   return replica;
 }
 
-class ThrowingMachine extends Notes {
+class ThrowingMachine extends RecordingMachine {
   override apply(): never {
     throw new Error('this machine cannot add');
   }

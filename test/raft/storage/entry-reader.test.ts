@@ -5,14 +5,14 @@ import { describe, expect, it, vi } from 'vitest';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import type { LogIndex, Term } from '../../../src/raft/core/ids.ts';
 import { randomRuns } from '../../support/random-runs.ts';
-import { at, batchOf, entryOf, LogLab } from './log-lab.ts';
+import { positionOf, batchOf, entryOf, LogFixture } from './log-lab.ts';
 
 /** Builds the index and term of each entry to read. */
 const positions = (...entries: readonly (readonly [index: number, term: number])[]) =>
   entries.map(([index, term]) => ({ index: index as LogIndex, term: term as Term }));
 
 /** Reads the entries as "index@term payload", or returns null if the read fails. */
-function readBack(fixture: LogLab, wanted: ReturnType<typeof positions>): readonly string[] | null {
+function readBack(fixture: LogFixture, wanted: ReturnType<typeof positions>): readonly string[] | null {
   let read: readonly Entry[] | null | undefined;
   fixture.store.readEntries!(wanted, (entries) => (read = entries));
   fixture.disk.completeAll();
@@ -22,14 +22,14 @@ function readBack(fixture: LogLab, wanted: ReturnType<typeof positions>): readon
   );
 }
 
-function openLog(segmentBytes?: number): LogLab {
-  const fixture = new LogLab(segmentBytes);
+function openLog(segmentBytes?: number): LogFixture {
+  const fixture = new LogFixture(segmentBytes);
   fixture.open();
   return fixture;
 }
 
 /** A log of 60 entries that spans several segments. */
-function longLog(): LogLab {
+function longLog(): LogFixture {
   const fixture = openLog(16_384);
   for (let index = 1; index <= 60; index += 1) {
     fixture.appendDurably(batchOf({ entries: [entryOf(index, 1, `${index} ${'x'.repeat(1_000)}`)] }));
@@ -65,7 +65,7 @@ it('returns the current entry at an index, not the truncated one that it replace
 });
 
 it('distinguishes permanent read failures from temporary ones', () => {
-  const readFailureAt = (fixture: LogLab, index: number): string => {
+  const readFailureAt = (fixture: LogFixture, index: number): string => {
     let failure = 'none';
     fixture.store.readEntries!(positions([index, 1]), (entries, hindrance) => {
       if (entries === null) failure = hindrance ?? 'for-ever';
@@ -87,7 +87,7 @@ it('distinguishes permanent read failures from temporary ones', () => {
 it('returns null for entries that are compacted, missing or damaged', () => {
   const fixture = longLog();
   expect(readBack(fixture, positions([61, 1]))).toBeNull();
-  fixture.store.dropUpTo(at(40, 1).index);
+  fixture.store.dropUpTo(positionOf(40, 1).index);
   fixture.disk.completeAll();
   expect(readBack(fixture, positions([5, 1]))).toBeNull();
   const name = fixture.disk

@@ -5,15 +5,21 @@
 
 import { describe, expect, it } from 'vitest';
 import { SimPowerCut } from '../../../src/raft/testing/sim-disk.ts';
-import { CLUSTER_ID, expectNothingDeleted, FolderLab, lastOf, memberFolder } from './folder-lab.ts';
-import { batchOf, entryOf, votes } from './log-lab.ts';
+import {
+  CLUSTER_ID,
+  expectNothingDeleted,
+  FolderFixture,
+  lastRecoveredIndex,
+  memberFolder,
+} from './folder-lab.ts';
+import { batchOf, entryOf, hardStateOf } from './log-lab.ts';
 
 describe('a data folder with a torn first batch', () => {
   /** Cuts the power before the first batch is synced, so that only part of it survives. */
-  const tearFirstBatch = (fixture: FolderLab): void => {
+  const tearFirstBatch = (fixture: FolderFixture): void => {
     fixture.open();
     const entry = entryOf(1, 1, 'x'.repeat(2000));
-    fixture.folder.store.append(batchOf({ hardState: votes(1, 'n1'), entries: [entry] }), () => {
+    fixture.folder.store.append(batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entry] }), () => {
       fixture.acknowledged += 1;
     });
     let syncs = 0;
@@ -26,30 +32,30 @@ describe('a data folder with a torn first batch', () => {
   };
 
   it('opens as empty and keeps its folder ID, because nothing was acknowledged', () => {
-    const fixture = new FolderLab();
+    const fixture = new FolderFixture();
     tearFirstBatch(fixture);
     expect(fixture.acknowledged).toBe(0);
     const { folderId } = fixture.folder;
-    const before = fixture.everyByte();
+    const before = fixture.fileContents();
     const opened = fixture.open();
     expect(opened).toMatchObject({ folderId, doubt: null, clusterId: null });
     expect(opened.recovered).toMatchObject({ entries: [], hardState: { standing: 'voting' } });
     expect(opened.recovered.tornTail).toMatchObject({ offset: 4096 });
     expectNothingDeleted(before, fixture);
-    fixture.append(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1)] }));
+    fixture.append(batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entryOf(1, 1)] }));
     fixture.disk.crash(() => false);
-    expect(lastOf(fixture.open())).toBe(1);
+    expect(lastRecoveredIndex(fixture.open())).toBe(1);
   });
 
   it('keeps its folder ID if the power fails again at any step of the repair', () => {
-    const untouched = new FolderLab();
+    const untouched = new FolderFixture();
     tearFirstBatch(untouched);
     const before = untouched.disk.blockingCalls;
     untouched.open();
     const calls = untouched.disk.blockingCalls - before;
     expect(calls).toBeGreaterThan(0);
     for (let call = 1; call <= calls; call += 1) {
-      const fixture = new FolderLab();
+      const fixture = new FolderFixture();
       tearFirstBatch(fixture);
       const { folderId } = fixture.folder;
       fixture.disk.cutPowerAt(call, () => true);
@@ -60,7 +66,7 @@ describe('a data folder with a torn first batch', () => {
   });
 
   it('is reported as lost if it is still empty after a cluster ID was recorded', () => {
-    const fixture = new FolderLab();
+    const fixture = new FolderFixture();
     tearFirstBatch(fixture);
     fixture.open();
     fixture.folder.rememberCluster(CLUSTER_ID);

@@ -5,13 +5,13 @@
 
 import { describe, expect, it } from 'vitest';
 import { IdentityError, LogDamagedError, LogSuspectError } from '../../../src/raft/storage/stores.ts';
-import { expectNothingDeleted, FolderLab, lastOf, memberFolder } from './folder-lab.ts';
+import { expectNothingDeleted, FolderFixture, lastRecoveredIndex, memberFolder } from './folder-lab.ts';
 import { SimPowerCut } from '../../../src/raft/testing/sim-disk.ts';
-import { becomeAnother, cutLastBatch, flipInTheMiddle, loseTheLog, type Harm } from './harms.ts';
-import { batchOf, entryOf, votes } from './log-lab.ts';
+import { openAsOtherNode, cutLastBatch, flipBitMidLog, deleteLog, type Damage } from './harms.ts';
+import { batchOf, entryOf, hardStateOf } from './log-lab.ts';
 
 describe('the damaged data folder of a single-node cluster', () => {
-  const damagedSingleNodeFolder = (damage: Harm): FolderLab => {
+  const damagedSingleNodeFolder = (damage: Damage): FolderFixture => {
     const fixture = memberFolder();
     fixture.othersConfigured = false;
     damage(fixture);
@@ -19,15 +19,15 @@ describe('the damaged data folder of a single-node cluster', () => {
   };
 
   it.each([
-    ['damaged', flipInTheMiddle, LogDamagedError],
-    ['lost', loseTheLog, IdentityError],
-    ['foreign', becomeAnother, IdentityError],
+    ['damaged', flipBitMidLog, LogDamagedError],
+    ['lost', deleteLog, IdentityError],
+    ['foreign', openAsOtherNode, IdentityError],
   ] as const)('fails to open, and stays unchanged, when it is %s', (_kind, damage, error) => {
     const fixture = damagedSingleNodeFolder(damage);
-    const before = fixture.everyByte();
+    const before = fixture.fileContents();
     expect(() => fixture.open()).toThrow(error);
     expect(() => fixture.open()).toThrow(/Nothing was changed|nothing was changed/);
-    expect(fixture.everyByte()).toEqual(before);
+    expect(fixture.fileContents()).toEqual(before);
   });
 
   it('opens with the same folder ID, and reports the loss, if only the last batch is gone', () => {
@@ -39,14 +39,14 @@ describe('the damaged data folder of a single-node cluster', () => {
       kind: 'suspect',
       what: expect.stringContaining('continues without the lost entries'),
     });
-    expect([lastOf(fixture.folder), fixture.folder.folderId]).toEqual([7, folderId]);
+    expect([lastRecoveredIndex(fixture.folder), fixture.folder.folderId]).toEqual([7, folderId]);
   });
 
   it('never reuses the term of a lost batch, whenever the power fails', () => {
     for (let steps = 0; steps <= 9; steps += 1) {
       const fixture = memberFolder();
       fixture.othersConfigured = false;
-      fixture.append(batchOf({ hardState: votes(7, 'n1'), entries: [entryOf(9, 7)] }));
+      fixture.append(batchOf({ hardState: hardStateOf(7, 'n1'), entries: [entryOf(9, 7)] }));
       cutLastBatch(fixture);
       fixture.open();
       for (let step = 0; step < steps; step += 1) fixture.disk.completeNext();
@@ -57,7 +57,7 @@ describe('the damaged data folder of a single-node cluster', () => {
 });
 
 describe('the check for peers that can repair a data folder', () => {
-  const folderWithVoters = (...voters: readonly string[]): FolderLab => {
+  const folderWithVoters = (...voters: readonly string[]): FolderFixture => {
     const fixture = memberFolder();
     fixture.folder.rememberVoters(voters);
     return fixture;
@@ -66,18 +66,18 @@ describe('the check for peers that can repair a data folder', () => {
   it('uses the recorded voters instead of the configuration', () => {
     const grown = folderWithVoters('n1', 'n2', 'n3');
     grown.othersConfigured = false;
-    flipInTheMiddle(grown);
-    const before = grown.everyByte();
+    flipBitMidLog(grown);
+    const before = grown.fileContents();
     expect(grown.open().doubt?.kind).toBe('damaged');
     expectNothingDeleted(before, grown);
     const shrunk = folderWithVoters('n1');
-    flipInTheMiddle(shrunk);
+    flipBitMidLog(shrunk);
     expect(() => shrunk.open()).toThrow(LogDamagedError);
   });
 
   it('uses the configuration if no voters were recorded', () => {
     const fixture = memberFolder();
-    loseTheLog(fixture);
+    deleteLog(fixture);
     fixture.othersConfigured = false;
     expect(() => fixture.open()).toThrow(IdentityError);
     fixture.othersConfigured = true;
@@ -87,10 +87,10 @@ describe('the check for peers that can repair a data folder', () => {
   it('fails with a single peer, which is no majority, and leaves the folder unchanged', () => {
     const fixture = folderWithVoters('n1', 'n2');
     cutLastBatch(fixture);
-    const before = fixture.everyByte();
+    const before = fixture.fileContents();
     expect(() => fixture.open()).toThrow(LogSuspectError);
     expect(() => fixture.open()).toThrow(/conclave recover/);
-    expect(fixture.everyByte()).toEqual(before);
+    expect(fixture.fileContents()).toEqual(before);
   });
 });
 
@@ -98,15 +98,15 @@ describe('forgotCluster, which stops a folder of unknown origin from bootstrappi
   it('is set, and stays set, when a member’s folder is opened by another node', () => {
     const fixture = memberFolder();
     expect(fixture.folder.forgotCluster).toBe(false);
-    becomeAnother(fixture);
+    openAsOtherNode(fixture);
     expect(fixture.open().forgotCluster).toBe(true);
     fixture.disk.completeAll();
     expect(fixture.open().forgotCluster, 'at the next start, too').toBe(true);
   });
 
   it.each([
-    ['corrupt', (fixture: FolderLab) => fixture.flip('identity.json', 3)],
-    ['missing', (fixture: FolderLab) => fixture.disk.destroy('identity.json')],
+    ['corrupt', (fixture: FolderFixture) => fixture.flip('identity.json', 3)],
+    ['missing', (fixture: FolderFixture) => fixture.disk.destroy('identity.json')],
   ] as const)('is set if identity.json is %s, whenever the power fails', (_what, damage) => {
     for (let call = 1; ; call += 1) {
       const fixture = memberFolder();
@@ -130,10 +130,10 @@ describe('forgotCluster, which stops a folder of unknown origin from bootstrappi
   });
 
   it('is not set for a folder that was copied before it joined a cluster', () => {
-    const fixture = new FolderLab();
+    const fixture = new FolderFixture();
     fixture.open();
     fixture.disk.completeAll();
-    becomeAnother(fixture);
+    openAsOtherNode(fixture);
     expect([fixture.open().forgotCluster, fixture.folder.doubt?.kind]).toEqual([false, 'foreign']);
     fixture.disk.completeAll();
     fixture.nodeId = 'n3';

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { IdentityError } from '../../../src/raft/storage/stores.ts';
 import { RECORDS_START } from '../../../src/raft/storage/segments.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
-import { expectNothingDeleted, FolderLab, lastOf, memberFolder } from './folder-lab.ts';
-import { at, batchOf, entryOf, votes } from './log-lab.ts';
+import { expectNothingDeleted, FolderFixture, lastRecoveredIndex, memberFolder } from './folder-lab.ts';
+import { positionOf, batchOf, entryOf, hardStateOf } from './log-lab.ts';
 
 /*
  * Damages a closed data folder at random. Opening it must either recover everything that was acknowledged, or
@@ -16,26 +16,26 @@ import { at, batchOf, entryOf, votes } from './log-lab.ts';
  * A fully acknowledged folder with votes, a truncation and a snapshot in the middle of its log. `drop` also
  * compacts the log.
  */
-const intactFolder = (drop: boolean): FolderLab => {
+const intactFolder = (drop: boolean): FolderFixture => {
   const fixture = memberFolder(6);
   fixture.takeSnapshot(5, 1);
   fixture.append(
-    batchOf({ hardState: votes(2, 'n2'), truncateFrom: 6, entries: [entryOf(6, 2, 'y'.repeat(700))] }),
+    batchOf({ hardState: hardStateOf(2, 'n2'), truncateFrom: 6, entries: [entryOf(6, 2, 'y'.repeat(700))] }),
   );
   fixture.appendEntries(7, 11, 2);
-  fixture.append(batchOf({ hardState: votes(3, null) }));
-  if (drop) fixture.folder.store.dropUpTo(at(5, 1).index);
+  fixture.append(batchOf({ hardState: hardStateOf(3, null) }));
+  if (drop) fixture.folder.store.dropUpTo(positionOf(5, 1).index);
   fixture.disk.completeAll();
   return fixture;
 };
 
-const copyOf = (fixture: FolderLab): FolderLab => {
+const copyOf = (fixture: FolderFixture): FolderFixture => {
   const disk = new SimDisk();
-  for (const [name, bytes] of fixture.everyByte()) disk.plant(name, bytes);
-  return new FolderLab(disk, 2);
+  for (const [name, bytes] of fixture.fileContents()) disk.plant(name, bytes);
+  return new FolderFixture(disk, 2);
 };
 
-const payloads = ({ folder }: FolderLab): ReadonlyMap<number, string> =>
+const payloads = ({ folder }: FolderFixture): ReadonlyMap<number, string> =>
   new Map(folder.recovered.entries.map(({ index, bytes }) => [index, Buffer.from(bytes).toString('base64')]));
 
 type Damage =
@@ -53,7 +53,7 @@ const anyDamage: fc.Arbitrary<Damage> = fc.oneof(
 );
 
 /** Damages one file of the folder. `at` is a position in ten-thousandths of the file's used bytes. */
-function applyDamage(fixture: FolderLab, damage: Damage): void {
+function applyDamage(fixture: FolderFixture, damage: Damage): void {
   const names = fixture.disk.list();
   const name = names[damage.file % names.length] ?? '';
   if (damage.kind === 'lose') {
@@ -90,16 +90,16 @@ const usedBytes = (disk: SimDisk, name: string): number =>
  * Flips a bit in the format version of the newest segment. This must count as damage, not as a file from a
  * later release.
  */
-function flipVersionBit(fixture: FolderLab): Damage {
+function flipVersionBit(fixture: FolderFixture): Damage {
   const file = newestSegment(fixture);
   const used = usedBytes(fixture.disk, fixture.disk.list()[file] ?? '');
   return { kind: 'flip', file, at: Math.ceil((8 / used) * 10_000), bit: 1 };
 }
 
 /** Cuts off the end of the newest segment, so that its durability mark points to a missing batch. */
-const cutEnd = (fixture: FolderLab): Damage => ({ kind: 'cut', file: newestSegment(fixture), at: 9_900 });
+const cutEnd = (fixture: FolderFixture): Damage => ({ kind: 'cut', file: newestSegment(fixture), at: 9_900 });
 
-const newestSegment = ({ disk }: FolderLab): number =>
+const newestSegment = ({ disk }: FolderFixture): number =>
   disk.list().findLastIndex((name) => name.startsWith('log-') && usedBytes(disk, name) > 0);
 
 describe('a randomly damaged data folder', () => {
@@ -111,10 +111,10 @@ describe('a randomly damaged data folder', () => {
         const original = copyOf(folder);
         const { folderId } = original.open();
         const expected = payloads(original);
-        const last = lastOf(original.folder);
+        const last = lastRecoveredIndex(original.folder);
         const fixture = copyOf(folder);
         for (const damage of damages) applyDamage(fixture, damage);
-        const before = fixture.everyByte();
+        const before = fixture.fileContents();
         const { doubt, recovered } = fixture.open();
         outcomes.add(doubt?.kind ?? 'sound');
         const found = payloads(fixture);
@@ -123,7 +123,7 @@ describe('a randomly damaged data folder', () => {
         if (doubt !== null) expect(fixture.folder.folderId, 'it is another server').not.toBe(folderId);
         // Several damages together can erase both data and all evidence of it, but a single one cannot.
         else if (damages.length === 1) {
-          expect(lastOf(fixture.folder)).toBe(last);
+          expect(lastRecoveredIndex(fixture.folder)).toBe(last);
           expect(recovered.hardState).toEqual(original.folder.recovered.hardState);
         }
         // If no loss was detected, opening may delete leading segments that the snapshot covers.
@@ -132,12 +132,12 @@ describe('a randomly damaged data folder', () => {
         expectNothingDeleted(new Map(kept), fixture);
 
         fixture.disk.completeAll();
-        const next = lastOf(fixture.folder) + 1;
-        fixture.append(batchOf({ hardState: votes(9, 'n3'), entries: [entryOf(next, 9)] }));
+        const next = lastRecoveredIndex(fixture.folder) + 1;
+        fixture.append(batchOf({ hardState: hardStateOf(9, 'n3'), entries: [entryOf(next, 9)] }));
         expect(fixture.failures).toEqual([]);
         fixture.disk.crash(() => false);
         const again = fixture.open();
-        expect([again.doubt, lastOf(again)]).toEqual([null, next]);
+        expect([again.doubt, lastRecoveredIndex(again)]).toEqual([null, next]);
       }),
       {
         // With fewer runs, it can happen that no folder survives its damage.

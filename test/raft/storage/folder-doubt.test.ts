@@ -9,27 +9,27 @@ import { LogFormatError } from '../../../src/raft/storage/stores.ts';
 import { readIdentity } from '../../../src/raft/storage/folder-identity.ts';
 import { lastEntryPosition, readFolder } from '../../../src/raft/storage/open-folder.ts';
 import { SimDisk, SimPowerCut } from '../../../src/raft/testing/sim-disk.ts';
-import { expectNothingDeleted, FolderLab, lastOf, memberFolder } from './folder-lab.ts';
+import { expectNothingDeleted, FolderFixture, lastRecoveredIndex, memberFolder } from './folder-lab.ts';
 import {
-  becomeAnother,
+  openAsOtherNode,
   cutLastBatch,
   endOf as endOfRecords,
-  FIRST,
-  flipInTheMiddle,
-  LAST,
-  loseTheLog,
-  SECOND,
-  type Harm,
+  FIRST_SEGMENT,
+  flipBitMidLog,
+  LAST_SEGMENT,
+  deleteLog,
+  SECOND_SEGMENT,
+  type Damage,
 } from './harms.ts';
 import { segmentOfVersion } from './later-version.ts';
-import { batchOf, entryOf, votes } from './log-lab.ts';
+import { batchOf, entryOf, hardStateOf } from './log-lab.ts';
 
 /** Each kind of `doubt`, and damage that causes it. */
-const DAMAGES: readonly (readonly [string, Harm])[] = [
+const DAMAGES: readonly (readonly [string, Damage])[] = [
   ['suspect', cutLastBatch],
-  ['damaged', flipInTheMiddle],
-  ['lost', loseTheLog],
-  ['foreign', becomeAnother],
+  ['damaged', flipBitMidLog],
+  ['lost', deleteLog],
+  ['foreign', openAsOtherNode],
 ];
 
 describe('a data folder that has lost acknowledged data', () => {
@@ -37,7 +37,7 @@ describe('a data folder that has lost acknowledged data', () => {
     const fixture = memberFolder();
     const { folderId } = fixture.folder;
     damage(fixture);
-    const before = fixture.everyByte();
+    const before = fixture.fileContents();
     const opened = fixture.open();
     expect(opened.doubt).toMatchObject({ kind });
     expect(opened.folderId).not.toBe(folderId);
@@ -48,10 +48,10 @@ describe('a data folder that has lost acknowledged data', () => {
     expect(again.doubt, 'told once').toBeNull();
     expect(again.folderId).toBe(opened.folderId);
     expect(again.recovered.entries).toEqual(opened.recovered.entries);
-    const next = lastOf(again) + 1;
-    fixture.append(batchOf({ hardState: votes(2, null, 'voting'), entries: [entryOf(next, 2)] }));
-    expect(lastOf(fixture.open())).toBe(next);
-    expect(fixture.folder.recovered.hardState).toEqual(votes(2, null, 'voting'));
+    const next = lastRecoveredIndex(again) + 1;
+    fixture.append(batchOf({ hardState: hardStateOf(2, null, 'voting'), entries: [entryOf(next, 2)] }));
+    expect(lastRecoveredIndex(fixture.open())).toBe(next);
+    expect(fixture.folder.recovered.hardState).toEqual(hardStateOf(2, null, 'voting'));
     expect(fixture.failures).toEqual([]);
   });
 
@@ -61,14 +61,14 @@ describe('a data folder that has lost acknowledged data', () => {
     fixture.folder.noteForgotten('the leader n2 knows more');
     // A later update of identity.json by the same process must not erase the note.
     fixture.folder.rememberVoters(['n1', 'n2', 'n3', 'n4']);
-    const before = fixture.everyByte();
+    const before = fixture.fileContents();
     const opened = fixture.open();
     expect(opened.doubt).toMatchObject({
       kind: 'suspect',
       what: expect.stringMatching(/^the leader n2 knows more\./),
     });
     expect(opened.folderId).not.toBe(folderId);
-    expect(lastOf(opened)).toBe(8);
+    expect(lastRecoveredIndex(opened)).toBe(8);
     expectNothingDeleted(before, fixture);
     fixture.disk.completeAll();
     expect(fixture.open().doubt).toBeNull();
@@ -78,9 +78,9 @@ describe('a data folder that has lost acknowledged data', () => {
     const fixture = memberFolder();
     const { folderId } = fixture.folder;
     fixture.folder.noteForgotten('a term was led twice', 'useless');
-    const before = fixture.everyByte();
+    const before = fixture.fileContents();
     const opened = fixture.open();
-    expect([lastOf(opened), opened.snapshots.newest]).toEqual([0, null]);
+    expect([lastRecoveredIndex(opened), opened.snapshots.newest]).toEqual([0, null]);
     expect(opened.folderId).not.toBe(folderId);
     expect(opened.doubt?.what).toMatch(/^a term was led twice\. The folder's files were renamed/);
     expectNothingDeleted(before, fixture);
@@ -88,13 +88,13 @@ describe('a data folder that has lost acknowledged data', () => {
     expect([lastEntryPosition(found).index, found.problem]).toEqual([8, null]);
     fixture.disk.completeAll();
     expect(fixture.open().doubt).toBeNull();
-    expect(lastOf(fixture.folder)).toBe(0);
+    expect(lastRecoveredIndex(fixture.folder)).toBe(0);
   });
 
   it('finishes setting files aside after a crash halfway through', () => {
     const fixture = memberFolder();
     fixture.folder.noteForgotten('a term was led twice', 'useless');
-    const before = fixture.everyByte();
+    const before = fixture.fileContents();
     const rename = fixture.disk.rename.bind(fixture.disk);
     let renamed = 0;
     fixture.disk.rename = (from, to) => {
@@ -103,7 +103,7 @@ describe('a data folder that has lost acknowledged data', () => {
     };
     expect(() => fixture.open()).toThrow('killed');
     fixture.disk.rename = rename;
-    expect(lastOf(fixture.open())).toBe(0);
+    expect(lastRecoveredIndex(fixture.open())).toBe(0);
     expectNothingDeleted(before, fixture);
     expect(lastEntryPosition(readFolder(fixture.disk)!).index).toBe(8);
   });
@@ -123,8 +123,8 @@ describe('a data folder that has lost acknowledged data', () => {
     // The process dies before the doubt is cleared from identity.json.
     const { folderId } = fixture.open();
     fixture.disk.crash(() => false);
-    flipInTheMiddle(fixture);
-    const before = fixture.everyByte();
+    flipBitMidLog(fixture);
+    const before = fixture.fileContents();
     expect(fixture.open().doubt).toMatchObject({ kind: 'suspect' });
     expect(fixture.folder.folderId, 'no log is cut under an identity that may have spoken').not.toBe(
       folderId,
@@ -133,27 +133,27 @@ describe('a data folder that has lost acknowledged data', () => {
   });
 
   it.each(DAMAGES)('recovers from %s to the same log if the power fails at any step', (kind, damage) => {
-    const damagedFolder = (): FolderLab => {
+    const damagedFolder = (): FolderFixture => {
       const fixture = memberFolder();
       damage(fixture);
       return fixture;
     };
     const expected = damagedFolder();
     const calls = expected.disk.blockingCalls;
-    const end = lastOf(expected.open());
+    const end = lastRecoveredIndex(expected.open());
     const steps = expected.disk.blockingCalls - calls;
     expect(steps).toBeGreaterThan(0);
     for (const survive of [true, false]) {
       for (let step = 1; step <= steps; step += 1) {
         const fixture = damagedFolder();
-        const before = fixture.everyByte();
+        const before = fixture.fileContents();
         const { folderId } = readIdentity(fixture.disk) ?? { folderId: '' };
         fixture.disk.cutPowerAt(step, (_file, offset) => (offset === 0 ? survive : (offset >> 9) % 2 === 0));
         expect(() => fixture.open()).toThrow(SimPowerCut);
         fixture.disk.crash(() => survive);
         const opened = fixture.open();
         expect(opened.doubt, `cut at step ${step}`).not.toBeNull();
-        expect(lastOf(opened)).toBe(end);
+        expect(lastRecoveredIndex(opened)).toBe(end);
         expect(opened.folderId).not.toBe(folderId);
         if (kind !== 'foreign') expect(opened.doubt?.kind).toBe(kind);
         expectNothingDeleted(before, fixture);
@@ -180,11 +180,11 @@ describe('a data folder that has lost acknowledged data', () => {
 
   it('keeps the entries before the damage, and names the damaged file', () => {
     const fixture = memberFolder();
-    flipInTheMiddle(fixture);
+    flipBitMidLog(fixture);
     const { doubt, recovered } = fixture.open();
-    expect(lastOf(fixture.folder)).toBe(2);
+    expect(lastRecoveredIndex(fixture.folder)).toBe(2);
     expect(recovered.entries).toHaveLength(2);
-    expect(doubt?.file).toBe(`/sim/${SECOND}`);
+    expect(doubt?.file).toBe(`/sim/${SECOND_SEGMENT}`);
     expect(doubt?.what).toMatch(
       /damaged in \/sim\/log-0000000002\.seg at byte \d+: .*later batch.* The log is intact up to entry 2 of term 1\. Set aside: .*aside-0001-damaged-log-0000000003\.seg.* Nothing was deleted/,
     );
@@ -192,7 +192,7 @@ describe('a data folder that has lost acknowledged data', () => {
 
   it('reports how far a suspect log had been durable', () => {
     const fixture = memberFolder();
-    const mark = endOfRecords(fixture, LAST);
+    const mark = endOfRecords(fixture, LAST_SEGMENT);
     cutLastBatch(fixture);
     expect(fixture.open().doubt?.what).toMatch(
       new RegExp(`were durable up to byte ${mark} \\(entry 8 of term 1\\).* intact up to entry 7 of term 1`),
@@ -201,36 +201,41 @@ describe('a data folder that has lost acknowledged data', () => {
 
   it('is suspect when its last segment is truncated', () => {
     const fixture = memberFolder();
-    const bytes = fixture.disk.readFile(LAST);
-    fixture.disk.plant(LAST, bytes.subarray(0, 4096 + Math.floor((endOfRecords(fixture, LAST) - 4096) / 2)));
+    const bytes = fixture.disk.readFile(LAST_SEGMENT);
+    fixture.disk.plant(
+      LAST_SEGMENT,
+      bytes.subarray(0, 4096 + Math.floor((endOfRecords(fixture, LAST_SEGMENT) - 4096) / 2)),
+    );
     expect(fixture.open().doubt?.kind).toBe('suspect');
     fixture.disk.completeAll();
-    fixture.appendEntries(lastOf(fixture.folder) + 1, 12, 2);
-    expect(lastOf(fixture.open())).toBe(12);
+    fixture.appendEntries(lastRecoveredIndex(fixture.folder) + 1, 12, 2);
+    expect(lastRecoveredIndex(fixture.open())).toBe(12);
   });
 
-  it.each([FIRST, SECOND, LAST])('is damaged when %s is missing', (name) => {
+  it.each([FIRST_SEGMENT, SECOND_SEGMENT, LAST_SEGMENT])('is damaged when %s is missing', (name) => {
     const fixture = memberFolder();
     fixture.disk.destroy(name);
     expect(fixture.open().doubt).toMatchObject({ kind: 'damaged', file: `/sim/${name}` });
-    expect(lastOf(fixture.folder)).toBe({ [FIRST]: 0, [SECOND]: 2, [LAST]: 6 }[name]);
+    expect(lastRecoveredIndex(fixture.folder)).toBe(
+      { [FIRST_SEGMENT]: 0, [SECOND_SEGMENT]: 2, [LAST_SEGMENT]: 6 }[name],
+    );
   });
 
   it('is damaged when it contains a segment from another folder', () => {
     const fixture = memberFolder();
-    const other = new FolderLab(new SimDisk(), 77);
+    const other = new FolderFixture(new SimDisk(), 77);
     other.open();
     other.append(batchOf({ entries: [entryOf(1, 1)] }));
-    fixture.disk.plant('log-0000000003.seg', other.disk.readFile(FIRST));
+    fixture.disk.plant('log-0000000003.seg', other.disk.readFile(FIRST_SEGMENT));
     expect(fixture.open().doubt).toMatchObject({ kind: 'damaged', file: '/sim/log-0000000003.seg' });
-    expect(lastOf(fixture.folder)).toBe(4);
+    expect(lastRecoveredIndex(fixture.folder)).toBe(4);
   });
 
   it.each(['gone', 'unreadable'])('sets all files aside when identity.json is %s', (how) => {
     const fixture = memberFolder();
     if (how === 'gone') fixture.disk.destroy('identity.json');
     else fixture.disk.plant('identity.json', Uint8Array.of(0));
-    const before = fixture.everyByte();
+    const before = fixture.fileContents();
     const { doubt, recovered, clusterId } = fixture.open();
     expect(doubt?.kind).toBe('damaged');
     expect([recovered.entries, clusterId]).toEqual([[], null]);
@@ -259,8 +264,8 @@ describe('rememberVoters', () => {
 
 describe('a data folder that has lost nothing', () => {
   it('opens as a new folder when it is empty', () => {
-    const { doubt, clusterId, recovered } = new FolderLab().open();
-    expect([doubt, clusterId, recovered.hardState]).toEqual([null, null, votes(0, null)]);
+    const { doubt, clusterId, recovered } = new FolderFixture().open();
+    expect([doubt, clusterId, recovered.hardState]).toEqual([null, null, hardStateOf(0, null)]);
   });
 
   it('reports no loss after its process was killed at any step', () => {
@@ -275,9 +280,13 @@ describe('a data folder that has lost nothing', () => {
 
   it('is refused, not repaired, if its log has an unknown format version', () => {
     const fixture = memberFolder();
-    fixture.disk.overwrite(FIRST, 0, segmentOfVersion(fixture.disk.readFile(FIRST).subarray(0, 512), 9));
-    const before = fixture.everyByte();
+    fixture.disk.overwrite(
+      FIRST_SEGMENT,
+      0,
+      segmentOfVersion(fixture.disk.readFile(FIRST_SEGMENT).subarray(0, 512), 9),
+    );
+    const before = fixture.fileContents();
     expect(() => fixture.open()).toThrow(LogFormatError);
-    expect(fixture.everyByte()).toEqual(before);
+    expect(fixture.fileContents()).toEqual(before);
   });
 });

@@ -4,18 +4,18 @@ import type { SnapshotMeta } from '../../../src/raft/core/snapshot-meta.ts';
 import type { LogBatch, SnapshotReader, StoredSnapshot } from '../../../src/raft/storage/stores.ts';
 import { openFolder, type OpenedFolder } from '../../../src/raft/storage/open-folder.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
-import { at, batchOf, entryOf, votes } from './log-lab.ts';
+import { positionOf, batchOf, entryOf, hardStateOf } from './log-lab.ts';
 
 export const CLUSTER_ID = 'c'.repeat(32);
 
 export const metaOf = (index: number, inTerm: number): SnapshotMeta => ({
-  ...at(index, inTerm),
+  ...positionOf(index, inTerm),
   clusterTimeMs: index * 10,
   members: new TextEncoder().encode(`members at ${index}`),
 });
 
 /** A test fixture for a whole data folder (identity, log and snapshots) on a simulated disk. */
-export class FolderLab {
+export class FolderFixture {
   readonly disk: SimDisk;
   readonly alarms: string[] = [];
   readonly failures: string[] = [];
@@ -90,7 +90,7 @@ export class FolderLab {
   }
 
   /** The contents of every file, by name. */
-  everyByte(): ReadonlyMap<string, Uint8Array> {
+  fileContents(): ReadonlyMap<string, Uint8Array> {
     return new Map(this.disk.list().map((name) => [name, this.disk.readFile(name)]));
   }
 
@@ -100,10 +100,10 @@ export class FolderLab {
 }
 
 /** The folder of a cluster member, with `count` entries of term 1, two in each segment. */
-export const memberFolder = (count = 8): FolderLab => {
-  const fixture = new FolderLab();
+export const memberFolder = (count = 8): FolderFixture => {
+  const fixture = new FolderFixture();
   fixture.open();
-  fixture.append(batchOf({ hardState: votes(1, 'n1'), entries: [] }));
+  fixture.append(batchOf({ hardState: hardStateOf(1, 'n1'), entries: [] }));
   fixture.folder.rememberCluster(CLUSTER_ID);
   fixture.appendEntries(1, count);
   return fixture;
@@ -113,8 +113,11 @@ export const memberFolder = (count = 8): FolderLab => {
  * Asserts that the data of every log and snapshot file in `before` still exists, under its own name or an
  * `aside-` name. Trailing zeros and a segment's durability marks (bytes 512 to 1536) are ignored.
  */
-export const expectNothingDeleted = (before: ReadonlyMap<string, Uint8Array>, fixture: FolderLab): void => {
-  const after = fixture.everyByte();
+export const expectNothingDeleted = (
+  before: ReadonlyMap<string, Uint8Array>,
+  fixture: FolderFixture,
+): void => {
+  const after = fixture.fileContents();
   for (const [name, bytes] of before) {
     const used = bytes.subarray(0, bytes.findLastIndex((byte) => byte !== 0) + 1);
     if (name === 'identity.json' || used.byteLength === 0) continue;
@@ -136,7 +139,7 @@ const sameBytes = (one: Uint8Array = EMPTY, other: Uint8Array = EMPTY): boolean 
 const EMPTY = new Uint8Array();
 
 /** Reads all pieces of a snapshot as text. A failure is appended as "error CODE". */
-export const piecesOf = (fixture: FolderLab, reader: SnapshotReader): readonly string[] => {
+export const readPieces = (fixture: FolderFixture, reader: SnapshotReader): readonly string[] => {
   const pieces: string[] = [];
   let more = true;
   while (more) {
@@ -155,5 +158,5 @@ export const piecesOf = (fixture: FolderLab, reader: SnapshotReader): readonly s
 };
 
 /** The index of the last recovered entry. */
-export const lastOf = ({ recovered }: OpenedFolder): number =>
+export const lastRecoveredIndex = ({ recovered }: OpenedFolder): number =>
   recovered.entries.at(-1)?.index ?? recovered.base.index;

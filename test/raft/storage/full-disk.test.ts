@@ -5,7 +5,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { batchOf, entryOf, LogLab, votes } from './log-lab.ts';
+import { batchOf, entryOf, LogFixture, hardStateOf } from './log-lab.ts';
 
 const SEGMENT_BYTES = 32_768;
 
@@ -13,7 +13,7 @@ const SEGMENT_BYTES = 32_768;
  * Tries to append `count` commands, skipping those that do not fit, as the driver does. Returns how many were
  * appended.
  */
-const fill = (fixture: LogLab, count: number): number => {
+const fill = (fixture: LogFixture, count: number): number => {
   let appended = 0;
   for (let i = 0; i < count; i += 1) {
     const entry = entryOf((fixture.states.at(-1)?.entries.length ?? 0) + 1, 1, 'x'.repeat(900));
@@ -25,18 +25,18 @@ const fill = (fixture: LogLab, count: number): number => {
   return appended;
 };
 
-const logWithVote = (): LogLab => {
-  const fixture = new LogLab(SEGMENT_BYTES);
+const logWithVote = (): LogFixture => {
+  const fixture = new LogFixture(SEGMENT_BYTES);
   fixture.open();
-  fixture.appendDurably(batchOf({ hardState: votes(1, 'n1') }));
+  fixture.appendDurably(batchOf({ hardState: hardStateOf(1, 'n1') }));
   return fixture;
 };
 
 /** A log that is writing commands while its next segment is not yet reserved. */
-const logWithPendingWrite = (): LogLab => {
-  const fixture = new LogLab(SEGMENT_BYTES);
+const logWithPendingWrite = (): LogFixture => {
+  const fixture = new LogFixture(SEGMENT_BYTES);
   fixture.open();
-  fixture.append(batchOf({ hardState: votes(1, 'n1') }));
+  fixture.append(batchOf({ hardState: hardStateOf(1, 'n1') }));
   while (fixture.acknowledged === 0) fixture.disk.complete(fixture.disk.pending.length - 1);
   fixture.append(batchOf({ entries: [entryOf(1, 1, 'x'.repeat(12_000))] }));
   return fixture;
@@ -44,7 +44,7 @@ const logWithPendingWrite = (): LogLab => {
 
 describe('roomBytes of the log', () => {
   it('is 0 until the first segment is reserved, and then exceeds one segment', () => {
-    const fixture = new LogLab(SEGMENT_BYTES);
+    const fixture = new LogFixture(SEGMENT_BYTES);
     fixture.open();
     expect(fixture.store.roomBytes).toBe(0);
     fixture.disk.completeAll();
@@ -52,9 +52,9 @@ describe('roomBytes of the log', () => {
   });
 
   it('is at most three quarters of the segment while the next one is being reserved', () => {
-    const fixture = new LogLab(SEGMENT_BYTES);
+    const fixture = new LogFixture(SEGMENT_BYTES);
     fixture.open();
-    fixture.append(batchOf({ hardState: votes(1, 'n1') }));
+    fixture.append(batchOf({ hardState: hardStateOf(1, 'n1') }));
     while (fixture.acknowledged === 0) fixture.disk.complete(fixture.disk.pending.length - 1);
     expect(fixture.disk.pending.map(({ kind }) => kind)).toEqual(['reserve']);
     expect(fixture.store.roomBytes).toBeGreaterThan(0);
@@ -85,7 +85,7 @@ describe('the log on a full disk', () => {
     expect(fixture.store.roomBytes).toBe(0);
     expect(fill(fixture, 10)).toBe(0);
     for (let inTerm = 2; inTerm <= 60; inTerm += 1)
-      fixture.appendDurably(batchOf({ hardState: votes(inTerm, 'n2') }));
+      fixture.appendDurably(batchOf({ hardState: hardStateOf(inTerm, 'n2') }));
     expect(fixture.acknowledged, 'all of it is durable').toBe(fixture.states.length - 1);
     const expected = fixture.states.at(-1);
     fixture.disk.crash(() => false);
@@ -96,7 +96,7 @@ describe('the log on a full disk', () => {
     );
     fixture.disk.completeAll();
     expect(fixture.store.roomBytes).toBe(0);
-    fixture.appendDurably(batchOf({ hardState: votes(61, null) }));
+    fixture.appendDurably(batchOf({ hardState: hardStateOf(61, null) }));
     expect(fixture.acknowledged).toBe(1);
     expect(fixture.failures).toEqual([]);
   });
@@ -109,7 +109,7 @@ describe('the log on a full disk', () => {
     fixture.disk.freeBytes = 0;
     fixture.disk.completeAll();
     expect(fixture.alarms).toEqual(['no-space']);
-    fixture.appendDurably(batchOf({ hardState: votes(2, 'n2') }));
+    fixture.appendDurably(batchOf({ hardState: hardStateOf(2, 'n2') }));
     expect(fixture.acknowledged, 'all of it is durable').toBe(fixture.states.length - 1);
   });
 
@@ -136,7 +136,7 @@ describe('the log on a full disk', () => {
     }
     expect(appended).toBeGreaterThan(10);
     for (let inTerm = 2; inTerm <= 60; inTerm += 1)
-      fixture.appendDurably(batchOf({ hardState: votes(inTerm, 'n2') }));
+      fixture.appendDurably(batchOf({ hardState: hardStateOf(inTerm, 'n2') }));
     expect(fixture.acknowledged, 'all of it is durable').toBe(fixture.states.length - 1);
   });
 

@@ -6,7 +6,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/raft/core/random.ts';
-import { contentsOf, LogLab } from './log-lab.ts';
+import { contentsOf, LogFixture } from './log-lab.ts';
 import { randomRuns } from '../../support/random-runs.ts';
 
 type Interruption = 'kill' | 'crash';
@@ -47,7 +47,7 @@ const anyScenario = (interruptions: fc.Arbitrary<Interruption>): fc.Arbitrary<Sc
  */
 function play({ seed, processRuns, maxPayload }: Scenario): void {
   const random = seededRandom(seed);
-  const fixture = new LogLab(8192, seed);
+  const fixture = new LogFixture(8192, seed);
   fixture.open();
   for (const { steps, interruption, survivors } of processRuns) {
     for (const step of steps) {
@@ -83,7 +83,7 @@ describe('log recovery after a power failure', () => {
     fc.assert(
       fc.property(anyScenario(fc.constant('kill')), (scenario) => {
         const random = seededRandom(scenario.seed);
-        const fixture = new LogLab(8192, scenario.seed);
+        const fixture = new LogFixture(8192, scenario.seed);
         fixture.open();
         for (const { steps } of scenario.processRuns) {
           for (const step of steps) {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { LogDamagedError, LogForeignError, LogSuspectError } from '../../../src/raft/storage/stores.ts';
 import { recoverLog } from '../../../src/raft/storage/recover-log.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
-import { batchOf, contentsOf, entryOf, FOLDER_ID, LogLab, votes } from './log-lab.ts';
+import { batchOf, contentsOf, entryOf, FOLDER_ID, LogFixture, hardStateOf } from './log-lab.ts';
 
 /*
  * If any single byte of a fully acknowledged log changes, recovery must return exactly the same log or throw.
@@ -11,20 +11,20 @@ import { batchOf, contentsOf, entryOf, FOLDER_ID, LogLab, votes } from './log-la
  */
 const FILES = ['log-0000000001.seg', 'log-0000000002.seg'] as const;
 
-const intactLog = (): LogLab => {
-  const fixture = new LogLab(5120);
+const intactLog = (): LogFixture => {
+  const fixture = new LogFixture(5120);
   fixture.open();
   fixture.appendDurably(
-    batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1), entryOf(2, 1)] }),
+    batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entryOf(1, 1), entryOf(2, 1)] }),
     batchOf({ entries: [entryOf(3, 1, 'x'.repeat(300))] }),
-    batchOf({ hardState: votes(2, null), truncateFrom: 3, entries: [entryOf(3, 2, 'y'.repeat(301))] }),
-    batchOf({ hardState: votes(3, 'n2') }),
+    batchOf({ hardState: hardStateOf(2, null), truncateFrom: 3, entries: [entryOf(3, 2, 'y'.repeat(301))] }),
+    batchOf({ hardState: hardStateOf(3, 'n2') }),
     batchOf({ entries: [entryOf(4, 3)] }),
   );
   return fixture;
 };
 
-const copyOf = (fixture: LogLab): SimDisk => {
+const copyOf = (fixture: LogFixture): SimDisk => {
   const disk = new SimDisk();
   for (const name of fixture.disk.list()) disk.replaceFile(name, fixture.disk.readFile(name));
   return disk;
@@ -92,9 +92,9 @@ describe('log recovery with a missing last segment', () => {
   it('throws, even if the power had failed at any step of starting that segment', () => {
     let cuts = 0;
     for (let completed = 0; ; completed += 1) {
-      const fixture = new LogLab(5120);
+      const fixture = new LogFixture(5120);
       fixture.open();
-      fixture.appendDurably(batchOf({ hardState: votes(1, 'n1') }), large(1));
+      fixture.appendDurably(batchOf({ hardState: hardStateOf(1, 'n1') }), large(1));
       // This batch does not fit into the first segment.
       fixture.append(large(2));
       for (let n = 0; n < completed; n += 1) fixture.disk.completeNext();

@@ -9,7 +9,7 @@ import { seededRandom } from '../../../src/raft/core/random.ts';
 import type { LogPosition } from '../../../src/raft/core/snapshot-meta.ts';
 import { LogDamagedError } from '../../../src/raft/storage/stores.ts';
 import { logIndex } from '../../../src/raft/core/ids.ts';
-import { at, batchOf, contentsOf, entryOf, LogLab, votes } from './log-lab.ts';
+import { positionOf, batchOf, contentsOf, entryOf, LogFixture, hardStateOf } from './log-lab.ts';
 import type { PendingOperation } from '../../../src/raft/testing/sim-disk.ts';
 import { randomRuns } from '../../support/random-runs.ts';
 
@@ -18,26 +18,27 @@ const THIRD = 'log-0000000003.seg';
 const SIXTH = 'log-0000000006.seg';
 
 /** A log of eight entries, two in each segment. */
-const longLog = (): LogLab => {
-  const fixture = new LogLab();
+const longLog = (): LogFixture => {
+  const fixture = new LogFixture();
   fixture.open();
   for (let index = 1; index <= 8; index += 1) {
     fixture.appendDurably(
-      batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(index, 1, 'x'.repeat(1500))] }),
+      batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entryOf(index, 1, 'x'.repeat(1500))] }),
     );
   }
   return fixture;
 };
 
-const segmentNumbers = (fixture: LogLab): number[] =>
+const segmentNumbers = (fixture: LogFixture): number[] =>
   fixture.disk.list().map((name) => Number(/^log-(\d+)\.seg$/.exec(name)?.[1]));
 
-const drop = (fixture: LogLab, index: number): void => {
+const drop = (fixture: LogFixture, index: number): void => {
   fixture.store.dropUpTo(logIndex(index));
   fixture.disk.completeAll();
 };
 
-const indexesOf = (fixture: LogLab): number[] => fixture.recovered?.entries.map(({ index }) => index) ?? [];
+const indexesOf = (fixture: LogFixture): number[] =>
+  fixture.recovered?.entries.map(({ index }) => index) ?? [];
 
 describe('log compaction on disk', () => {
   it('deletes only leading segments whose entries are all covered by the snapshot', () => {
@@ -46,19 +47,19 @@ describe('log compaction on disk', () => {
     expect(segmentNumbers(fixture)).toEqual([2, 3, 4, 5]);
     drop(fixture, 5);
     expect(segmentNumbers(fixture)).toEqual([3, 4, 5]);
-    fixture.open(at(5, 1));
-    expect(fixture.recovered?.base).toEqual(at(4, 1));
+    fixture.open(positionOf(5, 1));
+    expect(fixture.recovered?.base).toEqual(positionOf(4, 1));
     expect(indexesOf(fixture)).toEqual([5, 6, 7, 8]);
-    expect(fixture.recovered?.hardState).toEqual(votes(1, 'n1'));
+    expect(fixture.recovered?.hardState).toEqual(hardStateOf(1, 'n1'));
   });
 
   it('never deletes the current segment', () => {
     const fixture = longLog();
     drop(fixture, 8);
     expect(segmentNumbers(fixture)).toEqual([4, 5]);
-    fixture.open(at(8, 1));
+    fixture.open(positionOf(8, 1));
     fixture.appendDurably(batchOf({ entries: [entryOf(9, 1)] }));
-    fixture.open(at(8, 1));
+    fixture.open(positionOf(8, 1));
     expect(indexesOf(fixture)).toEqual([7, 8, 9]);
   });
 
@@ -71,7 +72,7 @@ describe('log compaction on disk', () => {
       fixture.disk.completeNext();
     drop(fixture, 9);
     fixture.disk.crash(() => false);
-    expect(fixture.open(at(9, 1)).hardState).toEqual(votes(1, 'n1'));
+    expect(fixture.open(positionOf(9, 1)).hardState).toEqual(hardStateOf(1, 'n1'));
   });
 
   it('deletes segments later if compaction is requested while a new segment is being started', () => {
@@ -89,11 +90,11 @@ describe('log compaction on disk', () => {
   it('accepts a compacted log at startup only if the snapshot covers the deleted entries', () => {
     const fixture = longLog();
     drop(fixture, 4);
-    expect(() => fixture.open(at(3, 1))).toThrow(LogDamagedError);
+    expect(() => fixture.open(positionOf(3, 1))).toThrow(LogDamagedError);
     expect(() => fixture.open()).toThrow(
       /log-0000000002\.seg at byte 0: the file is missing, though .*newest snapshot reaches entry 0/,
     );
-    fixture.open(at(4, 1));
+    fixture.open(positionOf(4, 1));
     expect(indexesOf(fixture)).toEqual([5, 6, 7, 8]);
   });
 
@@ -101,7 +102,9 @@ describe('log compaction on disk', () => {
     const fixture = longLog();
     drop(fixture, 2);
     fixture.disk.destroy(THIRD);
-    expect(() => fixture.open(at(3, 1))).toThrow(/log-0000000003\.seg at byte 0: the file is missing/);
+    expect(() => fixture.open(positionOf(3, 1))).toThrow(
+      /log-0000000003\.seg at byte 0: the file is missing/,
+    );
   });
 
   it('tolerates a deleted segment that reappears after a crash', () => {
@@ -111,7 +114,7 @@ describe('log compaction on disk', () => {
     fixture.disk.completeAll();
     fixture.disk.crash((file) => file !== second);
     expect(segmentNumbers(fixture)).toEqual([1, 3, 4, 5]);
-    fixture.open(at(5, 1));
+    fixture.open(positionOf(5, 1));
     expect(indexesOf(fixture)).toEqual([5, 6, 7, 8]);
     drop(fixture, 5);
     expect(segmentNumbers(fixture)).toEqual([3, 4, 5]);
@@ -122,18 +125,18 @@ describe('log compaction on disk', () => {
     const byte = fixture.disk.readFile(SECOND)[4400] ?? 0;
     fixture.disk.overwrite(SECOND, 4400, Uint8Array.of(byte ^ 1));
     expect(() => fixture.open()).toThrow(LogDamagedError);
-    fixture.open(at(5, 1));
+    fixture.open(positionOf(5, 1));
     expect(indexesOf(fixture)).toEqual([5, 6, 7, 8]);
   });
 
   it('loads one segment more than the snapshot requires, for lagging followers', () => {
     const fixture = longLog();
-    fixture.open(at(7, 1));
-    expect(fixture.recovered?.base).toEqual(at(4, 1));
+    fixture.open(positionOf(7, 1));
+    expect(fixture.recovered?.base).toEqual(positionOf(4, 1));
   });
 
   it('recovers a truncation that reaches into a deleted segment', () => {
-    const fixture = new LogLab();
+    const fixture = new LogFixture();
     fixture.open();
     const payload = 'x'.repeat(1500);
     for (let index = 1; index <= 6; index += 1)
@@ -141,7 +144,7 @@ describe('log compaction on disk', () => {
     // Entries 4 to 6 were never committed, and a new leader's entries replace them.
     fixture.appendDurably(
       batchOf({
-        hardState: votes(2, null),
+        hardState: hardStateOf(2, null),
         truncateFrom: 4,
         entries: [entryOf(4, 2, payload), entryOf(5, 2)],
       }),
@@ -149,8 +152,8 @@ describe('log compaction on disk', () => {
     drop(fixture, 4);
     expect(fixture.disk.list()).not.toContain(SECOND);
     const expected = fixture.states.at(-1)?.entries.slice(3);
-    const { base } = fixture.open(at(4, 2));
-    expect(base).toEqual(at(3, 1));
+    const { base } = fixture.open(positionOf(4, 2));
+    expect(base).toEqual(positionOf(3, 1));
     expect(contentsOf(fixture.recovered ?? fixture.open()).entries).toEqual(expected);
   });
 });
@@ -159,38 +162,42 @@ describe('resetting the log to a snapshot', () => {
   it('continues after the snapshot, and preserves term and vote', () => {
     const fixture = longLog();
     fixture.appendDurably(
-      batchOf({ reset: at(20, 3), hardState: votes(3, 'n2'), entries: [entryOf(21, 3)] }),
+      batchOf({ reset: positionOf(20, 3), hardState: hardStateOf(3, 'n2'), entries: [entryOf(21, 3)] }),
     );
     const expected = fixture.states.at(-1);
-    expect(contentsOf(fixture.open(at(20, 3)))).toEqual(expected);
+    expect(contentsOf(fixture.open(positionOf(20, 3)))).toEqual(expected);
     drop(fixture, 20);
-    expect(contentsOf(fixture.open(at(20, 3)))).toEqual(expected);
+    expect(contentsOf(fixture.open(positionOf(20, 3)))).toEqual(expected);
   });
 
   it('deletes all earlier segments at once', () => {
     const fixture = longLog();
-    fixture.appendDurably(batchOf({ reset: at(3, 3), hardState: votes(3, 'n2') }));
+    fixture.appendDurably(batchOf({ reset: positionOf(3, 3), hardState: hardStateOf(3, 'n2') }));
     expect(segmentNumbers(fixture).at(0)).toBeGreaterThan(3);
-    fixture.open(at(3, 3));
+    fixture.open(positionOf(3, 3));
     expect(indexesOf(fixture)).toEqual([]);
   });
 
   it('makes startup throw if that snapshot is missing', () => {
     const fixture = longLog();
-    fixture.appendDurably(batchOf({ reset: at(20, 3), hardState: votes(3, 'n2') }));
-    expect(() => fixture.open(at(7, 1))).toThrow(LogDamagedError);
+    fixture.appendDurably(batchOf({ reset: positionOf(20, 3), hardState: hardStateOf(3, 'n2') }));
+    expect(() => fixture.open(positionOf(7, 1))).toThrow(LogDamagedError);
   });
 
   it.each([
-    ['ends before the snapshot', at(9, 2)],
-    ['conflicts with the snapshot', at(7, 2)],
+    ['ends before the snapshot', positionOf(9, 2)],
+    ['conflicts with the snapshot', positionOf(7, 2)],
   ])('happens at startup if the log %s', (_why, snapshot) => {
     const fixture = longLog();
-    expect(fixture.open(snapshot)).toMatchObject({ base: snapshot, entries: [], hardState: votes(2, null) });
+    expect(fixture.open(snapshot)).toMatchObject({
+      base: snapshot,
+      entries: [],
+      hardState: hardStateOf(2, null),
+    });
     fixture.disk.crash(() => false);
     fixture.open(snapshot);
     fixture.appendDurably(batchOf({ entries: [entryOf(snapshot.index + 1, 2)] }));
-    expect(fixture.open(snapshot)).toMatchObject({ base: snapshot, hardState: votes(2, null) });
+    expect(fixture.open(snapshot)).toMatchObject({ base: snapshot, hardState: hardStateOf(2, null) });
     expect(indexesOf(fixture)).toEqual([snapshot.index + 1]);
   });
 });
@@ -202,7 +209,7 @@ describe('random appends, resets, compactions and kills', () => {
     fc.assert(
       fc.property(fc.nat(), fc.array(processRun, { minLength: 1, maxLength: 6 }), (seed, processRuns) => {
         const random = seededRandom(seed);
-        const fixture = new LogLab(8192, seed);
+        const fixture = new LogFixture(8192, seed);
         let snapshot: LogPosition | null = null;
         /** The index and term of the last acknowledged entry. */
         const durableEnd = (): { index: number; term: number } => {
@@ -226,13 +233,13 @@ describe('random appends, resets, compactions and kills', () => {
               fixture.disk.completeAll();
               const end = durableEnd();
               const inTerm = Math.max(end.term, fixture.states.at(-1)?.hardState.term ?? 0);
-              snapshot = at(end.index + 1 + random.below(20), inTerm);
+              snapshot = positionOf(end.index + 1 + random.below(20), inTerm);
               fixture.append(batchOf({ reset: snapshot }));
             } else {
               fixture.disk.completeAll();
               const end = durableEnd();
               if (end.index > (snapshot?.index ?? 0)) {
-                snapshot = at(end.index, end.term);
+                snapshot = positionOf(end.index, end.term);
                 fixture.store.dropUpTo(logIndex(Math.max(0, end.index - random.below(4))));
               }
             }

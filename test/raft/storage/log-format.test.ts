@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { LogPosition } from '../../../src/raft/core/snapshot-meta.ts';
 import { recoverLog, type FoundLog } from '../../../src/raft/storage/recover-log.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
-import { at, batchOf, contentsOf, entryOf, FOLDER_ID, LogLab, votes } from './log-lab.ts';
+import { positionOf, batchOf, contentsOf, entryOf, FOLDER_ID, LogFixture, hardStateOf } from './log-lab.ts';
 
 const SEGMENT = 'log-0000000001.seg';
 
@@ -64,21 +64,21 @@ const fromRows = (rows: readonly string[]): SimDisk => {
 const recovered = (disk: SimDisk, snapshot: LogPosition | null): FoundLog =>
   recoverLog({ disk, folderIds: [FOLDER_ID], snapshot });
 
-const sampleLog = (): LogLab => {
-  const fixture = new LogLab(8192, 42);
+const sampleLog = (): LogFixture => {
+  const fixture = new LogFixture(8192, 42);
   fixture.open();
   fixture.appendDurably(
-    batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1, 'first')] }),
+    batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entryOf(1, 1, 'first')] }),
     batchOf({
-      hardState: votes(2, null),
+      hardState: hardStateOf(2, null),
       truncateFrom: 1,
       entries: [entryOf(1, 2, 'other'), entryOf(2, 2, '')],
     }),
   );
   fixture.appendDurably(
     batchOf({
-      hardState: votes(3, 'n2', 'recovering'),
-      reset: at(9, 3),
+      hardState: hardStateOf(3, 'n2', 'recovering'),
+      reset: positionOf(9, 3),
       entries: [entryOf(10, 3, 'after')],
     }),
   );
@@ -91,7 +91,7 @@ describe('segment format version 2', () => {
   });
 
   it('is read back from the released bytes', () => {
-    const { log } = recovered(fromRows(VERSION_2), at(9, 3));
+    const { log } = recovered(fromRows(VERSION_2), positionOf(9, 3));
     expect(contentsOf(log)).toEqual(sampleLog().states.at(-1));
   });
 });

@@ -20,9 +20,9 @@ export interface LogContents {
   readonly entries: readonly string[];
 }
 
-export const BEGINNING: LogPosition = { index: logIndex(0), term: term(0) };
+export const LOG_START: LogPosition = { index: logIndex(0), term: term(0) };
 
-export const NOTHING: LogContents = {
+export const EMPTY_LOG: LogContents = {
   hardState: { term: term(0), votedFor: null, standing: 'voting' },
   base: '0@0',
   entries: [],
@@ -48,7 +48,7 @@ export const entryOf = (
     payload: typeof payload === 'string' ? new TextEncoder().encode(payload) : payload,
   });
 
-export const votes = (
+export const hardStateOf = (
   inTerm: number,
   votedFor: string | null,
   votingStatus: VotingStatus = 'voting',
@@ -58,7 +58,7 @@ export const votes = (
   standing: votingStatus,
 });
 
-export const at = (index: number, inTerm: number): LogPosition => ({
+export const positionOf = (index: number, inTerm: number): LogPosition => ({
   index: logIndex(index),
   term: term(inTerm),
 });
@@ -78,21 +78,21 @@ export const batchOf = (fields: {
 /**
  * A test fixture for a log on a simulated disk. It records every appended batch and every acknowledgement.
  */
-export class LogLab {
+export class LogFixture {
   readonly disk = new SimDisk();
   readonly alarms: string[] = [];
   readonly failures: string[] = [];
   /** The expected contents: first those recovered by `open`, then one state for each appended batch. */
-  states: LogContents[] = [NOTHING];
+  states: LogContents[] = [EMPTY_LOG];
   /** The number of batches acknowledged since `open`. */
   acknowledged = 0;
   recovered: RecoveredLog | null = null;
   readonly #segmentBytes: number;
   readonly #random: Random;
   #store: DiskLogStore | null = null;
-  #base = BEGINNING;
+  #base = LOG_START;
   #entries: readonly Entry[] = [];
-  #hardState: HardState = NOTHING.hardState;
+  #hardState: HardState = EMPTY_LOG.hardState;
 
   constructor(segmentBytes = 8192, seed = 1) {
     this.#segmentBytes = segmentBytes;
@@ -162,7 +162,7 @@ export class LogLab {
   randomBatch(random: Random, maxPayload: number): LogBatch {
     const current = this.#hardState.term;
     const hardState =
-      random.below(4) === 0 ? votes(current + 1, ['n1', 'n2', null][random.below(3)] ?? null) : null;
+      random.below(4) === 0 ? hardStateOf(current + 1, ['n1', 'n2', null][random.below(3)] ?? null) : null;
     const last = this.#base.index + this.#entries.length;
     const cut =
       random.below(5) === 0 && this.#entries.length > 0

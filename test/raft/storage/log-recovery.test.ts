@@ -15,7 +15,7 @@ import { newestMark, readHeader } from '../../../src/raft/storage/segments.ts';
 import { isStored, sizeOf, withoutContent } from '../../../src/raft/core/entry.ts';
 import { recoverLog } from '../../../src/raft/storage/recover-log.ts';
 import { segmentOfVersion } from './later-version.ts';
-import { batchOf, contentsOf, entryOf, FOLDER_ID, LogLab, votes } from './log-lab.ts';
+import { batchOf, contentsOf, entryOf, FOLDER_ID, LogFixture, hardStateOf } from './log-lab.ts';
 
 const FIRST = 'log-0000000001.seg';
 const SECOND = 'log-0000000002.seg';
@@ -25,20 +25,20 @@ const keepAllSectors = (): boolean => true;
 const keepNoSectors = (): boolean => false;
 
 /** The offset at which the segment's durable records end, according to its newest mark. */
-const endOf = (fixture: LogLab, name = FIRST): number => {
+const endOf = (fixture: LogFixture, name = FIRST): number => {
   const bytes = fixture.disk.readFile(name);
   const found = readHeader(bytes);
   if (found.kind !== 'header') throw new Error(`${name} has no header`);
   return newestMark(bytes, found.header.identity)?.position ?? 4096;
 };
 
-const flipBit = (fixture: LogLab, offset: number, name = FIRST): void => {
+const flipBit = (fixture: LogFixture, offset: number, name = FIRST): void => {
   const byte = fixture.disk.readFile(name)[offset] ?? 0;
   fixture.disk.overwrite(name, offset, Uint8Array.of(byte ^ 0x10));
 };
 
 /** Opens the log and returns the error, or null. Asserts that a failed open changes no file. */
-const openError = (fixture: LogLab): unknown => {
+const openError = (fixture: LogFixture): unknown => {
   const fileContents = (): string[] =>
     fixture.disk
       .list()
@@ -54,23 +54,23 @@ const openError = (fixture: LogLab): unknown => {
 };
 
 /** A log of three batches, and the offset at which each ends. */
-const threeBatchLog = (): { lab: LogLab; ends: number[] } => {
-  const fixture = new LogLab();
+const threeBatchLog = (): { lab: LogFixture; ends: number[] } => {
+  const fixture = new LogFixture();
   fixture.open();
   const ends = [1, 2, 3].map((index) => {
-    fixture.appendDurably(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(index, 1)] }));
+    fixture.appendDurably(batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entryOf(index, 1)] }));
     return endOf(fixture);
   });
   return { lab: fixture, ends };
 };
 
 /** A log of several segments, two entries in each. */
-const longLog = (entries = 8): LogLab => {
-  const fixture = new LogLab();
+const longLog = (entries = 8): LogFixture => {
+  const fixture = new LogFixture();
   fixture.open();
   for (let index = 1; index <= entries; index += 1) {
     fixture.appendDurably(
-      batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(index, 1, 'x'.repeat(1500))] }),
+      batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entryOf(index, 1, 'x'.repeat(1500))] }),
     );
   }
   return fixture;
@@ -101,7 +101,7 @@ describe('recoverLog with keptCommands: of-short-log', () => {
 
 describe('a torn tail', () => {
   /** Kills the process while it writes a fourth batch. `keep` selects the sectors that survive. */
-  const logWithTornBatch = (keep: (offset: number) => boolean): { lab: LogLab; end: number } => {
+  const logWithTornBatch = (keep: (offset: number) => boolean): { lab: LogFixture; end: number } => {
     const { lab: fixture, ends } = threeBatchLog();
     fixture.append(batchOf({ entries: [4, 5, 6].map((index) => entryOf(index, 1, 'y'.repeat(600))) }));
     fixture.disk.kill((_file, offset) => keep(offset));
@@ -272,7 +272,7 @@ describe('a suspect log', () => {
 
   it('is reported when only a vote is lost', () => {
     const { lab: fixture, ends } = threeBatchLog();
-    fixture.appendDurably(batchOf({ hardState: votes(2, 'n2') }));
+    fixture.appendDurably(batchOf({ hardState: hardStateOf(2, 'n2') }));
     fixture.disk.overwrite(FIRST, ends[2] ?? 0, new Uint8Array(200));
     expect(openError(fixture)).toBeInstanceOf(LogSuspectError);
   });
@@ -317,7 +317,7 @@ describe('the last segment', () => {
   });
 
   it.each([1, 2, 3, 4, 5])('is recovered if the power fails after %s steps of starting it', (steps) => {
-    const fixture = new LogLab();
+    const fixture = new LogFixture();
     fixture.open();
     fixture.appendDurably(batchOf({ entries: [entryOf(1, 1, 'x'.repeat(3000))] }));
     fixture.append(batchOf({ entries: [entryOf(2, 1, 'x'.repeat(3000))] }));
@@ -330,11 +330,11 @@ describe('the last segment', () => {
 });
 
 describe('a log whose last sync failed', () => {
-  const logWithFailedSync = (): LogLab => {
-    const fixture = new LogLab();
+  const logWithFailedSync = (): LogFixture => {
+    const fixture = new LogFixture();
     fixture.open();
     fixture.disk.completeAll();
-    fixture.appendDurably(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1)] }));
+    fixture.appendDurably(batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entryOf(1, 1)] }));
     fixture.disk.failNext('sync');
     fixture.append(batchOf({ entries: [entryOf(2, 1)] }));
     fixture.disk.completeAll();
@@ -358,17 +358,17 @@ describe('a log whose last sync failed', () => {
   });
 
   it('is also repaired if the failed sync was that of a new segment’s header', () => {
-    const fixture = new LogLab();
+    const fixture = new LogFixture();
     fixture.open();
     fixture.disk.completeAll();
     // The first sync is that of the segment’s header.
     fixture.disk.failNext('sync');
-    fixture.append(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1)] }));
+    fixture.append(batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entryOf(1, 1)] }));
     fixture.disk.completeAll();
     expect(fixture.failures).toEqual(['io']);
     fixture.disk.kill(() => true);
     fixture.open();
-    fixture.appendDurably(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1)] }));
+    fixture.appendDurably(batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entryOf(1, 1)] }));
     fixture.disk.crash(() => false);
     expect(fixture.open().entries).toHaveLength(1);
   });

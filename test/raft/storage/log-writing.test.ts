@@ -6,28 +6,28 @@
 import { describe, expect, it } from 'vitest';
 import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
 import { newestMark, readHeader } from '../../../src/raft/storage/segments.ts';
-import { batchOf, contentsOf, entryOf, LogLab, NOTHING, votes } from './log-lab.ts';
+import { batchOf, contentsOf, entryOf, LogFixture, EMPTY_LOG, hardStateOf } from './log-lab.ts';
 
-const pendingOperations = (fixture: LogLab): string[] =>
+const pendingOperations = (fixture: LogFixture): string[] =>
   fixture.disk.pending.map(({ kind, file }) => `${kind} ${file}`);
 const SEGMENT = 'log-0000000001.seg';
 
 /** A log with one durable entry in its first segment. */
-const logWithOneEntry = (segmentBytes?: number): LogLab => {
-  const fixture = new LogLab(segmentBytes);
+const logWithOneEntry = (segmentBytes?: number): LogFixture => {
+  const fixture = new LogFixture(segmentBytes);
   fixture.open();
-  fixture.appendDurably(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1)] }));
+  fixture.appendDurably(batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entryOf(1, 1)] }));
   return fixture;
 };
 
-const identityOf = (fixture: LogLab): Uint8Array => {
+const identityOf = (fixture: LogFixture): Uint8Array => {
   const found = readHeader(fixture.disk.readFile(SEGMENT));
   if (found.kind !== 'header') throw new Error('the segment has no header');
   return found.header.identity;
 };
 
 /** Cuts the power, reopens the log, and asserts that it contains everything that was appended. */
-const expectSurvivesCrash = (fixture: LogLab): ReturnType<typeof contentsOf> => {
+const expectSurvivesCrash = (fixture: LogFixture): ReturnType<typeof contentsOf> => {
   const expected = fixture.states.at(-1);
   fixture.disk.crash(() => false);
   const found = contentsOf(fixture.open());
@@ -37,8 +37,8 @@ const expectSurvivesCrash = (fixture: LogLab): ReturnType<typeof contentsOf> => 
 
 describe('DiskLogStore', () => {
   it('starts empty in an empty folder, and reserves its first segment in the background', () => {
-    const fixture = new LogLab();
-    expect(contentsOf(fixture.open())).toEqual(NOTHING);
+    const fixture = new LogFixture();
+    expect(contentsOf(fixture.open())).toEqual(EMPTY_LOG);
     expect(pendingOperations(fixture)).toEqual([`reserve ${SEGMENT}`]);
   });
 
@@ -47,14 +47,14 @@ describe('DiskLogStore', () => {
     fixture.appendDurably(
       batchOf({ entries: [entryOf(2, 1), entryOf(3, 1)] }),
       batchOf({
-        hardState: votes(2, null),
+        hardState: hardStateOf(2, null),
         truncateFrom: 3,
         entries: [entryOf(3, 2, 'other'), entryOf(4, 2)],
       }),
-      batchOf({ hardState: votes(3, 'n3') }),
+      batchOf({ hardState: hardStateOf(3, 'n3') }),
     );
     const found = expectSurvivesCrash(fixture);
-    expect(found.hardState).toEqual(votes(3, 'n3'));
+    expect(found.hardState).toEqual(hardStateOf(3, 'n3'));
     expect(found.entries).toHaveLength(4);
   });
 
@@ -125,15 +125,15 @@ describe('DiskLogStore', () => {
     }
     expect(fixture.disk.list().length).toBeGreaterThan(4);
     const found = expectSurvivesCrash(fixture);
-    expect(found.hardState).toEqual(votes(1, 'n1'));
+    expect(found.hardState).toEqual(hardStateOf(1, 'n1'));
     expect(found.entries).toHaveLength(40);
   });
 
   it('reserves the next segment as soon as the current one’s header is durable', () => {
-    const fixture = new LogLab();
+    const fixture = new LogFixture();
     fixture.open();
     fixture.disk.completeAll();
-    fixture.append(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(1, 1)] }));
+    fixture.append(batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entryOf(1, 1)] }));
     for (const kind of ['write', 'sync']) {
       expect(pendingOperations(fixture), 'not before its header is durable').toEqual([`${kind} ${SEGMENT}`]);
       fixture.disk.completeNext();
@@ -204,10 +204,10 @@ describe('DiskLogStore when the disk runs out of space', () => {
   });
 
   it('queues the first batch of an empty folder until space is freed', () => {
-    const fixture = new LogLab();
+    const fixture = new LogFixture();
     fixture.disk.freeBytes = 0;
     fixture.open();
-    fixture.append(batchOf({ hardState: votes(1, 'n1') }));
+    fixture.append(batchOf({ hardState: hardStateOf(1, 'n1') }));
     fixture.disk.completeAll();
     expect([fixture.alarms, fixture.acknowledged]).toEqual([['no-space'], 0]);
     fixture.disk.freeBytes = 1_000_000;
@@ -248,7 +248,7 @@ describe('DiskLogStore when the disk fails', () => {
   });
 
   it('treats a reservation that is not permitted as fatal', () => {
-    const fixture = new LogLab();
+    const fixture = new LogFixture();
     fixture.disk.failNext('reserve', 'not-allowed');
     fixture.open();
     fixture.disk.completeAll();

@@ -6,7 +6,7 @@ import { DiskError, type Disk, type DiskDone } from '../../../src/disk/disk.ts';
 import type { LogBatch } from '../../../src/raft/storage/stores.ts';
 import { NodeDisk } from '../../../src/disk/node-disk.ts';
 import { openLog } from '../../../src/raft/storage/log-writer.ts';
-import { batchOf, BEGINNING, contentsOf, entryOf, FOLDER_ID, votes } from './log-lab.ts';
+import { batchOf, LOG_START, contentsOf, entryOf, FOLDER_ID, hardStateOf } from './log-lab.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
 /**
@@ -276,7 +276,7 @@ describe('the Raft log on NodeDisk', () => {
     const first = new NodeDisk(folder);
     const { store } = open(first);
     const batches = Array.from({ length: 300 }, (_, i) =>
-      batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(i + 1, 1, 'x'.repeat(i * 3))] }),
+      batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entryOf(i + 1, 1, 'x'.repeat(i * 3))] }),
     );
     await Promise.all(batches.map((batch) => appended(store, batch)));
     await first.close();
@@ -285,8 +285,8 @@ describe('the Raft log on NodeDisk', () => {
     const found = open(second);
     expect(contentsOf(found.recovered).entries).toEqual(
       contentsOf({
-        hardState: votes(1, 'n1'),
-        base: BEGINNING,
+        hardState: hardStateOf(1, 'n1'),
+        base: LOG_START,
         entries: batches.flatMap(({ entries }) => entries),
       }).entries,
     );

@@ -12,9 +12,9 @@ import {
   type StoredSnapshot,
 } from '../../../src/raft/storage/stores.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
-import { FolderLab, lastOf, memberFolder, metaOf, piecesOf } from './folder-lab.ts';
+import { FolderFixture, lastRecoveredIndex, memberFolder, metaOf, readPieces } from './folder-lab.ts';
 import { snapshotOfVersion } from './later-version.ts';
-import { at, batchOf, entryOf } from './log-lab.ts';
+import { positionOf, batchOf, entryOf } from './log-lab.ts';
 
 const idOf = ({ meta, bytes, checksum }: StoredSnapshot): SnapshotFileId => ({
   index: meta.index,
@@ -23,11 +23,11 @@ const idOf = ({ meta, bytes, checksum }: StoredSnapshot): SnapshotFileId => ({
   checksum,
 });
 
-const snapshotFiles = (fixture: FolderLab): readonly string[] =>
+const snapshotFiles = (fixture: FolderFixture): readonly string[] =>
   fixture.disk.list().filter((name) => name.startsWith('snapshot-'));
 
 /** The bytes of a stored snapshot's file. */
-const bytesOf = (fixture: FolderLab, stored: StoredSnapshot): Uint8Array => {
+const bytesOf = (fixture: FolderFixture, stored: StoredSnapshot): Uint8Array => {
   const file = fixture.folder.snapshots.open(stored);
   let read = new Uint8Array();
   file.read(0, stored.bytes, (_error, bytes) => {
@@ -38,9 +38,9 @@ const bytesOf = (fixture: FolderLab, stored: StoredSnapshot): Uint8Array => {
   return read;
 };
 
-const newestPieces = (fixture: FolderLab): readonly string[] => {
+const newestPieces = (fixture: FolderFixture): readonly string[] => {
   const { newest } = fixture.folder.snapshots;
-  return newest === null ? [] : piecesOf(fixture, fixture.folder.snapshots.read(newest));
+  return newest === null ? [] : readPieces(fixture, fixture.folder.snapshots.read(newest));
 };
 
 /**
@@ -48,7 +48,7 @@ const newestPieces = (fixture: FolderLab): readonly string[] => {
  * was rejected, or 'nothing' if `finish` never called back.
  */
 const receive = (
-  fixture: FolderLab,
+  fixture: FolderFixture,
   file: SnapshotFileId,
   bytes: Uint8Array,
   chunk = 7,
@@ -66,8 +66,8 @@ const receive = (
   return result;
 };
 
-const newFolder = (): FolderLab => {
-  const fixture = new FolderLab();
+const newFolder = (): FolderFixture => {
+  const fixture = new FolderFixture();
   fixture.open();
   fixture.disk.completeAll();
   return fixture;
@@ -196,10 +196,10 @@ describe('snapshot transfer', () => {
       const fixture = newFolder();
       expect(receive(fixture, idOf(stored), bytes, chunk)).toEqual(stored);
       expect(newestPieces(fixture)).toEqual(['a', 'b'.repeat(60_000)]);
-      fixture.append(batchOf({ reset: at(5, 1), entries: [entryOf(6, 1)] }));
+      fixture.append(batchOf({ reset: positionOf(5, 1), entries: [entryOf(6, 1)] }));
       fixture.disk.crash(() => false);
       expect(fixture.open().snapshots.newest).toEqual(stored);
-      expect(fixture.folder.recovered.base).toEqual(at(5, 1));
+      expect(fixture.folder.recovered.base).toEqual(positionOf(5, 1));
       expect(bytesOf(fixture, stored)).toEqual(bytes);
     }
   });
@@ -237,7 +237,7 @@ describe('snapshot transfer', () => {
     const sender = memberFolder();
     const stored = sender.takeSnapshot(4, 1);
     const bytes = bytesOf(sender, stored);
-    const fixture = new FolderLab(Object.assign(new SimDisk(), { removeNow: undefined }));
+    const fixture = new FolderFixture(Object.assign(new SimDisk(), { removeNow: undefined }));
     fixture
       .open()
       .snapshots.receive(idOf(stored))
@@ -291,7 +291,7 @@ describe('snapshot transfer', () => {
     file.close();
     fixture.disk.completeAll();
     expect(snapshotFiles(fixture)).toHaveLength(2);
-    expect(piecesOf(fixture, reader)).toEqual(['a', 'b']);
+    expect(readPieces(fixture, reader)).toEqual(['a', 'b']);
     fixture.disk.completeAll();
     expect(snapshotFiles(fixture)).toHaveLength(1);
     let answer: string | null = null;
@@ -308,10 +308,10 @@ describe('a damaged snapshot', () => {
    * A folder whose snapshot of 5 entries has a flipped bit at `offset`. With 'dropped' the log starts after
    * entry 4, and with 'whole' it is complete.
    */
-  const damagedAt = (offset: number, dropped: 'dropped' | 'whole'): FolderLab => {
+  const damagedAt = (offset: number, dropped: 'dropped' | 'whole'): FolderFixture => {
     const fixture = memberFolder();
     fixture.takeSnapshot(5, 1);
-    if (dropped === 'dropped') fixture.folder.store.dropUpTo(at(5, 1).index);
+    if (dropped === 'dropped') fixture.folder.store.dropUpTo(positionOf(5, 1).index);
     fixture.disk.completeAll();
     fixture.flip(snapshotFiles(fixture)[0] ?? '', offset);
     return fixture;
@@ -323,7 +323,7 @@ describe('a damaged snapshot', () => {
       const fixture = damagedAt(offset, 'whole');
       const { doubt, snapshots } = fixture.open();
       expect([doubt, snapshots.newest], `byte ${offset}`).toEqual([null, null]);
-      expect(lastOf(fixture.folder)).toBe(8);
+      expect(lastRecoveredIndex(fixture.folder)).toBe(8);
       expect(snapshotFiles(fixture)).toEqual([]);
       expect(
         fixture.disk.list().filter((name) => name.startsWith('aside-0001-damaged-snapshot-')),
@@ -336,10 +336,10 @@ describe('a damaged snapshot', () => {
     fixture.takeSnapshot(5, 1);
     const [name = ''] = snapshotFiles(fixture);
     fixture.disk.plant(name, snapshotOfVersion(fixture.disk.readFile(name), 2));
-    const before = fixture.everyByte();
+    const before = fixture.fileContents();
     expect(() => fixture.open()).toThrow(LogFormatError);
     expect(() => fixture.open()).toThrow(/has format version 2; this program reads version 1/);
-    expect(fixture.everyByte()).toEqual(before);
+    expect(fixture.fileContents()).toEqual(before);
   });
 
   it('makes the folder report damage if the log was compacted', () => {
@@ -355,9 +355,9 @@ describe('a damaged snapshot', () => {
   it('prevents a single-node cluster with a compacted log from starting', () => {
     const fixture = damagedAt(60, 'dropped');
     fixture.othersConfigured = false;
-    const before = fixture.everyByte();
+    const before = fixture.fileContents();
     expect(() => fixture.open()).toThrow(LogDamagedError);
-    expect(fixture.everyByte()).toEqual(before);
+    expect(fixture.fileContents()).toEqual(before);
   });
 
   it('is replaced by the previous snapshot if that still exists', () => {
@@ -370,7 +370,7 @@ describe('a damaged snapshot', () => {
     fixture.disk.plant(older, bytes);
     fixture.flip(newer, 60);
     expect(fixture.open()).toMatchObject({ doubt: null, snapshots: { newest: { meta: { index: 3 } } } });
-    expect(lastOf(fixture.folder)).toBe(8);
+    expect(lastRecoveredIndex(fixture.folder)).toBe(8);
   });
 
   it('causes a read error if the damage happens after the folder was opened', () => {
@@ -378,7 +378,7 @@ describe('a damaged snapshot', () => {
     const stored = fixture.takeSnapshot(5, 1, ['a piece', 'another']);
     const reader = fixture.folder.snapshots.read(stored);
     fixture.flip(snapshotFiles(fixture)[0] ?? '', stored.bytes - 22);
-    expect(piecesOf(fixture, reader)).toEqual(['error io']);
+    expect(readPieces(fixture, reader)).toEqual(['error io']);
   });
 
   it('yields the pieces before the damaged block, and then an error', () => {
@@ -386,10 +386,10 @@ describe('a damaged snapshot', () => {
     const pieces = Array.from({ length: 18 }, (_, n) => n.toString(36).repeat(64 * 1024));
     const stored = fixture.takeSnapshot(5, 1, pieces);
     const whole = fixture.folder.snapshots.read(stored);
-    expect(piecesOf(fixture, whole)).toEqual(pieces);
+    expect(readPieces(fixture, whole)).toEqual(pieces);
     const reader = fixture.folder.snapshots.read(stored);
     fixture.flip(snapshotFiles(fixture)[0] ?? '', stored.bytes - 22);
-    expect(piecesOf(fixture, reader)).toEqual([...pieces.slice(0, 16), 'error io']);
+    expect(readPieces(fixture, reader)).toEqual([...pieces.slice(0, 16), 'error io']);
   });
 });
 

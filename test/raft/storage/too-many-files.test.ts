@@ -6,15 +6,15 @@
 import { describe, expect, it } from 'vitest';
 import { diskErrorCode } from '../../../src/disk/disk.ts';
 import { memberFolder, metaOf } from './folder-lab.ts';
-import { batchOf, LogLab, votes } from './log-lab.ts';
+import { batchOf, LogFixture, hardStateOf } from './log-lab.ts';
 
 const SEGMENT_BYTES = 32_768;
 
 describe('storage at the limit of open files', () => {
   it('refuses commands, with an alarm, until the next segment can be reserved', () => {
-    const fixture = new LogLab(SEGMENT_BYTES);
+    const fixture = new LogFixture(SEGMENT_BYTES);
     fixture.open();
-    fixture.append(batchOf({ hardState: votes(1, 'n1') }));
+    fixture.append(batchOf({ hardState: hardStateOf(1, 'n1') }));
     while (fixture.acknowledged === 0) fixture.disk.complete(fixture.disk.pending.length - 1);
     for (let tries = 0; tries < 2; tries += 1) {
       fixture.disk.failNext('reserve', 'too-many-files');
@@ -23,7 +23,7 @@ describe('storage at the limit of open files', () => {
     }
     expect([fixture.alarms, fixture.failures]).toEqual([['no-files'], []]);
     expect([fixture.store.roomBytes, fixture.store.lacks]).toEqual([0, 'files']);
-    fixture.appendDurably(batchOf({ hardState: votes(2, 'n2') }));
+    fixture.appendDurably(batchOf({ hardState: hardStateOf(2, 'n2') }));
     expect(fixture.acknowledged).toBe(2);
     fixture.store.retryReserve();
     fixture.disk.completeAll();

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import type { StoredSnapshot } from '../../../src/raft/storage/stores.ts';
-import { memberFolder, type FolderLab } from './folder-lab.ts';
+import { memberFolder, type FolderFixture } from './folder-lab.ts';
 
-const snapshotFiles = (fixture: FolderLab): readonly string[] =>
+const snapshotFiles = (fixture: FolderFixture): readonly string[] =>
   fixture.disk.list().filter((name) => name.startsWith('snapshot-'));
 
 describe('sending a snapshot that was corrupted after it was stored', () => {
   /** Reads the whole file in chunks, as for sending it to a follower. Returns the error messages. */
-  const send = (fixture: FolderLab, stored: StoredSnapshot, chunk: number): readonly string[] => {
+  const send = (fixture: FolderFixture, stored: StoredSnapshot, chunk: number): readonly string[] => {
     const file = fixture.folder.snapshots.open(stored);
     const errors: string[] = [];
     for (let from = 0; from < stored.bytes; from += chunk) {

@@ -6,7 +6,7 @@ import {
 } from '../../../src/raft/index.ts';
 
 /** A minimal state machine that keeps a list of the first byte of each command. */
-export class List implements ReplicaMachine<number> {
+export class ListMachine implements ReplicaMachine<number> {
   items: number[] = [];
 
   apply(command: CommittedCommand): number {

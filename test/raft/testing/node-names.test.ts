@@ -10,9 +10,9 @@ import { encodeCommandBatch } from '../../../src/raft/driver/command-batch.ts';
 import { ENDED, encodeIncarnation } from '../../../src/raft/driver/incarnation-payload.ts';
 import type { ReplicaWarning } from '../../../src/raft/index.ts';
 import { TestCluster } from '../../../src/raft/testing/index.ts';
-import { List } from './list.ts';
+import { ListMachine } from './list.ts';
 
-const machine = (): List => new List();
+const machine = (): ListMachine => new ListMachine();
 const COMMAND = Uint8Array.of(1);
 
 async function clusterWith(name: string) {

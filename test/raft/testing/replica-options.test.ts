@@ -5,9 +5,9 @@ import { describe, expect, it } from 'vitest';
 import { foundCluster, startReplica, type ReplicaWarning } from '../../../src/raft/index.ts';
 import { TestCluster } from '../../../src/raft/testing/index.ts';
 import { temporaryFolder } from '../storage/temporary-folder.ts';
-import { List } from './list.ts';
+import { ListMachine } from './list.ts';
 
-const machine = (): List => new List();
+const machine = (): ListMachine => new ListMachine();
 const COMMAND = Uint8Array.of(1);
 
 function warnings(): {
@@ -77,7 +77,7 @@ describe('a replica', () => {
       machine: () => ({
         apply: async () => 1,
         takeSnapshot: () => [],
-        beginRestore: () => new List().beginRestore(),
+        beginRestore: () => new ListMachine().beginRestore(),
       }),
     });
     for (const _ of [1, 2]) await cluster.until(cluster.replica('n1').propose(COMMAND));
@@ -154,8 +154,8 @@ describe('a non-voting member', () => {
 describe('foundCluster', () => {
   it('bootstraps a cluster from a machine’s state, and never overwrites a folder', async () => {
     const options = { id: 'n1', nodes: ['n1', 'n2'], folder: join(temporaryFolder(), 'new', 'n1') };
-    await foundCluster({ ...options, machine: Object.assign(new List(), { items: [7, 8] }) });
-    const list = new List();
+    await foundCluster({ ...options, machine: Object.assign(new ListMachine(), { items: [7, 8] }) });
+    const list = new ListMachine();
     const replica = await startReplica({
       ...options,
       machine: list,

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { DiskError } from '../../../src/raft/index.ts';
 import { TestCluster } from '../../../src/raft/testing/index.ts';
 import { randomRuns } from '../../support/random-runs.ts';
-import { List } from './list.ts';
+import { ListMachine } from './list.ts';
 
-const machine = (): List => new List();
+const machine = (): ListMachine => new ListMachine();
 
 /**
  * Proposes 60 commands under random faults. Returns the final state, the acknowledged commands and the
@@ -99,7 +99,7 @@ describe('TestCluster', () => {
 
   it('fails the test if a state machine throws or is not deterministic', async () => {
     const divergent = await TestCluster.start({
-      machine: (id) => Object.assign(new List(), id === 'n2' ? { apply: () => 0 } : {}),
+      machine: (id) => Object.assign(new ListMachine(), id === 'n2' ? { apply: () => 0 } : {}),
     });
     await divergent.until(divergent.replica('n1').propose(Uint8Array.of(1)));
     await expect(divergent.settle()).rejects.toThrow('their states differ');

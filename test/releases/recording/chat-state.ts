@@ -5,7 +5,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { GREETING } from '../../../src/chat/protocol/replies.ts';
 import { until } from '../../support/until.ts';
-import type { StoredChat } from '../contents.ts';
+import type { StoredChatState } from '../contents.ts';
 import { BOX } from './story.ts';
 
 const LOGIN = 'keeper';
@@ -15,7 +15,11 @@ const TEXT = 'was it sent? 📴';
  * Records the state file of a release's `conclave chat --state` with an unanswered message in it. The client
  * logs in at a real node, then sends the message to a fake node that never replies.
  */
-export async function recordChatState(program: string, folder: string, node: string): Promise<StoredChat> {
+export async function recordChatState(
+  program: string,
+  folder: string,
+  node: string,
+): Promise<StoredChatState> {
   const file = join(folder, 'chat.state');
   const chat = (at: string, line: string): ChildProcess => {
     const args = [program, 'chat', '--nodes', at, '--state', file];

@@ -60,7 +60,7 @@ export class OldCluster {
    * The first node bootstraps the cluster and the others join, so that the stored data includes the files of
    * joined nodes.
    */
-  async raise(): Promise<void> {
+  async launch(): Promise<void> {
     const [first, ...others] = this.nodes;
     if (first === undefined) return;
     this.#configure([first]);
@@ -80,7 +80,7 @@ export class OldCluster {
     return new Dialogue(client);
   }
 
-  async order(
+  async operatorCommand(
     path: string,
     body: Readonly<Record<string, unknown>>,
   ): Promise<Readonly<Record<string, unknown>> | null> {

@@ -1,5 +1,5 @@
 import type { Contents } from '../contents.ts';
-import type { Stage } from './story.ts';
+import type { ScenarioCluster } from './story.ts';
 
 const BANNED = 'villain';
 
@@ -7,8 +7,8 @@ const BANNED = 'villain';
  * Creates an invitation, uses it once, and bans a user. Returns undefined if the release has no such operator
  * commands.
  */
-export async function operate(cluster: Stage): Promise<Contents['operated']> {
-  const invitation = await cluster.order('/invitations', {
+export async function recordOperatorCommands(cluster: ScenarioCluster): Promise<Contents['operated']> {
+  const invitation = await cluster.operatorCommand('/invitations', {
     uses: 1_000,
     days: 3_650,
     note: 'for the future',
@@ -19,7 +19,7 @@ export async function operate(cluster: Stage): Promise<Contents['operated']> {
   if (welcome.at(-1)?.startsWith('#q|ok|') !== true)
     throw new Error(`no account by invitation: ${welcome.join('\n')}`);
   await (await cluster.connect('n1')).ask(`1|${BANNED}`);
-  await cluster.order(`/people/${BANNED}/ban`, { reason: 'was told twice' });
+  await cluster.operatorCommand(`/people/${BANNED}/ban`, { reason: 'was told twice' });
   const command = `0|${BANNED}123`;
   const reply = await (await cluster.connect('n3')).askTagged(`#q|${command}`);
   return { invitation: String(invitation['secret']), refused: { command, reply } };

@@ -15,7 +15,7 @@ import { PROGRAM, releaseOf } from '../stored-release.ts';
 import { bundleProgram } from './bundle-program.ts';
 import { recordChatState } from './chat-state.ts';
 import { OldCluster } from './old-cluster.ts';
-import { STORY_LIMITS, tellStory } from './story.ts';
+import { SCENARIO_LIMITS, runScenario } from './story.ts';
 
 /** The smallest allowed segment size, because each segment is preallocated in full. */
 const SEGMENT_BYTES = 65_536;
@@ -71,17 +71,17 @@ async function recordData(program: string, folder: string): Promise<Contents> {
   const cluster = new OldCluster(program, folder, {
     // Long timeouts, so that none expires on a busy machine.
     timings: { electionTimeoutMs: 5_000, nodeSilenceMs: 60_000, commandTimeoutMs: 60_000 },
-    limits: STORY_LIMITS,
+    limits: SCENARIO_LIMITS,
     storage: { segmentBytes: SEGMENT_BYTES, trailingBytes: 0 },
   });
   const chatFolder = mkdtempSync(join(tmpdir(), 'conclave-chat-'));
   try {
-    await cluster.raise();
+    await cluster.launch();
     const scenarioDone = new AbortController();
     const watching = cluster.watch(scenarioDone.signal);
-    const scenario = await tellStory({
+    const scenario = await runScenario({
       connect: (node) => cluster.connect(node),
-      order: (path, body) => cluster.order(path, body),
+      operatorCommand: (path, body) => cluster.operatorCommand(path, body),
       // The last node takes no snapshot, so it keeps its log from the first entry on.
       takeSnapshots: async () => {
         for (const { id } of cluster.nodes.slice(0, -1)) await cluster.takeSnapshot(id);

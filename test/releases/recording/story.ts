@@ -5,9 +5,9 @@
 
 import type { Contents, StoredAccount } from '../contents.ts';
 import type { Dialogue } from '../dialogue.ts';
-import { operate } from './operators.ts';
-import { Talk } from './talk.ts';
-import { Version6 } from './version-6.ts';
+import { recordOperatorCommands } from './operators.ts';
+import { ConversationScenario } from './talk.ts';
+import { Version6Scenario } from './version-6.ts';
 
 /** One password in two Unicode normalization forms, which a release may or may not treat as equal. */
 const COMPOSED = 'Crème brûlée'.normalize('NFC');
@@ -40,7 +40,7 @@ const clientId = (name: string): string => `${name}-of-the-stored-data`;
 const CLIENTS_PER_ACCOUNT = 2;
 
 /** The cluster limits that the scenario needs. */
-export const STORY_LIMITS = { clientsPerAccount: CLIENTS_PER_ACCOUNT };
+export const SCENARIO_LIMITS = { clientsPerAccount: CLIENTS_PER_ACCOUNT };
 
 /** Sends a command, and throws unless it succeeds. */
 async function expectOk(dialogue: Dialogue, command: string): Promise<void> {
@@ -49,13 +49,13 @@ async function expectOk(dialogue: Dialogue, command: string): Promise<void> {
 }
 
 /** The cluster that the scenario runs on. */
-export interface Stage {
+export interface ScenarioCluster {
   connect(node: string): Promise<Dialogue>;
   /**
    * Posts an operator command over HTTP. Resolves with the response, or null if the release has no such
    * route.
    */
-  order(
+  operatorCommand(
     path: string,
     body: Readonly<Record<string, unknown>>,
   ): Promise<Readonly<Record<string, unknown>> | null>;
@@ -64,7 +64,9 @@ export interface Stage {
 }
 
 /** Runs the whole scenario, with a snapshot in the middle. */
-export async function tellStory(cluster: Stage): Promise<Omit<Contents, 'nodes' | 'hashes' | 'chat'>> {
+export async function runScenario(
+  cluster: ScenarioCluster,
+): Promise<Omit<Contents, 'nodes' | 'hashes' | 'chat'>> {
   for (const { name, password } of PEOPLE)
     await visit(cluster, 'n1', `1|${name}${password === null ? '' : `|${password}`}`);
   await visit(cluster, 'n2', `1|${BOX}`);
@@ -89,35 +91,35 @@ export async function tellStory(cluster: Stage): Promise<Omit<Contents, 'nodes' 
   await write(TEXTS);
   const program = new NumberedClient(await cluster.connect('n2'));
   await program.begin(ann);
-  const conversations = await Talk.begin(cluster);
-  const operated = await operate(cluster);
-  const version6 = await Version6.begin(cluster);
+  const conversations = await ConversationScenario.begin(cluster);
+  const operated = await recordOperatorCommands(cluster);
+  const version6 = await Version6Scenario.begin(cluster);
   await cluster.takeSnapshots();
-  await version6?.goOn();
-  await conversations?.goOn();
+  await version6?.afterSnapshot();
+  await conversations?.afterSnapshot();
   await write(['after the snapshot', ...TEXTS]);
-  await program.goOn(ann);
+  await program.afterSnapshot(ann);
   return {
     accounts: [
       ...PEOPLE.map((person): StoredAccount => ({ ...person, mail: mail.get(person.name) ?? [] })),
       { name: BOX, password: null, mail: ['robot sends: from a program'] },
     ],
-    program: program.left(),
+    program: program.finalState(),
     forgotten,
     ...(operated === undefined ? {} : { operated }),
-    ...(version6 === null ? {} : { version6: await version6.asked() }),
-    ...(conversations === null ? {} : { talk: await conversations.left() }),
+    ...(version6 === null ? {} : { version6: await version6.recordReplies() }),
+    ...(conversations === null ? {} : { talk: await conversations.finalState() }),
   };
 }
 
 /** Runs the commands on a new connection, then disconnects. */
-async function visit(cluster: Stage, node: string, ...commands: readonly string[]): Promise<void> {
+async function visit(cluster: ScenarioCluster, node: string, ...commands: readonly string[]): Promise<void> {
   const visitor = await cluster.connect(node);
   for (const command of [...commands, 'bye']) await expectOk(visitor, command);
 }
 
 /** Logs in one more client than an account may have, so that the oldest expires. Returns that client's ID. */
-async function expireClient(cluster: Stage): Promise<string> {
+async function expireClient(cluster: ScenarioCluster): Promise<string> {
   await visit(cluster, 'n3', '1|restless');
   const names = Array.from({ length: CLIENTS_PER_ACCOUNT + 1 }, (_, index) => clientId(`client-${index}`));
   for (const name of names) {
@@ -160,12 +162,12 @@ class NumberedClient {
     await this.#dialogue.askTagged(`#hello|hello|${clientId('robot')}|${this.#floor}`);
   }
 
-  async goOn(friend: Dialogue): Promise<void> {
+  async afterSnapshot(friend: Dialogue): Promise<void> {
     await this.#read(friend, 'nor this 📬');
     await this.#do(`3|${BOX}|from a program`, '5|wayne123');
   }
 
-  left(): Contents['program'] {
+  finalState(): Contents['program'] {
     const isConfirmed = ({ number }: { readonly number: number }): boolean => number < this.#floor;
     return {
       clientId: clientId('robot'),

@@ -1,7 +1,7 @@
 import { until } from '../../support/until.ts';
-import type { StoredTalk } from '../contents.ts';
+import type { StoredConversations } from '../contents.ts';
 import type { Dialogue } from '../dialogue.ts';
-import type { Stage } from './story.ts';
+import type { ScenarioCluster } from './story.ts';
 
 const [HOST, GUEST, PEST] = ['host', 'guest', 'pest'] as const;
 const DEVICE = 'phone-of-the-stored-data';
@@ -36,7 +36,7 @@ const OLD_ROOM = {
 };
 
 /** The part of the recorded scenario that covers rooms, history and devices. */
-export class Talk {
+export class ConversationScenario {
   readonly #host: Dialogue;
   readonly #guest: Dialogue;
   readonly #pest: Dialogue;
@@ -60,7 +60,7 @@ export class Talk {
   }
 
   /** Runs the part before the snapshot. Returns null if the release has no rooms. */
-  static async begin(cluster: Stage): Promise<Talk | null> {
+  static async begin(cluster: ScenarioCluster): Promise<ConversationScenario | null> {
     const host = await cluster.connect('n1');
     const [answer = ''] = await host.ask('rooms');
     if (answer.includes('is no command')) return null;
@@ -70,18 +70,24 @@ export class Talk {
       await cluster.connect('n3'),
       await cluster.connect('n1'),
     ];
-    const scenario = new Talk([host, guest, pest, phone, phoneLater]);
+    const scenario = new ConversationScenario([host, guest, pest, phone, phoneLater]);
     await scenario.#createRooms();
     await scenario.#addModerationAndImport(cluster);
     return scenario;
   }
 
   async #createRooms(): Promise<void> {
-    await must(this.#host, `1|${HOST}`, 'create|#hall|all', 'topic|#hall|tea at five', 'create|#den|invited');
-    await must(this.#guest, `1|${GUEST}`, 'join|#hall', '3|#hall|is there tea?', `3|${HOST}|no sugar`);
-    await must(this.#pest, `1|${PEST}`, 'join|#hall', '3|#hall|COFFEE');
-    await must(this.#host, `block|${PEST}`);
-    await must(this.#pest, '3|#hall|MORE COFFEE');
+    await expectOk(
+      this.#host,
+      `1|${HOST}`,
+      'create|#hall|all',
+      'topic|#hall|tea at five',
+      'create|#den|invited',
+    );
+    await expectOk(this.#guest, `1|${GUEST}`, 'join|#hall', '3|#hall|is there tea?', `3|${HOST}|no sugar`);
+    await expectOk(this.#pest, `1|${PEST}`, 'join|#hall', '3|#hall|COFFEE');
+    await expectOk(this.#host, `block|${PEST}`);
+    await expectOk(this.#pest, '3|#hall|MORE COFFEE');
     await this.#addExtras();
     await this.#phone.askTagged(`#hello|hello|${DEVICE}|1|device`);
     await this.#phone.askTagged(`#1|0|${GUEST}123`);
@@ -94,7 +100,7 @@ export class Talk {
     this.#queries = [...QUERIES, ...EXTRAS_QUERIES];
     const [first] = await this.#host.askTagged('#q|search|is there tea');
     const asked = /^#q.[+].@?([0-9]+)/.exec(first ?? '')?.[1] ?? '';
-    await must(
+    await expectOk(
       this.#host,
       `react|${asked}|🫖`,
       `pin|${asked}`,
@@ -108,23 +114,23 @@ export class Talk {
       'profile|status|pours tea',
       'hook|#hall|kettle|code-of-the-stored-data',
     );
-    await must(this.#guest, `react|${asked}|🫖`, `react|${asked}|👍`, 'notify|#hall|none');
+    await expectOk(this.#guest, `react|${asked}|🫖`, `react|${asked}|👍`, 'notify|#hall|none');
   }
 
   /**
    * Adds a moderated room, a group conversation, marks, an app password, an import and operator settings, if
    * the release supports them.
    */
-  async #addModerationAndImport(cluster: Stage): Promise<void> {
+  async #addModerationAndImport(cluster: ScenarioCluster): Promise<void> {
     const [answer = ''] = await this.#host.ask('apps');
     if (answer.includes('is no command')) return;
     this.#queries = [...this.#queries, ...MODERATION_QUERIES];
-    await must(this.#host, 'create|#news', 'room|#news|writes|operators', 'room|#news|topics|operators');
-    await must(this.#guest, 'join|#news');
-    await must(this.#host, `rank|#news|${GUEST}|speaker`);
-    await must(this.#guest, '3|#news|milk first');
+    await expectOk(this.#host, 'create|#news', 'room|#news|writes|operators', 'room|#news|topics|operators');
+    await expectOk(this.#guest, 'join|#news');
+    await expectOk(this.#host, `rank|#news|${GUEST}|speaker`);
+    await expectOk(this.#guest, '3|#news|milk first');
     const [first] = await this.#host.askTagged('#q|search|milk');
-    await must(
+    await expectOk(
       this.#host,
       `unread|${/^#q.[+].([0-9]+)/.exec(first ?? '')?.[1]}`,
       'star|#hall|yes',
@@ -132,27 +138,31 @@ export class Talk {
       'app|kettle|code-of-a-stored-program',
       'profile|quiet|2100-01-01',
     );
-    await cluster.order('/import', OLD_ROOM);
-    await cluster.order(`/people/${HOST}/address`, { mail: 'host@example.com' });
-    await cluster.order('/limits', { accounts: 300_000 });
+    await cluster.operatorCommand('/import', OLD_ROOM);
+    await cluster.operatorCommand(`/people/${HOST}/address`, { mail: 'host@example.com' });
+    await cluster.operatorCommand('/limits', { accounts: 300_000 });
     // Turns each service on and off again. The commands are stored, but a node that opens this data contacts
     // no server.
-    await cluster.order('/login', { issuer: 'https://127.0.0.1:9', client: 'chat', secret: 'of the chat' });
-    await cluster.order('/login', { issuer: 'off' });
-    await cluster.order('/mail', { server: 'smtp://127.0.0.1:9', from: 'chat@example.com' });
-    await cluster.order('/mail', { server: 'off' });
+    await cluster.operatorCommand('/login', {
+      issuer: 'https://127.0.0.1:9',
+      client: 'chat',
+      secret: 'of the chat',
+    });
+    await cluster.operatorCommand('/login', { issuer: 'off' });
+    await cluster.operatorCommand('/mail', { server: 'smtp://127.0.0.1:9', from: 'chat@example.com' });
+    await cluster.operatorCommand('/mail', { server: 'off' });
   }
 
   /** Runs the part after the snapshot. */
-  async goOn(): Promise<void> {
-    await must(this.#host, `3|${GUEST}|there is tea`, '3|#hall|tea is ready', 'invite|#den|guest');
+  async afterSnapshot(): Promise<void> {
+    await expectOk(this.#host, `3|${GUEST}|there is tea`, '3|#hall|tea is ready', 'invite|#den|guest');
     const shown = await readUntil(this.#phone, 'tea is ready');
     await this.#phone.askTagged(`#2|6|${messageIdOf(shown[0])}`);
-    await must(this.#host, `edit|${messageIdOf(shown.at(-1))}|tea is served`);
+    await expectOk(this.#host, `edit|${messageIdOf(shown.at(-1))}|tea is served`);
   }
 
-  async left(): Promise<StoredTalk> {
-    await must(this.#host, `3|${GUEST}|the end`);
+  async finalState(): Promise<StoredConversations> {
+    await expectOk(this.#host, `3|${GUEST}|the end`);
     await this.#phoneLater.askTagged(`#hello|hello|${DEVICE}|3|device`);
     const unacknowledged = await readUntil(this.#phoneLater, 'the end');
     // The guest's other connection has received the message too.
@@ -168,7 +178,7 @@ export class Talk {
   }
 }
 
-export async function must(dialogue: Dialogue, ...commands: readonly string[]): Promise<void> {
+export async function expectOk(dialogue: Dialogue, ...commands: readonly string[]): Promise<void> {
   for (const command of commands) {
     const reply = await dialogue.askTagged(`#t|${command}`);
     if (reply.at(-1)?.startsWith('#t|ok|') !== true) throw new Error(`${command}: ${reply.join('\n')}`);

@@ -1,8 +1,8 @@
 /* The part of the recorded scenario that stores every record, field and flag that rules version 6 added. */
 
 import type { Dialogue } from '../dialogue.ts';
-import type { Stage } from './story.ts';
-import { must } from './talk.ts';
+import type { ScenarioCluster } from './story.ts';
+import { expectOk } from './talk.ts';
 
 /** A GIF of one pixel. */
 const GIF = Buffer.from('R0lGODlhAQABAIAAAAAAAP///yH5BAEAAAAALAAAAAABAAEAAAIBRAA7', 'base64');
@@ -17,13 +17,13 @@ const LATER_MS = 60_000;
 /** The numbers of the scenario's first two accounts. */
 const [WAYNE, MASON] = [1, 2];
 
-export class Version6 {
-  readonly #cluster: Stage;
+export class Version6Scenario {
+  readonly #cluster: ScenarioCluster;
   readonly #ida: Dialogue;
   readonly #jon: Dialogue;
   #round = 0;
 
-  private constructor(cluster: Stage, ida: Dialogue, jon: Dialogue) {
+  private constructor(cluster: ScenarioCluster, ida: Dialogue, jon: Dialogue) {
     this.#cluster = cluster;
     this.#ida = ida;
     this.#jon = jon;
@@ -33,33 +33,33 @@ export class Version6 {
    * Runs the part before the snapshots, or returns null for an older release. Take the snapshots right
    * afterwards, while a deleted account is still leaving its rooms.
    */
-  static async begin(cluster: Stage): Promise<Version6 | null> {
+  static async begin(cluster: ScenarioCluster): Promise<Version6Scenario | null> {
     const ida = await cluster.connect('n1');
     const [answer = ''] = await ida.ask('mute|1|no');
     if (answer.includes('is no command')) return null;
-    const it = new Version6(cluster, ida, await cluster.connect('n2'));
-    await must(it.#ida, '1|ida');
-    await must(it.#jon, '1|jon');
+    const it = new Version6Scenario(cluster, ida, await cluster.connect('n2'));
+    await expectOk(it.#ida, '1|ida');
+    await expectOk(it.#jon, '1|jon');
     await it.#storeAll();
     await it.#beginDeparture();
     return it;
   }
 
   /** Call it after the snapshots. Repeats everything, so that the log after them has each command too. */
-  async goOn(): Promise<void> {
+  async afterSnapshot(): Promise<void> {
     const [last = ''] = await this.#jon.askTagged(`#q|create|#left-${ROOMS_TO_LEAVE}`);
     if (!last.startsWith('#q|taken|'))
       throw new Error('The departure ended before the snapshots. Record again.');
     await this.#operatorCommand('/limits', { roomsOfAccount: 500 });
     await this.#storeAll();
     // Each message also deletes one of the abandoned rooms. An idle leader would take a second for each.
-    await must(this.#ida, ...Array.from({ length: ROOMS_TO_LEAVE }, (_, at) => `3|#album-1|${at}`));
+    await expectOk(this.#ida, ...Array.from({ length: ROOMS_TO_LEAVE }, (_, at) => `3|#album-1|${at}`));
   }
 
   /**
    * Returns queries with their replies. None shows a file, because a file's URL contains the node's address.
    */
-  async asked(): Promise<readonly { command: string; reply: readonly string[] }[]> {
+  async recordReplies(): Promise<readonly { command: string; reply: readonly string[] }[]> {
     const asked = [];
     for (const command of ['0|jon123', 'flags|on', 'history|#Büro 1', 'history|#Büro 2', 'people|@jon'])
       asked.push({ command, reply: await this.#jon.askTagged(`#q|${command}`) });
@@ -69,23 +69,23 @@ export class Version6 {
   async #storeAll(): Promise<void> {
     const round = ++this.#round;
     const [ida, jon, room] = [this.#ida, this.#jon, `#Büro ${round}`];
-    await must(ida, `create|${room}|invited|all`, `invite|${room}|jon`);
-    await must(
+    await expectOk(ida, `create|${room}|invited|all`, `invite|${room}|jon`);
+    await expectOk(
       ida,
       `create|#album-${round}`,
       `room|#album-${round}|display|Álbum ${round}`,
       `invite|#album-${round}|jon`,
     );
-    await must(jon, `join|${room}`);
+    await expectOk(jon, `join|${room}`);
     const parent = await sendForId(jon, `3|${room}|lunch?`);
     const [first, second] = [
       await sendForId(ida, `comment|${parent}|soon`),
       await sendForId(ida, `comment|${parent}|now`),
     ];
-    await must(ida, `edit|${first}|at noon`);
-    await must(jon, `activity-read|${parent}`, `activity-read|${second}|only`, `mute|${parent}|yes`);
-    await must(ida, `files|#album-${round}|${await upload(ida)},${await upload(ida)}|two dots`);
-    await must(
+    await expectOk(ida, `edit|${first}|at noon`);
+    await expectOk(jon, `activity-read|${parent}`, `activity-read|${second}|only`, `mute|${parent}|yes`);
+    await expectOk(ida, `files|#album-${round}|${await upload(ida)},${await upload(ida)}|two dots`);
+    await expectOk(
       jon,
       `picture|${await upload(jon)}`,
       `profile|status|at lunch ${round}`,
@@ -96,8 +96,8 @@ export class Version6 {
       invitationsPerUser: 5,
       'strangers.accountsPerHour': 1_000 + round,
     });
-    await must(ida, `invitation|theUsedCodeOfRound${round}`, `invitation|theOpenCodeOfRound${round}`);
-    await must(
+    await expectOk(ida, `invitation|theUsedCodeOfRound${round}`, `invitation|theOpenCodeOfRound${round}`);
+    await expectOk(
       await this.#cluster.connect('n3'),
       `register|theUsedCodeOfRound${round}|kim${round}|secret`,
       'bye',
@@ -146,13 +146,13 @@ export class Version6 {
   async #beginDeparture(): Promise<void> {
     const leaver = await this.#cluster.connect('n3');
     const rooms = Array.from({ length: ROOMS_TO_LEAVE }, (_, at) => `create|#left-${at + 1}|invited`);
-    await must(leaver, '1|lea', ...rooms);
+    await expectOk(leaver, '1|lea', ...rooms);
     await this.#operatorCommand('/limits', { roomsOfAccount: 5 });
-    await must(leaver, '5|lea123');
+    await expectOk(leaver, '5|lea123');
   }
 
   async #operatorCommand(path: string, body: Readonly<Record<string, unknown>>) {
-    const answer = await this.#cluster.order(path, body);
+    const answer = await this.#cluster.operatorCommand(path, body);
     if (answer === null) throw new Error(`${path} does not exist`);
     return answer;
   }

@@ -19,13 +19,13 @@ import {
   certainLine,
   deviceAccount,
   deviceLine,
-  everydayLine,
+  version4Line,
   HOOK_CODES,
   invitedLine,
   loginLine,
-  movedLine,
-  orderLine,
-  peopleLine,
+  importedRoomLine,
+  version5Line,
+  version3Line,
   personalLine,
   version6Line,
   wildLine,
@@ -83,7 +83,7 @@ export class HelloClient {
 
   start(): void {
     if (this.#machine !== null) return;
-    if (this.kind === 'device' && !this.#world.knowsDevices) {
+    if (this.kind === 'device' && !this.#world.hasVersion2) {
       // Wait, because a cluster without device support would register it permanently as an ordinary client.
       this.#world.in(POLL_EVERY_MS * MS, () => this.start());
       return;
@@ -122,7 +122,7 @@ export class HelloClient {
     this.#socket = null;
     this.#inputs.length = 0;
     this.#wakeAtMs = Infinity;
-    this.#world.tell({ kind: 'fault', what: `${this.who} dies` });
+    this.#world.record({ kind: 'fault', what: `${this.who} dies` });
     this.#world.in(downMs * MS, () => this.start());
   }
 
@@ -134,7 +134,7 @@ export class HelloClient {
   #scheduleNextCommand(): void {
     const startCount = this.#startCount;
     this.#world.in(this.#stream.skewed(this.#world.plan.thinkMs * 4 * MS), () => {
-      if (startCount !== this.#startCount || this.#machine === null || !this.#world.isStormy) return;
+      if (startCount !== this.#startCount || this.#machine === null || !this.#world.isFaultPhase) return;
       if (this.#machine.unanswered < MAX_UNANSWERED) this.#sendRandomCommand();
       this.#scheduleNextCommand();
     });
@@ -150,30 +150,30 @@ export class HelloClient {
 
   #sendRandomCommand(): void {
     const { texts, plan } = this.#world;
-    if (this.kind === 'device' && this.#world.knowsMargins && this.#stream.chance(0.05)) this.#post();
+    if (this.kind === 'device' && this.#world.hasVersion4 && this.#stream.chance(0.05)) this.#post();
     const certain = plan.certainClients;
     if (
       this.kind === 'device' &&
       plan.outside === true &&
-      this.#world.knowsOrder &&
+      this.#world.hasVersion5 &&
       this.#importStream.chance(0.1)
     )
-      return this.#send(movedLine(this.#importStream, texts), null);
-    if (this.kind !== 'certain' && this.#world.knowsVersion6 && this.#version6.chance(0.2))
+      return this.#send(importedRoomLine(this.#importStream, texts), null);
+    if (this.kind !== 'certain' && this.#world.hasVersion6 && this.#version6.chance(0.2))
       return this.#send(this.#version6Line(), null);
     const line =
       this.kind === 'device'
-        ? this.#world.knowsOrder && this.#stream.chance(0.3)
-          ? orderLine(this.#stream, texts, this.#own, this.#seen)
-          : this.#world.knowsMargins && this.#stream.chance(0.4)
-            ? everydayLine(this.#stream, texts, this.#own, this.#seen)
+        ? this.#world.hasVersion5 && this.#stream.chance(0.3)
+          ? version5Line(this.#stream, texts, this.#own, this.#seen)
+          : this.#world.hasVersion4 && this.#stream.chance(0.4)
+            ? version4Line(this.#stream, texts, this.#own, this.#seen)
             : deviceLine(this.#stream, certain, texts, this.#own)
         : this.kind === 'certain'
           ? certainLine(this.#stream, certain, texts)
-          : this.#world.knowsOrder && this.#stream.chance(0.2)
+          : this.#world.hasVersion5 && this.#stream.chance(0.2)
             ? loginLine(this.#stream)
-            : this.#world.knowsPeople && this.#stream.chance(0.3)
-              ? peopleLine(this.#stream)
+            : this.#world.hasVersion3 && this.#stream.chance(0.3)
+              ? version3Line(this.#stream)
               : wildLine(this.#stream, certain, texts);
     this.#send(line, this.#stream.chance(0.1) ? this.#nowMs + this.#stream.between(50, 800) : null);
   }
@@ -185,11 +185,11 @@ export class HelloClient {
   }
 
   #send(line: string, deadlineMs: number | null): void {
-    const invocation = this.#world.clientOracle.asked(this.who, line);
+    const invocation = this.#world.clientOracle.onRequest(this.who, line);
     this.#lastRequestId += 1;
     this.#pendingById.set(this.#lastRequestId, invocation);
     this.#pendingByLine.set(line, invocation);
-    this.#world.tell({ kind: 'asks', who: this.who, line });
+    this.#world.record({ kind: 'asks', who: this.who, line });
     this.#handle({ kind: 'command', requestId: this.#lastRequestId, line, deadlineMs });
   }
 
@@ -269,7 +269,7 @@ export class HelloClient {
       case 'message': {
         const key = clientKeyOf(machine.savedState().clientId);
         const { id, text } = event.message;
-        this.#world.tell({ kind: 'is-told', who: this.who, line: `@${id} ${text}` });
+        this.#world.record({ kind: 'is-told', who: this.who, line: `@${id} ${text}` });
         if (isConversationLine(event.message)) {
           const { from, conversation, kind } = event.message;
           if (from === this.account && /^[#d]/.test(conversation) && kind === 'text') this.#own.push(id);
@@ -290,7 +290,7 @@ export class HelloClient {
       case 'notice': {
         const key = clientKeyOf(machine.savedState().clientId);
         if (event.name === 'gap')
-          this.#world.deviceOracle.toldOfGap(key, Number(event.text.split('|').at(-1)));
+          this.#world.deviceOracle.onGapNotice(key, Number(event.text.split('|').at(-1)));
         return;
       }
       case 'expired':
@@ -314,7 +314,7 @@ export class HelloClient {
   }
 
   #replied({ ticket, number, line, code, lines, text }: ClientReply, machine: ClientMachine): void {
-    this.#world.tell({ kind: 'is-told', who: this.who, line: `${line} => ${code} ${text}` });
+    this.#world.record({ kind: 'is-told', who: this.who, line: `${line} => ${code} ${text}` });
     const known = ticket === null ? this.#pendingByLine.get(line) : this.#pendingById.get(ticket);
     if (ticket !== null) this.#pendingById.delete(ticket);
     // After a restart a reply has no request ID. If its line was sent more than once, it cannot be matched.
@@ -327,13 +327,13 @@ export class HelloClient {
       /^(history|search|chats|rooms|members|who|blocked|show|reactions|pins|outsiders|people)\b/.test(line)
     ) {
       if (code === 'ok' && /^(history|search)/.test(line))
-        this.#world.deviceOracle.told(this.who, key, line, lines);
+        this.#world.deviceOracle.onQueryReply(this.who, key, line, lines);
       return;
     }
     const answer: Answer = {
       code,
       lines: /^(3|reply|comment|answer|files?)\|/.test(line) ? [text] : [...lines, text],
     };
-    this.#world.clientOracle.told(invocation, answer, executed);
+    this.#world.clientOracle.onReply(invocation, answer, executed);
   }
 }

@@ -12,7 +12,7 @@ const REQUESTS = ['1|petitioner', '2'] as const;
 /**
  * Sends one node a write and a read while there is no majority. Both must be refused explicitly and in time.
  */
-export function petition(world: World, number: number, node: NodeId): void {
+export function expectRefusals(world: World, number: number, node: NodeId): void {
   const replyCodes = new Map<string, string>();
   let text = '';
   let isClosed = false;

@@ -6,7 +6,7 @@ import type { Stream } from '../world/dice.ts';
 import { MS } from '../world/settings.ts';
 import type { ClientSocket } from '../world/sockets.ts';
 import type { World } from '../world/world.ts';
-import { loginLine, peopleLine, wildLine } from './workload.ts';
+import { loginLine, version3Line, wildLine } from './workload.ts';
 
 type Command = Extract<Executed, { kind: 'command' }>;
 
@@ -26,7 +26,7 @@ const UNKNOWN = 'The service is unavailable, the command may still be carried ou
  * A simulated user at a terminal. It uses part 1 of the protocol, with or without tags, sends one command at
  * a time, and disconnects after a timeout.
  */
-export class PlainPerson {
+export class TerminalUser {
   readonly who: string;
   readonly #world: World;
   readonly #number: number;
@@ -60,7 +60,7 @@ export class PlainPerson {
     this.#visits += 1;
     const visit = this.#visits;
     this.#world.in(this.#stream.skewed(200 * MS), () => {
-      if (visit === this.#visits && this.#world.isStormy) this.#connect();
+      if (visit === this.#visits && this.#world.isFaultPhase) this.#connect();
     });
   }
 
@@ -105,20 +105,20 @@ export class PlainPerson {
 
   #sendOrDisconnect(): void {
     this.#commandsLeft -= 1;
-    if (this.#commandsLeft < 0 || !this.#world.isStormy) {
+    if (this.#commandsLeft < 0 || !this.#world.isFaultPhase) {
       if (this.#stream.chance(0.3)) this.#socket?.write('bye\n');
       this.#disconnect(this.#stream.chance(0.5) ? 'end' : 'destroy');
       return;
     }
     const line =
-      this.#world.knowsOrder && this.#stream.chance(0.2)
+      this.#world.hasVersion5 && this.#stream.chance(0.2)
         ? loginLine(this.#stream)
-        : this.#world.knowsPeople && this.#stream.chance(0.3)
-          ? peopleLine(this.#stream)
+        : this.#world.hasVersion3 && this.#stream.chance(0.3)
+          ? version3Line(this.#stream)
           : wildLine(this.#stream, this.#world.plan.certainClients, this.#world.texts);
-    const open = { invocation: this.#world.clientOracle.asked(this.who, line), line, lines: [] };
+    const open = { invocation: this.#world.clientOracle.onRequest(this.who, line), line, lines: [] };
     this.#pending = open;
-    this.#world.tell({ kind: 'asks', who: this.who, line });
+    this.#world.record({ kind: 'asks', who: this.who, line });
     this.#socket?.write(this.#tagged ? `#t|${line}\n` : `${line}\n`);
     this.#world.in(TIMEOUT_MS * MS, () => {
       if (this.#pending === open) this.#disconnect('destroy');
@@ -167,12 +167,12 @@ export class PlainPerson {
   /** `code` is null on a connection without tags. */
   #answered(open: PendingCommand, code: string | null): void {
     this.#pending = null;
-    this.#world.tell({ kind: 'is-told', who: this.who, line: `${open.line} => ${open.lines.join(' / ')}` });
+    this.#world.record({ kind: 'is-told', who: this.who, line: `${open.line} => ${open.lines.join(' / ')}` });
     const isNotDone = code === 'unavailable' || code === 'busy';
     const isLocal = code === 'unknown' || open.line.startsWith('2');
     const executed = isLocal ? undefined : this.#executed(open.line, isNotDone ? 'look' : 'take');
     const told = { code: code ?? 'unsaid', lines: open.lines };
-    this.#world.clientOracle.told(open.invocation, told, executed);
+    this.#world.clientOracle.onReply(open.invocation, told, executed);
     // A command in doubt may still run, so later replies on this connection could not be matched.
     if (code === 'unknown') this.#disconnect('destroy');
     else this.#scheduleNextCommand();

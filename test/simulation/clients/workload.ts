@@ -3,7 +3,7 @@
  * (create an account), 2 (list accounts), 3 (send), 4 (read the mailbox) and 5 (delete the account).
  */
 
-import { CODE, MADE } from '../world/account-keeper.ts';
+import { INVITATION_CODE, ONE_TIME_PASSWORD } from '../world/account-keeper.ts';
 import type { Stream } from '../world/dice.ts';
 
 /** The number of shared ("wild") accounts, which any client may log in to, read and delete. */
@@ -20,7 +20,7 @@ export class Texts {
 }
 
 /** Requests that read every shared mailbox at the end, so that their contents are checked too. */
-export const openingLines: readonly string[] = Array.from(
+export const readAllMailboxesLines: readonly string[] = Array.from(
   { length: WILD_ACCOUNTS },
   (_, account) => `4|w${account}123`,
 );
@@ -59,14 +59,14 @@ export function wildLine(stream: Stream, certain: number, texts: Texts): string 
 const LOGIN_CODES = ['a-code-that-nobody-guesses', 'another-code-like-that'];
 
 /** Requests of version 3 of the rules: password changes, login codes and invitations. */
-export function peopleLine(stream: Stream): string {
+export function version3Line(stream: Stream): string {
   const account = wildAccount(stream);
   const roll = stream.next();
-  if (roll < 0.4) return `0|${account}123|${MADE}${stream.chance(0.8) ? '|right' : ''}`;
+  if (roll < 0.4) return `0|${account}123|${ONE_TIME_PASSWORD}${stream.chance(0.8) ? '|right' : ''}`;
   if (roll < 0.5) return `pass|${stream.pick(LOGIN_CODES)}`;
   if (roll < 0.6) return `enter|${account}123|${stream.pick(LOGIN_CODES)}`;
-  if (roll < 0.8) return `password|${stream.pick(['right', 'right', 'wrong', MADE])}|right`;
-  return `register|${stream.chance(0.8) ? CODE : 'none'}|${account}|right`;
+  if (roll < 0.8) return `password|${stream.pick(['right', 'right', 'wrong', ONE_TIME_PASSWORD])}|right`;
+  return `register|${stream.chance(0.8) ? INVITATION_CODE : 'none'}|${account}|right`;
 }
 
 /** Login requests of version 5: app passwords, single sign-on and emailed links. */
@@ -122,7 +122,7 @@ const EMOJI = ['👍', '🎉', '❤️'];
  * Requests of version 4: replies, reactions, pins, room settings and profiles. `seen`: IDs of the lines that
  * the device received.
  */
-export function everydayLine(
+export function version4Line(
   stream: Stream,
   texts: Texts,
   own: readonly number[],
@@ -162,7 +162,7 @@ export function everydayLine(
 }
 
 /** Requests of version 5: write permissions, moderation, stars and group conversations. */
-export function orderLine(
+export function version5Line(
   stream: Stream,
   texts: Texts,
   own: readonly number[],
@@ -199,7 +199,7 @@ export function orderLine(
 }
 
 /** Requests in imported conversations. Few of them write, because that prevents undoing the import. */
-export function movedLine(stream: Stream, texts: Texts): string {
+export function importedRoomLine(stream: Stream, texts: Texts): string {
   const device = deviceAccount(stream.below(2));
   const roll = stream.next();
   if (roll < 0.05) return `3|#team|${texts.next()}`;

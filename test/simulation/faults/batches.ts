@@ -2,7 +2,7 @@ import { readHeader } from '../../../src/raft/storage/segments.ts';
 import { readSegment } from '../../../src/raft/storage/log-reader.ts';
 
 /** The byte range of a batch in its log segment. */
-export interface BatchPlace {
+export interface BatchRange {
   /** The batch's number. */
   readonly batch: number;
   readonly start: number;
@@ -10,11 +10,11 @@ export interface BatchPlace {
 }
 
 /** The complete batches of a segment, in order. Empty if its header is unreadable. */
-export function batchesOf(segment: Uint8Array): readonly BatchPlace[] {
+export function batchesOf(segment: Uint8Array): readonly BatchRange[] {
   const found = readHeader(segment);
   if (found.kind !== 'header') return [];
   const { identity, previousBatch } = found.header;
-  const batches: BatchPlace[] = [];
+  const batches: BatchRange[] = [];
   readSegment(segment, identity, previousBatch, ({ batch, start, end }) =>
     batches.push({ batch, start, end }),
   );

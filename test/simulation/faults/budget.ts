@@ -17,7 +17,7 @@ export const EMPTYING: ReadonlySet<Damage> = new Set(['wipe', 'misplaced', 'flip
 
 /** Nodes whose damaged disks still count against the budget, because they have not rejoined and caught up. */
 const damagedNodes = ({ hosts }: World): readonly NodeId[] =>
-  hosts.filter(({ isWell }) => !isWell).map(({ id }) => id);
+  hosts.filter(({ isHealthy }) => !isHealthy).map(({ id }) => id);
 
 /** The voters of the committed membership. */
 function committedVoters(world: World): readonly NodeId[] {
@@ -45,8 +45,8 @@ const voterSets = (world: World): readonly (readonly NodeId[])[] => [
 export const isAlone = (world: World): boolean =>
   voterSets(world).every(({ length }) => length === 1) && world.hosts.every(listsNoOtherVoter);
 
-function listsNoOtherVoter({ disk: { sim }, isWell }: NodeHost): boolean {
-  if (!isWell || !sim.list().includes(IDENTITY_FILE)) return true;
+function listsNoOtherVoter({ disk: { sim }, isHealthy }: NodeHost): boolean {
+  if (!isHealthy || !sim.list().includes(IDENTITY_FILE)) return true;
   return (readIdentity(sim)?.voters.length ?? 0) <= 1;
 }
 
@@ -72,7 +72,7 @@ export function mayDestroy(world: World, host: NodeHost): boolean {
  * Whether a majority of the other voters has intact disks. A leader cannot know that of a node that just
  * died.
  */
-export const isLeftWell = (world: World, id: NodeId): boolean =>
+export const othersHaveIntactMajority = (world: World, id: NodeId): boolean =>
   world.plan.operatorKnowsDisks !== true ||
   isMinority(
     damagedNodes(world),
@@ -80,7 +80,7 @@ export const isLeftWell = (world: World, id: NodeId): boolean =>
   );
 
 /** Whether these entries are durable on a majority without this node, in every membership in use. */
-export function haveOthers(world: World, { id }: NodeHost, entries: readonly Entry[]): boolean {
+export function isDurableOnOthers(world: World, { id }: NodeHost, entries: readonly Entry[]): boolean {
   const has = (voter: NodeId): boolean => {
     const { durable } = world.checker.history.record(voter);
     return entries.every(({ index, term }) => durable[index - 1]?.term === term);
@@ -94,10 +94,10 @@ export function haveOthers(world: World, { id }: NodeHost, entries: readonly Ent
  * Changes the kind of damage so that an empty and a foreign folder never exist together. A node with an empty
  * folder joins the first cluster that contacts it, which could be the foreign one.
  */
-export function asMayBe<T extends { readonly how: Damage }>(world: World, fault: T): T {
-  const hasForeignFolder = world.hosts.some(({ health }) => health.isElsewhere);
+export function withCompatibleDamage<T extends { readonly how: Damage }>(world: World, fault: T): T {
+  const hasForeignFolder = world.hosts.some(({ health }) => health.isForeign);
   const hasEmptyFolder = world.hosts.some(
-    ({ health }) => health.hurt === 'damaged' && !health.keepsPart && !health.isElsewhere,
+    ({ health }) => health.damage === 'damaged' && !health.keepsPart && !health.isForeign,
   );
   if (hasForeignFolder && EMPTYING.has(fault.how)) return { ...fault, how: 'flip' };
   if (hasEmptyFolder && fault.how === 'foreign') return { ...fault, how: 'wipe' };
@@ -112,7 +112,7 @@ export function mayLoseBatch(world: World, nodes: readonly NodeId[]): boolean {
   const hit = [...damagedNodes(world), ...nodes];
   return (
     world.plan.budget === 'over' ||
-    (isAlone(world) && world.hosts.every(({ health }) => health.hurt !== 'damaged')) ||
+    (isAlone(world) && world.hosts.every(({ health }) => health.damage !== 'damaged')) ||
     voterSets(world).every((voters) => isMinority(hit, voters))
   );
 }

@@ -27,7 +27,7 @@ const LAST_BYTES = 150;
  */
 export function damage(world: World, host: NodeHost, fault: Extract<Fault, { kind: 'damage' }>): void {
   host.kill('crashed', { of: 'process', keep: 100 }, null, fault.id);
-  host.health.hurt = 'damaged';
+  host.health.damage = 'damaged';
   host.health.keepsPart = !EMPTYING.has(fault.how) && fault.how !== 'foreign';
   const stream = world.dice.of('damage', fault.id);
   const { sim } = host.disk;
@@ -68,24 +68,24 @@ export function damage(world: World, host: NodeHost, fault: Extract<Fault, { kin
       break;
     case 'wipe':
       empty(sim);
-      host.health.isElsewhere = false;
+      host.health.isForeign = false;
       break;
     case 'foreign':
       empty(sim);
       // Use the same members. A foreign one-node cluster would run by itself and be indistinguishable from
       // this one.
       for (const [name, bytes] of foreignFolder(host.id, namesIn(world), stream)) sim.plant(name, bytes);
-      host.health.isElsewhere = true;
+      host.health.isForeign = true;
       break;
     case 'misplaced': {
-      const others = world.hosts.filter((other) => other !== host && other.isWell);
+      const others = world.hosts.filter((other) => other !== host && other.isHealthy);
       if (others.length > 0 && misplace(sim, stream.pick(others).disk.sim, stream)) record.isEmptied = true;
       break;
     }
     default:
       fault.how satisfies never;
   }
-  record.loses();
+  record.markDamaged();
   if (hadContactedPeers && record.hadBefore.length > 0 && !sim.list().some((name) => holdsRecords(sim, name)))
     record.isEmptied = true;
   host.restartIn(fault.downMs);

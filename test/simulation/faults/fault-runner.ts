@@ -3,12 +3,12 @@ import { handOver } from '../world/hand-over.ts';
 import type { NodeHost } from '../world/node-host.ts';
 import { MS } from '../world/settings.ts';
 import type { World } from '../world/world.ts';
-import { asMayBe, isAlone, mayDestroy, mayLoseBatch } from './budget.ts';
+import { withCompatibleDamage, isAlone, mayDestroy, mayLoseBatch } from './budget.ts';
 import { damage } from './damage.ts';
-import { planToGoBack } from './goes-back.ts';
-import { cutOffInTurn } from './in-turn.ts';
+import { scheduleDiskRollback } from './goes-back.ts';
+import { isolateSuccessiveLeaders } from './in-turn.ts';
 import { misread } from './misread.ts';
-import { newcomersCome } from './newcomers.ts';
+import { addSpareNodes } from './newcomers.ts';
 import type { Fault } from './plan.ts';
 
 /** Injects each fault of a plan at its time, and ends all of them when the fault phase is over. */
@@ -27,7 +27,7 @@ export class FaultRunner {
     operator.begin();
     sockets.resetChance = plan.weather.clientReset;
     for (const fault of plan.faults)
-      if (fault.kind === 'goes-back') planToGoBack(this.#world, fault, () => this.#ended);
+      if (fault.kind === 'goes-back') scheduleDiskRollback(this.#world, fault, () => this.#ended);
       else this.#world.in(fault.atMs * MS, () => this.#inject(fault));
   }
 
@@ -40,7 +40,7 @@ export class FaultRunner {
     const { mesh, sockets, hosts, operator, plan } = this.#world;
     mesh.calm();
     sockets.calm();
-    operator.rest();
+    operator.stop();
     for (const host of hosts) {
       host.disarm();
       host.disk.slowness = 1;
@@ -51,14 +51,14 @@ export class FaultRunner {
       host.history.misreadNext(null);
       host.ticksStallUntilUs = 0;
       host.turnsEveryMs = 0;
-      if (plan.budget === 'within') operator.mend(host);
+      if (plan.budget === 'within') operator.repair(host);
       if (host.process === null && host.isInUse) host.restartIn(1);
     }
   }
 
   #inject(fault: Exclude<Fault, { kind: 'goes-back' }>): void {
     if (this.#ended) return;
-    this.#world.tell({ kind: 'fault', what: describe(fault) });
+    this.#world.record({ kind: 'fault', what: describe(fault) });
     const { mesh, sockets, clients } = this.#world;
     switch (fault.kind) {
       case 'crash':
@@ -80,7 +80,7 @@ export class FaultRunner {
         this.#world.operator.changeMembers(fault);
         return;
       case 'newcomers':
-        newcomersCome(this.#world, fault);
+        addSpareNodes(this.#world, fault);
         return;
       case 'take-snapshot':
         this.#host(fault.node).act(({ node }) => node.administer({ kind: 'take-snapshot' }, () => undefined));
@@ -145,7 +145,7 @@ export class FaultRunner {
         return;
       case 'damage':
         if (mayDestroy(this.#world, this.#host(fault.node)))
-          damage(this.#world, this.#host(fault.node), asMayBe(this.#world, fault));
+          damage(this.#world, this.#host(fault.node), withCompatibleDamage(this.#world, fault));
         return;
       case 'misread':
         this.#misread(fault);
@@ -226,7 +226,7 @@ export class FaultRunner {
    */
   #cutStart({ node, call, keep, downMs, id }: Extract<Fault, { kind: 'cut-start' }>): void {
     const host = this.#host(node);
-    const isDown = host.process === null && host.restartPlanned && host.health.hurt === 'damaged';
+    const isDown = host.process === null && host.restartPlanned && host.health.damage === 'damaged';
     if ((host.process === null && !isDown) || !mayLoseBatch(this.#world, [node])) return;
     const stream = this.#world.dice.of('cut-start', id);
     const loss = { of: 'power-and-batch', keep } as const;
@@ -238,10 +238,10 @@ export class FaultRunner {
   #misread(fault: Extract<Fault, { kind: 'misread' }>): void {
     const { operator, plan } = this.#world;
     const host = this.#host(fault.node);
-    if (!isAlone(this.#world) || plan.budget === 'over' || !host.isWell || host.process === null) return;
+    if (!isAlone(this.#world) || plan.budget === 'over' || !host.isHealthy || host.process === null) return;
     misread(this.#world, host, fault);
     this.#later(fault.downMs + REPAIR_AFTER_MS, () => {
-      operator.mend(host);
+      operator.repair(host);
       host.restartIn(1);
     });
   }
@@ -317,7 +317,7 @@ export class FaultRunner {
         this.#overtake(leader, forMs);
         return;
       case 'in-turn':
-        cutOffInTurn(this.#world, leader, { forMs, id });
+        isolateSuccessiveLeaders(this.#world, leader, { forMs, id });
         return;
       case 'half-heard': {
         const stream = this.#world.dice.of('half-heard', id);

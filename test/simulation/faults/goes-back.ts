@@ -7,7 +7,7 @@ import type { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import type { NodeHost } from '../world/node-host.ts';
 import { MS } from '../world/settings.ts';
 import type { World } from '../world/world.ts';
-import { haveOthers, mayDestroy } from './budget.ts';
+import { isDurableOnOthers, mayDestroy } from './budget.ts';
 import type { Fault } from './plan.ts';
 
 type GoesBack = Extract<Fault, { kind: 'goes-back' }>;
@@ -29,12 +29,12 @@ const OTHERS_WRITE_MS = 10;
  * is lost, and a majority without this node has the lost entries. The node must then keep following, or, if
  * its leader notices the loss, stop once and be readmitted.
  */
-export function planToGoBack(world: World, fault: GoesBack, isOver: () => boolean): void {
+export function scheduleDiskRollback(world: World, fault: GoesBack, isOver: () => boolean): void {
   const host = world.host(fault.node);
   world.in(Math.max(0, fault.atMs - fault.byMs) * MS, () => {
     const earlier = captureDisk(world, host);
     world.in(fault.byMs * MS, () => {
-      if (isOver() || host.process === null || !host.isWell || world.plan.budget === 'over') return;
+      if (isOver() || host.process === null || !host.isHealthy || world.plan.budget === 'over') return;
       host.kill('crashed', { of: 'process', keep: 100 }, null, fault.id);
       world.in(OTHERS_WRITE_MS * MS, () => {
         if (!isOver() && host.process === null && mayGoBack(world, host, earlier))
@@ -55,7 +55,9 @@ function mayGoBack(world: World, host: NodeHost, { folderId, entries, state }: D
   const isSameTermAndVote = state?.term === durableState?.term && state?.votedFor === durableState?.votedFor;
   const lost = durable.filter(({ term }, index) => entries[index]?.term !== term);
   const isSameCluster = folderId === folderOf(host.disk.sim) && lost.every(({ kind }) => kind !== 'members');
-  return isSameTermAndVote && isSameCluster && mayDestroy(world, host) && haveOthers(world, host, lost);
+  return (
+    isSameTermAndVote && isSameCluster && mayDestroy(world, host) && isDurableOnOthers(world, host, lost)
+  );
 }
 
 function goBack(world: World, host: NodeHost, { files, entries }: DiskImage, { what }: GoesBack): void {
@@ -68,7 +70,7 @@ function goBack(world: World, host: NodeHost, { files, entries }: DiskImage, { w
   for (const [name, bytes] of files) if (isRolledBack(name)) sim.plant(name, bytes);
   host.health.goesBack();
   world.checker.history.record(host.id).goesBackTo(entries);
-  world.tell({ kind: 'fault', what: `the disk of ${host.id} goes back: ${what}` });
+  world.record({ kind: 'fault', what: `the disk of ${host.id} goes back: ${what}` });
 }
 
 const isWritten = (name: string, bytes: Uint8Array = new Uint8Array()): boolean =>

@@ -7,13 +7,17 @@ import type { World } from '../world/world.ts';
  * previous leader returns. Each appends entries that no other node has, which produces pairs of logs where
  * the longer one ends in the earlier term.
  */
-export function cutOffInTurn(world: World, first: NodeHost, fault: { forMs: number; id: number }): void {
+export function isolateSuccessiveLeaders(
+  world: World,
+  first: NodeHost,
+  fault: { forMs: number; id: number },
+): void {
   const stream = world.dice.of('in-turn', fault.id);
   const endsUs = world.nowUs + fault.forMs * MS;
   let isolated = first;
   let term = termOf(first);
   const poll = (): void => {
-    if (!world.isStormy) return;
+    if (!world.isFaultPhase) return;
     if (world.nowUs >= endsUs) {
       world.mesh.isolate(isolated.id, -1);
       return;

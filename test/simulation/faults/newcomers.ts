@@ -16,7 +16,7 @@ const HEARD_WITHIN_MS = 8;
 const HEARD_AFTER_MS = 2;
 
 /** Adds all spare nodes at once, and injects the fault's `fate` while they join. */
-export function newcomersCome(world: World, fault: Extract<Fault, { kind: 'newcomers' }>): void {
+export function addSpareNodes(world: World, fault: Extract<Fault, { kind: 'newcomers' }>): void {
   const newcomers = world.operator.addAll();
   switch (fault.fate) {
     case 'together':
@@ -72,12 +72,12 @@ function leaderDiesPromoting(world: World, { id, forMs }: Extract<Fault, { kind:
 
 /** Passes every frame between nodes to `inspect`, until that returns `done` or the time is up. */
 function watch(world: World, inspect: (from: NodeId, to: NodeId, frame: Frame) => 'continue' | 'done'): void {
-  const { lookOuts } = world.mesh;
+  const { observers } = world.mesh;
   const observer = (from: NodeId, to: NodeId, frame: Frame): void => {
-    if (inspect(from, to, frame) === 'done') lookOuts.delete(observer);
+    if (inspect(from, to, frame) === 'done') observers.delete(observer);
   };
-  lookOuts.add(observer);
-  world.in(WATCHES_FOR_MS * MS, () => lookOuts.delete(observer));
+  observers.add(observer);
+  world.in(WATCHES_FOR_MS * MS, () => observers.delete(observer));
 }
 
 /** This node's record in the last membership entry of the frame, if there is one. */

@@ -13,14 +13,14 @@ const dueOf = new WeakMap<NodeRecord, Map<NodeId, number>>();
  */
 export const votesWhenAsked: Invariant = {
   name: 'Who Is Asked Is A Voter',
-  hears(_history, record, from, message) {
+  onReceive(_history, record, from, message) {
     if (message.kind !== 'pre-vote') return;
     let due = dueOf.get(record);
     if (due === undefined) dueOf.set(record, (due = new Map()));
     if (record.core !== null && mustGrant(record.core, message)) due.set(from, message.nextTerm);
     else due.delete(from);
   },
-  says(_history, record, message, to) {
+  onSendRequested(_history, record, message, to) {
     if (message.kind !== 'pre-vote-response') return;
     const due = dueOf.get(record);
     const isDue = due?.get(to) === message.nextTerm;

@@ -12,7 +12,7 @@ const votesByRun = new WeakMap<History, Map<string, Map<NodeId, string | null>>>
  */
 export const electedByMajority: Invariant = {
   name: 'Elected By A Majority',
-  hears(history, record, from, message) {
+  onReceive(history, record, from, message) {
     if (message.kind === 'request-vote-response' && message.granted)
       receivedVotes(history, record.server, message.term).set(from, history.record(from).folderId);
   },

@@ -27,7 +27,7 @@ const requestsByRun = new WeakMap<History, Map<string, VoteRequests>>();
  */
 export const electionRestriction: Invariant = {
   name: 'Election Restriction',
-  hears(history, record, from, message) {
+  onReceive(history, record, from, message) {
     if (message.kind !== 'request-vote' && message.kind !== 'pre-vote') return;
     let asked = requestsByRun.get(history);
     if (asked === undefined) requestsByRun.set(history, (asked = new Map()));
@@ -43,7 +43,7 @@ export const electionRestriction: Invariant = {
     if (isBehind(ours, known.ours)) known.ours = ours;
     if (known.unanswered === null || isBehind(message, known.unanswered)) known.unanswered = message;
   },
-  says(history, record, message, to) {
+  onSendRequested(history, record, message, to) {
     if (message.kind !== 'pre-vote-response') return;
     const requests = requestsByRun.get(history)?.get(keyOf(record, to, message));
     const theirs = requests?.unanswered ?? null;

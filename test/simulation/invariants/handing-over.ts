@@ -19,7 +19,7 @@ const SLACK_TICKS = 5;
  */
 export const handingOver: Invariant = {
   name: 'A Leader Hands Over, Or Goes On',
-  says(_history, { id, core }, message) {
+  onSendRequested(_history, { id, core }, message) {
     const target = core?.transferTarget ?? null;
     if (message.kind !== 'timeout-now' || core === null || target === null) return;
     const match = core.peers.find((peer) => peer.id === target)?.matchIndex ?? 0;

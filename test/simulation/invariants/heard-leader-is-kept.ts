@@ -20,11 +20,11 @@ const contactOf = new WeakMap<NodeRecord, LeaderContact>();
  */
 export const heardLeaderIsKept: Invariant = {
   name: 'A Leader That Is Heard Is Kept',
-  takes(_history, record, input) {
+  onInput(_history, record, input) {
     const contact = current(record);
     if (input.kind === 'tick') contact.ticks += 1;
     if (input.kind === 'leader-suspected') {
-      if (!record.hintsOf.delete(input.leader))
+      if (!record.reportedGone.delete(input.leader))
         throw new BrokenInvariant(
           this.name,
           `${record.id} takes the process of ${input.leader} for gone, and nobody has told it so`,
@@ -39,7 +39,7 @@ export const heardLeaderIsKept: Invariant = {
     contact.heardAt = contact.ticks;
     contact.hinted = null;
   },
-  says({ limits }, record, message, to) {
+  onSendRequested({ limits }, record, message, to) {
     const { ticks, heardAt, hinted } = current(record);
     if (hinted !== null || ticks - heardAt >= limits.electionTicks) return;
     if (message.kind === 'pre-vote')

@@ -24,11 +24,11 @@ const turnOf = new WeakMap<NodeRecord, Turn>();
  */
 export const heartbeatsLeave: Invariant = {
   name: 'Heartbeats Wait For No Disk',
-  takes(_history, record, input) {
+  onInput(_history, record, input) {
     const turn = current(record);
     turn.isTick = input.kind === 'tick';
   },
-  says(_history, record, message, to) {
+  onSendRequested(_history, record, message, to) {
     const turn = current(record);
     if (turn.isTick && message.kind === 'heartbeat') turn.heartbeats.set(to, message);
   },

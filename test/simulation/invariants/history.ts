@@ -21,7 +21,7 @@ import { BrokenInvariant, type Invariant } from './invariant.ts';
 import { indexesInOrder } from './indexes-in-order.ts';
 import { leaderAppendOnly } from './leader-append-only.ts';
 import { leaderCompleteness } from './leader-completeness.ts';
-import { leaderMakesWay } from './leader-makes-way.ts';
+import { leaderStepsDown } from './leader-makes-way.ts';
 import { logBehindSnapshot } from './log-behind-snapshot.ts';
 import { logCanBeRead, logIsDropped } from './log-on-disk.ts';
 import { logMatching } from './log-matching.ts';
@@ -30,11 +30,11 @@ import { matchNeverFalls } from './match-never-falls.ts';
 import { matchNotPastDurable } from './match-not-past-durable.ts';
 import { monotoneState } from './monotone-state.ts';
 import { NodeRecord, type DiskCondition } from './node-record.ts';
-import { nothingSaidBeforeDurable } from './nothing-said-before-durable.ts';
+import { durableBeforeSend } from './nothing-said-before-durable.ts';
 import { oneVoteATerm } from './one-vote-a-term.ts';
 import { preVoteMajority } from './pre-vote-majority.ts';
 import { readByMajority } from './read-by-majority.ts';
-import { roomIsKept } from './room-is-kept.ts';
+import { diskReserveIsKept } from './room-is-kept.ts';
 import { rulesForAllServers } from './rules-for-all-servers.ts';
 import { termBeginsWithCandidate } from './term-begins-with-candidate.ts';
 import { uncommittedIsBounded } from './uncommitted-bounded.ts';
@@ -48,7 +48,7 @@ import { memoryIsBounded } from './memory-bounded.ts';
 import { membershipChanges } from './membership-changes.ts';
 import { membershipFromLog } from './membership-from-log.ts';
 import { removedLeaderStepsDown } from './removed-leader.ts';
-import { snapshotGoesOn } from './snapshot-goes-on.ts';
+import { snapshotTransferResumes } from './snapshot-goes-on.ts';
 import { snapshotLabel } from './snapshot-label.ts';
 import { ownTermBeforeChange } from './own-term-before-change.ts';
 import { ownTermByCounting } from './own-term-by-counting.ts';
@@ -67,7 +67,7 @@ const INVARIANTS: readonly Invariant[] = [
   indexesInOrder,
   leaderCompleteness,
   matchNotPastDurable,
-  nothingSaidBeforeDurable,
+  durableBeforeSend,
   rulesForAllServers,
   termBeginsWithCandidate,
   preVoteMajority,
@@ -76,13 +76,13 @@ const INVARIANTS: readonly Invariant[] = [
   commitRule,
   matchNeverFalls,
   matchAsAccepted,
-  leaderMakesWay,
+  leaderStepsDown,
   readByMajority,
   handingOver,
   uncommittedIsBounded,
   clusterTimeNeverFalls,
   snapshotLabel,
-  snapshotGoesOn,
+  snapshotTransferResumes,
   logBehindSnapshot,
   logIsDropped,
   logCanBeRead,
@@ -97,7 +97,7 @@ const INVARIANTS: readonly Invariant[] = [
   memoryIsBounded,
   votesWhenAsked,
   onlyVotersCampaign,
-  roomIsKept,
+  diskReserveIsKept,
 ];
 
 /** The settings of a run that the invariants check against. */
@@ -177,7 +177,7 @@ export class History {
   }
 
   /** A node's core is about to process this input. */
-  takes(node: NodeId, input: Input): void {
+  onInput(node: NodeId, input: Input): void {
     const record = this.record(node);
     if (input.kind === 'tick') record.ticked();
     // Requested by an operator or by a stalled leader itself, possibly in the turn in which the last transfer
@@ -185,21 +185,21 @@ export class History {
     if (input.kind === 'transfer') record.askedToHandOverAtTick = record.ticks;
     if (input.kind === 'arriving') record.heardAtTick.set(input.from, record.ticks);
     if (input.kind === 'receive') {
-      record.received(input.from, record.speaking.get(input.from) ?? null, input.message);
-      for (const invariant of INVARIANTS) invariant.hears?.(this, record, input.from, input.message);
+      record.received(input.from, record.peerFolderIds.get(input.from) ?? null, input.message);
+      for (const invariant of INVARIANTS) invariant.onReceive?.(this, record, input.from, input.message);
     }
-    for (const invariant of INVARIANTS) invariant.takes?.(this, record, input);
+    for (const invariant of INVARIANTS) invariant.onInput?.(this, record, input);
   }
 
   /** A node's driver emitted an event, such as a message that the core wants to send. */
-  told(node: NodeId, event: RaftEvent): void {
+  onDriverEvent(node: NodeId, event: RaftEvent): void {
     const record = this.record(node);
-    for (const invariant of INVARIANTS) invariant.told?.(this, record, event);
+    for (const invariant of INVARIANTS) invariant.onDriverEvent?.(this, record, event);
     // Record it now, because another membership may be in force by the end of the turn.
     if (event.kind === 'commit' && record.core !== null) this.noteCommitted(node, record.core);
     if (event.kind !== 'sent') return;
     record.answered(event.to, event.message);
-    for (const invariant of INVARIANTS) invariant.says?.(this, record, event.message, event.to);
+    for (const invariant of INVARIANTS) invariant.onSendRequested?.(this, record, event.message, event.to);
   }
 
   sent(node: NodeId, to: NodeId, message: Message): void {
@@ -213,15 +213,15 @@ export class History {
     for (const invariant of INVARIANTS) invariant.frameSent?.(this, record, to, frame);
   }
 
-  frameHeard(node: NodeId, from: NodeId, frame: Frame): void {
+  frameReceived(node: NodeId, from: NodeId, frame: Frame): void {
     const record = this.record(node);
-    for (const invariant of INVARIANTS) invariant.frameHeard?.(this, record, from, frame);
+    for (const invariant of INVARIANTS) invariant.frameReceived?.(this, record, from, frame);
   }
 
   stepped(node: NodeId, core: Raft): void {
     const record = this.record(node);
     this.steps += 1;
-    record.steps(core, this.#prefix);
+    record.beforeStep(core, this.#prefix);
     this.noteCommitted(node, core);
     for (const invariant of INVARIANTS) invariant.stepped?.(this, record, core);
     record.stepped(core);

@@ -35,15 +35,15 @@ export interface Invariant {
   sent?(history: History, record: NodeRecord, to: NodeId, message: Message): void;
   /** A driver sends or receives a frame. */
   frameSent?(history: History, record: NodeRecord, to: NodeId, frame: Frame): void;
-  frameHeard?(history: History, record: NodeRecord, from: NodeId, frame: Frame): void;
+  frameReceived?(history: History, record: NodeRecord, from: NodeId, frame: Frame): void;
   /** A node's core is about to process a message. */
-  hears?(history: History, record: NodeRecord, from: NodeId, message: Message): void;
+  onReceive?(history: History, record: NodeRecord, from: NodeId, message: Message): void;
   /** A node's core is about to process an input. */
-  takes?(history: History, record: NodeRecord, input: Input): void;
+  onInput?(history: History, record: NodeRecord, input: Input): void;
   /** A node's driver emitted an event. */
-  told?(history: History, record: NodeRecord, event: RaftEvent): void;
+  onDriverEvent?(history: History, record: NodeRecord, event: RaftEvent): void;
   /** A node's core wants to send a message. `sent` follows when the message reaches the network. */
-  says?(history: History, record: NodeRecord, message: Message, to: NodeId): void;
+  onSendRequested?(history: History, record: NodeRecord, message: Message, to: NodeId): void;
   /** A node received a tick. */
   ticked?(history: History, record: NodeRecord): void;
   /** A node has processed one event. */

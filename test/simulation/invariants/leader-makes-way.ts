@@ -8,7 +8,7 @@ const SLACK_TICKS = 3;
  * A leader steps down if it loses contact with a majority (check-quorum, dissertation §6.2), or if its disk
  * hangs.
  */
-export const leaderMakesWay: Invariant = {
+export const leaderStepsDown: Invariant = {
   name: 'A Leader Without Majority Or Disk Makes Way',
   ticked({ limits }, record) {
     const { core, ticks } = record;

@@ -17,7 +17,7 @@ export const logBehindSnapshot: Invariant = {
     if (ends === undefined) snapshotsInFlight.set(core, (ends = new Map()));
     ends.set(to, Math.max(ends.get(to) ?? 0, frame.chunk.file.index));
   },
-  takes(_history, { core }, input) {
+  onInput(_history, { core }, input) {
     if (core !== null && input.kind === 'snapshot-not-sent') snapshotsInFlight.get(core)?.delete(input.to);
   },
   stepped(_history, { id: leader }, core) {

@@ -6,7 +6,7 @@ import { BrokenInvariant, type Invariant } from './invariant.ts';
  */
 export const logIsDropped: Invariant = {
   name: 'The Log Behind A Snapshot Is Dropped',
-  takes({ limits }, { id, core }, input) {
+  onInput({ limits }, { id, core }, input) {
     if (core === null || core.role === 'leader' || input.kind !== 'snapshot-taken') return;
     const { meta, dropUpTo } = input;
     const bytes = core.log.bytesBetween(dropUpTo, meta.index);
@@ -21,7 +21,7 @@ export const logIsDropped: Invariant = {
 /** An undamaged disk returns every entry that a follower lacks. */
 export const logCanBeRead: Invariant = {
   name: 'What Is Durable Can Be Read',
-  told(_history, record, event) {
+  onDriverEvent(_history, record, event) {
     if (event.kind === 'log-damaged' && !record.destroyed && event.index < record.unreadableFrom)
       throw new BrokenInvariant(
         this.name,

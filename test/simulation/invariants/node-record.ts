@@ -80,9 +80,9 @@ export class NodeRecord {
   readonly preVotesAsked = new Map<NodeId, number>();
   readonly acceptedBy = new Map<NodeId, Acceptance>();
   /** The folder ID with which each peer connected. The peer may be gone by the time its messages are read. */
-  readonly speaking = new Map<NodeId, string>();
+  readonly peerFolderIds = new Map<NodeId, string>();
   /** The peers whose processes the network has reported to it as gone. */
-  readonly hintsOf = new Set<NodeId>();
+  readonly reportedGone = new Set<NodeId>();
   #unanswered = 0;
 
   constructor(id: NodeId) {
@@ -105,8 +105,8 @@ export class NodeRecord {
     this.heardAtTick.clear();
     this.preVotesAsked.clear();
     this.acceptedBy.clear();
-    this.speaking.clear();
-    this.hintsOf.clear();
+    this.peerFolderIds.clear();
+    this.reportedGone.clear();
     this.isLeaving = false;
     this.heardTerm = 0;
     this.log.length = 0;
@@ -129,7 +129,7 @@ export class NodeRecord {
   }
 
   /** Records that some or all of its durable data was destroyed. */
-  loses(): void {
+  markDamaged(): void {
     if (this.destroyed) this.isHitAgain = true;
     else replace(this.hadBefore, 0, this.durable);
     this.destroyed = true;
@@ -137,12 +137,12 @@ export class NodeRecord {
 
   /** Records that its disk was rolled back to these entries without the node noticing. */
   goesBackTo(entries: readonly Entry[]): void {
-    this.loses();
+    this.markDamaged();
     replace(this.durable, 0, entries);
   }
 
   /** Records that it is a member with its new folder, and has all committed entries. */
-  isWellAgain(): void {
+  markRecovered(): void {
     this.destroyed = false;
     this.isHitAgain = false;
     this.isEmptied = false;
@@ -194,7 +194,7 @@ export class NodeRecord {
   }
 
   /** Called before the invariants check a step. */
-  steps(core: Raft, committed: CommittedPrefix): void {
+  beforeStep(core: Raft, committed: CommittedPrefix): void {
     const { baseIndex, baseTerm } = core.log;
     if (baseIndex > this.base) {
       // The log that it had was not dropped up to there, but replaced by a snapshot.

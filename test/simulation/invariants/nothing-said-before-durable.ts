@@ -4,7 +4,7 @@ import { BrokenInvariant, type Invariant } from './invariant.ts';
  * A node sends a message only after the term, vote and entries that it reports are durable (dissertation
  * §3.8).
  */
-export const nothingSaidBeforeDurable: Invariant = {
+export const durableBeforeSend: Invariant = {
   name: 'Nothing Said Before Durable',
   sent(_history, record, to, message) {
     const { durableState, durable } = record;

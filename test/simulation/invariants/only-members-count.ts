@@ -9,7 +9,7 @@ import { majorityOf, serversAt, type Voter } from './quorum.ts';
  */
 export const onlyMembersCount: Invariant = {
   name: 'Only Members Count',
-  told(_history, record, { kind }) {
+  onDriverEvent(_history, record, { kind }) {
     const { core } = record;
     if (kind !== 'commit' || core === null || !leads(record, core)) return;
     const voters = serversAt(core);

@@ -9,7 +9,7 @@ import { votersAt, votersOf } from './quorum.ts';
  */
 export const onlyVotersCampaign: Invariant = {
   name: 'Only Voters Campaign',
-  told(_history, record, event) {
+  onDriverEvent(_history, record, event) {
     const { core } = record;
     if (event.kind !== 'role-changed' || core === null) return;
     if (event.role !== 'pre-candidate' && event.role !== 'candidate') return;

@@ -21,7 +21,7 @@ const roundsOf = new WeakMap<NodeRecord, Rounds>();
  */
 export const readByMajority: Invariant = {
   name: 'A Read Is Confirmed By A Majority',
-  hears(_history, record, from, message) {
+  onReceive(_history, record, from, message) {
     const rounds = current(record);
     if (rounds === null || message.term !== rounds.term) return;
     const key = message.kind === 'read-index-request' ? `${from}#${message.id}` : null;
@@ -30,7 +30,7 @@ export const readByMajority: Invariant = {
     if (message.kind === 'heartbeat-response' && message.readSeq > (rounds.confirmed.get(from) ?? 0))
       rounds.confirmed.set(from, message.readSeq);
   },
-  says(_history, record, message, to) {
+  onSendRequested(_history, record, message, to) {
     const rounds = current(record);
     if (rounds === null || message.term !== rounds.term) return;
     if (message.kind === 'heartbeat') rounds.newestSeq = Math.max(rounds.newestSeq, message.readSeq);

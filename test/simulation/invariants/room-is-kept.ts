@@ -30,7 +30,7 @@ const reserveUseOf = new WeakMap<NodeRecord, ReserveUse>();
  * On a full disk, a quarter of the last segment is reserved for votes, no-ops and resets. If a node waits for
  * space although it wrote few of those, commands must have used the reserve.
  */
-export const roomIsKept: Invariant = {
+export const diskReserveIsKept: Invariant = {
   name: 'Room Is Kept For Votes',
   issued(_history, record, batch) {
     const reserveUse = reserveUseAt(record);

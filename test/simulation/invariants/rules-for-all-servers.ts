@@ -17,7 +17,7 @@ export const rulesForAllServers: Invariant = {
         `${record.id} has heard of term ${record.heardTerm}, and stays in term ${core.term}`,
       );
   },
-  says(_history, record, message) {
+  onSendRequested(_history, record, message) {
     const term = record.core?.term ?? message.term;
     if (message.term < term)
       throw new BrokenInvariant(

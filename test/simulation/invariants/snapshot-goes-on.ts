@@ -29,7 +29,7 @@ const SLACK_TICKS = 5;
  * also holds when the follower lost its progress and starts over (InstallSnapshot RPC, Figure 13, rules 2 to
  * 4).
  */
-export const snapshotGoesOn: Invariant = {
+export const snapshotTransferResumes: Invariant = {
   name: 'A Snapshot Goes On Where The Follower Stands',
   frameSent({ limits }, record, to, frame) {
     const all = sendings(record);
@@ -49,7 +49,7 @@ export const snapshotGoesOn: Invariant = {
         `${record.id} sends ${to} what follows byte ${offset} of a snapshot, and ${to} has said that it has ${sending.received} bytes`,
       );
   },
-  frameHeard(_history, record, from, frame) {
+  frameReceived(_history, record, from, frame) {
     const sending = sendings(record)?.get(from);
     if (sending === undefined || frame.kind !== 'snapshot-progress') return;
     const { term, file, received } = frame.progress;

@@ -8,7 +8,7 @@ import { BrokenInvariant, type Invariant } from './invariant.ts';
  */
 export const snapshotLabel: Invariant = {
   name: 'A Snapshot Says What It Stands For',
-  takes(history, { id }, input) {
+  onInput(history, { id }, input) {
     if (input.kind !== 'snapshot-taken' && input.kind !== 'snapshot-received') return;
     const why = findMismatch(history, input.meta);
     if (why !== null)

@@ -3,7 +3,7 @@ import type { Input } from '../../../src/raft/core/input.ts';
 import type { RaftEvent } from '../../../src/raft/driver/node-status.ts';
 
 /** Counts rare events in a run, to reveal faults that never occur and recovery code that never runs. */
-export class Census {
+export class RareEventCounter {
   readonly counts = {
     snapshotsTaken: 0,
     snapshotsSent: 0,
@@ -27,7 +27,7 @@ export class Census {
     overConflicts: 0,
   };
 
-  told(event: RaftEvent): void {
+  onDriverEvent(event: RaftEvent): void {
     const { counts } = this;
     switch (event.kind) {
       case 'snapshot-taken':
@@ -62,7 +62,7 @@ export class Census {
     }
   }
 
-  takes(input: Input, { log, commitIndex }: Raft): void {
+  onInput(input: Input, { log, commitIndex }: Raft): void {
     if (input.kind === 'leader-suspected') this.counts.hints += 1;
     if (input.kind !== 'snapshot-received' || input.meta.index <= commitIndex) return;
     const { index, term } = input.meta;

@@ -13,7 +13,7 @@ import type { NodeHost } from '../world/node-host.ts';
 import type { NodeProcess } from '../world/node-process.ts';
 import { RELEASE_WITH_ROOMS } from '../world/releases.ts';
 import type { World } from '../world/world.ts';
-import { Census } from './census.ts';
+import { RareEventCounter } from './census.ts';
 import { ReferenceLog, type Executed } from './reference-log.ts';
 import { sameResult } from './same-result.ts';
 
@@ -31,7 +31,7 @@ type Seen = Readonly<Pick<Raft, 'term' | 'role'>> & {
 export class Checker {
   readonly history: History;
   readonly reference: ReferenceLog;
-  readonly census = new Census();
+  readonly census = new RareEventCounter();
   readonly #world: World;
   /** How many of the model's executed items each process has applied. */
   readonly #applied = new Map<NodeHost, number>();
@@ -65,14 +65,14 @@ export class Checker {
         this.#seen.delete(host);
         for (const key of this.#reads.keys()) if (key.startsWith(`${host.id}#`)) this.#reads.delete(key);
         const entries = log.base.index + log.entries.length;
-        this.#world.tell({ kind: 'started', node: host.id, entries, term, vote });
+        this.#world.record({ kind: 'started', node: host.id, entries, term, vote });
         history.started(host.id, log, folderId);
       },
       issued: (batch: LogBatch) => history.issued(host.id, withNode(batch)),
       durable: (batch: LogBatch) => {
         history.madeDurable(host.id, withNode(batch));
         const { durable, durableState } = history.record(host.id);
-        this.#world.tell({
+        this.#world.record({
           kind: 'durable',
           node: host.id,
           upTo: durable.length,
@@ -107,20 +107,20 @@ export class Checker {
   stepped(host: NodeHost, process: NodeProcess, core: Raft): void {
     const record = this.history.record(host.id);
     if (core.commitIndex > record.appliedIndex) this.#compareState(host, process);
-    this.lookAt(host, core);
+    this.observe(host, core);
     const hasMore = core.commitIndex > record.commitIndex;
     this.history.stepped(host.id, core);
-    if (this.#world.story.isListenedTo && (hasMore || record.changedFrom > 0)) this.#showLog(record);
+    if (this.#world.eventLog.hasListener && (hasMore || record.changedFrom > 0)) this.#showLog(record);
   }
 
   #showLog({ id: node, changedFrom, log, commitIndex: commit }: NodeRecord): void {
     const keep = changedFrom > 0 ? changedFrom - 1 : log.length;
     const terms = log.slice(keep).map(({ term }) => term);
-    this.#world.story.show(this.#world.nowUs, { kind: 'log', node, keep, terms, commit });
+    this.#world.eventLog.notifyListener(this.#world.nowUs, { kind: 'log', node, keep, terms, commit });
   }
 
   /** Logs the changes in the core since it was last observed. */
-  lookAt(host: NodeHost, core: Raft): void {
+  observe(host: NodeHost, core: Raft): void {
     const { term, votedFor: vote, commitIndex: commit, role } = core;
     const log = core.log.lastIndex;
     const seen = this.#seen.get(host);
@@ -133,10 +133,10 @@ export class Checker {
     if (isSame) return;
     this.#seen.set(host, { term, vote, commit, role, log });
     const appended = role === 'leader' && seen !== undefined && log > seen.log ? log - seen.log : 0;
-    this.#world.tell({ kind: 'core', node: host.id, term, vote, commit, role, log, appended });
+    this.#world.record({ kind: 'core', node: host.id, term, vote, commit, role, log, appended });
     if (commit <= (seen?.commit ?? 0)) return;
-    this.#world.tell({ kind: 'committed', node: host.id, index: commit, term });
-    host.strike('commit-advanced');
+    this.#world.record({ kind: 'committed', node: host.id, index: commit, term });
+    host.triggerCrash('commit-advanced');
   }
 
   /** Checks that a read includes every command that was acknowledged before it was requested. */
@@ -180,7 +180,7 @@ export class Checker {
         'Commands Are Applied Once, In Order',
         `${host.id} applies a command of ${command.node} (incarnation ${command.incarnation}) of entry ${command.index}, where the log has ${describeExecuted(expected)}`,
       );
-    this.#world.tell({ kind: 'applied', node: host.id, ordinal: expected.ordinal, what: result.kind });
+    this.#world.record({ kind: 'applied', node: host.id, ordinal: expected.ordinal, what: result.kind });
     if (!sameResult(expected.result, result))
       throw new BrokenInvariant(
         'Results Equal The Reference Model',

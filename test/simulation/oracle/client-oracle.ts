@@ -46,7 +46,7 @@ export class ClientOracle {
     this.#reference = reference;
   }
 
-  asked(who: string, line: string): Invocation {
+  onRequest(who: string, line: string): Invocation {
     return { who, line, floor: this.#known };
   }
 
@@ -56,7 +56,7 @@ export class ClientOracle {
   }
 
   /** Checks a reply. `executed` is the matching command in the log, if it could be identified. */
-  told(invocation: Invocation, { code, lines }: Answer, executed: Command | undefined): void {
+  onReply(invocation: Invocation, { code, lines }: Answer, executed: Command | undefined): void {
     const { line } = invocation;
     if (NOT_DONE.has(code)) return this.#notDone(invocation, executed);
     if (IN_DOUBT.has(code)) {
@@ -121,7 +121,7 @@ export class ClientOracle {
    */
   #wasRefusedLocally({ line, floor }: Invocation, reply: string): boolean {
     const { names, chat } = this.#reference;
-    const atMs = chat?.state.talk?.atMs ?? 0;
+    const atMs = chat?.state.conversations?.atMs ?? 0;
     for (let index = names.length - 1; index >= 0; index -= 1) {
       const version = names[index]!;
       const refusal = refusalByNode(version, line, atMs);

@@ -46,12 +46,12 @@ export class DeviceOracle {
   }
 
   /** Records a gap notice. Undelivered messages within the gap must still arrive. */
-  toldOfGap(key: string, upTo: number): void {
+  onGapNotice(key: string, upTo: number): void {
     this.#gaps.set(key, upTo);
   }
 
   /** Checks a page of history, or a search result. */
-  told(who: string, key: string, asked: string, lines: readonly string[]): void {
+  onQueryReply(who: string, key: string, asked: string, lines: readonly string[]): void {
     const read = lines.map((line) => parseConversationLine(line));
     const ids = read.map((line) => line?.id ?? 0);
     const [, conversation = ''] = asked.split('|');
@@ -81,7 +81,7 @@ export class DeviceOracle {
   }
 
   get #conversations() {
-    return this.#reference.chat?.state.talk ?? null;
+    return this.#reference.chat?.state.conversations ?? null;
   }
 
   #accountOf(key: string): number | undefined {
@@ -102,9 +102,11 @@ export class DeviceOracle {
   #readable(key: string, above: number) {
     const account = this.#accountOf(key);
     const state = this.#reference.chat?.state;
-    if (account === undefined || state === undefined || state.talk === null) return [];
-    const { talk } = state;
-    return readableBy(state, talk, account).filter(({ id }) => id > above && isShown(talk, account, id));
+    if (account === undefined || state === undefined || state.conversations === null) return [];
+    const { conversations } = state;
+    return readableBy(state, conversations, account).filter(
+      ({ id }) => id > above && isShown(conversations, account, id),
+    );
   }
 
   #assertMayBeShown(
@@ -115,13 +117,13 @@ export class DeviceOracle {
     const account = this.#accountOf(key);
     const state = this.#reference.chat?.state;
     const message = state?.messages[id - 1];
-    const original = state?.talk?.ever.get(id);
+    const original = state?.conversations?.ever.get(id);
     const wasSent = original?.wordings.has(wordingOf({ kind, text })) ?? message?.text === text;
     if (message === undefined || !wasSent || message.from !== from)
       throw new BrokenInvariant('Nothing Is Invented', `${who} was shown line ${id} "${text}" from ${from}`);
     const isTheirs =
       original === undefined ? message.account === account : original.readers.has(account ?? 0);
-    const line = state?.talk?.lines.get(id);
+    const line = state?.conversations?.lines.get(id);
     const expectedName =
       line === undefined || state === undefined ? null : nameFor(state, account ?? 0, line.conversation);
     if (!isTheirs || (expectedName !== null && withoutNumber(expectedName) !== withoutNumber(conversation)))

@@ -43,7 +43,7 @@ const NODE_COMMANDS = [
   'rest',
   'depart',
 ] as const;
-export type OfNode = Extract<Known, { readonly kind: (typeof NODE_COMMANDS)[number] }>;
+export type NodeCommandBody = Extract<Known, { readonly kind: (typeof NODE_COMMANDS)[number] }>;
 
 function introducedIn<const Kind extends CommandBody['kind']>(version: number, kinds: readonly Kind[]) {
   return Object.fromEntries(kinds.map((kind) => [kind, version])) as Readonly<Record<Kind, number>>;
@@ -51,11 +51,11 @@ function introducedIn<const Kind extends CommandBody['kind']>(version: number, k
 
 export const isKnown = (body: CommandBody): body is Known => Object.hasOwn(SINCE_VERSION, body.kind);
 
-export const isOfNode = (body: CommandBody): body is OfNode =>
+export const isNodeCommand = (body: CommandBody): body is NodeCommandBody =>
   (NODE_COMMANDS as readonly string[]).includes(body.kind);
 
 /** Whether this version of the rules supports the command and all its values. */
-export const isReadBy = (version: number, body: Known): boolean =>
+export const isSupportedBy = (version: number, body: Known): boolean =>
   SINCE_VERSION[body.kind] <= version &&
   (version >= 5 || !isOfVersion5(body)) &&
   (version >= 6 || !isOfVersion6(body));

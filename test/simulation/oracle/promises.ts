@@ -16,7 +16,7 @@ const NO_CHECK: ResultCheck = () => undefined;
  * Checks the guarantees of imports and email on the fault-free state machine. The reference model takes most
  * of these results from that machine, so comparing the two would not find mistakes.
  */
-export class Promises {
+export class ImportAndEmailChecks {
   /** How often each case occurred in the run. */
   readonly counts = {
     peopleBrought: 0,
@@ -74,7 +74,7 @@ export class Promises {
   }
 
   /** Call this after each command. An account that is online may be emailed again later. */
-  look(state: ReferenceState): void {
+  afterCommand(state: ReferenceState): void {
     this.#state = state;
     for (const account of this.#mailed.keys()) if (isOnline(state, account)) this.#mailed.delete(account);
   }

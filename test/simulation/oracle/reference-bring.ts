@@ -6,9 +6,9 @@ import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { noteReader } from './reference-reading.ts';
-import { newRoom, say } from './reference-rooms.ts';
+import { newRoom, addRoomLine } from './reference-rooms.ts';
 import type { ReferenceState } from './reference-state.ts';
-import type { RefConversation, RefRoom, ReferenceTalk } from './reference-talk.ts';
+import type { RefConversation, RefRoom, ReferenceConversations } from './reference-talk.ts';
 
 type Of<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
 type ImportCommand = Of<'bring'>;
@@ -16,7 +16,7 @@ type ImportCommand = Of<'bring'>;
 const EVENT_KINDS: ReadonlySet<string> = new Set(['joined', 'left', 'topic', 'owner', 'room']);
 
 /** Splits the lines of a conversation into imported ones and those added here. */
-function partsOf(conversations: ReferenceTalk, conversation: RefConversation | undefined) {
+function partsOf(conversations: ReferenceConversations, conversation: RefConversation | undefined) {
   const there = conversation === undefined ? [] : conversations.linesOf(conversation);
   const came = there.filter(({ id }) => id < (conversation?.shownFrom ?? 0));
   const added = there.filter((line) => !came.includes(line));
@@ -25,8 +25,11 @@ function partsOf(conversations: ReferenceTalk, conversation: RefConversation | u
 }
 
 /** The active conversations that were imported from these origins. */
-const importedFrom = (conversations: ReferenceTalk, origins: readonly string[]): readonly RefConversation[] =>
-  conversations.conversations.filter(
+const importedFrom = (
+  conversations: ReferenceConversations,
+  origins: readonly string[],
+): readonly RefConversation[] =>
+  conversations.all.filter(
     ({ status, origin }) => status === 'living' && origin !== undefined && origins.includes(origin),
   );
 
@@ -34,9 +37,9 @@ const importedFrom = (conversations: ReferenceTalk, origins: readonly string[]):
  * Imports lines into a room or a direct conversation. The simulator imports no files, pins or reactions. The
  * real machine decides whether there is space, and whether the conversation can be created.
  */
-export function bring(
+export function importLines(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   { origin, beginning, after, authors, lines, opening, isLate }: ImportCommand,
   machineResult: ChatResult,
 ): ChatResult {
@@ -81,7 +84,7 @@ export function bring(
 }
 
 function begin(
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   origin: string,
   beginning: ImportCommand['beginning'],
 ): RefConversation {
@@ -97,12 +100,12 @@ function begin(
  * Creates an account for each imported user, once, unless the name is taken. A nonzero `account` links an
  * existing one.
  */
-export function bringPeople(state: ReferenceState, { people }: Of<'bring-people'>): ChatResult {
+export function importPeople(state: ReferenceState, { people }: Of<'bring-people'>): ChatResult {
   let count = 0;
   for (const { origin, account, name, passwordHash } of people) {
     const all = [...state.accounts.values()];
     if (all.some((it) => it.origin === origin)) continue;
-    const isNew = account === 0 && state.noAccount(name) === null;
+    const isNew = account === 0 && state.creationRefusal(name) === null;
     const person = isNew ? state.addAccount(name, passwordHash) : state.accounts.get(account);
     if (person === undefined) continue;
     person.origin = origin;
@@ -112,7 +115,7 @@ export function bringPeople(state: ReferenceState, { people }: Of<'bring-people'
 }
 
 /** Removes imported conversations and their webhooks, except those in which a user has written since. */
-export function unbring(conversations: ReferenceTalk, { origins }: Of<'unbring'>): ChatResult {
+export function undoImport(conversations: ReferenceConversations, { origins }: Of<'unbring'>): ChatResult {
   const ending = importedFrom(conversations, origins).filter((it) => !partsOf(conversations, it).isWritten);
   for (const it of ending) {
     if (it.kind === 'pair') for (const { id } of conversations.linesOf(it)) conversations.remove(id);
@@ -131,18 +134,19 @@ export function unbring(conversations: ReferenceTalk, { origins }: Of<'unbring'>
  */
 export function revokeImported(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   { origin, closes }: Of<'revoke-imported'>,
   machineResult: ChatResult,
 ): ChatResult {
   const [room] = importedFrom(conversations, [origin]);
   if (room?.kind !== 'room' || room.owner === 0 || machineResult.kind !== 'ordered') return machineResult;
   for (const person of machineResult.subject.split(',').flatMap((name) => state.accountCalled(name) ?? [])) {
-    if (room.places.get(person.index)?.kind === 'member') say(conversations, room, person, 'left', OPERATOR);
-    room.places.delete(person.index);
+    if (room.memberships.get(person.index)?.kind === 'member')
+      addRoomLine(conversations, room, person, 'left', OPERATOR);
+    room.memberships.delete(person.index);
   }
-  if (!room.places.has(room.owner)) {
-    const people = [...room.places].flatMap(([account, membership]) =>
+  if (!room.memberships.has(room.owner)) {
+    const people = [...room.memberships].flatMap(([account, membership]) =>
       membership.kind === 'member' && !conversations.hooks.has(account) && state.accounts.has(account)
         ? [{ account, ...membership }]
         : [],
@@ -161,26 +165,32 @@ export function revokeImported(
 const OPERATOR = 'an operator';
 
 /** Hides the imported lines from pushes. Users who had read everything stay up to date. */
-function showFrom(conversations: ReferenceTalk, conversation: RefConversation, before: number): void {
+function showFrom(
+  conversations: ReferenceConversations,
+  conversation: RefConversation,
+  before: number,
+): void {
   conversation.shownFrom = conversations.nextLine;
-  const marks = conversation.kind === 'pair' ? conversation.people : conversation.places;
+  const marks = conversation.kind === 'pair' ? conversation.people : conversation.memberships;
   for (const mark of marks.values())
     if ('read' in mark && mark.read >= before) mark.read = conversations.nextLine - 1;
 }
 
 function open(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   room: RefRoom,
   { members, entry, writes }: NonNullable<ImportCommand['opening']>,
 ): void {
   const isOpen = room.owner !== 0;
-  const coming = members.filter(({ account }) => state.accounts.has(account) && !room.places.has(account));
+  const coming = members.filter(
+    ({ account }) => state.accounts.has(account) && !room.memberships.has(account),
+  );
   if (coming.length === 0) return;
   const last = Math.max(1, conversations.nextLine - 1);
   for (const { account } of coming) {
     const marks = { since: last, read: last, unread: 0, from: 0 };
-    room.places.set(account, { kind: 'member', ...marks, rank: 'member', speaks: false });
+    room.memberships.set(account, { kind: 'member', ...marks, rank: 'member', speaks: false });
     noteReader(conversations, account);
   }
   if (!isOpen) Object.assign(room, { owner: coming[0]?.account, entry, writes });

@@ -5,16 +5,23 @@ import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult, Mail } from '../../../src/chat/state/result.ts';
 import type { MessageId } from '../../../src/chat/ids.ts';
 import { mailOf } from '../../chat/mail-of.ts';
-import { isKnown, isOfNode, isReadBy, type OfNode } from './known-commands.ts';
-import { bring, bringPeople, revokeImported, unbring } from './reference-bring.ts';
+import { isKnown, isNodeCommand, isSupportedBy, type NodeCommandBody } from './known-commands.ts';
+import { importLines, importPeople, revokeImported, undoImport } from './reference-bring.ts';
 import { arrive, deliver, devicesOf, forget, pushMailbox, receive } from './reference-mail.ts';
-import { changePassword, judge, operate, ReferencePeople, setPassword, unsay } from './reference-people.ts';
-import { changeApps, letIn, rest } from './reference-logins.ts';
-import { executeMargins } from './reference-margins.ts';
+import {
+  changePassword,
+  checkProof,
+  applyOperatorCommand,
+  ReferenceQuotas,
+  setPassword,
+  purgeMessages,
+} from './reference-people.ts';
+import { changeApps, logInWithoutPassword, expireSsoLogins } from './reference-logins.ts';
+import { executeMessageCommand } from './reference-margins.ts';
 import { noteReaders } from './reference-reading.ts';
-import { discreetly, executeRanks } from './reference-ranks.ts';
-import { executeTalk } from './reference-room-commands.ts';
-import { depart, endPairs, isFull, leaveAllRooms } from './reference-rooms.ts';
+import { hidePrivateRoom, executeRanks } from './reference-ranks.ts';
+import { executeRoomCommand } from './reference-room-commands.ts';
+import { depart, endPairs, storeFullRefusal, leaveAllRooms } from './reference-rooms.ts';
 import {
   clientOf,
   connectionAt,
@@ -23,19 +30,19 @@ import {
   leave,
   logIn,
   loginOf,
-  makeRoom,
+  evictClients,
   newClient,
 } from './reference-sessions.ts';
 import { ReferenceState, type RefAccount, type RefClient, type RefConnection } from './reference-state.ts';
-import { ReferenceTalk } from './reference-talk.ts';
-import { say, takeOwn } from './reference-tell.ts';
+import { ReferenceConversations } from './reference-talk.ts';
+import { sendMessage, applyHousekeeping } from './reference-tell.ts';
 
 /** Commands that require a login. */
 type AccountCommand =
   | Parameters<typeof changePassword>[3]
   | Parameters<typeof executeRanks>[3]
-  | Parameters<typeof executeMargins>[3]
-  | Parameters<typeof executeTalk>[3]
+  | Parameters<typeof executeMessageCommand>[3]
+  | Parameters<typeof executeRoomCommand>[3]
   | Extract<CommandBody, { readonly kind: 'hook' | 'unhook' | 'app' | 'unapp' }>;
 
 type Of<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
@@ -63,88 +70,88 @@ export class ReferenceChat {
     const theirs = [...this.state.connections.values()].filter((it) => it.node === node);
     for (const connection of theirs.sort((a, b) => a.number - b.number))
       endConnection(this.state, connection);
-    this.state.talk?.nodeEnded(node);
+    this.state.conversations?.nodeEnded(node);
   }
 
   /** Version 2 of the rules: new messages belong to conversations. */
-  beginTalk(limits: ConversationLimits): void {
-    this.state.talk = new ReferenceTalk(this.state, limits);
+  enableVersion2(limits: ConversationLimits): void {
+    this.state.conversations = new ReferenceConversations(this.state, limits);
   }
 
   /** Version 3: per-user quotas and operator commands. */
-  beginPeople(): void {
+  enableVersion3(): void {
     const { state } = this;
-    if (state.talk !== null) state.people = new ReferencePeople(state, state.talk);
+    if (state.conversations !== null) state.quotas = new ReferenceQuotas(state, state.conversations);
   }
 
   /** Version 4: replies, notices, files, pins, ranks and webhooks. */
-  beginMargins(): void {
+  enableVersion4(): void {
     const { state } = this;
-    if (state.talk === null) return;
-    state.talk.hasMargins = true;
+    if (state.conversations === null) return;
+    state.conversations.hasVersion4 = true;
   }
 
   /** Version 6: deleted accounts leave their rooms in steps. */
-  beginDepartures(): void {
-    const { talk: conversations } = this.state;
+  enableVersion6(): void {
+    const { conversations } = this.state;
     if (conversations !== null) conversations.departing ??= new Map();
   }
 
   /** Version 5: write permissions in rooms. */
-  beginOrder(): void {
-    const { talk: conversations } = this.state;
-    if (conversations !== null) conversations.hasOrder = true;
+  enableVersion5(): void {
+    const { conversations } = this.state;
+    if (conversations !== null) conversations.hasVersion5 = true;
   }
 
   /** `atMs` is the cluster time. `machineResult` comes from a real machine that applied the same log. */
   apply(node: string, command: ChatCommand, atMs: number, machineResult: ChatResult): ChatResult {
-    const { talk: conversations } = this.state;
+    const { conversations } = this.state;
     const { connection, body } = command;
     this.#machineResult = machineResult;
     if (conversations !== null) conversations.atMs = atMs;
     if (isKnown(body)) {
-      if (!isReadBy(this.#version, body)) return { kind: 'unreadable' };
+      if (!isSupportedBy(this.#version, body)) return { kind: 'unreadable' };
     } else if (connection === 0 || machineResult.kind === 'unreadable') return machineResult;
     if (conversations === null) return this.#applyToConnection(node, command);
     if (body.kind === 'clock' || body.kind === 'trim' || body.kind === 'configure')
-      return takeOwn(conversations, node, connection, body);
-    if (isOfNode(body) && connection !== 0) return { kind: 'unreadable' };
-    const shouldTrim = !AUTOMATIC_COMMANDS.has(body.kind) && conversations.hasTooMuch;
+      return applyHousekeeping(conversations, node, connection, body);
+    if (isNodeCommand(body) && connection !== 0) return { kind: 'unreadable' };
+    const shouldTrim = !AUTOMATIC_COMMANDS.has(body.kind) && conversations.needsTrimming;
     const before = this.state.messages.length;
-    const result = isOfNode(body)
+    const result = isNodeCommand(body)
       ? this.#applyNodeCommand(conversations, body)
       : this.#applyToConnection(node, command);
     for (let id = before + 1; id <= this.state.messages.length; id += 1)
       noteReaders(this.state, conversations, id);
     // A refused node command does not trigger trimming.
-    if (shouldTrim && (!isOfNode(body) || result.kind === 'done')) conversations.trim();
+    if (shouldTrim && (!isNodeCommand(body) || result.kind === 'done')) conversations.trim();
     return result;
   }
 
-  #applyNodeCommand(conversations: ReferenceTalk, body: OfNode): ChatResult {
+  #applyNodeCommand(conversations: ReferenceConversations, body: NodeCommandBody): ChatResult {
     const { state } = this;
     const machineResult = this.#machineResult;
     switch (body.kind) {
       case 'operate':
-        return operate(state, conversations, body, machineResult);
+        return applyOperatorCommand(state, conversations, body, machineResult);
       case 'unsay':
-        return unsay(state, conversations, body);
+        return purgeMessages(state, conversations, body);
       case 'post':
         return conversations.hooks.post(body, machineResult);
       case 'limit-chat':
         return this.#limit(body);
       case 'bring':
-        return bring(state, conversations, body, machineResult);
+        return importLines(state, conversations, body, machineResult);
       case 'bring-people':
-        return bringPeople(state, body);
+        return importPeople(state, body);
       case 'revoke-imported':
         return revokeImported(state, conversations, body, machineResult);
       case 'unbring':
-        return unbring(conversations, body);
+        return undoImport(conversations, body);
       case 'depart':
         return depart(conversations);
       case 'rest':
-        return rest(state, machineResult);
+        return expireSsoLogins(state, machineResult);
       default:
         return body satisfies never;
     }
@@ -166,11 +173,11 @@ export class ReferenceChat {
 
   /** The version of the rules in force. */
   get #version(): number {
-    const { talk: conversations, people } = this.state;
+    const { conversations, quotas } = this.state;
     if (conversations === null) return 1;
-    if (people === null) return 2;
+    if (quotas === null) return 2;
     if (conversations.departing !== null) return 6;
-    return conversations.hasOrder ? 5 : conversations.hasMargins ? 4 : 3;
+    return conversations.hasVersion5 ? 5 : conversations.hasVersion4 ? 4 : 3;
   }
 
   #applyToConnection(node: string, { connection: number, request, body }: ChatCommand): ChatResult {
@@ -251,7 +258,7 @@ export class ReferenceChat {
       return { kind: 'expired' };
     }
     if (client === undefined) {
-      makeRoom(state, (it) => it.boundTo === null, state.limits.clientsWithoutAccount);
+      evictClients(state, (it) => it.boundTo === null, state.limits.clientsWithoutAccount);
       client = { ...newClient(key), received: as === 'hello-device' ? 0 : null };
       state.clients.set(key, client);
     }
@@ -287,10 +294,10 @@ export class ReferenceChat {
   }
 
   #execute(node: string, number: number, body: CommandBody, request: number | null): ChatResult {
-    const { talk: conversations, connections } = this.state;
+    const { conversations, connections } = this.state;
     const login = loginOf(this.state, connections.get(`${node}/${number}`));
     const result = this.#carryOut(node, number, body, request);
-    return conversations?.hasMargins === true ? discreetly(conversations, login, body, result) : result;
+    return conversations?.hasVersion4 === true ? hidePrivateRoom(conversations, login, body, result) : result;
   }
 
   /** The real machine's refusal, such as for a ban or closed registration; null if it did not refuse. */
@@ -301,7 +308,7 @@ export class ReferenceChat {
   #carryOut(node: string, number: number, body: CommandBody, request: number | null): ChatResult {
     const { state } = this;
     if (!isKnown(body)) return this.#machineResult;
-    if (isOfNode(body)) throw new Error(`nobody on a connection can ${body.kind}`);
+    if (isNodeCommand(body)) throw new Error(`nobody on a connection can ${body.kind}`);
     const here = state.connections.get(`${node}/${number}`);
     switch (body.kind) {
       case 'create':
@@ -310,7 +317,7 @@ export class ReferenceChat {
       case 'login': {
         const account = state.accountWithId(body.id);
         if (account === undefined) return { kind: 'not-recognized', id: body.id };
-        const verdict = judge(account, body.proof);
+        const verdict = checkProof(account, body.proof);
         if (verdict === 'not-checked') return { kind: 'check-again' };
         if (verdict === 'refused') return { kind: 'not-recognized', id: body.id };
         return this.#refusal ?? this.#logIn(node, number, account);
@@ -320,7 +327,7 @@ export class ReferenceChat {
         const account = state.accountWithId(body.id);
         if (account === undefined || this.#machineResult.kind !== 'logged-in') return this.#machineResult;
         if (body.kind === 'choose-password') {
-          if (judge(account, body.proof) !== 'proven') return { kind: 'check-again' };
+          if (checkProof(account, body.proof) !== 'proven') return { kind: 'check-again' };
           setPassword(account, body.passwordHash);
         }
         return this.#logIn(node, number, account);
@@ -328,11 +335,11 @@ export class ReferenceChat {
       case 'log-in-app':
       case 'vouch':
       case 'renew-password':
-        return letIn(state, connectionAt(state, node, number), body, this.#machineResult);
+        return logInWithoutPassword(state, connectionAt(state, node, number), body, this.#machineResult);
       case 'send':
-        return state.talk === null
+        return state.conversations === null
           ? this.#send(here, body.to, plainText(body.text), body.wallTimeMs)
-          : say(state, state.talk, node, loginOf(state, here), body);
+          : sendMessage(state, state.conversations, node, loginOf(state, here), body);
       case 'collect':
         return this.#collect(node, number, body.id, request);
       case 'delete':
@@ -362,14 +369,14 @@ export class ReferenceChat {
       default: {
         const login = loginOf(state, here);
         const sender = login === null ? undefined : state.accounts.get(login);
-        if (sender === undefined || state.talk === null) return { kind: 'not-logged-in' };
-        return this.#executeAsAccount(state.talk, here, sender, body);
+        if (sender === undefined || state.conversations === null) return { kind: 'not-logged-in' };
+        return this.#executeAsAccount(state.conversations, here, sender, body);
       }
     }
   }
 
   #executeAsAccount(
-    conversations: ReferenceTalk,
+    conversations: ReferenceConversations,
     here: RefConnection | undefined,
     sender: RefAccount,
     body: AccountCommand,
@@ -383,7 +390,8 @@ export class ReferenceChat {
       case 'welcome':
       case 'talk':
         return (
-          isFull(state, conversations) ?? executeRanks(state, conversations, sender, body, machineResult)
+          storeFullRefusal(state, conversations) ??
+          executeRanks(state, conversations, sender, body, machineResult)
         );
       case 'rank':
         return executeRanks(state, conversations, sender, body, machineResult);
@@ -402,15 +410,15 @@ export class ReferenceChat {
       case 'unpin':
       case 'unread':
       case 'answer':
-        return executeMargins(state, conversations, sender, body, machineResult);
+        return executeMessageCommand(state, conversations, sender, body, machineResult);
       default:
-        return executeTalk(state, conversations, sender, body);
+        return executeRoomCommand(state, conversations, sender, body);
     }
   }
 
   #create(at: RefConnection, name: string, passwordHash: string | null): ChatResult {
     const { state } = this;
-    const refusal = state.noAccount(name);
+    const refusal = state.creationRefusal(name);
     if (refusal !== null) return refusal;
     const { index } = state.addAccount(name, passwordHash);
     logIn(state, at, index);
@@ -484,12 +492,12 @@ export class ReferenceChat {
     );
     if (account.mailbox.length > 0 || account.outstanding > (read?.length ?? 0))
       return { kind: 'mailbox-not-empty' };
-    if (state.talk !== null) leaveAllRooms(state.talk, account);
+    if (state.conversations !== null) leaveAllRooms(state.conversations, account);
     if (here !== undefined) arrive(state, here, (it) => it.account === account.index);
     endSession(state, account.index);
     for (const device of devicesOf(state, account.index)) device.account = null;
     state.removeAccount(account.index);
-    if (state.talk !== null) endPairs(state, state.talk);
+    if (state.conversations !== null) endPairs(state, state.conversations);
     return { kind: 'deleted' };
   }
 }

@@ -2,9 +2,9 @@ import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { refused } from './reference-people.ts';
-import { done, say } from './reference-rooms.ts';
+import { done, addRoomLine } from './reference-rooms.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
-import type { ReferenceTalk, RefRoom } from './reference-talk.ts';
+import type { ReferenceConversations, RefRoom } from './reference-talk.ts';
 
 interface RefHook {
   readonly bot: RefAccount;
@@ -17,10 +17,10 @@ type Of<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
 /** The model's webhooks: bots that post into rooms. The real machine decides permissions and rate limits. */
 export class ReferenceHooks {
   readonly #state: ReferenceState;
-  readonly #conversations: ReferenceTalk;
+  readonly #conversations: ReferenceConversations;
   hooks: RefHook[] = [];
 
-  constructor(state: ReferenceState, conversations: ReferenceTalk) {
+  constructor(state: ReferenceState, conversations: ReferenceConversations) {
     this.#state = state;
     this.#conversations = conversations;
   }
@@ -35,7 +35,7 @@ export class ReferenceHooks {
 
   /** Deletes the webhook without adding a line, because the room ends or the line was already added. */
   end({ bot }: RefHook): void {
-    for (const { places } of this.#conversations.rooms) places.delete(bot.index);
+    for (const { memberships } of this.#conversations.rooms) memberships.delete(bot.index);
     this.#state.removeAccount(bot.index);
   }
 
@@ -58,7 +58,7 @@ export class ReferenceHooks {
     const known = this.in(room).find(({ bot }) => bot.name.toLowerCase() === botName.toLowerCase());
     if (command.kind === 'unhook') {
       if (known === undefined) return refused('no-hook', command.name);
-      const line = say(this.#conversations, room, known.bot, 'left', actorName);
+      const line = addRoomLine(this.#conversations, room, known.bot, 'left', actorName);
       this.end(known);
       return machineResult.kind === 'done'
         ? done('hook-ended', room.name, known.bot.name, line)
@@ -69,7 +69,7 @@ export class ReferenceHooks {
       return machineResult;
     }
     const bot = this.#state.addAccount(botName, 'none');
-    const line = say(this.#conversations, room, bot, 'joined', '');
+    const line = addRoomLine(this.#conversations, room, bot, 'joined', '');
     const from = room.shows === 'all' ? room.opened : line.id;
     const membership = {
       kind: 'member',
@@ -80,7 +80,7 @@ export class ReferenceHooks {
       rank: 'member',
       speaks: false,
     } as const;
-    room.places.set(bot.index, { ...membership });
+    room.memberships.set(bot.index, { ...membership });
     this.hooks.push({ bot, room, key: command.key });
     return machineResult.kind === 'done' ? done('hook-made', room.name, botName, line) : machineResult;
   }
@@ -93,7 +93,7 @@ export class ReferenceHooks {
       'noticed',
       hook.room.name,
       '',
-      say(this.#conversations, hook.room, hook.bot, 'notice', plainText(text)),
+      addRoomLine(this.#conversations, hook.room, hook.bot, 'notice', plainText(text)),
     );
   }
 }

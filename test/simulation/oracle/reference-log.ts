@@ -13,10 +13,10 @@ import { plainly } from '../../support/plain-command.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
 import { ALL_FORMATS, byRulesOf, NEXT_RELEASE, RELEASE_WITH_ROOMS } from '../world/releases.ts';
 import { ReferenceChat } from './reference-chat.ts';
-import { Promises } from './promises.ts';
+import { ImportAndEmailChecks } from './promises.ts';
 import { firstTextOf } from './reference-reply.ts';
 import { sameResult } from './same-result.ts';
-import { Version6Promises } from './version-6-promises.ts';
+import { Version6Checks } from './version-6-promises.ts';
 
 /** One item that every replica must apply, in log order. */
 export type Executed =
@@ -87,8 +87,8 @@ export class ReferenceLog {
   chat: ReferenceChat | null = null;
   behaviour = 1;
   readonly #sessions = new Map<string, RefNodeSession>();
-  readonly promises: Promises;
-  readonly version6: Version6Promises;
+  readonly importAndEmail: ImportAndEmailChecks;
+  readonly version6: Version6Checks;
   readonly #second: 'rooms' | 'made-up';
   readonly #machine: ChatMachine;
 
@@ -99,8 +99,8 @@ export class ReferenceLog {
   constructor(second: 'rooms' | 'made-up') {
     this.#second = second;
     this.#machine = new ChatMachine(second === 'rooms' ? RELEASE_WITH_ROOMS : NEXT_RELEASE);
-    this.promises = new Promises(this.#machine);
-    this.version6 = new Version6Promises(this.#machine);
+    this.importAndEmail = new ImportAndEmailChecks(this.#machine);
+    this.version6 = new Version6Checks(this.#machine);
   }
 
   take(entry: Entry): void {
@@ -151,11 +151,11 @@ export class ReferenceLog {
     if (behaviour <= this.behaviour) return;
     this.behaviour = behaviour;
     if (this.#second === 'rooms') {
-      if (this.chat?.state.talk === null) this.chat.beginTalk(DEFAULT_CONVERSATION_LIMITS);
-      if (behaviour > 2) this.chat?.beginPeople();
-      if (behaviour > 3) this.chat?.beginMargins();
-      if (behaviour > 4) this.chat?.beginOrder();
-      if (behaviour > 5) this.chat?.beginDepartures();
+      if (this.chat?.state.conversations === null) this.chat.enableVersion2(DEFAULT_CONVERSATION_LIMITS);
+      if (behaviour > 2) this.chat?.enableVersion3();
+      if (behaviour > 3) this.chat?.enableVersion4();
+      if (behaviour > 4) this.chat?.enableVersion5();
+      if (behaviour > 5) this.chat?.enableVersion6();
     }
     this.#machine.behaviourChanged(behaviour);
     const { index } = entry;
@@ -222,11 +222,11 @@ export class ReferenceLog {
   #apply(committed: CommittedCommand, command: ChatCommand | null): ChatResult {
     const { index, node, clusterTimeMs } = committed;
     const checkResult =
-      command?.connection === 0 ? this.promises.before(command.body, this.ordinal + 1) : null;
+      command?.connection === 0 ? this.importAndEmail.before(command.body, this.ordinal + 1) : null;
     const machineResult = this.#machine.apply(committed);
     const expected = this.#applyToModel(node, command, clusterTimeMs, machineResult);
     checkResult?.(machineResult);
-    if (this.chat !== null) this.promises.look(this.chat.state);
+    if (this.chat !== null) this.importAndEmail.afterCommand(this.chat.state);
     if (command !== null && this.behaviour > 5) this.version6.after(command.body, machineResult);
     if (!sameResult(expected, machineResult))
       throw new BrokenInvariant(

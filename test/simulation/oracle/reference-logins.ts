@@ -15,7 +15,7 @@ const ONE_TIME_PASSWORD_HASH = 'simulated$made';
  * Logins by app password, single sign-on (`vouch`) or reset link. The real machine decides whether they
  * succeed; the model tracks who is logged in.
  */
-export function letIn(
+export function logInWithoutPassword(
   state: ReferenceState,
   here: RefConnection,
   body: Of<'log-in-app' | 'vouch' | 'renew-password'>,
@@ -72,7 +72,7 @@ export function changeApps(
  * Logs out exactly the accounts whose single sign-on has expired; app passwords stay. No run lasts a day, so
  * a login expires only if it is valid for 0 days.
  */
-export function rest(state: ReferenceState, machineResult: ChatResult): ChatResult {
+export function expireSsoLogins(state: ReferenceState, machineResult: ChatResult): ChatResult {
   const { isOn, days } = state.provider;
   if (!isOn || days > 0) return { kind: 'ordered', subject: '', count: 0 };
   for (const { index, usesSso } of state.accounts.values()) {

@@ -41,7 +41,7 @@ export function arrive(
 /**
  * Returns the in-flight messages that match `wanted` to their mailboxes. An online client is sent them again.
  */
-export function goBack(
+export function returnToMailboxes(
   state: ReferenceState,
   connection: RefConnection,
   wanted: (it: RefFlight) => boolean,
@@ -88,7 +88,7 @@ export function forget(state: ReferenceState, account: number, message: number):
 /** Removes the message from the undelivered ones. */
 function markDelivered(state: ReferenceState, message: number): void {
   state.stored.delete(message);
-  state.talk?.received(message);
+  state.conversations?.received(message);
 }
 
 /** Marks all messages for the account as delivered, wherever they are. */

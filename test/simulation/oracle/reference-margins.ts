@@ -2,10 +2,10 @@ import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult, Refusal } from '../../../src/chat/state/result.ts';
 import { messageFor, nameFor, otherSide } from './reference-reading.ts';
-import { isBlockedBy, isFull, sayInRoom, silenced } from './reference-rooms.ts';
+import { isBlockedBy, storeFullRefusal, sendToRoom, writeRefusal } from './reference-rooms.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
-import type { RefLine, ReferenceTalk } from './reference-talk.ts';
-import { tell } from './reference-tell.ts';
+import type { RefLine, ReferenceConversations } from './reference-talk.ts';
+import { sendDirect } from './reference-tell.ts';
 
 const refused = (why: Refusal, subject: string, limit = 0): ChatResult => ({
   kind: 'refused',
@@ -23,9 +23,9 @@ type Of<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
  * The model's message commands from version 4 of the rules on: replies, notices, files, pins and unread
  * marks.
  */
-export function executeMargins(
+export function executeMessageCommand(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   sender: RefAccount,
   body: Of<'reply' | 'comment' | 'notice' | 'file' | 'files' | 'pin' | 'unpin' | 'unread' | 'answer'>,
   machineResult: ChatResult,
@@ -42,18 +42,23 @@ export function executeMargins(
       return machineResult;
     case 'notice':
       return (
-        isFull(state, conversations) ?? notice(state, conversations, sender, body.to, plainText(body.text))
+        storeFullRefusal(state, conversations) ??
+        notice(state, conversations, sender, body.to, plainText(body.text))
       );
     case 'file':
-      return isFull(state, conversations) ?? sendFile(state, conversations, sender, body, machineResult);
+      return (
+        storeFullRefusal(state, conversations) ?? sendFile(state, conversations, sender, body, machineResult)
+      );
     case 'files':
-      return isFull(state, conversations) ?? sendFiles(state, conversations, sender, body, machineResult);
+      return (
+        storeFullRefusal(state, conversations) ?? sendFiles(state, conversations, sender, body, machineResult)
+      );
     case 'answer':
     case 'comment':
     case 'reply': {
       if (body.kind === 'answer' && machineResult.kind === 'refused' && machineResult.why.startsWith('file'))
         return machineResult;
-      const full = isFull(state, conversations);
+      const full = storeFullRefusal(state, conversations);
       if (full !== null) return full;
       const line = messageFor(conversations, sender.index, body.message);
       if (line === null) return refused('no-message', `${body.message}`);
@@ -66,7 +71,7 @@ export function executeMargins(
       const mark =
         conversation.kind === 'pair'
           ? conversation.people.get(sender.index)
-          : conversation.places.get(sender.index);
+          : conversation.memberships.get(sender.index);
       if (mark !== undefined && 'unread' in mark) mark.unread = line.id;
       return done('unread', nameFor(state, sender.index, conversation), line.id);
     }
@@ -77,7 +82,7 @@ export function executeMargins(
 
 function reply(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   sender: RefAccount,
   { id: about, conversation }: RefLine,
   text: string,
@@ -88,9 +93,9 @@ function reply(
     const recipient = state.accounts.get(other);
     return recipient === undefined
       ? { kind: 'no-recipient', to: name }
-      : tell(state, conversations, sender, recipient, about, text, more);
+      : sendDirect(state, conversations, sender, recipient, about, text, more);
   }
-  const silence = silenced(conversation, sender);
+  const silence = writeRefusal(conversation, sender);
   if (silence !== null) return silence;
   const line = conversations.add(conversation, {
     sender: sender.index,
@@ -112,7 +117,7 @@ function reply(
 
 function notice(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   sender: RefAccount,
   to: string,
   text: string,
@@ -121,8 +126,8 @@ function notice(
   if (to.startsWith('#')) {
     const room = conversations.roomCalled(to);
     if (room === undefined) return refused('no-room', to);
-    if (room.places.get(sender.index)?.kind !== 'member') return refused('not-a-member', room.name);
-    const silence = silenced(room, sender);
+    if (room.memberships.get(sender.index)?.kind !== 'member') return refused('not-a-member', room.name);
+    const silence = writeRefusal(room, sender);
     if (silence !== null) return silence;
     const { id, wallTimeMs } = conversations.add(room, line);
     return done('noticed', room.name, id, wallTimeMs);
@@ -140,23 +145,23 @@ function notice(
 /** Sends a message with a file. The real machine decides whether there is space for it. */
 function sendFile(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   sender: RefAccount,
   { to, text }: Of<'file'>,
   machineResult: ChatResult,
 ): ChatResult {
   if (machineResult.kind === 'refused' && machineResult.why.startsWith('file')) return machineResult;
-  if (to.startsWith('#')) return sayInRoom(conversations, sender, to, plainText(text));
+  if (to.startsWith('#')) return sendToRoom(conversations, sender, to, plainText(text));
   const recipient = state.accountCalled(to);
   return recipient === undefined
     ? { kind: 'no-recipient', to }
-    : tell(state, conversations, sender, recipient, 0, plainText(text));
+    : sendDirect(state, conversations, sender, recipient, 0, plainText(text));
 }
 
 /** One line for each file, or none at all. The machine decides whether there is space for the files. */
 function sendFiles(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   sender: RefAccount,
   { target, parts }: Of<'files'>,
   machineResult: ChatResult,
@@ -171,12 +176,12 @@ function sendFiles(
   }
   const { to } = target;
   if (to.startsWith('#')) {
-    const result = sayInRoom(conversations, sender, to, text);
-    if (result.kind === 'done') for (const it of more) sayInRoom(conversations, sender, to, it);
+    const result = sendToRoom(conversations, sender, to, text);
+    if (result.kind === 'done') for (const it of more) sendToRoom(conversations, sender, to, it);
     return result;
   }
   const recipient = state.accountCalled(to);
   return recipient === undefined
     ? { kind: 'no-recipient', to }
-    : tell(state, conversations, sender, recipient, 0, text, more);
+    : sendDirect(state, conversations, sender, recipient, 0, text, more);
 }

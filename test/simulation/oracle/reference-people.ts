@@ -6,7 +6,7 @@ import { devicesOf, emptyFor } from './reference-mail.ts';
 import { isOnline } from './reference-reading.ts';
 import { endPairs, leaveAllRooms } from './reference-rooms.ts';
 import { clientOf, endSession } from './reference-sessions.ts';
-import type { ReferenceTalk } from './reference-talk.ts';
+import type { ReferenceConversations } from './reference-talk.ts';
 
 type Of<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
 
@@ -20,13 +20,13 @@ export const refused = (why: Refusal, subject: string, limit = 0): ChatResult =>
 });
 
 /** The model's per-user quotas, from version 3 of the rules on. */
-export class ReferencePeople {
+export class ReferenceQuotas {
   readonly #state: ReferenceState;
-  readonly #conversations: ReferenceTalk;
+  readonly #conversations: ReferenceConversations;
   /** The first message ID that counts against a quota. */
   readonly countedFrom: number;
 
-  constructor(state: ReferenceState, conversations: ReferenceTalk) {
+  constructor(state: ReferenceState, conversations: ReferenceConversations) {
     this.#state = state;
     this.#conversations = conversations;
     this.countedFrom = state.messages.length + 1;
@@ -69,9 +69,9 @@ export class ReferencePeople {
 /**
  * Applies an operator command as far as it affects messages. The real machine decides whether it succeeds.
  */
-export function operate(
+export function applyOperatorCommand(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   { operator, command }: Of<'operate'>,
   machineResult: ChatResult,
 ): ChatResult {
@@ -114,13 +114,17 @@ export function operate(
 }
 
 /** The sender's messages that wait in mailboxes, excluding those in flight. */
-function sentBy(state: ReferenceState, conversations: ReferenceTalk, sender: number): readonly number[] {
-  const from = state.people?.countedFrom ?? 0;
+function sentBy(
+  state: ReferenceState,
+  conversations: ReferenceConversations,
+  sender: number,
+): readonly number[] {
+  const from = state.quotas?.countedFrom ?? 0;
   const mailboxes = [...state.accounts.values()].flatMap(({ mailbox }) => mailbox);
   return mailboxes.filter((id) => id >= from && conversations.lines.get(id)?.sender === sender);
 }
 
-function remove(state: ReferenceState, conversations: ReferenceTalk, id: number): void {
+function remove(state: ReferenceState, conversations: ReferenceConversations, id: number): void {
   for (const account of state.accounts.values()) account.mailbox = account.mailbox.filter((it) => it !== id);
   state.stored.delete(id);
   conversations.remove(id);
@@ -137,9 +141,9 @@ const PURGEABLE_KINDS: ReadonlySet<string> = new Set([
 ]);
 
 /** Purges an account's messages. A message in flight only loses its text. */
-export function unsay(
+export function purgeMessages(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   { account, messages, ended }: Of<'unsay'>,
 ): ChatResult {
   const author = state.accounts.get(account);
@@ -152,10 +156,11 @@ export function unsay(
   const underway = texts.filter(({ id }) => state.stored.has(id) && !mailboxes.has(id));
   const received = lines.filter(({ id }) => !state.stored.has(id));
   for (const { conversation, first, last, isSeen } of ended) {
-    const where = conversations.conversations[conversation - 1];
+    const where = conversations.all[conversation - 1];
     if (where?.status !== 'living') continue;
     // A room that is still being imported has no members.
-    if (where.kind === 'room' && ![...where.places.values()].some(({ kind }) => kind === 'member')) continue;
+    if (where.kind === 'room' && ![...where.memberships.values()].some(({ kind }) => kind === 'member'))
+      continue;
     const others = where.kind === 'pair' ? [...where.people.keys()].filter((it) => it !== account) : [];
     const isWatched =
       where.kind === 'pair' && where.people.has(account) && isOnline(state, others[0] ?? account);
@@ -191,7 +196,7 @@ export function logOut(state: ReferenceState, account: RefAccount, except: RefCo
 }
 
 /** Whether the proof is a check against the account's current password, and with which outcome. */
-export function judge(account: RefAccount, proof: LoginProof): 'proven' | 'refused' | 'not-checked' {
+export function checkProof(account: RefAccount, proof: LoginProof): 'proven' | 'refused' | 'not-checked' {
   if (account.passwordHash === null) return 'proven';
   const isCurrent =
     proof.kind === 'checked' &&
@@ -210,7 +215,7 @@ export function changePassword(
   machineResult: ChatResult,
 ): ChatResult {
   if (here === undefined || machineResult.kind !== 'done') return machineResult;
-  if (judge(account, proof) !== 'proven') return { kind: 'check-again' };
+  if (checkProof(account, proof) !== 'proven') return { kind: 'check-again' };
   setPassword(account, passwordHash);
   logOut(state, account, here);
   return machineResult;

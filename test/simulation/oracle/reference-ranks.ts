@@ -5,24 +5,24 @@ import { noteReader } from './reference-reading.ts';
 import {
   done,
   enter,
-  forOthers,
-  found,
+  rankRefusal,
+  createRoom,
   inRoom,
   isBlockedBy,
   isOperatorOf,
   newRoom,
-  notToBePutOut,
-  putOut,
-  say,
+  removalRefusal,
+  removeMember,
+  addRoomLine,
 } from './reference-rooms.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
-import type { ReferenceTalk, RefRoom } from './reference-talk.ts';
+import type { ReferenceConversations, RefRoom } from './reference-talk.ts';
 
 type Of<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
 
 /** Hides a private room from outsiders, by turning their refusals into "no such room". */
-export function discreetly(
-  conversations: ReferenceTalk,
+export function hidePrivateRoom(
+  conversations: ReferenceConversations,
   account: number | null,
   body: object,
   result: ChatResult,
@@ -32,14 +32,14 @@ export function discreetly(
   const fields = ('target' in body ? body.target : body) as Record<string, string | undefined>;
   const name = fields['room'] ?? fields['to'] ?? fields['conversation'];
   const room = name === undefined ? undefined : conversations.roomCalled(name);
-  if (name === undefined || room?.entry === 'open' || room?.places.has(account) === true) return result;
+  if (name === undefined || room?.entry === 'open' || room?.memberships.has(account) === true) return result;
   return refused('no-room', name);
 }
 
 /** The model's commands for room settings, ranks, group conversations and default rooms. */
 export function executeRanks(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   sender: RefAccount,
   body: Of<'room' | 'rank' | 'welcome' | 'talk'>,
   machineResult: ChatResult,
@@ -49,7 +49,7 @@ export function executeRanks(
       return inRoom(conversations, sender, body.room, (room) =>
         isOperatorOf(room, sender.index)
           ? change(conversations, room, sender, body)
-          : forOthers(room, 'not-an-operator'),
+          : rankRefusal(room, 'not-an-operator'),
       );
     case 'rank':
       return inRoom(conversations, sender, body.room, (room) => {
@@ -74,14 +74,14 @@ const WRITES = {
 };
 
 function change(
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   room: RefRoom,
   sender: RefAccount,
   { setting, to }: Of<'room'>,
 ): ChatResult {
   const next = conversations.nextLine;
   const announce = (action: string, words: string): ChatResult =>
-    done(action, room.name, '', say(conversations, room, sender, 'room', words));
+    done(action, room.name, '', addRoomLine(conversations, room, sender, 'room', words));
   if (setting === 'name') {
     const other = conversations.roomCalled(to);
     if (other !== undefined && other !== room) return refused('room-taken', to);
@@ -97,7 +97,7 @@ function change(
     if (other !== undefined && other !== room) return refused('room-taken', `#${to}`);
     const words =
       to === '' ? 'removed the display name of the room' : `set the display name of the room to ${to}`;
-    const line = room.displayName === to ? null : say(conversations, room, sender, 'room', words);
+    const line = room.displayName === to ? null : addRoomLine(conversations, room, sender, 'room', words);
     room.displayName = to;
     return done(to === '' ? 'display-cleared' : 'display-set', room.name, to, line);
   }
@@ -139,25 +139,25 @@ function change(
 }
 
 function rank(
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   room: RefRoom,
   sender: RefAccount,
   person: RefAccount,
   wanted: Of<'rank'>['rank'],
 ): ChatResult {
-  const membership = room.places.get(person.index);
+  const membership = room.memberships.get(person.index);
   const isOwner = room.owner === sender.index;
   if (wanted === 'operator' || wanted === 'member' || wanted === 'speaker') {
     const isOperator = membership?.kind === 'member' && membership.rank === 'operator';
-    if (!isOwner && (!conversations.hasOrder || wanted === 'operator' || isOperator))
-      return forOthers(room, 'not-the-owner');
-    if (!isOperatorOf(room, sender.index)) return forOthers(room, 'not-an-operator');
+    if (!isOwner && (!conversations.hasVersion5 || wanted === 'operator' || isOperator))
+      return rankRefusal(room, 'not-the-owner');
+    if (!isOperatorOf(room, sender.index)) return rankRefusal(room, 'not-an-operator');
     if (membership?.kind !== 'member') return refused('no-member', person.name);
     if (conversations.hooks.has(person.index)) return refused('only-posts', person.name);
     if (room.owner === person.index) return refused('owns-the-room', person.name);
     const action = `made-${wanted}`;
     const announce = (words: string): ChatResult =>
-      done(action, room.name, person.name, say(conversations, room, sender, 'room', words));
+      done(action, room.name, person.name, addRoomLine(conversations, room, sender, 'room', words));
     if (wanted === 'speaker' || (wanted === 'member' && membership.speaks)) {
       const speaks = wanted === 'speaker';
       if (isOperator || membership.speaks === speaks) return done(action, room.name, person.name, null);
@@ -175,19 +175,19 @@ function rank(
     if (membership.kind === 'member') return refused('member-already', person.name);
     const isInvited = membership.kind === 'invited';
     if (!isInvited && !isOperatorOf(room, sender.index)) return refused('not-an-operator', room.name);
-    room.places.delete(person.index);
+    room.memberships.delete(person.index);
     return done(isInvited ? 'invitation-withdrawn' : 'unbanned', room.name, person.name, null);
   }
-  const refusal = notToBePutOut(room, sender, person);
+  const refusal = removalRefusal(room, sender, person);
   if (refusal !== null) return refusal;
   if (membership?.kind === 'member') {
-    const left = putOut(conversations, room, sender, person, { kind: 'banned' });
+    const left = removeMember(conversations, room, sender, person, { kind: 'banned' });
     return done('banned', room.name, person.name, left);
   }
-  const others = [...room.places.values()].filter(({ kind }) => kind !== 'member').length;
+  const others = [...room.memberships.values()].filter(({ kind }) => kind !== 'member').length;
   const limit = conversations.limits.roomMembers;
   if (membership === undefined && others >= limit) return refused('room-full', room.name, limit);
-  room.places.set(person.index, { kind: 'banned' });
+  room.memberships.set(person.index, { kind: 'banned' });
   return done('banned', room.name, person.name, null);
 }
 
@@ -197,7 +197,7 @@ function rank(
  */
 function openGroupConversation(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   sender: RefAccount,
   names: readonly string[],
   machineResult: ChatResult,
@@ -215,21 +215,22 @@ function openGroupConversation(
   const known = conversations.rooms.find((it) => it.of?.join() === of.join());
   const missing = people.filter(
     (it) =>
-      known?.places.get(it.index)?.kind !== 'member' && !isBlockedBy(conversations, it.index, sender.index),
+      known?.memberships.get(it.index)?.kind !== 'member' &&
+      !isBlockedBy(conversations, it.index, sender.index),
   );
   const [first] = others;
   if (known === undefined && missing.length === 1) return refused('blocked-by', first!.name);
   if (machineResult.kind === 'refused') return machineResult;
-  const number = conversations.conversations.length + 1;
+  const number = conversations.all.length + 1;
   const called = people.map(({ name }) => name).sort();
   const name = `#${called.join('-')}~${number}`;
   const room = known ?? newRoom(conversations, { name, entry: 'invited', shows: 'all', owner: 0, of });
   const lines = missing.map((person) => enter(conversations, room, person));
   // All participants are members from the first line on.
   for (const { index } of missing) {
-    const membership = room.places.get(index);
+    const membership = room.memberships.get(index);
     const since = lines[0]!.id;
-    if (membership?.kind === 'member') room.places.set(index, { ...membership, since, read: since });
+    if (membership?.kind === 'member') room.memberships.set(index, { ...membership, since, read: since });
     noteReader(conversations, index);
   }
   return done('talking', room.name, '', lines[0] ?? null);
@@ -238,7 +239,7 @@ function openGroupConversation(
 /** Joins a new user to the default rooms, which the real machine chooses. */
 function welcome(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   sender: RefAccount,
   machineResult: ChatResult,
 ): ChatResult {
@@ -246,7 +247,7 @@ function welcome(
   for (const name of machineResult.subject.split(', ')) {
     const room = conversations.roomCalled(name);
     if (room === undefined)
-      found(state, conversations, sender, { kind: 'found', room: name, entry: 'open', shows: 'all' });
+      createRoom(state, conversations, sender, { kind: 'found', room: name, entry: 'open', shows: 'all' });
     else enter(conversations, room, sender);
   }
   noteReader(conversations, sender.index);

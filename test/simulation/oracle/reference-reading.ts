@@ -9,7 +9,7 @@ import type {
 import type { MessageId } from '../../../src/chat/ids.ts';
 import type { ReferenceState } from './reference-state.ts';
 import { clientOf } from './reference-sessions.ts';
-import type { RefConversation, RefLine, RefPair, RefRoom, ReferenceTalk } from './reference-talk.ts';
+import type { RefConversation, RefLine, RefPair, RefRoom, ReferenceConversations } from './reference-talk.ts';
 
 /** The model leaves notification settings, stars and display names to the real machine. */
 type RefSummary = Omit<ChatSummary, 'notifications' | 'isStarred'>;
@@ -19,7 +19,7 @@ const isText = ({ kind }: RefLine): boolean => kind === 'text' || kind === 'edit
 
 /** Whether the account was blocking the sender when this room line was written. */
 export const wasBlocked = (
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   account: number,
   { conversation, sender }: RefLine,
   id: number,
@@ -34,7 +34,7 @@ export const wasBlocked = (
  * message that it refers to.
  */
 function mayRead(
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   account: number,
   line: RefLine,
   id: number = line.id,
@@ -42,14 +42,14 @@ function mayRead(
   const { conversation } = line;
   if (conversation.status !== 'living') return false;
   if (conversation.kind === 'pair') return conversation.people.has(account);
-  const membership = conversation.places.get(account);
+  const membership = conversation.memberships.get(account);
   if (membership?.kind !== 'member' || wasBlocked(conversations, account, line, id)) return false;
   return id >= membership.from;
 }
 
 /** What the account sees of a line; null: nothing. An edit or deletion is visible if its message is. */
 function seenOf(
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   account: number,
   line: RefLine,
 ): Pick<RefLine, 'kind' | 'text'> | null {
@@ -66,7 +66,7 @@ function seenOf(
 }
 
 /** Whether the message's last edit is hidden from the account, because its sender was blocked then. */
-function isLastEditHidden(conversations: ReferenceTalk, account: number, message: RefLine): boolean {
+function isLastEditHidden(conversations: ReferenceConversations, account: number, message: RefLine): boolean {
   const edit = conversations.lastEdits.get(message.id);
   if (edit !== undefined) return wasBlocked(conversations, account, message, edit);
   const edits = [...conversations.lines.values()].filter(
@@ -79,16 +79,16 @@ function isLastEditHidden(conversations: ReferenceTalk, account: number, message
 /**
  * Whether the line is pushed to the account's devices. Imported lines and lines from before joining are not.
  */
-export function isShown(conversations: ReferenceTalk, account: number, id: number): boolean {
+export function isShown(conversations: ReferenceConversations, account: number, id: number): boolean {
   const conversation = conversations.lines.get(id)?.conversation;
   if (id < (conversation?.shownFrom ?? 0)) return false;
   if (conversation?.kind !== 'room') return true;
-  const membership = conversation.places.get(account);
+  const membership = conversation.memberships.get(account);
   return membership?.kind === 'member' && id >= membership.since;
 }
 
 /** Records which accounts can read a new line. */
-export function noteReaders(state: ReferenceState, conversations: ReferenceTalk, id: number): void {
+export function noteReaders(state: ReferenceState, conversations: ReferenceConversations, id: number): void {
   const line = conversations.lines.get(id);
   if (line === undefined) return;
   for (const account of state.accounts.keys())
@@ -96,7 +96,7 @@ export function noteReaders(state: ReferenceState, conversations: ReferenceTalk,
 }
 
 /** Records all lines that the account can read now, after it gained access to earlier ones. */
-export function noteReader(conversations: ReferenceTalk, account: number): void {
+export function noteReader(conversations: ReferenceConversations, account: number): void {
   for (const line of conversations.lines.values())
     if (seenOf(conversations, account, line) !== null) conversations.ever.get(line.id)?.readers.add(account);
 }
@@ -114,18 +114,18 @@ export function nameFor(state: ReferenceState, account: number, conversation: Re
 
 export function conversationCalled(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   account: number,
   name: string,
 ): RefConversation | 'no-room' | 'not-a-member' | 'no-person' | 'no-conversation' {
   if (name.startsWith('#')) {
     const room = conversations.roomCalled(name);
     if (room === undefined) return 'no-room';
-    return room.places.get(account)?.kind === 'member' ? room : 'not-a-member';
+    return room.memberships.get(account)?.kind === 'member' ? room : 'not-a-member';
   }
   const person = state.accountCalled(name);
   if (person !== undefined) return conversations.pairOf(account, person.index) ?? 'no-conversation';
-  const gone = conversations.conversations.find(
+  const gone = conversations.all.find(
     (it) =>
       it.kind === 'pair' &&
       it.status === 'living' &&
@@ -136,13 +136,17 @@ export function conversationCalled(
 }
 
 /** Whether versions 1 to 3 of the rules treat the line as existing for this account. */
-export const knowsOf = (conversations: ReferenceTalk, account: number, line: RefLine): boolean =>
+export const knowsOf = (conversations: ReferenceConversations, account: number, line: RefLine): boolean =>
   mayRead(conversations, account, line) && (line.kind !== 'edit' || conversations.lines.has(line.about));
 
 const isMessage = ({ kind }: RefLine): boolean => ['text', 'edited', 'notice', 'deleted'].includes(kind);
 
 /** The message that a command is about, if the account sees it. */
-export function messageFor(conversations: ReferenceTalk, account: number, id: number): RefLine | null {
+export function messageFor(
+  conversations: ReferenceConversations,
+  account: number,
+  id: number,
+): RefLine | null {
   const line = conversations.lines.get(id);
   return line !== undefined && isMessage(line) && mayRead(conversations, account, line) ? line : null;
 }
@@ -150,7 +154,7 @@ export function messageFor(conversations: ReferenceTalk, account: number, id: nu
 /** Everything that the account may read, in order: undelivered messages from version 1, and then lines. */
 export function readableBy(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   account: number,
 ): readonly Line[] {
   const old = [...state.stored]
@@ -174,16 +178,16 @@ export function readableBy(
 /** The account's conversations, the newest first. */
 export function chatsOf(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   account: number,
 ): readonly RefSummary[] {
-  const chats = conversations.conversations.flatMap((it): RefSummary[] => {
+  const chats = conversations.all.flatMap((it): RefSummary[] => {
     const mark =
       it.status !== 'living'
         ? undefined
         : it.kind === 'pair'
           ? it.people.get(account)
-          : it.places.get(account);
+          : it.memberships.get(account);
     if (mark === undefined || !('read' in mark)) return [];
     const lines = conversations.linesOf(it);
     const seen = lines.flatMap((line) => {
@@ -228,17 +232,17 @@ const otherParticipants = (
 
 export function roomsFor(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   account: number,
 ): readonly RoomSummary[] {
   return conversations.rooms
     .filter((it) => it.entry === 'open' || roleIn(it, account) !== 'none')
     .map((it) => {
       const { name, entry, shows, topic, writes, topics } = it;
-      const membership = it.places.get(account);
+      const membership = it.memberships.get(account);
       const speaks = membership?.kind === 'member' && membership.speaks;
       const rights = { writes, topics, speaks, talk: otherParticipants(state, it, account) };
-      const members = [...it.places.values()].filter(({ kind }) => kind === 'member').length;
+      const members = [...it.memberships.values()].filter(({ kind }) => kind === 'member').length;
       return {
         name,
         displayName: it.displayName || undefined,
@@ -254,14 +258,14 @@ export function roomsFor(
     });
 }
 
-function roleIn({ owner, places }: RefRoom, account: number): RoomSummary['role'] {
-  const kind = places.get(account)?.kind ?? 'barred';
+function roleIn({ owner, memberships }: RefRoom, account: number): RoomSummary['role'] {
+  const kind = memberships.get(account)?.kind ?? 'barred';
   if (kind === 'member') return owner === account ? 'owner' : 'member';
   return kind === 'invited' ? 'invited' : 'none';
 }
 
-function rankIn({ owner, places }: RefRoom, account: number): RoomSummary['rank'] {
-  const membership = places.get(account);
+function rankIn({ owner, memberships }: RefRoom, account: number): RoomSummary['rank'] {
+  const membership = memberships.get(account);
   if (membership?.kind === 'banned') return 'banned';
   return membership?.kind === 'member' && membership.rank === 'operator' && owner !== account
     ? 'operator'
@@ -269,9 +273,9 @@ function rankIn({ owner, places }: RefRoom, account: number): RoomSummary['rank'
 }
 
 export function membersOf(state: ReferenceState, room: RefRoom): readonly RefMember[] {
-  return [...room.places].flatMap(([account, membership]): RefMember[] => {
+  return [...room.memberships].flatMap(([account, membership]): RefMember[] => {
     const { kind } = membership;
-    if (state.talk?.departing?.has(account) === true) return [];
+    if (state.conversations?.departing?.has(account) === true) return [];
     const { name } = state.accounts.get(account)!;
     const role = room.owner === account ? 'owner' : 'member';
     const isOperator = rankIn(room, account) === 'operator';

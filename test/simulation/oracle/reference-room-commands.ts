@@ -7,21 +7,21 @@ import {
   asOwner,
   asRoomOperator,
   done,
-  found,
+  createRoom,
   inRoom,
   invite,
   isBlockedBy,
-  isFull,
+  storeFullRefusal,
   isOperatorOf,
   join,
   leaveRoom,
-  putOut,
+  removeMember,
   refused,
-  say,
-  silenced,
+  addRoomLine,
+  writeRefusal,
 } from './reference-rooms.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
-import type { RefLine, ReferenceTalk } from './reference-talk.ts';
+import type { RefLine, ReferenceConversations } from './reference-talk.ts';
 
 type RoomCommand = Extract<
   CommandBody,
@@ -46,22 +46,22 @@ type RoomCommand = Extract<
  * The model's commands for rooms, edits, read marks and blocking. In the log, `found` creates a room and
  * `hand-on` transfers its ownership.
  */
-export function executeTalk(
+export function executeRoomCommand(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   sender: RefAccount,
   body: RoomCommand,
 ): ChatResult {
-  const full = isFull(state, conversations);
+  const full = storeFullRefusal(state, conversations);
   switch (body.kind) {
     case 'found':
-      return full ?? found(state, conversations, sender, body);
+      return full ?? createRoom(state, conversations, sender, body);
     case 'join':
       return full ?? join(conversations, sender, body.room);
     case 'leave': {
-      const room = !conversations.hasMargins ? undefined : conversations.roomCalled(body.room);
-      if (room?.places.get(sender.index)?.kind === 'invited') {
-        room.places.delete(sender.index);
+      const room = !conversations.hasVersion4 ? undefined : conversations.roomCalled(body.room);
+      if (room?.memberships.get(sender.index)?.kind === 'invited') {
+        room.memberships.delete(sender.index);
         return done('declined', room.name, '', null);
       }
       return inRoom(conversations, sender, body.room, (room) =>
@@ -74,14 +74,14 @@ export function executeTalk(
         inRoom(conversations, sender, body.room, (room) => {
           const isOperator = isOperatorOf(room, sender.index);
           if (room.topics === 'operators' && !isOperator) return refused('not-an-operator', room.name);
-          const silence = isOperator ? null : silenced(room, sender);
+          const silence = isOperator ? null : writeRefusal(room, sender);
           if (silence !== null) return silence;
           room.topic = body.topic;
           return done(
             body.topic === '' ? 'topic-cleared' : 'topic-set',
             room.name,
             '',
-            say(conversations, room, sender, 'topic', body.topic),
+            addRoomLine(conversations, room, sender, 'topic', body.topic),
           );
         })
       );
@@ -93,13 +93,13 @@ export function executeTalk(
         )
       );
     case 'remove':
-      return (!conversations.hasMargins ? asOwner : asRoomOperator)(
+      return (!conversations.hasVersion4 ? asOwner : asRoomOperator)(
         state,
         conversations,
         sender,
         body,
         (room, person) => {
-          const left = putOut(conversations, room, sender, person, { kind: 'barred' });
+          const left = removeMember(conversations, room, sender, person, { kind: 'barred' });
           return done('removed', room.name, person.name, left);
         },
       );
@@ -110,7 +110,7 @@ export function executeTalk(
           'handed-on',
           room.name,
           person.name,
-          say(conversations, room, sender, 'owner', person.name),
+          addRoomLine(conversations, room, sender, 'owner', person.name),
         );
       });
     case 'edit':
@@ -121,7 +121,8 @@ export function executeTalk(
       const there = conversationCalled(state, conversations, sender.index, body.conversation);
       if (typeof there === 'string') return refused(there, body.conversation);
       const last = conversations.linesOf(there).at(-1)?.id ?? 0;
-      const mark = there.kind === 'pair' ? there.people.get(sender.index) : there.places.get(sender.index);
+      const mark =
+        there.kind === 'pair' ? there.people.get(sender.index) : there.memberships.get(sender.index);
       if (mark === undefined || !('read' in mark)) return refused('not-a-member', body.conversation);
       const upTo = Math.min(body.message, last);
       if (upTo > mark.read || body.seen) mark.unread = 0;
@@ -138,7 +139,7 @@ export function executeTalk(
 
 function rewrite(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   sender: RefAccount,
   id: MessageId,
   as: 'edited' | 'deleted',
@@ -148,7 +149,7 @@ function rewrite(
   if (old === undefined || old.conversation.status !== 'living') return refused('no-message', `${id}`);
   const { conversation } = old;
   if (
-    conversations.hasOrder &&
+    conversations.hasVersion5 &&
     as === 'deleted' &&
     conversation.kind === 'room' &&
     old.sender !== sender.index
@@ -156,14 +157,14 @@ function rewrite(
     const refusal = deleteAsRoomOperator(conversations, sender, old);
     if (refusal !== null) return refusal;
   }
-  const isKnown = conversations.hasMargins
+  const isKnown = conversations.hasVersion4
     ? messageFor(conversations, sender.index, id) !== null
     : knowsOf(conversations, sender.index, old);
   if (old.sender !== sender.index) return refused(isKnown ? 'not-your-message' : 'no-message', `${id}`);
   if (!['text', 'edited', 'notice'].includes(old.kind)) return refused('no-message', `${id}`);
-  if (conversation.kind === 'room' && conversation.places.get(sender.index)?.kind !== 'member')
+  if (conversation.kind === 'room' && conversation.memberships.get(sender.index)?.kind !== 'member')
     return refused('not-a-member', conversation.name);
-  const silence = conversation.kind === 'room' && as === 'edited' ? silenced(conversation, sender) : null;
+  const silence = conversation.kind === 'room' && as === 'edited' ? writeRefusal(conversation, sender) : null;
   if (silence !== null) return silence;
   if (conversation.kind === 'pair' && as === 'edited') {
     const [other, { name }] = otherSide(conversation, sender.index);
@@ -172,7 +173,7 @@ function rewrite(
   // An edited notice stays a notice.
   conversations.rewrite(old, as === 'edited' && old.kind === 'notice' ? 'notice' : as, text);
   if (as === 'deleted') conversations.lastEdits.delete(id);
-  else if (conversations.hasMargins) conversations.lastEdits.set(id, state.messages.length + 1);
+  else if (conversations.hasVersion4) conversations.lastEdits.set(id, state.messages.length + 1);
   const kind = as === 'edited' ? 'edit' : 'deletion';
   const line = conversations.add(conversation, {
     sender: sender.index,
@@ -189,12 +190,12 @@ function rewrite(
 
 /** Room operators may delete messages of others, even of users they block. Null: the ordinary rules apply. */
 function deleteAsRoomOperator(
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   operator: RefAccount,
   old: RefLine,
 ): ChatResult | null {
   const { conversation: room, id, sender, from } = old;
-  const membership = room.kind === 'room' ? room.places.get(operator.index) : undefined;
+  const membership = room.kind === 'room' ? room.memberships.get(operator.index) : undefined;
   if (room.kind !== 'room' || membership?.kind !== 'member' || id < membership.from) return null;
   if (!isOperatorOf(room, operator.index) || !['text', 'edited', 'notice', 'deleted'].includes(old.kind))
     return null;
@@ -209,7 +210,7 @@ function deleteAsRoomOperator(
 
 function block(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   sender: RefAccount,
   { kind, name }: Extract<RoomCommand, { readonly kind: 'block' | 'unblock' }>,
 ): ChatResult {

@@ -4,7 +4,7 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult, Refusal } from '../../../src/chat/state/result.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
 import { noteReader } from './reference-reading.ts';
-import type { RefLine, RefPlace, RefRoom, ReferenceTalk } from './reference-talk.ts';
+import type { RefLine, RefMembership, RefRoom, ReferenceConversations } from './reference-talk.ts';
 
 export const refused = (why: Refusal, subject: string, limit = 0): ChatResult => ({
   kind: 'refused',
@@ -23,15 +23,18 @@ export const done = (action: string, subject: string, name: string, line: RefLin
 });
 
 /** The refusal if the message store is full; otherwise null. */
-export function isFull({ limits }: ReferenceState, conversations: ReferenceTalk): ChatResult | null {
+export function storeFullRefusal(
+  { limits }: ReferenceState,
+  conversations: ReferenceConversations,
+): ChatResult | null {
   const limit = limits.storedMessages;
   const maxCount = conversations.history > 0 ? (limit * 17) / 16 : limit;
   return conversations.stored >= maxCount ? { kind: 'full', what: 'messages', limit } : null;
 }
 
 /** Sends a text to a room, as `3|#room|text` does. */
-export const sayInRoom = (
-  conversations: ReferenceTalk,
+export const sendToRoom = (
+  conversations: ReferenceConversations,
   sender: RefAccount,
   name: string,
   text: string,
@@ -41,44 +44,45 @@ export const sayInRoom = (
     sender,
     name,
     (room) =>
-      silenced(room, sender) ?? done('said', room.name, '', say(conversations, room, sender, 'text', text)),
+      writeRefusal(room, sender) ??
+      done('said', room.name, '', addRoomLine(conversations, room, sender, 'text', text)),
   );
 
 /** The refusal if this member may not write in the room; otherwise null. */
-export function silenced(room: RefRoom, { index }: RefAccount): ChatResult | null {
-  const membership = room.places.get(index);
+export function writeRefusal(room: RefRoom, { index }: RefAccount): ChatResult | null {
+  const membership = room.memberships.get(index);
   if (room.writes === 'nobody') return refused('nobody-writes', room.name);
   const isHeard = isOperatorOf(room, index) || (membership?.kind === 'member' && membership.speaks);
   return room.writes === 'operators' && !isHeard ? refused('operators-write', room.name) : null;
 }
 
-export const isBlockedBy = (conversations: ReferenceTalk, account: number, who: number): boolean =>
+export const isBlockedBy = (conversations: ReferenceConversations, account: number, who: number): boolean =>
   conversations.blocks.get(account)?.some((it) => it.who === who && it.upTo === null) === true;
 
 /** Removes a deleted account from its rooms. From version 6 on, each command handles only some of them. */
-export function leaveAllRooms(conversations: ReferenceTalk, who: RefAccount): void {
-  const rooms = conversations.rooms.filter(({ places }) => places.has(who.index));
+export function leaveAllRooms(conversations: ReferenceConversations, who: RefAccount): void {
+  const rooms = conversations.rooms.filter(({ memberships }) => memberships.has(who.index));
   const maxCount =
     conversations.departing === null
       ? Infinity
       : Math.min(100, Math.ceil(conversations.limits.roomsOfAccount / 5));
   for (const room of rooms.slice(0, maxCount)) {
-    if (room.places.get(who.index)?.kind === 'member') leaveRoom(conversations, room, who, null, '');
-    else room.places.delete(who.index);
+    if (room.memberships.get(who.index)?.kind === 'member') leaveRoom(conversations, room, who, null, '');
+    else room.memberships.delete(who.index);
   }
   if (rooms.length > maxCount) conversations.departing?.set(who.index, who);
   else conversations.departing?.delete(who.index);
 }
 
 /** The oldest deleted account that is still in rooms leaves some more. */
-export function depart(conversations: ReferenceTalk): ChatResult {
+export function depart(conversations: ReferenceConversations): ChatResult {
   const [first] = [...(conversations.departing?.values() ?? [])].sort((a, b) => a.index - b.index);
   if (first !== undefined) leaveAllRooms(conversations, first);
   return { kind: 'noted' };
 }
 
-export function endPairs(state: ReferenceState, conversations: ReferenceTalk): void {
-  for (const it of conversations.conversations)
+export function endPairs(state: ReferenceState, conversations: ReferenceConversations): void {
+  for (const it of conversations.all)
     if (
       it.kind === 'pair' &&
       it.status === 'living' &&
@@ -88,16 +92,16 @@ export function endPairs(state: ReferenceState, conversations: ReferenceTalk): v
 }
 
 /** Removes a member from a room. For a bot, this deletes its webhook and sends no notice. */
-export function putOut(
-  conversations: ReferenceTalk,
+export function removeMember(
+  conversations: ReferenceConversations,
   room: RefRoom,
   sender: RefAccount,
   person: RefAccount,
-  membership: RefPlace,
+  membership: RefMembership,
 ): RefLine {
   const hook = conversations.hooks.hooks.find(({ bot }) => bot === person);
   if (hook !== undefined) {
-    const line = say(conversations, room, person, 'left', sender.name);
+    const line = addRoomLine(conversations, room, person, 'left', sender.name);
     conversations.hooks.end(hook);
     return line;
   }
@@ -107,7 +111,7 @@ export function putOut(
 }
 
 function notifyRemoved(
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   room: RefRoom,
   sender: RefAccount,
   person: RefAccount,
@@ -124,36 +128,38 @@ function notifyRemoved(
 }
 
 const membersOf = (room: RefRoom) =>
-  [...room.places].flatMap(([account, membership]) =>
+  [...room.memberships].flatMap(([account, membership]) =>
     membership.kind === 'member' ? [{ account, ...membership }] : [],
   );
 
 export function inRoom(
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   sender: RefAccount,
   name: string,
   then: (room: RefRoom) => ChatResult,
 ): ChatResult {
   const room = conversations.roomCalled(name);
   if (room === undefined) return refused('no-room', name);
-  return room.places.get(sender.index)?.kind === 'member' ? then(room) : refused('not-a-member', room.name);
+  return room.memberships.get(sender.index)?.kind === 'member'
+    ? then(room)
+    : refused('not-a-member', room.name);
 }
 
 export const isOperatorOf = (room: RefRoom, account: number): boolean => {
-  const membership = room.places.get(account);
+  const membership = room.memberships.get(account);
   return room.owner === account || (membership?.kind === 'member' && membership.rank === 'operator');
 };
 
 /** The refusal for a missing rank. A group conversation has no ranks, so its reason differs. */
-export const forOthers = (room: RefRoom, why: 'not-an-operator' | 'not-the-owner'): ChatResult =>
+export const rankRefusal = (room: RefRoom, why: 'not-an-operator' | 'not-the-owner'): ChatResult =>
   refused(room.of === null ? why : 'talk-stays', room.name);
 
 /**
  * The refusal if `sender` may not remove this member. Room operators remove members, and only the owner
  * removes operators.
  */
-export function notToBePutOut(room: RefRoom, sender: RefAccount, person: RefAccount): ChatResult | null {
-  if (!isOperatorOf(room, sender.index)) return forOthers(room, 'not-an-operator');
+export function removalRefusal(room: RefRoom, sender: RefAccount, person: RefAccount): ChatResult | null {
+  if (!isOperatorOf(room, sender.index)) return rankRefusal(room, 'not-an-operator');
   if (room.owner === person.index) return refused('owns-the-room', person.name);
   return isOperatorOf(room, person.index) && room.owner !== sender.index
     ? refused('not-the-owner', room.name)
@@ -163,49 +169,53 @@ export function notToBePutOut(room: RefRoom, sender: RefAccount, person: RefAcco
 /** From version 4 on, operators remove members, too. */
 export const asRoomOperator: typeof asOwner = (state, conversations, sender, { room: called, name }, then) =>
   inRoom(conversations, sender, called, (room) => {
-    if (!isOperatorOf(room, sender.index)) return forOthers(room, 'not-an-operator');
+    if (!isOperatorOf(room, sender.index)) return rankRefusal(room, 'not-an-operator');
     const person = state.accountCalled(name);
     if (person === undefined) return refused('no-person', name);
-    if (room.places.get(person.index)?.kind !== 'member') return refused('no-member', person.name);
-    return notToBePutOut(room, sender, person) ?? then(room, person);
+    if (room.memberships.get(person.index)?.kind !== 'member') return refused('no-member', person.name);
+    return removalRefusal(room, sender, person) ?? then(room, person);
   });
 
 export function asOwner(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   sender: RefAccount,
   { room: called, name }: { readonly room: string; readonly name: string },
   then: (room: RefRoom, person: RefAccount) => ChatResult,
 ): ChatResult {
   return inRoom(conversations, sender, called, (room) => {
-    if (room.owner !== sender.index) return forOthers(room, 'not-the-owner');
+    if (room.owner !== sender.index) return rankRefusal(room, 'not-the-owner');
     const person = state.accountCalled(name);
     if (person === undefined) return refused('no-person', name);
-    if (room.places.get(person.index)?.kind !== 'member') return refused('no-member', person.name);
+    if (room.memberships.get(person.index)?.kind !== 'member') return refused('no-member', person.name);
     if (conversations.hooks.has(person.index)) return refused('only-posts', person.name);
     return then(room, person);
   });
 }
 
-export const say = (
-  conversations: ReferenceTalk,
+export const addRoomLine = (
+  conversations: ReferenceConversations,
   room: RefRoom,
   sender: RefAccount,
   kind: string,
   text: string,
 ): RefLine => conversations.add(room, { sender: sender.index, from: sender.name, kind, about: 0, text });
 
-function tooManyRooms(conversations: ReferenceTalk, sender: RefAccount, name: string): ChatResult | null {
+function tooManyRooms(
+  conversations: ReferenceConversations,
+  sender: RefAccount,
+  name: string,
+): ChatResult | null {
   const limit = conversations.limits.roomsOfAccount;
   const joinedRooms = conversations.rooms.filter(
-    (it) => it.of === null && it.places.get(sender.index)?.kind === 'member',
+    (it) => it.of === null && it.memberships.get(sender.index)?.kind === 'member',
   );
   return joinedRooms.length >= limit ? refused('too-many-rooms-of-yours', name, limit) : null;
 }
 
-export function found(
+export function createRoom(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   sender: RefAccount,
   { room: wanted, entry, shows, displayName = '' }: Extract<CommandBody, { readonly kind: 'found' }>,
 ): ChatResult {
@@ -213,14 +223,14 @@ export function found(
   if (isShown && conversations.roomCalled(`#${displayName}`) !== undefined)
     return refused('room-taken', `#${displayName}`);
   const isNumbered = isShown && conversations.roomCalled(wanted) !== undefined;
-  const name = isNumbered ? `${wanted}-${conversations.conversations.length + 1}` : wanted;
+  const name = isNumbered ? `${wanted}-${conversations.all.length + 1}` : wanted;
   if (conversations.roomCalled(name) !== undefined) return refused('room-taken', name);
   const limit = conversations.limits.rooms;
   if (conversations.rooms.filter((it) => it.of === null).length >= limit)
     return refused('too-many-rooms', name, limit);
   const crowded = tooManyRooms(conversations, sender, name);
   if (crowded !== null) return crowded;
-  const owned = state.people?.tooManyRooms(sender.index, name) ?? null;
+  const owned = state.quotas?.tooManyRooms(sender.index, name) ?? null;
   if (owned !== null) return owned;
   const room = newRoom(conversations, { name, entry, shows, owner: sender.index, of: null });
   room.displayName = displayName;
@@ -228,12 +238,12 @@ export function found(
 }
 
 export function newRoom(
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   it: Pick<RefRoom, 'name' | 'entry' | 'shows' | 'owner' | 'of'>,
 ): RefRoom {
   const common = {
     kind: 'room',
-    number: conversations.conversations.length + 1,
+    number: conversations.all.length + 1,
     status: 'living',
   } as const;
   const rights = { opened: 0, topic: '', writes: 'all', topics: 'all' } as const;
@@ -243,14 +253,14 @@ export function newRoom(
     ...it,
     formerName: '',
     displayName: '',
-    places: new Map(),
+    memberships: new Map(),
   };
-  conversations.conversations.push(room);
+  conversations.all.push(room);
   return room;
 }
 
-export function enter(conversations: ReferenceTalk, room: RefRoom, who: RefAccount): RefLine {
-  const line = say(conversations, room, who, 'joined', '');
+export function enter(conversations: ReferenceConversations, room: RefRoom, who: RefAccount): RefLine {
+  const line = addRoomLine(conversations, room, who, 'joined', '');
   const from = room.shows === 'all' ? room.opened : line.id;
   const membership = {
     since: line.id,
@@ -260,15 +270,15 @@ export function enter(conversations: ReferenceTalk, room: RefRoom, who: RefAccou
     rank: 'member',
     speaks: false,
   } as const;
-  room.places.set(who.index, { kind: 'member', ...membership });
+  room.memberships.set(who.index, { kind: 'member', ...membership });
   noteReader(conversations, who.index);
   return line;
 }
 
-export function join(conversations: ReferenceTalk, sender: RefAccount, name: string): ChatResult {
+export function join(conversations: ReferenceConversations, sender: RefAccount, name: string): ChatResult {
   const room = conversations.roomCalled(name);
   if (room === undefined) return refused('no-room', name);
-  const membership = room.places.get(sender.index)?.kind;
+  const membership = room.memberships.get(sender.index)?.kind;
   if (membership === 'member') return done('joined', room.name, '', null);
   if (membership === 'banned') return refused('banned-from', room.name);
   const isParticipant = room.of?.includes(sender.index) === true;
@@ -288,15 +298,15 @@ export function join(conversations: ReferenceTalk, sender: RefAccount, name: str
  * member.
  */
 export function leaveRoom(
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   room: RefRoom,
   who: RefAccount,
-  membership: RefPlace | null,
+  membership: RefMembership | null,
   removedBy: string,
 ): RefLine {
-  const line = say(conversations, room, who, 'left', removedBy);
-  if (membership === null) room.places.delete(who.index);
-  else room.places.set(who.index, membership);
+  const line = addRoomLine(conversations, room, who, 'left', removedBy);
+  if (membership === null) room.memberships.delete(who.index);
+  else room.memberships.set(who.index, membership);
   const bots = conversations.hooks.in(room);
   const byAge = membersOf(room)
     .filter(({ account }) => !bots.some(({ bot }) => bot.index === account))
@@ -312,7 +322,7 @@ export function leaveRoom(
 
 export function invite(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   room: RefRoom,
   sender: RefAccount,
   name: string,
@@ -320,15 +330,15 @@ export function invite(
   if (room.of !== null) return refused('talk-stays', room.name);
   const person = state.accountCalled(name);
   if (person === undefined) return refused('no-person', name);
-  const membership = room.places.get(person.index)?.kind;
+  const membership = room.memberships.get(person.index)?.kind;
   if (membership === 'member') return refused('member-already', person.name);
   if (conversations.hooks.has(person.index)) return refused('only-posts', person.name);
   if (membership === 'banned') return refused('banned-there', person.name);
   if (isBlockedBy(conversations, person.index, sender.index)) return refused('blocked-by', person.name);
   const limit = conversations.limits.roomMembers;
-  if (membership === undefined && room.places.size - membersOf(room).length >= limit)
+  if (membership === undefined && room.memberships.size - membersOf(room).length >= limit)
     return refused('room-full', room.name, limit);
-  room.places.set(person.index, {
+  room.memberships.set(person.index, {
     kind: 'invited',
     ...(conversations.departing !== null && { by: sender.index }),
   });

@@ -1,7 +1,7 @@
 /* The reference model's connections, clients and logins. */
 
 import type { ReferenceState, RefClient, RefConnection } from './reference-state.ts';
-import { goBack, pushMailbox, putBack } from './reference-mail.ts';
+import { returnToMailboxes, pushMailbox, putBack } from './reference-mail.ts';
 
 /** The connection with this number on this node, created if it is new. */
 
@@ -49,7 +49,7 @@ export function endSession(state: ReferenceState, account: number): void {
   const connection = at === null ? undefined : state.connections.get(at);
   if (connection === undefined) return;
   if (session.kind === 'connection') connection.account = null;
-  goBack(state, connection, (it) => it.by === 'push');
+  returnToMailboxes(state, connection, (it) => it.by === 'push');
 }
 
 /** Logs in the connection, or its client if it has one. `app`: the name of the app password used, if any. */
@@ -86,14 +86,18 @@ function logInDevice(state: ReferenceState, client: RefClient, account: number):
   if (comesBack) return;
   const waiting = [...state.stored].filter((id) => state.messages[id - 1]?.account === account);
   client.received = Math.min(state.messages.length + 1, ...waiting) - 1;
-  state.talk?.beginnings.set(client.key, client.received);
+  state.conversations?.beginnings.set(client.key, client.received);
 }
 
 /** Binds the client to the account, which may evict another of its clients. */
 function bind(state: ReferenceState, client: RefClient, account: number): void {
   if (client.boundTo !== account) {
-    for (const { key } of makeRoom(state, (it) => it.boundTo === account, state.limits.clientsPerAccount)) {
-      makeRoom(state, (it) => it.boundTo === null && it !== client, state.limits.clientsWithoutAccount);
+    for (const { key } of evictClients(
+      state,
+      (it) => it.boundTo === account,
+      state.limits.clientsPerAccount,
+    )) {
+      evictClients(state, (it) => it.boundTo === null && it !== client, state.limits.clientsWithoutAccount);
       state.uses += 1;
       state.clients.set(key, { ...newClient(key), isExpired: true, lastUse: state.uses });
     }
@@ -117,7 +121,7 @@ export const newClient = (key: string): RefClient => ({
 });
 
 /** Evicts the longest-idle clients until there is space for one more. Returns the evicted ones. */
-export function makeRoom(
+export function evictClients(
   state: ReferenceState,
   among: (client: RefClient) => boolean,
   limit: number,
@@ -146,7 +150,7 @@ export function leave(state: ReferenceState, at: string | null, as: 'replaced' |
   const connection = at === null ? undefined : state.connections.get(at);
   if (connection === undefined) return;
   connection.status = as;
-  goBack(state, connection, (it) => it.by === 'push');
+  returnToMailboxes(state, connection, (it) => it.by === 'push');
 }
 
 export function endConnection(state: ReferenceState, connection: RefConnection): void {
@@ -157,6 +161,6 @@ export function endConnection(state: ReferenceState, connection: RefConnection):
     client.lastUse = state.uses;
   }
   if (connection.account !== null) endSession(state, connection.account);
-  goBack(state, connection, () => true);
+  returnToMailboxes(state, connection, () => true);
   state.connections.delete(connection.key);
 }

@@ -1,7 +1,7 @@
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult, Message } from '../../../src/chat/state/result.ts';
-import type { ReferencePeople } from './reference-people.ts';
-import type { ReferenceTalk } from './reference-talk.ts';
+import type { ReferenceQuotas } from './reference-people.ts';
+import type { ReferenceConversations } from './reference-talk.ts';
 
 /**
  * An account in the reference model. The model uses plain objects in plain maps: nothing is hashed, frozen or
@@ -88,9 +88,9 @@ export class ReferenceState {
   readonly removed = new Set<number>();
   readonly #logins = new Map<string, Set<number>>();
   /** Rooms, history and devices; null before version 2 of the rules. */
-  talk: ReferenceTalk | null = null;
+  conversations: ReferenceConversations | null = null;
   /** Per-user quotas; null before version 3 of the rules. */
-  people: ReferencePeople | null = null;
+  quotas: ReferenceQuotas | null = null;
   /** Whether single sign-on is enabled, and for how many days a login is valid. */
   provider = { isOn: false, days: Infinity };
   accountsEver = 0;
@@ -122,13 +122,13 @@ export class ReferenceState {
   }
 
   /** The refusal if no account with this name can be created; otherwise null. */
-  noAccount(name: string): ChatResult | null {
+  creationRefusal(name: string): ChatResult | null {
     if (this.accountCalled(name) !== undefined || this.accountCalled(`${name}123`) !== undefined)
       return { kind: 'name-taken', name };
     const limit = this.limits.accounts;
     if (this.accounts.size >= limit) return { kind: 'full', what: 'accounts', limit };
     // From version 4 on, the name is reserved for the mention `@all`.
-    return this.talk?.hasMargins === true && name.toLowerCase() === 'all'
+    return this.conversations?.hasVersion4 === true && name.toLowerCase() === 'all'
       ? { kind: 'name-taken', name }
       : null;
   }
@@ -155,8 +155,8 @@ export class ReferenceState {
   removeAccount(index: number): void {
     for (const client of this.clients.values()) if (client.boundTo === index) client.boundTo = null;
     this.accounts.delete(index);
-    this.talk?.blocks.delete(index);
-    this.talk?.hooks.forget(index);
+    this.conversations?.blocks.delete(index);
+    this.conversations?.hooks.forget(index);
   }
 
   #find(test: (name: string) => boolean): RefAccount | undefined {

@@ -58,10 +58,10 @@ export interface RefRoom extends Common {
   topics: 'all' | 'operators';
   /** The participants of a group conversation; null for a named room. */
   readonly of: readonly number[] | null;
-  readonly places: Map<number, RefPlace>;
+  readonly memberships: Map<number, RefMembership>;
 }
 
-export type RefPlace =
+export type RefMembership =
   | {
       readonly kind: 'member';
       readonly since: number;
@@ -100,13 +100,13 @@ export type NewRefLine = Pick<RefLine, 'sender' | 'from' | 'kind' | 'about' | 't
 export const wordingOf = ({ kind, text }: { readonly kind: string; readonly text: string }): string =>
   `${kind} ${text}`;
 
-export class ReferenceTalk {
+export class ReferenceConversations {
   limits: ConversationLimits;
   atMs = 0;
   offsetMs = 0;
   /** Messages before this one belong to no conversation. */
   readonly first: number;
-  readonly conversations: RefConversation[] = [];
+  readonly all: RefConversation[] = [];
   /** The stored lines, in order. */
   readonly lines = new Map<number, RefLine>();
   readonly hooks: ReferenceHooks;
@@ -116,9 +116,9 @@ export class ReferenceTalk {
    */
   readonly blocks = new Map<number, readonly RefBlock[]>();
   /** Whether version 4 of the rules is in force. */
-  hasMargins = false;
+  hasVersion4 = false;
   /** Whether version 5 of the rules is in force. */
-  hasOrder = false;
+  hasVersion5 = false;
   /** Deleted accounts that are still in rooms; null before version 6. */
   departing: Map<number, RefAccount> | null = null;
   /** By message, the line of its last edit. Kept from version 4 on. */
@@ -160,7 +160,7 @@ export class ReferenceTalk {
   }
 
   get rooms(): readonly RefRoom[] {
-    return this.conversations.filter((it) => it.kind === 'room' && it.status === 'living') as RefRoom[];
+    return this.all.filter((it) => it.kind === 'room' && it.status === 'living') as RefRoom[];
   }
 
   /** The ID of the next line. */
@@ -184,7 +184,7 @@ export class ReferenceTalk {
   }
 
   pairOf(a: number, b: number): RefPair | undefined {
-    return this.conversations.find(
+    return this.all.find(
       (it): it is RefPair =>
         it.kind === 'pair' &&
         it.status === 'living' &&
@@ -256,16 +256,16 @@ export class ReferenceTalk {
       [account, { name: this.#state.accounts.get(account)!.name, read: 0, unread: 0 }] as const;
     const pair: RefPair = {
       kind: 'pair',
-      number: this.conversations.length + 1,
+      number: this.all.length + 1,
       status: 'living',
       people: new Map([person(a), person(b)]),
     };
-    this.conversations.push(pair);
+    this.all.push(pair);
     return pair;
   }
 
   end(conversation: RefConversation): void {
-    if (conversation.kind === 'room') conversation.places.clear();
+    if (conversation.kind === 'room') conversation.memberships.clear();
     conversation.status = this.linesOf(conversation).length === 0 ? 'gone' : 'ended';
   }
 
@@ -280,7 +280,7 @@ export class ReferenceTalk {
   }
 
   /** Records a node's wall clock. The cluster uses the median. */
-  heardClock(node: string, wallTimeMs: number): void {
+  recordClock(node: string, wallTimeMs: number): void {
     const offset = wallTimeMs - this.atMs;
     const before = this.#clocks.get(node);
     if (before !== undefined && Math.abs(offset - before) <= CLOCK_TOLERANCE_MS) return;
@@ -292,9 +292,9 @@ export class ReferenceTalk {
    * Records a node's wall clock before a message is sent. Returns a function that undoes this if the send
    * fails.
    */
-  hearClockOf(node: string, wallTimeMs: number): () => void {
+  recordClockTentatively(node: string, wallTimeMs: number): () => void {
     const [before, offsetMs] = [this.#clocks.get(node), this.offsetMs];
-    this.heardClock(node, wallTimeMs);
+    this.recordClock(node, wallTimeMs);
     return () => {
       if (before === undefined) this.#clocks.delete(node);
       else this.#clocks.set(node, before);
@@ -317,18 +317,18 @@ export class ReferenceTalk {
   }
 
   /** Whether any lines are due for trimming. */
-  get hasTooMuch(): boolean {
+  get needsTrimming(): boolean {
     const { length } = this.#state.messages;
     return (
       this.#thinning !== 0 ||
-      this.conversations.some((it) => it.status === 'ended') ||
+      this.all.some((it) => it.status === 'ended') ||
       this.#forgottenTo < this.#expiredTo() ||
       (this.#forgottenTo < length && this.#isCrowded())
     );
   }
 
   trim(): void {
-    const ended = this.conversations.find((it) => it.status === 'ended');
+    const ended = this.all.find((it) => it.status === 'ended');
     if (ended !== undefined)
       for (const { id } of this.linesOf(ended).slice(0, TRIM_LIMITS.drops)) this.#drop(id);
     this.#thinOut();
@@ -344,7 +344,7 @@ export class ReferenceTalk {
    */
   #trimBusiestConversation(maxDrops: number): boolean {
     const last = this.lines.get(this.#state.messages.length);
-    if (this.#state.people === null || last === undefined) return false;
+    if (this.#state.quotas === null || last === undefined) return false;
     const candidates = this.linesOf(last.conversation).slice(0, TRIM_LIMITS.looks);
     let drops = 0;
     for (const { id } of candidates) {
@@ -397,9 +397,9 @@ export class ReferenceTalk {
 
   #thinOut(): void {
     for (let looks = 0; looks < TRIM_LIMITS.looks && this.#thinning !== 0; looks++) {
-      const conversation = this.conversations[this.#thinning - 1];
+      const conversation = this.all[this.#thinning - 1];
       if (conversation !== undefined && this.#shorten(conversation, TRIM_LIMITS.drops) === 'longer') return;
-      this.#thinning = this.#thinning >= this.conversations.length ? 0 : this.#thinning + 1;
+      this.#thinning = this.#thinning >= this.all.length ? 0 : this.#thinning + 1;
     }
   }
 

@@ -4,22 +4,22 @@ import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
 import { deliver } from './reference-mail.ts';
 import { isOnline } from './reference-reading.ts';
-import { isBlockedBy, isFull, sayInRoom } from './reference-rooms.ts';
-import type { ReferenceTalk } from './reference-talk.ts';
+import { isBlockedBy, storeFullRefusal, sendToRoom } from './reference-rooms.ts';
+import type { ReferenceConversations } from './reference-talk.ts';
 
 /** The model's `send` command from version 2 of the rules on, to a room or as a direct message. */
-export function say(
+export function sendMessage(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   node: string,
   login: number | null,
   { to, text, wallTimeMs }: Extract<CommandBody, { readonly kind: 'send' }>,
 ): ChatResult {
   const sender = login === null ? undefined : state.accounts.get(login);
   if (sender === undefined) return { kind: 'not-logged-in' };
-  const undoClock = conversations.hearClockOf(node, wallTimeMs);
+  const undoClock = conversations.recordClockTentatively(node, wallTimeMs);
   const result = to.startsWith('#')
-    ? (isFull(state, conversations) ?? sayInRoom(conversations, sender, to, plainText(text)))
+    ? (storeFullRefusal(state, conversations) ?? sendToRoom(conversations, sender, to, plainText(text)))
     : sendDirectByName(state, conversations, sender, to, plainText(text));
   if (result.kind !== 'sent' && result.kind !== 'done') undoClock();
   return result;
@@ -27,7 +27,7 @@ export function say(
 
 function sendDirectByName(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   sender: RefAccount,
   to: string,
   text: string,
@@ -35,16 +35,16 @@ function sendDirectByName(
   const recipient = state.accountCalled(to);
   return recipient === undefined
     ? { kind: 'no-recipient', to }
-    : tell(state, conversations, sender, recipient, 0, text);
+    : sendDirect(state, conversations, sender, recipient, 0, text);
 }
 
 /**
  * Sends a direct message. `about`: the message that it replies to, or 0. `more`: further lines of the same
  * message.
  */
-export function tell(
+export function sendDirect(
   state: ReferenceState,
-  conversations: ReferenceTalk,
+  conversations: ReferenceConversations,
   sender: RefAccount,
   recipient: RefAccount,
   about: number,
@@ -58,9 +58,9 @@ export function tell(
   const limit = state.limits.mailboxMessages;
   if (recipient.mailbox.length + recipient.outstanding >= limit)
     return { kind: 'mailbox-full', recipient: name, limit };
-  const full = isFull(state, conversations);
+  const full = storeFullRefusal(state, conversations);
   if (full !== null) return full;
-  const refusal = state.people?.overShare(sender, recipient) ?? null;
+  const refusal = state.quotas?.overShare(sender, recipient) ?? null;
   if (refusal !== null) return refusal;
   if (recipient.mailbox.length + recipient.outstanding + more.length >= limit)
     return { kind: 'mailbox-full', recipient: name, limit };
@@ -74,15 +74,15 @@ export function tell(
 }
 
 /** Applies a node's own `clock`, `configure` or `trim` command. Connections may not submit these. */
-export function takeOwn(
-  conversations: ReferenceTalk,
+export function applyHousekeeping(
+  conversations: ReferenceConversations,
   node: string,
   connection: number,
   body: CommandBody,
 ): ChatResult {
   if (connection !== 0) return { kind: 'unreadable' };
-  if (body.kind === 'clock') conversations.heardClock(node, body.wallTimeMs);
+  if (body.kind === 'clock') conversations.recordClock(node, body.wallTimeMs);
   if (body.kind === 'configure') conversations.configure(body.limits);
-  if (body.kind === 'trim' && conversations.hasTooMuch) conversations.trim();
+  if (body.kind === 'trim' && conversations.needsTrimming) conversations.trim();
   return { kind: 'noted' };
 }

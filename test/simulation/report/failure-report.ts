@@ -1,6 +1,6 @@
 import { describe } from '../faults/fault-runner.ts';
 import type { Outcome } from '../run.ts';
-import { inWords, isWorthTelling } from './words.ts';
+import { formatEvent, isWorthReporting } from './words.ts';
 
 /**
  * The report of a failed run: the broken invariant, a replay command, the faults and the last `eventCount`
@@ -26,6 +26,6 @@ export function failureReport(
     'faults:',
     ...plan.faults.map((fault) => `  at ${fault.atMs} ms, ${describe(fault)}`),
     'the last events:',
-    ...last.filter(isWorthTelling).slice(-eventCount).map(inWords),
+    ...last.filter(isWorthReporting).slice(-eventCount).map(formatEvent),
   ].join('\n');
 }

@@ -2,13 +2,17 @@ import { readFileSync } from 'node:fs';
 import type { Plan } from '../faults/plan.ts';
 import type { Outcome } from '../run.ts';
 import { pictureOf } from './picture.ts';
-import type { Told } from './story.ts';
+import type { RecordedEvent } from './story.ts';
 
 /** The placeholder for the data in the page, with any whitespace. */
 const PLACEHOLDER = /\{\s*"picture":\s*null\s*\}/;
 
 /** Renders a run as a self-contained HTML page with a space-time diagram. */
-export function htmlTrace(plan: Plan, recorded: readonly Told[], { failure, events }: Outcome): string {
+export function htmlTrace(
+  plan: Plan,
+  recorded: readonly RecordedEvent[],
+  { failure, events }: Outcome,
+): string {
   const verdict = failure === null ? `${events} events, all held` : `${failure.invariant} broken`;
   const picture = pictureOf(plan, recorded, verdict);
   // Escape `<`, so that the data cannot close its script element.

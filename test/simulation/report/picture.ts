@@ -3,9 +3,9 @@ import { decodeFrame } from '../../../src/raft/driver/frames.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import { nodeIds } from '../faults/draw-plan.ts';
 import type { Plan } from '../faults/plan.ts';
-import type { Told } from './story.ts';
+import type { RecordedEvent } from './story.ts';
 import { TraceState } from './trace-state.ts';
-import { frameInWords, inWords, isWorthTelling } from './words.ts';
+import { formatFrame, formatEvent, isWorthReporting } from './words.ts';
 
 /** What the page draws, as plain data. Times in milliseconds. */
 export interface Picture {
@@ -55,7 +55,7 @@ interface LogState {
 }
 
 /** Builds the diagram data from a run's events. */
-export function pictureOf(plan: Plan, recorded: readonly Told[], verdict: string): Picture {
+export function pictureOf(plan: Plan, recorded: readonly RecordedEvent[], verdict: string): Picture {
   const nodes = nodeIds(plan.nodes);
   const state = new TraceState(nodes);
   const columnOf = (node: NodeId): number => nodes.indexOf(node);
@@ -137,7 +137,7 @@ export function pictureOf(plan: Plan, recorded: readonly Told[], verdict: string
           sent: at,
           arrived: null,
           kind,
-          text: frameInWords(bytes),
+          text: formatFrame(bytes),
         });
         break;
       }
@@ -158,7 +158,7 @@ export function pictureOf(plan: Plan, recorded: readonly Told[], verdict: string
     messages: [...arrows.values()],
     marks,
     logs,
-    words: recorded.filter(isWorthTelling).map((it) => [it.atUs / 1_000, inWords(it)]),
+    words: recorded.filter(isWorthReporting).map((it) => [it.atUs / 1_000, formatEvent(it)]),
   };
 }
 

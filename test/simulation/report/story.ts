@@ -4,7 +4,7 @@ import type { CoreStart, CoreStep } from '../../../src/raft/checker/core-facts.t
 import type { RoleChangeReason, RoleName } from '../../../src/raft/core/effect.ts';
 
 /** An event of a run, for reports, traces and counters. */
-export type Happening =
+export type RunEvent =
   | { readonly kind: 'tick'; readonly node: NodeId }
   | {
       readonly kind: 'frame-sent';
@@ -87,20 +87,20 @@ export type Happening =
       readonly commit: number;
     };
 
-export interface Told {
+export interface RecordedEvent {
   readonly atUs: number;
-  readonly happening: Happening;
+  readonly happening: RunEvent;
 }
 
-export type Listener = (recorded: Told) => void;
+export type Listener = (recorded: RecordedEvent) => void;
 
 const KEPT_EVENTS = 400;
 
 /** Records the events of a run. Keeps the most recent ones, and a digest of all. */
-export class Story {
+export class EventLog {
   digest = 0;
-  told = 0;
-  readonly #last: Told[] = [];
+  count = 0;
+  readonly #last: RecordedEvent[] = [];
   #oldest = 0;
   readonly #listener: Listener | null;
 
@@ -108,9 +108,9 @@ export class Story {
     this.#listener = listener;
   }
 
-  tell(atUs: number, happening: Happening): void {
+  record(atUs: number, happening: RunEvent): void {
     const recorded = { atUs, happening };
-    this.told += 1;
+    this.count += 1;
     this.digest = digestOf(recorded, this.digest);
     if (this.#last.length < KEPT_EVENTS) this.#last.push(recorded);
     else {
@@ -120,23 +120,23 @@ export class Story {
     this.#listener?.(recorded);
   }
 
-  get isListenedTo(): boolean {
+  get hasListener(): boolean {
     return this.#listener !== null;
   }
 
   /** Passes an event to the listener only. It is neither kept nor part of the digest. */
-  show(atUs: number, happening: Happening): void {
+  notifyListener(atUs: number, happening: RunEvent): void {
     this.#listener?.({ atUs, happening });
   }
 
   /** The most recent events, oldest first. */
-  get last(): readonly Told[] {
+  get last(): readonly RecordedEvent[] {
     return [...this.#last.slice(this.#oldest), ...this.#last.slice(0, this.#oldest)];
   }
 }
 
 /** Adds an event to the digest: every field, and every byte of a frame. */
-function digestOf({ atUs, happening }: Told, before: number): number {
+function digestOf({ atUs, happening }: RecordedEvent, before: number): number {
   let text = `${atUs}`;
   let digest = before;
   for (const value of Object.values(happening) as readonly unknown[]) {

@@ -1,6 +1,6 @@
 import type { RoleName } from '../../../src/raft/core/effect.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
-import type { Happening } from './story.ts';
+import type { RunEvent } from './story.ts';
 
 /** The observable state of one node's core. */
 export interface CoreState {
@@ -27,7 +27,7 @@ export class TraceState {
     return this.#states.get(node) ?? NEW;
   }
 
-  take(it: Happening): void {
+  take(it: RunEvent): void {
     switch (it.kind) {
       case 'started':
         this.#set(it.node, { ...NEW, term: it.term, vote: it.vote, log: it.entries, running: true });

@@ -1,19 +1,19 @@
 import { decodeFrame } from '../../../src/raft/driver/frames.ts';
 import type { Message } from '../../../src/raft/core/messages.ts';
 import { ALL_FORMATS } from '../world/releases.ts';
-import type { Happening, Told } from './story.ts';
+import type { RunEvent, RecordedEvent } from './story.ts';
 
 /** Formats an event as one line, such as `  12.345 ms  n1 knows entry 17 to be committed`. */
-export function inWords({ atUs, happening }: Told): string {
+export function formatEvent({ atUs, happening }: RecordedEvent): string {
   return `${(atUs / 1_000).toFixed(3).padStart(10)} ms  ${sentence(happening)}`;
 }
 
 /** Leaves out ticks and state changes, which are too frequent for a report. */
-export function isWorthTelling({ happening }: Told): boolean {
+export function isWorthReporting({ happening }: RecordedEvent): boolean {
   return happening.kind !== 'tick' && happening.kind !== 'core' && happening.kind !== 'log';
 }
 
-export function frameInWords(bytes: Uint8Array): string {
+export function formatFrame(bytes: Uint8Array): string {
   const frame = decodeFrame(bytes, ALL_FORMATS);
   switch (frame.kind) {
     case 'raft':
@@ -55,12 +55,12 @@ function formatMessage(message: Message): string {
   return `${kind} of term ${message.term}${facts.length === 0 ? '' : ` (${facts.join(', ')})`}`;
 }
 
-function sentence(it: Happening): string {
+function sentence(it: RunEvent): string {
   switch (it.kind) {
     case 'tick':
       return `${it.node}: tick`;
     case 'frame-sent':
-      return `${it.from} → ${it.to} [${it.id}] ${frameInWords(it.bytes)}`;
+      return `${it.from} → ${it.to} [${it.id}] ${formatFrame(it.bytes)}`;
     case 'frame-arrived':
       return `${it.to} ← ${it.from} [${it.id}] arrives`;
     case 'frame-lost':

@@ -11,7 +11,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { drawPlan } from '../faults/draw-plan.ts';
 import { ndjsonTrace } from '../report/ndjson-trace.ts';
-import type { Told } from '../report/story.ts';
+import type { RecordedEvent } from '../report/story.ts';
 import { run } from '../run.ts';
 import { TraceChecker } from '../../../src/raft/checker/figure-two.ts';
 import { TraceRejected, type TraceLine } from '../../../src/raft/checker/trace-file.ts';
@@ -22,7 +22,7 @@ import { IS_DEEP, randomRuns } from '../../support/random-runs.ts';
  * snapshots, membership changes and disk damage.
  */
 function writeTrace(seed: number, path: string, scope: 'paper' | 'all' = 'paper'): void {
-  const checkedLines: Told[] = [];
+  const checkedLines: RecordedEvent[] = [];
   const plan = drawPlan(seed, { nodes: null, steps: 6_000, budget: null, scope });
   run(plan, (it) => checkedLines.push(it));
   writeFileSync(path, ndjsonTrace(checkedLines));

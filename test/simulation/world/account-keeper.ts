@@ -9,8 +9,8 @@ import { MS } from './settings.ts';
 import type { World } from './world.ts';
 
 /** The one-time password that the operator sets, and an invitation code. The simulated clients know both. */
-export const MADE = 'made';
-export const CODE = 'code';
+export const ONE_TIME_PASSWORD = 'made';
+export const INVITATION_CODE = 'code';
 
 const EVERY_MS = 30;
 const DAY_MS = 86_400_000;
@@ -55,7 +55,7 @@ function importBatch(part: number, accounts: readonly AccountIndex[]): ExternalC
 /**
  * A simulated operator who manages accounts during a run, at random nodes and without waiting for replies.
  */
-export class AccountKeeper {
+export class AccountOperator {
   readonly #world: World;
   readonly #stream: Stream;
   /** The time of the last imported line, from the latest reply. */
@@ -68,7 +68,7 @@ export class AccountKeeper {
 
   begin(): void {
     this.#world.in(this.#stream.skewed(EVERY_MS * MS), () => {
-      if (!this.#world.isStormy) return;
+      if (!this.#world.isFaultPhase) return;
       this.#act();
       this.begin();
     });
@@ -76,15 +76,15 @@ export class AccountKeeper {
 
   #act(): void {
     const running = this.#world.hosts.filter(({ process }) => process !== null);
-    if (running.length === 0 || !this.#world.knowsPeople) return;
+    if (running.length === 0 || !this.#world.hasVersion3) return;
     const host = this.#stream.pick(running);
-    if (this.#world.knowsOrder && this.#stream.chance(0.1)) return this.#purge(host);
-    if (this.#world.knowsOrder && this.#stream.chance(0.05)) return this.#limit(host);
-    if (this.#world.knowsOrder && this.#stream.chance(0.25)) return this.#importBatch(host);
-    const isOfVersion6 = this.#world.knowsVersion6 && this.#stream.chance(0.2);
-    const olderCommand = this.#world.knowsOrder && this.#stream.chance(0.1) ? ssoCommand : accountCommand;
+    if (this.#world.hasVersion5 && this.#stream.chance(0.1)) return this.#purge(host);
+    if (this.#world.hasVersion5 && this.#stream.chance(0.05)) return this.#limit(host);
+    if (this.#world.hasVersion5 && this.#stream.chance(0.25)) return this.#importBatch(host);
+    const isOfVersion6 = this.#world.hasVersion6 && this.#stream.chance(0.2);
+    const olderCommand = this.#world.hasVersion5 && this.#stream.chance(0.1) ? ssoCommand : accountCommand;
     const command = (isOfVersion6 ? version6Command : olderCommand)(this.#stream);
-    this.#world.tell({ kind: 'operator', what: `orders at ${host.id}: ${JSON.stringify(command)}` });
+    this.#world.record({ kind: 'operator', what: `orders at ${host.id}: ${JSON.stringify(command)}` });
     host.act(({ service }) => service.nodeCommands.operate('keeper', command, () => undefined));
   }
 
@@ -94,7 +94,7 @@ export class AccountKeeper {
       ? this.#stream.below(OLD_PARTS)
       : OLD_TIMES.findIndex((atMs) => atMs === this.#importedUpToMs);
     if (part < 0 || part >= OLD_PARTS) return;
-    this.#world.tell({ kind: 'operator', what: `brings part ${part} of a room at ${host.id}` });
+    this.#world.record({ kind: 'operator', what: `brings part ${part} of a room at ${host.id}` });
     host.act(({ machine, service }) => {
       const accounts = ['d0', 'd1'].flatMap((name) => machine.credentialById(`${name}123`)?.account ?? []);
       service.nodeCommands.submit(importBatch(part, accounts), (_outcome, result) => {
@@ -106,7 +106,7 @@ export class AccountKeeper {
   /** Raises or lowers the mailbox limit, sometimes below current use. */
   #limit(host: NodeHost): void {
     const mailboxMessages = this.#stream.pick([2, 8, 16, 10_000]);
-    this.#world.tell({ kind: 'operator', what: `limits mailboxes at ${host.id} to ${mailboxMessages}` });
+    this.#world.record({ kind: 'operator', what: `limits mailboxes at ${host.id} to ${mailboxMessages}` });
     const others = { memoryMB: null, storedMessages: null, accounts: null };
     const body = { kind: 'limit-chat', mailboxMessages, ...others } as const;
     host.act(({ service }) => service.nodeCommands.submit(body, () => undefined));
@@ -118,7 +118,7 @@ export class AccountKeeper {
    */
   #purge(host: NodeHost): void {
     const name = this.#stream.pick([...ACCOUNTS, 'd0', 'd1']);
-    this.#world.tell({ kind: 'operator', what: `removes at ${host.id} what ${name} said` });
+    this.#world.record({ kind: 'operator', what: `removes at ${host.id} what ${name} said` });
     host.act(({ machine, service }) => {
       const people = machine.people();
       const account = people?.byName(name)?.account;
@@ -164,7 +164,7 @@ function ssoCommand(stream: Stream): OperatorCommand {
 function accountCommand(stream: Stream): OperatorCommand {
   const name = stream.pick(ACCOUNTS);
   const roll = stream.next();
-  const passwordHash = `simulated$${MADE}`;
+  const passwordHash = `simulated$${ONE_TIME_PASSWORD}`;
   // Some passwords and invitations expire at once.
   const forMs = stream.chance(0.1) ? 1 : DAY_MS;
   if (roll < 0.15) return { kind: 'add', name, passwordHash, forMs };
@@ -175,5 +175,11 @@ function accountCommand(stream: Stream): OperatorCommand {
   if (roll < 0.8) return { kind: 'unban', name };
   if (roll < 0.88) return { kind: 'clear', name, mail: 'kept' };
   if (roll < 0.92) return { kind: 'export', name };
-  return { kind: 'invite', key: invitationKeyOf(CODE), uses: stream.between(1, 3), forMs, note: '' };
+  return {
+    kind: 'invite',
+    key: invitationKeyOf(INVITATION_CODE),
+    uses: stream.between(1, 3),
+    forMs,
+    note: '',
+  };
 }

@@ -14,7 +14,7 @@ const TRAVEL_MS = 2;
  * Submits commands from outside, as `conclave import` and browsers do. It uses one node until that stops
  * replying.
  */
-export class Asker {
+export class CommandSubmitter {
   readonly #world: World;
   readonly #stream: Stream;
   #hostIndex: number;
@@ -30,7 +30,7 @@ export class Asker {
     const { hosts } = this.#world;
     for (let tries = 0; tries < hosts.length; tries += 1) {
       const host = hosts[this.#hostIndex % hosts.length];
-      if (host !== undefined && host.process !== null && !host.health.isElsewhere) return host;
+      if (host !== undefined && host.process !== null && !host.health.isForeign) return host;
       this.#hostIndex += 1;
     }
     return null;
@@ -40,14 +40,14 @@ export class Asker {
    * Retries until the command is committed or `isAwaited` returns false. Earlier attempts may still take
    * effect later.
    */
-  ask(body: ExternalCommand, done: (result: ChatResult) => void, isAwaited = (): boolean => true): void {
+  submit(body: ExternalCommand, done: (result: ChatResult) => void, isAwaited = (): boolean => true): void {
     let isOver = false;
     const askNext = (): void => {
       if (isOver) return;
       isOver = true;
       this.#hostIndex += 1;
       this.#world.in(this.#stream.skewed(RETRY_AFTER_MS * MS), () => {
-        if (isAwaited()) this.ask(body, done, isAwaited);
+        if (isAwaited()) this.submit(body, done, isAwaited);
       });
     };
     this.#world.in(TIMEOUT_MS * MS, askNext);

@@ -24,11 +24,11 @@ export class FolderHealth {
    * Until the node recovers: `suspect` after a crash that may have lost a confirmed batch, `damaged` after
    * durable data was destroyed.
    */
-  hurt: 'no' | 'suspect' | 'damaged' = 'no';
+  damage: 'no' | 'suspect' | 'damaged' = 'no';
   /** Whether the damage left part of its log. */
   keepsPart = false;
   /** Whether the folder was replaced by that of a node in another cluster. */
-  isElsewhere = false;
+  isForeign = false;
   /** Its disk was rolled back, and the node has not found out yet. */
   #wentBack = false;
   /** Undoes a misread; null if the disk returns what was written. */
@@ -44,11 +44,11 @@ export class FolderHealth {
   }
 
   mayBeSuspect(): void {
-    if (this.hurt === 'no') this.hurt = 'suspect';
+    if (this.damage === 'no') this.damage = 'suspect';
   }
 
   goesBack(): void {
-    this.hurt = 'damaged';
+    this.damage = 'damaged';
     this.keepsPart = true;
     this.#wentBack = true;
     this.#world.checker.census.counts.wentBack += 1;
@@ -58,7 +58,7 @@ export class FolderHealth {
    * Whether this error is the expected stop after peers prove a disk rollback. Allowed once, and only after a
    * real one.
    */
-  hearsThatItForgot(error: unknown): boolean {
+  isExpectedRollbackError(error: unknown): boolean {
     if (!(error instanceof DiskForgotError) || !this.#wentBack) return false;
     this.#wentBack = false;
     this.#world.checker.census.counts.forgot += 1;
@@ -66,32 +66,32 @@ export class FolderHealth {
   }
 
   /** Repairs a misreading disk. */
-  isRepaired(): void {
+  markRepaired(): void {
     this.repair?.();
     this.repair = null;
     this.lost = null;
   }
 
   /** Records that the operator emptied the folder. */
-  isMadeAnew(): void {
+  markEmptied(): void {
     this.lost = null;
-    this.isElsewhere = false;
-    this.hurt = 'damaged';
+    this.isForeign = false;
+    this.damage = 'damaged';
     this.keepsPart = false;
     const record = this.#world.checker.history.record(this.#id);
-    record.loses();
+    record.markDamaged();
     record.isEmptied = true;
   }
 
   /** The folder's contents before a start, if it may be found suspect; null if it must be found intact. */
   contentsBefore(): Contents | null {
-    return this.hurt === 'no' ? null : contentsOf(this.#sim);
+    return this.damage === 'no' ? null : contentsOf(this.#sim);
   }
 
   /** Once nothing is left of a foreign folder, it counts as an empty folder of this cluster. */
   opened({ clusterId }: OpenedFolder): void {
-    if (!this.isElsewhere || clusterId !== null) return;
-    this.isElsewhere = false;
+    if (!this.isForeign || clusterId !== null) return;
+    this.isForeign = false;
     this.keepsPart = false;
     this.#world.checker.history.record(this.#id).isEmptied = true;
   }
@@ -110,7 +110,7 @@ export class FolderHealth {
       );
     if (doubt !== null && before !== null) assertNothingDeleted(this.#id, before, this.#sim);
     const record = history.record(this.#id);
-    if (record.isEmptied && !record.isNewServer && !this.isElsewhere)
+    if (record.isEmptied && !record.isNewServer && !this.isForeign)
       throw new BrokenInvariant(
         'A Server That Forgot Does Not Come Back',
         `${this.#id} starts as the server that it was, though its log was lost or is another node's`,
@@ -120,7 +120,7 @@ export class FolderHealth {
 
   refusedToStart(error: unknown, before: Contents | null): void {
     const what = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-    this.#world.tell({ kind: 'refused-to-start', node: this.#id, why: what });
+    this.#world.record({ kind: 'refused-to-start', node: this.#id, why: what });
     if (before === null)
       throw new BrokenInvariant('A Killed Node Starts Again', `${this.#id} refuses to start: ${what}`, {
         cause: error,
@@ -130,7 +130,7 @@ export class FolderHealth {
     assertNothingChanged(this.#id, before, this.#sim);
     this.lost = what;
     this.#world.checker.census.counts.refusals += 1;
-    if (this.repair === null) this.#world.checker.history.record(this.#id).loses();
+    if (this.repair === null) this.#world.checker.history.record(this.#id).markDamaged();
   }
 
   /**
@@ -155,15 +155,15 @@ export class FolderHealth {
    * are on its disk.
    */
   stepped({ folder }: NodeProcess, core: Raft): void {
-    if (this.hurt === 'no' || this.isElsewhere) return;
+    if (this.damage === 'no' || this.isForeign) return;
     const { history } = this.#world.checker;
     const self = history.memberships.at(-1)?.members.find(({ id }) => id === this.#id);
     const { length } = history.committed;
     const isBack = core.standing === 'voting' && self?.folderId === folder.folderId;
     if (!isBack || core.commitIndex < length || core.durableIndex < length) return;
-    this.hurt = 'no';
+    this.damage = 'no';
     this.keepsPart = false;
-    history.record(this.#id).isWellAgain();
-    this.#world.tell({ kind: 'well-again', node: this.#id });
+    history.record(this.#id).markRecovered();
+    this.#world.record({ kind: 'well-again', node: this.#id });
   }
 }

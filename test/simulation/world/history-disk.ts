@@ -59,7 +59,7 @@ export class HistoryDisk {
     return file;
   }
 
-  look(nowMs: number): void {
+  poll(nowMs: number): void {
     this.#keeper?.poll(nowMs, 'idle');
   }
 

@@ -25,7 +25,7 @@ export class HostClock {
   }
 
   /** Reads the clock, which may make the current turn a slow one. */
-  look(): number {
+  read(): number {
     const { slowTurns } = this.#world.mesh.weather;
     if (slowTurns > 0 && this.#slowness.chance(slowTurns)) this.#lateMs += WHOLE_TURN_MS;
     return this.#nowMs;

@@ -7,8 +7,8 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { ImportFacts, KnownRoom } from '../../../src/chat/views/export-views.ts';
 import type { ExternalCommand } from '../../../src/transport/pipe/submissions.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
-import { MADE } from './account-keeper.ts';
-import { Asker } from './asker.ts';
+import { ONE_TIME_PASSWORD } from './account-keeper.ts';
+import { CommandSubmitter } from './asker.ts';
 import type { Stream } from './dice.ts';
 import { MS } from './settings.ts';
 import type { World } from './world.ts';
@@ -73,19 +73,19 @@ const textOf = ({ id }: ArchiveRoom, line: number): string =>
 export class Importer {
   readonly #world: World;
   readonly #stream: Stream;
-  readonly #submitter: Asker;
+  readonly #submitter: CommandSubmitter;
   #runCount = 0;
   #isBusy = false;
 
   constructor(world: World) {
     this.#world = world;
     this.#stream = world.dice.of('importer');
-    this.#submitter = new Asker(world, world.dice.of('importer', 'asks'));
+    this.#submitter = new CommandSubmitter(world, world.dice.of('importer', 'asks'));
   }
 
   begin(): void {
     this.#world.in(this.#stream.skewed(RUN_EVERY_MS * MS), () => {
-      if (!this.#world.isStormy) return;
+      if (!this.#world.isFaultPhase) return;
       if (!this.#isBusy || this.#stream.chance(0.1))
         this.#startCommand(this.#stream.chance(0.3) ? 'undo' : 'import');
       this.begin();
@@ -112,8 +112,11 @@ export class Importer {
   }
 
   #startCommand(what: 'import' | 'undo'): void {
-    if (!this.#world.knowsMargins) return;
-    this.#world.tell({ kind: 'operator', what: `types conclave import${what === 'undo' ? ' --undo' : ''}` });
+    if (!this.#world.hasVersion4) return;
+    this.#world.record({
+      kind: 'operator',
+      what: `types conclave import${what === 'undo' ? ' --undo' : ''}`,
+    });
     this.#run(what === 'undo' ? this.#undo() : this.#import(), () => undefined);
   }
 
@@ -131,7 +134,7 @@ export class Importer {
       const goOnWith = (result: ChatResult): void => {
         if (isAlive()) goOn(importRun.next(result));
       };
-      this.#submitter.ask(body, goOnWith, isAlive);
+      this.#submitter.submit(body, goOnWith, isAlive);
     };
     goOn(importRun.next());
   }
@@ -206,7 +209,7 @@ export class Importer {
       name,
       displayName: source.displayName,
       mail: source.mail,
-      passwordHash: status === 'same' ? '' : `simulated$${MADE}`,
+      passwordHash: status === 'same' ? '' : `simulated$${ONE_TIME_PASSWORD}`,
       forMs: DAY_MS,
     }));
     return { kind: 'bring-people', operator: 'mover', from: ARCHIVE.origin, people };

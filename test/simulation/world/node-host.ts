@@ -35,7 +35,7 @@ const RESTART_AFTER_MS = 20;
  */
 export class NodeHost {
   readonly id: NodeId;
-  readonly place: number;
+  readonly index: number;
   readonly disk: TimedDisk;
   readonly history: HistoryDisk;
   readonly logReads = new LogReads((afterUs, act) => this.later(afterUs, act));
@@ -75,7 +75,7 @@ export class NodeHost {
   constructor(world: World, id: NodeId, index: number, clockRate: number, origin: 'initial' | 'spare') {
     this.#world = world;
     this.id = id;
-    this.place = index;
+    this.index = index;
     this.#clock = new HostClock(world, id, index, clockRate);
     this.isSpare = origin === 'spare';
     this.#options = new StartOptions(world, id, origin);
@@ -86,7 +86,7 @@ export class NodeHost {
     const timing = {
       nowUs: () => world.nowUs,
       later: (afterUs: number, complete: () => void) => this.later(afterUs, complete),
-      noticed: (what: string) => this.strike(what as Moment),
+      noticed: (what: string) => this.triggerCrash(what as Moment),
     };
     this.disk = new TimedDisk(new SimDisk(`/${id}`), timing, world.dice.of('disk', id));
     this.history = new HistoryDisk(world.dice.of('history file', id), timing.later);
@@ -97,8 +97,8 @@ export class NodeHost {
    * Whether its durable data is intact, or it has been readmitted since. If so, another disk may be
    * destroyed.
    */
-  get isWell(): boolean {
-    return this.health.hurt === 'no' && !this.isEndangered;
+  get isHealthy(): boolean {
+    return this.health.damage === 'no' && !this.isEndangered;
   }
 
   /** Whether a pending power cut may leave its log suspect. */
@@ -137,12 +137,12 @@ export class NodeHost {
         output: world.sockets.outputOf(this),
         eventsOf: (folder) => {
           this.health.opened(folder);
-          return this.health.isElsewhere ? UNWATCHED : this.#events();
+          return this.health.isForeign ? UNWATCHED : this.#events();
         },
         diskFailed: this.#diskFailed,
         schedule: () => this.#planTurn(),
         scheduleLater: () => this.#planLaterTurn(),
-        nowMs: () => this.#clock.look(),
+        nowMs: () => this.#clock.read(),
         wallTimeMs: () => 1_800_000_000_000 + Math.floor(world.nowUs / MS),
       });
     } catch (error) {
@@ -201,13 +201,13 @@ export class NodeHost {
   }
 
   /** Triggers a crash that waits for this moment. It takes effect after the current event. */
-  strike(moment: Moment): void {
+  triggerCrash(moment: Moment): void {
     this.#crashes.strike(moment);
   }
 
   pause(forMs: number): void {
     if (this.process === null) return;
-    this.#world.tell({ kind: 'paused', node: this.id });
+    this.#world.record({ kind: 'paused', node: this.id });
     this.pausedUntilUs = Math.max(this.pausedUntilUs, this.#world.nowUs + forMs * MS);
     this.#world.at(this.pausedUntilUs, () => this.#resume());
   }
@@ -260,7 +260,7 @@ export class NodeHost {
         this.#powerIsCut('the power failed');
         return;
       }
-      if (this.health.hearsThatItForgot(error)) {
+      if (this.health.isExpectedRollbackError(error)) {
         this.kill('its disk has forgotten', { of: 'process', keep: 100 }, RESTART_AFTER_MS, this.#startCount);
         return;
       }
@@ -309,7 +309,7 @@ export class NodeHost {
 
   #resume(): void {
     if (this.isPaused) return;
-    this.#world.tell({ kind: 'resumed', node: this.id });
+    this.#world.record({ kind: 'resumed', node: this.id });
     for (const act of this.#held.splice(0)) act();
   }
 
@@ -317,7 +317,7 @@ export class NodeHost {
     const { core } = process.node;
     this.#tap(process);
     this.#planTick(process);
-    if (core !== null && !this.health.isElsewhere) this.#world.checker.stepped(this, process, core);
+    if (core !== null && !this.health.isForeign) this.#world.checker.stepped(this, process, core);
     if (core !== null) this.health.stepped(process, core);
     const struck = this.#crashes.takeStruck();
     if (struck !== null) this.kill(`crashed (${struck.moment})`, struck.loss, struck.downMs, struck.id);
@@ -328,18 +328,24 @@ export class NodeHost {
   /** Starts observing the core, which exists from startup or from the cluster's bootstrap on. */
   #tap({ node: { core } }: NodeProcess): void {
     const world = this.#world;
-    if (this.health.isElsewhere || core === null || core === this.#tapped) return;
+    if (this.health.isForeign || core === null || core === this.#tapped) return;
     this.#tapped = core;
     const { id: node } = this;
     const { history, census } = world.checker;
     const onInput = (input: Input): void => {
-      if (input.kind === 'snapshot-received') this.strike('snapshot-received');
-      census.takes(input, core);
-      history.takes(node, input);
+      if (input.kind === 'snapshot-received') this.triggerCrash('snapshot-received');
+      census.onInput(input, core);
+      history.onInput(node, input);
     };
-    if (!world.story.isListenedTo) return tapCore(core, onInput, null);
-    world.story.show(world.nowUs, { kind: 'core-made', node, start: captureCoreStart(core, 'new') });
-    tapCore(core, onInput, (step) => world.story.show(world.nowUs, { kind: 'core-step', node, step }));
+    if (!world.eventLog.hasListener) return tapCore(core, onInput, null);
+    world.eventLog.notifyListener(world.nowUs, {
+      kind: 'core-made',
+      node,
+      start: captureCoreStart(core, 'new'),
+    });
+    tapCore(core, onInput, (step) =>
+      world.eventLog.notifyListener(world.nowUs, { kind: 'core-step', node, step }),
+    );
   }
 
   #halt(): void {
@@ -356,7 +362,7 @@ export class NodeHost {
 
   #end(why: string, connections: 'reset' | 'silence'): void {
     if (this.process === null) return;
-    this.#world.tell({ kind: 'ended', node: this.id, why });
+    this.#world.record({ kind: 'ended', node: this.id, why });
     this.process = null;
     this.refusesConnections = connections === 'reset';
     this.#held.length = 0;
@@ -377,7 +383,7 @@ export class NodeHost {
     const downMs = this.#cutAtStart?.crash.downMs ?? 50;
     this.#cutAtStart = null;
     this.disk.sim.crash(() => stream.chance(0.5));
-    if (this.process === null) this.#world.tell({ kind: 'ended', node: this.id, why });
+    if (this.process === null) this.#world.record({ kind: 'ended', node: this.id, why });
     else this.#end(why, 'silence');
     this.restartIn(downMs);
   }
@@ -397,25 +403,25 @@ export class NodeHost {
         if (this.turnsEveryMs > 0) this.#clock.work();
       },
       raft: (event: RaftEvent) => {
-        checker.history.told(this.id, event);
+        checker.history.onDriverEvent(this.id, event);
         const { process } = this;
-        checker.census.told(event);
+        checker.census.onDriverEvent(event);
         if (event.kind === 'snapshot-installed' && process !== null)
           checker.installed(this, event.index, process.machine.stateHash());
         this.#strikeOnSnapshot(event);
         if (event.kind !== 'role-changed') return;
         const core = process?.node.core ?? null;
-        if (core !== null) checker.lookAt(this, core);
-        this.#world.tell({ ...event, kind: 'role', node: this.id });
-        if (event.role === 'leader') this.strike('became-leader');
-        if (event.role === 'candidate') this.strike('became-candidate');
+        if (core !== null) checker.observe(this, core);
+        this.#world.record({ ...event, kind: 'role', node: this.id });
+        if (event.role === 'leader') this.triggerCrash('became-leader');
+        if (event.role === 'candidate') this.triggerCrash('became-candidate');
       },
     };
   }
 
   #strikeOnSnapshot({ kind }: RaftEvent): void {
-    if (kind === 'snapshot-taken') this.strike('snapshot-taken');
-    if (kind === 'snapshot-installed') this.strike('snapshot-installed');
+    if (kind === 'snapshot-taken') this.triggerCrash('snapshot-taken');
+    if (kind === 'snapshot-installed') this.triggerCrash('snapshot-installed');
   }
 
   readonly #diskFailed = (): void => {
@@ -457,7 +463,7 @@ export class NodeHost {
   }
 
   #tick({ node, store }: NodeProcess): void {
-    this.#world.tell({ kind: 'tick', node: this.id });
+    this.#world.record({ kind: 'tick', node: this.id });
     this.#world.checker.history.ticked(this.id, this.disk.conditionAt(this.#world.nowUs));
     node.tick();
     this.#ticks += 1;
@@ -468,7 +474,7 @@ export class NodeHost {
     this.later((PIPE_TICK_MS * MS) / this.#clock.rate, ({ service }) => {
       this.#planPipeTick();
       service.tick();
-      this.history.look(this.#world.nowUs / MS);
+      this.history.poll(this.#world.nowUs / MS);
     });
   }
 }

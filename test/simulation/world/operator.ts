@@ -1,7 +1,7 @@
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { AdminAnswer, AdminRequest } from '../../../src/raft/driver/membership-policy.ts';
-import { isLeftWell } from '../faults/budget.ts';
+import { othersHaveIntactMajority } from '../faults/budget.ts';
 import { empty } from '../faults/damage.ts';
 import type { Fault } from '../faults/plan.ts';
 import { addressesOf } from './addresses.ts';
@@ -32,33 +32,33 @@ export class Operator {
   }
 
   /** Stops making admin requests. */
-  rest(): void {
+  stop(): void {
     this.#isActive = false;
   }
 
   /** Repairs a misreading disk, or empties a folder that is foreign or that its node refuses to start on. */
-  mend(host: NodeHost): void {
+  repair(host: NodeHost): void {
     if (host.health.repair !== null) {
       this.#log(`puts the disk of ${host.id} right`);
-      host.health.isRepaired();
+      host.health.markRepaired();
       return;
     }
-    if (host.health.lost !== null || host.health.isElsewhere) this.#emptyFolder(host);
+    if (host.health.lost !== null || host.health.isForeign) this.#emptyFolder(host);
   }
 
   /**
    * After the faults, repairs nodes that refused to start, and nodes whose damaged folders block the
    * bootstrap.
    */
-  mendWhoWaits(): void {
+  repairBlockedNodes(): void {
     const { hosts, checker } = this.#world;
     for (const host of hosts) {
-      const { hurt } = host.health;
-      const isForgetful = hurt === 'damaged' && host.process?.folder.forgotCluster === true;
+      const { damage } = host.health;
+      const isForgetful = damage === 'damaged' && host.process?.folder.forgotCluster === true;
       const blocksBootstrap = checker.history.committed.length === 0 && isForgetful;
       if ((host.health.lost === null && !blocksBootstrap) || !host.isInUse) continue;
       if (blocksBootstrap) this.#emptyFolder(host);
-      else this.mend(host);
+      else this.repair(host);
       host.restartIn(1);
     }
   }
@@ -67,7 +67,7 @@ export class Operator {
     this.#log(`empties the folder of ${host.id}`);
     host.kill('stopped by hand', { of: 'process', keep: 100 }, null, 0);
     empty(host.disk.sim);
-    host.health.isMadeAnew();
+    host.health.markEmptied();
   }
 
   changeMembers({ change, luck }: Pick<Extract<Fault, { kind: 'members' }>, 'change' | 'luck'>): void {
@@ -175,7 +175,7 @@ export class Operator {
   /**
    * After the faults, advances an unfinished upgrade by one step. Returns whether the upgrade is complete.
    */
-  finishesRoll(): boolean {
+  advanceUpgrade(): boolean {
     if (!this.#isRaiseRequested || this.#world.checker.reference.behaviour > 1) return true;
     const behind = this.#world.hosts.find(
       ({ isInUse, release }) => isInUse && release !== this.#world.nextRelease,
@@ -187,7 +187,7 @@ export class Operator {
 
   /** Periodically retires removed nodes and restarts readmitted ones. */
   begin(): void {
-    this.bringBack();
+    this.restartReadmitted();
     for (const host of this.#removed) {
       if (this.#leaving.has(host)) continue;
       this.#leaving.add(host);
@@ -202,7 +202,7 @@ export class Operator {
   }
 
   /** Restarts retired nodes that a delayed admin request has made members again. */
-  bringBack(): void {
+  restartReadmitted(): void {
     for (const host of this.#world.hosts) {
       if (host.isInUse || !this.#isMember(host.id)) continue;
       this.#log(`puts ${host.id} into service again`);
@@ -288,7 +288,7 @@ export class Operator {
     if (request.kind === 'replace-member' && !this.#mayLeave(request.old)) return;
     if (
       request.kind === 'remove-member' &&
-      !(this.#mayLeave(request.id) && isLeftWell(this.#world, request.id))
+      !(this.#mayLeave(request.id) && othersHaveIntactMajority(this.#world, request.id))
     )
       return;
     let answered = false;
@@ -311,6 +311,6 @@ export class Operator {
   }
 
   #log(what: string): void {
-    this.#world.tell({ kind: 'operator', what });
+    this.#world.record({ kind: 'operator', what });
   }
 }

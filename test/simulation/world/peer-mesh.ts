@@ -38,7 +38,7 @@ export const CALM: Weather = {
 export class PeerMesh {
   weather: Weather = CALM;
   /** Callbacks that see each frame before it is sent. */
-  readonly lookOuts = new Set<(from: NodeId, to: NodeId, frame: Frame) => void>();
+  readonly observers = new Set<(from: NodeId, to: NodeId, frame: Frame) => void>();
   readonly #world: World;
   readonly #links = new Map<string, Link>();
   /** The peers that each node's current process wants to reach. */
@@ -175,7 +175,7 @@ export class PeerMesh {
 
   #drop(link: Link): void {
     if (link.state === 'open')
-      this.#world.tell({ kind: 'link', from: link.from, to: link.to, now: 'hung up' });
+      this.#world.record({ kind: 'link', from: link.from, to: link.to, now: 'hung up' });
     link.state = 'down';
     link.epoch += 1;
   }
@@ -218,7 +218,7 @@ export class PeerMesh {
     const here = a.admit(answer);
     if (there.kind === 'refused' || here.kind === 'refused') {
       const why = there.kind === 'refused' ? there.why : here.kind === 'refused' ? here.why : '';
-      this.#world.tell({ kind: 'link', from: link.from, to: link.to, now: `refused: ${why}` });
+      this.#world.record({ kind: 'link', from: link.from, to: link.to, now: `refused: ${why}` });
       link.suspicion = 'none';
       if (there.kind === 'refused' && link.refusal !== why) {
         link.refusal = why;
@@ -236,9 +236,9 @@ export class PeerMesh {
     // Pre-vote requests from an earlier folder need no response.
     if (link.folders !== folders) this.#world.checker.history.record(link.from).preVotesAsked.delete(link.to);
     link.folders = folders;
-    this.#world.tell({ kind: 'link', from: link.from, to: link.to, now: 'open' });
+    this.#world.record({ kind: 'link', from: link.from, to: link.to, now: 'open' });
     to.act(({ node }) => {
-      this.#world.checker.history.record(link.to).speaking.set(link.from, hello.folderId);
+      this.#world.checker.history.record(link.to).peerFolderIds.set(link.from, hello.folderId);
       node.accepted(link.from, hello);
     });
     from.act(({ node }) => node.connected(link.to, answer));
@@ -267,9 +267,9 @@ export class PeerMesh {
     this.#world.in(link.fate.between(1 * MS, 8 * MS), () => {
       if (link.suspicion !== 'confirmed' || host.process !== process) return;
       link.suspicion = 'none';
-      this.#world.tell({ kind: 'link', from: link.from, to: link.to, now: 'its process seems to be gone' });
+      this.#world.record({ kind: 'link', from: link.from, to: link.to, now: 'its process seems to be gone' });
       host.act(({ node }) => {
-        this.#world.checker.history.record(host.id).hintsOf.add(link.to);
+        this.#world.checker.history.record(host.id).reportedGone.add(link.to);
         node.unreachable(link.to);
       });
     });
@@ -280,7 +280,7 @@ export class PeerMesh {
     link.state = 'down';
     link.epoch += 1;
     if (wasOpen) {
-      this.#world.tell({ kind: 'link', from: link.from, to: link.to, now: why });
+      this.#world.record({ kind: 'link', from: link.from, to: link.to, now: why });
       this.#world.host(link.from).act(({ node }) => node.disconnected(link.to, why));
       if (link.suspicion === 'none') link.suspicion = 'to-be-proved';
       const back = this.#link(link.to, link.from);
@@ -303,10 +303,10 @@ export class PeerMesh {
     // Copy the bytes as a socket would, so that the sender cannot change them in flight.
     const bytes = sent.slice();
     const core = host.process?.node.core ?? null;
-    if (core !== null) this.#world.checker.lookAt(host, core);
+    if (core !== null) this.#world.checker.observe(host, core);
     this.#frames += 1;
     const id = this.#frames;
-    this.#world.tell({ kind: 'frame-sent', id, from: host.id, to, bytes });
+    this.#world.record({ kind: 'frame-sent', id, from: host.id, to, bytes });
     // Election messages are rare, so they are delayed and duplicated more often.
     const faultFactor = this.#inspect(host, to, bytes) === 'rare' ? 4 : 1;
     this.#remember(link, bytes);
@@ -321,7 +321,7 @@ export class PeerMesh {
       this.#world.in(travelUs, () => this.#arrive(link, id, bytes, epoch, folders));
     if (nowUs < link.blockedUntilUs)
       this.#world.at(link.blockedUntilUs, () => this.#arrive(link, id, bytes, epoch, folders));
-    else if (isLost < loss) this.#world.tell({ kind: 'frame-lost', id, from: host.id, to, why: 'lost' });
+    else if (isLost < loss) this.#world.record({ kind: 'frame-lost', id, from: host.id, to, why: 'lost' });
     else if (straggles < straggler * faultFactor)
       this.#world.in(travelUs + extraUs, () => this.#arrive(link, id, bytes, epoch, folders));
     else {
@@ -361,7 +361,7 @@ export class PeerMesh {
     const isOther = (epoch !== null && link.epoch !== epoch) || link.folders !== folders;
     const gone = link.state !== 'open' || isOther || host.process === null;
     if (link.cuts > 0 || gone) {
-      this.#world.tell({
+      this.#world.record({
         kind: 'frame-lost',
         id,
         from,
@@ -371,40 +371,40 @@ export class PeerMesh {
       return;
     }
     host.act(({ node }) => {
-      this.#world.tell({ kind: 'frame-arrived', id, from, to, bytes });
+      this.#world.record({ kind: 'frame-arrived', id, from, to, bytes });
       const progress = this.#progress.get(bytes);
-      if (progress !== undefined && !host.health.isElsewhere) this.#onProgressFrame(to, from, progress);
+      if (progress !== undefined && !host.health.isForeign) this.#onProgressFrame(to, from, progress);
       node.received(from, [bytes]);
     });
   }
 
   #onProgressFrame(to: NodeId, from: NodeId, frame: Frame): void {
-    this.#world.checker.history.frameHeard(to, from, frame);
+    this.#world.checker.history.frameReceived(to, from, frame);
     if (frame.kind !== 'snapshot-progress') return;
     const { received, file } = frame.progress;
-    if (received > 0 && received < file.bytes) this.#world.host(from).strike('snapshot-half-way');
+    if (received > 0 && received < file.bytes) this.#world.host(from).triggerCrash('snapshot-half-way');
   }
 
   #inspect(host: NodeHost, to: NodeId, bytes: Uint8Array): 'rare' | 'common' {
     const frame = decodeFrame(bytes, ALL_FORMATS);
-    for (const observer of this.lookOuts) observer(host.id, to, frame);
-    if (frame.kind === 'raft' && !host.health.isElsewhere) {
+    for (const observer of this.observers) observer(host.id, to, frame);
+    if (frame.kind === 'raft' && !host.health.isForeign) {
       const { message } = frame;
       this.#world.checker.history.sent(host.id, to, message);
       if (message.kind === 'request-vote' || message.kind === 'request-vote-response')
-        host.strike('vote-sent');
+        host.triggerCrash('vote-sent');
     }
-    host.strike('frame-sent');
+    host.triggerCrash('frame-sent');
     if (frame.kind === 'snapshot-chunk') {
-      if (!host.health.isElsewhere) this.#world.checker.history.frameSent(host.id, to, frame);
-      host.strike('snapshot-sent');
+      if (!host.health.isForeign) this.#world.checker.history.frameSent(host.id, to, frame);
+      host.triggerCrash('snapshot-sent');
       const { offset, bytes: part, file } = frame.chunk;
       // The last chunk makes the follower install the snapshot, and a duplicate must not do so again.
       if (offset + part.length === file.bytes) return 'rare';
     }
     if (frame.kind === 'snapshot-progress') {
       this.#progress.set(bytes, frame);
-      host.strike('snapshot-arrives');
+      host.triggerCrash('snapshot-arrives');
     }
     if (frame.kind !== 'raft') return 'common';
     switch (frame.message.kind) {

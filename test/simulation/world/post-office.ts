@@ -1,7 +1,7 @@
 import type { AccountIndex, MessageId } from '../../../src/chat/ids.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import type { ExternalCommand } from '../../../src/transport/pipe/submissions.ts';
-import { Asker } from './asker.ts';
+import { CommandSubmitter } from './asker.ts';
 import type { Stream } from './dice.ts';
 import type { NodeHost } from './node-host.ts';
 import type { NodeProcess } from './node-process.ts';
@@ -38,7 +38,7 @@ interface Absent {
  * logins. `LoginsAndMail` does the same with a real clock and mail server. Also simulates users who open the
  * links in their emails.
  */
-export class PostOffice {
+export class EmailAndSsoJobs {
   readonly #world: World;
   readonly #stream: Stream;
   /** For each leader process. */
@@ -53,15 +53,15 @@ export class PostOffice {
 
   begin(): void {
     this.#world.in(this.#stream.skewed(POLL_EVERY_MS * MS), () => {
-      if (!this.#world.isStormy) return;
-      if (this.#world.knowsMargins) this.#poll();
+      if (!this.#world.isFaultPhase) return;
+      if (this.#world.hasVersion4) this.#poll();
       this.begin();
     });
   }
 
   #poll(): void {
     for (const host of this.#world.hosts) {
-      if (host.process === null || host.health.isElsewhere || host.isPaused) continue;
+      if (host.process === null || host.health.isForeign || host.isPaused) continue;
       if (host.process.node.core?.role === 'leader') this.#runLeaderJobs(host, host.process);
       else this.#absent.delete(host.process);
     }
@@ -97,8 +97,8 @@ export class PostOffice {
       if (it.mailedUpTo !== null) submit(host, { kind: 'mailed', account, upTo: it.mailedUpTo });
       if (nowUs < it.mailAtUs) continue;
       it.mailAtUs = Infinity;
-      checker.reference.promises.reminded(account, checker.appliedBy(host));
-      this.#world.tell({ kind: 'operator', what: `account ${account} is mailed what it has missed` });
+      checker.reference.importAndEmail.reminded(account, checker.appliedBy(host));
+      this.#world.record({ kind: 'operator', what: `account ${account} is mailed what it has missed` });
       this.#emailed.push(account);
       // By then the leader may have changed, and the user may be online.
       host.later(this.#stream.skewed(TAKES_MS * MS), ({ service }) => {
@@ -117,25 +117,25 @@ export class PostOffice {
     const command: OperatorCommand = this.#stream.chance(0.5)
       ? { kind: 'mail', mail: this.#stream.chance(0.9) ? 'on' : 'off', ...SERVER }
       : { kind: 'login', login: 'on', ...PROVIDER, days };
-    const { host } = new Asker(this.#world, this.#stream);
-    this.#world.tell({ kind: 'operator', what: `orders at ${host?.id}: ${JSON.stringify(command)}` });
+    const { host } = new CommandSubmitter(this.#world, this.#stream);
+    this.#world.record({ kind: 'operator', what: `orders at ${host?.id}: ${JSON.stringify(command)}` });
     host?.act(({ service }) => service.nodeCommands.operate('postmaster', command, () => undefined));
   }
 
   /** A user opens an unsubscribe or confirmation link, and retries until it succeeds. */
   #openLink(): void {
-    const submitter = new Asker(this.#world, this.#stream);
+    const submitter = new CommandSubmitter(this.#world, this.#stream);
     const account = this.#stream.chance(0.3)
       ? this.#emailed.at(-1)
       : submitter.host?.process?.machine.credentialById(`${this.#stream.pick(OWNERS)}123`)?.account;
     if (account === undefined) return;
     const unsubscribes = this.#emailed.includes(account) && this.#stream.chance(0.5);
     const mail = `${this.#stream.pick(OWNERS)}@example.com`;
-    this.#world.tell({
+    this.#world.record({
       kind: 'operator',
       what: unsubscribes ? `account ${account} wants no more mail` : `account ${account} confirms ${mail}`,
     });
-    submitter.ask(
+    submitter.submit(
       unsubscribes ? { kind: 'mailed', account, upTo: 0 } : { kind: 'set-mail', account, mail },
       () => undefined,
     );

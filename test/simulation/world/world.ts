@@ -1,5 +1,5 @@
 import { HelloClient } from '../clients/hello-client.ts';
-import { PlainPerson } from '../clients/plain-person.ts';
+import { TerminalUser } from '../clients/plain-person.ts';
 import { Texts } from '../clients/workload.ts';
 import { FaultRunner } from '../faults/fault-runner.ts';
 import { nodeIds } from '../faults/draw-plan.ts';
@@ -7,7 +7,7 @@ import type { Plan } from '../faults/plan.ts';
 import { Checker } from '../oracle/checker.ts';
 import { ClientOracle } from '../oracle/client-oracle.ts';
 import { ShownOracle } from '../oracle/shown-oracle.ts';
-import { Story, type Happening, type Listener } from '../report/story.ts';
+import { EventLog, type RunEvent, type Listener } from '../report/story.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import { Dice } from './dice.ts';
 import { EventQueue } from './event-queue.ts';
@@ -33,7 +33,7 @@ export class World {
   readonly ids: readonly NodeId[];
   /** The initial nodes and the spares. */
   readonly allIds: readonly NodeId[];
-  readonly story: Story;
+  readonly eventLog: EventLog;
   readonly checker: Checker;
   readonly clientOracle: ClientOracle;
   readonly shownOracle: ShownOracle;
@@ -44,7 +44,7 @@ export class World {
   readonly sockets: Sockets;
   readonly hosts: readonly NodeHost[];
   readonly clients: HelloClient[];
-  readonly people: readonly PlainPerson[];
+  readonly people: readonly TerminalUser[];
   readonly operator: Operator;
   readonly importer: Importer;
   readonly faults: FaultRunner;
@@ -52,7 +52,7 @@ export class World {
   nowUs = 0;
   events = 0;
   /** True during the fault phase, in which faults are injected and clients send commands. */
-  isStormy = true;
+  isFaultPhase = true;
   readonly #queue = new EventQueue();
 
   constructor(plan: Plan, listener: Listener | null) {
@@ -61,7 +61,7 @@ export class World {
     this.settings = plan.settings;
     this.ids = nodeIds(plan.nodes);
     this.allIds = nodeIds(plan.nodes + plan.spares);
-    this.story = new Story(listener);
+    this.eventLog = new EventLog(listener);
     const { devices = 0 } = plan;
     this.nextRelease = devices > 0 ? RELEASE_WITH_ROOMS : NEXT_RELEASE;
     this.checker = new Checker(this);
@@ -89,7 +89,7 @@ export class World {
     for (let n = 0; n < devices; n += 1) this.clients.push(new HelloClient(this, others + n, 'device'));
     this.people = Array.from(
       { length: people },
-      (_, number) => new PlainPerson(this, certainClients + wildClients + number),
+      (_, number) => new TerminalUser(this, certainClients + wildClients + number),
     );
     this.operator = new Operator(this);
     this.importer = new Importer(this);
@@ -110,8 +110,8 @@ export class World {
     this.#queue.push(Math.max(Math.round(atUs), this.nowUs), run);
   }
 
-  tell(happening: Happening): void {
-    this.story.tell(this.nowUs, happening);
+  record(happening: RunEvent): void {
+    this.eventLog.record(this.nowUs, happening);
   }
 
   /** Advances time to the next event and runs it. */
@@ -134,27 +134,27 @@ export class World {
   }
 
   /** Whether version 2 of the rules (rooms and devices) is committed, even if some nodes lag. */
-  get knowsDevices(): boolean {
+  get hasVersion2(): boolean {
     return this.checker.reference.behaviour > 1;
   }
 
   /** Whether the run uses version 3 (operator commands for accounts). */
-  get knowsPeople(): boolean {
+  get hasVersion3(): boolean {
     return this.plan.devices !== undefined && this.checker.reference.behaviour > 2;
   }
 
   /** Whether the run uses version 4 (replies, reactions, pins, ranks and webhooks). */
-  get knowsMargins(): boolean {
+  get hasVersion4(): boolean {
     return this.plan.everyday === true && this.checker.reference.behaviour > 3;
   }
 
   /** Whether the run uses version 5 (single sign-on, imports and write permissions). */
-  get knowsOrder(): boolean {
+  get hasVersion5(): boolean {
     return this.plan.everyday === true && this.checker.reference.behaviour > 4;
   }
 
   /** Whether the run uses version 6 (comments, pictures, display names and shared settings). */
-  get knowsVersion6(): boolean {
+  get hasVersion6(): boolean {
     return this.plan.everyday === true && this.checker.reference.behaviour > 5;
   }
 

@@ -6,16 +6,16 @@ import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import type { TaskOutcome } from '../../../src/transport/pipe/submissions.ts';
 import { SingleSignOn, hashOf } from '../../../src/transport/sso/single-sign-on.ts';
 import { ProviderClient } from '../../../src/transport/sso/provider.ts';
-import { CLIENT, CompanyProvider, LoginBrowser } from '../../support/company-provider.ts';
+import { CLIENT, CertifiedProvider, LoginBrowser } from '../../support/company-provider.ts';
 import { adminSourceWith } from './admin/admin-source.ts';
 import { statusWith } from './statuses.ts';
 
 const SITE = 'https://chat.example.com';
 const TAB_CODE = 'the code of a tab';
 
-let identityProvider: CompanyProvider;
+let identityProvider: CertifiedProvider;
 beforeEach(async () => {
-  identityProvider = await CompanyProvider.open([`${SITE}/login/done`]);
+  identityProvider = await CertifiedProvider.open([`${SITE}/login/done`]);
 });
 afterEach(() => identityProvider.close());
 

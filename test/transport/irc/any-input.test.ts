@@ -3,7 +3,7 @@ import { seededRandom } from '../../../src/raft/core/random.ts';
 import { COMMANDS } from '../../../src/transport/irc/commands/index.ts';
 import { randomRuns } from '../../support/random-runs.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
-import { IrcMachine } from './irc-machine.ts';
+import { SimulatedIrcClient } from './irc-machine.ts';
 
 const LINES = 400;
 
@@ -29,18 +29,18 @@ test('an IRC session stays responsive after any command with random parameters',
     const random = seededRandom(seed);
     const pick = (from: readonly string[]): string => from[random.below(from.length)] ?? '';
     const harness = new PipeHarness();
-    harness.connect().says('1|ann|secret', 'bye');
-    const ann = new IrcMachine(harness);
-    ann.says('CAP REQ :labeled-response batch message-tags echo-message draft/chathistory');
-    ann.logsIn('ann').says('JOIN #tea', 'PRIVMSG #tea :one');
+    harness.connect().send('1|ann|secret', 'bye');
+    const ann = new SimulatedIrcClient(harness);
+    ann.send('CAP REQ :labeled-response batch message-tags echo-message draft/chathistory');
+    ann.logIn('ann').send('JOIN #tea', 'PRIVMSG #tea :one');
     for (let line = 0; line < LINES; line += 1) {
       const words = Array.from({ length: random.below(5) }, () => pick(WORDS));
       const randomLine = `${pick(TAGS)}${pick(names)} ${words.join(' ')}`;
-      ann.says(randomLine, `PING ${line}`);
+      ann.send(randomLine, `PING ${line}`);
       // Let the rate limit recover, because it is not under test.
-      harness.pass(300);
+      harness.advance(300);
       for (let turns = 0; turns < 12; turns += 1) ann.turn();
-      expect(ann.heard, `run ${seed}, after ${randomLine}`).toMatch(new RegExp(` PONG \\S+ ${line}\r\n`));
+      expect(ann.received, `run ${seed}, after ${randomLine}`).toMatch(new RegExp(` PONG \\S+ ${line}\r\n`));
     }
     expect(ann.session.state).toBe('open');
   }

@@ -3,7 +3,7 @@ import type { ChatViews } from '../../../src/chat/views/chat-views.ts';
 import type { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
 import { toIrc } from '../../../src/transport/irc/irc-line.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
-import { IrcMachine } from './irc-machine.ts';
+import { SimulatedIrcClient } from './irc-machine.ts';
 import { IS_DEEP } from '../../support/random-runs.ts';
 
 /*
@@ -68,40 +68,40 @@ function counted(chat: ChatViews): ChatViews {
 }
 
 let harness: PipeHarness;
-let ann: IrcMachine;
+let ann: SimulatedIrcClient;
 beforeAll(() => {
   harness = new PipeHarness({}, { clientsPerAccount: 100 });
-  harness.connect().says('1|ann|secret', 'bye');
-  const bob = harness.person('bob');
-  bob.says('0|bob123', 'create|#tea|open|all');
+  harness.connect().send('1|ann|secret', 'bye');
+  const bob = harness.createUser('bob');
+  bob.send('0|bob123', 'create|#tea|open|all');
   for (let index = 0; index < PEOPLE; index += 1) {
     const name = `p${index}`;
     harness
-      .person(name)
-      .says(`0|${name}123`, 'join|#tea', ...(index < ROOMS ? [`create|#r${index}|open|all`] : []));
+      .createUser(name)
+      .send(`0|${name}123`, 'join|#tea', ...(index < ROOMS ? [`create|#r${index}|open|all`] : []));
   }
   ann = logInAnn();
-  ann.says('JOIN #tea');
+  ann.send('JOIN #tea');
   settle(ann);
   for (let index = 0; index < 100; index += 1)
-    bob.says(`3|#tea|${(WORST_TEXTS[index % WORST_TEXTS.length] ?? '').replaceAll('\n', '\\n')}`);
+    bob.send(`3|#tea|${(WORST_TEXTS[index % WORST_TEXTS.length] ?? '').replaceAll('\n', '\\n')}`);
   settle(ann);
 }, 120_000);
 
-function logInAnn(): IrcMachine {
-  const client = new IrcMachine(harness, harness.n1, counted(harness.cluster.machine));
-  client.says(
+function logInAnn(): SimulatedIrcClient {
+  const client = new SimulatedIrcClient(harness, harness.n1, counted(harness.cluster.machine));
+  client.send(
     'CAP REQ :labeled-response batch message-tags echo-message server-time account-tag draft/chathistory',
   );
-  client.logsIn('ann');
+  client.logIn('ann');
   settle(client);
   return client;
 }
 
 /** Advances time until the client has received all replies. */
-function settle(client: IrcMachine): void {
+function settle(client: SimulatedIrcClient): void {
   for (let turns = 0; turns < 20; turns += 1) {
-    harness.pass(1_000);
+    harness.advance(1_000);
     client.turn();
   }
 }
@@ -139,50 +139,52 @@ test.each(selectedCommands)(
   'flooding with requests for %s is rate-limited and handled in short steps',
   (label) => {
     const client = logInAnn();
-    client.says('JOIN #tea');
+    client.send('JOIN #tea');
     settle(client);
-    const before = client.heard.length;
+    const before = client.received.length;
     const peak = { reads: 0, characters: 0 };
     let totalReads = 0;
     for (let ms = 0; ms < SPAMMED_FOR_MS; ms += 100) {
-      while (!client.session.isBusyWith('client')) client.says(WORST_COMMANDS[label] ?? '');
+      while (!client.session.isBusyWith('client')) client.send(WORST_COMMANDS[label] ?? '');
       while (client.session.hasWork) {
-        const heard = client.heard.length;
+        const heard = client.received.length;
         stateReads.count = 0;
         client.session.work(1);
         peak.reads = Math.max(peak.reads, stateReads.count);
-        peak.characters = Math.max(peak.characters, client.heard.length - heard);
+        peak.characters = Math.max(peak.characters, client.received.length - heard);
         totalReads += stateReads.count;
       }
-      harness.pass(100);
-      client.arrive();
+      harness.advance(100);
+      client.deliver();
     }
-    client.leaves();
+    client.disconnect();
     // Enough for the longest list in the chat, or a profile and a membership for each name that fits a line.
     expect(peak.reads).toBeLessThanOrEqual(2 * PEOPLE);
     // Enough for the longest chat message, split into IRC lines.
     expect(peak.characters).toBeLessThan(32_000);
     expect(totalReads).toBeLessThan((SPAMMED_FOR_MS / 1_000) * MAX_READS_PER_SECOND);
-    expect(client.heard.length - before).toBeLessThan((SPAMMED_FOR_MS / 1_000) * MAX_CHARACTERS_PER_SECOND);
+    expect(client.received.length - before).toBeLessThan(
+      (SPAMMED_FOR_MS / 1_000) * MAX_CHARACTERS_PER_SECOND,
+    );
   },
 );
 
 test('output and memory stay bounded for a client that stops reading', () => {
   const client = logInAnn();
-  client.stopsReading();
-  const before = client.heard.length;
-  const bob = harness.person('bob2');
-  bob.says('0|bob2123', 'join|#tea');
+  client.stopReading();
+  const before = client.received.length;
+  const bob = harness.createUser('bob2');
+  bob.send('0|bob2123', 'join|#tea');
   for (let round = 0; round < 50; round += 1) {
     if (!client.session.isBusyWith('client'))
-      client.says('CHATHISTORY LATEST #tea * 100', ...Array<string>(50).fill('PING x'));
+      client.send('CHATHISTORY LATEST #tea * 100', ...Array<string>(50).fill('PING x'));
     if (!client.session.isBusyWith('chat')) {
-      bob.says(`3|#tea|${'y'.repeat(8_000)}`);
+      bob.send(`3|#tea|${'y'.repeat(8_000)}`);
       client.turn();
     }
-    harness.pass(1_000);
+    harness.advance(1_000);
   }
-  expect(client.heard.length - before).toBeLessThan(60_000);
+  expect(client.received.length - before).toBeLessThan(60_000);
   expect(client.session.heldBytes).toBeLessThan(100_000);
   expect(client.session.hasWork).toBe(false);
 });

@@ -5,13 +5,13 @@ let chat: IrcChat;
 let ann: IrcClient;
 beforeAll(async () => {
   chat = await IrcChat.start();
-  ann = await chat.enter('ann');
-  const bob = await chat.enter('bob');
+  ann = await chat.logIn('ann');
+  const bob = await chat.logIn('bob');
   for (const client of [ann, bob]) {
-    client.say('JOIN #tea,#milk');
+    client.send('JOIN #tea,#milk');
     await client.until(/ 366 \S+ #milk /);
   }
-  bob.say('MODE bob +B');
+  bob.send('MODE bob +B');
   await bob.until(/ MODE bob \+B$/);
 });
 afterAll(() => chat.stop());
@@ -19,7 +19,7 @@ afterAll(() => chat.stop());
 /** Returns all lines of the reply to a command. Numeric replies lose their source and the client's nick. */
 async function replyTo(line: string): Promise<readonly string[]> {
   const from = ann.lines.length;
-  ann.say(line, 'PING end');
+  ann.send(line, 'PING end');
   await ann.until(/ PONG \S+ end$/);
   return ann.lines.slice(from, -1).map((it) => it.replace(/^:n1\.conclave (\d+) ann /, '$1 '));
 }
@@ -143,41 +143,41 @@ test('LIST handles a mask of 150 wildcards without hanging', async () => {
 });
 
 test('JOIN, PRIVMSG, WHOIS and WHO show the account of a registered user, and none for a guest', async () => {
-  const reader = await chat.enter('cleo', { capabilities: 'account-tag extended-join' });
-  reader.say('JOIN #accounts');
+  const reader = await chat.logIn('cleo', { capabilities: 'account-tag extended-join' });
+  reader.send('JOIN #accounts');
   await reader.until(/^:cleo!cleo@conclave JOIN #accounts \* cleo$/);
   const owner = await chat.connect();
-  owner.say('NICK dora', 'REGISTER * * secret-of-dora', 'USER dora 0 * dora');
+  owner.send('NICK dora', 'REGISTER * * secret-of-dora', 'USER dora 0 * dora');
   await owner.until(/ 422 /);
-  owner.say('JOIN #accounts', 'PRIVMSG #accounts :hi');
+  owner.send('JOIN #accounts', 'PRIVMSG #accounts :hi');
   await reader.until(/^@account=dora :dora!dora@conclave JOIN #accounts dora dora$/);
   await reader.until(/^@account=dora :dora!dora@conclave PRIVMSG #accounts hi$/);
-  reader.say('WHOIS dora', 'WHO #accounts %na');
+  reader.send('WHOIS dora', 'WHO #accounts %na');
   await reader.until(/ 330 cleo dora dora :is logged in as$/);
   await reader.until(/ 354 cleo cleo 0$/);
   await reader.until(/ 354 cleo dora dora$/);
 });
 
 test('members with invite-notify see invitations that others send', async () => {
-  const reader = await chat.enter('eric', { capabilities: 'invite-notify' });
-  reader.say('JOIN #tea');
+  const reader = await chat.logIn('eric', { capabilities: 'invite-notify' });
+  reader.send('JOIN #tea');
   await reader.until(/ 366 /);
-  const guest = await chat.enter('fern');
-  ann.say('INVITE fern #tea');
+  const guest = await chat.logIn('fern');
+  ann.send('INVITE fern #tea');
   await reader.until(/^:ann!ann@conclave INVITE fern #tea$/);
   await guest.until(/^:ann!ann@conclave INVITE fern #tea$/);
 });
 
 test('CAP LS without a version omits values after CAP LS 302, and CAP END aborts SASL', async () => {
   const client = await chat.connect();
-  client.say('CAP LS 302');
+  client.send('CAP LS 302');
   await client.until(/[ :]sasl=PLAIN\b/);
-  client.say('CAP LS');
+  client.send('CAP LS');
   await client.until(/ CAP \* LS .* sasl server-time /);
-  client.say('NICK', 'USER gina 0 * :', 'USER  0 * gina', 'CAP REQ sasl', 'AUTHENTICATE PLAIN');
+  client.send('NICK', 'USER gina 0 * :', 'USER  0 * gina', 'CAP REQ sasl', 'AUTHENTICATE PLAIN');
   await client.until(/ 431 \* /);
   await client.until(/ 461 \* USER /);
-  client.say('NICK gina', 'USER gina 0 * gina', 'CAP END');
+  client.send('NICK gina', 'USER gina 0 * gina', 'CAP END');
   await client.until(/^AUTHENTICATE \+$/);
   await client.until(/ 906 gina /);
   await client.until(/ 001 gina /);
@@ -185,10 +185,10 @@ test('CAP LS without a version omits values after CAP LS 302, and CAP END aborts
 
 test("an account's hostmask and real name ignore the values in USER", async () => {
   const first = await chat.connect();
-  first.say('NICK otto', 'REGISTER * * secret-of-otto', 'USER ~hh-1@home 0 * :Otto H.');
+  first.send('NICK otto', 'REGISTER * * secret-of-otto', 'USER ~hh-1@home 0 * :Otto H.');
   await first.until(/ 422 /);
-  const second = await chat.enter('paul');
-  second.say('WHO otto', 'WHOIS otto', 'USERHOST otto');
+  const second = await chat.logIn('paul');
+  second.send('WHO otto', 'WHOIS otto', 'USERHOST otto');
   await second.until(/ 352 paul \* otto conclave \* otto H :0 otto$/);
   await second.until(/ 311 paul otto otto conclave \* otto$/);
   await second.until(/ 302 paul otto=\+otto@conclave$/);
@@ -196,18 +196,18 @@ test("an account's hostmask and real name ignore the values in USER", async () =
 
 test("a guest's hostmask and real name come from USER", async () => {
   const first = await chat.connect();
-  first.say('NICK hugo', 'USER ~hh-1@home 0 * :Hugo H.');
+  first.send('NICK hugo', 'USER ~hh-1@home 0 * :Hugo H.');
   await first.until(/ 422 /);
-  first.say('JOIN #users', 'PRIVMSG #users :hi');
-  const second = await chat.enter('ines', { capabilities: 'userhost-in-names' });
-  second.say('JOIN #users', 'WHO hugo', 'WHOIS hugo', 'USERHOST hugo');
+  first.send('JOIN #users', 'PRIVMSG #users :hi');
+  const second = await chat.logIn('ines', { capabilities: 'userhost-in-names' });
+  second.send('JOIN #users', 'WHO hugo', 'WHOIS hugo', 'USERHOST hugo');
   await second.until(/ 353 ines = #users :@hugo!hh-1@conclave ines!ines@conclave$/);
   await second.until(/ 352 ines \* hh-1 conclave \* hugo H :0 Hugo H\.$/);
   await second.until(/ 311 ines hugo hh-1 conclave \* :Hugo H\.$/);
   await second.until(/ 302 ines hugo=\+hh-1@conclave$/);
-  first.say('QUIT');
+  first.send('QUIT');
   await second.until(/^:hugo!\S+ QUIT :Quit: $/);
-  second.say('WHOWAS hugo');
+  second.send('WHOWAS hugo');
   await second.until(/ 314 ines hugo hh-1 conclave \* :Hugo H\.$/);
 });
 
@@ -219,38 +219,38 @@ test('LUSERS reports the current and peak number of users', async () => {
 });
 
 test('RENAME and REDACT relay their reasons, and RENAME may change only the case', async () => {
-  const owner = await chat.enter('jana', { capabilities: 'draft/channel-rename draft/message-redaction' });
-  const plain = await chat.enter('karl');
-  owner.say('JOIN #Old');
+  const owner = await chat.logIn('jana', { capabilities: 'draft/channel-rename draft/message-redaction' });
+  const plain = await chat.logIn('karl');
+  owner.send('JOIN #Old');
   await owner.until(/ 366 /);
-  plain.say('JOIN #old');
+  plain.send('JOIN #old');
   await plain.until(/ 366 /);
-  owner.say('RENAME #old #OLD :louder');
+  owner.send('RENAME #old #OLD :louder');
   await owner.until(/^:jana!jana@conclave RENAME #old #OLD louder$/);
-  owner.say('RENAME #old #new :better');
+  owner.send('RENAME #old #new :better');
   await owner.until(/^:jana!jana@conclave RENAME #old #new better$/);
   await plain.until(/^:karl!karl@conclave PART #OLD better$/);
   await plain.until(/^:karl!karl@conclave JOIN #new$/);
   const id = chat.machine.conversations()?.last ?? 0;
-  owner.say('PRIVMSG #new :oops', `REDACT #new ${id + 1} :typo`);
+  owner.send('PRIVMSG #new :oops', `REDACT #new ${id + 1} :typo`);
   await owner.until(new RegExp(`^:jana!jana@conclave REDACT #new ${id + 1} typo$`));
 });
 
 test("REGISTER makes a guest's account permanent, and notifies clients with account-notify", async () => {
-  const reader = await chat.enter('lena', { capabilities: 'account-notify' });
-  const guest = await chat.enter('mila');
+  const reader = await chat.logIn('lena', { capabilities: 'account-notify' });
+  const guest = await chat.logIn('mila');
   for (const client of [reader, guest]) {
-    client.say('JOIN #keepers');
+    client.send('JOIN #keepers');
     await client.until(/ 366 /);
   }
-  guest.say('REGISTER * * :x|secret of mila', 'REGISTER * * again');
+  guest.send('REGISTER * * :x|secret of mila', 'REGISTER * * again');
   await guest.until(/ REGISTER SUCCESS mila :/);
   await guest.until(/ 900 mila mila!mila@conclave mila :/);
   await guest.until(/ FAIL REGISTER ALREADY_AUTHENTICATED mila :/);
   await reader.until(/^:mila!mila@conclave ACCOUNT mila$/);
-  guest.say('QUIT');
+  guest.send('QUIT');
   await guest.closed();
   const again = await chat.connect();
-  again.say('PASS :x|secret of mila', 'NICK mila', 'USER mila 0 * mila');
+  again.send('PASS :x|secret of mila', 'NICK mila', 'USER mila 0 * mila');
   await again.until(/ JOIN #keepers$/);
 });

@@ -25,8 +25,8 @@ async function joinTwoGuests(
 ): Promise<IrcClient[]> {
   const clients: IrcClient[] = [];
   for (const name of names) {
-    const client = await chat.enter(name, { capabilities });
-    client.say(`JOIN ${room}`);
+    const client = await chat.logIn(name, { capabilities });
+    client.send(`JOIN ${room}`);
     await client.until(/ 366 /);
     clients.push(client);
   }
@@ -36,7 +36,7 @@ async function joinTwoGuests(
 
 test('NOTICE is relayed as a notice, and never gets an error reply', async () => {
   const [ann, bob] = (await joinTwoGuests('#notices', ['ann1', 'bob1'])) as [IrcClient, IrcClient];
-  ann.say('NOTICE #notices :from a bot', 'NOTICE nobody :hi', 'NOTICE bob1 :and in private', 'PING end');
+  ann.send('NOTICE #notices :from a bot', 'NOTICE nobody :hi', 'NOTICE bob1 :and in private', 'PING end');
   await bob.until(/^:ann1!ann1@conclave NOTICE #notices :from a bot$/);
   await bob.until(/^:ann1!ann1@conclave NOTICE bob1 :and in private$/);
   await ann.until(/ PONG /);
@@ -45,41 +45,41 @@ test('NOTICE is relayed as a notice, and never gets an error reply', async () =>
 
 test('a room operator appointed by the owner can set invite-only, ban, unban and kick', async () => {
   const [ann, bob] = (await joinTwoGuests('#ranks', ['ann2', 'bob2'])) as [IrcClient, IrcClient];
-  bob.say('MODE #ranks +i');
+  bob.send('MODE #ranks +i');
   await bob.until(/ 482 bob2 #ranks /);
-  ann.say('MODE #ranks +o bob2');
+  ann.send('MODE #ranks +o bob2');
   await ann.until(/^:ann2!ann2@conclave MODE #ranks \+o bob2$/);
   await bob.until(/^:ann2!ann2@conclave MODE #ranks \+o bob2$/);
-  bob.say('NAMES #ranks', 'MODE #ranks +i', 'MODE #ranks');
+  bob.send('NAMES #ranks', 'MODE #ranks +i', 'MODE #ranks');
   await bob.until(/ 353 bob2 = #ranks :@ann2 @bob2$/);
   await bob.until(/ MODE #ranks \+i$/);
   await bob.until(/ 324 bob2 #ranks \+in$/);
-  const eve = await chat.enter('eve2');
-  eve.say('JOIN #ranks');
+  const eve = await chat.logIn('eve2');
+  eve.send('JOIN #ranks');
   await eve.until(/ 473 eve2 #ranks /);
-  bob.say('MODE #ranks -i', 'MODE #ranks +b eve2!*@*', 'MODE #ranks +b');
+  bob.send('MODE #ranks -i', 'MODE #ranks +b eve2!*@*', 'MODE #ranks +b');
   await ann.until(/ MODE #ranks -i$/);
   await bob.until(/ MODE #ranks \+b eve2!\*@\*$/);
   await bob.until(/ 367 bob2 #ranks eve2!\*@\*$/);
   await bob.until(/ 368 /);
-  eve.say('JOIN #ranks');
+  eve.send('JOIN #ranks');
   await eve.until(/ 474 eve2 #ranks /);
-  bob.say('MODE #ranks -b eve2', 'MODE #ranks +b *!*@10.0.0.1');
+  bob.send('MODE #ranks -b eve2', 'MODE #ranks +b *!*@10.0.0.1');
   await bob.until(/ MODE #ranks -b /);
   await bob.until(/ 696 bob2 #ranks b /);
-  eve.say('JOIN #ranks');
+  eve.send('JOIN #ranks');
   await eve.until(/ 366 eve2 #ranks /);
-  bob.say('KICK #ranks eve2,nobody2 :enough');
+  bob.send('KICK #ranks eve2,nobody2 :enough');
   await eve.until(/^:bob2!bob2@conclave KICK #ranks eve2 enough$/);
   await bob.until(/ 401 bob2 nobody2 /);
   await bob.until(/^:bob2!bob2@conclave KICK #ranks eve2 /);
-  ann.say('PART #ranks :see you');
+  ann.send('PART #ranks :see you');
   await bob.until(/^:ann2!ann2@conclave PART #ranks :see you$/);
 });
 
 test('members see MODE +o for the new owner when the owner leaves', async () => {
   const [ann, bob] = (await joinTwoGuests('#heirs', ['ann3', 'bob3'])) as [IrcClient, IrcClient];
-  ann.say('PART #heirs');
+  ann.send('PART #heirs');
   await bob.until(/ PART #heirs$/);
   await bob.until(/^:\S+ MODE #heirs \+o bob3$/);
 });
@@ -89,19 +89,19 @@ test('AWAY and SETNAME reach other users and show in WHO, USERHOST and WHOIS', a
     IrcClient,
     IrcClient,
   ];
-  ann.say('AWAY :at lunch');
+  ann.send('AWAY :at lunch');
   await ann.until(/ 306 /);
   await bob.until(/^:ann4!ann4@conclave AWAY :at lunch$/);
-  bob.say('PRIVMSG ann4 :hi', 'WHO #away', 'USERHOST ann4');
+  bob.send('PRIVMSG ann4 :hi', 'WHO #away', 'USERHOST ann4');
   await bob.until(/ 301 bob4 ann4 :at lunch$/);
   await bob.until(/ 352 bob4 #away ann4 conclave \* ann4 G@ :0 ann4$/);
   await bob.until(/ 302 bob4 ann4=-ann4@conclave$/);
-  ann.say('SETNAME :Anna Müller', 'AWAY');
+  ann.send('SETNAME :Anna Müller', 'AWAY');
   await ann.until(/^:ann4!ann4@conclave SETNAME :Anna Müller$/);
   await ann.until(/ 305 /);
   await bob.until(/^:ann4!ann4@conclave SETNAME :Anna Müller$/);
   await bob.until(/^:ann4!ann4@conclave AWAY$/);
-  bob.say('WHOIS ann4');
+  bob.send('WHOIS ann4');
   await bob.until(/ 311 bob4 ann4 ann4 conclave \* :Anna Müller$/);
 });
 
@@ -110,46 +110,46 @@ test('replies, reactions and deletions carry the ID of their message', async () 
     IrcClient,
     IrcClient,
   ];
-  ann.say('PRIVMSG #tags :question');
+  ann.send('PRIVMSG #tags :question');
   const [, id] = /msgid=(\d+)/.exec(await bob.until(/ PRIVMSG #tags question$/)) ?? [];
-  bob.say(`@+draft/reply=${id} PRIVMSG #tags :answer`, `@+draft/react=👍;+draft/reply=${id} TAGMSG #tags`);
+  bob.send(`@+draft/reply=${id} PRIVMSG #tags :answer`, `@+draft/react=👍;+draft/reply=${id} TAGMSG #tags`);
   await ann.until(
     new RegExp(`^@msgid=\\d+;\\+draft/reply=${id};\\+reply=${id} :bob5\\S+ PRIVMSG #tags answer$`),
   );
   await ann.until(
     new RegExp(`^@\\+draft/react=👍;\\+draft/reply=${id};\\+reply=${id} :bob5\\S+ TAGMSG #tags$`),
   );
-  bob.say(`@+draft/unreact=👍;+draft/reply=${id} TAGMSG #tags`, `REDACT #tags ${id}`);
+  bob.send(`@+draft/unreact=👍;+draft/reply=${id} TAGMSG #tags`, `REDACT #tags ${id}`);
   await ann.until(/^@\+draft\/unreact=👍;/);
   await bob.until(/^:\S+ FAIL REDACT REDACT_FORBIDDEN #tags /);
-  ann.say(`REDACT #tags ${id} :typo`);
+  ann.send(`REDACT #tags ${id} :typo`);
   await ann.until(new RegExp(` REDACT #tags ${id} typo$`));
   await bob.until(new RegExp(`:ann5\\S+ REDACT #tags ${id} typo$`));
 });
 
 test('a room rename arrives as RENAME with draft/channel-rename, else as PART and JOIN', async () => {
   const [ann, bob] = (await joinTwoGuests('#before', ['ann6', 'bob6'])) as [IrcClient, IrcClient];
-  const lee = await chat.enter('lee6', { capabilities: 'draft/channel-rename' });
-  lee.say('JOIN #before');
+  const lee = await chat.logIn('lee6', { capabilities: 'draft/channel-rename' });
+  lee.send('JOIN #before');
   await lee.until(/ 366 /);
-  ann.say('RENAME #before #after');
+  ann.send('RENAME #before #after');
   await lee.until(/^:ann6!ann6@conclave RENAME #before #after/);
   for (const client of [ann, bob]) {
     await client.until(/ PART #before :renamed to #after by ann6$/);
     await client.until(/ JOIN #after$/);
   }
-  bob.say('PRIVMSG #before :what was under way arrives');
+  bob.send('PRIVMSG #before :what was under way arrives');
   await lee.until(/ PRIVMSG #after :what was under way arrives$/);
 });
 
 test('a new account joins #general automatically, but a guest does not', async () => {
   const fresh = await IrcChat.start();
   const kim = await fresh.connect();
-  kim.say('NICK kim7', 'REGISTER * * secret-of-kim', 'USER kim 0 * kim');
+  kim.send('NICK kim7', 'REGISTER * * secret-of-kim', 'USER kim 0 * kim');
   await kim.until(/ 422 /);
   await kim.until(/^:kim7!kim7@conclave JOIN #general$/);
-  const guest = await fresh.enter('guest7');
-  guest.say('PING end');
+  const guest = await fresh.logIn('guest7');
+  guest.send('PING end');
   await guest.until(/ PONG /);
   expect(guest.lines.some((line) => line.includes(' JOIN '))).toBe(false);
   await fresh.stop();
@@ -157,13 +157,13 @@ test('a new account joins #general automatically, but a guest does not', async (
 
 test("a guest's QUIT is shown once, not once per shared room", async () => {
   const [ann, bob] = (await joinTwoGuests('#quits', ['ann8', 'bob8'])) as [IrcClient, IrcClient];
-  ann.say('JOIN #quits-too');
+  ann.send('JOIN #quits-too');
   await ann.until(/ 366 ann8 #quits-too /);
-  bob.say('JOIN #quits-too');
+  bob.send('JOIN #quits-too');
   await ann.until(/bob8\S+ JOIN #quits-too$/);
-  bob.say('QUIT :see you');
+  bob.send('QUIT :see you');
   await ann.until(/^:bob8!bob8@conclave QUIT :Quit: see you$/);
-  ann.say('WHOWAS bob8', 'PING end');
+  ann.send('WHOWAS bob8', 'PING end');
   await ann.until(/ 314 ann8 bob8 bob8 conclave \* bob8$/);
   await ann.until(/ PONG /);
   expect(ann.lines.filter((line) => /bob8\S+ (PART|QUIT)/.test(line))).toHaveLength(1);
@@ -171,16 +171,16 @@ test("a guest's QUIT is shown once, not once per shared room", async () => {
 
 test('a link to a missing file is shown as its name and size', async () => {
   const [ann, bob] = (await joinTwoGuests('#files', ['ann10', 'bob10'])) as [IrcClient, IrcClient];
-  ann.say(`PRIVMSG #files :look /files/${'0123456789abcdef'.repeat(2)}/photo.jpg?bytes=81234`);
+  ann.send(`PRIVMSG #files :look /files/${'0123456789abcdef'.repeat(2)}/photo.jpg?bytes=81234`);
   await bob.until(/ PRIVMSG #files :look photo.jpg \(81 kB\) is gone$/);
 });
 
 test('control characters in PART and KICK reasons are escaped', async () => {
   const [ann, bob] = (await joinTwoGuests('#reasons', ['ann11', 'bob11'])) as [IrcClient, IrcClient];
   const eve = await chat.connect();
-  eve.say('NICK eve11', 'USER eve 0 * :Eve', 'JOIN #reasons', 'PART #reasons :\u{1b}[2Jbye');
+  eve.send('NICK eve11', 'USER eve 0 * :Eve', 'JOIN #reasons', 'PART #reasons :\u{1b}[2Jbye');
   expect(await bob.until(/^:eve11\S+ PART /)).toContain('\\u{1b}[2Jbye');
-  ann.say('KICK #reasons bob11 :\u{1b}]0;out\u{7}');
+  ann.send('KICK #reasons bob11 :\u{1b}]0;out\u{7}');
   expect(await bob.until(/ KICK /)).toContain('\\u{1b}]0;out\\u{7}');
 });
 
@@ -189,9 +189,9 @@ test('backslashes in messages are unchanged, and control characters are escaped'
     IrcClient,
     IrcClient,
   ];
-  ann.say('PRIVMSG #texts :C:\\new\\table');
+  ann.send('PRIVMSG #texts :C:\\new\\table');
   await bob.until(/ PRIVMSG #texts C:\\new\\table$/);
-  bob.say('CHATHISTORY LATEST #texts * 5');
+  bob.send('CHATHISTORY LATEST #texts * 5');
   await bob.until(/ PRIVMSG #texts C:\\new\\table$/);
   const plain = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
   await plain.ask('1|max9');
@@ -202,11 +202,11 @@ test('backslashes in messages are unchanged, and control characters are escaped'
 
 test("a reply quotes its parent message, unless the recipient's client has used reply tags", async () => {
   const [ann, bob] = (await joinTwoGuests('#answers', ['ann12', 'bob12'])) as [IrcClient, IrcClient];
-  const eve = await chat.enter('eve12', { capabilities: TAGS });
-  eve.say('JOIN #answers', 'PRIVMSG #answers :lunch at noon, or is that too early for all of you today?');
+  const eve = await chat.logIn('eve12', { capabilities: TAGS });
+  eve.send('JOIN #answers', 'PRIVMSG #answers :lunch at noon, or is that too early for all of you today?');
   const [, id] = /msgid=(\d+)/.exec(await eve.until(/ PRIVMSG #answers /)) ?? [];
-  const web = await chat.enter('web12', { capabilities: TAGS });
-  web.say(
+  const web = await chat.logIn('web12', { capabilities: TAGS });
+  web.send(
     'JOIN #answers',
     `@+draft/reply=${id} PRIVMSG #answers :fine`,
     `@+draft/reply=${id} PRIVMSG #answers :/me nods`,
@@ -215,15 +215,15 @@ test("a reply quotes its parent message, unless the recipient's client has used 
     await client.until(/web12\S+ PRIVMSG #answers :\(on "lunch at noon, or is that too early for …"\) fine$/);
     await client.until(/web12\S+ PRIVMSG #answers :.ACTION nods.$/);
   }
-  ann.say(`PRIVMSG #answers :good`);
+  ann.send(`PRIVMSG #answers :good`);
   await web.until(/ PRIVMSG #answers good$/);
-  eve.say(`@+draft/reply=${id} PRIVMSG #answers :see you`);
+  eve.send(`@+draft/reply=${id} PRIVMSG #answers :see you`);
   await web.until(/ PRIVMSG #answers :see you$/);
 });
 
 test('KICK without a reason is shown with "no reason given"', async () => {
   const [ann, bob] = (await joinTwoGuests('#kicks', ['ann13', 'bob13'])) as [IrcClient, IrcClient];
-  ann.say('KICK #kicks bob13');
+  ann.send('KICK #kicks bob13');
   await bob.until(/^:ann13!ann13@conclave KICK #kicks bob13 :no reason given$/);
   await ann.until(/^:ann13!ann13@conclave KICK #kicks bob13 :no reason given$/);
 });
@@ -241,16 +241,16 @@ test('a kicked user can rejoin in the first turn after the kick', async () => {
     return apply(...args);
   });
   onTestFinished(() => spy.mockRestore());
-  ann.say('KICK #rejoin bob31');
+  ann.send('KICK #rejoin bob31');
   await bob.until(/ KICK #rejoin bob31 /);
-  bob.say('JOIN #rejoin');
+  bob.send('JOIN #rejoin');
   expect(await bob.until(/ (366|473) /)).toContain(' 366 ');
   expect([...outsidersBetweenTurns]).toEqual(['[]']);
 });
 
 test('the server replies to CTCP requests for a user, refuses DCC, and relays neither', async () => {
   const [ann, bob] = (await joinTwoGuests('#programs', ['ann14', 'bob14'])) as [IrcClient, IrcClient];
-  const sendCtcp = (request: string): void => ann.say(`PRIVMSG bob14 :\u{1}${request}\u{1}`);
+  const sendCtcp = (request: string): void => ann.send(`PRIVMSG bob14 :\u{1}${request}\u{1}`);
   sendCtcp('VERSION');
   expect(await ann.until(/^:bob14!bob14@conclave NOTICE ann14 /)).toContain(
     '\u{1}VERSION Conclave 1 (the server',
@@ -260,21 +260,21 @@ test('the server replies to CTCP requests for a user, refuses DCC, and relays ne
   sendCtcp('DCC SEND secret.txt 1 2 3');
   await ann.until(/ 404 ann14 bob14 :DCC is not supported/);
   sendCtcp('constructor');
-  ann.say('PRIVMSG #programs :\u{1}VERSION\u{1}', 'PRIVMSG bob14 :done');
+  ann.send('PRIVMSG #programs :\u{1}VERSION\u{1}', 'PRIVMSG bob14 :done');
   await bob.until(/ PRIVMSG bob14 done$/);
   expect(bob.lines.filter((line) => line.includes('\u{1}'))).toEqual([]);
 });
 
 test('the away status survives a new login, and its text is truncated between graphemes', async () => {
   const kim = await chat.connect();
-  kim.say('NICK kim15', 'REGISTER * * secret-of-kim', 'USER kim 0 * kim');
+  kim.send('NICK kim15', 'REGISTER * * secret-of-kim', 'USER kim 0 * kim');
   await kim.until(/ 422 /);
-  kim.say(`AWAY :${'👩‍👩‍👧‍👦'.repeat(18)}`);
+  kim.send(`AWAY :${'👩‍👩‍👧‍👦'.repeat(18)}`);
   await kim.until(/ 306 /);
-  kim.say('QUIT');
+  kim.send('QUIT');
   await kim.closed();
-  const again = await chat.enter('kim15', { password: 'secret-of-kim' });
-  again.say('WHOIS kim15');
+  const again = await chat.logIn('kim15', { password: 'secret-of-kim' });
+  again.send('WHOIS kim15');
   const [, text = ''] = / 301 kim15 kim15 :?(.*)$/.exec(await again.until(/ 301 /)) ?? [];
   expect(text).toBe('👩‍👩‍👧‍👦'.repeat(14));
   expect(again.lines.find((line) => / 306 /.test(line))).toContain('still marked as being away');
@@ -283,26 +283,26 @@ test('the away status survives a new login, and its text is truncated between gr
 test('missed messages arrive in a chathistory batch, so that bots can ignore old commands', async () => {
   const [ann] = (await joinTwoGuests('#missed', ['ann16', 'bob16'])) as [IrcClient, IrcClient];
   const bot = await chat.connect();
-  bot.say('NICK bot16', 'REGISTER * * secret-of-bot', 'USER bot 0 * bot');
+  bot.send('NICK bot16', 'REGISTER * * secret-of-bot', 'USER bot 0 * bot');
   await bot.until(/ 422 /);
-  bot.say('JOIN #missed');
+  bot.send('JOIN #missed');
   await bot.until(/ 366 /);
-  bot.say('QUIT');
+  bot.send('QUIT');
   await bot.closed();
-  ann.say(
+  ann.send(
     'PRIVMSG #missed :!restart',
     'PRIVMSG bot16 :!stop',
     'TOPIC #missed :tea',
     'PRIVMSG #missed :!again',
   );
   await ann.until(/ TOPIC #missed tea$/);
-  const again = await chat.enter('bot16', { password: 'secret-of-bot', capabilities: 'batch' });
+  const again = await chat.logIn('bot16', { password: 'secret-of-bot', capabilities: 'batch' });
   const [, room] =
     /BATCH \+(\S+) chathistory #missed$/.exec(await again.until(/ BATCH \+\S+ chathistory #missed$/)) ?? [];
   await again.until(new RegExp(`^@batch=${room} :ann16\\S+ PRIVMSG #missed !restart$`));
   await again.until(new RegExp(`^@batch=${room} :ann16\\S+ PRIVMSG #missed !again$`));
   await again.until(new RegExp(`BATCH -${room}$`));
-  ann.say('PRIVMSG #missed :!now');
+  ann.send('PRIVMSG #missed :!now');
   await again.until(/^:ann16\S+ PRIVMSG #missed !now$/);
   expect(
     again.lines.filter((line) => line.includes(' PRIVMSG ') && !line.startsWith('@batch=')),
@@ -312,10 +312,10 @@ test('missed messages arrive in a chathistory batch, so that bots can ignore old
 
 test("a purge of a user's messages is announced in a server NOTICE", async () => {
   const next = await IrcChat.start(NEXT);
-  const [ann, eve] = [await next.enter('ann9'), await next.enter('eve9')];
-  ann.say('JOIN #clean');
+  const [ann, eve] = [await next.logIn('ann9'), await next.logIn('eve9')];
+  ann.send('JOIN #clean');
   await ann.until(/ 366 /);
-  eve.say('JOIN #clean', 'PRIVMSG #clean :buy');
+  eve.send('JOIN #clean', 'PRIVMSG #clean :buy');
   await ann.until(/ PRIVMSG #clean buy$/);
   const account = next.machine.credentialById('eve9123')!.account;
   const written = next.machine.people()!.writtenBy({ name: 'eve9', room: '', sinceMs: 0 }).next();
@@ -328,7 +328,7 @@ test("a purge of a user's messages is announced in a server NOTICE", async () =>
 
 test('the server kicks a member whose access a newer import revokes', async () => {
   const next = await IrcChat.start(NEXT);
-  const [ann, eve] = [await next.enter('ann9'), await next.enter('eve9')];
+  const [ann, eve] = [await next.logIn('ann9'), await next.logIn('eve9')];
   const [owner, member] = ['ann9', 'eve9'].map((name) => next.machine.credentialById(`${name}123`)!.account);
   const members = [owner!, member!].map((account) => ({ account, rank: 'member' as const }));
   const opening = { members, entry: 'invited', shows: 'all', writes: 'all', topics: 'all' } as const;
@@ -338,7 +338,7 @@ test('the server kicks a member whose access a newer import revokes', async () =
     next.node.submit({ kind: 'bring', origin, beginning, after: 0, authors: [], lines: [], opening }, done),
   );
   for (const client of [ann, eve]) {
-    client.say('JOIN #den');
+    client.send('JOIN #den');
     await client.until(/ 366 /);
   }
   const gone = [{ account: member!, rank: 'none' as const }];
@@ -353,43 +353,43 @@ test('the server kicks a member whose access a newer import revokes', async () =
 
 test('modes +m, +t and +v restrict writing and topic changes in rules version 5', async () => {
   const next = await IrcChat.start(5);
-  const [ann, bob] = [await next.enter('ann'), await next.enter('bob')];
+  const [ann, bob] = [await next.logIn('ann'), await next.logIn('bob')];
   expect(ann.lines.join('\n')).toMatch(/ CHANMODES=b,,,imnst .* PREFIX=\(ov\)@\+ /s);
-  ann.say('CS HELP');
+  ann.send('CS HELP');
   await ann.until(/:VOICE #room /);
   for (const client of [ann, bob]) {
-    client.say('JOIN #news');
+    client.send('JOIN #news');
     await client.until(/ 366 /);
   }
-  ann.say('MODE #news +mt');
+  ann.send('MODE #news +mt');
   await bob.until(/^:ann!ann@conclave MODE #news \+m$/);
   await bob.until(/^:ann!ann@conclave MODE #news \+t$/);
-  bob.say('PRIVMSG #news :may I?', 'TOPIC #news :mine', 'MODE #news +v bob');
+  bob.send('PRIVMSG #news :may I?', 'TOPIC #news :mine', 'MODE #news +v bob');
   await bob.until(/ 404 bob #news /);
   await bob.until(/ 482 bob #news /);
   await bob.until(/ 482 bob #news /);
-  ann.say('MODE #news +v bob', 'MODE #news +v ann', 'MODE #news +v nobody', 'MODE #news');
+  ann.send('MODE #news +v bob', 'MODE #news +v ann', 'MODE #news +v nobody', 'MODE #news');
   await bob.until(/^:ann!ann@conclave MODE #news \+v bob$/);
   await ann.until(/ 401 ann nobody /);
   await ann.until(/ 324 ann #news \+mnt$/);
-  bob.say('PRIVMSG #news :thanks', 'NAMES #news');
+  bob.send('PRIVMSG #news :thanks', 'NAMES #news');
   await ann.until(/ PRIVMSG #news thanks$/);
   await bob.until(/ 353 bob = #news :@ann \+bob$/);
-  ann.say('PRIVMSG ChanServ :DEVOICE #news bob', 'MODE #news -m-t');
+  ann.send('PRIVMSG ChanServ :DEVOICE #news bob', 'MODE #news -m-t');
   await bob.until(/ MODE #news -v bob$/);
   await bob.until(/ MODE #news -m$/);
   await bob.until(/ MODE #news -t$/);
-  bob.say('TOPIC #news :everybody');
+  bob.send('TOPIC #news :everybody');
   await ann.until(/ TOPIC #news everybody$/);
   await next.stop();
 });
 
 test('code fences are dropped for plain clients, and a reaction becomes a NOTICE to the author', async () => {
   const [ann, bob] = (await joinTwoGuests('#code', ['ann17', 'bob17'])) as [IrcClient, IrcClient];
-  const eve = await chat.enter('eve17', { capabilities: `${TAGS} batch draft/multiline` });
-  eve.say('JOIN #code');
+  const eve = await chat.logIn('eve17', { capabilities: `${TAGS} batch draft/multiline` });
+  eve.send('JOIN #code');
   await eve.until(/ 366 /);
-  eve.say(
+  eve.send(
     'BATCH +1 draft/multiline #code',
     ...['```js', 'if (a)', '  b();', '```'].map((line) => `@batch=1 PRIVMSG #code :${line}`),
     'BATCH -1',
@@ -398,9 +398,9 @@ test('code fences are dropped for plain clients, and a reaction becomes a NOTICE
   await bob.until(/^:eve17\S+ PRIVMSG #code :if \(a\)$/);
   await bob.until(/^:eve17\S+ PRIVMSG #code : {2}b\(\);$/);
   await bob.until(/^:eve17\S+ PRIVMSG #code ```$/);
-  ann.say('PRIVMSG #code :lunch at 12?');
+  ann.send('PRIVMSG #code :lunch at 12?');
   const [, id] = /msgid=(\d+)/.exec(await eve.until(/ PRIVMSG #code :lunch at 12\?$/)) ?? [];
-  eve.say(`@+draft/react=👍;+draft/reply=${id} TAGMSG #code`, 'PRIVMSG #code :done');
+  eve.send(`@+draft/react=👍;+draft/reply=${id} TAGMSG #code`, 'PRIVMSG #code :done');
   await ann.until(/^:eve17!eve17@conclave NOTICE #code :👍 on "lunch at 12\?"$/);
   await bob.until(/ PRIVMSG #code done$/);
   expect(bob.lines.filter((line) => line.includes(' NOTICE '))).toEqual([]);
@@ -411,14 +411,14 @@ test('a kicked user can rejoin, and MARKREAD never moves backwards', async () =>
     IrcClient,
     IrcClient,
   ];
-  ann.say('KICK #back bob18 :off');
+  ann.send('KICK #back bob18 :off');
   await bob.until(/ KICK #back bob18 off$/);
   await ann.until(/ KICK #back bob18 off$/);
-  ann.say('PING kicked');
+  ann.send('PING kicked');
   await ann.until(/ PONG /);
-  bob.say('JOIN #back');
+  bob.send('JOIN #back');
   await bob.until(/ MARKREAD #back \*$/);
-  bob.say(
+  bob.send(
     'MARKREAD #back timestamp=2020-03-15T10:00:00.000Z',
     'MARKREAD #back timestamp=2019-01-01T00:00:00.000Z',
   );
@@ -428,30 +428,30 @@ test('a kicked user can rejoin, and MARKREAD never moves backwards', async () =>
 
 test('ChanServ TALK opens a group conversation, which cannot be joined by name', async () => {
   const next = await IrcChat.start(5);
-  const [ann, bob, zoe] = [await next.enter('ann'), await next.enter('bob'), await next.enter('zoe')];
-  ann.say('CS TALK bob', 'CS TALK bob zoe');
+  const [ann, bob, zoe] = [await next.logIn('ann'), await next.logIn('bob'), await next.logIn('zoe')];
+  ann.send('CS TALK bob', 'CS TALK bob zoe');
   await ann.until(/ NOTICE ann :A group conversation needs at least three people. For one, type \/msg bob$/);
   const joined = await bob.until(/^:bob!bob@conclave JOIN #ann-bob-zoe~\d+$/);
   const name = joined.split(' ').at(-1) ?? '';
   await ann.until(new RegExp(`You are in ${name}$`));
-  bob.say(`PRIVMSG ${name} :tea?`, `MODE ${name}`, `CS INFO ${name}`, `MODE ${name} +m`, `JOIN ${name}`);
+  bob.send(`PRIVMSG ${name} :tea?`, `MODE ${name}`, `CS INFO ${name}`, `MODE ${name} +m`, `JOIN ${name}`);
   await zoe.until(new RegExp(` PRIVMSG ${name} tea\\?$`));
   await bob.until(/ 324 bob \S+ \+in$/);
   await bob.until(/ is a group conversation with ann, zoe, and has 3 members$/);
   await bob.until(/ 482 bob /);
-  bob.say(`PART ${name}`, `JOIN ${name}`);
+  bob.send(`PART ${name}`, `JOIN ${name}`);
   await bob.until(/ PART /);
   await bob.until(/ 473 bob \S+ :Cannot join a group conversation by name. Type \/msg ChanServ TALK /);
-  bob.say('CS TALK ann zoe');
+  bob.send('CS TALK ann zoe');
   await bob.until(new RegExp(` JOIN ${name}$`));
   await next.stop();
 });
 
 test('an archived room shows as +m and rejects messages with the reason', async () => {
   const next = await IrcChat.start(5);
-  const [ann, bob] = [await next.enter('ann', { password: '' }), await next.enter('bob')];
+  const [ann, bob] = [await next.logIn('ann', { password: '' }), await next.logIn('bob')];
   for (const client of [ann, bob]) {
-    client.say('JOIN #old');
+    client.send('JOIN #old');
     await client.until(/ 366 /);
   }
   const pipe = await LineClient.connect({ host: '127.0.0.1', port: next.pipePort });
@@ -459,7 +459,7 @@ test('an archived room shows as +m and rejects messages with the reason', async 
   pipe.write('hello|a-program-of-ann-for-tests|1|device\n#1|0|ann123\n#2|room|#old|writes|nobody\n');
   await bob.until(/^:ann!ann@conclave MODE #old \+m$/);
   await bob.until(/^:ann!ann@conclave NOTICE #old :archived the room: nobody writes there any more$/);
-  ann.say('PRIVMSG #old :one more', 'CS INFO #old', 'MODE #old -m');
+  ann.send('PRIVMSG #old :one more', 'CS INFO #old', 'MODE #old -m');
   await ann.until(/ 404 ann #old :#old is archived/);
   await ann.until(/ :It is archived and read-only$/);
   await bob.until(/ MODE #old -m$/);
@@ -469,35 +469,35 @@ test('an archived room shows as +m and rejects messages with the reason', async 
 test("a room operator can REDACT others' messages, and an app password only logs in", async () => {
   const next = await IrcChat.start(5);
   const capabilities = 'message-tags draft/message-redaction';
-  const [ann, bob] = [await next.enter('ann', { capabilities }), await next.enter('bob', { capabilities })];
-  ann.say('NS REGISTER password-of-ann', 'JOIN #news');
+  const [ann, bob] = [await next.logIn('ann', { capabilities }), await next.logIn('bob', { capabilities })];
+  ann.send('NS REGISTER password-of-ann', 'JOIN #news');
   await ann.until(/ JOIN #news$/);
-  bob.say('JOIN #news', 'PRIVMSG #news :buy this');
+  bob.send('JOIN #news', 'PRIVMSG #news :buy this');
   const [, id] = /msgid=(\d+)/.exec(await ann.until(/ PRIVMSG #news :buy this$/)) ?? [];
-  ann.say(`REDACT #news ${id} :no ads`);
+  ann.send(`REDACT #news ${id} :no ads`);
   await bob.until(new RegExp(`:ann!ann@conclave REDACT #news ${id} :no ads$`));
   const pipe = await LineClient.connect({ host: '127.0.0.1', port: next.pipePort });
   pipe.write('hello|a-program-of-ann-for-tests|1|device\n#1|0|ann123|password-of-ann\n');
   pipe.write('#2|app|irssi|code-for-irssi-0123456789\n');
   for (let line = ''; !line.startsWith('#2|ok');) line = await pipe.nextLine();
-  const irssi = await next.enter('ann', { password: 'code-for-irssi-0123456789' });
-  irssi.say('NS SET PASSWORD password-of-ann another-one', 'PRIVMSG #news :from irssi');
+  const irssi = await next.logIn('ann', { password: 'code-for-irssi-0123456789' });
+  irssi.send('NS SET PASSWORD password-of-ann another-one', 'PRIVMSG #news :from irssi');
   await irssi.until(/ :An app password only logs in/);
   await bob.until(/ PRIVMSG #news :from irssi$/);
   await next.stop();
 });
 
 test('WHOWAS reports registered accounts, online or offline', async () => {
-  const [ann, bob] = [await chat.enter('ann40'), await chat.enter('bob40')];
-  ann.say('NS REGISTER password-of-ann', 'SETNAME :Ann Other');
+  const [ann, bob] = [await chat.logIn('ann40'), await chat.logIn('bob40')];
+  ann.send('NS REGISTER password-of-ann', 'SETNAME :Ann Other');
   await ann.until(/:ann40 is your account now/);
-  bob.say('WHOWAS ann40', 'WHOWAS nobody40');
+  bob.send('WHOWAS ann40', 'WHOWAS nobody40');
   await bob.until(/ 314 bob40 ann40 ann40 conclave \* :?Ann/);
   await bob.until(/ 312 bob40 ann40 \S+ Conclave$/);
   await bob.until(/ 406 bob40 nobody40 /);
-  ann.say('QUIT :bye');
+  ann.send('QUIT :bye');
   await ann.closed();
-  bob.say('WHOWAS ann40');
+  bob.send('WHOWAS ann40');
   await bob.until(/ 330 bob40 ann40 ann40 /);
   await bob.until(/ 312 bob40 ann40 \S+ 2\d{3}-\d\d-\d\dT\S+Z$/);
   await bob.until(/ 369 /);

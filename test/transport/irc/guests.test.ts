@@ -8,24 +8,24 @@ import { LineClient } from '../../support/line-client.ts';
 import { until } from '../../support/until.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { IrcChat } from './irc-harness.ts';
-import { IrcMachine, newId } from './irc-machine.ts';
+import { SimulatedIrcClient, newId } from './irc-machine.ts';
 
 /** Sets the cluster secret from which the client IDs of guests are derived. */
 const SET_SIGNING_KEY = { kind: 'sign-uploads', key: 'a-secret-of-the-cluster-for-tests' } as const;
 
-function settle(harness: PipeHarness, client: IrcMachine, turns = 20): void {
+function settle(harness: PipeHarness, client: SimulatedIrcClient, turns = 20): void {
   for (let turn = 0; turn < turns; turn += 1) {
-    harness.pass(100);
+    harness.advance(100);
     client.turn();
   }
 }
 
-function connectGuest(harness: PipeHarness, nick: string): IrcMachine {
-  const client = new IrcMachine(harness);
+function connectGuest(harness: PipeHarness, nick: string): SimulatedIrcClient {
+  const client = new SimulatedIrcClient(harness);
   client.guests = 'welcome';
-  client.says(`NICK ${nick}`, `USER ${nick} 0 * :${nick}`, 'JOIN #tea', 'JOIN #milk');
+  client.send(`NICK ${nick}`, `USER ${nick} 0 * :${nick}`, 'JOIN #tea', 'JOIN #milk');
   settle(harness, client);
-  expect(client.heard).toContain(` 366 ${nick} #milk `);
+  expect(client.received).toContain(` 366 ${nick} #milk `);
   return client;
 }
 
@@ -34,13 +34,13 @@ test.each(['NICK gina', 'PRIVMSG NickServ :IDENTIFY ann secret'])(
   (line) => {
     for (let turns = 0; turns < 12; turns += 1) {
       const harness = new PipeHarness();
-      harness.connect().says('1|ann|secret', 'create|#tea', 'bye');
+      harness.connect().send('1|ann|secret', 'create|#tea', 'bye');
       const client = connectGuest(harness, 'flora');
-      client.says(line);
+      client.send(line);
       settle(harness, client, turns);
       client.session.clientEnded();
       settle(harness, client);
-      client.leaves();
+      client.disconnect();
       settle(harness, client);
       const exists = (name: string): boolean =>
         harness.cluster.machine.credentialById(`${name}123`) !== undefined;
@@ -51,19 +51,19 @@ test.each(['NICK gina', 'PRIVMSG NickServ :IDENTIFY ann secret'])(
 
 test('a guest can IDENTIFY with a password that changed since the last IRC login', () => {
   const harness = new PipeHarness();
-  harness.connect().says('1|ann|secret', 'create|#tea', 'bye');
-  const before = new IrcMachine(harness).logsIn('ann');
+  harness.connect().send('1|ann|secret', 'create|#tea', 'bye');
+  const before = new SimulatedIrcClient(harness).logIn('ann');
   settle(harness, before);
   const ann = harness.connect();
-  ann.says('0|ann123|secret', 'password|secret|another');
+  ann.send('0|ann123|secret', 'password|secret|another');
   settle(harness, before);
-  expect(before.heard).toMatch(/ERROR .*you were logged out/);
-  before.leaves();
+  expect(before.received).toMatch(/ERROR .*you were logged out/);
+  before.disconnect();
   const client = connectGuest(harness, 'flora');
-  client.says('PRIVMSG NickServ :IDENTIFY ann another');
+  client.send('PRIVMSG NickServ :IDENTIFY ann another');
   settle(harness, client);
-  expect(client.heard).toMatch(/ NOTICE flora :You are logged in as ann\r\n/);
-  expect(client.heard).not.toContain('ERROR');
+  expect(client.received).toMatch(/ NOTICE flora :You are logged in as ann\r\n/);
+  expect(client.received).not.toContain('ERROR');
 });
 
 test('ChatLinks reports the end of its last connection, whichever of two ends first', () => {
@@ -96,30 +96,30 @@ test('ChatLinks reports the end of its last connection, whichever of two ends fi
 test('modes and ChanServ commands of rules version 5 are not offered in version 4', () => {
   const harness = new PipeHarness({}, {}, RULES.slice(0, 4));
   const client = connectGuest(harness, 'flora');
-  client.says('CS HELP', 'VERSION', 'MODE #tea +m');
+  client.send('CS HELP', 'VERSION', 'MODE #tea +m');
   settle(harness, client);
-  expect(client.heard).toMatch(/ CHANMODES=b,,,ins .* PREFIX=\(o\)@ /s);
-  expect(client.heard).toMatch(/ 004 flora \S+ \S+ Bi bions bo\r\n/);
-  expect(client.heard).toContain(':ChanServ!ChanServ@conclave NOTICE flora :OP #room');
-  expect(client.heard).not.toMatch(/VOICE/);
-  expect(client.heard).toContain('This mode needs a cluster upgrade');
+  expect(client.received).toMatch(/ CHANMODES=b,,,ins .* PREFIX=\(o\)@ /s);
+  expect(client.received).toMatch(/ 004 flora \S+ \S+ Bi bions bo\r\n/);
+  expect(client.received).toContain(':ChanServ!ChanServ@conclave NOTICE flora :OP #room');
+  expect(client.received).not.toMatch(/VOICE/);
+  expect(client.received).toContain('This mode needs a cluster upgrade');
 });
 
 test('AbandonedGuests finds only the guest whose node crashed, even during registration', () => {
   for (let turns = 0; turns < 12; turns += 1) {
     const harness = new PipeHarness();
     harness.n1.service.nodeCommands.submit(SET_SIGNING_KEY, () => undefined);
-    harness.person('mason').vanishes();
-    harness.connect().says('1|ann|secret', 'bye');
+    harness.createUser('mason').drop();
+    harness.connect().send('1|ann|secret', 'bye');
     const { machine } = harness.cluster;
     const abandoned = new AbandonedGuests(machine);
-    const client = new IrcMachine(harness);
+    const client = new SimulatedIrcClient(harness);
     client.guests = 'welcome';
-    client.says('NICK flora', 'USER flora 0 * :flora');
+    client.send('NICK flora', 'USER flora 0 * :flora');
     settle(harness, client, turns);
     expect(abandoned.scan(0)).toEqual([]);
-    client.losesNode();
-    harness.pass(100);
+    client.crashNode();
+    harness.advance(100);
     const wasMade = machine.credentialById('flora123') !== undefined;
     expect(abandoned.scan(1_000)).toEqual([]);
     expect(abandoned.scan(60_000), `after ${turns} turns`).toEqual(wasMade ? ['flora'] : []);
@@ -139,9 +139,9 @@ test('an abandoned guest account is deleted although its mailbox is not empty', 
   await flora.closed;
   ann.send('3|flora|are you there?');
   await until('flora has mail', () => chat.machine.counts().messages > 0);
-  chat.door.deleteAbandonedGuests();
-  chat.pass(60_000);
-  chat.door.deleteAbandonedGuests();
+  chat.ircServer.deleteAbandonedGuests();
+  chat.advance(60_000);
+  chat.ircServer.deleteAbandonedGuests();
   await until('flora is gone', () => chat.machine.credentialById('flora123') === undefined);
   expect(chat.machine.credentialById('ann123')).toBeDefined();
   await chat.stop();
@@ -150,21 +150,21 @@ test('an abandoned guest account is deleted although its mailbox is not empty', 
 test('a guest who registers receives missed messages at the next login', () => {
   const harness = new PipeHarness();
   harness.n1.service.nodeCommands.submit(SET_SIGNING_KEY, () => undefined);
-  const ann = harness.person('ann');
-  ann.says('create|#tea');
+  const ann = harness.createUser('ann');
+  ann.send('create|#tea');
   const client = connectGuest(harness, 'flora');
-  client.says('PRIVMSG NickServ :REGISTER secret');
+  client.send('PRIVMSG NickServ :REGISTER secret');
   settle(harness, client);
-  ann.says('3|#tea|seen');
+  ann.send('3|#tea|seen');
   settle(harness, client);
-  client.confirms(/PING (\S+)\r\n$/.exec(client.heard)?.[1]?.replace(/^:?/, 'PONG ') ?? '');
+  client.sendReceipt(/PING (\S+)\r\n$/.exec(client.received)?.[1]?.replace(/^:?/, 'PONG ') ?? '');
   settle(harness, client);
-  client.losesNode();
-  ann.says('3|#tea|missed');
-  harness.pass(100);
-  const next = new IrcMachine(harness).logsIn('flora');
+  client.crashNode();
+  ann.send('3|#tea|missed');
+  harness.advance(100);
+  const next = new SimulatedIrcClient(harness).logIn('flora');
   settle(harness, next);
-  expect(client.heard).toMatch(/ PRIVMSG #tea :seen\r\n/);
-  expect(next.heard).toMatch(/ PRIVMSG #tea :.*missed\r\n/);
-  expect(next.heard).not.toContain('seen');
+  expect(client.received).toMatch(/ PRIVMSG #tea :seen\r\n/);
+  expect(next.received).toMatch(/ PRIVMSG #tea :.*missed\r\n/);
+  expect(next.received).not.toContain('seen');
 });

@@ -1,7 +1,7 @@
 import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { MessageStore } from '../../../src/chat/state/messages/message-store.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
-import { IrcMachine } from './irc-machine.ts';
+import { SimulatedIrcClient } from './irc-machine.ts';
 
 const FLOOD = 2_000;
 /** The most reads of messages that one step of a session may take. */
@@ -11,13 +11,13 @@ let harness: PipeHarness;
 
 beforeAll(() => {
   harness = new PipeHarness({ commandBurst: 100_000 });
-  const [ann, bob] = [harness.connect(), harness.person('bob')];
-  bob.says('create|#tea');
-  ann.says('1|ann|secret', 'join|#tea');
-  bob.says('topic|#tea|green', '3|#tea|visible');
-  ann.says('block|bob');
-  bob.says(...Array.from({ length: FLOOD }, () => '3|#tea|hidden'));
-  ann.says(`read|#tea|${harness.cluster.machine.conversations()!.last}`, 'bye');
+  const [ann, bob] = [harness.connect(), harness.createUser('bob')];
+  bob.send('create|#tea');
+  ann.send('1|ann|secret', 'join|#tea');
+  bob.send('topic|#tea|green', '3|#tea|visible');
+  ann.send('block|bob');
+  bob.send(...Array.from({ length: FLOOD }, () => '3|#tea|hidden'));
+  ann.send(`read|#tea|${harness.cluster.machine.conversations()!.last}`, 'bye');
 });
 
 afterEach(() => void vi.restoreAllMocks());
@@ -29,24 +29,24 @@ describe('IRC session in a room with 2,000 messages from a blocked user', () => 
     ['MARKREAD #tea', 'MARKREAD #tea'],
     ['TOPIC #tea', '#tea :?green'],
   ])('handles %s in short steps', (command, expected) => {
-    const ann = new IrcMachine(harness);
-    ann.says('CAP REQ :batch server-time draft/chathistory draft/read-marker');
-    ann.logsIn('ann');
+    const ann = new SimulatedIrcClient(harness);
+    ann.send('CAP REQ :batch server-time draft/chathistory draft/read-marker');
+    ann.logIn('ann');
     for (let turns = 0; turns < 20; turns += 1) {
-      harness.pass(1_000);
+      harness.advance(1_000);
       ann.turn();
     }
     const reads = [vi.spyOn(MessageStore.prototype, 'lineHead'), vi.spyOn(MessageStore.prototype, 'line')];
-    const before = ann.heard.length;
-    ann.says(command);
+    const before = ann.received.length;
+    ann.send(command);
     for (let steps = 0; steps < 100; steps += 1) {
-      harness.pass(100);
-      ann.arrive();
+      harness.advance(100);
+      ann.deliver();
       ann.session.work(1);
       expect(reads.flatMap(({ mock }) => mock.calls).length).toBeLessThan(READS_PER_STEP);
       for (const spy of reads) spy.mockClear();
     }
-    expect(ann.heard.slice(before)).toMatch(new RegExp(expected));
-    ann.leaves();
+    expect(ann.received.slice(before)).toMatch(new RegExp(expected));
+    ann.disconnect();
   });
 });

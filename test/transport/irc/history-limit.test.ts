@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
-import { IrcMachine } from './irc-machine.ts';
+import { SimulatedIrcClient } from './irc-machine.ts';
 
 const EARLY = 'timestamp=1970-01-01T00:00:00Z';
 const LATE = 'timestamp=2100-01-01T00:00:00Z';
@@ -8,22 +8,22 @@ const LATE = 'timestamp=2100-01-01T00:00:00Z';
 /** The reply to this command, in a chat with two rooms of three messages. */
 function replyTo(command: string): string {
   const harness = new PipeHarness();
-  harness.connect().says('1|ann|secret', 'bye');
-  const ann = new IrcMachine(harness);
+  harness.connect().send('1|ann|secret', 'bye');
+  const ann = new SimulatedIrcClient(harness);
   const ask = (line: string): void => {
-    ann.says(line);
-    harness.pass(300);
+    ann.send(line);
+    harness.advance(300);
     for (let turns = 0; turns < 12; turns += 1) ann.turn();
   };
-  ann.says('CAP REQ :batch message-tags draft/chathistory');
-  ann.logsIn('ann');
+  ann.send('CAP REQ :batch message-tags draft/chathistory');
+  ann.logIn('ann');
   for (const room of ['#tea', '#cake']) {
     ask(`JOIN ${room}`);
     for (const text of ['one', 'two', 'three']) ask(`PRIVMSG ${room} :${text}`);
   }
   ask('PING before');
   ask(command);
-  return ann.heard.split('before').at(-1)!;
+  return ann.received.split('before').at(-1)!;
 }
 
 it.each([

@@ -13,7 +13,7 @@ import { noOtherNodes, newId } from './irc-machine.ts';
 /** A chat on real sockets, with an IRC port and a pipe protocol port. */
 export class IrcChat {
   readonly port: number;
-  readonly door: IrcServer;
+  readonly ircServer: IrcServer;
   readonly #chat: ServedChat;
   readonly #clients: IrcClient[] = [];
   readonly #clockOffset: { ms: number };
@@ -21,7 +21,7 @@ export class IrcChat {
   private constructor(chat: ServedChat, door: IrcServer, port: number, clockOffset: { ms: number }) {
     this.#clockOffset = clockOffset;
     this.#chat = chat;
-    this.door = door;
+    this.ircServer = door;
     this.port = port;
   }
 
@@ -60,7 +60,7 @@ export class IrcChat {
   }
 
   /** Advances the IRC server's clock only. */
-  pass(ms: number): void {
+  advance(ms: number): void {
     this.#clockOffset.ms += ms;
   }
 
@@ -85,11 +85,11 @@ export class IrcChat {
   }
 
   /** Connects and registers a client, as a guest unless a password is given. */
-  async enter(nick: string, { password = '', capabilities = '' } = {}): Promise<IrcClient> {
+  async logIn(nick: string, { password = '', capabilities = '' } = {}): Promise<IrcClient> {
     const client = await this.connect();
-    if (capabilities !== '') client.say(`CAP REQ :${capabilities}`);
-    if (password !== '') client.say(`PASS ${password}`);
-    client.say(`NICK ${nick}`, `USER ${nick} 0 * :${nick}`, ...(capabilities === '' ? [] : ['CAP END']));
+    if (capabilities !== '') client.send(`CAP REQ :${capabilities}`);
+    if (password !== '') client.send(`PASS ${password}`);
+    client.send(`NICK ${nick}`, `USER ${nick} 0 * :${nick}`, ...(capabilities === '' ? [] : ['CAP END']));
     await client.until(/ (376|422) /);
     return client;
   }
@@ -129,7 +129,7 @@ export class IrcClient {
         if (ping !== null) {
           this.pings += 1;
           if (!this.answersPings) continue;
-          this.say(`PONG ${ping[1]}`);
+          this.send(`PONG ${ping[1]}`);
           this.confirmedUpTo = Number(/upto-(\d+)/.exec(line)?.[1] ?? this.confirmedUpTo);
         } else this.lines.push(line.replace(SINGLE_WORD, '$1 $2'));
       }
@@ -148,7 +148,7 @@ export class IrcClient {
     return new IrcClient(socket);
   }
 
-  say(...lines: readonly string[]): void {
+  send(...lines: readonly string[]): void {
     this.#socket.write(lines.map((line) => `${line}\r\n`).join(''));
   }
 
@@ -179,16 +179,16 @@ export class IrcClient {
   }
 
   /** Closes the sending side, and continues to read. */
-  hangsUp(): void {
+  endInput(): void {
     this.#socket.end();
   }
 
-  stopsReading(): void {
+  stopReading(): void {
     this.#socket.pause();
   }
 
   /** Bytes written that neither the kernel nor the node has accepted yet. */
-  get untakenBytes(): number {
+  get unsentBytes(): number {
     return this.#socket.writableLength;
   }
 

@@ -25,17 +25,17 @@ export const noOtherNodes = (): OtherNodes =>
 const MAX_BUFFERED = 10_000;
 
 /** An IRC client without sockets or timers, on a simulated node. */
-export class IrcMachine {
+export class SimulatedIrcClient {
   readonly session: IrcSession;
   readonly #harness: PipeHarness;
   /** The session's pipe protocol connections to the chat. */
-  readonly #pipes = new Map<ReturnType<PipeHarness['n1']['knock']>, ChatListener>();
+  readonly #pipes = new Map<ReturnType<PipeHarness['n1']['connectRaw']>, ChatListener>();
   /** Whether the node has caught up with the log. */
   isCurrent = true;
   /** Whether accounts without a password may be created. */
   guests: 'welcome' | 'refused' = 'refused';
   /** The last receipt (`PONG` line) that the client has sent. */
-  confirmed = '';
+  lastReceipt = '';
   #received = '';
 
   /** Characters buffered since `stopReading`, or null while the client reads. */
@@ -72,9 +72,9 @@ export class IrcMachine {
           if (this.#unread !== null) this.#unread += text.length;
         },
         openChat: (listener) => {
-          const pipe = node.knock({ framing: 'lines', by: 'irc', passwordWithinMs: LOGIN_TIMEOUT_MS });
+          const pipe = node.connectRaw({ framing: 'lines', by: 'irc', passwordWithinMs: LOGIN_TIMEOUT_MS });
           this.#pipes.set(pipe, listener);
-          return { write: (text) => pipe.sends(text), end: () => undefined };
+          return { write: (text) => pipe.sendRaw(text), end: () => undefined };
         },
         end: () => undefined,
         get guests() {
@@ -88,50 +88,50 @@ export class IrcMachine {
   }
 
   /** Sends a `PONG`, which confirms that the lines before its `PING` have arrived. */
-  confirms(line: string): void {
-    this.confirmed = line;
-    this.says(line);
+  sendReceipt(line: string): void {
+    this.lastReceipt = line;
+    this.send(line);
   }
 
-  leaves(): void {
+  disconnect(): void {
     this.session.clientEnded();
-    for (const pipe of this.#pipes.keys()) pipe.vanishes();
+    for (const pipe of this.#pipes.keys()) pipe.drop();
   }
 
   /** Drops the chat connections without any cleanup by the session, as a crash of the node would. */
-  losesNode(): void {
-    for (const pipe of this.#pipes.keys()) pipe.vanishes();
+  crashNode(): void {
+    for (const pipe of this.#pipes.keys()) pipe.drop();
   }
 
-  stopsReading(): void {
+  stopReading(): void {
     this.#unread = 0;
   }
 
   /** All text received since the client connected. */
-  get heard(): string {
+  get received(): string {
     return this.#received;
   }
 
-  says(...lines: readonly string[]): void {
+  send(...lines: readonly string[]): void {
     this.session.received(Buffer.from(lines.map((line) => `${line}\r\n`).join('')));
   }
 
   /** Logs in with SASL and the password `secret`. */
-  logsIn(nick: string): this {
+  logIn(nick: string): this {
     const secret = Buffer.from(`\0${nick}\0secret`).toString('base64');
-    this.says('CAP REQ sasl', `NICK ${nick}`, `USER ${nick} 0 * ${nick}`, 'AUTHENTICATE PLAIN');
-    this.says(`AUTHENTICATE ${secret}`, 'CAP END');
+    this.send('CAP REQ sasl', `NICK ${nick}`, `USER ${nick} 0 * ${nick}`, 'AUTHENTICATE PLAIN');
+    this.send(`AUTHENTICATE ${secret}`, 'CAP END');
     return this;
   }
 
   /** Delivers pending traffic between the session and the chat, then lets the session do all its work. */
   turn(): void {
-    this.arrive();
+    this.deliver();
     this.session.work(Number.POSITIVE_INFINITY);
   }
 
   /** Delivers pending traffic between the session and the chat, but leaves the session's work queued. */
-  arrive(): void {
+  deliver(): void {
     this.#harness.settle();
     for (const [pipe, listener] of this.#pipes) listener.received(pipe.readRaw());
     this.session.tick();

@@ -18,11 +18,11 @@ afterAll(() => chat.stop());
 const CAPABILITIES = 'server-time message-tags echo-message batch labeled-response account-tag';
 
 test('IRC users exchange room messages and direct messages', async () => {
-  const ann = await chat.enter('ann1');
-  const bob = await chat.enter('bob1');
-  ann.say('JOIN #talk');
+  const ann = await chat.logIn('ann1');
+  const bob = await chat.logIn('bob1');
+  ann.send('JOIN #talk');
   await ann.until(/ 366 ann1 #talk /);
-  bob.say('JOIN #talk', 'PRIVMSG #talk :hello \u{2}all', 'PRIVMSG ann1 :\u{1}ACTION waves\u{1}');
+  bob.send('JOIN #talk', 'PRIVMSG #talk :hello \u{2}all', 'PRIVMSG ann1 :\u{1}ACTION waves\u{1}');
   await ann.until(/^:bob1!bob1@conclave JOIN #talk$/);
   await ann.until(/^:bob1!bob1@conclave PRIVMSG #talk :hello all$/);
   await ann.until(/^:bob1!bob1@conclave PRIVMSG ann1 :.ACTION waves.$/);
@@ -30,25 +30,25 @@ test('IRC users exchange room messages and direct messages', async () => {
 });
 
 test('missed and unconfirmed messages arrive at the next login, and confirmed ones do not', async () => {
-  const owner = await chat.enter('ann2');
-  owner.say('JOIN #away');
+  const owner = await chat.logIn('ann2');
+  owner.send('JOIN #away');
   await owner.until(/ 366 /);
   const first = await chat.connect();
-  first.say('NICK zoe2', 'REGISTER * * secret-of-zoe', 'USER zoe 0 * zoe');
+  first.send('NICK zoe2', 'REGISTER * * secret-of-zoe', 'USER zoe 0 * zoe');
   await first.until(/REGISTER SUCCESS zoe2/);
-  first.say('JOIN #away');
+  first.send('JOIN #away');
   await first.until(/ 366 /);
-  owner.say('PRIVMSG #away :one');
+  owner.send('PRIVMSG #away :one');
   await first.until(/ PRIVMSG #away one$/);
   // The client confirms this message, but not the next one.
   const { last } = chat.machine.conversations()!;
   await until('one is confirmed', async () => first.confirmedUpTo >= last || undefined);
   first.answersPings = false;
-  owner.say('PRIVMSG #away :two');
+  owner.send('PRIVMSG #away :two');
   await first.until(/ PRIVMSG #away two$/);
   first.drop();
-  owner.say('PRIVMSG #away :three');
-  const second = await chat.enter('zoe2', { password: 'secret-of-zoe' });
+  owner.send('PRIVMSG #away :three');
+  const second = await chat.logIn('zoe2', { password: 'secret-of-zoe' });
   await second.until(/ JOIN #away$/);
   await second.until(/ PRIVMSG #away three$/);
   const texts = second.lines.filter((line) => line.includes(' PRIVMSG '));
@@ -57,26 +57,26 @@ test('missed and unconfirmed messages arrive at the next login, and confirmed on
 
 test("a wrong password is rejected with a hint, and the account's owner stays connected", async () => {
   const owner = await chat.connect();
-  owner.say('NICK kim3', 'REGISTER * * right-password', 'USER kim 0 * kim');
+  owner.send('NICK kim3', 'REGISTER * * right-password', 'USER kim 0 * kim');
   await owner.until(/ 422 /);
   const thief = await chat.connect();
-  thief.say('PASS wrong', 'NICK kim3', 'USER kim 0 * kim');
+  thief.send('PASS wrong', 'NICK kim3', 'USER kim 0 * kim');
   expect(await thief.until(/ 464 /)).toContain('Set the password of kim3 as the server password');
   await thief.closed();
   const otherClient = await chat.connect();
-  otherClient.say('NICK kim3', 'USER kim 0 * kim');
+  otherClient.send('NICK kim3', 'USER kim 0 * kim');
   expect(await otherClient.until(/ 433 /)).toContain('set its password');
-  owner.say('PING still-here');
+  owner.send('PING still-here');
   await owner.until(/PONG/);
 });
 
 test('SASL login accepts a device name after the account name', async () => {
   const owner = await chat.connect();
-  owner.say('NICK sam4', 'REGISTER * * pass-of-sam', 'USER sam 0 * sam');
+  owner.send('NICK sam4', 'REGISTER * * pass-of-sam', 'USER sam 0 * sam');
   await owner.until(/ 422 /);
   const phone = await chat.connect();
   const message = Buffer.from('\0sam4@phone\0pass-of-sam').toString('base64');
-  phone.say(
+  phone.send(
     'CAP LS 302',
     'NICK other',
     'USER x 0 * x',
@@ -85,26 +85,26 @@ test('SASL login accepts a device name after the account name', async () => {
     `AUTHENTICATE ${message}`,
   );
   await phone.until(/ 903 /);
-  phone.say('CAP END');
+  phone.send('CAP END');
   expect(await phone.until(/ 001 /)).toContain(' 001 sam4 ');
 });
 
 test('a user logged out by a password change can log in with the new password', async () => {
   const owner = await chat.connect();
-  owner.say('NICK uma8', 'REGISTER * * first-password', 'USER uma 0 * uma');
+  owner.send('NICK uma8', 'REGISTER * * first-password', 'USER uma 0 * uma');
   await owner.until(/ 422 /);
   const plain = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
   await plain.ask('0|uma8123|first-password');
   expect(await plain.ask('password|first-password|second-password')).toContain('your password is changed');
   plain.destroy();
   await owner.closed();
-  await chat.enter('uma8', { password: 'second-password' });
+  await chat.logIn('uma8', { password: 'second-password' });
 });
 
 test('a line break in a SASL password cannot inject a pipe protocol command', async () => {
   const otherClient = await chat.connect();
   const message = Buffer.from('\0ann1\0x\n#9|1|smuggled').toString('base64');
-  otherClient.say(
+  otherClient.send(
     'CAP REQ sasl',
     'NICK nobody',
     'USER x 0 * x',
@@ -112,14 +112,14 @@ test('a line break in a SASL password cannot inject a pipe protocol command', as
     `AUTHENTICATE ${message}`,
   );
   await otherClient.until(/ 904 /);
-  otherClient.say('CAP END');
+  otherClient.send('CAP END');
   await otherClient.until(/ 001 /);
   expect(chat.machine.credentialById('smuggled123')).toBe(undefined);
 });
 
 test('a labeled command gets exactly one labeled reply: a line, an ACK or a batch', async () => {
-  const lee = await chat.enter('lee5', { capabilities: CAPABILITIES });
-  lee.say('@label=a PING x', '@label=b PONG y', '@label=c JOIN #label', '@label=d PRIVMSG #label :hi');
+  const lee = await chat.logIn('lee5', { capabilities: CAPABILITIES });
+  lee.send('@label=a PING x', '@label=b PONG y', '@label=c JOIN #label', '@label=d PRIVMSG #label :hi');
   await lee.until(/^@label=a :\S+ PONG \S+ x$/);
   await lee.until(/^@label=b :\S+ ACK$/);
   const [, batch] = /BATCH \+(\S+) labeled-response$/.exec(await lee.until(/^@label=c :\S+ BATCH /)) ?? [];
@@ -129,19 +129,19 @@ test('a labeled command gets exactly one labeled reply: a line, an ACK or a batc
 });
 
 test('CHATHISTORY selects messages by ID and by timestamp', async () => {
-  const pat = await chat.enter('pat6', { capabilities: `${CAPABILITIES} draft/chathistory` });
-  pat.say('JOIN #past');
+  const pat = await chat.logIn('pat6', { capabilities: `${CAPABILITIES} draft/chathistory` });
+  pat.send('JOIN #past');
   const times: string[] = [];
   const ids: string[] = [];
   for (const text of ['one', 'two', 'three', 'four']) {
-    pat.say(`PRIVMSG #past ${text}`);
+    pat.send(`PRIVMSG #past ${text}`);
     const [, time = '', id = ''] =
       /^@time=([^;]+);msgid=(\d+)/.exec(await pat.until(new RegExp(`#past ${text}$`))) ?? [];
     times.push(time);
     ids.push(id);
   }
   const fetchHistory = async (query: string): Promise<readonly string[]> => {
-    pat.say(`CHATHISTORY ${query}`);
+    pat.send(`CHATHISTORY ${query}`);
     const from = pat.lines.length;
     await pat.until(/BATCH -/);
     return pat.lines.slice(from).flatMap((line) => / PRIVMSG #past (\w+)$/.exec(line)?.[1] ?? []);
@@ -152,13 +152,13 @@ test('CHATHISTORY selects messages by ID and by timestamp', async () => {
   expect(await fetchHistory(`AROUND #past msgid=${ids[1]} 3`)).toEqual(['one', 'two', 'three']);
   expect(await fetchHistory(`BETWEEN #past msgid=${ids[0]} msgid=${ids[3]} 10`)).toEqual(['two', 'three']);
   expect(await fetchHistory(`LATEST #past timestamp=${times[3]} 10`)).toEqual([]);
-  pat.say('CHATHISTORY LATEST #nowhere * 5');
+  pat.send('CHATHISTORY LATEST #nowhere * 5');
   await pat.until(/FAIL CHATHISTORY INVALID_TARGET LATEST #nowhere/);
 });
 
 test("a guest's account is deleted on QUIT", async () => {
-  const guest = await chat.enter('guest7');
-  guest.say('QUIT :bye');
+  const guest = await chat.logIn('guest7');
+  guest.send('QUIT :bye');
   await guest.until(/^ERROR :Closing link: quit: bye$/);
   await guest.closed();
   await expect.poll(() => chat.machine.credentialById('guest7123')).toBe(undefined);
@@ -171,16 +171,16 @@ test('the internal attach command is rejected on the pipe protocol port', async 
 });
 
 test.runIf(IS_DEEP)('a client that sends but never reads is paused and eventually disconnected', async () => {
-  const greedy = await chat.enter('greedy11');
-  const patient = await chat.enter('patient11');
-  greedy.stopsReading();
+  const greedy = await chat.logIn('greedy11');
+  const patient = await chat.logIn('patient11');
+  greedy.stopReading();
   let peakHeldBytes = 0;
   await until('its connection is closed', async () => {
-    if (greedy.untakenBytes < 100_000) greedy.say(...Array<string>(2_000).fill('VERSION'));
+    if (greedy.unsentBytes < 100_000) greedy.send(...Array<string>(2_000).fill('VERSION'));
     // Let the rate limit recover. Socket buffers absorb several megabytes of replies first.
-    chat.pass(5_000);
-    peakHeldBytes = Math.max(peakHeldBytes, chat.door.heldBytes);
-    patient.say('PING here');
+    chat.advance(5_000);
+    peakHeldBytes = Math.max(peakHeldBytes, chat.ircServer.heldBytes);
+    patient.send('PING here');
     await patient.until(/ PONG /);
     return greedy.isClosed;
   });
@@ -190,28 +190,28 @@ test.runIf(IS_DEEP)('a client that sends but never reads is paused and eventuall
 });
 
 test('commands sent just before a client half-closes are still executed', async () => {
-  const ann = await chat.enter('ann12');
-  ann.say('JOIN #last');
+  const ann = await chat.logIn('ann12');
+  ann.send('JOIN #last');
   await ann.until(/ 366 /);
-  const bob = await chat.enter('bob12');
-  bob.say('JOIN #last', 'PRIVMSG #last :one', 'PRIVMSG #last :two');
-  bob.hangsUp();
+  const bob = await chat.logIn('bob12');
+  bob.send('JOIN #last', 'PRIVMSG #last :one', 'PRIVMSG #last :two');
+  bob.endInput();
   await ann.until(/ PRIVMSG #last two$/);
   await bob.closed();
 });
 
 test('QUIT triggers a last receipt, so that the next connection repeats no messages', async () => {
-  const ann = await chat.enter('ann13');
-  ann.say('JOIN #busy');
+  const ann = await chat.logIn('ann13');
+  ann.send('JOIN #busy');
   await ann.until(/ 366 /);
   const zoe = await chat.connect();
-  zoe.say('NICK zoe13', 'REGISTER * * secret-of-zoe', 'USER zoe 0 * zoe');
+  zoe.send('NICK zoe13', 'REGISTER * * secret-of-zoe', 'USER zoe 0 * zoe');
   await zoe.until(/ 422 /);
-  zoe.say('JOIN #busy');
+  zoe.send('JOIN #busy');
   await zoe.until(/ 366 /);
-  ann.say('PRIVMSG #busy :one', 'PRIVMSG #busy :two');
+  ann.send('PRIVMSG #busy :one', 'PRIVMSG #busy :two');
   await zoe.until(/ PRIVMSG #busy two$/);
-  zoe.say('QUIT');
+  zoe.send('QUIT');
   await zoe.closed();
   expect(zoe.confirmedUpTo).toBe(chat.machine.conversations()?.last);
 });
@@ -220,7 +220,7 @@ test('TLS records hold at most 1,024 bytes, which is all that Limnoria reads at 
   const folder = join(import.meta.dirname, '../../support/certificates');
   const server = createServer(
     { key: readFileSync(join(folder, 'first.key.pem')), cert: readFileSync(join(folder, 'first.pem')) },
-    (stream) => chat.door.accept({ stream, tcp: stream, reach: 'loopback', remoteAddress: '127.0.0.1' }),
+    (stream) => chat.ircServer.accept({ stream, tcp: stream, reach: 'loopback', remoteAddress: '127.0.0.1' }),
   );
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const client = connect({

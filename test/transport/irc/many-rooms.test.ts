@@ -1,35 +1,35 @@
 import { afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { RecordTable } from '../../../src/chat/state/containers/copy-on-write.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
-import { IrcMachine } from './irc-machine.ts';
+import { SimulatedIrcClient } from './irc-machine.ts';
 
 const GROUP_CONVERSATIONS = 1_200;
 const PEOPLE = 50;
 
 let harness: PipeHarness;
-let ann: IrcMachine;
+let ann: SimulatedIrcClient;
 
 /** Lets the rate limit recover, and the client finish its work. */
 function settle(): void {
   for (let turns = 0; turns < 100; turns += 1) {
-    harness.pass(1_000);
+    harness.advance(1_000);
     ann.turn();
   }
 }
 
 beforeAll(() => {
   harness = new PipeHarness({ commandBurst: 100_000 });
-  harness.connect().says('1|ann|secret', 'bye');
-  const people = Array.from({ length: PEOPLE }, (_, at) => harness.person(`p${at}`));
+  harness.connect().send('1|ann|secret', 'bye');
+  const people = Array.from({ length: PEOPLE }, (_, at) => harness.createUser(`p${at}`));
   for (const [at, person] of people.entries())
-    person.says(
+    person.send(
       ...Array.from(
         { length: GROUP_CONVERSATIONS / PEOPLE },
         (_, it) => `talk|ann,p${(at + it + 1) % PEOPLE}`,
       ),
     );
-  ann = new IrcMachine(harness, harness.n1);
-  ann.logsIn('ann');
+  ann = new SimulatedIrcClient(harness, harness.n1);
+  ann.logIn('ann');
   settle();
 });
 
@@ -43,16 +43,16 @@ test.each([
   settle();
   expect(ann.session.rooms.all).toHaveLength(GROUP_CONVERSATIONS);
   const lookups = vi.spyOn(RecordTable.prototype, 'get');
-  const before = ann.heard.length;
+  const before = ann.received.length;
   const counts: number[] = [];
-  ann.says(command);
+  ann.send(command);
   while (ann.session.hasWork) {
     lookups.mockClear();
     ann.session.work(1);
     counts.push(lookups.mock.calls.length);
   }
   settle();
-  expect(ann.heard.slice(before)).toContain(end);
+  expect(ann.received.slice(before)).toContain(end);
   expect(Math.max(...counts)).toBeGreaterThan(100);
   expect(Math.max(...counts)).toBeLessThan(GROUP_CONVERSATIONS);
 });

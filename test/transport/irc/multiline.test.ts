@@ -9,11 +9,11 @@ let bob: IrcClient;
 let oldClient: IrcClient;
 beforeAll(async () => {
   chat = await IrcChat.start();
-  ann = await chat.enter('ann', { capabilities: CAPABILITIES });
-  bob = await chat.enter('bob', { capabilities: CAPABILITIES });
-  oldClient = await chat.enter('old', { capabilities: 'message-tags' });
+  ann = await chat.logIn('ann', { capabilities: CAPABILITIES });
+  bob = await chat.logIn('bob', { capabilities: CAPABILITIES });
+  oldClient = await chat.logIn('old', { capabilities: 'message-tags' });
   for (const client of [ann, bob, oldClient]) {
-    client.say('JOIN #code');
+    client.send('JOIN #code');
     await client.until(/ 366 /);
   }
   for (const client of [ann, bob]) await client.until(/:old\S+ JOIN /);
@@ -25,7 +25,7 @@ const withoutIds = (lines: readonly string[]): readonly string[] =>
 
 /** Returns the lines received from index `from` on, after a `PING` has flushed them. */
 async function linesSince(client: IrcClient, from: number): Promise<readonly string[]> {
-  client.say('PING end');
+  client.send('PING end');
   await client.until(/ PONG \S+ end$/);
   return withoutIds(client.lines.slice(from, -1));
 }
@@ -36,7 +36,7 @@ test('a multiline batch is one message, relayed as a batch, or as lines to older
     number,
     number,
   ];
-  ann.say(
+  ann.send(
     '@label=one BATCH +x draft/multiline #code',
     '@batch=x PRIVMSG #code :if (a)',
     '@batch=x PRIVMSG #code :',
@@ -59,7 +59,7 @@ test('a multiline batch is one message, relayed as a batch, or as lines to older
     ':ann!ann@conclave PRIVMSG #code :  back\\slash goes on',
   ]);
   const before = bob.lines.length;
-  bob.say('CHATHISTORY LATEST #code * 1');
+  bob.send('CHATHISTORY LATEST #code * 1');
   expect(await linesSince(bob, before)).toEqual([
     ':n1.conclave BATCH +REF chathistory #code',
     expect.stringMatching(/^@batch=REF;msgid=ID :ann\S+ BATCH \+b\d+ draft\/multiline #code$/),
@@ -84,11 +84,11 @@ test.each([
     'MULTILINE_MAX_BYTES 4000',
   ],
 ])('the invalid batch %j gets FAIL BATCH and sends no message', async (lines, failCode) => {
-  const client = await chat.enter(`c${chat.door.connections}`, { capabilities: CAPABILITIES });
-  client.say('JOIN #code');
+  const client = await chat.logIn(`c${chat.ircServer.connections}`, { capabilities: CAPABILITIES });
+  client.send('JOIN #code');
   await client.until(/ 366 /);
   const [from, atBob] = [client.lines.length, bob.lines.length];
-  client.say(...lines, 'BATCH -y');
+  client.send(...lines, 'BATCH -y');
   const answer = (await linesSince(client, from)).filter((line) => !line.includes(' JOIN '));
   expect(answer[0]).toContain(`:n1.conclave FAIL BATCH ${failCode} :`);
   expect(answer.every((line) => line.includes(' FAIL BATCH '))).toBe(true);

@@ -8,7 +8,7 @@ import { ReadMarks } from '../../../src/transport/irc/read-marks.ts';
 import { GuestList } from '../../../src/transport/irc/guest-list.ts';
 import { IrcSession } from '../../../src/transport/irc/session.ts';
 import { randomRuns } from '../../support/random-runs.ts';
-import { PipeHarness, type Person } from '../pipe/pipe-harness.ts';
+import { PipeHarness, type SimulatedConnection } from '../pipe/pipe-harness.ts';
 import { noOtherNodes, newId } from './irc-machine.ts';
 
 const STEPS = 120;
@@ -27,7 +27,7 @@ class Reader {
   readonly #roll: Dice;
   readonly #guestList = new GuestList();
   #session: IrcSession | null = null;
-  #pipe: Person | null = null;
+  #pipe: SimulatedConnection | null = null;
   #toChat: string[] = [];
   #fromChat: ChatListener | null = null;
   #toClient = '';
@@ -59,7 +59,7 @@ class Reader {
   connect(): void {
     const { nodes, cluster } = this.#harness;
     const node = nodes[this.#roll(nodes.length)]!;
-    const pipe = node.knock({ framing: 'lines', by: 'irc' });
+    const pipe = node.connectRaw({ framing: 'lines', by: 'irc' });
     this.#pipe = pipe;
     this.#toClient = '';
     this.#toChat = [];
@@ -110,7 +110,7 @@ class Reader {
   breakConnection(): void {
     if (this.#roll(3) > 0) {
       this.#session?.clientEnded();
-      this.#pipe?.vanishes();
+      this.#pipe?.drop();
     }
     this.#session = null;
   }
@@ -159,7 +159,7 @@ class Reader {
   /** Passes data between the session and the pipe service until both are idle. */
   #exchange(session: IrcSession): void {
     for (;;) {
-      for (const text of this.#toChat.splice(0)) this.#pipe?.sends(text);
+      for (const text of this.#toChat.splice(0)) this.#pipe?.sendRaw(text);
       this.#harness.settle();
       const received = this.#pipe?.readRaw() ?? '';
       if (received !== '') this.#fromChat?.received(received);
@@ -173,9 +173,9 @@ function run(seed: number): void {
   const roll: Dice = (sides) => random.below(sides);
   const harness = new PipeHarness({ maxLinesBehind: MAX_BEHIND });
   const zoe = harness.n1.connect();
-  zoe.says('1|zoe|secret', '0|zoe123|secret', 'create|#all', 'bye');
-  const ann = harness.person('ann', harness.n2);
-  ann.says('0|ann123', 'join|#all');
+  zoe.send('1|zoe|secret', '0|zoe123|secret', 'create|#all', 'bye');
+  const ann = harness.createUser('ann', harness.n2);
+  ann.send('0|ann123', 'join|#all');
   const reader = new Reader(harness, roll);
   reader.connect();
   while (!reader.isRegistered) reader.step();
@@ -186,7 +186,7 @@ function run(seed: number): void {
     if (step < STEPS && roll(3) === 0)
       for (let more = roll(step % 40 === 0 ? 3 * MAX_BEHIND : 4); more > 0; more -= 1) {
         sent += 1;
-        ann.says(`3|#all|${sent}`);
+        ann.send(`3|#all|${sent}`);
       }
     if (step < STEPS && roll(12) === 0) reader.breakConnection();
     harness.nowMs += 100;

@@ -20,12 +20,12 @@ it('CHATHISTORY reads the history file without blocking', async () => {
   ])
     await ann.ask(line);
   await until('the messages are in the file', () => file.status.unwrittenBytes === 0);
-  const bob = await chat.enter('bob', { capabilities: 'batch server-time draft/chathistory' });
-  bob.say('JOIN #tea');
+  const bob = await chat.logIn('bob', { capabilities: 'batch server-time draft/chathistory' });
+  bob.send('JOIN #tea');
   await bob.until(/ 366 /);
   const before = file.status;
 
-  bob.say('CHATHISTORY AFTER #tea timestamp=1970-01-01T00:00:01.000Z 50');
+  bob.send('CHATHISTORY AFTER #tea timestamp=1970-01-01T00:00:01.000Z 50');
   await bob.until(/BATCH -/);
   expect(bob.lines.flatMap((line) => /PRIVMSG #tea :line (\d+)/.exec(line)?.[1] ?? []).map(Number)).toEqual(
     Array.from({ length: 50 }, (_, at) => at),

@@ -5,53 +5,53 @@
 
 import { expect, test } from 'vitest';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
-import { IrcMachine } from './irc-machine.ts';
+import { SimulatedIrcClient } from './irc-machine.ts';
 
 const STEP_MS = 100;
 const LINE_EVERY_MS = 500;
 
 /** Sets up a room with two messages a second. `send` is called with each `PONG` that the client owes. */
-function busyRoom(send: (nowMs: number, line: string, client: IrcMachine) => void): {
-  readonly client: IrcMachine;
+function busyRoom(send: (nowMs: number, line: string, client: SimulatedIrcClient) => void): {
+  readonly client: SimulatedIrcClient;
   readonly pass: (ms: number) => void;
   /** The highest number of messages that were unconfirmed at one time. */
   readonly peak: { unconfirmed: number };
 } {
   const harness = new PipeHarness();
-  harness.connect().says('1|ann|secret', 'bye');
-  const bob = harness.person('bob');
-  bob.says('0|bob123', 'create|#tea|open|all');
-  const client = new IrcMachine(harness).logsIn('ann');
+  harness.connect().send('1|ann|secret', 'bye');
+  const bob = harness.createUser('bob');
+  bob.send('0|bob123', 'create|#tea|open|all');
+  const client = new SimulatedIrcClient(harness).logIn('ann');
   const peak = { unconfirmed: 0 };
   let read = 0;
   let confirmed = 0;
   let sentCount = 0;
   const pass = (ms: number): void => {
     for (let left = ms; left > 0; left -= STEP_MS) {
-      harness.pass(STEP_MS);
+      harness.advance(STEP_MS);
       if (harness.nowMs % LINE_EVERY_MS === 0) {
         sentCount += 1;
-        bob.says(`3|#tea|line ${sentCount}`);
+        bob.send(`3|#tea|line ${sentCount}`);
       }
       client.turn();
-      const fresh = client.heard.slice(read);
-      read = client.heard.length;
+      const fresh = client.received.slice(read);
+      read = client.received.length;
       for (const [, mark = ''] of fresh.matchAll(/^PING :(\S+)\r$/gm))
         send(harness.nowMs, `PONG ${mark}`, client);
-      const [, upTo] = /upto-(\d+)/.exec(client.confirmed) ?? [];
+      const [, upTo] = /upto-(\d+)/.exec(client.lastReceipt) ?? [];
       confirmed = Math.max(confirmed, Number(upTo ?? 0));
       const { last = 0 } = harness.cluster.machine.conversations() ?? {};
       if (confirmed > 0) peak.unconfirmed = Math.max(peak.unconfirmed, last - confirmed);
     }
   };
   pass(1_000);
-  client.says('JOIN #tea');
+  client.send('JOIN #tea');
   pass(1_000);
   return { client, pass, peak };
 }
 
 test('a client that answers PING at once has at most two unconfirmed messages', () => {
-  const { pass, peak } = busyRoom((_, line, client) => client.confirms(line));
+  const { pass, peak } = busyRoom((_, line, client) => client.sendReceipt(line));
   peak.unconfirmed = 0;
   pass(60_000);
   expect(peak.unconfirmed).toBeLessThanOrEqual(2);
@@ -72,14 +72,14 @@ test('receipts do not crowd out the messages of a client that throttles itself, 
   const room = busyRoom((at, line, client) => {
     nowMs = at;
     enqueueThrottled(at, line);
-    while (queue[0] !== undefined && queue[0].dueMs <= at) client.confirms(queue.shift()?.line ?? '');
+    while (queue[0] !== undefined && queue[0].dueMs <= at) client.sendReceipt(queue.shift()?.line ?? '');
   });
   const pass = (ms: number): void => {
     for (let left = ms; left > 0; left -= STEP_MS) {
       room.pass(STEP_MS);
       nowMs += STEP_MS;
       while (queue[0] !== undefined && queue[0].dueMs <= nowMs)
-        room.client.confirms(queue.shift()?.line ?? '');
+        room.client.sendReceipt(queue.shift()?.line ?? '');
     }
   };
   pass(60_000);
@@ -96,18 +96,18 @@ test('receipts do not crowd out the messages of a client that throttles itself, 
 /** An account with a message in its mailbox, and an IRC client that has just logged in to it. */
 function withMailbox(capability: string, texts: readonly string[]) {
   const harness = new PipeHarness({ commandBurst: 100_000 }, { mailboxMessages: 100_000 });
-  harness.connect().says('1|ann|secret', 'bye');
-  const bob = harness.person('bob');
-  bob.says(...texts.map((text) => `3|ann|${text}`));
-  const client = new IrcMachine(harness);
-  client.says(`CAP REQ ${capability}`);
+  harness.connect().send('1|ann|secret', 'bye');
+  const bob = harness.createUser('bob');
+  bob.send(...texts.map((text) => `3|ann|${text}`));
+  const client = new SimulatedIrcClient(harness);
+  client.send(`CAP REQ ${capability}`);
   const pass = (ms: number): void => {
     for (let left = ms; left > 0; left -= STEP_MS) {
-      harness.pass(STEP_MS);
+      harness.advance(STEP_MS);
       client.turn();
     }
   };
-  client.logsIn('ann');
+  client.logIn('ann');
   pass(1_000);
   return {
     client,
@@ -115,7 +115,7 @@ function withMailbox(capability: string, texts: readonly string[]) {
     pass,
     unreceived: () => harness.cluster.machine.conversations()?.unreceived(client.session.account).length,
     answerPing: () => {
-      client.confirms(`PONG ${[...client.heard.matchAll(/^PING :?(\S+)\r$/gm)].at(-1)?.[1]}`);
+      client.sendReceipt(`PONG ${[...client.received.matchAll(/^PING :?(\S+)\r$/gm)].at(-1)?.[1]}`);
       pass(500);
     },
   };
@@ -123,13 +123,13 @@ function withMailbox(capability: string, texts: readonly string[]) {
 
 test('a direct message to a client with chathistory counts as received only when the client confirms it', () => {
   const { client, bob, pass, unreceived, answerPing } = withMailbox('draft/chathistory', ['old']);
-  expect([client.heard.includes('old'), unreceived()]).toEqual([false, 1]);
-  client.says('CHATHISTORY LATEST bob * 10');
+  expect([client.received.includes('old'), unreceived()]).toEqual([false, 1]);
+  client.send('CHATHISTORY LATEST bob * 10');
   pass(1_000);
-  expect([client.heard.includes('old'), unreceived()]).toEqual([true, 1]);
+  expect([client.received.includes('old'), unreceived()]).toEqual([true, 1]);
   answerPing();
   expect(unreceived()).toBe(0);
-  bob.says('3|ann|new');
+  bob.send('3|ann|new');
   pass(1_000);
   expect(unreceived()).toBe(1);
   answerPing();
@@ -139,7 +139,7 @@ test('a direct message to a client with chathistory counts as received only when
 test('a client with chathistory is sent the mailbox if it does not fetch it', () => {
   const { client, pass, unreceived, answerPing } = withMailbox('draft/chathistory', ['old']);
   pass(11_000);
-  expect(client.heard).toMatch(/PRIVMSG ann :?old/);
+  expect(client.received).toMatch(/PRIVMSG ann :?old/);
   answerPing();
   expect(unreceived()).toBe(0);
 });
@@ -147,5 +147,5 @@ test('a client with chathistory is sent the mailbox if it does not fetch it', ()
 test('the limit on missed lines does not apply to the mailbox', () => {
   const texts = Array.from({ length: 5_100 }, (_, at) => `m${at}`);
   const { client } = withMailbox('batch', texts);
-  expect(Array.from(client.heard.matchAll(/PRIVMSG ann :?(m\d+)/g), ([, text]) => text)).toEqual(texts);
+  expect(Array.from(client.received.matchAll(/PRIVMSG ann :?(m\d+)/g), ([, text]) => text)).toEqual(texts);
 });

@@ -1,19 +1,19 @@
 import { expect, test } from 'vitest';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
-import { IrcMachine } from './irc-machine.ts';
+import { SimulatedIrcClient } from './irc-machine.ts';
 
 const SASL = Buffer.from('\0ann\0secret').toString('base64');
 
 function chatWithAnn(): PipeHarness {
   const harness = new PipeHarness();
-  harness.connect().says('1|ann|secret', 'bye');
+  harness.connect().send('1|ann|secret', 'bye');
   return harness;
 }
 
 /** Simulates two seconds. */
-function settle(harness: PipeHarness, client: IrcMachine): void {
+function settle(harness: PipeHarness, client: SimulatedIrcClient): void {
   for (let turns = 0; turns < 20; turns += 1) {
-    harness.pass(100);
+    harness.advance(100);
     client.turn();
   }
 }
@@ -46,15 +46,15 @@ test.each(Object.keys(LOGIN_METHODS) as (keyof typeof LOGIN_METHODS)[])(
       // PASS has no effect once NICK and USER have completed the registration.
       if (method !== 'SASL, as irssi sends it' && order[2] === 'a login') continue;
       const harness = chatWithAnn();
-      const client = new IrcMachine(harness);
+      const client = new SimulatedIrcClient(harness);
       for (const line of order) {
-        client.says(...(line === 'a login' ? LOGIN_METHODS[method] : [line]));
+        client.send(...(line === 'a login' ? LOGIN_METHODS[method] : [line]));
         // Some clients wait for each reply.
         settle(harness, client);
       }
-      expect(client.heard, order.join(', ')).toMatch(/ 001 ann :Welcome to Conclave, ann\r\n/);
-      expect(client.heard.match(/ 001 /g)).toHaveLength(1);
-      expect(client.heard).not.toMatch(/ (432|46\d|90[4-7]) |ERROR/);
+      expect(client.received, order.join(', ')).toMatch(/ 001 ann :Welcome to Conclave, ann\r\n/);
+      expect(client.received.match(/ 001 /g)).toHaveLength(1);
+      expect(client.received).not.toMatch(/ (432|46\d|90[4-7]) |ERROR/);
     }
   },
 );
@@ -62,8 +62,8 @@ test.each(Object.keys(LOGIN_METHODS) as (keyof typeof LOGIN_METHODS)[])(
 test('SASL login accepts any nick, and welcomes the client under its account name', () => {
   for (const nick of ['ann|away', 'ann_', '[ann]', 'ännchen']) {
     const harness = chatWithAnn();
-    const client = new IrcMachine(harness);
-    client.says(
+    const client = new SimulatedIrcClient(harness);
+    client.send(
       'CAP REQ :sasl',
       `NICK ${nick}`,
       'USER a 0 * :a',
@@ -72,8 +72,8 @@ test('SASL login accepts any nick, and welcomes the client under its account nam
       'CAP END',
     );
     settle(harness, client);
-    expect(client.heard).toMatch(/ 001 ann :Welcome/);
-    expect(client.heard).not.toMatch(/ 43\d /);
+    expect(client.received).toMatch(/ 001 ann :Welcome/);
+    expect(client.received).not.toMatch(/ 43\d /);
   }
 });
 
@@ -83,30 +83,30 @@ test('a starting node delays logins until it has caught up, instead of rejecting
     ['CAP REQ :sasl', 'AUTHENTICATE PLAIN', `AUTHENTICATE ${SASL}`, 'CAP END'],
   ]) {
     const harness = new PipeHarness();
-    const client = new IrcMachine(harness);
+    const client = new SimulatedIrcClient(harness);
     client.isCurrent = false;
-    client.says(...login, 'NICK ann', 'USER ann 0 * :ann');
+    client.send(...login, 'NICK ann', 'USER ann 0 * :ann');
     settle(harness, client);
-    expect(client.heard).not.toMatch(/ERROR| (433|464|90\d) /);
+    expect(client.received).not.toMatch(/ERROR| (433|464|90\d) /);
     // The node catches up, and learns of the account.
-    harness.connect().says('1|ann|secret', 'bye');
+    harness.connect().send('1|ann|secret', 'bye');
     client.isCurrent = true;
     settle(harness, client);
-    expect(client.heard).toMatch(/ 001 ann :/);
+    expect(client.received).toMatch(/ 001 ann :/);
   }
 });
 
 test('a node that never catches up closes the connection without blaming the password', () => {
   const harness = chatWithAnn();
-  const client = new IrcMachine(harness);
+  const client = new SimulatedIrcClient(harness);
   client.isCurrent = false;
-  client.logsIn('ann');
+  client.logIn('ann');
   for (let seconds = 0; seconds < 30; seconds += 1) {
-    harness.pass(1_000);
+    harness.advance(1_000);
     client.turn();
   }
-  expect(client.heard).toMatch(/ERROR :Closing link: this node is still starting/);
-  expect(client.heard).not.toMatch(/ (464|904) /);
+  expect(client.received).toMatch(/ERROR :Closing link: this node is still starting/);
+  expect(client.received).not.toMatch(/ (464|904) /);
 });
 
 test.each(['NickServ', 'CHANSERV', 'memoserv', 'SaslServ', 'Q', 'x', 'Global', 'ALIS'])(
@@ -114,17 +114,17 @@ test.each(['NickServ', 'CHANSERV', 'memoserv', 'SaslServ', 'Q', 'x', 'Global', '
   (name) => {
     const harness = chatWithAnn();
     const remoteUser = harness.n1.connect({ reach: 'network' });
-    expect(remoteUser.says(`1|${name}|secret`).join()).toContain(`the name ${name} is reserved`);
+    expect(remoteUser.send(`1|${name}|secret`).join()).toContain(`the name ${name} is reserved`);
     // An operator can create a reserved name, and earlier releases allowed it for all.
     const addAccount = { kind: 'add', name, passwordHash: 'hash of secret', forMs: 1_000_000 } as const;
     harness.n1.service.nodeCommands.operate('operator', addAccount, () => undefined);
     harness.settle();
     const owner = harness.connect();
-    expect(owner.says(`0|${name}123|secret|a-chosen-one`).join()).toContain('is now logged in');
-    const client = new IrcMachine(harness);
-    client.says('PASS secret', 'NICK ann', 'USER ann 0 * :ann');
+    expect(owner.send(`0|${name}123|secret|a-chosen-one`).join()).toContain('is now logged in');
+    const client = new SimulatedIrcClient(harness);
+    client.send('PASS secret', 'NICK ann', 'USER ann 0 * :ann');
     settle(harness, client);
-    client.says(
+    client.send(
       `PRIVMSG ${name} :IDENTIFY secret`,
       `NOTICE ${name.toLowerCase()} :secret`,
       `PRIVMSG ${name}123 :secret`,
@@ -132,7 +132,7 @@ test.each(['NickServ', 'CHANSERV', 'memoserv', 'SaslServ', 'Q', 'x', 'Global', '
     settle(harness, client);
     const isBuiltIn = ['NickServ', 'CHANSERV'].includes(name);
     const answer = isBuiltIn ? ` NOTICE ann :` : ` 401 ann ${name} :No such service`;
-    expect(client.heard).toMatch(new RegExp(answer));
+    expect(client.received).toMatch(new RegExp(answer));
     expect(owner.read()).toEqual([]);
   },
 );

@@ -6,7 +6,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { IrcChat, type IrcClient } from './irc-harness.ts';
-import { IrcMachine } from './irc-machine.ts';
+import { SimulatedIrcClient } from './irc-machine.ts';
 
 let chat: IrcChat;
 beforeAll(async () => {
@@ -17,22 +17,22 @@ afterAll(() => chat.stop());
 /** Registers an account with the password `secret-of-NAME`. */
 async function register(name: string): Promise<IrcClient> {
   const client = await chat.connect();
-  client.say(`NICK ${name}`, `REGISTER * * secret-of-${name}`, `USER ${name} 0 * ${name}`);
+  client.send(`NICK ${name}`, `REGISTER * * secret-of-${name}`, `USER ${name} 0 * ${name}`);
   await client.until(/ 422 /);
   return client;
 }
 
 /** Simulates two seconds. */
-function settle(harness: PipeHarness, ...clients: readonly IrcMachine[]): void {
+function settle(harness: PipeHarness, ...clients: readonly SimulatedIrcClient[]): void {
   for (let turns = 0; turns < 20; turns += 1) {
-    harness.pass(100);
+    harness.advance(100);
     for (const client of clients) client.turn();
   }
 }
 
 function chatWithAnn(): PipeHarness {
   const harness = new PipeHarness();
-  harness.connect().says('1|ann|secret', 'create|#tea', 'bye');
+  harness.connect().send('1|ann|secret', 'create|#tea', 'bye');
   return harness;
 }
 
@@ -46,144 +46,146 @@ test('NickServ prompts a visitor for the password, and accepts every form of IDE
     'SQUERY NickServ :IDENTIFY secret',
   ]) {
     const harness = chatWithAnn();
-    const client = new IrcMachine(harness);
-    client.says('NICK ann', 'USER ann 0 * :ann', 'MODE ann +i', 'JOIN #milk', 'PRIVMSG #milk :first');
+    const client = new SimulatedIrcClient(harness);
+    client.send('NICK ann', 'USER ann 0 * :ann', 'MODE ann +i', 'JOIN #milk', 'PRIVMSG #milk :first');
     settle(harness, client);
-    expect(client.heard).toMatch(/ 001 ann :Welcome/);
-    expect(client.heard).toMatch(
+    expect(client.received).toMatch(/ 001 ann :Welcome/);
+    expect(client.received).toMatch(
       /:NickServ!NickServ@conclave NOTICE ann :The nick ann belongs to an account/,
     );
-    expect(client.heard).not.toMatch(/ JOIN | 451 |ERROR/);
-    client.says(login);
+    expect(client.received).not.toMatch(/ JOIN | 451 |ERROR/);
+    client.send(login);
     settle(harness, client);
-    expect(client.heard, login).toMatch(/ NOTICE ann :You are logged in as ann\r\n/);
+    expect(client.received, login).toMatch(/ NOTICE ann :You are logged in as ann\r\n/);
     // The account's rooms are joined, and the commands sent before the login are run.
-    expect(client.heard).toMatch(/ JOIN #tea\r\n.* 221 ann \+i|MODE ann \+i\r\n.* JOIN #milk\r\n/s);
-    expect(client.heard).toMatch(/ JOIN #milk\r\n/);
-    expect(client.heard.match(/ 001 /g)).toHaveLength(1);
+    expect(client.received).toMatch(/ JOIN #tea\r\n.* 221 ann \+i|MODE ann \+i\r\n.* JOIN #milk\r\n/s);
+    expect(client.received).toMatch(/ JOIN #milk\r\n/);
+    expect(client.received.match(/ 001 /g)).toHaveLength(1);
   }
 });
 
 test('IDENTIFY rejects a wrong password, and a login changes the nick to the account name', () => {
   const harness = chatWithAnn();
-  const client = new IrcMachine(harness);
-  client.says('NICK ann_', 'USER ann 0 * :ann');
+  const client = new SimulatedIrcClient(harness);
+  client.send('NICK ann_', 'USER ann 0 * :ann');
   settle(harness, client);
-  expect(client.heard).toMatch(/ NOTICE ann_ :To log in, type/);
-  client.says('PRIVMSG NickServ :IDENTIFY ann guess', 'WHOIS ann', 'PRIVMSG ann :hi');
+  expect(client.received).toMatch(/ NOTICE ann_ :To log in, type/);
+  client.send('PRIVMSG NickServ :IDENTIFY ann guess', 'WHOIS ann', 'PRIVMSG ann :hi');
   settle(harness, client);
-  expect(client.heard).toMatch(/ NOTICE ann_ :Wrong name or password\r\n/);
-  expect(client.heard).not.toMatch(/ 311 /);
-  client.says('PRIVMSG NickServ :GHOST ann secret', 'NICK ann', 'PRIVMSG NickServ :IDENTIFY secret');
+  expect(client.received).toMatch(/ NOTICE ann_ :Wrong name or password\r\n/);
+  expect(client.received).not.toMatch(/ 311 /);
+  client.send('PRIVMSG NickServ :GHOST ann secret', 'NICK ann', 'PRIVMSG NickServ :IDENTIFY secret');
   settle(harness, client);
-  expect(client.heard).toMatch(/ NOTICE ann_ :You are logged in as ann\r\n:ann_!ann_@conclave NICK ann\r\n/);
-  expect(client.heard).toMatch(/ 311 ann ann /);
-  expect(client.heard).toMatch(/ NOTICE ann :You are logged in as ann\r\n/);
+  expect(client.received).toMatch(
+    / NOTICE ann_ :You are logged in as ann\r\n:ann_!ann_@conclave NICK ann\r\n/,
+  );
+  expect(client.received).toMatch(/ 311 ann ann /);
+  expect(client.received).toMatch(/ NOTICE ann :You are logged in as ann\r\n/);
 });
 
 test('a visitor can REGISTER, and one who never logs in times out', () => {
   const harness = chatWithAnn();
-  const [bob, eve] = [new IrcMachine(harness), new IrcMachine(harness)];
+  const [bob, eve] = [new SimulatedIrcClient(harness), new SimulatedIrcClient(harness)];
   for (const [client, nick] of [
     [bob, 'bob'],
     [eve, 'eve'],
   ] as const)
-    client.says(`NICK ${nick}`, `USER ${nick} 0 * :${nick}`);
+    client.send(`NICK ${nick}`, `USER ${nick} 0 * :${nick}`);
   settle(harness, bob, eve);
-  bob.says('PRIVMSG NickServ :REGISTER secret-of-bob bob@example.org');
+  bob.send('PRIVMSG NickServ :REGISTER secret-of-bob bob@example.org');
   settle(harness, bob, eve);
-  expect(bob.heard).toMatch(/ NOTICE bob :bob is your account now/);
-  expect(harness.connect().says('0|bob123|secret-of-bob').join()).toContain('is now logged in');
+  expect(bob.received).toMatch(/ NOTICE bob :bob is your account now/);
+  expect(harness.connect().send('0|bob123|secret-of-bob').join()).toContain('is now logged in');
   for (let minutes = 0; minutes < 3; minutes += 1) {
-    harness.pass(60_000);
-    eve.says('PING still-here');
+    harness.advance(60_000);
+    eve.send('PING still-here');
     settle(harness, bob, eve);
   }
-  expect(eve.heard).toMatch(/ERROR :Closing link: login timed out/);
+  expect(eve.received).toMatch(/ERROR :Closing link: login timed out/);
   expect(bob.session.state).toBe('open');
 });
 
 test('only 30 commands are queued for a visitor, and the rest get 451', () => {
   const harness = chatWithAnn();
-  const client = new IrcMachine(harness);
-  client.says('CAP REQ message-tags', 'NICK ann', 'USER ann 0 * :ann', 'CAP END');
+  const client = new SimulatedIrcClient(harness);
+  client.send('CAP REQ message-tags', 'NICK ann', 'USER ann 0 * :ann', 'CAP END');
   settle(harness, client);
   const longest = `@+x=${'y'.repeat(4_000)} PRIVMSG #tea :${'z'.repeat(450)}`;
   for (let round = 0; round < 20; round += 1) {
-    client.says(longest, longest, longest);
+    client.send(longest, longest, longest);
     settle(harness, client);
   }
-  expect(client.heard.match(/ 451 ann :Log in first\r\n/g)).toHaveLength(30);
+  expect(client.received.match(/ 451 ann :Log in first\r\n/g)).toHaveLength(30);
   expect(client.session.heldBytes).toBeLessThan(20_000);
 });
 
 test("IDENTIFY moves a guest to its account, keeping the guest's rooms", async () => {
   const owner = await register('ann1');
-  owner.say('JOIN #already');
+  owner.send('JOIN #already');
   await owner.until(/ 366 ann1 #already /);
-  const bob = await chat.enter('bob1');
-  const guest = await chat.enter('ann1_');
+  const bob = await chat.logIn('bob1');
+  const guest = await chat.logIn('ann1_');
   for (const client of [bob, guest]) {
-    client.say('JOIN #already,#both');
+    client.send('JOIN #already,#both');
     await client.until(/ 366 \S+ #both /);
   }
-  guest.say('PRIVMSG NickServ :IDENTIFY ann1 wrong');
+  guest.send('PRIVMSG NickServ :IDENTIFY ann1 wrong');
   await guest.until(/ NOTICE ann1_ :Wrong name or password$/);
-  guest.say('PRIVMSG #both :still a guest');
+  guest.send('PRIVMSG #both :still a guest');
   await bob.until(/^:ann1_!ann1_@conclave PRIVMSG #both :still a guest$/);
-  guest.say('PRIVMSG NickServ :IDENTIFY ann1 secret-of-ann1');
+  guest.send('PRIVMSG NickServ :IDENTIFY ann1 secret-of-ann1');
   await guest.until(/^:ann1_!ann1_@conclave PART #already$/);
   await guest.until(/ NOTICE ann1_ :You are logged in as ann1$/);
   await guest.until(/^:ann1_!ann1_@conclave NICK ann1$/);
   await guest.until(/^:ann1!ann1@conclave JOIN #already$/);
   await bob.until(/^:ann1!ann1@conclave JOIN #both$/);
   await bob.until(/^:ann1_!ann1_@conclave QUIT :is ann1 now$/);
-  bob.say('PRIVMSG #both :hello', 'PRIVMSG ann1 :and you');
+  bob.send('PRIVMSG #both :hello', 'PRIVMSG ann1 :and you');
   await guest.until(/^:bob1!bob1@conclave PRIVMSG #both hello$/);
   await guest.until(/^:bob1!bob1@conclave PRIVMSG ann1 :and you$/);
-  guest.say('PRIVMSG #both :I am');
+  guest.send('PRIVMSG #both :I am');
   await bob.until(/^:ann1!ann1@conclave PRIVMSG #both :I am$/);
 });
 
 test('a guest can change to a free, valid nick, but not to a taken one', async () => {
   await register('cleo2');
-  const [bob, guest] = [await chat.enter('bob2'), await chat.enter('dora2')];
+  const [bob, guest] = [await chat.logIn('bob2'), await chat.logIn('dora2')];
   for (const client of [bob, guest]) {
-    client.say('JOIN #nicks');
+    client.send('JOIN #nicks');
     await client.until(/ 366 \S+ #nicks /);
   }
-  guest.say('NICK cleo2', 'NICK bob2', 'NICK 2dora', 'NICK Dora2', 'NICK emma2');
+  guest.send('NICK cleo2', 'NICK bob2', 'NICK 2dora', 'NICK Dora2', 'NICK emma2');
   await guest.until(/ 433 dora2 cleo2 /);
   await guest.until(/ 433 dora2 bob2 /);
   await guest.until(/ 432 dora2 2dora /);
   await guest.until(/^:dora2!dora2@conclave NICK emma2$/);
   await bob.until(/^:dora2!dora2@conclave QUIT :is emma2 now$/);
-  guest.say('PRIVMSG #nicks :hi');
+  guest.send('PRIVMSG #nicks :hi');
   await bob.until(/^:emma2!dora2@conclave PRIVMSG #nicks hi$/);
-  const next = await chat.enter('dora2');
-  next.say('WHOIS emma2');
+  const next = await chat.logIn('dora2');
+  next.send('WHOIS emma2');
   await next.until(/ 311 dora2 emma2 /);
 });
 
 test('an account cannot change its nick, but NICK name|away marks it as away', async () => {
   const ann = await register('ann3');
-  const bob = await chat.enter('bob3');
-  ann.say('NICK ann3_', 'NICK ann3|away');
+  const bob = await chat.logIn('bob3');
+  ann.send('NICK ann3_', 'NICK ann3|away');
   await ann.until(/ 447 ann3 :Your nick is your account name/);
   await ann.until(/ 306 ann3 /);
   await ann.until(/ 447 ann3 :Your nick stays ann3/);
-  bob.say('WHOIS ann3');
+  bob.send('WHOIS ann3');
   await bob.until(/ 301 bob3 ann3 away$/);
 });
 
 test('a message to a service reaches no user, even with several targets', async () => {
   const ann = await register('ann4');
-  const bob = await chat.enter('bob4');
+  const bob = await chat.logIn('bob4');
   for (const client of [ann, bob]) {
-    client.say('JOIN #open');
+    client.send('JOIN #open');
     await client.until(/ 366 \S+ #open /);
   }
-  ann.say(
+  ann.send(
     'PRIVMSG NickServ,#open,bob4 :IDENTIFY secret-of-ann4',
     'PRIVMSG #open,Q :AUTH ann4 secret-of-ann4',
     'PRIVMSG MemoServ :IDENTIFY secret-of-ann4',
@@ -198,24 +200,24 @@ test('a message to a service reaches no user, even with several targets', async 
   await bob.until(/ PRIVMSG #open done$/);
   expect(bob.lines.filter((line) => line.includes('of-ann4'))).toEqual([]);
   const again = await chat.connect();
-  again.say('PASS another-of-ann4', 'NICK ann4', 'USER ann 0 * ann');
+  again.send('PASS another-of-ann4', 'NICK ann4', 'USER ann 0 * ann');
   await again.until(/ 001 ann4 /);
 });
 
 test('ChanServ manages the operators, topic, kicks and owner of a room', async () => {
   const ann = await register('ann5');
-  const bob = await chat.enter('bob5');
+  const bob = await chat.logIn('bob5');
   for (const client of [ann, bob]) {
-    client.say('JOIN #served');
+    client.send('JOIN #served');
     await client.until(/ 366 \S+ #served /);
   }
-  bob.say('CS OP #served');
+  bob.send('CS OP #served');
   await bob.until(/ 482 bob5 #served /);
-  ann.say('PRIVMSG ChanServ :OP #served bob5', 'CS TOPIC #served green  or black', 'cs access #served');
+  ann.send('PRIVMSG ChanServ :OP #served bob5', 'CS TOPIC #served green  or black', 'cs access #served');
   await bob.until(/ MODE #served \+o bob5$/);
   await bob.until(/ TOPIC #served :green or black$/);
   await ann.until(/^:ChanServ!ChanServ@conclave NOTICE ann5 :Operators of #served: ann5 bob5$/);
-  ann.say(
+  ann.send(
     'CS INFO #served',
     'CS REGISTER #served',
     'CS HELP',
@@ -227,16 +229,16 @@ test('ChanServ manages the operators, topic, kicks and owner of a room', async (
   await ann.until(/ :OP #room \[nick\]: /);
   await ann.until(/ :Unknown command/);
   await bob.until(/ KICK #served bob5 :out you go$/);
-  bob.say('JOIN #served');
+  bob.send('JOIN #served');
   await bob.until(/ 366 bob5 #served /);
-  ann.say('CS SET #served FOUNDER bob5', 'CS DEOP #served ann5');
+  ann.send('CS SET #served FOUNDER bob5', 'CS DEOP #served ann5');
   await bob.until(/ MODE #served \+o bob5$/);
   await ann.until(/ 482 ann5 #served /);
 });
 
 test('the services show in ISON and WHOIS, and NickServ answers STATUS, ACC and INFO', async () => {
   const ann = await register('ann6');
-  ann.say('ISON NickServ nobody', 'WHOIS chanserv', 'NS STATUS ann6 nobody', 'NS ACC ann6', 'NS INFO');
+  ann.send('ISON NickServ nobody', 'WHOIS chanserv', 'NS STATUS ann6 nobody', 'NS ACC ann6', 'NS INFO');
   await ann.until(/ 303 ann6 NickServ$/);
   await ann.until(/ 311 ann6 ChanServ ChanServ conclave /);
   await ann.until(/ :STATUS ann6 3$/);

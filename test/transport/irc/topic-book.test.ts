@@ -1,28 +1,28 @@
 import { expect, test } from 'vitest';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
-import { IrcMachine } from './irc-machine.ts';
+import { SimulatedIrcClient } from './irc-machine.ts';
 
 /** Sends TOPIC and returns the reply. */
-function requestTopic(client: IrcMachine): string {
-  const from = client.heard.length;
-  client.says('TOPIC #tea');
+function requestTopic(client: SimulatedIrcClient): string {
+  const from = client.received.length;
+  client.send('TOPIC #tea');
   for (let turns = 0; turns < 3; turns += 1) client.turn();
-  return client.heard.slice(from);
+  return client.received.slice(from);
 }
 
 test('TOPIC names the setter and time of a recent change, and searches only once for an old one', () => {
   const harness = new PipeHarness();
   const zoe = harness.connect();
-  zoe.says('1|ann|secret', '1|zoe|secret', 'create|#tea|open|all', 'topic|#tea|green');
-  const logInAnn = (): IrcMachine => {
-    const ann = new IrcMachine(harness).logsIn('ann');
-    ann.says('JOIN #tea');
+  zoe.send('1|ann|secret', '1|zoe|secret', 'create|#tea|open|all', 'topic|#tea|green');
+  const logInAnn = (): SimulatedIrcClient => {
+    const ann = new SimulatedIrcClient(harness).logIn('ann');
+    ann.send('JOIN #tea');
     for (let turns = 0; turns < 8; turns += 1) ann.turn();
     return ann;
   };
   expect(requestTopic(logInAnn())).toMatch(/ 332 ann #tea :green\r\n\S+ 333 ann #tea zoe \d+\r\n$/);
 
-  zoe.says(...Array.from({ length: 600 }, (_, n) => `3|#tea|line ${n}`));
+  zoe.send(...Array.from({ length: 600 }, (_, n) => `3|#tea|line ${n}`));
   const ann = logInAnn();
   const { views } = ann.session;
   let pages = 0;
@@ -35,6 +35,6 @@ test('TOPIC names the setter and time of a recent change, and searches only once
   const before = pages;
   expect(requestTopic(ann)).toMatch(/ 332 ann #tea :green\r\n$/);
   expect(pages).toBe(before);
-  zoe.says('topic|#tea|black');
+  zoe.send('topic|#tea|black');
   expect(requestTopic(ann)).toMatch(/ 333 ann #tea zoe \d+\r\n/);
 });

@@ -19,8 +19,8 @@ afterEach(async () => {
 
 it('a comment is a plain room message on IRC, and has isComment in the client library', async () => {
   await ann.createRoom('#hall');
-  const ben = await chat.enter('ben');
-  ben.say('JOIN #hall');
+  const ben = await chat.logIn('ben');
+  ben.send('JOIN #hall');
   await ben.until(/ 366 /);
   await ann.comment(await ann.send('#hall', 'lunch?'), 'at noon');
   expect(await ben.until(/at noon/)).toMatch(/^:ann\S* PRIVMSG #hall :/);
@@ -29,8 +29,8 @@ it('a comment is a plain room message on IRC, and has isComment in the client li
 
 it('a room with a display name keeps its channel name, and a change is announced in a NOTICE', async () => {
   await ann.createRoom('#Büro');
-  const ben = await chat.enter('ben');
-  ben.say('JOIN #buro');
+  const ben = await chat.logIn('ben');
+  ben.send('JOIN #buro');
   await ben.until(/ 366 ben #buro /);
   await ann.changeRoom('#buro', { displayName: 'Büro Süd' });
   expect(await ben.until(/Büro Süd/)).toContain('NOTICE #buro');
@@ -39,7 +39,7 @@ it('a room with a display name keeps its channel name, and a change is announced
 it.each(['büro', 'Office'])("JOIN with the display name %s joins the room's channel", async (displayName) => {
   await ann.createRoom('#buro');
   await ann.changeRoom('#buro', { displayName });
-  const ben = await chat.enter('ben');
-  ben.say(`JOIN #${displayName}`);
+  const ben = await chat.logIn('ben');
+  ben.send(`JOIN #${displayName}`);
   expect(await ben.until(/ (366|4\d\d) /)).toContain(' 366 ben #buro ');
 });

@@ -14,7 +14,7 @@ beforeAll(async () => {
   chat = await IrcChat.start();
   server = createServer();
   const handler = ircSocketHandler({
-    irc: chat.door,
+    irc: chat.ircServer,
     reach: () => 'loopback',
     addresses: new ClientAddresses(),
   });

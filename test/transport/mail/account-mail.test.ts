@@ -63,8 +63,8 @@ function confirmLastLink(): void {
 
 test('sets an address only after its confirmation link is opened, within a day', () => {
   const ann = chat.connect();
-  ann.says('1|ann|secret');
-  expect(ann.says('mail|ann@example.com')).toEqual(['[open the link that was sent to ann@example.com]']);
+  ann.send('1|ann|secret');
+  expect(ann.send('mail|ann@example.com')).toEqual(['[open the link that was sent to ann@example.com]']);
   expect(emails).toHaveLength(1);
   expect(emails[0]).toMatchObject({ to: 'ann@example.com' });
   const withMail = () => chat.cluster.machine.people()?.withMail('ann@example.com')?.name;
@@ -75,48 +75,48 @@ test('sets an address only after its confirmation link is opened, within a day',
   nowMs += 24 * HOUR_MS;
   emails.push(email!);
   expect(confirmLastLink, 'a day later').toThrow('worth nothing');
-  expect(ann.says('mail|')).toEqual(['[you get no mail any more]']);
+  expect(ann.send('mail|')).toEqual(['[you get no mail any more]']);
   expect(withMail()).toBe(undefined);
-  expect(chat.connect().says('mail|')).toEqual(['Please create or login your account first']);
+  expect(chat.connect().send('mail|')).toEqual(['Please create or login your account first']);
 });
 
 test('invalidates a pending confirmation link when the password changes', () => {
   const ann = chat.connect();
-  ann.says('1|ann|secret', 'mail|thief@example.com', 'password|secret|a new one');
+  ann.send('1|ann|secret', 'mail|thief@example.com', 'password|secret|a new one');
   expect(confirmLastLink).toThrow('worth nothing');
 });
 
 /** Creates ann with a confirmed email address, and disconnects her. */
 function annWithMail(): void {
   const ann = chat.connect();
-  ann.says('1|ann|secret', 'mail|ann@example.com');
+  ann.send('1|ann|secret', 'mail|ann@example.com');
   confirmLastLink();
-  ann.says('bye');
+  ann.send('bye');
 }
 
 test('resets a forgotten password with a single-use link', () => {
   annWithMail();
   const ann = chat.connect();
   const sent = 'belongs to an account with a password, a link to a new one was sent there]';
-  expect(ann.says('mail|ANN@example.com')).toEqual([`[if ANN@example.com ${sent}`]);
+  expect(ann.send('mail|ANN@example.com')).toEqual([`[if ANN@example.com ${sent}`]);
   expect(emails[0]?.to, 'as it was given').toBe('ann@example.com');
   const [name, linkToken = ''] = linkIn(emails[0], 'password').split('%7C');
   expect(name).toBe('ann');
-  expect(ann.says(`0|ann123|${linkToken}`), 'a page asks for the new one then').toEqual([
+  expect(ann.send(`0|ann123|${linkToken}`), 'a page asks for the new one then').toEqual([
     '[this password only lets you choose your own: 0|ann123|THIS PASSWORD|YOUR OWN]',
   ]);
-  expect(ann.says(`0|ann123|${linkToken}|a new one`)).toEqual(['user : ann is now logged in']);
-  expect(chat.connect().says('0|ann123|a new one')).toEqual(['user : ann is now logged in']);
-  expect(chat.connect().says(`0|ann123|${linkToken}|another`)).toEqual([
+  expect(ann.send(`0|ann123|${linkToken}|a new one`)).toEqual(['user : ann is now logged in']);
+  expect(chat.connect().send('0|ann123|a new one')).toEqual(['user : ann is now logged in']);
+  expect(chat.connect().send(`0|ann123|${linkToken}|another`)).toEqual([
     '[this link was used, or is too old: ask for another one]',
   ]);
 });
 
 test('refuses to set an address in a session that uses an app password', () => {
   const code = 'a-code-that-nobody-can-guess';
-  chat.connect().says('1|ann|secret', `app|bot|${code}`, 'bye');
+  chat.connect().send('1|ann|secret', `app|bot|${code}`, 'bye');
   const bot = chat.connect();
-  expect(bot.says(`0|ann123|${code}`, 'mail|thief@example.com')).toEqual([
+  expect(bot.send(`0|ann123|${code}`, 'mail|thief@example.com')).toEqual([
     'user : ann is now logged in',
     '[an app password only logs in: do this where you are logged in yourself, and not as bot]',
   ]);
@@ -159,50 +159,50 @@ test('writes the reset email in the language of the browser', () => {
 test('does not reveal whether an address has an account', () => {
   annWithMail();
   const anonymous = chat.connect();
-  const known = anonymous.says('mail|ann@example.com')[0]?.replace('ann@', 'x@');
-  expect(anonymous.says('mail|x@example.com')).toEqual([known]);
+  const known = anonymous.send('mail|ann@example.com')[0]?.replace('ann@', 'x@');
+  expect(anonymous.send('mail|x@example.com')).toEqual([known]);
   expect(emails).toHaveLength(1);
 });
 
 test('reveals that an address is in use only in an email to that address', () => {
   annWithMail();
-  const eve = chat.person('eve');
-  expect(eve.says('mail|ann@example.com')).toEqual(['[open the link that was sent to ann@example.com]']);
+  const eve = chat.createUser('eve');
+  expect(eve.send('mail|ann@example.com')).toEqual(['[open the link that was sent to ann@example.com]']);
   expect(emails[0]?.text).toMatch(/eve wants .* the account ann already uses it/);
   expect(emails[0]?.text).not.toContain('ticket=');
 });
 
 test('prevents mail clients from turning user names into links', () => {
-  const eve = chat.person('visit.evil.example');
-  eve.says('mail|ann@example.com');
+  const eve = chat.createUser('visit.evil.example');
+  eve.send('mail|ann@example.com');
   expect(emails.pop()?.text).toMatch(/^visit\.\u2060evil\.\u2060example wants /);
 });
 
 test('limits confirmation emails to one address, across all requesting users', () => {
-  const eve = chat.person('eve');
-  for (let i = 0; i < 3; i += 1) eve.says('mail|ann@example.com');
-  expect(eve.says('mail|ann@example.com')[0]).toContain('too many links');
-  expect(chat.person('bob').says('mail|Ann@example.com')[0], 'also for another user').toContain(
+  const eve = chat.createUser('eve');
+  for (let i = 0; i < 3; i += 1) eve.send('mail|ann@example.com');
+  expect(eve.send('mail|ann@example.com')[0]).toContain('too many links');
+  expect(chat.createUser('bob').send('mail|Ann@example.com')[0], 'also for another user').toContain(
     'too many links',
   );
   expect(emails).toHaveLength(3);
 });
 
 test('allows 20 password reset requests from one client address, and refuses more', () => {
-  const requestReset = (i: number): string | undefined => chat.connect().says(`mail|ann${i}@example.com`)[0];
+  const requestReset = (i: number): string | undefined => chat.connect().send(`mail|ann${i}@example.com`)[0];
   for (let i = 0; i < 20; i += 1) expect(requestReset(i)).toContain('a link to a new one was sent there');
   expect(requestReset(20)).toContain('too many links');
 });
 
 test('replies that no email is sent if no mail server is configured', () => {
   isMailOff = true;
-  expect(chat.person('ann').says('mail|ann@example.com')[0]).toContain('this server sends no mail');
+  expect(chat.createUser('ann').send('mail|ann@example.com')[0]).toContain('this server sends no mail');
 });
 
 test.each(['mail', 'mail|ann', 'mail|@', `mail|${'a'.repeat(8_000)}@x`, 'mail|a@b c'])(
   'rejects the invalid address in %.20s',
   (line) => {
-    expect(chat.person('ann').says(line)[0]).toContain('mail takes your mail address');
+    expect(chat.createUser('ann').send(line)[0]).toContain('mail takes your mail address');
   },
 );
 
@@ -288,7 +288,7 @@ test.each([
 });
 
 test('converts an international domain to Punycode', () => {
-  chat.person('ann').says('mail|info@Müller.de');
+  chat.createUser('ann').send('mail|info@Müller.de');
   expect(emails).toMatchObject([{ to: 'info@xn--mller-kva.de' }]);
 });
 
@@ -328,7 +328,7 @@ function startReminders(
 
 test('retries a reminder while the mail server is down, across leaders, and delivers it once', async () => {
   annWithMail();
-  chat.person('bob').says('3|ann|hello');
+  chat.createUser('bob').send('3|ann|hello');
   let outcome: Outcome = 'not-now';
   const first = startReminders(() => outcome);
   await first(2 * HOUR_MS);
@@ -345,7 +345,7 @@ test('retries a reminder while the mail server is down, across leaders, and deli
 
 test('does not repeat a reminder if the leader stops before the mail server confirms it', async () => {
   annWithMail();
-  chat.person('bob').says('3|ann|hello');
+  chat.createUser('bob').send('3|ann|hello');
   await startReminders((claim) => claim().then(() => new Promise<never>(() => undefined)))(2 * HOUR_MS);
   await startReminders(() => 'taken')(3 * HOUR_MS);
   expect(emails).toHaveLength(1);
@@ -353,7 +353,7 @@ test('does not repeat a reminder if the leader stops before the mail server conf
 
 test('lets only one of two competing leaders claim a reminder', async () => {
   annWithMail();
-  chat.person('bob').says('3|ann|hello');
+  chat.createUser('bob').send('3|ann|hello');
   const claims: (() => Promise<boolean>)[] = [];
   const neverFinishes = (claim: () => Promise<boolean>) => new Promise<never>(() => void claims.push(claim));
   await startReminders(neverFinishes)(2 * HOUR_MS);
@@ -363,7 +363,7 @@ test('lets only one of two competing leaders claim a reminder', async () => {
 
 test('retries a temporarily rejected reminder until the mail server accepts it', async () => {
   annWithMail();
-  chat.person('bob').says('3|ann|hello');
+  chat.createUser('bob').send('3|ann|hello');
   const claimed: boolean[] = [];
   await startReminders(async (claim) => (claimed.push(await claim()) < 3 ? 'not-now' : 'taken'))(4 * HOUR_MS);
   expect(claimed).toEqual([true, true, true]);
@@ -371,16 +371,16 @@ test('retries a temporarily rejected reminder until the mail server accepts it',
 
 test('omits messages that the user marked as unread from a reminder', async () => {
   annWithMail();
-  const bob = chat.person('bob');
-  bob.says('3|ann|hello', '3|ann|again');
+  const bob = chat.createUser('bob');
+  bob.send('3|ann|hello', '3|ann|again');
   const { account } = chat.cluster.machine.people()!.byName('ann')!;
   const chatWithBob = () => chat.cluster.machine.conversations()!.chats(account)[0]!;
   const { last } = chatWithBob();
-  chat.connect().says('0|ann123|secret', `read|bob|${last}`, `unread|${last - 1}`, 'bye');
+  chat.connect().send('0|ann123|secret', `read|bob|${last}`, `unread|${last - 1}`, 'bye');
   const pass = startReminders(() => 'taken');
   await pass(2 * HOUR_MS);
   expect(emails).toEqual([]);
-  bob.says('3|ann|news');
+  bob.send('3|ann|news');
   await pass(2 * HOUR_MS);
   expect(emails).toMatchObject([{ text: expect.stringContaining('bob wrote to you once') }]);
   expect(chatWithBob().unread).toBe(3);
@@ -392,13 +392,13 @@ test('omits messages that the user marked as unread from a reminder', async () =
  */
 function mentionedInComment(): number {
   annWithMail();
-  const bob = chat.person('bob');
-  bob.says('create|#open');
-  chat.connect().says('0|ann123|secret', 'join|#open', 'bye');
-  bob.says('3|#open|lunch?');
+  const bob = chat.createUser('bob');
+  bob.send('create|#open');
+  chat.connect().send('0|ann123|secret', 'join|#open', 'bye');
+  bob.send('3|#open|lunch?');
   const post = chat.cluster.machine.conversations()!.last;
-  chat.connect().says('0|ann123|secret', `read|#open|${post}`, 'bye');
-  bob.says(`comment|${post}|at twelve`, `comment|${post}|@ann you too?`);
+  chat.connect().send('0|ann123|secret', `read|#open|${post}`, 'bye');
+  bob.send(`comment|${post}|at twelve`, `comment|${post}|@ann you too?`);
   return post + 2;
 }
 
@@ -412,7 +412,7 @@ test('omits @here from a reminder, unless the message also mentions the user by 
   const post = mentionedInComment() - 2;
   chat
     .connect()
-    .says(
+    .send(
       '0|bob123',
       '3|#open|@all (here) tea',
       `comment|${post}|@all (here) cake`,
@@ -426,7 +426,7 @@ test.each(['activity-read|ID', 'activity-read|ID|only', 'read|#open|ID', 'notify
   'sends no reminder for a mention in a comment after %s',
   async (command) => {
     const id = mentionedInComment();
-    chat.connect().says('0|ann123|secret', command.replace('ID', String(id)), 'bye');
+    chat.connect().send('0|ann123|secret', command.replace('ID', String(id)), 'bye');
     await startReminders(() => 'taken')(2 * HOUR_MS);
     expect(emails).toEqual([]);
   },
@@ -434,27 +434,27 @@ test.each(['activity-read|ID', 'activity-read|ID|only', 'read|#open|ID', 'notify
 
 test('sends a new reminder if the user read and left within a minute of the last one', async () => {
   annWithMail();
-  const bob = chat.person('bob');
-  bob.says('3|ann|hello');
+  const bob = chat.createUser('bob');
+  bob.send('3|ann|hello');
   const pass = startReminders(() => 'taken');
   await pass(HOUR_MS + 60_000);
   expect(emails).toHaveLength(1);
-  chat.connect().says('0|ann123|secret', 'read|bob', 'bye');
-  bob.says('3|ann|one more thing');
+  chat.connect().send('0|ann123|secret', 'read|bob', 'bye');
+  bob.send('3|ann|one more thing');
   await pass(2 * HOUR_MS);
   expect(emails).toHaveLength(2);
 });
 
 test('does not retry a reminder to an address that the mail server refuses', async () => {
   annWithMail();
-  chat.person('bob').says('3|ann|hello');
+  chat.createUser('bob').send('3|ann|hello');
   await startReminders(() => 'refused')(4 * HOUR_MS);
   expect(emails).toHaveLength(1);
 });
 
 test('sends no reminder right after a freeze, because another leader may have sent it', async () => {
   annWithMail();
-  chat.person('bob').says('3|ann|hello');
+  chat.createUser('bob').send('3|ann|hello');
   const pass = startReminders(() => 'taken');
   await pass(60_000);
   nowMs += 2 * HOUR_MS;
@@ -464,18 +464,18 @@ test('sends no reminder right after a freeze, because another leader may have se
 
 test('sends one reminder after an hour, with senders, rooms and counts but no message text', async () => {
   annWithMail();
-  const bob = chat.person('bob');
-  bob.says('create|#open', 'create|#secret', 'room|#secret|entry|invited', 'invite|#secret|ann');
+  const bob = chat.createUser('bob');
+  bob.send('create|#open', 'create|#secret', 'room|#secret|entry|invited', 'invite|#secret|ann');
   const again = chat.connect();
-  again.says('0|ann123|secret', 'join|#open', 'join|#secret', 'bye');
-  bob.says('profile|name|https://evil.example/x', 'room|#open|display|Büro');
-  const eve = chat.person('eve');
-  const [groupName = ''] = /#[^\]]+/.exec(eve.says('profile|name|إيف', 'talk|ann,bob').join()) ?? [];
+  again.send('0|ann123|secret', 'join|#open', 'join|#secret', 'bye');
+  bob.send('profile|name|https://evil.example/x', 'room|#open|display|Büro');
+  const eve = chat.createUser('eve');
+  const [groupName = ''] = /#[^\]]+/.exec(eve.send('profile|name|إيف', 'talk|ann,bob').join()) ?? [];
   const recorded: AccountIndex[] = [];
   const pass = startReminders(() => 'taken', recorded);
   await pass(2 * HOUR_MS);
   expect(emails, 'nothing was missed').toEqual([]);
-  bob.says(
+  bob.send(
     '3|ann|a secret thing',
     '3|ann|and another',
     '3|#open|@ann look',

@@ -13,7 +13,7 @@ let chat: PipeHarness;
 
 beforeEach(() => {
   chat = new PipeHarness({}, {}, RULES);
-  chat.connect().says('1|ann|secret', 'bye');
+  chat.connect().send('1|ann|secret', 'bye');
   const { account } = chat.cluster.machine.people()!.byName('ann')!;
   chat.n2.service.nodeCommands.submit(
     { kind: 'set-mail', account, mail: 'ann@example.com' },
@@ -49,8 +49,8 @@ function reminders(send: MissedParts['send']): (minutes: number) => Promise<void
 
 describe('MissedMail with quiet hours', () => {
   it('retries a temporarily rejected reminder after quiet hours that began meanwhile', async () => {
-    chat.connect().says('0|ann123|secret', 'profile|hours|13:05-15:00 UTC', 'bye');
-    chat.person('bob').says('3|ann|hello');
+    chat.connect().send('0|ann123|secret', 'profile|hours|13:05-15:00 UTC', 'bye');
+    chat.createUser('bob').send('3|ann|hello');
     const claimed: boolean[] = [];
     const pass = reminders(async (_, claim) => (claimed.push(await claim()) < 2 ? 'not-now' : 'taken'));
     await pass(179);
@@ -60,12 +60,12 @@ describe('MissedMail with quiet hours', () => {
   });
 
   it('counts a mention followed by many messages, and a message followed by a deleted one', async () => {
-    const bob = chat.person('bob');
-    bob.says('create|#open');
-    chat.connect().says('0|ann123|secret', 'join|#open', 'profile|hours|11:00-14:00 UTC', 'bye');
-    bob.says('3|#open|@ann the disk is full', '3|ann|call me', '3|ann|oops');
-    bob.says(`delete|${chat.cluster.machine.conversations()!.last}`);
-    for (let count = 0; count < 120; count += 1) bob.says('3|#open|good night');
+    const bob = chat.createUser('bob');
+    bob.send('create|#open');
+    chat.connect().send('0|ann123|secret', 'join|#open', 'profile|hours|11:00-14:00 UTC', 'bye');
+    bob.send('3|#open|@ann the disk is full', '3|ann|call me', '3|ann|oops');
+    bob.send(`delete|${chat.cluster.machine.conversations()!.last}`);
+    for (let count = 0; count < 120; count += 1) bob.send('3|#open|good night');
     const texts: string[] = [];
     const pass = reminders(async ({ text }) => {
       texts.push(text);

@@ -21,7 +21,7 @@ let nodes: Map<string, AccountMail>;
 beforeEach(() => {
   emails = [];
   chat = new PipeHarness({}, {}, RULES);
-  chat.person('ann');
+  chat.createUser('ann');
   const { account } = chat.cluster.machine.people()!.byName('ann')!;
   chat.n1.service.nodeCommands.submit(
     { kind: 'set-mail', account, mail: 'ann@example.com' },

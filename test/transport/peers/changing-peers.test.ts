@@ -8,7 +8,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { formatAddress, type Address } from '../../../src/config/address.ts';
 import { encodeFrames, encodeOpening } from '../../../src/transport/peers/protocol.ts';
 import { greetingOf } from './greetings.ts';
-import { Endpoint, Stranger } from './link-harness.ts';
+import { Endpoint, RawClient } from './link-harness.ts';
 
 const endpoints: Endpoint[] = [];
 const servers: Server[] = [];
@@ -41,15 +41,15 @@ describe('PeerLinks with a changing peer list', () => {
     const at1 = await n1.open({});
     n1.setPeers({ n2: at2 });
     n2.setPeers({ n1: at1 });
-    await n1.untilTold('connected n2 ab');
-    await n2.untilTold('connected n1 ab');
+    await n1.untilCall('connected n2 ab');
+    await n2.untilCall('connected n1 ab');
     n1.send('n2', 'hello');
     await n2.until(() => n2.texts.length > 0);
 
     n1.setPeers({});
-    await n2.until(() => n2.told.some((line) => line.startsWith('disconnected n1')));
+    await n2.until(() => n2.calls.some((line) => line.startsWith('disconnected n1')));
     n1.send('n2', 'to nobody');
-    expect(n1.told.filter((line) => line.startsWith('disconnected'))).toEqual([]);
+    expect(n1.calls.filter((line) => line.startsWith('disconnected'))).toEqual([]);
     expect(n2.texts).toEqual(['hello']);
   });
 
@@ -58,21 +58,21 @@ describe('PeerLinks with a changing peer list', () => {
     const at2 = await n2.open({ n1: CLOSED_PORT });
     const at3 = await n3.open({ n1: CLOSED_PORT });
     await n1.open({ n2: at2 });
-    await n1.untilTold('connected n2 ab');
+    await n1.untilCall('connected n2 ab');
     n1.setPeers({ n3: at3, n2: at2 });
-    await n1.untilTold('connected n3 ab');
+    await n1.untilCall('connected n3 ab');
     n1.send('n2', 'still the same');
     await n2.until(() => n2.texts.length > 0);
-    expect(n1.told.filter((line) => line === 'connected n2 ab')).toHaveLength(1);
+    expect(n1.calls.filter((line) => line === 'connected n2 ab')).toHaveLength(1);
   });
 
   it('dials the new address of a peer that moved', async () => {
     const [n1, old, moved] = [endpoint('n1'), endpoint('n2'), endpoint('n2')];
     await n1.open({ n2: await old.open({ n1: CLOSED_PORT }) });
-    await n1.untilTold('connected n2 ab');
+    await n1.untilCall('connected n2 ab');
     const at = await moved.open({ n1: CLOSED_PORT });
     n1.setPeers({ n2: at });
-    await moved.untilTold('accepted n1 ab');
+    await moved.untilCall('accepted n1 ab');
   });
 
   it('tries every known address of a peer, and does not report one that belongs to another node', async () => {
@@ -83,7 +83,7 @@ describe('PeerLinks with a changing peer list', () => {
       await n2.open({ n1: CLOSED_PORT }),
     ].map(formatAddress);
     await n1.open({}, { peers: [{ id: n2.id, address: formatAddress(CLOSED_PORT), places: candidates }] });
-    await n1.untilTold('connected n2 ab');
+    await n1.untilCall('connected n2 ab');
     expect(n1.events).toEqual([{ kind: 'connected', peer: 'n2' }]);
   });
 
@@ -93,14 +93,14 @@ describe('PeerLinks with a changing peer list', () => {
     const at2 = await n2.open({});
     n2.address = formatAddress(at2);
     n2.setPeers({ n1: at1 });
-    await n1.untilTold('connected n2 ab');
+    await n1.untilCall('connected n2 ab');
   });
 
   it('reaches a peer by host name', async () => {
     const [n1, n2] = [endpoint('n1'), endpoint('n2')];
     const { port } = await n2.open({ n1: CLOSED_PORT });
     await n1.open({ n2: { host: 'localhost', port } });
-    await n1.untilTold('connected n2 ab');
+    await n1.untilCall('connected n2 ab');
   });
 
   it('dials an unlisted peer back at its advertised address, also after it restarts', async () => {
@@ -109,21 +109,21 @@ describe('PeerLinks with a changing peer list', () => {
     const at4 = await n4.open({});
     n4.address = formatAddress(at4);
     n4.setPeers({ n1: at1 });
-    await n1.untilTold('connected n4 ab');
+    await n1.untilCall('connected n4 ab');
     n1.send('n4', 'an answer');
     await n4.until(() => n4.texts.length > 0);
     expect(n4.texts).toEqual(['an answer']);
 
     await n4.close();
-    n1.told.length = 0;
+    n1.calls.length = 0;
     const again = endpoint('n4');
     again.address = formatAddress(at4);
     await again.open({ n1: at1 }, { listenOn: at4 });
-    await n1.untilTold('connected n4 ab');
+    await n1.untilCall('connected n4 ab');
   });
 
   it('refuses a peer with its own node ID', async () => {
-    const twin = new Stranger(await endpoint('n1').open({}));
+    const twin = new RawClient(await endpoint('n1').open({}));
     twin.socket.write(opening('n1', 'n1'));
     expect((await twin.ended).toString()).toContain('every node needs its own id');
   });
@@ -133,18 +133,18 @@ describe('PeerLinks with a restarted peer', () => {
   it('drops frames from the old connection once a newer one is accepted', async () => {
     const n2 = endpoint('n2');
     const at = await n2.open({ n1: CLOSED_PORT });
-    const older = new Stranger(at);
+    const older = new RawClient(at);
     older.socket.write(Buffer.concat([opening('n1', 'n2', 'aa'), frame('from the first life')]));
     await n2.until(() => n2.texts.length === 1);
-    const newer = new Stranger(at);
+    const newer = new RawClient(at);
     newer.socket.write(opening('n1', 'n2', 'bb'));
-    await n2.untilTold('accepted n1 bb');
+    await n2.untilCall('accepted n1 bb');
     older.socket.write(frame('late'));
     await older.ended;
     newer.socket.write(frame('from the second life'));
     await n2.until(() => n2.texts.length > 1);
     expect(n2.texts).toEqual(['from the first life', 'from the second life']);
-    expect(n2.told.filter((line) => !line.startsWith('received'))).toEqual([
+    expect(n2.calls.filter((line) => !line.startsWith('received'))).toEqual([
       'accepted n1 aa',
       'accepted n1 bb',
     ]);
@@ -154,17 +154,17 @@ describe('PeerLinks with a restarted peer', () => {
   it('closes the old connection if its greeting arrives after that of a newer one', async () => {
     const n2 = endpoint('n2');
     const at = await n2.open({ n1: CLOSED_PORT });
-    const older = new Stranger(at);
+    const older = new RawClient(at);
     await new Promise((resolve) => older.socket.once('connect', resolve));
-    const newer = new Stranger(at);
+    const newer = new RawClient(at);
     newer.socket.write(opening('n1', 'n2', 'bb'));
-    await n2.untilTold('accepted n1 bb');
+    await n2.untilCall('accepted n1 bb');
     older.socket.write(Buffer.concat([opening('n1', 'n2', 'aa'), frame('late')]));
     await older.ended;
     newer.socket.write(frame('here'));
     await n2.until(() => n2.texts.length > 0);
     expect(n2.texts).toEqual(['here']);
-    expect(n2.told).toEqual(['accepted n1 bb', 'received from n1']);
+    expect(n2.calls).toEqual(['accepted n1 bb', 'received from n1']);
     newer.socket.destroy();
   });
 });
@@ -173,20 +173,20 @@ describe('PeerLinks after a lost connection', () => {
   it('reports the peer as gone if its port refuses a new connection', async () => {
     const [n1, n2] = [endpoint('n1'), endpoint('n2')];
     await n1.open({ n2: await n2.open({ n1: CLOSED_PORT }) });
-    await n1.untilTold('connected n2 ab');
+    await n1.untilCall('connected n2 ab');
     await n2.close();
-    await n1.untilTold('unreachable n2');
+    await n1.untilCall('unreachable n2');
     expect(n1.events).toContainEqual({ kind: 'gone', peer: 'n2' });
   });
 
   it('reports the peer as unreachable even if only the incoming connection existed', async () => {
     const n1 = endpoint('n1');
     const at = await n1.open({ n2: CLOSED_PORT });
-    const n2 = new Stranger(at);
+    const n2 = new RawClient(at);
     n2.socket.write(opening('n2', 'n1'));
-    await n1.untilTold('accepted n2 ab');
+    await n1.untilCall('accepted n2 ab');
     n2.socket.destroy();
-    await n1.untilTold('unreachable n2');
+    await n1.untilCall('unreachable n2');
   });
 
   it('does not report the peer as unreachable if it accepts a new connection', async () => {
@@ -203,8 +203,8 @@ describe('PeerLinks after a lost connection', () => {
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const n1 = endpoint('n1');
     await n1.open({ n2: { host: '127.0.0.1', port: (server.address() as { port: number }).port } });
-    await n1.until(() => n1.told.filter((line) => line === 'connected n2 ab').length === 4);
-    expect(n1.told.filter((line) => line.startsWith('unreachable'))).toEqual([]);
+    await n1.until(() => n1.calls.filter((line) => line === 'connected n2 ab').length === 4);
+    expect(n1.calls.filter((line) => line.startsWith('unreachable'))).toEqual([]);
     await n1.close();
   });
 });

@@ -12,7 +12,7 @@ import { BACKLOG_BYTES } from '../../../src/transport/peers/heartbeat-connection
 import { decodeOpening, encodeFrames, encodeOpening } from '../../../src/transport/peers/protocol.ts';
 import { until, within } from '../../support/until.ts';
 import { greetingOf } from './greetings.ts';
-import { Endpoint, Stranger } from './link-harness.ts';
+import { Endpoint, RawClient } from './link-harness.ts';
 
 const NEVER_MS = 3_600_000;
 const LONG = 'x'.repeat(BACKLOG_BYTES);
@@ -56,7 +56,7 @@ async function backlogged(credentials: readonly Credentials[] = PLAIN) {
     far.pipe(near);
   });
   const { end: n1 } = await open('n1', { n2: proxy.at }, credentials);
-  await within('n1 is connected', n1.untilTold('connected n2 ab'));
+  await within('n1 is connected', n1.untilCall('connected n2 ab'));
   const main = proxy.sockets[0]!.pause();
   const overtake = (text: string) =>
     until(`${text} has overtaken`, () => {
@@ -73,14 +73,14 @@ async function backlogged(credentials: readonly Credentials[] = PLAIN) {
 async function rawPeer(stalledMs?: number) {
   const { end: n2, at } = await open('n2', {}, PLAIN, stalledMs);
   const greet = async () => {
-    const { socket } = new Stranger(at);
+    const { socket } = new RawClient(at);
     socket.write(encodeFrames([encodeOpening({ kind: 'greeting', greeting: greetingOf('n1', 'n2') })]));
     const answer = await within('n2 answers', new Promise<Buffer>((resolve) => socket.once('data', resolve)));
     const opening = decodeOpening(answer.subarray(4, 4 + answer.readUInt32LE(0)));
     return opening?.kind === 'greeting' ? opening.heartbeatToken! : '';
   };
   const second = async (token: string, text: string) => {
-    const { socket, ended } = new Stranger(at);
+    const { socket, ended } = new RawClient(at);
     socket.end(
       encodeFrames([encodeOpening({ kind: 'heartbeats', from: nodeId('n1'), token }), Buffer.from(text)]),
     );
@@ -108,7 +108,7 @@ describe('the heartbeat connection', () => {
     await overtake('!before');
     sockets[1]!.destroy();
     await overtake('!after');
-    expect(n1.told).toEqual(['connected n2 ab']);
+    expect(n1.calls).toEqual(['connected n2 ab']);
     expect(n2.events).toEqual([{ kind: 'accepted', peer: 'n1' }]);
   });
 
@@ -142,7 +142,7 @@ describe('the heartbeat connection', () => {
       socket.write(encodeFrames([encodeOpening({ kind: 'greeting', greeting: greetingOf('n2', 'n1') })]));
     });
     const { end: n1 } = await open('n1', { n2: old.at });
-    await within('n1 is connected', n1.untilTold('connected n2 ab'));
+    await within('n1 is connected', n1.untilCall('connected n2 ab'));
     for (const round of [1, 2]) {
       n1.send('n2', LONG, '!beat');
       await until('it has arrived', () => bytes > round * LONG.length);

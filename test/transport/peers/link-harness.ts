@@ -18,7 +18,7 @@ export class Endpoint implements PeerNetworkListener {
   /**
    * One line for each listener call, such as `connected n2 ab`. `ab` is the start of the peer's folder ID.
    */
-  readonly told: string[] = [];
+  readonly calls: string[] = [];
   readonly events: PeerLinkEvent[] = [];
   /** One array for each call of `received`. */
   readonly batches: string[][] = [];
@@ -99,8 +99,8 @@ export class Endpoint implements PeerNetworkListener {
     });
   }
 
-  untilTold(line: string): Promise<void> {
-    return this.until(() => this.told.includes(line));
+  untilCall(line: string): Promise<void> {
+    return this.until(() => this.calls.includes(line));
   }
 
   untilEvent(kind: PeerLinkEvent['kind']): Promise<void> {
@@ -116,33 +116,33 @@ export class Endpoint implements PeerNetworkListener {
   }
 
   connected(peer: NodeId, greeting: Greeting): void {
-    this.told.push(`connected ${peer} ${greeting.folderId.slice(0, 2)}`);
+    this.calls.push(`connected ${peer} ${greeting.folderId.slice(0, 2)}`);
     this.#wake();
   }
 
   disconnected(peer: NodeId, why: string): void {
-    this.told.push(`disconnected ${peer}: ${why}`);
+    this.calls.push(`disconnected ${peer}: ${why}`);
     this.#wake();
   }
 
   accepted(peer: NodeId, greeting: Greeting): void {
-    this.told.push(`accepted ${peer} ${greeting.folderId.slice(0, 2)}`);
+    this.calls.push(`accepted ${peer} ${greeting.folderId.slice(0, 2)}`);
     this.#wake();
   }
 
   unreachable(peer: NodeId): void {
-    this.told.push(`unreachable ${peer}`);
+    this.calls.push(`unreachable ${peer}`);
     this.#wake();
   }
 
   refused(peer: NodeId, why: string): void {
-    this.told.push(`refused by ${peer}: ${why}`);
+    this.calls.push(`refused by ${peer}: ${why}`);
     this.#wake();
   }
 
   received(from: NodeId, frames: readonly Uint8Array[]): void {
     this.batches.push(frames.map((frame) => Buffer.from(frame).toString()));
-    this.told.push(`received from ${from}`);
+    this.calls.push(`received from ${from}`);
     this.#wake();
   }
 
@@ -159,7 +159,7 @@ function peersOf(peers: Readonly<Record<string, Address>>): readonly PeerAddress
 }
 
 /** A raw TCP client. `ended` resolves with all received bytes when the connection closes. */
-export class Stranger {
+export class RawClient {
   readonly socket: Socket;
   readonly ended: Promise<Buffer>;
 

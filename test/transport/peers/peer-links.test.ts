@@ -10,7 +10,7 @@ import { encodeFrames, encodeOpening } from '../../../src/transport/peers/protoc
 import type { PeerLinksOptions } from '../../../src/transport/peers/peer-links.ts';
 import { ListenError } from '../../../src/transport/listen-error.ts';
 import { greetingOf } from './greetings.ts';
-import { Endpoint, Stranger } from './link-harness.ts';
+import { Endpoint, RawClient } from './link-harness.ts';
 
 const endpoints: Endpoint[] = [];
 const servers: { readonly server: Server; readonly sockets: Set<Socket> }[] = [];
@@ -57,7 +57,7 @@ async function impostor(behave: (socket: Socket) => void): Promise<Address> {
 describe('PeerLinks between two nodes', () => {
   it('delivers the frames of one send in order, as one batch', async () => {
     const { n1, n2 } = await oneWay();
-    await n1.untilTold('connected n2 ab');
+    await n1.untilCall('connected n2 ab');
     n1.send('n2', 'a', 'b', 'c');
     await n2.until(() => n2.texts.length === 3);
     expect(n2.batches).toEqual([['a', 'b', 'c']]);
@@ -66,7 +66,7 @@ describe('PeerLinks between two nodes', () => {
 
   it('delivers frames far larger than a packet', async () => {
     const { n1, n2 } = await oneWay();
-    await n1.untilTold('connected n2 ab');
+    await n1.untilCall('connected n2 ab');
     const large = 'x'.repeat(900_000);
     n1.send('n2', large, 'after');
     await n2.until(() => n2.texts.length === 2);
@@ -77,7 +77,7 @@ describe('PeerLinks between two nodes', () => {
     const { n1, n2 } = await oneWay();
     n1.send('n2', 'too early');
     n1.send('n9', 'to nobody');
-    await n1.untilTold('connected n2 ab');
+    await n1.untilCall('connected n2 ab');
     n1.send('n2', 'in time');
     await n2.until(() => n2.texts.length > 0);
     expect(n2.texts).toEqual(['in time']);
@@ -85,13 +85,13 @@ describe('PeerLinks between two nodes', () => {
 
   it('reconnects when a peer restarts at the same address', async () => {
     const { n1, n2, at } = await oneWay();
-    await n1.untilTold('connected n2 ab');
+    await n1.untilCall('connected n2 ab');
     await n2.close();
-    await n1.until(() => n1.told.some((line) => line.startsWith('disconnected n2')));
-    n1.told.length = 0;
+    await n1.until(() => n1.calls.some((line) => line.startsWith('disconnected n2')));
+    n1.calls.length = 0;
     const again = endpoint('n2');
     await again.open({ n1: CLOSED_PORT }, { listenOn: at });
-    await n1.untilTold('connected n2 ab');
+    await n1.untilCall('connected n2 ab');
     n1.send('n2', 'welcome back');
     await again.until(() => again.texts.length > 0);
     expect(again.texts).toEqual(['welcome back']);
@@ -104,17 +104,17 @@ describe('PeerLinks between two nodes', () => {
     await n1.until(() => n1.events.length >= 2);
     const unreachable = n1.events.filter((event) => event.kind === 'unreachable').map((event) => event.peer);
     expect(new Set(unreachable).size).toBe(unreachable.length);
-    expect(n1.told).toEqual([]);
+    expect(n1.calls).toEqual([]);
   });
 
   it('does not call the listener after close', async () => {
     const { n1, n2 } = await oneWay();
-    await n1.untilTold('connected n2 ab');
+    await n1.untilCall('connected n2 ab');
     await n1.close();
-    const callCount = n1.told.length;
+    const callCount = n1.calls.length;
     await n2.close();
     n1.send('n2', 'x');
-    expect(n1.told).toHaveLength(callCount);
+    expect(n1.calls).toHaveLength(callCount);
   });
 
   it('fails with a clear message if its port is in use', async () => {
@@ -136,7 +136,7 @@ describe('PeerLinks refusals', () => {
     await n1.untilEvent('refused-by');
     expect(n1.events).toContainEqual({ kind: 'refused-by', peer: 'n2', why: 'its folder is foreign' });
     expect(n2.events).toContainEqual({ kind: 'refused', peer: 'n1', why: 'its folder is foreign' });
-    expect(n1.told).toEqual(['refused by n2: its folder is foreign']);
+    expect(n1.calls).toEqual(['refused by n2: its folder is foreign']);
   });
 
   it('does not report a connection that the dialling node refuses as connected', async () => {
@@ -145,7 +145,7 @@ describe('PeerLinks refusals', () => {
     const n2 = endpoint('n2');
     await n1.open({ n2: await n2.open({ n1: CLOSED_PORT }) });
     await n1.untilEvent('refused');
-    expect(n1.told).toEqual([]);
+    expect(n1.calls).toEqual([]);
   });
 
   it('retries after a refusal, and connects once admitted', async () => {
@@ -155,7 +155,7 @@ describe('PeerLinks refusals', () => {
     await n1.open({ n2: await n2.open({ n1: CLOSED_PORT }) });
     await n1.untilEvent('refused-by');
     n2.admission = { kind: 'admitted' };
-    await n1.untilTold('connected n2 ab');
+    await n1.untilCall('connected n2 ab');
   });
 
   it('refuses a connection meant for another node', async () => {
@@ -207,8 +207,8 @@ describe('PeerLinks incoming connections', () => {
     ],
   ])('closes the connection of %s, and keeps serving its peer', async (_, bytes, why) => {
     const { n1, n2, at } = await oneWay();
-    await n1.untilTold('connected n2 ab');
-    const client = new Stranger(at);
+    await n1.untilCall('connected n2 ab');
+    const client = new RawClient(at);
     client.socket.write(bytes);
     expect((await client.ended).length).toBe(0);
     expect(closeReasons(n2)).toEqual([why]);
@@ -218,7 +218,7 @@ describe('PeerLinks incoming connections', () => {
 
   it('reports a long frame as arriving before it is complete', async () => {
     const { n1, n2 } = await oneWay();
-    await n1.untilTold('connected n2 ab');
+    await n1.untilCall('connected n2 ab');
     n1.send('n2', 'short');
     await n2.until(() => n2.texts.length === 1);
     expect([...n2.unfinished]).toEqual([]);
@@ -230,7 +230,7 @@ describe('PeerLinks incoming connections', () => {
   it('closes a connection that sends no greeting in time', async () => {
     const timeouts = { openingMs: 20, unreadMs: 5_000, receiptMs: 500 };
     const n2 = endpoint('n2');
-    const client = new Stranger(await n2.open({ n1: CLOSED_PORT }, { timeouts }));
+    const client = new RawClient(await n2.open({ n1: CLOSED_PORT }, { timeouts }));
     await client.ended;
     expect(closeReasons(n2)).toEqual(['sent no greeting within 20 ms']);
   });
@@ -238,7 +238,7 @@ describe('PeerLinks incoming connections', () => {
   it('sends the reason to a node that is not admitted, and ignores its frames', async () => {
     const n2 = endpoint('n2');
     n2.admission = { kind: 'refused', why: 'n9 is not a member of this cluster' };
-    const client = new Stranger(await n2.open({ n1: CLOSED_PORT }));
+    const client = new RawClient(await n2.open({ n1: CLOSED_PORT }));
     const greeting = encodeOpening({ kind: 'greeting', greeting: greetingOf('n9', 'n2') });
     client.socket.write(encodeFrames([greeting, Buffer.from('a vote, say')]));
     expect((await client.ended).toString()).toContain('is not a member of this cluster');
@@ -248,12 +248,12 @@ describe('PeerLinks incoming connections', () => {
   it('accepts a peer during a flood of unauthenticated connections', async () => {
     const n2 = endpoint('n2');
     const at = await n2.open({ n1: CLOSED_PORT });
-    const crowd = Array.from({ length: 80 }, () => new Stranger(at));
+    const crowd = Array.from({ length: 80 }, () => new RawClient(at));
     await n2.until(() => closeReasons(n2).length >= 16);
     expect(closeReasons(n2)).toContain('too many unauthenticated connections');
     const n1 = endpoint('n1');
     await n1.open({ n2: at });
-    await n1.untilTold('connected n2 ab');
+    await n1.untilCall('connected n2 ab');
     for (const client of crowd) client.socket.destroy();
   });
 });
@@ -263,10 +263,10 @@ describe('PeerLinks connection handling', () => {
     const n2 = endpoint('n2');
     const at = await n2.open({ n1: CLOSED_PORT });
     const opening = encodeFrames([encodeOpening({ kind: 'greeting', greeting: greetingOf('n1', 'n2') })]);
-    const older = new Stranger(at);
+    const older = new RawClient(at);
     older.socket.write(opening);
     await n2.until(() => n2.events.filter((event) => event.kind === 'accepted').length === 1);
-    const newer = new Stranger(at);
+    const newer = new RawClient(at);
     newer.socket.write(Buffer.concat([opening, encodeFrames([Buffer.from('from the newer')])]));
     await older.ended;
     await n2.until(() => n2.texts.length > 0);
@@ -278,7 +278,7 @@ describe('PeerLinks connection handling', () => {
     const n1 = endpoint('n1');
     await n1.open({ n2: await impostor((socket) => socket.write('HTTP/1.1 400 Bad Request\r\n\r\n')) });
     await n1.untilEvent('refused');
-    expect(n1.told).toEqual([]);
+    expect(n1.calls).toEqual([]);
   });
 
   it('redials when the peer stops reading', async () => {
@@ -291,10 +291,10 @@ describe('PeerLinks connection handling', () => {
     });
     const n1 = endpoint('n1');
     await n1.open({ n2: at }, { timeouts });
-    await n1.untilTold('connected n2 ab');
+    await n1.untilCall('connected n2 ab');
     n1.send('n2', 'is anybody there');
-    await n1.untilTold('disconnected n2: has not read from the connection for 30 ms');
-    await n1.until(() => n1.told.filter((line) => line.startsWith('connected')).length === 2);
+    await n1.untilCall('disconnected n2: has not read from the connection for 30 ms');
+    await n1.until(() => n1.calls.filter((line) => line.startsWith('connected')).length === 2);
   });
 
   it("keeps the connection after a local stall if the peer's receipt is waiting in the socket", async () => {
@@ -312,16 +312,16 @@ describe('PeerLinks connection handling', () => {
     });
     const n1 = endpoint('n1');
     await n1.open({ n2: at }, { timeouts });
-    await n1.untilTold('connected n2 ab');
+    await n1.untilCall('connected n2 ab');
     for (let round = 1; round <= 5; round += 1) {
       const stall = new Promise<void>((resolve) => {
         stalled = resolve;
       });
       n1.send('n2', 'hello');
-      await Promise.race([stall, n1.until(() => n1.told.length > 1)]);
+      await Promise.race([stall, n1.until(() => n1.calls.length > 1)]);
       for (let turns = 0; turns < 10; turns += 1) await new Promise((resolve) => setImmediate(resolve));
     }
-    expect(n1.told).toEqual(['connected n2 ab']);
+    expect(n1.calls).toEqual(['connected n2 ab']);
   });
 
   it('drops frames above the queue limit, reports it once, and still sends the queued ones', async () => {
@@ -337,7 +337,7 @@ describe('PeerLinks connection handling', () => {
     });
     const n1 = endpoint('n1');
     await n1.open({ n2: at }, { maxQueueBytes: 2_000_000 });
-    await n1.untilTold('connected n2 ab');
+    await n1.untilCall('connected n2 ab');
     for (let sent = 0; sent < 40; sent += 1) n1.send('n2', frame);
     expect(n1.events.filter((event) => event.kind === 'queue-full')).toHaveLength(1);
     const drained = new Promise<void>((resolve) => {

@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Address } from '../../../src/config/address.ts';
 import { newSecret, peerKey, type Credentials } from '../../../src/secrets/cluster-keys.ts';
-import { Endpoint, Stranger } from './link-harness.ts';
+import { Endpoint, RawClient } from './link-harness.ts';
 
 const endpoints: Endpoint[] = [];
 const servers: { readonly server: Server; readonly sockets: Set<Socket> }[] = [];
@@ -52,7 +52,7 @@ describe('PeerLinks with a cluster secret', () => {
     const n2 = await node('n2', { n1: CLOSED_PORT }, [credentialsFrom(secret)]);
     const spy = await recordingProxy(n2.at);
     const n1 = await node('n1', { n2: spy.at }, [credentialsFrom(secret)]);
-    await n1.end.untilTold('connected n2 ab');
+    await n1.end.untilCall('connected n2 ab');
     n1.end.send('n2', 'the leader is n1', 'x'.repeat(200_000));
     await n2.end.until(() => n2.end.texts.length === 2);
     expect(n2.end.texts[0]).toBe('the leader is n1');
@@ -60,13 +60,13 @@ describe('PeerLinks with a cluster secret', () => {
     expect(recording.length).toBeGreaterThan(200_000);
     expect(recording.includes('leader')).toBe(false);
     expect(recording.includes('greeting')).toBe(false);
-    const callCount = n2.end.told.length;
+    const callCount = n2.end.calls.length;
 
-    const again = new Stranger(n2.at);
+    const again = new RawClient(n2.at);
     again.socket.write(recording);
     await again.ended;
 
-    expect(n2.end.told.slice(callCount)).toEqual([]);
+    expect(n2.end.calls.slice(callCount)).toEqual([]);
     expect(n2.end.texts).toHaveLength(2);
   });
 
@@ -77,8 +77,8 @@ describe('PeerLinks with a cluster secret', () => {
     const n2 = await node('n2', { n1: CLOSED_PORT }, [credentialsFrom(newSecret())]);
     const n1 = await node('n1', { n2: n2.at }, credentials());
     await n1.end.untilEvent('refused-by');
-    expect(n1.end.told.join()).toMatch(/^refused by n2: .*cluster\.secret\.json/);
-    expect(n2.end.told).toEqual([]);
+    expect(n1.end.calls.join()).toMatch(/^refused by n2: .*cluster\.secret\.json/);
+    expect(n2.end.calls).toEqual([]);
   });
 
   it('sends no plaintext greeting to a server without the key', async () => {
@@ -115,12 +115,12 @@ describe('PeerLinks with a cluster secret', () => {
       Buffer.from([255, 255, 255, 127]),
     ];
     for (const bytes of rubbish) {
-      const client = new Stranger(n2.at);
+      const client = new RawClient(n2.at);
       client.socket.write(bytes);
       await client.ended;
     }
     const n1 = await node('n1', { n2: n2.at }, [credentialsFrom(secret)]);
-    await n1.end.untilTold('connected n2 ab');
+    await n1.end.untilCall('connected n2 ab');
   });
 });
 
@@ -130,7 +130,7 @@ describe('PeerLinks while a secret is introduced or rotated', () => {
     const later = await node('n1', {}, [plain]);
     const first = await node('n2', { n1: later.at }, [credentialsFrom(secret), plain]);
     later.end.setPeers({ n2: first.at });
-    await Promise.all([first.end.untilTold('connected n1 ab'), later.end.untilTold('connected n2 ab')]);
+    await Promise.all([first.end.untilCall('connected n1 ab'), later.end.untilCall('connected n2 ab')]);
   });
 
   it('encrypts between two nodes with the secret, even if both still accept plaintext', async () => {
@@ -138,7 +138,7 @@ describe('PeerLinks while a secret is introduced or rotated', () => {
     const n2 = await node('n2', { n1: CLOSED_PORT }, [credentialsFrom(secret), plain]);
     const spy = await recordingProxy(n2.at);
     const n1 = await node('n1', { n2: spy.at }, [credentialsFrom(secret), plain]);
-    await n1.end.untilTold('connected n2 ab');
+    await n1.end.untilCall('connected n2 ab');
     expect(Buffer.concat(spy.recorded).includes('greeting')).toBe(false);
   });
 
@@ -147,13 +147,13 @@ describe('PeerLinks while a secret is introduced or rotated', () => {
     const credentials = [credentialsFrom(old)];
     const n2 = await node('n2', { n1: CLOSED_PORT }, credentials);
     const n1 = await node('n1', { n2: n2.at }, [credentialsFrom(fresh), credentialsFrom(old)]);
-    await n1.end.untilTold('connected n2 ab');
-    n1.end.told.length = 0;
+    await n1.end.untilCall('connected n2 ab');
+    n1.end.calls.length = 0;
 
     credentials.splice(0, 1, credentialsFrom(fresh));
     n2.end.links?.credentialsChanged();
 
-    await n1.end.untilTold('connected n2 ab');
+    await n1.end.untilCall('connected n2 ab');
     const leftBehind = await node('n3', { n2: n2.at }, [credentialsFrom(old)]);
     await leftBehind.end.untilEvent('refused-by');
   });

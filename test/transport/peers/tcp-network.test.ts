@@ -11,7 +11,7 @@ import {
   tcpNetwork,
   type TcpNetworkOptions,
 } from '../../../src/transport/peers/index.ts';
-import { Notes } from '../../raft/driver/support/notes.ts';
+import { RecordingMachine } from '../../raft/driver/support/notes.ts';
 import { until, within } from '../../support/until.ts';
 
 let folder: string;
@@ -41,7 +41,7 @@ async function start(
     nodes,
     joining,
     folder: join(folder, id),
-    machine: new Notes(),
+    machine: new RecordingMachine(),
     network: tcpNetwork(addresses, options),
   });
   replicas.push(replica);
@@ -62,7 +62,7 @@ describe('tcpNetwork', () => {
     const others = Object.keys(addresses);
     for (const id of others) {
       const network = tcpNetwork(addresses, { secrets });
-      const machine = new Notes();
+      const machine = new RecordingMachine();
       replicas.push(
         await startReplica<number>({ id, nodes: others, folder: join(folder, id), machine, network }),
       );

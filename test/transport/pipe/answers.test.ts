@@ -5,19 +5,19 @@
 
 import { describe, expect, it, vi } from 'vitest';
 import { QUERIES } from '../../../src/chat/commands/index.ts';
-import { PipeHarness, type Person } from './pipe-harness.ts';
+import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 
 describe('queries', () => {
   it.each(QUERIES.map(({ kind, protocol }) => [kind, protocol.syntax] as const))(
     '%s gets exactly one final line when tagged, and an untagged reply otherwise',
     (_, line) => {
       const chat = new PipeHarness();
-      for (const name of ['with', 'name']) chat.person(name);
-      const ann = chat.person('ann');
-      ann.says('create|#room', '3|with|words', '3|name|words');
-      const tagged = ann.says(`#q|${line}`);
+      for (const name of ['with', 'name']) chat.createUser(name);
+      const ann = chat.createUser('ann');
+      ann.send('create|#room', '3|with|words', '3|name|words');
+      const tagged = ann.send(`#q|${line}`);
       expect(tagged.filter((it) => /^#q\|[a-z-]+\|/.test(it))).toEqual([tagged.at(-1)]);
-      const untagged = ann.says(line);
+      const untagged = ann.send(line);
       expect(untagged.length).toBeGreaterThan(0);
       expect(untagged.filter((it) => it.startsWith('#q'))).toEqual([]);
     },
@@ -25,15 +25,15 @@ describe('queries', () => {
 
   it('spreads 300 simultaneous queries over many turns without delaying a message', () => {
     const chat = new PipeHarness();
-    const crowd: Person[] = Array.from({ length: 300 }, (_, at) => chat.person(`p${at}`));
-    const [ann, bob] = [chat.person('ann'), chat.person('bob')];
-    for (const client of crowd) client.sends('#1|chats\n');
+    const crowd: SimulatedConnection[] = Array.from({ length: 300 }, (_, at) => chat.createUser(`p${at}`));
+    const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
+    for (const client of crowd) client.sendRaw('#1|chats\n');
     chat.n1.log.run();
     chat.n1.turn();
     const answered = (): number =>
       crowd.filter((client) => client.writes.at(-1)?.includes('#1|ok|') === true).length;
     expect(answered()).toBeLessThan(40);
-    ann.sends('3|bob|hello\n');
+    ann.sendRaw('3|bob|hello\n');
     chat.n1.log.run();
     chat.n1.turn();
     expect(bob.read()).toEqual(['ann: hello']);
@@ -44,10 +44,10 @@ describe('queries', () => {
 
   it('replies from the state before later commands of the same connection', () => {
     const chat = new PipeHarness();
-    for (let at = 0; at < 60; at += 1) chat.person(`p${at}`);
-    const ann = chat.person('ann');
-    for (let at = 0; at < 60; at += 1) ann.says(`3|p${at}|hi`);
-    ann.sends('#1|chats\n#2|3|bob|hi\n#3|create|#late\n');
+    for (let at = 0; at < 60; at += 1) chat.createUser(`p${at}`);
+    const ann = chat.createUser('ann');
+    for (let at = 0; at < 60; at += 1) ann.send(`3|p${at}|hi`);
+    ann.sendRaw('#1|chats\n#2|3|bob|hi\n#3|create|#late\n');
     chat.settle();
     const lines = ann.read();
     expect(lines.filter((it) => it.startsWith('#1|+|'))).toHaveLength(60);
@@ -56,51 +56,51 @@ describe('queries', () => {
 
   it('history skips thousands of hidden messages in several steps', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
-    const [ann, bob] = [chat.person('ann'), chat.person('bob')];
-    ann.says('create|#hall', '3|#hall|the first');
-    bob.says('create|#open');
-    ann.says('join|#open', '3|#open|the first');
-    bob.says('block|ann');
-    ann.says(...Array.from({ length: 4_000 }, (_, at) => `3|#open|${at}`));
+    const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
+    ann.send('create|#hall', '3|#hall|the first');
+    bob.send('create|#open');
+    ann.send('join|#open', '3|#open|the first');
+    bob.send('block|ann');
+    ann.send(...Array.from({ length: 4_000 }, (_, at) => `3|#open|${at}`));
     const page = vi.spyOn(chat.cluster.machine.conversations()!, 'page');
-    expect(bob.says('#1|history|#open|before|3999|1').at(-1)).toMatch(/^#1\|ok\|/);
+    expect(bob.send('#1|history|#open|before|3999|1').at(-1)).toMatch(/^#1\|ok\|/);
     expect(page.mock.calls.length).toBeGreaterThanOrEqual(7);
     page.mockRestore();
   });
 
   it('reactions reads in small batches, and covers at most 1,000 messages', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
-    const ann = chat.person('ann');
-    ann.says('create|#hall');
+    const ann = chat.createUser('ann');
+    ann.send('create|#hall');
     const first = chat.cluster.machine.conversations()!.last + 1;
-    ann.says(...Array.from({ length: 1_200 }, () => '3|#hall|hi'));
-    ann.says(...Array.from({ length: 1_200 }, (_, at) => `react|${first + at}|👍`));
+    ann.send(...Array.from({ length: 1_200 }, () => '3|#hall|hi'));
+    ann.send(...Array.from({ length: 1_200 }, (_, at) => `react|${first + at}|👍`));
     const reactionReads = vi.spyOn(chat.cluster.machine.conversations()!, 'reactions');
-    const lines = ann.says(`#1|reactions|#hall|${first}|${first + 5_000}`);
+    const lines = ann.send(`#1|reactions|#hall|${first}|${first + 5_000}`);
     expect(lines).toHaveLength(1_001);
     expect(lines.at(-1)).toBe(`#1|ok|more|${first + 1_000}`);
     expect(reactionReads).toHaveBeenCalledTimes(100);
-    const newest = ann.says('#3|reactions|#hall');
+    const newest = ann.send('#3|reactions|#hall');
     expect(newest.map((line) => line.split('|')[2])).toEqual([
       ...Array.from({ length: 100 }, (_, at) => `${first + 1_100 + at}`),
       'end',
     ]);
     expect(reactionReads).toHaveBeenCalledTimes(110);
     reactionReads.mockRestore();
-    expect(ann.says(`#2|reactions|#hall|${first + 1_000}|${first + 5_000}`)).toHaveLength(201);
+    expect(ann.send(`#2|reactions|#hall|${first + 1_000}|${first + 5_000}`)).toHaveLength(201);
   });
 
   it("search stays bounded per turn while the client's socket is full", () => {
     const chat = new PipeHarness({ commandBurst: 100_000, outputBytesPerConnection: 1_000 });
-    const [ann, bob] = [chat.person('ann'), chat.person('bob')];
-    ann.says('create|#hall');
-    bob.says('join|#hall');
-    for (let at = 0; at < 12; at += 1) ann.says(...Array.from({ length: 1_000 }, () => '3|#hall|hi'));
+    const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
+    ann.send('create|#hall');
+    bob.send('join|#hall');
+    for (let at = 0; at < 12; at += 1) ann.send(...Array.from({ length: 1_000 }, () => '3|#hall|hi'));
     bob.read();
-    bob.stopsReading();
+    bob.stopReading();
     const search = vi.spyOn(chat.cluster.machine.conversations()!, 'search');
-    bob.sends('#1|search|nowhere\n');
-    ann.sends(`3|bob|${'x'.repeat(2_000)}\n`);
+    bob.sendRaw('#1|search|nowhere\n');
+    ann.sendRaw(`3|bob|${'x'.repeat(2_000)}\n`);
     let maxCallsPerTurn = 0;
     for (let turn = 0; turn < 10; turn += 1) {
       const before = search.mock.calls.length;
@@ -111,14 +111,14 @@ describe('queries', () => {
     search.mockRestore();
     expect(maxCallsPerTurn).toBeGreaterThan(0);
     expect(maxCallsPerTurn).toBeLessThanOrEqual(32);
-    bob.readsAgain();
+    bob.resumeReading();
     expect(bob.read()).toContain('#1|ok|end');
   });
 
   it('rejects queries that time out in the queue as busy, not unavailable', () => {
     const chat = new PipeHarness();
-    const crowd = Array.from({ length: 100 }, (_, at) => chat.person(`p${at}`));
-    for (const client of crowd) client.sends('#1|chats\n');
+    const crowd = Array.from({ length: 100 }, (_, at) => chat.createUser(`p${at}`));
+    for (const client of crowd) client.sendRaw('#1|chats\n');
     chat.n1.log.run();
     chat.nowMs += 5_100;
     chat.n1.service.tick();

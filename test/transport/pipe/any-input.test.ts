@@ -31,7 +31,7 @@ describe('pipe protocol with random input', () => {
         const chat = new PipeHarness({ unframedAfterMs: 0 });
         const person = chat.connect();
         const stream = new TextEncoder().encode(lines.map((it, i) => `#${i}|${it}\n`).join(''));
-        for (let at = 0; at < stream.length; at += size) person.sends(stream.slice(at, at + size));
+        for (let at = 0; at < stream.length; at += size) person.sendRaw(stream.slice(at, at + size));
         chat.settle();
         const replies = person.read();
         const last = replies.flatMap((reply) => /^#([0-9]+)\|(?!\+)/u.exec(reply)?.[1] ?? []);
@@ -46,11 +46,11 @@ describe('pipe protocol with random input', () => {
       fc.property(fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 10 }), (chunks) => {
         const chat = new PipeHarness({ maxLineBytes: 100 });
         const person = chat.connect();
-        for (const chunk of chunks) person.sends(chunk);
-        chat.pass(60);
-        person.endsInput();
+        for (const chunk of chunks) person.sendRaw(chunk);
+        chat.advance(60);
+        person.endInput();
         expect(person.isClosed).toBe(true);
-        expect(chat.connect().says('2')[0]).toMatch(/^Showing all accounts: /);
+        expect(chat.connect().send('2')[0]).toMatch(/^Showing all accounts: /);
       }),
     );
   });

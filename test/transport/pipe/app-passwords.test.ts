@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
-import { IrcMachine } from '../irc/irc-machine.ts';
+import { SimulatedIrcClient } from '../irc/irc-machine.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
 const CODE = 'a-code-that-nobody-can-guess';
@@ -14,8 +14,8 @@ const WRONG =
 function chatWithAppPassword(): PipeHarness {
   const chat = new PipeHarness({ freeGuesses: Infinity }, {}, RULES);
   const ann = chat.connect();
-  ann.says('1|ann|secret');
-  expect(ann.says(`app|irssi|${CODE}`)).toEqual([
+  ann.send('1|ann|secret');
+  expect(ann.send(`app|irssi|${CODE}`)).toEqual([
     '[irssi may log in with this code as its password, and do nothing else to your account]',
   ]);
   for (const node of chat.nodes) node.passwords = 'by-hand';
@@ -24,8 +24,8 @@ function chatWithAppPassword(): PipeHarness {
 
 test('an app password logs in at once while 100 password checks are queued', () => {
   const chat = chatWithAppPassword();
-  for (let i = 0; i < 100; i += 1) chat.n1.connect().sends('0|ann123|wrong\n');
-  expect(chat.connect().says(`0|ann123|${CODE}`)).toEqual([LOGGED_IN]);
+  for (let i = 0; i < 100; i += 1) chat.n1.connect().sendRaw('0|ann123|wrong\n');
+  expect(chat.connect().send(`0|ann123|${CODE}`)).toEqual([LOGGED_IN]);
   for (const node of chat.nodes) {
     const sasl = Buffer.from(`\0ann\0${CODE}`).toString('base64');
     const credentials = [
@@ -34,10 +34,10 @@ test('an app password logs in at once while 100 password checks are queued', () 
       ['CAP REQ sasl', 'AUTHENTICATE PLAIN', `AUTHENTICATE ${sasl}`, 'CAP END'],
     ];
     for (const way of credentials) {
-      const client = new IrcMachine(chat, node);
-      client.says(...way, 'NICK ann', 'USER ann 0 * ann');
+      const client = new SimulatedIrcClient(chat, node);
+      client.send(...way, 'NICK ann', 'USER ann 0 * ann');
       for (let turns = 0; turns < 10; turns += 1) client.turn();
-      expect(client.heard, way.join()).toMatch(/ 001 ann :/);
+      expect(client.received, way.join()).toMatch(/ 001 ann :/);
     }
   }
 });
@@ -45,7 +45,7 @@ test('an app password logs in at once while 100 password checks are queued', () 
 test('a wrong app password is checked like an ordinary password', () => {
   const chat = chatWithAppPassword();
   const client = chat.connect();
-  expect(client.says(`0|ann123|${CODE}x`)).toEqual([]);
+  expect(client.send(`0|ann123|${CODE}x`)).toEqual([]);
   expect(chat.n1.output.passwords).toHaveLength(1);
   chat.n1.answerPasswords();
   chat.settle();
@@ -55,38 +55,38 @@ test('a wrong app password is checked like an ordinary password', () => {
 test('an app password login cannot manage the account, and ends when the password is revoked', () => {
   const chat = chatWithAppPassword();
   const [irssi, ann] = [chat.connect(), chat.connect()];
-  irssi.says(`0|ann123|${CODE}`);
+  irssi.send(`0|ann123|${CODE}`);
   const denied = '[an app password only logs in: do this where you are logged in yourself, and not as irssi]';
-  expect(irssi.says('pass|0123456789abcdef', `app|mine|${CODE}2`, 'unapp|irssi', '5|ann123')).toEqual(
+  expect(irssi.send('pass|0123456789abcdef', `app|mine|${CODE}2`, 'unapp|irssi', '5|ann123')).toEqual(
     Array.from({ length: 4 }, () => denied),
   );
   for (const node of chat.nodes) node.passwords = 'at-once';
-  expect(irssi.says('password|secret|another')).toEqual([denied]);
-  expect(ann.says('0|ann123|secret', 'apps')).toEqual([
+  expect(irssi.send('password|secret|another')).toEqual([denied]);
+  expect(ann.send('0|ann123|secret', 'apps')).toEqual([
     LOGGED_IN,
     '[irssi, since 2026-01-31 12:00]',
     '[1 app password]',
   ]);
   const phone = chat.connect();
-  phone.says(`hello|${'phone'.padEnd(22, 'x')}|1|device`, '#1|0|ann123|secret');
+  phone.send(`hello|${'phone'.padEnd(22, 'x')}|1|device`, '#1|0|ann123|secret');
   irssi.read();
-  irssi.says(`0|ann123|${CODE}`);
-  expect(phone.says('#2|unapp|irssi')[0]).toContain('|ok|');
+  irssi.send(`0|ann123|${CODE}`);
+  expect(phone.send('#2|unapp|irssi')[0]).toContain('|ok|');
   expect(irssi.read(), 'nobody changed the password of ann').toEqual([
     'You have been logged out: the password for irssi has ended',
   ]);
-  expect(chat.connect().says(`0|ann123|${CODE}`)).toEqual([WRONG]);
+  expect(chat.connect().send(`0|ann123|${CODE}`)).toEqual([WRONG]);
 });
 
 test('an IRC client is disconnected with the reason when its app password is revoked', () => {
   const chat = chatWithAppPassword();
-  const client = new IrcMachine(chat, chat.n1);
-  client.says(`PASS ${CODE}`, 'NICK ann', 'USER ann 0 * ann');
+  const client = new SimulatedIrcClient(chat, chat.n1);
+  client.send(`PASS ${CODE}`, 'NICK ann', 'USER ann 0 * ann');
   for (let turns = 0; turns < 10; turns += 1) client.turn();
   for (const node of chat.nodes) node.passwords = 'at-once';
-  chat.connect().says('0|ann123|secret', 'unapp|irssi');
+  chat.connect().send('0|ann123|secret', 'unapp|irssi');
   for (let turns = 0; turns < 10; turns += 1) client.turn();
-  expect(client.heard).toMatch(/ERROR .*this app password was revoked/);
+  expect(client.received).toMatch(/ERROR .*this app password was revoked/);
 });
 
 test.each([
@@ -97,14 +97,14 @@ test.each([
   [`app|${'x'.repeat(65)}|0123456789abcdef`, 'name is longer than 64 characters'],
 ])('%s is rejected with an explanation', (line, reason) => {
   const chat = chatWithAppPassword();
-  const [answer] = chat.person('bob').says(line);
+  const [answer] = chat.createUser('bob').send(line);
   expect(answer).toContain(reason);
 });
 
 test('the app password commands are unknown before rules version 5', () => {
   const chat = new PipeHarness({}, {}, RULES.slice(0, 4));
-  const ann = chat.person('ann');
+  const ann = chat.createUser('ann');
   for (const line of [`app|irssi|${CODE}`, 'apps', 'unapp|irssi'])
-    expect(ann.says(line)[0]).toContain('is no command');
-  expect(ann.says('help').join('\n')).not.toContain('app|');
+    expect(ann.send(line)[0]).toContain('is no command');
+  expect(ann.send('help').join('\n')).not.toContain('app|');
 });

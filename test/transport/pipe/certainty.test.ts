@@ -7,7 +7,7 @@
 import { describe, expect, it } from 'vitest';
 import { copyOf } from '../../chat/snapshot/carry.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
-import { PipeHarness, type HarnessNode, type Person } from './pipe-harness.ts';
+import { PipeHarness, type HarnessNode, type SimulatedConnection } from './pipe-harness.ts';
 
 const ID = 'a-client-id-of-22-to-64_chars';
 const TIME = '2026-01-31T12:00:00.000Z';
@@ -16,17 +16,17 @@ const [SECOND, THIRD] = ['2026-01-31T12:00:00.001Z', '2026-01-31T12:00:00.002Z']
 const INVALID = 'Please give a valid input as instructed in the documentation: ';
 const created = (name: string): string => `Success New Account Creation! Your new Account ID: ${name}123`;
 
-const connectClient = (chat: PipeHarness, name: string, node: HarnessNode = chat.n1): Person => {
+const connectClient = (chat: PipeHarness, name: string, node: HarnessNode = chat.n1): SimulatedConnection => {
   const client = node.connect();
-  client.says(`hello|${name}-${ID}|1`, `#1|1|${name}`);
+  client.send(`hello|${name}-${ID}|1`, `#1|1|${name}`);
   return client;
 };
 
 describe('exactly-once requests', () => {
   it('accepts numbered requests after hello', () => {
     const client = new PipeHarness().connect();
-    expect(client.says(`hello|${ID}|1`)).toEqual(['!hello|ok|Hello']);
-    expect(client.says('#1|1|ann', '#2|2')).toEqual([
+    expect(client.send(`hello|${ID}|1`)).toEqual(['!hello|ok|Hello']);
+    expect(client.send('#1|1|ann', '#2|2')).toEqual([
       `#1|ok|${created('ann')}`,
       '#2|ok|Showing all accounts: ann',
     ]);
@@ -34,7 +34,7 @@ describe('exactly-once requests', () => {
 
   it('replies to a tagged hello under its tag, without using up a request number', () => {
     const client = new PipeHarness().connect();
-    expect(client.says(`#x|hello|${ID}|1`, '#1|1|ann')).toEqual(['#x|ok|Hello', `#1|ok|${created('ann')}`]);
+    expect(client.send(`#x|hello|${ID}|1`, '#1|1|ann')).toEqual(['#x|ok|Hello', `#1|ok|${created('ann')}`]);
   });
 
   it.each([
@@ -44,13 +44,13 @@ describe('exactly-once requests', () => {
     `hello|${ID}|1|2`,
     'hello|ä2345678901234567890123|1',
   ])('rejects %s without echoing the client ID', (line) => {
-    expect(new PipeHarness().connect().says(line)).toEqual([
+    expect(new PipeHarness().connect().send(line)).toEqual([
       `!hello|invalid|${INVALID}hello takes a client ID of 22 to 64 of A-Z a-z 0-9 _ - and a number, as in hello|clientId|1`,
     ]);
   });
 
   it.each(['0', '01', '-1', '1.5', 'x', '9007199254740993'])('rejects hello with the floor %s', (number) => {
-    expect(new PipeHarness().connect().says(`hello|${ID}|${number}`)).toEqual([
+    expect(new PipeHarness().connect().send(`hello|${ID}|${number}`)).toEqual([
       `!hello|invalid|${INVALID}the number of hello is a whole number from 1, as in hello|clientId|1`,
     ]);
   });
@@ -59,7 +59,7 @@ describe('exactly-once requests', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
     const highest = `hello|${ID}|${Number.MAX_SAFE_INTEGER}`;
-    const [, ...refusals] = client.says(`hello|${ID}|1`, highest, highest);
+    const [, ...refusals] = client.send(`hello|${ID}|1`, highest, highest);
     expect(refusals.join()).toContain('the number of hello is a whole number from 1');
     const { machine } = chat.cluster;
     expect(copyOf(machine).stateHash()).toBe(machine.stateHash());
@@ -68,7 +68,7 @@ describe('exactly-once requests', () => {
   it('rejects a request without a valid number after hello', () => {
     const client = connectClient(new PipeHarness(), 'ann');
     const reason = `${INVALID}a client's command carries its number, a whole number from 1, as its tag, as in #1|2`;
-    expect(client.says('3|ann|hi', '2', '#x|2', '#0|2', '#02|2')).toEqual([
+    expect(client.send('3|ann|hi', '2', '#x|2', '#0|2', '#02|2')).toEqual([
       reason,
       reason,
       `#x|invalid|${reason}`,
@@ -79,13 +79,13 @@ describe('exactly-once requests', () => {
 
   it('repeats the first reply for a retried number, on any node', () => {
     const chat = new PipeHarness();
-    const bob = chat.person('bob');
+    const bob = chat.createUser('bob');
     const client = connectClient(chat, 'ann');
-    const first = client.says('#2|3|bob|once');
-    expect(client.says('#2|3|bob|once')).toEqual(first);
+    const first = client.send('#2|3|bob|once');
+    expect(client.send('#2|3|bob|once')).toEqual(first);
     const elsewhere = chat.n2.connect();
-    elsewhere.says(`hello|ann-${ID}|1`);
-    expect(elsewhere.says('#2|3|bob|once')).toEqual(first);
+    elsewhere.send(`hello|ann-${ID}|1`);
+    expect(elsewhere.send('#2|3|bob|once')).toEqual(first);
     expect(first).toEqual([
       `#2|+|id=1;at=${TIME};state=pushed`,
       '#2|ok|Sender ann sends a new message once to bob',
@@ -95,17 +95,17 @@ describe('exactly-once requests', () => {
 
   it('executes a command once when it is retried after an unknown outcome', () => {
     const chat = new PipeHarness();
-    const bob = chat.person('bob');
+    const bob = chat.createUser('bob');
     const client = connectClient(chat, 'ann');
-    client.sends('#2|3|bob|once\n');
+    client.sendRaw('#2|3|bob|once\n');
     chat.n1.log.number();
     chat.n1.log.loseQuorum();
-    chat.pass(5100);
+    chat.advance(5100);
     expect(client.read()[0]).toMatch(
       /^#2\|unknown\|The service is unavailable, the command may still be carried out: /,
     );
     chat.n1.log.findQuorum(nodeId('n1'));
-    expect(client.says('#2|3|bob|once').at(-1)).toBe('#2|ok|Sender ann sends a new message once to bob');
+    expect(client.send('#2|3|bob|once').at(-1)).toBe('#2|ok|Sender ann sends a new message once to bob');
     expect(bob.read()).toEqual(['ann: once']);
   });
 
@@ -113,30 +113,30 @@ describe('exactly-once requests', () => {
     const chat = new PipeHarness();
     const client = connectClient(chat, 'ann');
     chat.n1.log.refuse('full');
-    expect(client.says('#2|3|ann|x')[0]).toMatch(
+    expect(client.send('#2|3|ann|x')[0]).toMatch(
       /^#2\|unavailable\|The service is unavailable, nothing was done: /,
     );
     chat.n1.log.refuse(null);
-    expect(client.says('#2|3|ann|x')[1]).toBe('#2|ok|Sender ann sends a new message x to ann');
+    expect(client.send('#2|3|ann|x')[1]).toBe('#2|ok|Sender ann sends a new message x to ann');
   });
 
   it('accepts numbers with gaps and out of order', () => {
     const client = connectClient(new PipeHarness(), 'ann');
-    expect(client.says('#9|3|ann|x')[1]).toMatch(/^#9\|ok\|/);
-    expect(client.says('#5|3|nobody|x')).toEqual(["#5|not-found|Receiver: nobody doesn't exist"]);
+    expect(client.send('#9|3|ann|x')[1]).toMatch(/^#9\|ok\|/);
+    expect(client.send('#5|3|nobody|x')).toEqual(["#5|not-found|Receiver: nobody doesn't exist"]);
   });
 
   it('replies conflict when a number is reused for another command', () => {
     const client = connectClient(new PipeHarness(), 'ann');
-    client.says('#2|3|ann|x');
-    expect(client.says('#2|3|ann|y').at(-1)).toBe(
+    client.send('#2|3|ann|x');
+    expect(client.send('#2|3|ann|y').at(-1)).toBe(
       '#2|conflict|This number was used for another command, nothing was done',
     );
   });
 
   it('rejects a number below the floor that a later hello has raised', () => {
     const client = connectClient(new PipeHarness(), 'ann');
-    expect(client.says(`hello|ann-${ID}|5`, '#4|3|ann|x')).toEqual([
+    expect(client.send(`hello|ann-${ID}|5`, '#4|3|ann|x')).toEqual([
       '!hello|ok|Hello',
       "#4|below-floor|This number is below the client's lowest open number 5, it is not executed now",
     ]);
@@ -145,14 +145,14 @@ describe('exactly-once requests', () => {
   it('does not repeat unacknowledged messages when hello only raises the floor', () => {
     const chat = new PipeHarness();
     const client = connectClient(chat, 'ann');
-    chat.person('bob').says('3|ann|1');
+    chat.createUser('bob').send('3|ann|1');
     expect(client.read()).toHaveLength(1);
-    expect(client.says(`hello|ann-${ID}|2`)).toEqual(['!hello|ok|Hello']);
+    expect(client.send(`hello|ann-${ID}|2`)).toEqual(['!hello|ok|Hello']);
   });
 
   it('rejects hello with a second client ID on the same connection', () => {
     const client = connectClient(new PipeHarness(), 'ann');
-    expect(client.says(`hello|bob-${ID}|1`, '#2|3|ann|x')).toEqual([
+    expect(client.send(`hello|bob-${ID}|1`, '#2|3|ann|x')).toEqual([
       '!hello|conflict|This connection is of another client already, nothing was done: open a new one',
       `#2|+|id=1;at=${TIME};state=pushed`,
       '#2|ok|Sender ann sends a new message x to ann',
@@ -163,7 +163,7 @@ describe('exactly-once requests', () => {
   it('replies busy when too many numbers are outstanding', () => {
     const chat = new PipeHarness({}, { outstandingPerClient: 3 });
     const client = connectClient(chat, 'ann');
-    expect(client.says('#4|3|ann|x')).toEqual([
+    expect(client.send('#4|3|ann|x')).toEqual([
       '#4|busy|The service is unavailable, nothing was done: 3 numbers are outstanding already, raise the lowest with another hello',
     ]);
   });
@@ -171,22 +171,22 @@ describe('exactly-once requests', () => {
   it('runs a retried query again instead of repeating its reply', () => {
     const chat = new PipeHarness();
     const client = connectClient(chat, 'ann');
-    expect(client.says('#2|2')).toEqual(['#2|ok|Showing all accounts: ann']);
-    chat.person('bob');
-    expect(client.says('#2|2')).toEqual(['#2|ok|Showing all accounts: ann,bob']);
+    expect(client.send('#2|2')).toEqual(['#2|ok|Showing all accounts: ann']);
+    chat.createUser('bob');
+    expect(client.send('#2|2')).toEqual(['#2|ok|Showing all accounts: ann,bob']);
   });
 
   it('moves the login and unacknowledged messages to a new connection, and closes the old one', () => {
     const chat = new PipeHarness();
     const older = connectClient(chat, 'ann');
-    const bob = chat.person('bob');
-    bob.says('3|ann|hi');
+    const bob = chat.createUser('bob');
+    bob.send('3|ann|hi');
     expect(older.read()).toEqual([`@1|bob|${TIME}|hi`]);
     const newer = chat.n2.connect();
-    expect(newer.says(`hello|ann-${ID}|2`)).toEqual(['!hello|ok|Hello', `@1|bob|${TIME}|hi`]);
+    expect(newer.send(`hello|ann-${ID}|2`)).toEqual(['!hello|ok|Hello', `@1|bob|${TIME}|hi`]);
     expect(older.read()).toEqual(['!replaced|']);
     expect(older.isClosed).toBe(true);
-    bob.says('3|ann|there');
+    bob.send('3|ann|there');
     expect(newer.read()).toEqual([`@2|bob|${SECOND}|there`]);
   });
 
@@ -195,48 +195,48 @@ describe('exactly-once requests', () => {
     const client = chat.connect();
     const expired =
       'This client is not known any more, nothing was done: go on with a new client ID, from number 1';
-    expect(client.says(`hello|${ID}|7`, '#7|1|ann', '#8|2', '1|ann')).toEqual([
+    expect(client.send(`hello|${ID}|7`, '#7|1|ann', '#8|2', '1|ann')).toEqual([
       `!hello|expired|${expired}`,
       `#7|expired|${expired}`,
       `#8|expired|${expired}`,
       expired,
     ]);
-    expect(chat.connect().says('2')).toEqual(['Showing all accounts: ']);
+    expect(chat.connect().send('2')).toEqual(['Showing all accounts: ']);
   });
 
   it('executes nothing after a failed hello, until hello succeeds', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
     chat.n1.log.refuse('full');
-    client.sends(`hello|${ID}|1\n`);
+    client.sendRaw(`hello|${ID}|1\n`);
     chat.n1.log.refuse(null);
-    expect(client.says('#1|1|ann')).toEqual([
+    expect(client.send('#1|1|ann')).toEqual([
       '!hello|unavailable|The service is unavailable, nothing was done: too many commands at once, try again later',
       '#1|unavailable|The service is unavailable, nothing was done: say hello again first, it was not answered with ok',
     ]);
-    expect(client.says(`hello|${ID}|1`, '#1|1|ann')).toEqual(['!hello|ok|Hello', `#1|ok|${created('ann')}`]);
+    expect(client.send(`hello|${ID}|1`, '#1|1|ann')).toEqual(['!hello|ok|Hello', `#1|ok|${created('ann')}`]);
   });
 
   it('redelivers only the messages after the last acknowledged ID', () => {
     const chat = new PipeHarness();
     const client = connectClient(chat, 'ann');
-    chat.person('bob').says('3|ann|1', '3|ann|2', '3|ann|3');
+    chat.createUser('bob').send('3|ann|1', '3|ann|2', '3|ann|3');
     expect(client.read()).toHaveLength(3);
-    expect(client.says('#2|6|2')).toEqual(['#2|ok|Acknowledged']);
-    client.vanishes();
+    expect(client.send('#2|6|2')).toEqual(['#2|ok|Acknowledged']);
+    client.drop();
     const again = chat.n2.connect();
-    expect(again.says(`hello|ann-${ID}|1`)).toEqual(['!hello|ok|Hello', `@3|bob|${THIRD}|3`]);
+    expect(again.send(`hello|ann-${ID}|1`)).toEqual(['!hello|ok|Hello', `@3|bob|${THIRD}|3`]);
   });
 
   it('pushes the mailbox at login, before newer messages', () => {
     const chat = new PipeHarness();
-    chat.person('ann').says('bye');
-    const bob = chat.person('bob');
-    bob.says('3|ann|1', '3|ann|2');
+    chat.createUser('ann').send('bye');
+    const bob = chat.createUser('bob');
+    bob.send('3|ann|1', '3|ann|2');
     const client = chat.connect();
-    client.sends(`hello|${ID}|1\n#1|0|ann123\n`);
+    client.sendRaw(`hello|${ID}|1\n#1|0|ann123\n`);
     chat.settle();
-    bob.says('3|ann|3');
+    bob.send('3|ann|3');
     expect(client.read()).toEqual([
       '!hello|ok|Hello',
       '#1|ok|user : ann is now logged in',
@@ -249,9 +249,9 @@ describe('exactly-once requests', () => {
   it('refuses to delete an account with unacknowledged messages', () => {
     const chat = new PipeHarness();
     const client = connectClient(chat, 'ann');
-    chat.person('bob').says('3|ann|1');
+    chat.createUser('bob').send('3|ann|1');
     client.read();
-    expect(client.says('#2|5|ann123', '#3|6|1', '#4|5|ann123')).toEqual([
+    expect(client.send('#2|5|ann123', '#3|6|1', '#4|5|ann123')).toEqual([
       '#2|not-empty|Please check your mailbox before deleting your account!',
       '#3|ok|Acknowledged',
       '#4|ok|Your account has been deleted',
@@ -261,11 +261,11 @@ describe('exactly-once requests', () => {
   it('pushes leader, logout and shutdown notices only to connections that sent hello', () => {
     const chat = new PipeHarness();
     const client = connectClient(chat, 'ann');
-    const plain = chat.person('bob');
+    const plain = chat.createUser('bob');
     chat.n1.log.elect(nodeId('n2'));
     chat.settle();
     expect(client.read()).toEqual(['!leader|n2']);
-    chat.connect().says('5|ann123');
+    chat.connect().send('5|ann123');
     expect(client.read()).toEqual(['!logged-out|deleted']);
     chat.n1.service.shutdown();
     chat.settle();
@@ -276,11 +276,11 @@ describe('exactly-once requests', () => {
 
   it('repeats the first reply for a retried password login', () => {
     const chat = new PipeHarness();
-    chat.connect().says('1|ann|secret');
+    chat.connect().send('1|ann|secret');
     const client = chat.connect();
-    client.says(`hello|${ID}|1`);
+    client.send(`hello|${ID}|1`);
     expect(
-      client.says('#1|0|ann123|wrong', '#1|0|ann123|wrong', '#1|0|ann123|secret', '#2|0|ann123|secret'),
+      client.send('#1|0|ann123|wrong', '#1|0|ann123|wrong', '#1|0|ann123|secret', '#2|0|ann123|secret'),
     ).toEqual([
       '#1|not-found|user with ID : ann123 is not recognized in the system, please try a different name or create a new one',
       '#1|not-found|user with ID : ann123 is not recognized in the system, please try a different name or create a new one',

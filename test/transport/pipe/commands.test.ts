@@ -9,7 +9,7 @@ import { PipeHarness } from './pipe-harness.ts';
 
 describe('basic pipe protocol commands', () => {
   it('greets a new connection', () => {
-    const person = new PipeHarness().n1.knock();
+    const person = new PipeHarness().n1.connectRaw();
     expect(person.readRaw()).toBe(
       'To get started on this chat room, please create or login your account first and type command as instructed in the documentation\n',
     );
@@ -17,33 +17,33 @@ describe('basic pipe protocol commands', () => {
 
   it('1|name creates an account', () => {
     const person = new PipeHarness().connect();
-    expect(person.says('1|name')).toEqual(['Success New Account Creation! Your new Account ID: name123']);
+    expect(person.send('1|name')).toEqual(['Success New Account Creation! Your new Account ID: name123']);
   });
 
   it('1|name|password creates an account that requires the password', () => {
     const chat = new PipeHarness();
-    expect(chat.connect().says('1|ann|pass|word ')).toEqual([
+    expect(chat.connect().send('1|ann|pass|word ')).toEqual([
       'Success New Account Creation! Your new Account ID: ann123',
     ]);
     const refused =
       'user with ID : ann123 is not recognized in the system, please try a different name or create a new one';
-    expect(chat.connect().says('0|ann123')).toEqual([refused]);
-    expect(chat.connect().says('0|ann123|pass')).toEqual([refused]);
-    expect(chat.connect().says('0|ann123|pass|word ')).toEqual(['user : ann is now logged in']);
+    expect(chat.connect().send('0|ann123')).toEqual([refused]);
+    expect(chat.connect().send('0|ann123|pass')).toEqual([refused]);
+    expect(chat.connect().send('0|ann123|pass|word ')).toEqual(['user : ann is now logged in']);
   });
 
   it('1|name rejects a name that is taken', () => {
     const chat = new PipeHarness();
-    chat.person('name');
-    expect(chat.connect().says('1|name')).toEqual([
+    chat.createUser('name');
+    expect(chat.connect().send('1|name')).toEqual([
       'Username name already exists. Please try a different username.',
     ]);
   });
 
   it('1|name logs the connection in', () => {
     const chat = new PipeHarness();
-    const ann = chat.person('ann');
-    expect(ann.says('3|ann|to myself')).toEqual([
+    const ann = chat.createUser('ann');
+    expect(ann.send('3|ann|to myself')).toEqual([
       'Sender ann sends a new message to myself to ann',
       'ann: to myself',
     ]);
@@ -51,107 +51,109 @@ describe('basic pipe protocol commands', () => {
 
   it('0|id logs in', () => {
     const chat = new PipeHarness();
-    chat.person('Name');
-    expect(chat.connect().says('0|name123')).toEqual(['user : Name is now logged in']);
+    chat.createUser('Name');
+    expect(chat.connect().send('0|name123')).toEqual(['user : Name is now logged in']);
   });
 
   it('0|id rejects an unknown account ID', () => {
-    expect(new PipeHarness().connect().says('0|id')).toEqual([
+    expect(new PipeHarness().connect().send('0|id')).toEqual([
       'user with ID : id is not recognized in the system, please try a different name or create a new one',
     ]);
   });
 
   it('2 and 2| list every username in order of creation', () => {
     const chat = new PipeHarness();
-    chat.person('mason');
-    chat.person('wayne');
-    chat.person('Abel');
-    expect(chat.connect().says('2', '2|')).toEqual([
+    chat.createUser('mason');
+    chat.createUser('wayne');
+    chat.createUser('Abel');
+    expect(chat.connect().send('2', '2|')).toEqual([
       'Showing all accounts: mason,wayne,Abel',
       'Showing all accounts: mason,wayne,Abel',
     ]);
   });
 
   it('2 returns an empty list when there are no accounts', () => {
-    expect(new PipeHarness().connect().says('2')).toEqual(['Showing all accounts: ']);
+    expect(new PipeHarness().connect().send('2')).toEqual(['Showing all accounts: ']);
   });
 
   it('2|pattern lists the matching names, separated by commas', () => {
     const chat = new PipeHarness();
-    for (const name of ['mason', 'wayne', 'jason']) chat.person(name);
-    expect(chat.connect().says('2|m.son', '2|.ason')).toEqual([
+    for (const name of ['mason', 'wayne', 'jason']) chat.createUser(name);
+    expect(chat.connect().send('2|m.son', '2|.ason')).toEqual([
       'Account matched: mason',
       'Account matched: mason,jason',
     ]);
   });
 
   it('2|pattern reports that no name matches', () => {
-    expect(new PipeHarness().connect().says('2|pattern')).toEqual([
+    expect(new PipeHarness().connect().send('2|pattern')).toEqual([
       "Account matched to: pattern doesn't exist",
     ]);
   });
 
   it('3|to|text delivers to an online user on another node', () => {
     const chat = new PipeHarness();
-    const mason = chat.person('mason');
-    const wayne = chat.person('wayne', chat.n2);
-    expect(mason.says('3|wayne|hello')).toEqual(['Sender mason sends a new message hello to wayne']);
+    const mason = chat.createUser('mason');
+    const wayne = chat.createUser('wayne', chat.n2);
+    expect(mason.send('3|wayne|hello')).toEqual(['Sender mason sends a new message hello to wayne']);
     expect(wayne.read()).toEqual(['mason: hello']);
   });
 
   it('3|to|text accepts an account ID as recipient, and | in the text', () => {
     const chat = new PipeHarness();
-    const mason = chat.person('mason');
-    const wayne = chat.person('wayne');
-    expect(mason.says('3|wayne123|a|b||c|')).toEqual(['Sender mason sends a new message a|b||c| to wayne']);
+    const mason = chat.createUser('mason');
+    const wayne = chat.createUser('wayne');
+    expect(mason.send('3|wayne123|a|b||c|')).toEqual(['Sender mason sends a new message a|b||c| to wayne']);
     expect(wayne.read()).toEqual(['mason: a|b||c|']);
   });
 
   it('3|to|text stores a message for an offline user in the mailbox', () => {
     const chat = new PipeHarness();
-    chat.person('wayne').says('bye');
-    expect(chat.person('mason').says('3|wayne|hi')).toEqual([
+    chat.createUser('wayne').send('bye');
+    expect(chat.createUser('mason').send('3|wayne|hi')).toEqual([
       "message from mason has been delivered to wayne's mailbox",
     ]);
   });
 
   it('3|to|text rejects an unknown recipient', () => {
-    expect(new PipeHarness().person('mason').says('3|wayne|hi')).toEqual(["Receiver: wayne doesn't exist"]);
+    expect(new PipeHarness().createUser('mason').send('3|wayne|hi')).toEqual([
+      "Receiver: wayne doesn't exist",
+    ]);
   });
 
   it('3|to|text requires a login', () => {
     const chat = new PipeHarness();
-    chat.person('wayne');
-    expect(chat.connect().says('3|wayne|hi')).toEqual(['Please create or login your account first']);
+    chat.createUser('wayne');
+    expect(chat.connect().send('3|wayne|hi')).toEqual(['Please create or login your account first']);
   });
 
   it('4|id returns and empties the mailbox', () => {
     const chat = new PipeHarness();
-    chat.person('mason').says('bye');
-    chat.person('wayne').says('3|mason|hi', '3|mason|there');
+    chat.createUser('mason').send('bye');
+    chat.createUser('wayne').send('3|mason|hi', '3|mason|there');
     const mason = chat.connect();
-    mason.says('0|mason123');
-    expect(mason.says('4|mason123')).toEqual([
+    mason.send('0|mason123');
+    expect(mason.send('4|mason123')).toEqual([
       'undelivered message for user ID mason123: ',
       'wayne sends: hi',
       'wayne sends: there',
     ]);
-    expect(mason.says('4|mason123')).toEqual(['No new messages']);
+    expect(mason.send('4|mason123')).toEqual(['No new messages']);
   });
 
   it('4|id reports an empty mailbox', () => {
     const chat = new PipeHarness();
-    chat.person('mason');
-    expect(chat.connect().says('4|mason123')).toEqual(['No new messages']);
+    chat.createUser('mason');
+    expect(chat.connect().send('4|mason123')).toEqual(['No new messages']);
   });
 
   it('4|id rejects an unknown account ID', () => {
-    expect(new PipeHarness().connect().says('4|nobody123')).toEqual(['User not Found']);
+    expect(new PipeHarness().connect().send('4|nobody123')).toEqual(['User not Found']);
   });
 
   it('5|id deletes the account', () => {
     const chat = new PipeHarness();
-    expect(chat.person('mason').says('5|mason123', '2')).toEqual([
+    expect(chat.createUser('mason').send('5|mason123', '2')).toEqual([
       'Your account has been deleted',
       'Showing all accounts: ',
     ]);
@@ -159,20 +161,20 @@ describe('basic pipe protocol commands', () => {
 
   it('5|id refuses while the mailbox is not empty', () => {
     const chat = new PipeHarness();
-    chat.person('mason').says('bye');
-    const wayne = chat.person('wayne');
-    wayne.says('3|mason|hi');
-    expect(wayne.says('5|mason123')).toEqual(['Please check your mailbox before deleting your account!']);
+    chat.createUser('mason').send('bye');
+    const wayne = chat.createUser('wayne');
+    wayne.send('3|mason|hi');
+    expect(wayne.send('5|mason123')).toEqual(['Please check your mailbox before deleting your account!']);
   });
 
   it('5|id rejects an unknown account ID', () => {
-    expect(new PipeHarness().connect().says('5|nobody123')).toEqual(['User Not Found!']);
+    expect(new PipeHarness().connect().send('5|nobody123')).toEqual(['User Not Found!']);
   });
 
   it('4|id and 5|id require a login if the account has a password', () => {
     const chat = new PipeHarness();
-    chat.connect().says('1|mason|secret');
-    expect(chat.connect().says('4|mason123', '5|mason123')).toEqual([
+    chat.connect().send('1|mason|secret');
+    expect(chat.connect().send('4|mason123', '5|mason123')).toEqual([
       'Please login as this account first',
       'Please login as this account first',
     ]);
@@ -180,11 +182,11 @@ describe('basic pipe protocol commands', () => {
 
   it('bye closes the connection, and keeps the account and its mailbox', () => {
     const chat = new PipeHarness();
-    const mason = chat.person('mason');
-    expect(mason.says('bye')).toEqual(['Goodbye']);
+    const mason = chat.createUser('mason');
+    expect(mason.send('bye')).toEqual(['Goodbye']);
     expect(mason.isClosed).toBe(true);
-    chat.person('wayne').says('3|mason|hi');
-    expect(chat.connect().says('4|mason123')).toEqual([
+    chat.createUser('wayne').send('3|mason|hi');
+    expect(chat.connect().send('4|mason123')).toEqual([
       'undelivered message for user ID mason123: ',
       'wayne sends: hi',
     ]);
@@ -192,7 +194,7 @@ describe('basic pipe protocol commands', () => {
 
   it('help lists one command per line, and no line looks like a message', () => {
     const [helpV1 = [], helpV2 = []] = [1, 2].map((version) =>
-      new PipeHarness({}, {}, RULES.slice(0, version)).connect().says('help'),
+      new PipeHarness({}, {}, RULES.slice(0, version)).connect().send('help'),
     );
     const words = (lines: readonly string[]) => lines.map((line) => line.split(/[| ]/)[0]);
     expect(words(helpV1)).toEqual(['1', '0', '2', '3', '4', '5', 'bye']);
@@ -203,19 +205,19 @@ describe('basic pipe protocol commands', () => {
 
   it('closes the connection of an IRC client with an IRC ERROR line', () => {
     const client = new PipeHarness().connect();
-    expect(client.says('CAP LS 302', 'NICK ann', 'USER ann 0 * :Ann')).toEqual([
+    expect(client.send('CAP LS 302', 'NICK ann', 'USER ann 0 * :Ann')).toEqual([
       'ERROR :This is a Conclave chat, not an IRC server. Connect with nc and type help.',
     ]);
     expect(client.isClosed).toBe(true);
     const other = new PipeHarness({ ircAddress: 'localhost:6676' }).connect();
-    expect(other.says('NICK ann')).toEqual([
+    expect(other.send('NICK ann')).toEqual([
       'ERROR :This port is not for IRC clients. Connect to localhost:6676',
     ]);
   });
 
   it('bye closes a connection that never logged in', () => {
     const person = new PipeHarness().connect();
-    expect(person.says('bye', '2')).toEqual(['Goodbye']);
+    expect(person.send('bye', '2')).toEqual(['Goodbye']);
     expect(person.isClosed).toBe(true);
   });
 
@@ -239,12 +241,12 @@ describe('basic pipe protocol commands', () => {
     ['|x', 'the command is missing before the first |'],
     ['#|2', 'a tag is # and 1 to 64 of A-Z a-z 0-9 _ - and a |, as in #7|2'],
   ])('rejects the invalid line "%s" with the reason', (line, reason) => {
-    expect(new PipeHarness().connect().says(line)).toEqual([
+    expect(new PipeHarness().connect().send(line)).toEqual([
       `Please give a valid input as instructed in the documentation: ${reason}`,
     ]);
   });
 
   it('stays usable after an error', () => {
-    expect(new PipeHarness().connect().says('nonsense', '2')[1]).toBe('Showing all accounts: ');
+    expect(new PipeHarness().connect().send('nonsense', '2')[1]).toBe('Showing all accounts: ');
   });
 });

@@ -4,12 +4,12 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { PipeHarness, type Person } from './pipe-harness.ts';
+import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 
 /** Creates a chat whose nodes have already reported their clocks. */
 function newChat(): PipeHarness {
   const chat = new PipeHarness();
-  chat.pass(10);
+  chat.advance(10);
   return chat;
 }
 
@@ -18,10 +18,10 @@ const clientId = (name: string) => name.padEnd(22, 'x');
 /**
  * Connects a device (a client that gets all of its account's conversations), creating the account if needed.
  */
-function connectDevice(chat: PipeHarness, id: string, name: string, node = chat.n1): Person {
+function connectDevice(chat: PipeHarness, id: string, name: string, node = chat.n1): SimulatedConnection {
   const person = node.connect();
-  person.says(`hello|${clientId(id)}|1|device`);
-  if (!person.says(`#1|1|${name}`)[0]!.includes('|ok|')) person.says(`#2|0|${name}123`);
+  person.send(`hello|${clientId(id)}|1|device`);
+  if (!person.send(`#1|1|${name}`)[0]!.includes('|ok|')) person.send(`#2|0|${name}123`);
   return person;
 }
 
@@ -31,87 +31,87 @@ const pushed = (lines: readonly string[]) =>
 describe('rooms on a plain connection', () => {
   it('creates and joins a room, and pushes its lines to members', () => {
     const chat = newChat();
-    const [ann, bob] = [chat.person('ann'), chat.person('bob', chat.n2)];
-    expect(ann.says('create|#hall')).toEqual(['[you created #hall]']);
-    expect(bob.says('rooms')).toEqual(['[#hall open, 1 in it]', '[1 room]']);
-    expect(bob.says('join|hall')).toEqual(['[you are in #hall]']);
+    const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob', chat.n2)];
+    expect(ann.send('create|#hall')).toEqual(['[you created #hall]']);
+    expect(bob.send('rooms')).toEqual(['[#hall open, 1 in it]', '[1 room]']);
+    expect(bob.send('join|hall')).toEqual(['[you are in #hall]']);
     expect(ann.read()).toEqual(['[bob joined #hall]']);
-    expect(bob.says('3|#hall|hello')).toEqual(['[sent to #hall]']);
+    expect(bob.send('3|#hall|hello')).toEqual(['[sent to #hall]']);
     expect(ann.read()).toEqual(['bob in #hall: hello']);
   });
 
   it('pushes only direct messages to a connection that has used no room command', () => {
     const chat = newChat();
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     const phone = connectDevice(chat, 'phone', 'bob');
     const old = chat.n2.connect();
-    old.says('0|bob123');
-    ann.says('create|#hall');
-    phone.says('#3|join|#hall');
-    ann.says('3|#hall|hello', '3|bob|psst');
+    old.send('0|bob123');
+    ann.send('create|#hall');
+    phone.send('#3|join|#hall');
+    ann.send('3|#hall|hello', '3|bob|psst');
     expect(old.read()).toEqual(['ann: psst']);
   });
 
   it("pages through a room's history, and searches it", () => {
     const chat = newChat();
-    const ann = chat.person('ann');
-    ann.says('create|#hall');
-    for (const word of ['one', 'two', 'three']) ann.says(`3|#hall|${word}`);
-    expect(ann.says('history|#hall|2')).toEqual([
+    const ann = chat.createUser('ann');
+    ann.send('create|#hall');
+    for (const word of ['one', 'two', 'three']) ann.send(`3|#hall|${word}`);
+    expect(ann.send('history|#hall|2')).toEqual([
       '[3 2026-01-31 12:00 ann: two]',
       '[4 2026-01-31 12:00 ann: three]',
       '[2 lines; older ones: history|#hall|before|3]',
     ]);
-    expect(ann.says('history|#hall|before|3')).toEqual([
+    expect(ann.send('history|#hall|before|3')).toEqual([
       '[1 2026-01-31 12:00 ann joined #hall]',
       '[2 2026-01-31 12:00 ann: one]',
       '[2 lines]',
     ]);
-    expect(ann.says('search|TWO')).toEqual(['[3 2026-01-31 12:00 #hall ann: two]', '[1 found]']);
+    expect(ann.send('search|TWO')).toEqual(['[3 2026-01-31 12:00 #hall ann: two]', '[1 found]']);
   });
 
   it('ignores case, accents and Unicode composition in a search', () => {
     const chat = newChat();
-    const ann = chat.person('ann');
-    ann.says('create|#hall', '3|#hall|Das Café in der Langen Straße');
+    const ann = chat.createUser('ann');
+    ann.send('create|#hall', '3|#hall|Das Café in der Langen Straße');
     for (const words of ['cafe\u{301}', 'STRASSE langen', 'ｃａｆｅ', 'strass'])
-      expect(ann.says(`search|${words}`).at(-1), words).toBe('[1 found]');
-    expect(ann.says('search|cafés')).toEqual(['[0 found]']);
+      expect(ann.send(`search|${words}`).at(-1), words).toBe('[1 found]');
+    expect(ann.send('search|cafés')).toEqual(['[0 found]']);
   });
 });
 
 describe('search and threads', () => {
   it('filters a search by from:, after:, before: and has:, with or without words', () => {
     const chat = newChat();
-    const [ann, bob] = [chat.person('ann'), chat.person('bob')];
-    ann.says('create|#hall', '3|#hall|tea');
-    bob.says('join|#hall', '3|#hall|tea');
+    const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
+    ann.send('create|#hall', '3|#hall|tea');
+    bob.send('join|#hall', '3|#hall|tea');
     ann.read();
-    expect(ann.says('search|from:bob')).toEqual(['[4 2026-01-31 12:00 #hall bob: tea]', '[1 found]']);
-    expect(ann.says('search|tea after:2026-02-01')).toEqual(['[0 found]']);
-    expect(ann.says('search|tea before:2026-02-01|#hall').at(-1)).toBe('[2 found]');
-    expect(ann.says('search|has:file|#nowhere')).toEqual(['[there is no room #nowhere]']);
+    expect(ann.send('search|from:bob')).toEqual(['[4 2026-01-31 12:00 #hall bob: tea]', '[1 found]']);
+    expect(ann.send('search|tea after:2026-02-01')).toEqual(['[0 found]']);
+    expect(ann.send('search|tea before:2026-02-01|#hall').at(-1)).toBe('[2 found]');
+    expect(ann.send('search|has:file|#nowhere')).toEqual(['[there is no room #nowhere]']);
   });
 
   it('lists a message with its replies, in pages for a tagged request', () => {
     const chat = newChat();
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     const phone = connectDevice(chat, 'phone', 'ann');
-    ann.says('create|#hall', '3|#hall|tea?', '3|#hall|cake?', 'reply|2|yes');
-    expect(ann.says('thread|2')).toEqual([
+    ann.send('create|#hall', '3|#hall|tea?', '3|#hall|cake?', 'reply|2|yes');
+    expect(ann.send('thread|2')).toEqual([
       '[2 2026-01-31 12:00 ann: tea?]',
       '[4 2026-01-31 12:00 ann: yes]',
       '[2 messages]',
     ]);
-    expect(ann.says('thread|9')).toEqual(['[you have no message 9]']);
-    expect(ann.says('thread|x')).toEqual([
+    expect(ann.send('thread|9')).toEqual(['[you have no message 9]']);
+    expect(ann.send('thread|x')).toEqual([
       'Please give a valid input as instructed in the documentation: thread takes a message, and another one behind which to go on, as in thread|17|102',
     ]);
-    for (let at = 0; at < 100; at += 1) ann.says('reply|2|again');
-    const page = phone.says('#3|thread|2').filter((line) => line.startsWith('#3|'));
+    for (let at = 0; at < 100; at += 1) ann.send('reply|2|again');
+    const page = phone.send('#3|thread|2').filter((line) => line.startsWith('#3|'));
     expect(page).toHaveLength(101);
     expect(page.at(-1)).toBe('#3|ok|more|102');
-    const rest = phone.says('#4|thread|2|102').filter((line) => line.startsWith('#4|'));
+    const rest = phone.send('#4|thread|2|102').filter((line) => line.startsWith('#4|'));
     expect(rest).toHaveLength(3);
     expect(rest.at(-1)).toBe('#4|ok|end');
   });
@@ -120,13 +120,13 @@ describe('search and threads', () => {
 describe('devices', () => {
   it('pushes all 90 waiting messages at login', () => {
     const chat = newChat();
-    const ann = chat.person('ann');
-    chat.person('bob').says('bye');
+    const ann = chat.createUser('ann');
+    chat.createUser('bob').send('bye');
     const texts = Array.from({ length: 90 }, (_, n) => `m${n}`);
-    for (const text of texts) ann.says(`3|bob|${text}`);
+    for (const text of texts) ann.send(`3|bob|${text}`);
     const phone = chat.n1.connect();
-    phone.says(`hello|${clientId('phone')}|1|device`);
-    const lines = [...phone.says('#1|0|bob123'), ...phone.read()];
+    phone.send(`hello|${clientId('phone')}|1|device`);
+    const lines = [...phone.send('#1|0|bob123'), ...phone.read()];
     expect(pushed(lines).map((line) => line.split('|').at(-1))).toEqual(texts);
   });
 
@@ -134,27 +134,27 @@ describe('devices', () => {
     const chat = newChat();
     const phone = connectDevice(chat, 'phone', 'ann');
     const laptop = connectDevice(chat, 'laptop', 'ann', chat.n2);
-    const bob = chat.person('bob');
-    bob.says('3|ann|hi');
-    laptop.says('#3|3|bob|hello');
-    phone.says('#3|create|#hall');
+    const bob = chat.createUser('bob');
+    bob.send('3|ann|hi');
+    laptop.send('#3|3|bob|hello');
+    phone.send('#3|create|#hall');
     const all = ['@1|bob|bob|AT|text|0|hi', '@2|bob|ann|AT|text|0|hello', '@3|#hall|ann|AT|joined|0|'];
     expect(pushed(phone.read())).toEqual([]);
-    expect(pushed([...phone.says('#4|chats')])).toEqual([]);
+    expect(pushed([...phone.send('#4|chats')])).toEqual([]);
     expect(pushed(laptop.read())).toEqual(all.slice(2));
   });
 
   it('resumes after the last acknowledged line on reconnect', () => {
     const chat = newChat();
     const phone = connectDevice(chat, 'phone', 'ann');
-    const bob = chat.person('bob');
-    bob.says('3|ann|one', '3|ann|two', '3|ann|three');
+    const bob = chat.createUser('bob');
+    bob.send('3|ann|one', '3|ann|two', '3|ann|three');
     expect(pushed(phone.read())).toHaveLength(3);
-    phone.says('#3|6|2');
-    phone.vanishes();
-    bob.says('3|ann|four');
+    phone.send('#3|6|2');
+    phone.drop();
+    bob.send('3|ann|four');
     const again = chat.n2.connect();
-    expect(pushed(again.says(`hello|${clientId('phone')}|4|device`))).toEqual([
+    expect(pushed(again.send(`hello|${clientId('phone')}|4|device`))).toEqual([
       '@3|bob|bob|AT|text|0|three',
       '@4|bob|bob|AT|text|0|four',
     ]);
@@ -162,43 +162,43 @@ describe('devices', () => {
 
   it('reports a gap to a device that is far behind, but still pushes its mailbox', () => {
     const chat = new PipeHarness({ maxLinesBehind: 3 });
-    chat.pass(10);
+    chat.advance(10);
     const phone = connectDevice(chat, 'phone', 'ann');
-    phone.says('#3|create|#hall', '#4|6|1');
-    const bob = chat.person('bob', chat.n2);
-    bob.says('join|#hall');
-    phone.vanishes();
-    bob.says('3|#hall|one', '3|ann|psst', '3|#hall|two', '3|#hall|three');
+    phone.send('#3|create|#hall', '#4|6|1');
+    const bob = chat.createUser('bob', chat.n2);
+    bob.send('join|#hall');
+    phone.drop();
+    bob.send('3|#hall|one', '3|ann|psst', '3|#hall|two', '3|#hall|three');
     const again = chat.n2.connect();
-    const lines = again.says(`hello|${clientId('phone')}|5|device`);
+    const lines = again.send(`hello|${clientId('phone')}|5|device`);
     expect(lines).toContain('!gap|1|6');
     expect(pushed(lines)).toEqual(['@4|bob|bob|AT|text|0|psst']);
-    bob.says('3|#hall|four');
+    bob.send('3|#hall|four');
     expect(pushed(again.read())).toEqual(['@7|#hall|bob|AT|text|0|four']);
   });
 
   it('pushes only as many lines as the credit allows, and skips none with credit|n|all', () => {
     const chat = new PipeHarness({ maxLinesBehind: 1 });
-    chat.pass(10);
+    chat.advance(10);
     const phone = connectDevice(chat, 'phone', 'ann');
-    phone.says('#3|create|#hall', '#4|6|1');
-    phone.vanishes();
-    chat.person('bob').says('join|#hall', '3|#hall|one', '3|#hall|two');
+    phone.send('#3|create|#hall', '#4|6|1');
+    phone.drop();
+    chat.createUser('bob').send('join|#hall', '3|#hall|one', '3|#hall|two');
     const again = chat.n2.connect();
-    expect(pushed(again.says('credit|2|all', `hello|${clientId('phone')}|5|device`))).toEqual([
+    expect(pushed(again.send('credit|2|all', `hello|${clientId('phone')}|5|device`))).toEqual([
       '@2|#hall|bob|AT|joined|0|',
       '@3|#hall|bob|AT|text|0|one',
     ]);
-    expect(pushed(again.says('credit|5'))).toEqual(['@4|#hall|bob|AT|text|0|two']);
-    expect(again.says('credit|-1')[0]).toContain('credit takes a number of lines');
+    expect(pushed(again.send('credit|5'))).toEqual(['@4|#hall|bob|AT|text|0|two']);
+    expect(again.send('credit|-1')[0]).toContain('credit takes a number of lines');
   });
 
   it('accepts escaped line breaks and tabs in a message', () => {
     const chat = newChat();
     const phone = connectDevice(chat, 'phone', 'ann');
-    const bob = chat.person('bob');
-    phone.says('#3|3|bob|a\\n\\tb \\\\n');
+    const bob = chat.createUser('bob');
+    phone.send('#3|3|bob|a\\n\\tb \\\\n');
     expect(bob.read()).toEqual(['ann: a', 'ann: \\u{9}b \\n']);
-    expect(pushed(connectDevice(chat, 'laptop', 'bob').says('#3|history|ann'))).toEqual([]);
+    expect(pushed(connectDevice(chat, 'laptop', 'bob').send('#3|history|ann'))).toEqual([]);
   });
 });

@@ -4,15 +4,15 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { PipeHarness, type Person } from './pipe-harness.ts';
+import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 
 const ID = 'a-client-id-of-22-to-64_chars';
 
 /** Connects `count` users, who join #hall and subscribe to presence notices. */
-const connectMembers = (chat: PipeHarness, count: number): readonly Person[] =>
+const connectMembers = (chat: PipeHarness, count: number): readonly SimulatedConnection[] =>
   Array.from({ length: count }, (_, at) => {
     const person = chat.n1.connect();
-    person.says(`hello|${ID}${at}|1|device`, `#1|1|p${at}`, '#2|join|#hall', '#3|who|on');
+    person.send(`hello|${ID}${at}|1|device`, `#1|1|p${at}`, '#2|join|#hall', '#3|who|on');
     return person;
   });
 
@@ -22,15 +22,15 @@ const turn = (chat: PipeHarness): void => {
   chat.n1.service.flush();
 };
 
-const countReceivers = (crowd: readonly Person[], substring: string): number =>
+const countReceivers = (crowd: readonly SimulatedConnection[], substring: string): number =>
   crowd.filter((person) => person.writes.some((text) => text.includes(substring))).length;
 
 describe('500 help commands from an anonymous connection', () => {
   it('writes at most 64 replies in one turn, and all of them eventually', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
     const anonymous = chat.connect();
-    const helpText = `${anonymous.says('help').join('\n')}\n`;
-    anonymous.sends('help\n'.repeat(500));
+    const helpText = `${anonymous.send('help').join('\n')}\n`;
+    anonymous.sendRaw('help\n'.repeat(500));
     turn(chat);
     const first = anonymous.readRaw();
     expect(first.length / helpText.length).toBeLessThanOrEqual(64);
@@ -42,9 +42,9 @@ describe('500 help commands from an anonymous connection', () => {
 describe('pipelined commands', () => {
   const countSubmittedAtOnce = (line: (at: number) => string): number => {
     const chat = new PipeHarness();
-    const ann = chat.person('ann');
-    ann.says('create|#hall');
-    ann.sends(Array.from({ length: 500 }, (_, at) => `${line(at)}\n`).join(''));
+    const ann = chat.createUser('ann');
+    ann.send('create|#hall');
+    ann.sendRaw(Array.from({ length: 500 }, (_, at) => `${line(at)}\n`).join(''));
     chat.n1.service.flush();
     const { open } = chat.n1.log;
     chat.settle();
@@ -64,14 +64,14 @@ describe('pipelined commands', () => {
 describe('pushes to a large room', () => {
   it('pushes a message to at most 256 members per turn, without delaying other messages', () => {
     const chat = new PipeHarness();
-    const ann = chat.person('ann');
-    ann.says('create|#hall');
+    const ann = chat.createUser('ann');
+    ann.send('create|#hall');
     const crowd = connectMembers(chat, 600);
-    const [bob, zoe] = [chat.person('bob'), chat.person('zoe')];
-    ann.sends('3|#hall|good morning\n');
+    const [bob, zoe] = [chat.createUser('bob'), chat.createUser('zoe')];
+    ann.sendRaw('3|#hall|good morning\n');
     turn(chat);
     expect(countReceivers(crowd, 'good morning')).toBeLessThanOrEqual(256);
-    bob.sends('3|zoe|hi\n');
+    bob.sendRaw('3|zoe|hi\n');
     turn(chat);
     expect(countReceivers(crowd, 'good morning')).toBeLessThanOrEqual(512);
     turn(chat);
@@ -83,13 +83,13 @@ describe('pushes to a large room', () => {
 
   it('pushes the reactions to 300 messages to every member, a limited number per turn', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
-    const ann = chat.person('ann');
-    ann.says('create|#hall');
+    const ann = chat.createUser('ann');
+    ann.send('create|#hall');
     const crowd = connectMembers(chat, 200);
     const first = chat.cluster.machine.conversations()!.last + 1;
-    for (let at = 0; at < 300; at += 1) ann.says('3|#hall|what do you think?');
+    for (let at = 0; at < 300; at += 1) ann.send('3|#hall|what do you think?');
     for (const person of crowd) person.read();
-    ann.sends(Array.from({ length: 300 }, (_, at) => `react|${first + at}|👍\n`).join(''));
+    ann.sendRaw(Array.from({ length: 300 }, (_, at) => `react|${first + at}|👍\n`).join(''));
     turn(chat);
     const maxPerMember = Math.max(...crowd.map((person) => person.readRaw().split('!reactions|').length - 1));
     expect(maxPerMember).toBeGreaterThan(0);
@@ -104,11 +104,11 @@ describe('pushes to a large room', () => {
 
   it('pushes every offline notice when 25 members disconnect at once', () => {
     const chat = new PipeHarness();
-    chat.person('ann').says('create|#hall');
+    chat.createUser('ann').send('create|#hall');
     const crowd = connectMembers(chat, 50);
     for (const person of crowd.slice(0, 25)) chat.n1.service.closed(person.socket);
     chat.settle();
-    chat.pass(100);
+    chat.advance(100);
     for (const person of crowd.slice(25)) {
       const all = person.writes.join('');
       for (let at = 0; at < 25; at += 1) expect(all).toContain(`!offline|p${at}\n`);
@@ -117,15 +117,15 @@ describe('pushes to a large room', () => {
 
   it('stops notices at the output limit of a client that does not read, and resumes later', () => {
     const chat = new PipeHarness({ commandBurst: 1_000_000, outputBytesPerConnection: 10_000 });
-    const ann = chat.person('ann');
-    ann.says('create|#hall');
+    const ann = chat.createUser('ann');
+    ann.send('create|#hall');
     const [slow] = connectMembers(chat, 1);
     const first = chat.cluster.machine.conversations()!.last + 1;
-    ann.says(...Array.from({ length: 100 }, () => '3|#hall|hi'));
+    ann.send(...Array.from({ length: 100 }, () => '3|#hall|hi'));
     slow!.read();
-    slow!.stopsReading();
+    slow!.stopReading();
     for (let round = 0; round < 40; round += 1)
-      ann.says(
+      ann.send(
         ...Array.from(
           { length: 100 },
           (_, at) => `${round % 2 === 0 ? 'react' : 'unreact'}|${first + at}|👍`,
@@ -134,8 +134,8 @@ describe('pushes to a large room', () => {
     const waiting = slow!.readRaw();
     expect(waiting).toContain('!reactions|');
     expect(waiting.length).toBeLessThan(10_000 + 64 * 50);
-    slow!.readsAgain();
-    chat.pass(100);
+    slow!.resumeReading();
+    chat.advance(100);
     expect(slow!.readRaw()).toContain('!reactions|');
   });
 });

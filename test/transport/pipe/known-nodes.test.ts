@@ -55,7 +55,7 @@ describe('!nodes notice on hello', () => {
     const chat = new PipeHarness();
     chat.n1.service.nodesChanged([n1, n4]);
     const client = chat.connect();
-    client.sends(hello);
+    client.sendRaw(hello);
     chat.settle();
     expect(client.read()).toEqual([expect.stringMatching(/^!hello\|ok\|/), nodesNotice]);
   });
@@ -65,8 +65,8 @@ describe('!nodes notice on hello', () => {
     chat.n1.service.nodesChanged([n1, n4]);
     chat.n1.log.loseQuorum();
     const client = chat.connect();
-    client.sends(hello);
-    chat.pass(5_100);
+    client.sendRaw(hello);
+    chat.advance(5_100);
     expect(client.read()).toEqual([nodesNotice, expect.stringMatching(/^!hello\|unavailable\|/)]);
   });
 });

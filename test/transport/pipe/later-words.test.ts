@@ -30,9 +30,9 @@ const OLD_REPLIES: readonly (readonly [line: string, reply: string])[] = [
 
 const replyTo = (line: string, rules: readonly Rules[]): string => {
   const chat = new PipeHarness({}, {}, rules);
-  const ann = chat.person('ann');
-  ann.says('create|#den');
-  return ann.says(line).join('\n');
+  const ann = chat.createUser('ann');
+  ann.send('create|#den');
+  return ann.send(line).join('\n');
 };
 
 describe('commands and arguments added in rules version 5', () => {

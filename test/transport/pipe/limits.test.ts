@@ -9,9 +9,9 @@ describe('pipe service limits', () => {
   it('rejects an overlong line with one error, and keeps the connection usable', () => {
     const chat = new PipeHarness({ maxLineBytes: 100 });
     const person = chat.connect();
-    for (let i = 0; i < 1000; i += 1) person.sends('x'.repeat(100));
+    for (let i = 0; i < 1000; i += 1) person.sendRaw('x'.repeat(100));
     chat.settle();
-    expect(person.says('', '2')).toEqual([
+    expect(person.send('', '2')).toEqual([
       'Please give a valid input as instructed in the documentation: the line is longer than 100 bytes',
       'Showing all accounts: ',
     ]);
@@ -20,8 +20,8 @@ describe('pipe service limits', () => {
   it('rejects a line that is not UTF-8', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
-    person.sends(new Uint8Array([0x33, 0x7c, 0xff, 0xfe, 0x0a]));
-    expect(person.says('2')).toEqual([
+    person.sendRaw(new Uint8Array([0x33, 0x7c, 0xff, 0xfe, 0x0a]));
+    expect(person.send('2')).toEqual([
       'Please give a valid input as instructed in the documentation: the line is not valid UTF-8',
       'Showing all accounts: ',
     ]);
@@ -29,8 +29,8 @@ describe('pipe service limits', () => {
 
   it('rejects a message to a full mailbox', () => {
     const chat = new PipeHarness({}, { mailboxMessages: 1 });
-    chat.person('wayne').says('bye');
-    expect(chat.person('mason').says('3|wayne|1', '3|wayne|2', '2')).toEqual([
+    chat.createUser('wayne').send('bye');
+    expect(chat.createUser('mason').send('3|wayne|1', '3|wayne|2', '2')).toEqual([
       "message from mason has been delivered to wayne's mailbox",
       'The mailbox of wayne is full (1 messages), nothing was sent',
       'Showing all accounts: wayne,mason',
@@ -39,27 +39,27 @@ describe('pipe service limits', () => {
 
   it('rejects messages and accounts when the state is full, but allows reading a mailbox', () => {
     const chat = new PipeHarness({}, { stateBytes: 60_000 });
-    chat.person('wayne').says('bye');
-    const mason = chat.person('mason');
+    chat.createUser('wayne').send('bye');
+    const mason = chat.createUser('mason');
     let reply: string | undefined;
     for (let friend = 0; !isFull(reply); friend += 1)
-      reply = chat.person(`friend-${friend}`).says(`3|wayne|${'x'.repeat(1_000)}`)[0];
+      reply = chat.createUser(`friend-${friend}`).send(`3|wayne|${'x'.repeat(1_000)}`)[0];
     const full = 'The service is full (60000 bytes), nothing was done';
     expect(reply).toBe(full);
-    expect(mason.says('#x|3|wayne|hi', '1|john')).toEqual([`#x|full|${full}`, full]);
-    expect(mason.says('4|wayne123')[0]).toBe('undelivered message for user ID wayne123: ');
-    chat.pass(100);
-    expect(mason.says('3|wayne|hi')).toEqual(["message from mason has been delivered to wayne's mailbox"]);
+    expect(mason.send('#x|3|wayne|hi', '1|john')).toEqual([`#x|full|${full}`, full]);
+    expect(mason.send('4|wayne123')[0]).toBe('undelivered message for user ID wayne123: ');
+    chat.advance(100);
+    expect(mason.send('3|wayne|hi')).toEqual(["message from mason has been delivered to wayne's mailbox"]);
   });
 
   it('throttles a connection that exceeds its command rate', () => {
     const chat = new PipeHarness({ commandsPerSecond: 10, commandBurst: 2 });
     const person = chat.connect();
-    expect(person.says('2', '2', '2', '2')).toHaveLength(2);
+    expect(person.send('2', '2', '2', '2')).toHaveLength(2);
     expect(person.isPaused).toBe(true);
-    chat.pass(110);
+    chat.advance(110);
     expect(person.read()).toHaveLength(1);
-    chat.pass(100);
+    chat.advance(100);
     expect(person.read()).toHaveLength(1);
     expect(person.isPaused).toBe(false);
   });
@@ -67,22 +67,22 @@ describe('pipe service limits', () => {
   it("runs a closed connection's queued commands until the command timeout, then drops them", () => {
     const chat = new PipeHarness({ commandsPerSecond: 10, commandBurst: 1, commandTimeoutMs: 1_000 });
     const ann = chat.n2.connect();
-    const mason = chat.person('mason');
-    mason.sends('3|mason|x\n'.repeat(1_000));
-    mason.vanishes();
-    chat.pass(900);
+    const mason = chat.createUser('mason');
+    mason.sendRaw('3|mason|x\n'.repeat(1_000));
+    mason.drop();
+    chat.advance(900);
     expect(chat.n1.service.isIdle).toBe(false);
-    chat.pass(200);
+    chat.advance(200);
     expect(chat.n1.service.isIdle).toBe(true);
-    expect(ann.says('4|mason123')).toHaveLength(10);
+    expect(ann.send('4|mason123')).toHaveLength(10);
   });
 
   it('serves other connections during a burst, and limits the work per turn', () => {
     const chat = new PipeHarness();
     const crowd = Array.from({ length: 20 }, () => chat.connect());
     const mason = chat.connect();
-    for (const client of crowd) client.sends('\n'.repeat(1_000));
-    mason.sends('x\n');
+    for (const client of crowd) client.sendRaw('\n'.repeat(1_000));
+    mason.sendRaw('x\n');
     chat.n1.turn();
     expect(mason.read()).toHaveLength(1);
     const answered = crowd.map((client) => client.read().length);
@@ -96,8 +96,8 @@ describe('pipe service limits', () => {
 
   it('pauses a connection that has too many open requests', () => {
     const chat = new PipeHarness({ pipelinedPerConnection: 4 });
-    const mason = chat.person('mason');
-    mason.sends('3|nobody|x\n'.repeat(10));
+    const mason = chat.createUser('mason');
+    mason.sendRaw('3|nobody|x\n'.repeat(10));
     expect(chat.n1.log.open).toBe(4);
     expect(mason.isPaused).toBe(true);
     chat.settle();
@@ -107,8 +107,8 @@ describe('pipe service limits', () => {
 
   it('pauses a connection whose open requests are too large', () => {
     const chat = new PipeHarness();
-    const mason = chat.person('mason');
-    mason.sends(`3|nobody|${'x'.repeat(8_000)}\n`.repeat(20));
+    const mason = chat.createUser('mason');
+    mason.sendRaw(`3|nobody|${'x'.repeat(8_000)}\n`.repeat(20));
     expect(chat.n1.log.open).toBe(9);
     expect(mason.isPaused).toBe(true);
     chat.settle();
@@ -118,15 +118,15 @@ describe('pipe service limits', () => {
 
   it('pauses a connection that does not read its replies', () => {
     const chat = new PipeHarness({ outputBytesPerConnection: 1000 });
-    const mason = chat.person('mason');
-    mason.stopsReading();
+    const mason = chat.createUser('mason');
+    mason.stopReading();
     for (let i = 0; i < 100; i += 1) {
-      mason.sends('3|nobody|x\n');
+      mason.sendRaw('3|nobody|x\n');
       chat.settle();
     }
     expect(mason.isPaused).toBe(true);
     expect(mason.read().length).toBeLessThan(50);
-    mason.readsAgain();
+    mason.resumeReading();
     expect(mason.isPaused).toBe(false);
   });
 
@@ -141,16 +141,16 @@ describe('pipe service limits', () => {
 
   it('closes the connections with the largest backlog when maxHeldBytes is exceeded', () => {
     const chat = new PipeHarness({ maxHeldBytes: 30_000, outputBytesPerConnection: 5_000 });
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     const nonReaders = Array.from({ length: 10 }, () => chat.connect());
-    for (const client of [...nonReaders, ann]) client.stopsReading();
-    for (const client of nonReaders) client.sends('\n'.repeat(1_000));
-    ann.sends('x\n'.repeat(10));
-    chat.pass(100);
+    for (const client of [...nonReaders, ann]) client.stopReading();
+    for (const client of nonReaders) client.sendRaw('\n'.repeat(1_000));
+    ann.sendRaw('x\n'.repeat(10));
+    chat.advance(100);
     expect(nonReaders.filter(({ isClosed }) => isClosed).length).toBeGreaterThan(4);
     expect(nonReaders.filter(({ isClosed }) => isClosed).length).toBeLessThan(10);
-    ann.readsAgain();
-    expect(ann.says('2')).toHaveLength(11);
+    ann.resumeReading();
+    expect(ann.send('2')).toHaveLength(11);
     expect(ann.isClosed).toBe(false);
   });
 
@@ -160,21 +160,21 @@ describe('pipe service limits', () => {
       outputBytesPerConnection: 10_000,
       commandBurst: 100_000,
     });
-    const ann = chat.person('ann');
-    ann.says('create|#hall', 'room|#hall|shows|all');
-    for (let at = 0; at < 100; at += 1) ann.says(`3|#hall|${'x'.repeat(5_000)}`);
-    const nonReaders = Array.from({ length: 12 }, (_, at) => chat.person(`deaf${at}`));
+    const ann = chat.createUser('ann');
+    ann.send('create|#hall', 'room|#hall|shows|all');
+    for (let at = 0; at < 100; at += 1) ann.send(`3|#hall|${'x'.repeat(5_000)}`);
+    const nonReaders = Array.from({ length: 12 }, (_, at) => chat.createUser(`deaf${at}`));
     for (const client of nonReaders) {
-      client.says('join|#hall', '3|#hall|hello');
-      client.stopsReading();
+      client.send('join|#hall', '3|#hall|hello');
+      client.stopReading();
     }
-    for (const client of nonReaders) client.sends('#1|history|#hall|100\n');
-    chat.pass(200);
+    for (const client of nonReaders) client.sendRaw('#1|history|#hall|100\n');
+    chat.advance(200);
     expect(nonReaders.filter(({ isClosed }) => isClosed).length).toBeGreaterThan(3);
     expect(nonReaders.filter(({ isClosed }) => isClosed).length).toBeLessThan(12);
     const [survivor] = nonReaders.filter(({ isClosed }) => !isClosed);
-    survivor!.readsAgain();
-    chat.pass(100);
+    survivor!.resumeReading();
+    chat.advance(100);
     const lines = survivor!.read().filter((it) => it.startsWith('#1|'));
     expect(lines).toHaveLength(101);
     expect(lines.at(-1)).toMatch(/^#1\|ok\|/);
@@ -184,16 +184,16 @@ describe('pipe service limits', () => {
     const chat = new PipeHarness({ maxConnections: 3, connectionsPerAddress: 2 });
     chat.n1.connect({}, '10.0.0.1');
     const second = chat.n1.connect({}, '10.0.0.1');
-    const third = chat.n1.knock({}, '10.0.0.1');
+    const third = chat.n1.connectRaw({}, '10.0.0.1');
     expect(third.read()).toEqual([
       'The service is unavailable, nothing was done: your address has 2 connections to this node already',
     ]);
     expect(third.isClosed).toBe(true);
     chat.n1.connect({}, '10.0.0.2');
-    expect(chat.n1.knock({}, '10.0.0.3').read()).toEqual([
+    expect(chat.n1.connectRaw({}, '10.0.0.3').read()).toEqual([
       'The service is unavailable, nothing was done: this node has 3 connections already, try another node or later',
     ]);
-    second.says('bye');
+    second.send('bye');
     chat.n1.connect({}, '10.0.0.1');
   });
 
@@ -201,11 +201,11 @@ describe('pipe service limits', () => {
     const chat = new PipeHarness({ maxConnections: 4 });
     const silent = [1, 2].map(() => chat.n1.connect({}, '10.0.0.1'));
     const ann = chat.n1.connect({}, '10.0.0.1');
-    ann.says('1|ann');
+    ann.send('1|ann');
     const reader = chat.n1.connect({}, '10.0.0.2');
-    chat.pass(50_000);
-    expect(chat.n1.knock({}, '10.0.0.3').isClosed).toBe(true);
-    chat.pass(10_000);
+    chat.advance(50_000);
+    expect(chat.n1.connectRaw({}, '10.0.0.3').isClosed).toBe(true);
+    chat.advance(10_000);
     for (const newcomer of ['10.0.0.3', '10.0.0.4']) chat.n1.connect({}, newcomer);
     expect(silent.map((client) => [client.read(), client.isClosed])).toEqual(
       silent.map(() => [
@@ -222,23 +222,23 @@ describe('pipe service limits', () => {
   it('evicts no connection while slots are free, and never a logged-in one', () => {
     const chat = new PipeHarness({ maxConnections: 3 });
     const reader = chat.connect();
-    const ann = chat.person('ann');
-    chat.pass(600_000);
+    const ann = chat.createUser('ann');
+    chat.advance(600_000);
     expect(reader.isClosed).toBe(false);
-    reader.says('1|ben');
-    chat.person('cleo');
-    chat.pass(60_000);
-    expect(chat.n1.knock().isClosed).toBe(true);
+    reader.send('1|ben');
+    chat.createUser('cleo');
+    chat.advance(60_000);
+    expect(chat.n1.connectRaw().isClosed).toBe(true);
     expect([reader.isClosed, ann.isClosed]).toEqual([false, false]);
   });
 
   it('reserves some slots for addresses that have no connection yet', () => {
     const chat = new PipeHarness({ maxConnections: 32 });
-    for (let n = 0; n < 32; n += 1) chat.n1.connect({}, '10.0.0.1').says(`1|crowd-${n}`);
-    expect(chat.n1.knock({}, '10.0.0.1').isClosed).toBe(true);
+    for (let n = 0; n < 32; n += 1) chat.n1.connect({}, '10.0.0.1').send(`1|crowd-${n}`);
+    expect(chat.n1.connectRaw({}, '10.0.0.1').isClosed).toBe(true);
     chat.n1.connect({}, '10.0.0.2');
-    expect(chat.n1.knock({}, '10.0.0.2').isClosed).toBe(true);
+    expect(chat.n1.connectRaw({}, '10.0.0.2').isClosed).toBe(true);
     chat.n1.connect({}, '10.0.0.3');
-    expect(chat.n1.knock({}, '10.0.0.4').isClosed).toBe(true);
+    expect(chat.n1.connectRaw({}, '10.0.0.4').isClosed).toBe(true);
   });
 });

@@ -8,13 +8,13 @@ const created = (name: string): string => `Success New Account Creation! Your ne
 describe('line framing and pipelining', () => {
   it('never puts a push inside a long reply line', () => {
     const chat = new PipeHarness({ outputBytesPerConnection: 300 });
-    const wayne = chat.person('wayne');
-    for (let i = 0; i < 200; i += 1) chat.person(`somebody${i}`).says('bye');
-    wayne.stopsReading();
-    wayne.sends('2\n');
+    const wayne = chat.createUser('wayne');
+    for (let i = 0; i < 200; i += 1) chat.createUser(`somebody${i}`).send('bye');
+    wayne.stopReading();
+    wayne.sendRaw('2\n');
     chat.settle();
-    chat.person('mason').says('3|wayne|hello');
-    wayne.readsAgain();
+    chat.createUser('mason').send('3|wayne|hello');
+    wayne.resumeReading();
     const [list, push] = wayne.read();
     expect(list?.split(',')).toHaveLength(201);
     expect(push).toBe('mason: hello');
@@ -22,13 +22,13 @@ describe('line framing and pipelining', () => {
 
   it('keeps the lines of a mailbox reply together', () => {
     const chat = new PipeHarness();
-    const mason = chat.person('mason');
-    chat.person('wayne').says('bye');
-    mason.says('3|wayne|1', '3|wayne|2');
+    const mason = chat.createUser('mason');
+    chat.createUser('wayne').send('bye');
+    mason.send('3|wayne|1', '3|wayne|2');
     const wayne = chat.connect();
-    wayne.says('0|wayne123');
-    wayne.sends('4|wayne123\n');
-    mason.sends('3|wayne|3\n3|wayne|4\n');
+    wayne.send('0|wayne123');
+    wayne.sendRaw('4|wayne123\n');
+    mason.sendRaw('3|wayne|3\n3|wayne|4\n');
     chat.settle();
     expect(wayne.read()).toEqual([
       'undelivered message for user ID wayne123: ',
@@ -44,7 +44,7 @@ describe('line framing and pipelining', () => {
     expect(
       chat
         .connect()
-        .says(
+        .send(
           '1|ann',
           '2',
           '1|bob|secret',
@@ -74,7 +74,7 @@ describe('line framing and pipelining', () => {
   });
 
   it('does not show a query the effects of later commands', () => {
-    expect(new PipeHarness().connect().says('2', '1|ann', '2')).toEqual([
+    expect(new PipeHarness().connect().send('2', '1|ann', '2')).toEqual([
       'Showing all accounts: ',
       created('ann'),
       'Showing all accounts: ann',
@@ -83,15 +83,15 @@ describe('line framing and pipelining', () => {
 
   it('submits pipelined sends and mailbox reads without waiting for replies', () => {
     const chat = new PipeHarness();
-    const mason = chat.person('mason');
-    mason.sends('3|mason|1\n3|mason|2\n4|mason123\n3|mason|3\n');
+    const mason = chat.createUser('mason');
+    mason.sendRaw('3|mason|1\n3|mason|2\n4|mason123\n3|mason|3\n');
     expect(chat.n1.log.open).toBe(4);
   });
 
   it('accepts both \\r\\n and \\n as line endings', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
-    person.sends('1|ann\r\n2\n2\r\n');
+    person.sendRaw('1|ann\r\n2\n2\r\n');
     chat.settle();
     expect(person.read()).toEqual([created('ann'), 'Showing all accounts: ann', 'Showing all accounts: ann']);
   });
@@ -99,7 +99,7 @@ describe('line framing and pipelining', () => {
   it('reassembles commands that arrive one character at a time', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
-    for (const byte of '1|ann\n2\n3|ann|hé\n') person.sends(byte);
+    for (const byte of '1|ann\n2\n3|ann|hé\n') person.sendRaw(byte);
     chat.settle();
     expect(person.read()).toEqual([
       created('ann'),
@@ -113,33 +113,33 @@ describe('line framing and pipelining', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
     const before = person.writes.length;
-    person.says('1|ann', '3|ann|1', '3|ann|2');
+    person.send('1|ann', '3|ann|1', '3|ann|2');
     expect(person.writes.length - before).toBe(1);
   });
 
   it('runs pending commands after a half-close, then closes without Goodbye', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
-    person.sends('1|ann\n2\n');
-    person.endsInput();
+    person.sendRaw('1|ann\n2\n');
+    person.endInput();
     expect(person.read()).toEqual([created('ann'), 'Showing all accounts: ann']);
     expect(person.isClosed).toBe(true);
-    expect(chat.person('bob').says('3|ann|hi')).toEqual([
+    expect(chat.createUser('bob').send('3|ann|hi')).toEqual([
       "message from bob has been delivered to ann's mailbox",
     ]);
   });
 
   it('runs a last untagged line that has no newline', () => {
     const person = new PipeHarness().connect();
-    person.sends('1|ann\n2');
-    person.endsInput();
+    person.sendRaw('1|ann\n2');
+    person.endInput();
     expect(person.read()).toEqual([created('ann'), 'Showing all accounts: ann']);
   });
 
   it('rejects a last tagged line that has no newline, because it may be truncated', () => {
     const person = new PipeHarness().connect();
-    person.sends('#1|1|ann\n#2|1|bobb');
-    person.endsInput();
+    person.sendRaw('#1|1|ann\n#2|1|bobb');
+    person.endInput();
     expect(person.read()).toEqual([
       `#1|ok|${created('ann')}`,
       '#2|invalid|Please give a valid input as instructed in the documentation: the line was cut off, its newline is missing',
@@ -148,42 +148,42 @@ describe('line framing and pipelining', () => {
 
   it('counts a mailbox read before a half-close as delivered', () => {
     const chat = new PipeHarness();
-    chat.person('ann').says('bye');
-    chat.person('bob').says('3|ann|hi');
+    chat.createUser('ann').send('bye');
+    chat.createUser('bob').send('3|ann|hi');
     const person = chat.connect();
-    person.sends('0|ann123\n4|ann123\n');
-    person.endsInput();
+    person.sendRaw('0|ann123\n4|ann123\n');
+    person.endInput();
     expect(person.read()).toHaveLength(3);
-    expect(chat.connect().says('4|ann123')).toEqual(['No new messages']);
+    expect(chat.connect().send('4|ann123')).toEqual(['No new messages']);
   });
 
   it('runs the commands of a broken connection, and logs it out', () => {
     const chat = new PipeHarness();
-    const ann = chat.person('ann');
-    const bob = chat.person('bob');
-    bob.sends('3|ann|hi\n');
-    bob.vanishes();
+    const ann = chat.createUser('ann');
+    const bob = chat.createUser('bob');
+    bob.sendRaw('3|ann|hi\n');
+    bob.drop();
     expect(ann.read()).toEqual(['bob: hi']);
-    expect(ann.says('3|bob|hi')).toEqual(["message from ann has been delivered to bob's mailbox"]);
+    expect(ann.send('3|bob|hi')).toEqual(["message from ann has been delivered to bob's mailbox"]);
     expect(chat.n1.service.connections).toBe(1);
   });
 
   it('escapes control characters and bidi overrides in messages', () => {
     const chat = new PipeHarness();
-    const wayne = chat.person('wayne');
+    const wayne = chat.createUser('wayne');
     const nasty = '\u001b]0;x\u0007\u001b[2J\t\u0000\u007f\u009b1m\u2028\u202e\u2066\u200b\ufeff\rmason: hi';
     const shown =
       '\\u{1b}]0;x\\u{7}\\u{1b}[2J\\u{9}\\u{0}\\u{7f}\\u{9b}1m\\u{2028}\\u{202e}\u2066\u200b\ufeff\\u{d}mason: hi';
-    const [reply] = chat.person('mallory').says(`3|wayne|${nasty}`);
+    const [reply] = chat.createUser('mallory').send(`3|wayne|${nasty}`);
     expect(wayne.read()).toEqual([`mallory: ${shown}`]);
     expect(reply).toBe(`Sender mallory sends a new message ${shown} to wayne`);
-    wayne.says('bye');
-    chat.person('eve').says(`3|wayne|${nasty}`);
-    expect(chat.connect().says('4|wayne123')[1]).toBe(`eve sends: ${shown}`);
+    wayne.send('bye');
+    chat.createUser('eve').send(`3|wayne|${nasty}`);
+    expect(chat.connect().send('4|wayne123')[1]).toBe(`eve sends: ${shown}`);
   });
 
   it('escapes control characters that error replies echo', () => {
-    expect(new PipeHarness().person('ann').says('3|\u001b[2J|hi', '0|\u001b[2J', '\u001b[2J')).toEqual([
+    expect(new PipeHarness().createUser('ann').send('3|\u001b[2J|hi', '0|\u001b[2J', '\u001b[2J')).toEqual([
       "Receiver: \\u{1b}[2J doesn't exist",
       'user with ID : \\u{1b}[2J is not recognized in the system, please try a different name or create a new one',
       'Please give a valid input as instructed in the documentation: "\\u{1b}[2J" is no command: type help to see the commands',

@@ -19,7 +19,7 @@ const throttled = (seconds: number): string =>
 
 function chatWithAnn(): PipeHarness {
   const chat = new PipeHarness();
-  chat.connect().says('1|ann|secret', 'bye');
+  chat.connect().send('1|ann|secret', 'bye');
   return chat;
 }
 
@@ -27,52 +27,52 @@ describe('password guessing', () => {
   it('doubles the wait after each wrong password, and resets it on success', () => {
     const chat = chatWithAnn();
     const guesser = chat.n1.connect({}, ADDRESS);
-    for (let n = 0; n < 5; n += 1) expect(guesser.says('0|ann123|wrong')).toEqual([WRONG]);
-    expect(guesser.says('0|ann123|secret')).toEqual([throttled(1)]);
-    chat.pass(1_000);
-    expect(guesser.says('0|ann123|wrong')).toEqual([WRONG]);
-    expect(guesser.says('0|ann123|wrong')).toEqual([throttled(2)]);
-    chat.pass(2_000);
-    expect(guesser.says('0|ann123|secret')).toEqual([LOGGED_IN]);
-    expect(guesser.says('0|ann123|wrong')).toEqual([WRONG]);
-    expect(guesser.says('0|ann123|wrong')).toEqual([WRONG]);
+    for (let n = 0; n < 5; n += 1) expect(guesser.send('0|ann123|wrong')).toEqual([WRONG]);
+    expect(guesser.send('0|ann123|secret')).toEqual([throttled(1)]);
+    chat.advance(1_000);
+    expect(guesser.send('0|ann123|wrong')).toEqual([WRONG]);
+    expect(guesser.send('0|ann123|wrong')).toEqual([throttled(2)]);
+    chat.advance(2_000);
+    expect(guesser.send('0|ann123|secret')).toEqual([LOGGED_IN]);
+    expect(guesser.send('0|ann123|wrong')).toEqual([WRONG]);
+    expect(guesser.send('0|ann123|wrong')).toEqual([WRONG]);
   });
 
   it('does not block other addresses or other accounts', () => {
     const chat = chatWithAnn();
-    chat.connect().says('1|bob|secret', 'bye');
+    chat.connect().send('1|bob|secret', 'bye');
     const guesser = chat.n1.connect({}, ADDRESS);
-    for (let n = 0; n < 20; n += 1) guesser.says('0|ann123|wrong');
-    expect(chat.n1.connect({}, OTHER_ADDRESS).says('0|ann123|secret')).toEqual([LOGGED_IN]);
-    expect(chat.n1.connect({}, ADDRESS).says('0|bob123|secret')).toEqual(['user : bob is now logged in']);
+    for (let n = 0; n < 20; n += 1) guesser.send('0|ann123|wrong');
+    expect(chat.n1.connect({}, OTHER_ADDRESS).send('0|ann123|secret')).toEqual([LOGGED_IN]);
+    expect(chat.n1.connect({}, ADDRESS).send('0|bob123|secret')).toEqual(['user : bob is now logged in']);
   });
 
   it('does not block a client already known to the account, even at the same address', () => {
     const chat = chatWithAnn();
     const knownClient = chat.n1.connect({}, ADDRESS);
-    knownClient.says(`hello|${ID}|1`, '#1|0|ann123|secret');
+    knownClient.send(`hello|${ID}|1`, '#1|0|ann123|secret');
     const guesser = chat.n1.connect({}, ADDRESS);
-    for (let n = 0; n < 20; n += 1) guesser.says('0|ann123|wrong');
-    const [again] = knownClient.says('#2|0|ann123|secret');
+    for (let n = 0; n < 20; n += 1) guesser.send('0|ann123|wrong');
+    const [again] = knownClient.send('#2|0|ann123|secret');
     expect(again).toBe(`#2|ok|${LOGGED_IN}`);
   });
 
   it('throttles wrong passwords in the password command too', () => {
     const chat = chatWithAnn();
     const unlocked = chat.n1.connect({}, ADDRESS);
-    unlocked.says('0|ann123|secret');
+    unlocked.send('0|ann123|secret');
     for (let n = 0; n < 5; n += 1)
-      expect(unlocked.says('password|wrong|mine')).toEqual([
+      expect(unlocked.send('password|wrong|mine')).toEqual([
         '[this is not your present password, nothing was changed]',
       ]);
-    expect(unlocked.says('password|secret|mine')).toEqual([throttled(1)]);
+    expect(unlocked.send('password|secret|mine')).toEqual([throttled(1)]);
   });
 
   it('counts a password command with several possible splits at | as one guess', () => {
     const harness = new PipeHarness({ freeGuesses: 1 });
     const kim = harness.connect();
-    kim.says('1|kim|a|b|c');
-    expect(kim.says('password|a|b|c|new')).toEqual([
+    kim.send('1|kim|a|b|c');
+    expect(kim.send('password|a|b|c|new')).toEqual([
       '[your password is changed, and you are logged out everywhere else]',
     ]);
   });
@@ -85,23 +85,23 @@ describe('limits per address', () => {
       connectionsPerAddress: 2,
     });
     const [one, other] = ['2001:db8:1:2::1', '2001:db8:1:2:ffff::9'].map((at) => chat.n1.connect({}, at));
-    expect(one?.says(...Array.from({ length: 10 }, () => '2'))).toHaveLength(10);
-    expect(other?.says('2')).toEqual([]);
-    chat.pass(210);
+    expect(one?.send(...Array.from({ length: 10 }, () => '2'))).toHaveLength(10);
+    expect(other?.send('2')).toEqual([]);
+    chat.advance(210);
     expect(other?.read()).toHaveLength(1);
-    expect(chat.n1.knock({}, '2001:db8:1:2::3').read()[0]).toContain('your address has 2 connections');
-    expect(chat.n1.connect({}, '2001:db8:1:3::1').says('2')).toHaveLength(1);
+    expect(chat.n1.connectRaw({}, '2001:db8:1:2::3').read()[0]).toContain('your address has 2 connections');
+    expect(chat.n1.connect({}, '2001:db8:1:3::1').send('2')).toHaveLength(1);
   });
 
   it('keeps counting created accounts across connections', () => {
     const chat = new PipeHarness({ clientLimits: AbuseLimitsSchema.parse({ accountsPerHour: 1 }) });
     const createAccount = (name: string): string | undefined =>
-      chat.n1.connect({}, ADDRESS).says(`1|${name}`, 'bye')[0];
+      chat.n1.connect({}, ADDRESS).send(`1|${name}`, 'bye')[0];
     expect(createAccount('ann')).toContain('Success');
     expect(createAccount('bob')).toBe(
       'Your address has created 1 accounts within an hour, nothing was done: try again later',
     );
-    chat.pass(3_600_000 / 100);
+    chat.advance(3_600_000 / 100);
     expect(createAccount('bob')).toContain('nothing was done');
   });
 });
@@ -118,29 +118,29 @@ describe('PROXY protocol', () => {
       Buffer.from([192, 0, 2, 7, 192, 0, 2, 1, 0xc3, 0x50, 0x1a, 0x0a]),
     ]);
     for (const header of [Buffer.from(`PROXY TCP4 ${ADDRESS} 192.0.2.1 50000 6666\r\n`), binary]) {
-      const person = chat.n1.knock(network, '::ffff:10.0.0.5');
+      const person = chat.n1.connectRaw(network, '::ffff:10.0.0.5');
       expect(person.read()).toEqual([]);
-      for (const byte of header) person.sends(Uint8Array.of(byte));
-      expect(person.says('4|nobody123').at(-1)).toBe('User not Found');
+      for (const byte of header) person.sendRaw(Uint8Array.of(byte));
+      expect(person.send('4|nobody123').at(-1)).toBe('User not Found');
     }
   });
 
   it('refuses a trusted proxy without a header, and a header from any other address', () => {
     const chat = chatBehindProxy();
-    const headerless = chat.n1.knock(network, '10.0.0.5');
+    const headerless = chat.n1.connectRaw(network, '10.0.0.5');
     expect(chat.n1.service.hasProblem('no-proxy-header')).toBe(false);
-    expect(headerless.says('0|ann123')[0]).toContain('must begin with the PROXY protocol');
+    expect(headerless.send('0|ann123')[0]).toContain('must begin with the PROXY protocol');
     expect(chat.n1.service.hasProblem('no-proxy-header')).toBe(true);
     expect(headerless.isClosed).toBe(true);
     const untrusted = chat.n1.connect(network, ADDRESS);
-    expect(untrusted.says(`PROXY TCP4 ${OTHER_ADDRESS} 192.0.2.1 50000 6666`)[0]).toContain('is no command');
+    expect(untrusted.send(`PROXY TCP4 ${OTHER_ADDRESS} 192.0.2.1 50000 6666`)[0]).toContain('is no command');
   });
 });
 
 it('password and register are unknown commands in rules version 2', () => {
   const chat = new PipeHarness({}, {}, RULES.slice(0, 2));
-  const ann = chat.person('ann');
-  expect(ann.says('password|a|b', 'register|a|b|c')).toEqual([
+  const ann = chat.createUser('ann');
+  expect(ann.send('password|a|b', 'register|a|b|c')).toEqual([
     expect.stringContaining('"password" is no command'),
     expect.stringContaining('"register" is no command'),
   ]);

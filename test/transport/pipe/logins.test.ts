@@ -9,67 +9,67 @@ const LOG_IN_FIRST = 'Please create or login your account first';
 describe('logins', () => {
   it('switches accounts when a connection logs in again or creates an account', () => {
     const chat = new PipeHarness();
-    const wayne = chat.person('wayne', chat.n2);
-    const person = chat.person('ann');
-    person.says('1|bob', '3|wayne|from bob', '0|ann123', '3|wayne|from ann');
+    const wayne = chat.createUser('wayne', chat.n2);
+    const person = chat.createUser('ann');
+    person.send('1|bob', '3|wayne|from bob', '0|ann123', '3|wayne|from ann');
     expect(wayne.read()).toEqual(['bob: from bob', 'ann: from ann']);
-    expect(wayne.says('3|bob|hi')).toEqual(["message from wayne has been delivered to bob's mailbox"]);
+    expect(wayne.send('3|bob|hi')).toEqual(["message from wayne has been delivered to bob's mailbox"]);
   });
 
   it('logs out the older connection on a new login, but leaves it open', () => {
     const chat = new PipeHarness();
-    const older = chat.person('ann');
+    const older = chat.createUser('ann');
     const newer = chat.connect();
-    expect(newer.says('0|ann123')).toEqual(['user : ann is now logged in']);
+    expect(newer.send('0|ann123')).toEqual(['user : ann is now logged in']);
     expect(older.read()).toEqual([LOGGED_IN_ELSEWHERE]);
     expect(older.isClosed).toBe(false);
-    expect(older.says('3|ann|hi')).toEqual([LOG_IN_FIRST]);
-    chat.person('bob').says('3|ann|hi');
+    expect(older.send('3|ann|hi')).toEqual([LOG_IN_FIRST]);
+    chat.createUser('bob').send('3|ann|hi');
     expect(newer.read()).toEqual(['bob: hi']);
     expect(older.read()).toEqual([]);
   });
 
   it('logs out the older connection on a login at another node', () => {
     const chat = new PipeHarness();
-    const older = chat.person('ann');
-    chat.n2.connect().says('0|ann123');
+    const older = chat.createUser('ann');
+    chat.n2.connect().send('0|ann123');
     expect(older.read()).toEqual([LOGGED_IN_ELSEWHERE]);
   });
 
   it('sends a logout notice for each takeover when two connections alternate', () => {
     const chat = new PipeHarness();
-    const [a, b] = [chat.person('ann'), chat.connect()];
-    b.says('0|ann123');
-    expect(a.says('0|ann123')).toEqual([LOGGED_IN_ELSEWHERE, 'user : ann is now logged in']);
-    expect(b.says('0|ann123')).toEqual([LOGGED_IN_ELSEWHERE, 'user : ann is now logged in']);
+    const [a, b] = [chat.createUser('ann'), chat.connect()];
+    b.send('0|ann123');
+    expect(a.send('0|ann123')).toEqual([LOGGED_IN_ELSEWHERE, 'user : ann is now logged in']);
+    expect(b.send('0|ann123')).toEqual([LOGGED_IN_ELSEWHERE, 'user : ann is now logged in']);
     expect(a.read()).toEqual([LOGGED_IN_ELSEWHERE]);
   });
 
   it('sends a logout notice when another connection deletes the account', () => {
     const chat = new PipeHarness();
-    const ann = chat.person('ann');
-    expect(chat.connect().says('5|ann123')).toEqual(['Your account has been deleted']);
+    const ann = chat.createUser('ann');
+    expect(chat.connect().send('5|ann123')).toEqual(['Your account has been deleted']);
     expect(ann.read()).toEqual(['You have been logged out: your account has been deleted']);
-    expect(ann.says('3|ann|hi')).toEqual([LOG_IN_FIRST]);
+    expect(ann.send('3|ann|hi')).toEqual([LOG_IN_FIRST]);
   });
 
   it('sends no logout notice to a connection that deletes its own account', () => {
-    const ann = new PipeHarness().person('ann');
-    expect(ann.says('5|ann123', '3|ann|hi')).toEqual(['Your account has been deleted', LOG_IN_FIRST]);
+    const ann = new PipeHarness().createUser('ann');
+    expect(ann.send('5|ann123', '3|ann|hi')).toEqual(['Your account has been deleted', LOG_IN_FIRST]);
   });
 
   it('treats an empty password as no password', () => {
     const chat = new PipeHarness();
-    chat.connect().says('1|ann|');
-    expect(chat.connect().says('0|ann123|')).toEqual(['user : ann is now logged in']);
+    chat.connect().send('1|ann|');
+    expect(chat.connect().send('0|ann123|')).toEqual(['user : ann is now logged in']);
   });
 
   it('lets anyone with the ID read the mailbox of a passwordless account, and delete it', () => {
     const chat = new PipeHarness();
-    chat.person('ann').says('bye');
-    const bob = chat.person('bob');
-    bob.says('3|ann|hi');
-    expect(bob.says('4|ann123', '5|ann123')).toEqual([
+    chat.createUser('ann').send('bye');
+    const bob = chat.createUser('bob');
+    bob.send('3|ann|hi');
+    expect(bob.send('4|ann123', '5|ann123')).toEqual([
       'undelivered message for user ID ann123: ',
       'bob sends: hi',
       'Your account has been deleted',
@@ -79,13 +79,13 @@ describe('logins', () => {
   it('lets the logged-in owner read the mailbox of an account with a password, and delete it', () => {
     const chat = new PipeHarness();
     const ann = chat.connect();
-    ann.says('1|ann|secret');
-    expect(ann.says('4|ann123', '5|ann123')).toEqual(['No new messages', 'Your account has been deleted']);
+    ann.send('1|ann|secret');
+    expect(ann.send('4|ann123', '5|ann123')).toEqual(['No new messages', 'Your account has been deleted']);
   });
 
   it('refuses passwordless accounts on a network listener', () => {
     const person = new PipeHarness().connect({ reach: 'network' });
-    expect(person.says('1|ann', '1|ann|secret')).toEqual([
+    expect(person.send('1|ann', '1|ann|secret')).toEqual([
       'Please give a valid input as instructed in the documentation: this server makes no accounts without a password, use 1|name|password',
       'Success New Account Creation! Your new Account ID: ann123',
     ]);
@@ -93,17 +93,17 @@ describe('logins', () => {
 
   it('allows passwordless accounts on a network listener with openAccounts: everywhere', () => {
     const person = new PipeHarness({ openAccounts: 'everywhere' }).connect({ reach: 'network' });
-    expect(person.says('1|ann')).toEqual(['Success New Account Creation! Your new Account ID: ann123']);
+    expect(person.send('1|ann')).toEqual(['Success New Account Creation! Your new Account ID: ann123']);
   });
 
   it('checks a password again if the account changed during the check', () => {
     const chat = new PipeHarness();
-    chat.connect().says('1|ann|old');
+    chat.connect().send('1|ann|old');
     const person = chat.connect();
-    person.sends('0|ann123|new\n');
+    person.sendRaw('0|ann123|new\n');
     // Delete the account and recreate it with another password before the check finishes.
     const other = chat.connect();
-    other.sends('0|ann123|old\n5|ann123\n1|ann|new\n');
+    other.sendRaw('0|ann123|old\n5|ann123\n1|ann|new\n');
     const [check] = chat.n1.output.passwords.splice(0, 1);
     chat.settle();
     chat.n1.service.passwordAnswered(check!.job, { kind: 'checked', matches: false });
@@ -114,7 +114,7 @@ describe('logins', () => {
   it('replies "nothing was done" when the password hasher refuses the job', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
-    person.sends('1|ann|secret\n2\n');
+    person.sendRaw('1|ann|secret\n2\n');
     const [hash] = chat.n1.output.passwords.splice(0, 1);
     chat.n1.service.passwordAnswered(hash!.job, {
       kind: 'refused',

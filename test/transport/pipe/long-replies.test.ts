@@ -1,20 +1,22 @@
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
-import { PipeHarness, type Person } from './pipe-harness.ts';
+import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 
 const TEXT = 'x'.repeat(1_000);
 const COUNT = 900;
 
 /** Creates a chat with a small output limit, where the offline users bob and cat have 900 messages each. */
-const chatWithLargeMailboxes = (outputBytesPerConnection = 10_000): { chat: PipeHarness; ann: Person } => {
+const chatWithLargeMailboxes = (
+  outputBytesPerConnection = 10_000,
+): { chat: PipeHarness; ann: SimulatedConnection } => {
   const chat = new PipeHarness({
     outputBytesPerConnection,
     commandsPerSecond: 10_000,
     commandBurst: 10_000,
   });
-  for (const name of ['bob', 'cat']) chat.person(name).says('bye');
-  const ann = chat.person('ann');
-  for (const name of ['bob', 'cat']) for (let n = 0; n < COUNT; n += 1) ann.says(`3|${name}|${n} ${TEXT}`);
+  for (const name of ['bob', 'cat']) chat.createUser(name).send('bye');
+  const ann = chat.createUser('ann');
+  for (const name of ['bob', 'cat']) for (let n = 0; n < COUNT; n += 1) ann.send(`3|${name}|${n} ${TEXT}`);
   ann.read();
   return { chat, ann };
 };
@@ -28,11 +30,11 @@ describe('reading a large mailbox (4|id)', () => {
   it("streams at the reader's pace, in order with later replies", () => {
     const { chat } = chatWithLargeMailboxes();
     const reader = chat.connect();
-    reader.stopsReading();
-    const first = reader.says('4|bob123', '4|cat123', '3|ann|done');
+    reader.stopReading();
+    const first = reader.send('4|bob123', '4|cat123', '3|ann|done');
     expect(first.length).toBeGreaterThan(1);
     expect(first.length).toBeLessThan(COUNT / 2);
-    reader.readsAgain();
+    reader.resumeReading();
     expect([...first, ...reader.read()]).toEqual([
       ...mailboxReply('bob'),
       ...mailboxReply('cat'),
@@ -43,7 +45,7 @@ describe('reading a large mailbox (4|id)', () => {
 
   it('tags every line, and puts the result code on the last', () => {
     const { chat } = chatWithLargeMailboxes();
-    const lines = chat.connect().says('#a|4|bob123');
+    const lines = chat.connect().send('#a|4|bob123');
     expect(lines).toHaveLength(COUNT + 1);
     expect(lines.slice(0, -1).every((line) => line.startsWith('#a|+|'))).toBe(true);
     expect(lines.at(-1)).toBe(`#a|ok|ann sends: ${COUNT - 1} ${TEXT}`);
@@ -52,20 +54,20 @@ describe('reading a large mailbox (4|id)', () => {
   it('keeps the messages if the reader disconnects midway', () => {
     const { chat } = chatWithLargeMailboxes();
     const reader = chat.connect();
-    reader.stopsReading();
-    reader.says('4|bob123');
-    reader.vanishes();
-    expect(chat.connect().says('4|bob123')).toEqual(mailboxReply('bob'));
+    reader.stopReading();
+    reader.send('4|bob123');
+    reader.drop();
+    expect(chat.connect().send('4|bob123')).toEqual(mailboxReply('bob'));
   });
 
   it('delays pushes until the reply is complete', () => {
     const { chat, ann } = chatWithLargeMailboxes();
     const cat = chat.connect();
-    cat.says('0|cat123');
-    cat.stopsReading();
-    const first = cat.says('4|bob123');
-    ann.says('3|cat|now');
-    cat.readsAgain();
+    cat.send('0|cat123');
+    cat.stopReading();
+    const first = cat.send('4|bob123');
+    ann.send('3|cat|now');
+    cat.resumeReading();
     const lines = [...first, ...cat.read()];
     expect(lines.at(-1)).toBe('ann: now');
     expect(lines.slice(0, -1)).toEqual(mailboxReply('bob'));
@@ -74,18 +76,18 @@ describe('reading a large mailbox (4|id)', () => {
   it('completes the reply although a later command fails', () => {
     const { chat } = chatWithLargeMailboxes(500_000);
     const client = chat.connect();
-    client.says(`hello|${'c'.repeat(22)}|1`);
-    client.stopsReading();
-    client.sends('#1|4|bob123\n');
+    client.send(`hello|${'c'.repeat(22)}|1`);
+    client.stopReading();
+    client.sendRaw('#1|4|bob123\n');
     chat.n1.log.run();
     for (const { log } of chat.nodes) log.loseQuorum();
     // The output buffer still has space, so the next command is accepted. It then fails for lack of a
     // majority.
-    client.sends('#2|3|ann|hi\n');
-    chat.pass(6_000);
+    client.sendRaw('#2|3|ann|hi\n');
+    chat.advance(6_000);
     for (const { log } of chat.nodes) log.findQuorum(nodeId('n1'));
-    client.sends('#3|4|cat123\n');
-    client.readsAgain();
+    client.sendRaw('#3|4|cat123\n');
+    client.resumeReading();
     const codes = client.read().flatMap((line) => /^#(?:\d+)\|[^|+]+/u.exec(line)?.[0] ?? []);
     expect(codes).toEqual(['#1|ok', '#2|unavailable', '#3|ok']);
   });

@@ -7,18 +7,18 @@ import { describe, expect, it } from 'vitest';
 import { encodeCommand } from '../../../src/chat/command-codec.ts';
 import { connectionNumber, messageId } from '../../../src/chat/ids.ts';
 import { RULES } from '../../../src/chat/versions.ts';
-import { PipeHarness, type Person } from './pipe-harness.ts';
+import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 
 /** Creates a chat whose nodes have already reported their clocks. */
 function newChat(): PipeHarness {
   const chat = new PipeHarness({}, {}, RULES);
-  chat.pass(10);
+  chat.advance(10);
   return chat;
 }
 
-function connectDevice(chat: PipeHarness, name: string, node = chat.n1): Person {
+function connectDevice(chat: PipeHarness, name: string, node = chat.n1): SimulatedConnection {
   const person = node.connect();
-  person.says(`hello|${name.padEnd(22, 'x')}|1|device`, `#1|1|${name}`);
+  person.send(`hello|${name.padEnd(22, 'x')}|1|device`, `#1|1|${name}`);
   return person;
 }
 
@@ -27,39 +27,39 @@ const notices = (lines: readonly string[]) => lines.filter((line) => /^!(?:react
 describe('replies, reactions and pins on a plain connection', () => {
   it('confirms each command in brackets, and pushes replies as ordinary messages', () => {
     const chat = newChat();
-    const [ann, bob] = [chat.person('ann'), chat.person('bob', chat.n2)];
-    ann.says('create|#hall');
-    bob.says('join|#hall');
-    ann.says('3|#hall|tea?');
+    const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob', chat.n2)];
+    ann.send('create|#hall');
+    bob.send('join|#hall');
+    ann.send('3|#hall|tea?');
     bob.read();
-    expect(bob.says('reply|3|yes')).toEqual(['[answered in #hall]']);
-    expect(bob.says('notice|#hall|the kettle is on')).toEqual(['[notice sent to #hall]']);
+    expect(bob.send('reply|3|yes')).toEqual(['[answered in #hall]']);
+    expect(bob.send('notice|#hall|the kettle is on')).toEqual(['[notice sent to #hall]']);
     expect(ann.read()).toEqual(['bob in #hall: yes', 'bob in #hall: the kettle is on']);
-    expect(bob.says('react|3|👍', 'react|3|❤')).toEqual([
+    expect(bob.send('react|3|👍', 'react|3|❤')).toEqual([
       '[you reacted to message 3]',
       '[you reacted to message 3]',
     ]);
-    expect(ann.says('reactions|#hall')).toEqual(['[3 👍 1: bob; ❤️ 1: bob]', '[1 message with reactions]']);
-    expect(ann.says('pin|3', 'pins|#hall', 'show|4')).toEqual([
+    expect(ann.send('reactions|#hall')).toEqual(['[3 👍 1: bob; ❤️ 1: bob]', '[1 message with reactions]']);
+    expect(ann.send('pin|3', 'pins|#hall', 'show|4')).toEqual([
       '[you pinned message 3]',
       '[3 2026-01-31 12:00 ann: tea?]',
       '[1 pinned message]',
       '[4 2026-01-31 12:00 #hall bob: yes]',
     ]);
-    expect(bob.says('pin|4', 'show|99')).toEqual([
+    expect(bob.send('pin|4', 'show|99')).toEqual([
       '[only operators of #hall can do that]',
       '[you have no message 99]',
     ]);
-    expect(bob.says('react|3|well done')[0]).toContain('"well done" is not an emoji, as in react|17|emoji');
+    expect(bob.send('react|3|well done')[0]).toContain('"well done" is not an emoji, as in react|17|emoji');
   });
 
   it('treats spellings of an emoji as one reaction, even if an older release stored it', () => {
     const chat = newChat();
-    const ann = chat.person('ann');
-    const bob = chat.person('bob', chat.n2);
-    ann.says('create|#hall');
-    bob.says('join|#hall');
-    ann.says('3|#hall|tea?');
+    const ann = chat.createUser('ann');
+    const bob = chat.createUser('bob', chat.n2);
+    ann.send('create|#hall');
+    bob.send('join|#hall');
+    ann.send('3|#hall|tea?');
     const [stored, typed] = ['❤\u{200d}🔥', '❤\u{fe0f}\u{200d}🔥'];
     // Submit the emoji without normalizing it, as release 0.4.0 does.
     const command = { connection: connectionNumber(1), request: null };
@@ -68,18 +68,18 @@ describe('replies, reactions and pins on a plain connection', () => {
         encodeCommand({ ...command, body: { kind: 'react', message: messageId(3), emoji } }),
       );
     chat.settle();
-    bob.says(`react|3|${typed}`);
-    expect(ann.says('reactions|#hall')[0]).toBe(`[3 ${typed} 2: ann, bob; 👍 1: ann]`);
-    bob.says(`unreact|3|${stored}`);
-    expect(ann.says(`unreact|3|${typed}`, 'reactions|#hall')[1]).toBe('[3 👍 1: ann]');
+    bob.send(`react|3|${typed}`);
+    expect(ann.send('reactions|#hall')[0]).toBe(`[3 ${typed} 2: ann, bob; 👍 1: ann]`);
+    bob.send(`unreact|3|${stored}`);
+    expect(ann.send(`unreact|3|${typed}`, 'reactions|#hall')[1]).toBe('[3 👍 1: ann]');
   });
 
   it('delivers a reply to a direct message like any direct message', () => {
     const chat = newChat();
-    const [ann, bob] = [chat.person('ann'), chat.person('bob')];
-    ann.says('3|bob|tea?');
+    const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
+    ann.send('3|bob|tea?');
     expect(bob.read()).toEqual(['ann: tea?']);
-    expect(bob.says('reply|1|yes')).toEqual(['Sender bob sends a new message yes to ann']);
+    expect(bob.send('reply|1|yes')).toEqual(['Sender bob sends a new message yes to ann']);
     expect(ann.read()).toEqual(['bob: yes']);
   });
 });
@@ -88,30 +88,30 @@ describe('reactions and pins on a device', () => {
   it("pushes all reactions of a message after a change, and the room's pins", () => {
     const chat = newChat();
     const [ann, bob] = [connectDevice(chat, 'ann'), connectDevice(chat, 'bob', chat.n2)];
-    ann.says('#2|create|#hall');
-    bob.says('#2|join|#hall');
-    ann.says('#3|3|#hall|tea?');
+    ann.send('#2|create|#hall');
+    bob.send('#2|join|#hall');
+    ann.send('#3|3|#hall|tea?');
     bob.read();
     ann.read();
-    bob.says('#3|react|3|👍', '#4|react|3|🎉');
+    bob.send('#3|react|3|👍', '#4|react|3|🎉');
     expect(notices(ann.read()).at(-1)).toBe('!reactions|#hall|3|👍 1 bob|🎉 1 bob');
-    bob.says('#5|unreact|3|👍', '#6|unreact|3|🎉');
+    bob.send('#5|unreact|3|👍', '#6|unreact|3|🎉');
     expect(notices(ann.read()).at(-1)).toBe('!reactions|#hall|3|');
-    ann.says('#4|pin|3');
+    ann.send('#4|pin|3');
     expect(notices(bob.read())).toContain('!pins|#hall|3');
   });
 
   it('delays a reaction notice until a long reply is complete', () => {
     const chat = new PipeHarness({ outputBytesPerConnection: 10_000 }, {}, RULES);
-    chat.pass(10);
+    chat.advance(10);
     const [ann, bob] = [connectDevice(chat, 'ann'), connectDevice(chat, 'bob', chat.n2)];
-    ann.says('#2|create|#hall');
-    bob.says('#2|join|#hall');
-    for (let n = 3; n < 103; n += 1) ann.says(`#${n}|3|#hall|${'x'.repeat(5_000)}`);
-    ann.stopsReading();
-    const begun = ann.says('#200|history|#hall|100');
-    bob.says('#3|react|9|👍');
-    ann.readsAgain();
+    ann.send('#2|create|#hall');
+    bob.send('#2|join|#hall');
+    for (let n = 3; n < 103; n += 1) ann.send(`#${n}|3|#hall|${'x'.repeat(5_000)}`);
+    ann.stopReading();
+    const begun = ann.send('#200|history|#hall|100');
+    bob.send('#3|react|9|👍');
+    ann.resumeReading();
     const lines = [...begun, ...ann.read()];
     expect(lines.filter((line) => line.startsWith('#200|'))).toHaveLength(101);
     expect(lines.at(-1)).toBe('!reactions|#hall|9|👍 1 bob');
@@ -120,15 +120,15 @@ describe('reactions and pins on a device', () => {
   it('pushes no notices about a room that the user is not in', () => {
     const chat = newChat();
     const [ann, bob] = [connectDevice(chat, 'ann'), connectDevice(chat, 'bob')];
-    ann.says('#2|create|#hall', '#3|3|#hall|tea?', '#4|react|2|👍', '#5|pin|2');
+    ann.send('#2|create|#hall', '#3|3|#hall|tea?', '#4|react|2|👍', '#5|pin|2');
     expect(notices(bob.read())).toEqual([]);
   });
 
   it('replies to tagged show, reactions and pins with fields', () => {
     const chat = newChat();
     const ann = connectDevice(chat, 'ann');
-    ann.says('#2|create|#hall', '#3|3|#hall|tea?', '#4|reply|2|or\\ncake?', '#5|react|2|👍', '#6|pin|3');
-    const replies = ann.says('#7|show|3', '#8|reactions|#hall|1|99', '#9|pins|#hall');
+    ann.send('#2|create|#hall', '#3|3|#hall|tea?', '#4|reply|2|or\\ncake?', '#5|react|2|👍', '#6|pin|3');
+    const replies = ann.send('#7|show|3', '#8|reactions|#hall|1|99', '#9|pins|#hall');
     expect(replies.map((line) => line.replace(/\|20\d\d-[^|]+Z\|/, '|AT|'))).toEqual([
       '#7|+|3|#hall|ann|AT|text|2|or\\ncake?',
       '#7|ok|end',

@@ -15,7 +15,7 @@ describe('account names', () => {
   it('accepts 1 to 32 letters, digits, underscores, hyphens and dots', () => {
     const person = new PipeHarness().connect();
     const longest = 'x'.repeat(32);
-    expect(person.says('1|a', `1|${longest}`, '1|A-z_0.9')).toEqual([
+    expect(person.send('1|a', `1|${longest}`, '1|A-z_0.9')).toEqual([
       created('a'),
       created(longest),
       created('A-z_0.9'),
@@ -25,7 +25,7 @@ describe('account names', () => {
   it.each(['x'.repeat(33), 'two words', 'mäson', 'mаson', 'a\tb', '#tag', '@at', '!bang', 'a:b'])(
     'rejects %j as invalid input',
     (name) => {
-      const [reply] = new PipeHarness().connect().says(`1|${name}`);
+      const [reply] = new PipeHarness().connect().send(`1|${name}`);
       expect(reply).toMatch(
         /^Please give a valid input as instructed in the documentation: a name is 1 to 32 of /,
       );
@@ -35,9 +35,9 @@ describe('account names', () => {
 
   it('matches names case-insensitively, and shows them as created', () => {
     const chat = new PipeHarness();
-    const mason = chat.person('MaSon');
-    expect(chat.connect().says('1|mAsOn')).toEqual([taken('mAsOn')]);
-    expect(chat.person('wayne').says('3|MASON|hi', '3|mason123|ho')).toEqual([
+    const mason = chat.createUser('MaSon');
+    expect(chat.connect().send('1|mAsOn')).toEqual([taken('mAsOn')]);
+    expect(chat.createUser('wayne').send('3|MASON|hi', '3|mason123|ho')).toEqual([
       'Sender wayne sends a new message hi to MaSon',
       'Sender wayne sends a new message ho to MaSon',
     ]);
@@ -46,16 +46,16 @@ describe('account names', () => {
 
   it("rejects a name that is another account's ID, or whose ID is another account's name", () => {
     const chat = new PipeHarness();
-    chat.person('ann');
-    expect(chat.connect().says('1|Ann123')).toEqual([taken('Ann123')]);
-    chat.person('bob123');
-    expect(chat.connect().says('1|bob')).toEqual([taken('bob')]);
+    chat.createUser('ann');
+    expect(chat.connect().send('1|Ann123')).toEqual([taken('Ann123')]);
+    chat.createUser('bob123');
+    expect(chat.connect().send('1|bob')).toEqual([taken('bob')]);
   });
 
   it.each(['Receiver', 'receiver', 'RECEIVER'])(
     'reserves %s, whose messages would look like an error reply',
     (name) => {
-      expect(new PipeHarness().connect().says(`1|${name}`)).toEqual([
+      expect(new PipeHarness().connect().send(`1|${name}`)).toEqual([
         `${INVALID}the name ${name} is reserved`,
       ]);
     },
@@ -66,16 +66,16 @@ describe('account names', () => {
     (name) => {
       const chat = new PipeHarness();
       const person = chat.connect();
-      expect(person.says(`3|${name}|hi`, `0|${name}123`, `1|${name}`, '2')).toEqual([
+      expect(person.send(`3|${name}|hi`, `0|${name}123`, `1|${name}`, '2')).toEqual([
         'Please create or login your account first',
         `user with ID : ${name}123 is not recognized in the system, please try a different name or create a new one`,
         created(name),
         `Showing all accounts: ${name}`,
       ]);
-      const other = chat.person('other');
-      other.says(`3|${name}|hi`);
+      const other = chat.createUser('other');
+      other.send(`3|${name}|hi`);
       expect(person.read()).toEqual(['other: hi']);
-      expect(person.says(`5|${name}123`, '2')).toEqual([
+      expect(person.send(`5|${name}123`, '2')).toEqual([
         'Your account has been deleted',
         'Showing all accounts: other',
       ]);
@@ -86,11 +86,11 @@ describe('account names', () => {
 describe('display names', () => {
   const setDisplayName = (name: string, reach: 'loopback' | 'network' = 'loopback'): string => {
     const chat = new PipeHarness({}, {}, RULES);
-    chat.pass(10);
-    chat.person('wanda');
+    chat.advance(10);
+    chat.createUser('wanda');
     const other = chat.n1.connect({ reach });
-    other.says('1|eve|a long password');
-    return other.says(`profile|name|${name}`).join();
+    other.send('1|eve|a long password');
+    return other.send(`profile|name|${name}`).join();
   };
 
   it.each([
@@ -133,13 +133,13 @@ describe('look-alike name check after a restart', () => {
   it('scans 9,000 names over several turns without delaying messages', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 }, { accounts: 20_000 });
     const maker = chat.connect();
-    maker.says(...Array.from({ length: 9_000 }, (_, at) => `1|somebody${at}`), '1|mal');
+    maker.send(...Array.from({ length: 9_000 }, (_, at) => `1|somebody${at}`), '1|mal');
     const node = chat.restart(chat.n1);
     node.log.begin();
-    const [bob, zoe] = [chat.person('bob', node), chat.person('zoe', node)];
+    const [bob, zoe] = [chat.createUser('bob', node), chat.createUser('zoe', node)];
     const newcomer = node.connect({ reach: 'network' });
-    newcomer.sends('1|maI|a good password\n');
-    bob.sends('3|zoe|hi\n');
+    newcomer.sendRaw('1|maI|a good password\n');
+    bob.sendRaw('3|zoe|hi\n');
     for (let turn = 0; turn < 2; turn += 1) {
       node.log.run();
       node.turn();

@@ -13,15 +13,15 @@ const LINES = Array.from({ length: 300 }, (_, at) => `@bob line ${at}`);
 function coldChat(cachedPages = 512) {
   const history = new SmallHistory({ slabBytes: 2_000, cachedPages });
   const chat = new PipeHarness({ commandBurst: 10_000 }, {}, RULES, undefined, [], {}, history.file);
-  const [ann, bob] = [chat.person('ann'), chat.person('bob')];
-  ann.says('create|#tea');
-  bob.says('join|#tea');
+  const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
+  ann.send('create|#tea');
+  bob.send('join|#tea');
   const phone = chat.connect();
-  phone.says(`hello|${PHONE}|1|device`, '#1|0|bob123');
-  phone.vanishes();
-  bob.vanishes();
-  ann.vanishes();
-  chat.connect().says('0|ann123', ...LINES.map((text) => `3|#tea|${text}`));
+  phone.send(`hello|${PHONE}|1|device`, '#1|0|bob123');
+  phone.drop();
+  bob.drop();
+  ann.drop();
+  chat.connect().send('0|ann123', ...LINES.map((text) => `3|#tea|${text}`));
   history.idle(chat.cluster.machine);
   const finish = (): void => {
     for (let turn = 0; turn < 300; turn++) {
@@ -40,16 +40,16 @@ describe('queries on messages in the history file', () => {
   ])('%s waits for the disk without delaying other users', (_, query) => {
     const history = new SmallHistory({ slabBytes: 2_000, cachedPages: 512 });
     const chat = new PipeHarness({ commandBurst: 10_000 }, {}, RULES, undefined, [], {}, history.file);
-    const [ann, bob, cleo] = [chat.person('ann'), chat.person('bob'), chat.person('cleo')];
+    const [ann, bob, cleo] = [chat.createUser('ann'), chat.createUser('bob'), chat.createUser('cleo')];
     const long = `needle ${'x'.repeat(500)}`;
-    ann.says('create|#tea', `3|#tea|${long}`);
+    ann.send('create|#tea', `3|#tea|${long}`);
     const first = chat.cluster.machine.conversations()!.last;
-    ann.says(...Array.from({ length: 600 }, (_, at) => `3|#tea|line ${at}`));
+    ann.send(...Array.from({ length: 600 }, (_, at) => `3|#tea|line ${at}`));
     history.idle(chat.cluster.machine);
     const { blockingReads } = history.file.status;
 
-    expect(ann.says(`#q|${query(first)}`)).toEqual([]);
-    bob.says('3|cleo|hello');
+    expect(ann.send(`#q|${query(first)}`)).toEqual([]);
+    bob.send('3|cleo|hello');
     expect(cleo.read()).toEqual(['bob: hello']);
     for (let turn = 0; turn < 50; turn++) {
       history.raw.settle();
@@ -64,9 +64,9 @@ describe('queries on messages in the history file', () => {
   it.each(['chats', 'activity'])('%s never blocks on the disk', (query) => {
     const { history, chat, finish } = coldChat();
     const bob = chat.connect();
-    bob.says('0|bob123');
+    bob.send('0|bob123');
     const { blockingReads } = history.file.status;
-    const early = bob.says(`#q|${query}`);
+    const early = bob.send(`#q|${query}`);
     finish();
     expect([early, bob.read().at(-1)]).toEqual([[], expect.stringMatching(/^#q\|ok\|/)]);
     expect(history.file.status.blockingReads).toBe(blockingReads);
@@ -78,14 +78,14 @@ describe('queries on messages in the history file', () => {
   ])('%s returns a cursor instead of timing out on a slow disk', (_, query) => {
     const history = new SmallHistory({ slabBytes: 2_000, cachedPages: 512 });
     const chat = new PipeHarness({ commandBurst: 10_000 }, {}, RULES, undefined, [], {}, history.file);
-    const ann = chat.person('ann');
-    ann.says('create|#tea', '3|#tea|hello');
+    const ann = chat.createUser('ann');
+    ann.send('create|#tea', '3|#tea|hello');
     const first = chat.cluster.machine.conversations()!.last;
-    ann.says(...Array.from({ length: 3_000 }, (_, at) => `3|#tea|line ${at}`));
+    ann.send(...Array.from({ length: 3_000 }, (_, at) => `3|#tea|line ${at}`));
     history.raw.settle();
-    ann.says(`#q|${query(first)}`);
+    ann.send(`#q|${query(first)}`);
     for (let second = 0; second < 6; second++) {
-      chat.pass(1_000);
+      chat.advance(1_000);
       history.raw.settle();
     }
     expect(ann.read().at(-1)).toMatch(/^#q\|ok\|more\|\d+$/);
@@ -100,7 +100,7 @@ describe('missed messages in the history file', () => {
     const { history, chat, finish } = coldChat();
     const { blockingReads } = history.file.status;
     const phone = chat.connect();
-    expect(textsIn(phone.says(`hello|${PHONE}|2|device`))).toEqual([]);
+    expect(textsIn(phone.send(`hello|${PHONE}|2|device`))).toEqual([]);
     finish();
     expect(textsIn(phone.read())).toEqual(LINES);
     expect(history.file.status.blockingReads).toBe(blockingReads);
@@ -109,7 +109,7 @@ describe('missed messages in the history file', () => {
   it('pushes them all even if the cache is smaller than one batch', () => {
     const { chat, finish } = coldChat(2);
     const phone = chat.connect();
-    const early = phone.says(`hello|${PHONE}|2|device`);
+    const early = phone.send(`hello|${PHONE}|2|device`);
     finish();
     expect(textsIn([...early, ...phone.read()])).toEqual(LINES);
   });

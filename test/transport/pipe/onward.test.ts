@@ -17,8 +17,8 @@ describe('restarted node that is catching up', () => {
     const restarted = chat.restart(chat.n2);
     chat.n2.log.elect(nodeId('n1'));
     const client = restarted.connect();
-    client.sends(`${HELLO}\n`);
-    chat.pass(100);
+    client.sendRaw(`${HELLO}\n`);
+    chat.advance(100);
     expect(client.read()).toEqual([]);
     restarted.log.begin();
     chat.settle();
@@ -30,15 +30,15 @@ describe('restarted node that is catching up', () => {
     const restarted = chat.restart(chat.n2);
     chat.n2.log.elect(nodeId('n1'));
     const first = restarted.connect();
-    first.sends(`${HELLO}\n`);
-    chat.pass(500);
+    first.sendRaw(`${HELLO}\n`);
+    chat.advance(500);
     expect(first.read()).toEqual([REFUSED]);
     const second = restarted.connect();
-    second.sends(`${HELLO}\n`);
-    chat.pass(60);
+    second.sendRaw(`${HELLO}\n`);
+    chat.advance(60);
     expect(second.read()).toEqual([REFUSED]);
     restarted.log.begin();
-    expect(restarted.connect().says(HELLO)).toEqual([OK]);
+    expect(restarted.connect().send(HELLO)).toEqual([OK]);
   });
 
   it('lets hello wait until the timeout when there is no leader to redirect to', () => {
@@ -46,10 +46,10 @@ describe('restarted node that is catching up', () => {
     const restarted = chat.restart(chat.n2);
     restarted.log.loseQuorum();
     const client = restarted.connect();
-    client.sends(`${HELLO}\n`);
-    chat.pass(4_000);
+    client.sendRaw(`${HELLO}\n`);
+    chat.advance(4_000);
     expect(client.read()).toEqual([]);
-    chat.pass(1_100);
+    chat.advance(1_100);
     expect(client.read()).toEqual([expect.stringContaining('no leader could be reached within 5 s')]);
   });
 
@@ -58,8 +58,8 @@ describe('restarted node that is catching up', () => {
     const restarted = chat.restart(chat.n2);
     chat.n2.log.elect(nodeId('n1'));
     const person = restarted.connect();
-    person.sends('1|ann\n');
-    chat.pass(1_000);
+    person.sendRaw('1|ann\n');
+    chat.advance(1_000);
     expect(person.read()).toEqual([]);
     restarted.log.begin();
     chat.settle();
@@ -71,14 +71,14 @@ describe('node removed from the cluster', () => {
   it('redirects connected and new clients to the remaining nodes', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
-    client.says(HELLO);
+    client.send(HELLO);
     chat.n1.service.nodesChanged([{ id: 'n2', client: '127.0.0.1:6667' }]);
     chat.settle();
     expect(client.read()).toEqual(['!nodes|n2 127.0.0.1:6667', '!shutdown|']);
     expect(client.isClosed).toBe(true);
     const late = chat.connect();
-    late.sends(`${HELLO}\n`);
-    chat.pass(60);
+    late.sendRaw(`${HELLO}\n`);
+    chat.advance(60);
     expect(late.read()).toEqual([
       '!nodes|n2 127.0.0.1:6667',
       expect.stringContaining('does not belong to the cluster'),

@@ -12,36 +12,36 @@ describe('unframed commands', () => {
   it('runs a command without a newline after a pause', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
-    client.sends('1|mason');
-    chat.pass(30);
+    client.sendRaw('1|mason');
+    chat.advance(30);
     expect(client.read()).toEqual([]);
-    chat.pass(20);
+    chat.advance(20);
     expect(client.read()).toEqual([created('mason')]);
-    client.sends('2');
-    chat.pass(50);
+    client.sendRaw('2');
+    chat.advance(50);
     expect(client.read()).toEqual(['Showing all accounts: mason']);
   });
 
   it('joins bytes that arrive before the pause is over', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
-    client.sends('1|ma');
-    chat.pass(30);
-    client.sends('son');
-    chat.pass(30);
+    client.sendRaw('1|ma');
+    chat.advance(30);
+    client.sendRaw('son');
+    chat.advance(30);
     expect(client.read()).toEqual([]);
-    chat.pass(20);
+    chat.advance(20);
     expect(client.read()).toEqual([created('mason')]);
   });
 
   it('does not mistake a stall of the node for a pause of the client', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
-    client.sends('1|ma');
+    client.sendRaw('1|ma');
     chat.nowMs += 500;
     chat.n1.service.tick();
     chat.settle();
-    client.sends('son\n');
+    client.sendRaw('son\n');
     chat.settle();
     expect(client.read()).toEqual([created('mason')]);
   });
@@ -50,14 +50,14 @@ describe('unframed commands', () => {
     for (const waitMs of [10, 30, 45, 60, 100]) {
       const chat = new PipeHarness({ outputBytesPerConnection: 60 });
       const client = chat.connect();
-      client.sends('1|mason');
-      chat.pass(60);
-      client.stopsReading();
-      for (client.sends('2'); !client.isPaused; client.sends('2')) chat.pass(60);
-      chat.pass(waitMs);
-      client.readsAgain();
+      client.sendRaw('1|mason');
+      chat.advance(60);
+      client.stopReading();
+      for (client.sendRaw('2'); !client.isPaused; client.sendRaw('2')) chat.advance(60);
+      chat.advance(waitMs);
+      client.resumeReading();
       client.read();
-      chat.pass(1_000);
+      chat.advance(1_000);
       expect(client.read(), `after ${waitMs} ms`).toEqual(['Showing all accounts: mason']);
     }
   });
@@ -65,31 +65,31 @@ describe('unframed commands', () => {
   it('does not count time as a pause while the node is not reading the socket', () => {
     const chat = new PipeHarness({ outputBytesPerConnection: 40 });
     const client = chat.connect();
-    client.sends('1|mason');
-    chat.pass(60);
-    client.stopsReading();
-    client.sends('2');
-    chat.pass(60);
-    client.sends('2');
-    chat.pass(60);
-    client.sends('1|ma');
+    client.sendRaw('1|mason');
+    chat.advance(60);
+    client.stopReading();
+    client.sendRaw('2');
+    chat.advance(60);
+    client.sendRaw('2');
+    chat.advance(60);
+    client.sendRaw('1|ma');
     expect(client.isPaused).toBe(true);
-    chat.pass(100);
-    client.readsAgain();
-    client.sends('ria');
-    chat.pass(100);
+    chat.advance(100);
+    client.resumeReading();
+    client.sendRaw('ria');
+    chat.advance(100);
     expect(client.read().at(-1)).toBe(created('maria'));
   });
 
   it('requires newlines once the connection has sent one', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
-    client.sends('1|mason');
-    chat.pass(50);
-    client.sends('2\n2');
-    chat.pass(500);
+    client.sendRaw('1|mason');
+    chat.advance(50);
+    client.sendRaw('2\n2');
+    chat.advance(500);
     expect(client.read()).toEqual([created('mason'), 'Showing all accounts: mason']);
-    client.sends('\n');
+    client.sendRaw('\n');
     chat.settle();
     expect(client.read()).toEqual(['Showing all accounts: mason']);
   });
@@ -97,18 +97,18 @@ describe('unframed commands', () => {
   it('waits for the rest of a stalled line from a client that uses newlines', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
-    client.says('2');
-    client.sends('1|ma');
-    chat.pass(500);
-    client.sends('son\n');
+    client.send('2');
+    client.sendRaw('1|ma');
+    chat.advance(500);
+    client.sendRaw('son\n');
     chat.settle();
     expect(client.read()).toEqual([created('mason')]);
   });
 
   it('runs the pending bytes as one command on a half-close', () => {
     const client = new PipeHarness().connect();
-    client.sends('1|mason');
-    client.endsInput();
+    client.sendRaw('1|mason');
+    client.endInput();
     expect(client.read()).toEqual([created('mason')]);
   });
 
@@ -117,30 +117,30 @@ describe('unframed commands', () => {
     const plain = chat.connect();
     const other = new PipeHarness();
     const framed = other.connect({ framing: 'lines' });
-    plain.sends('2');
-    framed.sends('2');
-    chat.pass(1000);
-    other.pass(1000);
+    plain.sendRaw('2');
+    framed.sendRaw('2');
+    chat.advance(1000);
+    other.advance(1000);
     expect([...plain.read(), ...framed.read()]).toEqual([]);
   });
 
   it('replaces non-ASCII characters in output to an unframed client', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
-    client.sends('1|mason');
-    chat.pass(50);
-    chat.person('wayne').says('3|mason|Grüße 👋');
+    client.sendRaw('1|mason');
+    chat.advance(50);
+    chat.createUser('wayne').send('3|mason|Grüße 👋');
     expect(client.read()).toEqual([created('mason'), 'wayne: Gr??e ?']);
   });
 
   it('logs out and closes on a half-close', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
-    client.sends('1|mason');
-    chat.pass(50);
-    client.endsInput();
+    client.sendRaw('1|mason');
+    chat.advance(50);
+    client.endInput();
     expect(client.isClosed).toBe(true);
-    expect(chat.person('wayne').says('3|mason|hi')).toEqual([
+    expect(chat.createUser('wayne').send('3|mason|hi')).toEqual([
       "message from wayne has been delivered to mason's mailbox",
     ]);
   });

@@ -8,21 +8,21 @@ const CODE = 'nobody-guesses-this';
 
 function newChat(): PipeHarness {
   const chat = new PipeHarness({}, {}, RULES, undefined, undefined, { mayPushTo });
-  chat.pass(10);
+  chat.advance(10);
   return chat;
 }
 
 describe('webhooks', () => {
   it('creates, lists and deletes a webhook', () => {
-    const ann = newChat().person('ann');
-    ann.says('create|#den');
-    expect(ann.says(`hook|#den|disk|${CODE}`)).toEqual([
+    const ann = newChat().createUser('ann');
+    ann.send('create|#den');
+    expect(ann.send(`hook|#den|disk|${CODE}`)).toEqual([
       '[disk-bot posts to #den whatever is sent to /hooks/ and your code]',
       '[disk-bot joined #den]',
     ]);
-    expect(ann.says('hooks|#den')).toEqual(['[disk, made by ann, never used]', '[1 webhook]']);
-    expect(ann.says('unhook|#den|disk-bot')[0]).toBe('[disk-bot posts to #den no more]');
-    expect(ann.says('hooks|#den')).toEqual(['[0 webhooks]']);
+    expect(ann.send('hooks|#den')).toEqual(['[disk, made by ann, never used]', '[1 webhook]']);
+    expect(ann.send('unhook|#den|disk-bot')[0]).toBe('[disk-bot posts to #den no more]');
+    expect(ann.send('hooks|#den')).toEqual(['[0 webhooks]']);
   });
 
   it.each([
@@ -31,35 +31,35 @@ describe('webhooks', () => {
     [`hook|#den|my disk|${CODE}`, 'the name of a webhook is 1 to 28'],
     ['hook|#den', 'the name is missing'],
   ])('rejects %s with an explanation', (line, reason) => {
-    expect(newChat().person('ann').says(line).join()).toContain(reason);
+    expect(newChat().createUser('ann').send(line).join()).toContain(reason);
   });
 
   it('rejects a reserved name on a network listener', () => {
     const remoteUser = newChat().connect({ reach: 'network' });
-    remoteUser.says('1|ann|a long password', 'create|#den');
-    expect(remoteUser.says(`hook|#den|admin|${CODE}`).join()).toContain('admin is reserved');
+    remoteUser.send('1|ann|a long password', 'create|#den');
+    expect(remoteUser.send(`hook|#den|admin|${CODE}`).join()).toContain('admin is reserved');
   });
 });
 
 describe('push notifications', () => {
   it('refuses push and push-key until an operator enables notifications', () => {
-    const ann = newChat().person('ann');
+    const ann = newChat().createUser('ann');
     const refusal = ['[this server sends no push notices]'];
-    expect(ann.says('push-key')).toEqual(refusal);
+    expect(ann.send('push-key')).toEqual(refusal);
     const [key, auth] = [publicKeyOf(newPushKey()), 'a'.repeat(22)];
-    expect(ann.says(`push|https://push.example/1|${key}|${auth}`)).toEqual(refusal);
-    expect(ann.says('push|http://push.example/1|x|y').join()).toContain('push takes what the browser gives');
+    expect(ann.send(`push|https://push.example/1|${key}|${auth}`)).toEqual(refusal);
+    expect(ann.send('push|http://push.example/1|x|y').join()).toContain('push takes what the browser gives');
   });
 
   it('refuses a subscription at a push service that is not allowed', () => {
     const chat = newChat();
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     const runOperatorCommand = (it: OperatorCommand): void => {
       chat.n1.service.nodeCommands.operate('root', it, () => undefined);
       chat.settle();
     };
     const subscribe = (host: string): string =>
-      ann.says(`push|https://${host}/1|${publicKeyOf(newPushKey())}|${'a'.repeat(22)}`).join();
+      ann.send(`push|https://${host}/1|${publicKeyOf(newPushKey())}|${'a'.repeat(22)}`).join();
     runOperatorCommand({ kind: 'push', push: 'on', contact: '' });
     expect(subscribe('jmt17.google.com')).toContain('this browser is told');
     expect(subscribe('push.example')).toContain('people push-services');

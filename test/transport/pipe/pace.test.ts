@@ -8,7 +8,7 @@ import { PipeHarness } from './pipe-harness.ts';
 
 /** Advances time until all connections have been checked, and returns the requested tick rate. */
 const tickRate = (chat: PipeHarness): string => {
-  chat.pass(100);
+  chat.advance(100);
   chat.nowMs += 100;
   return chat.n1.service.tick();
 };
@@ -19,24 +19,24 @@ it('tick returns the usual rate only while a request or unwritten output is pend
   expect(tickRate(chat)).toBe('quiet');
 
   chat.n1.passwords = 'by-hand';
-  ann.sends('1|ann|secret\n');
+  ann.sendRaw('1|ann|secret\n');
   expect(tickRate(chat), 'a request is not answered').toBe('usual');
   chat.n1.answerPasswords();
   chat.settle();
   expect(ann.read()).toHaveLength(1);
   expect(tickRate(chat)).toBe('quiet');
 
-  ben.stopsReading();
-  ben.sends('2\n');
+  ben.stopReading();
+  ben.sendRaw('2\n');
   expect(tickRate(chat), 'a socket does not take its answer').toBe('usual');
-  ben.readsAgain();
+  ben.resumeReading();
   expect(ben.read()).toHaveLength(1);
   expect(tickRate(chat)).toBe('quiet');
 });
 
 it('tick returns the usual rate while a command without a newline is pending', () => {
   const chat = new PipeHarness();
-  chat.connect().sends('1|ann');
+  chat.connect().sendRaw('1|ann');
   chat.nowMs += 100;
   expect(chat.n1.service.tick()).toBe('usual');
 });

@@ -6,8 +6,8 @@ const INVALID = 'Please give a valid input as instructed in the documentation: '
 describe('account search with 2|pattern', () => {
   it('matches the regular expression against the whole name', () => {
     const chat = new PipeHarness();
-    for (const name of ['John', 'Johnny', 'Jahn']) chat.person(name);
-    expect(chat.connect().says('2|J.hn', '2|J.*', '2|ohn', '2|.*ny|Jahn', '2|[A-Z]...')).toEqual([
+    for (const name of ['John', 'Johnny', 'Jahn']) chat.createUser(name);
+    expect(chat.connect().send('2|J.hn', '2|J.*', '2|ohn', '2|.*ny|Jahn', '2|[A-Z]...')).toEqual([
       'Account matched: John,Jahn',
       'Account matched: John,Johnny,Jahn',
       "Account matched to: ohn doesn't exist",
@@ -24,15 +24,15 @@ describe('account search with 2|pattern', () => {
     ['(a{0,30}){30}', 'the pattern "(a{0,30}){30}" is too large, use fewer or smaller repetitions'],
     ['x'.repeat(129), 'the pattern is longer than 128 characters'],
   ])('refuses %s', (pattern, reason) => {
-    expect(new PipeHarness().connect().says(`2|${pattern}`)).toEqual([`${INVALID}${reason}`]);
+    expect(new PipeHarness().connect().send(`2|${pattern}`)).toEqual([`${INVALID}${reason}`]);
   });
 
   it('splits an expensive search into many short slices', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
     const maker = chat.connect();
-    for (let i = 0; i < 3000; i += 1) maker.says(`1|${'a'.repeat(20)}${i}`);
+    for (let i = 0; i < 3000; i += 1) maker.send(`1|${'a'.repeat(20)}${i}`);
     const searcher = chat.connect();
-    searcher.sends('2|(?:a?){200}a{200}b\n');
+    searcher.sendRaw('2|(?:a?){200}a{200}b\n');
     let slices = 0;
     do {
       chat.n1.log.run();
@@ -45,7 +45,7 @@ describe('account search with 2|pattern', () => {
   });
 
   it('escapes control characters when it echoes the pattern', () => {
-    expect(new PipeHarness().connect().says('2|\u001b[2J]\u202e?')).toEqual([
+    expect(new PipeHarness().connect().send('2|\u001b[2J]\u202e?')).toEqual([
       "Account matched to: \\u{1b}[2J]\\u{202e}? doesn't exist",
     ]);
   });
@@ -54,9 +54,9 @@ describe('account search with 2|pattern', () => {
     const chat = new PipeHarness({ maxActivePatterns: 1 });
     const crowd = Array.from({ length: 10 }, () => chat.connect());
     const mason = chat.connect();
-    for (const client of crowd) client.says('2|x');
-    for (const client of crowd) client.sends('2|x\n'.repeat(10));
-    mason.sends('2|y\n');
+    for (const client of crowd) client.send('2|x');
+    for (const client of crowd) client.sendRaw('2|x\n'.repeat(10));
+    mason.sendRaw('2|y\n');
     for (let turn = 0; turn < 4; turn += 1) {
       chat.n1.turn();
       chat.n1.log.run();

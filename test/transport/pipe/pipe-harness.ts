@@ -41,7 +41,7 @@ interface FakeSocket {
   paused: boolean;
   untakenBytes: number;
   takenBytes: number;
-  isFollowed: boolean;
+  awaitsArrival: boolean;
 }
 
 interface PasswordJob {
@@ -55,7 +55,7 @@ class FakeOutput implements PipeOutput {
   readonly sockets = new Map<SocketId, FakeSocket>();
   readonly passwords: PasswordJob[] = [];
   /** The cache of recently correct passwords. Each entry is `password hash`. */
-  readonly known = new Set<string>();
+  readonly cachedPasswords = new Set<string>();
 
   socket(id: SocketId): FakeSocket {
     const socket = this.sockets.get(id);
@@ -72,7 +72,7 @@ class FakeOutput implements PipeOutput {
   }
 
   checkArrival(id: SocketId): void {
-    this.socket(id).isFollowed = true;
+    this.socket(id).awaitsArrival = true;
   }
 
   end(id: SocketId): void {
@@ -100,7 +100,7 @@ class FakeOutput implements PipeOutput {
   }
 
   isPasswordCached(password: string, passwordHash: string): boolean {
-    return this.known.has(`${password} ${passwordHash}`);
+    return this.cachedPasswords.has(`${password} ${passwordHash}`);
   }
 
   wake(): void {}
@@ -132,13 +132,13 @@ export class HarnessNode {
       output: this.output,
       clock: { nowMs: () => harness.nowMs, wallTimeMs: () => WALL_TIME_MS },
       report: (report) => harness.report(report),
-      ...harness.outside,
+      ...harness.externalServices,
     });
     this.log.attach(this.service, incarnation);
   }
 
-  connect(listener: Partial<PipeListener> = {}, remoteAddress = '127.0.0.1'): Person {
-    const person = this.knock(listener, remoteAddress);
+  connect(listener: Partial<PipeListener> = {}, remoteAddress = '127.0.0.1'): SimulatedConnection {
+    const person = this.connectRaw(listener, remoteAddress);
     const greeting = person.read();
     if (greeting.length !== 1 || greeting[0] !== GREETING)
       throw new Error(`greeted with ${greeting.join('/')}`);
@@ -146,7 +146,7 @@ export class HarnessNode {
   }
 
   /** Connects without checking the greeting. */
-  knock(listener: Partial<PipeListener> = {}, remoteAddress = '127.0.0.1'): Person {
+  connectRaw(listener: Partial<PipeListener> = {}, remoteAddress = '127.0.0.1'): SimulatedConnection {
     const id = this.#harness.nextSocket();
     this.output.sockets.set(id, {
       received: '',
@@ -156,10 +156,10 @@ export class HarnessNode {
       paused: false,
       untakenBytes: 0,
       takenBytes: 0,
-      isFollowed: false,
+      awaitsArrival: false,
     });
     this.service.opened(id, { reach: 'loopback', framing: 'guess', ...listener }, remoteAddress);
-    const person = new Person(this.#harness, this, id);
+    const person = new SimulatedConnection(this.#harness, this, id);
     this.turn();
     return person;
   }
@@ -194,8 +194,8 @@ export class HarnessNode {
       happened = true;
     }
     for (const [id, socket] of this.output.sockets) {
-      if (!socket.isFollowed || this.#harness.stuck.has(id) || this.#harness.unreachable.has(id)) continue;
-      socket.isFollowed = false;
+      if (!socket.awaitsArrival || this.#harness.stuck.has(id) || this.#harness.unreachable.has(id)) continue;
+      socket.awaitsArrival = false;
       this.service.arrived(id, socket.takenBytes, 'open');
       happened = true;
     }
@@ -205,7 +205,7 @@ export class HarnessNode {
 }
 
 /** The client's end of one simulated connection. */
-export class Person {
+export class SimulatedConnection {
   readonly socket: SocketId;
   readonly #harness: PipeHarness;
   readonly #node: HarnessNode;
@@ -217,14 +217,14 @@ export class Person {
   }
 
   /** Sends lines, runs the cluster until it is idle, and returns the lines received. */
-  says(...lines: readonly string[]): readonly string[] {
-    this.sends(lines.map((line) => `${line}\n`).join(''));
+  send(...lines: readonly string[]): readonly string[] {
+    this.sendRaw(lines.map((line) => `${line}\n`).join(''));
     this.#harness.settle();
     return this.read();
   }
 
   /** Sends bytes without running the cluster. */
-  sends(bytes: string | Uint8Array): void {
+  sendRaw(bytes: string | Uint8Array): void {
     const chunk = typeof bytes === 'string' ? new TextEncoder().encode(bytes) : bytes;
     this.#node.service.received(this.socket, chunk);
   }
@@ -245,23 +245,23 @@ export class Person {
   }
 
   /** Half-closes the connection. The client can still read. */
-  endsInput(): void {
+  endInput(): void {
     this.#node.service.ended(this.socket);
     this.#harness.settle();
   }
 
   /** Breaks the connection. */
-  vanishes(): void {
+  drop(): void {
     this.#node.service.closed(this.socket);
     this.#harness.settle();
   }
 
   /** Makes the socket stop accepting output. */
-  stopsReading(): void {
+  stopReading(): void {
     this.#harness.stuck.add(this.socket);
   }
 
-  readsAgain(): void {
+  resumeReading(): void {
     this.#harness.stuck.delete(this.socket);
     this.#harness.settle();
   }
@@ -296,7 +296,7 @@ export class PipeHarness {
   readonly report: (report: Report) => void;
   readonly configured: readonly ReachableNode[];
   /** Stand-ins for external services. */
-  readonly outside: Pick<PipeContext, 'sso' | 'accountMail' | 'mayPushTo' | 'files'>;
+  readonly externalServices: Pick<PipeContext, 'sso' | 'accountMail' | 'mayPushTo' | 'files'>;
   nowMs = 0;
   #sockets = 0;
 
@@ -309,7 +309,7 @@ export class PipeHarness {
     externalServices: Pick<PipeContext, 'sso' | 'accountMail' | 'mayPushTo' | 'files'> = {},
     cold?: ColdStore,
   ) {
-    this.outside = externalServices;
+    this.externalServices = externalServices;
     this.report = report;
     this.configured = configured;
     const machine = new ChatMachine({ rules, ...(cold && { cold }) });
@@ -337,14 +337,14 @@ export class PipeHarness {
     return restarted;
   }
 
-  connect(listener: Partial<PipeListener> = {}): Person {
+  connect(listener: Partial<PipeListener> = {}): SimulatedConnection {
     return this.n1.connect(listener);
   }
 
   /** Connects and creates an account without a password. Its ID is the name followed by `123`. */
-  person(name: string, node = this.n1): Person {
+  createUser(name: string, node = this.n1): SimulatedConnection {
     const person = node.connect();
-    person.says(`1|${name}`);
+    person.send(`1|${name}`);
     return person;
   }
 
@@ -367,7 +367,7 @@ export class PipeHarness {
   }
 
   /** Advances time in steps of 10 ms, and runs all nodes after each. */
-  pass(ms: number): void {
+  advance(ms: number): void {
     for (let left = ms; left > 0; left -= 10) {
       this.nowMs += Math.min(10, left);
       for (const node of this.nodes) node.service.tick();

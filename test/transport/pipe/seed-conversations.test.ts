@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { PipeHarness, type Person } from './pipe-harness.ts';
+import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 
 /**
  * The example session from the README of the chat that this protocol comes from. Its client sends no
@@ -9,9 +9,9 @@ describe('example session of the original protocol', () => {
   it('gets the same replies as from the original server', () => {
     const chat = new PipeHarness();
     const [wayne, mason] = [chat.n1.connect(), chat.n2.connect()];
-    const enter = (person: Person, command: string): readonly string[] => {
-      person.sends(command);
-      chat.pass(50);
+    const enter = (person: SimulatedConnection, command: string): readonly string[] => {
+      person.sendRaw(command);
+      chat.advance(50);
       return person.read();
     };
     expect(enter(wayne, '1|wayne')).toEqual(['Success New Account Creation! Your new Account ID: wayne123']);
@@ -24,8 +24,8 @@ describe('example session of the original protocol', () => {
     expect(enter(wayne, '4|wayne123')).toEqual(['No new messages']);
     expect(enter(wayne, '3|mason123|hello too!')).toEqual(["Receiver: mason123 doesn't exist"]);
     expect(enter(wayne, '5|wayne1234')).toEqual(['User Not Found!']);
-    mason.endsInput();
-    wayne.endsInput();
+    mason.endInput();
+    wayne.endInput();
     expect([mason.isClosed, wayne.isClosed]).toEqual([true, true]);
   });
 });

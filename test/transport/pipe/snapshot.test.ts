@@ -4,16 +4,16 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { PipeHarness, type Person } from './pipe-harness.ts';
+import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 
 const ID = 'a-client-id-of-22-to-64_chars';
 const TIME = '2026-01-31T12:00:00.000Z';
 const RESULT_SKIPPED =
   'The service is unavailable, the command may still be carried out: this node caught up by a snapshot and did not see what became of it';
 
-const connectClient = (chat: PipeHarness, name: string): Person => {
+const connectClient = (chat: PipeHarness, name: string): SimulatedConnection => {
   const person = chat.n1.connect();
-  person.says(`hello|${name}-${ID}|1`, `#1|1|${name}`);
+  person.send(`hello|${name}-${ID}|1`, `#1|1|${name}`);
   return person;
 };
 
@@ -26,9 +26,9 @@ const installSnapshot = (chat: PipeHarness): void => {
 describe('node that caught up from a snapshot', () => {
   it('replies unknown to an unnumbered command whose result it skipped', () => {
     const chat = new PipeHarness();
-    const bob = chat.person('bob');
-    const ann = chat.person('ann');
-    ann.sends('#x|3|bob|hi\n3|bob|there\n');
+    const bob = chat.createUser('bob');
+    const ann = chat.createUser('ann');
+    ann.sendRaw('#x|3|bob|hi\n3|bob|there\n');
     installSnapshot(chat);
     expect(ann.read()).toEqual([`#x|unknown|${RESULT_SKIPPED}`, RESULT_SKIPPED]);
     expect(bob.read()).toEqual(['ann: hi', 'ann: there']);
@@ -36,9 +36,9 @@ describe('node that caught up from a snapshot', () => {
 
   it("replies to a client's numbered commands with their stored results", () => {
     const chat = new PipeHarness();
-    chat.person('bob').says('bye');
+    chat.createUser('bob').send('bye');
     const ann = connectClient(chat, 'ann');
-    ann.sends('#2|3|bob|hi\n#3|3|nobody|hi\n#4|4|bob123\n#5|5|nobody123\n');
+    ann.sendRaw('#2|3|bob|hi\n#3|3|nobody|hi\n#4|4|bob123\n#5|5|nobody123\n');
     installSnapshot(chat);
     expect(ann.read()).toEqual([
       `#2|+|id=1;at=${TIME};state=kept`,
@@ -53,10 +53,10 @@ describe('node that caught up from a snapshot', () => {
   it('replies unknown to a numbered command whose result is no longer stored', () => {
     const chat = new PipeHarness();
     const ann = connectClient(chat, 'ann');
-    ann.sends('#2|3|ann|hi\n');
+    ann.sendRaw('#2|3|ann|hi\n');
     chat.n1.log.number();
     const elsewhere = chat.n2.connect();
-    elsewhere.sends(`hello|ann-${ID}|9\n`);
+    elsewhere.sendRaw(`hello|ann-${ID}|9\n`);
     chat.n2.log.run();
     installSnapshot(chat);
     expect(ann.read()).toEqual([`#2|unknown|${RESULT_SKIPPED}`, '!replaced|']);
@@ -66,7 +66,7 @@ describe('node that caught up from a snapshot', () => {
   it('replies ok to a skipped hello if the state shows that it succeeded', () => {
     const chat = new PipeHarness();
     const ann = chat.connect();
-    ann.sends(`hello|${ID}|1\n#1|1|ann\n`);
+    ann.sendRaw(`hello|${ID}|1\n#1|1|ann\n`);
     installSnapshot(chat);
     expect(ann.read()).toEqual([
       '!hello|ok|Hello',
@@ -77,17 +77,17 @@ describe('node that caught up from a snapshot', () => {
   it('replies unknown to a hello that left no trace, and executes nothing after it', () => {
     const chat = new PipeHarness();
     const ann = chat.connect();
-    ann.sends(`hello|${ID}|7\n#7|1|ann\n`);
+    ann.sendRaw(`hello|${ID}|7\n#7|1|ann\n`);
     installSnapshot(chat);
     expect(ann.read()[0]).toBe(`!hello|unknown|${RESULT_SKIPPED}`);
-    expect(chat.connect().says('2')).toEqual(['Showing all accounts: ']);
+    expect(chat.connect().send('2')).toEqual(['Showing all accounts: ']);
   });
 
   it('pushes messages that were sent in the skipped entries', () => {
     const chat = new PipeHarness();
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     chat.n1.log.lag();
-    chat.person('bob', chat.n2).says('3|ann|unseen');
+    chat.createUser('bob', chat.n2).send('3|ann|unseen');
     expect(ann.read()).toEqual([]);
     installSnapshot(chat);
     expect(ann.read()).toEqual(['bob: unseen']);
@@ -95,10 +95,10 @@ describe('node that caught up from a snapshot', () => {
 
   it('sends logout notices for a takeover and an account deletion that it skipped', () => {
     const chat = new PipeHarness();
-    const ann = chat.person('ann');
+    const ann = chat.createUser('ann');
     const carl = connectClient(chat, 'carl');
     chat.n1.log.lag();
-    chat.n2.connect().says('0|ann123', '5|carl123');
+    chat.n2.connect().send('0|ann123', '5|carl123');
     expect([...ann.read(), ...carl.read()]).toEqual([]);
     installSnapshot(chat);
     expect(ann.read()).toEqual(['You have been logged out: your account logged in elsewhere']);
@@ -108,28 +108,28 @@ describe('node that caught up from a snapshot', () => {
   it('adopts a skipped login, and logs it out when the connection ends', () => {
     const chat = new PipeHarness();
     const ann = chat.connect();
-    ann.sends('1|ann\n');
+    ann.sendRaw('1|ann\n');
     installSnapshot(chat);
     expect(ann.read()).toEqual([RESULT_SKIPPED]);
-    const bob = chat.person('bob', chat.n2);
-    bob.says('3|ann|hi');
+    const bob = chat.createUser('bob', chat.n2);
+    bob.send('3|ann|hi');
     expect(ann.read()).toEqual(['bob: hi']);
-    ann.vanishes();
-    expect(bob.says('3|ann|you there?')).toEqual(["message from bob has been delivered to ann's mailbox"]);
+    ann.drop();
+    expect(bob.send('3|ann|you there?')).toEqual(["message from bob has been delivered to ann's mailbox"]);
   });
 
   it('completes bye and confirms deliveries when it skipped those commands', () => {
     const chat = new PipeHarness();
-    const ann = chat.person('ann');
-    const bob = chat.person('bob', chat.n2);
-    bob.says('3|ann|hi');
+    const ann = chat.createUser('ann');
+    const bob = chat.createUser('bob', chat.n2);
+    bob.send('3|ann|hi');
     expect(ann.read()).toEqual(['bob: hi']);
-    ann.sends('bye\n');
+    ann.sendRaw('bye\n');
     chat.n1.turn();
     installSnapshot(chat);
-    chat.pass(100);
+    chat.advance(100);
     expect(ann.read()).toEqual(['Goodbye']);
     expect(ann.isClosed).toBe(true);
-    expect(bob.says('4|ann123')).toEqual(['No new messages']);
+    expect(bob.send('4|ann123')).toEqual(['No new messages']);
   });
 });

@@ -13,7 +13,7 @@ describe('request tags', () => {
     expect(
       chat
         .connect()
-        .says('#a|1|ann', '#b|1|ann', '#c|2', '#d|0|x', '#e|4|ann123', '#f|nonsense', '#_-Z9|bye'),
+        .send('#a|1|ann', '#b|1|ann', '#c|2', '#d|0|x', '#e|4|ann123', '#f|nonsense', '#_-Z9|bye'),
     ).toEqual([
       '#a|ok|Success New Account Creation! Your new Account ID: ann123',
       '#b|taken|Username ann already exists. Please try a different username.',
@@ -28,9 +28,9 @@ describe('request tags', () => {
   it('accepts tags of 1 to 64 letters, digits, underscores and hyphens', () => {
     const person = new PipeHarness().connect();
     const longest = 'x'.repeat(64);
-    expect(person.says(`#${longest}|2`)).toEqual([`#${longest}|ok|Showing all accounts: `]);
+    expect(person.send(`#${longest}|2`)).toEqual([`#${longest}|ok|Showing all accounts: `]);
     for (const line of [`#${longest}x|2`, '#a b|2', '#|2', '#a']) {
-      expect(person.says(line)[0]).toMatch(
+      expect(person.send(line)[0]).toMatch(
         /^Please give a valid input as instructed in the documentation: a tag is /,
       );
     }
@@ -38,9 +38,9 @@ describe('request tags', () => {
 
   it('reports the ID, time and delivery state of a sent message before the final line', () => {
     const chat = new PipeHarness();
-    const mason = chat.person('mason');
-    chat.person('off').says('bye');
-    expect(mason.says('#1|3|mason|hi', '#2|3|off|hi', '#3|3|nobody|hi')).toEqual([
+    const mason = chat.createUser('mason');
+    chat.createUser('off').send('bye');
+    expect(mason.send('#1|3|mason|hi', '#2|3|off|hi', '#3|3|nobody|hi')).toEqual([
       '#1|+|id=1;at=2026-01-31T12:00:00.000Z;state=pushed',
       '#1|ok|Sender mason sends a new message hi to mason',
       '#2|+|id=2;at=2026-01-31T12:00:00.000Z;state=kept',
@@ -52,9 +52,9 @@ describe('request tags', () => {
 
   it('tags every line of a multi-line reply', () => {
     const chat = new PipeHarness();
-    chat.person('off').says('bye');
-    chat.person('mason').says('3|off|1', '3|off|2');
-    expect(chat.connect().says('#x|4|off123')).toEqual([
+    chat.createUser('off').send('bye');
+    chat.createUser('mason').send('3|off|1', '3|off|2');
+    expect(chat.connect().send('#x|4|off123')).toEqual([
       '#x|+|undelivered message for user ID off123: ',
       '#x|+|mason sends: 1',
       '#x|ok|mason sends: 2',
@@ -64,8 +64,8 @@ describe('request tags', () => {
   it('tags the error for an overlong or non-UTF-8 line', () => {
     const chat = new PipeHarness({ maxLineBytes: 100 });
     const person = chat.connect();
-    person.sends(`#7|3|x|${'y'.repeat(200)}\n`);
-    person.sends(new Uint8Array([0x23, 0x38, 0x7c, 0xff, 0x0a]));
+    person.sendRaw(`#7|3|x|${'y'.repeat(200)}\n`);
+    person.sendRaw(new Uint8Array([0x23, 0x38, 0x7c, 0xff, 0x0a]));
     expect(person.read()).toEqual([]);
     chat.settle();
     expect(person.read()).toEqual([
@@ -75,8 +75,8 @@ describe('request tags', () => {
   });
 
   it('replies ok, not-found or invalid to an account search', () => {
-    const person = new PipeHarness().person('ann');
-    expect(person.says('#1|2|a.n', '#2|2|b', '#3|2|(')).toEqual([
+    const person = new PipeHarness().createUser('ann');
+    expect(person.send('#1|2|a.n', '#2|2|b', '#3|2|(')).toEqual([
       '#1|ok|Account matched: ann',
       "#2|not-found|Account matched to: b doesn't exist",
       '#3|invalid|Please give a valid input as instructed in the documentation: "(" is not a valid pattern',
@@ -102,7 +102,7 @@ describe('request tags', () => {
     expect(
       new PipeHarness()
         .connect()
-        .says(...lines)
+        .send(...lines)
         .at(-1),
     ).toBe(`#x|${code}|${text}`);
   });
@@ -110,8 +110,8 @@ describe('request tags', () => {
   it('keeps pushes in the plain format on a tagged connection without hello', () => {
     const chat = new PipeHarness();
     const ann = chat.connect();
-    ann.says('#1|1|ann');
-    chat.person('bob').says('3|ann|hi');
+    ann.send('#1|1|ann');
+    chat.createUser('bob').send('3|ann|hi');
     expect(ann.read()).toEqual(['bob: hi']);
   });
 });

@@ -13,9 +13,9 @@ import { IdList } from '../../../src/chat/state/containers/message-lists.ts';
 import { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
 import { PipeServer } from '../../../src/transport/pipe/pipe-server.ts';
 import type { PipeService } from '../../../src/transport/pipe/pipe-service.ts';
-import { login, nextChat, send } from '../../chat/harness.ts';
+import { login, chatWithNextRules, send } from '../../chat/harness.ts';
 import { SmallHistory } from '../../support/history-in-file.ts';
-import { PipeHarness, type Person } from './pipe-harness.ts';
+import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 
 const LONG = 'x'.repeat(8_000);
 const times = <It>(count: number, make: (at: number) => It): It[] =>
@@ -25,17 +25,17 @@ const newChat = (): PipeHarness => new PipeHarness({ commandBurst: 100_000, maxL
 const accountOf = (chat: PipeHarness, name: string) =>
   chat.cluster.machine.credentialById(`${name}123`)!.account;
 
-function connectDevice(chat: PipeHarness, name: string): Person {
+function connectDevice(chat: PipeHarness, name: string): SimulatedConnection {
   const device = chat.n1.connect();
-  device.sends(`hello|a-client-id-of-${name}-0123456789|1|device\n#1|0|${name}123\n`);
+  device.sendRaw(`hello|a-client-id-of-${name}-0123456789|1|device\n#1|0|${name}123\n`);
   return device;
 }
 
 /** Bob is offline, and has this many long messages from Ann in his mailbox. */
 function withMailbox(messages: number): PipeHarness {
   const chat = newChat();
-  chat.person('bob').endsInput();
-  chat.person('ann').says(...times(messages, () => `3|bob|${LONG}`));
+  chat.createUser('bob').endInput();
+  chat.createUser('ann').send(...times(messages, () => `3|bob|${LONG}`));
   return chat;
 }
 
@@ -100,8 +100,8 @@ describe('large mailbox', () => {
   });
 
   it('is not read when an operator clears the unread messages that its owner sent', () => {
-    const chat = nextChat();
-    const [ann, bob] = [chat.person('ann'), chat.person('bob')];
+    const chat = chatWithNextRules();
+    const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
     chat.do(ann, { kind: 'logout' });
     chat.do(bob, send('ann', 'unread'));
     chat.do(bob, { kind: 'logout' });
@@ -120,7 +120,7 @@ describe('large mailbox', () => {
   it('is not decoded a second time after a reply has carried it', () => {
     const chat = withMailbox(60);
     const decoded = vi.spyOn(MessageStore.prototype, 'get');
-    const lines = chat.n1.connect().says('4|bob123');
+    const lines = chat.n1.connect().send('4|bob123');
     expect(lines.filter((line) => line.includes(LONG))).toHaveLength(60);
     expect(decoded).not.toHaveBeenCalled();
   });
@@ -130,17 +130,17 @@ describe('account with many conversations', () => {
   const MANY = 200;
 
   /** Ann is in `MANY` group conversations and as many direct ones. */
-  function withManyConversations(): { readonly chat: PipeHarness; readonly ann: Person } {
+  function withManyConversations(): { readonly chat: PipeHarness; readonly ann: SimulatedConnection } {
     const chat = newChat();
-    const [ann] = [chat.person('ann'), chat.person('bob')];
-    for (let at = 0; at < MANY; at += 1) chat.person(`user${at}x`).says('talk|ann,bob', '3|ann|hello');
+    const [ann] = [chat.createUser('ann'), chat.createUser('bob')];
+    for (let at = 0; at < MANY; at += 1) chat.createUser(`user${at}x`).send('talk|ann,bob', '3|ann|hello');
     return { chat, ann };
   }
 
   it('creates a room without looking up each conversation', () => {
     const { ann } = withManyConversations();
     const lookups = vi.spyOn(RecordTable.prototype, 'get');
-    expect(ann.says('create|#hall').join()).toContain('#hall');
+    expect(ann.send('create|#hall').join()).toContain('#hall');
     expect(lookups.mock.calls.length).toBeLessThan(MANY);
   });
 
@@ -148,7 +148,9 @@ describe('account with many conversations', () => {
     const { chat, ann } = withManyConversations();
     const views = chat.cluster.machine.conversations()!;
     const from = views.last;
-    chat.person('zoe').says('create|#hall', ...times(5 * MANY, () => '3|#hall|elsewhere'), '3|ann|at last');
+    chat
+      .createUser('zoe')
+      .send('create|#hall', ...times(5 * MANY, () => '3|#hall|elsewhere'), '3|ann|at last');
     ann.read();
     const searches = vi.spyOn(IdList.prototype, 'after');
     expect(views.linesAfter(accountOf(chat, 'ann'), from, 10, 'all')).toMatchObject([{ text: 'at last' }]);
@@ -158,11 +160,11 @@ describe('account with many conversations', () => {
 
 it('pinnedIn does not decode the text of pinned messages', () => {
   const chat = newChat();
-  const ann = chat.person('ann');
-  ann.says('create|#hall', `3|#hall|${LONG}`);
+  const ann = chat.createUser('ann');
+  ann.send('create|#hall', `3|#hall|${LONG}`);
   const views = chat.cluster.machine.conversations()!;
   const message = views.last;
-  ann.says(`pin|${message}`);
+  ann.send(`pin|${message}`);
   const account = accountOf(chat, 'ann');
   const decoded = vi.spyOn(MessageStore.prototype, 'line');
   expect(views.pinnedIn(account, views.conversationsOf(account)[0]!)?.messages).toEqual([message]);

@@ -16,8 +16,8 @@ describe('node without a majority', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
     chat.n1.log.loseQuorum();
-    person.sends('1|ann\n');
-    chat.pass(4900);
+    person.sendRaw('1|ann\n');
+    chat.advance(4900);
     expect(person.read()).toEqual([]);
     chat.n1.log.findQuorum(nodeId('n2'));
     chat.settle();
@@ -28,25 +28,25 @@ describe('node without a majority', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
     chat.n1.log.loseQuorum();
-    person.sends('1|ann\n');
-    chat.pass(5100);
+    person.sendRaw('1|ann\n');
+    chat.advance(5100);
     expect(person.read()).toEqual([`${NOT_DONE}no leader could be reached within 5 s`]);
     chat.n1.log.findQuorum(nodeId('n1'));
-    expect(person.says('2')).toEqual(['Showing all accounts: ']);
+    expect(person.send('2')).toEqual(['Showing all accounts: ']);
   });
 
   it('replies "may still be carried out" if it could not be withdrawn, and executes it later', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
-    person.sends('1|ann\n');
+    person.sendRaw('1|ann\n');
     chat.n1.log.number();
     chat.n1.log.loseQuorum();
-    chat.pass(5100);
+    chat.advance(5100);
     expect(person.read()).toEqual([`${MAYBE_DONE}no leader could be reached within 5 s`]);
     chat.n1.log.findQuorum(nodeId('n1'));
     chat.settle();
     expect(person.read()).toEqual([]);
-    expect(person.says('2', '3|ann|hi')).toEqual([
+    expect(person.send('2', '3|ann|hi')).toEqual([
       'Showing all accounts: ann',
       'Sender ann sends a new message hi to ann',
       'ann: hi',
@@ -56,14 +56,14 @@ describe('node without a majority', () => {
   it('replies unknown again to a retry of a command with an unknown outcome', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
-    client.says('hello|a-client-id-of-22-to-64_chars|1', '#1|1|ann');
-    client.sends('#2|3|ann|x\n');
+    client.send('hello|a-client-id-of-22-to-64_chars|1', '#1|1|ann');
+    client.sendRaw('#2|3|ann|x\n');
     chat.n1.log.number();
     chat.n1.log.loseQuorum();
-    chat.pass(5100);
+    chat.advance(5100);
     expect(client.read()[0]).toContain('#2|unknown|');
-    client.sends('#2|3|ann|x\n#3|3|ann|y\n');
-    chat.pass(5100);
+    client.sendRaw('#2|3|ann|x\n#3|3|ann|y\n');
+    chat.advance(5100);
     expect(client.read().map((line) => line.split('|').slice(0, 2).join('|'))).toEqual([
       '#2|unknown',
       '#3|unavailable',
@@ -71,18 +71,18 @@ describe('node without a majority', () => {
     chat.n1.log.findQuorum(nodeId('n1'));
     chat.settle();
     client.read();
-    expect(client.says('#2|3|ann|x').at(-1)).toContain('#2|ok|');
-    expect(client.says('#4|history|ann').filter((line) => line.endsWith('|x'))).toHaveLength(1);
+    expect(client.send('#2|3|ann|x').at(-1)).toContain('#2|ok|');
+    expect(client.send('#4|history|ann').filter((line) => line.endsWith('|x'))).toHaveLength(1);
   });
 
   it('reports the outcome of each pipelined command separately, in order', () => {
     const chat = new PipeHarness();
-    const person = chat.person('ann');
-    person.sends('3|ann|1\n');
+    const person = chat.createUser('ann');
+    person.sendRaw('3|ann|1\n');
     chat.n1.log.number();
     chat.n1.log.loseQuorum();
-    person.sends('3|ann|2\n2\n3|ann|3\n');
-    chat.pass(5100);
+    person.sendRaw('3|ann|2\n2\n3|ann|3\n');
+    chat.advance(5100);
     const reason = 'no leader could be reached within 5 s';
     expect(person.read()).toEqual([
       `${MAYBE_DONE}${reason}`,
@@ -94,14 +94,14 @@ describe('node without a majority', () => {
 
   it("fails a client's commands after one that timed out, so that retries keep their order", () => {
     const chat = new PipeHarness();
-    chat.person('wayne').says('bye');
+    chat.createUser('wayne').send('bye');
     const client = chat.connect();
-    client.says('hello|a-client-id-of-22-to-64_chars|1', '#1|1|ann');
+    client.send('hello|a-client-id-of-22-to-64_chars|1', '#1|1|ann');
     chat.n1.log.loseQuorum();
-    client.sends('#2|3|wayne|1\n');
-    chat.pass(4000);
-    client.sends('#3|3|wayne|2\n#4|4|wayne123\n');
-    chat.pass(1100);
+    client.sendRaw('#2|3|wayne|1\n');
+    chat.advance(4000);
+    client.sendRaw('#3|3|wayne|2\n#4|4|wayne123\n');
+    chat.advance(1100);
     chat.n1.log.findQuorum(nodeId('n1'));
     chat.settle();
     expect(client.read().filter((line) => line.startsWith('#'))).toEqual([
@@ -109,8 +109,8 @@ describe('node without a majority', () => {
       `#3|unavailable|${NOT_DONE}a command before it was not carried out in time, send them again in their order`,
       `#4|unavailable|${NOT_DONE}a command before it was not carried out in time, send them again in their order`,
     ]);
-    client.says('#2|3|wayne|1', '#3|3|wayne|2');
-    expect(chat.connect().says('4|wayne123')).toEqual([
+    client.send('#2|3|wayne|1', '#3|3|wayne|2');
+    expect(chat.connect().send('4|wayne123')).toEqual([
       'undelivered message for user ID wayne123: ',
       'ann sends: 1',
       'ann sends: 2',
@@ -119,16 +119,16 @@ describe('node without a majority', () => {
 
   it('still runs a request that follows a command with an unknown outcome', () => {
     const chat = new PipeHarness();
-    const person = chat.person('ann');
-    person.sends('3|ann|1\n');
+    const person = chat.createUser('ann');
+    person.sendRaw('3|ann|1\n');
     chat.n1.log.number();
     chat.n1.log.loseQuorum();
-    chat.pass(3000);
-    person.sends('2\n');
-    chat.pass(2100);
+    chat.advance(3000);
+    person.sendRaw('2\n');
+    chat.advance(2100);
     expect(person.read()).toHaveLength(1);
     chat.n1.log.findQuorum(nodeId('n1'));
-    chat.pass(10);
+    chat.advance(10);
     expect(person.read()).toEqual(['ann: 1', 'Showing all accounts: ann']);
   });
 
@@ -136,8 +136,8 @@ describe('node without a majority', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
     chat.n1.log.loseQuorum();
-    person.sends('2\n#x|2|a.*\n');
-    chat.pass(5100);
+    person.sendRaw('2\n#x|2|a.*\n');
+    chat.advance(5100);
     expect(person.read()).toEqual([
       `${NOT_DONE}no leader could be reached within 5 s`,
       `#x|unavailable|${NOT_DONE}no leader could be reached within 5 s`,
@@ -148,10 +148,10 @@ describe('node without a majority', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
     chat.n1.log.loseQuorum();
-    person.sends('2\n');
-    chat.pass(100);
+    person.sendRaw('2\n');
+    chat.advance(100);
     chat.n1.log.findQuorum(nodeId('n1'));
-    chat.pass(10);
+    chat.advance(10);
     expect(person.read()).toEqual(['Showing all accounts: ']);
   });
 
@@ -160,37 +160,37 @@ describe('node without a majority', () => {
     const person = chat.connect();
     chat.n1.log.loseQuorum();
     chat.n1.log.elect(nodeId('n2'));
-    person.sends('1|ann\n');
-    chat.pass(5100);
+    person.sendRaw('1|ann\n');
+    chat.advance(5100);
     expect(person.read()).toEqual([`${NOT_DONE}the cluster did not answer within 5 s`]);
   });
 
   it('replies Goodbye to bye, and closes the connection', () => {
     const chat = new PipeHarness();
-    const person = chat.person('ann');
+    const person = chat.createUser('ann');
     chat.n1.log.loseQuorum();
-    person.sends('bye\n');
-    chat.pass(5100);
+    person.sendRaw('bye\n');
+    chat.advance(5100);
     expect(person.read()).toEqual(['Goodbye']);
     expect(person.isClosed).toBe(true);
     chat.n1.log.findQuorum(nodeId('n1'));
-    expect(chat.person('bob').says('3|ann|hi')).toEqual([
+    expect(chat.createUser('bob').send('3|ann|hi')).toEqual([
       "message from bob has been delivered to ann's mailbox",
     ]);
   });
 
   it('closes after a half-close, and submits the logout once the log accepts it', () => {
     const chat = new PipeHarness();
-    const person = chat.person('ann');
+    const person = chat.createUser('ann');
     chat.n1.log.refuse('full');
-    person.sends('3|ann|hi\n');
-    person.endsInput();
-    chat.pass(5100);
+    person.sendRaw('3|ann|hi\n');
+    person.endInput();
+    chat.advance(5100);
     expect(person.read()).toEqual([`${NOT_DONE}too many commands at once, try again later`]);
     expect(person.isClosed).toBe(true);
     chat.n1.log.refuse(null);
-    chat.pass(10);
-    expect(chat.person('bob').says('3|ann|hi')).toEqual([
+    chat.advance(10);
+    expect(chat.createUser('bob').send('3|ann|hi')).toEqual([
       "message from bob has been delivered to ann's mailbox",
     ]);
   });
@@ -198,15 +198,15 @@ describe('node without a majority', () => {
   it('fails a request whose password hash times out, and ignores the late result', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
-    person.sends('1|ann|secret\n');
+    person.sendRaw('1|ann|secret\n');
     const [job] = chat.n1.output.passwords.splice(0);
-    chat.pass(5100);
+    chat.advance(5100);
     expect(person.read()).toEqual([
       `${NOT_DONE}this node is too busy to check a password in time, try again`,
     ]);
     chat.n1.service.passwordAnswered(job!.job, { kind: 'hashed', passwordHash: 'late' });
     chat.settle();
-    expect(person.says('2')).toEqual(['Showing all accounts: ']);
+    expect(person.send('2')).toEqual(['Showing all accounts: ']);
   });
 });
 
@@ -215,12 +215,12 @@ describe('log that refuses commands', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
     chat.n1.log.refuse('full');
-    expect(person.says('1|ann', '#1|1|ann')).toEqual([
+    expect(person.send('1|ann', '#1|1|ann')).toEqual([
       `${NOT_DONE}too many commands at once, try again later`,
       `#1|unavailable|${NOT_DONE}too many commands at once, try again later`,
     ]);
     chat.n1.log.refuse('stopping');
-    expect(person.says('1|ann')).toEqual([`${NOT_DONE}this node is shutting down`]);
+    expect(person.send('1|ann')).toEqual([`${NOT_DONE}this node is shutting down`]);
   });
 });
 
@@ -229,7 +229,7 @@ describe('cluster whose disks are mostly full', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
     chat.n1.log.refuse('no-room');
-    expect(person.says('#1|1|ann')).toEqual([
+    expect(person.send('#1|1|ann')).toEqual([
       `#1|busy|${NOT_DONE}the disks of most nodes are full, the cluster can only be read until there is room`,
     ]);
   });
@@ -238,11 +238,11 @@ describe('cluster whose disks are mostly full', () => {
 describe("end of a node's incarnation (its run as recorded in the log)", () => {
   it('closes idle connections at once, and others when their outcomes are known', () => {
     const chat = new PipeHarness();
-    const idle = chat.person('idle');
-    const person = chat.person('ann');
-    person.sends('3|ann|numbered\n');
+    const idle = chat.createUser('idle');
+    const person = chat.createUser('ann');
+    person.sendRaw('3|ann|numbered\n');
     chat.n1.log.number();
-    person.sends('3|ann|waiting\n');
+    person.sendRaw('3|ann|waiting\n');
     chat.n1.log.endIncarnation();
     expect(idle.isClosed).toBe(true);
     expect(person.isClosed).toBe(false);
@@ -255,14 +255,14 @@ describe("end of a node's incarnation (its run as recorded in the log)", () => {
 
   it('serves new connections once the next incarnation begins', () => {
     const chat = new PipeHarness();
-    chat.person('ann');
+    chat.createUser('ann');
     chat.n1.log.endIncarnation();
     const early = chat.connect();
-    early.sends('0|ann123\n');
+    early.sendRaw('0|ann123\n');
     chat.n1.log.begin();
     chat.settle();
     expect(early.read()).toEqual(['user : ann is now logged in']);
-    expect(chat.person('bob').says('3|ann|hi')).toEqual(['Sender bob sends a new message hi to ann']);
+    expect(chat.createUser('bob').send('3|ann|hi')).toEqual(['Sender bob sends a new message hi to ann']);
     expect(early.read()).toEqual(['bob: hi']);
   });
 });
@@ -270,10 +270,10 @@ describe("end of a node's incarnation (its run as recorded in the log)", () => {
 describe('shutdown', () => {
   it('completes accepted commands, closes connections, and refuses new ones', () => {
     const chat = new PipeHarness();
-    const ann = chat.person('ann');
-    ann.sends('3|ann|last\n');
+    const ann = chat.createUser('ann');
+    ann.sendRaw('3|ann|last\n');
     chat.n1.service.shutdown();
-    const late = chat.n1.knock();
+    const late = chat.n1.connectRaw();
     expect(late.read()).toEqual([`${NOT_DONE}this node is shutting down`]);
     chat.settle();
     expect(ann.read()).toEqual(['Sender ann sends a new message last to ann', 'ann: last']);

@@ -7,7 +7,12 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Provider } from '../../../src/chat/state/login-and-mail.ts';
 import { SingleSignOn, hashOf } from '../../../src/transport/sso/single-sign-on.ts';
 import { ProviderClient } from '../../../src/transport/sso/provider.ts';
-import { CLIENT, CompanyProvider, LoginBrowser, OddProvider } from '../../support/company-provider.ts';
+import {
+  CLIENT,
+  CertifiedProvider,
+  LoginBrowser,
+  ConfigurableProvider,
+} from '../../support/company-provider.ts';
 
 const SITE = 'https://chat.example.com';
 const REDIRECT_URI = `${SITE}/login/done`;
@@ -16,14 +21,14 @@ const TAB_CODE = 'the code of a tab';
 const NOON = 1_769_860_800_000;
 
 let nowMs = NOON;
-let standardProvider: CompanyProvider;
-let odd: OddProvider;
+let standardProvider: CertifiedProvider;
+let odd: ConfigurableProvider;
 
 const open: { close(): void }[] = [];
 beforeEach(async () => {
   nowMs = NOON;
-  standardProvider = await CompanyProvider.open([REDIRECT_URI]);
-  odd = await OddProvider.open();
+  standardProvider = await CertifiedProvider.open([REDIRECT_URI]);
+  odd = await ConfigurableProvider.open();
   open.push(standardProvider, odd);
 });
 afterEach(() => {
@@ -92,9 +97,9 @@ describe('SingleSignOn flow', () => {
       return sso.verifyLoginTicket(await sso.finish(query, cookie), TAB_CODE)?.company;
     };
     const ann = await signedInId();
-    standardProvider.atKeyboard = { sub: '42', name: 'Anna Schmidt' };
+    standardProvider.currentUser = { sub: '42', name: 'Anna Schmidt' };
     expect(await signedInId()).toBe(ann);
-    standardProvider.atKeyboard = { sub: '43', name: 'Anna Müller' };
+    standardProvider.currentUser = { sub: '43', name: 'Anna Müller' };
     expect(await signedInId()).not.toBe(ann);
   });
 
@@ -227,7 +232,7 @@ describe('SingleSignOn with an unusual provider', () => {
     const client = new ProviderClient(standardProvider.ca, () => atMs);
     const begin = () => client.begin(providerAt(odd.issuer), REDIRECT_URI);
     await begin();
-    odd.instead = (_request, reply) => {
+    odd.overrideHandler = (_request, reply) => {
       requestCount += 1;
       reply.writeHead(503).end();
     };
@@ -242,7 +247,7 @@ describe('SingleSignOn with an unusual provider', () => {
   it.each([101, 205, 304, 999])(
     'treats the unexpected status %i as unreachable, without crashing',
     async (status) => {
-      odd.instead = (_request, reply) => void reply.writeHead(status).end();
+      odd.overrideHandler = (_request, reply) => void reply.writeHead(status).end();
       const sso = node(providerAt(odd.issuer));
       expect(await outcomeOf(sso.begin(hashOf(TAB_CODE)))).toMatch(/^unreachable: localhost:\d+ /);
     },
@@ -250,13 +255,14 @@ describe('SingleSignOn with an unusual provider', () => {
 
   it('fails on an oversized response, a redirect, invalid JSON or a closed port', async () => {
     const sso = node(providerAt(odd.issuer));
-    odd.instead = (_request, reply) => void reply.end('x'.repeat(100_000));
+    odd.overrideHandler = (_request, reply) => void reply.end('x'.repeat(100_000));
     expect(await outcomeOf(sso.begin(hashOf(TAB_CODE)))).toMatch(
       /^unreachable: localhost:\d+ sent a response that is too large/,
     );
-    odd.instead = (_request, reply) => void reply.writeHead(302, { location: standardProvider.issuer }).end();
+    odd.overrideHandler = (_request, reply) =>
+      void reply.writeHead(302, { location: standardProvider.issuer }).end();
     expect(await outcomeOf(sso.begin(hashOf(TAB_CODE)))).toMatch(/^refused: /);
-    odd.instead = (_request, reply) => void reply.end('<p>hello');
+    odd.overrideHandler = (_request, reply) => void reply.end('<p>hello');
     expect(await outcomeOf(sso.begin(hashOf(TAB_CODE)))).toMatch(/^refused: /);
     odd.close();
     expect(await outcomeOf(sso.begin(hashOf(TAB_CODE)))).toMatch(

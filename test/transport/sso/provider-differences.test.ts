@@ -4,17 +4,17 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Provider } from '../../../src/chat/state/login-and-mail.ts';
 import { SingleSignOn, hashOf, type SignInRedirect } from '../../../src/transport/sso/single-sign-on.ts';
 import { ProviderClient } from '../../../src/transport/sso/provider.ts';
-import { CLIENT, LoginBrowser, OddProvider } from '../../support/company-provider.ts';
+import { CLIENT, LoginBrowser, ConfigurableProvider } from '../../support/company-provider.ts';
 
 const SITE = 'https://chat.example.com';
 const TAB_CODE = 'the code of a tab';
 const MAIL = 'ann@example.com';
 
-let odd: OddProvider;
+let odd: ConfigurableProvider;
 let logged: string[];
 let nowMs: number;
 beforeEach(async () => {
-  odd = await OddProvider.open();
+  odd = await ConfigurableProvider.open();
   logged = [];
   nowMs = 0;
 });
@@ -182,26 +182,27 @@ describe('the provider check of `conclave doctor`', () => {
   });
 
   test('reports a token endpoint that is down', async () => {
-    const closed = await OddProvider.open();
+    const closed = await ConfigurableProvider.open();
     odd.metadata['token_endpoint'] = `${closed.issuer}/token`;
-    closed.instead = (_request, reply) => void reply.writeHead(502).end();
+    closed.overrideHandler = (_request, reply) => void reply.writeHead(502).end();
     await expect(node().check()).rejects.toThrow('its token endpoint responded with status 502');
     closed.close();
     await expect(node().check()).rejects.toThrow('cannot be reached');
   });
 
   test('reports a wrong clock, and accepts a large sign-in page', async () => {
-    const page = await OddProvider.open();
+    const page = await ConfigurableProvider.open();
     odd.metadata['authorization_endpoint'] = page.issuer;
-    page.instead = (_request, reply) => void reply.end('x'.repeat(200_000));
+    page.overrideHandler = (_request, reply) => void reply.end('x'.repeat(200_000));
     await node().check();
-    page.instead = (_request, reply) => void reply.writeHead(200, { date: new Date(0).toUTCString() }).end();
+    page.overrideHandler = (_request, reply) =>
+      void reply.writeHead(200, { date: new Date(0).toUTCString() }).end();
     await expect(node().check()).rejects.toThrow('clock differs');
     page.close();
   });
 
   test('reports a URL without a discovery document', async () => {
-    odd.instead = (_request, reply) => void reply.writeHead(404).end();
+    odd.overrideHandler = (_request, reply) => void reply.writeHead(404).end();
     await expect(node().check()).rejects.toThrow('no OpenID Connect discovery document (status 404)');
   });
 });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { WebSocket } from 'ws';
 import { until, within } from '../../support/until.ts';
-import type { Hands } from './hands.ts';
+import type { BrowserDriver } from './hands.ts';
 import { KEYS, keyActions } from './keys.ts';
 
 /** Turns off everything that would contact the internet. */
@@ -30,7 +30,7 @@ interface BidiResponse {
 }
 
 /** Starts the installed Firefox, and drives it through its built-in WebDriver BiDi server. */
-export async function startFirefox(file: string): Promise<Hands> {
+export async function startFirefox(file: string): Promise<BrowserDriver> {
   const profile = mkdtempSync(join(tmpdir(), 'conclave-firefox-'));
   writeFileSync(
     join(profile, 'user.js'),
@@ -111,7 +111,7 @@ class BidiConnection {
   }
 }
 
-async function createDriver(remote: BidiConnection, end: () => Promise<void>): Promise<Hands> {
+async function createDriver(remote: BidiConnection, end: () => Promise<void>): Promise<BrowserDriver> {
   const context = await until('there is a tab', async () => {
     const { contexts } = await remote.ask('browsingContext.getTree', {});
     return (contexts as readonly { readonly context: string }[])[0]?.context;
@@ -158,7 +158,7 @@ async function createDriver(remote: BidiConnection, end: () => Promise<void>): P
     },
     type,
     press: (key) => type(KEYS[key]),
-    choose: async (selector, file) =>
+    chooseFile: async (selector, file) =>
       void (await remote.ask('input.setFiles', { context, element: await element(selector), files: [file] })),
     close: end,
   };

@@ -2,7 +2,7 @@ import type { Page } from 'playwright-core';
 import { until } from '../../support/until.ts';
 
 /** The actions that a test can perform in Chromium, Firefox and WebKit alike. */
-export interface Hands {
+export interface BrowserDriver {
   open(url: string): Promise<void>;
   /** Runs a function in the page. It is serialized, so it cannot use outer variables. */
   run<Argument, Result>(act: (argument: Argument) => Result, argument: Argument): Promise<Awaited<Result>>;
@@ -12,17 +12,17 @@ export interface Hands {
   type(text: string): Promise<void>;
   press(key: 'Enter' | 'Escape' | 'ArrowUp'): Promise<void>;
   /** Selects a file in the file input that matches the selector. */
-  choose(selector: string, file: string): Promise<void>;
+  chooseFile(selector: string, file: string): Promise<void>;
   close(): Promise<void>;
 }
 
-export const playwrightHands = (page: Page): Hands => ({
+export const playwrightDriver = (page: Page): BrowserDriver => ({
   open: async (url) => void (await page.goto(url)),
   run: (act, argument) => page.evaluate(act as never, argument) as never,
   click: (selector) => page.locator(selector).first().click(),
   type: (text) => page.keyboard.type(text),
   press: (key) => page.keyboard.press(key),
-  choose: (selector, file) => page.locator(selector).setInputFiles(file),
+  chooseFile: (selector, file) => page.locator(selector).setInputFiles(file),
   close: async () => page.context().browser()?.close(),
 });
 
@@ -30,17 +30,17 @@ export const playwrightHands = (page: Page): Hands => ({
 const MAX_SHOWN = 2_000;
 
 /** A user of the chat page in any browser. Finds elements by their visible text. */
-export class Anyone {
-  readonly hands: Hands;
+export class BrowserUser {
+  readonly driver: BrowserDriver;
 
-  constructor(hands: Hands) {
-    this.hands = hands;
+  constructor(hands: BrowserDriver) {
+    this.driver = hands;
   }
 
   /** Presses the button, link or tab with this name. Tries again if it was redrawn or moved before the click arrived. */
-  use(name: string): Promise<unknown> {
+  click(name: string): Promise<unknown> {
     return until(`${name} is pressed`, async () => {
-      const isThere = await this.hands.run((wanted) => {
+      const isThere = await this.driver.run((wanted) => {
         for (const old of document.querySelectorAll('[data-hand]')) old.removeAttribute('data-hand');
         const top = [...document.querySelectorAll('dialog[open]')].at(-1) ?? document;
         const found = [...top.querySelectorAll('button, a, summary')].find((one) => {
@@ -67,18 +67,18 @@ export class Anyone {
       }, name);
       if (!isThere) return false;
       try {
-        await this.hands.click('[data-hand]');
+        await this.driver.click('[data-hand]');
       } catch {
         return false;
       }
-      return this.hands.run(() => !('missed' in document.documentElement.dataset), null);
+      return this.driver.run(() => !('missed' in document.documentElement.dataset), null);
     });
   }
 
   /** Focuses the input with this label. */
-  async enter(label: string): Promise<void> {
+  async focusField(label: string): Promise<void> {
     await until(`there is a field ${label}`, () =>
-      this.hands.run((wanted) => {
+      this.driver.run((wanted) => {
         const found = [...document.querySelectorAll('label')].find((one) =>
           (one.firstChild?.textContent ?? '').startsWith(wanted),
         );
@@ -90,16 +90,16 @@ export class Anyone {
   }
 
   /** Opens a conversation by changing the URL's fragment. */
-  async turnTo(conversation: string): Promise<void> {
-    await this.hands.run((hash) => {
+  async openConversation(conversation: string): Promise<void> {
+    await this.driver.run((hash) => {
       location.hash = hash;
     }, encodeURIComponent(conversation));
   }
 
   /** Waits until the text is visible. On a timeout, the error shows the actual text. */
-  async reads(text: string, where = 'body'): Promise<void> {
+  async untilVisible(text: string, where = 'body'): Promise<void> {
     const read = (): Promise<readonly string[]> =>
-      this.hands.run(
+      this.driver.run(
         (selector) =>
           Array.from(document.querySelectorAll<HTMLElement>(selector), ({ innerText }) =>
             innerText.replaceAll(/\s+/g, ' '),
@@ -114,9 +114,9 @@ export class Anyone {
   }
 
   /** Waits until the last message that contains `text` also contains `also`. */
-  readsBeside(text: string, also: string): Promise<unknown> {
+  untilMessageContains(text: string, also: string): Promise<unknown> {
     return until(`${also} stands beside ${text}`, () =>
-      this.hands.run(
+      this.driver.run(
         ([wanted, more]) => {
           const rows = [...document.querySelectorAll<HTMLElement>('.message')];
           return rows.findLast((row) => row.innerText.includes(wanted))?.innerText.includes(more) === true;
@@ -127,34 +127,34 @@ export class Anyone {
   }
 
   /** The text in the composer, or null if the composer is not focused. */
-  field(): Promise<string | null> {
-    return this.hands.run(() => {
+  composerText(): Promise<string | null> {
+    return this.driver.run(() => {
       const field = document.querySelector<HTMLTextAreaElement>('.composer textarea');
       return field === document.activeElement ? (field?.value ?? null) : null;
     }, null);
   }
 
   /** Types the text into the focused composer, sends it, and waits until it appears. */
-  async say(text: string): Promise<void> {
-    await until('the message field has the focus', async () => (await this.field()) !== null);
-    await this.hands.type(text);
-    await this.hands.press('Enter');
-    await this.reads(text, '.message .text');
+  async sendMessage(text: string): Promise<void> {
+    await until('the message field has the focus', async () => (await this.composerText()) !== null);
+    await this.driver.type(text);
+    await this.driver.press('Enter');
+    await this.untilVisible(text, '.message .text');
   }
 
   /** Chooses an item from the menu of the last message with this text. */
-  async useTool(text: string, tool: string): Promise<void> {
+  async chooseFromMessageMenu(text: string, tool: string): Promise<void> {
     // Open the menu by keyboard, which works the same in all browsers. Retry until it is open.
     await until('the menu is open', async () => {
-      const isOpen = await this.hands.run((wanted) => {
+      const isOpen = await this.driver.run((wanted) => {
         if (document.querySelector('dialog.popup[open]') !== null) return true;
         const rows = [...document.querySelectorAll<HTMLElement>('.message')];
         rows.findLast((row) => row.innerText.includes(wanted))?.focus();
         return false;
       }, text);
-      if (!isOpen) await this.hands.press('Enter');
+      if (!isOpen) await this.driver.press('Enter');
       return isOpen;
     });
-    await this.use(tool);
+    await this.click(tool);
   }
 }

@@ -1,7 +1,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { until, within } from '../../support/until.ts';
-import type { Hands } from './hands.ts';
+import type { BrowserDriver } from './hands.ts';
 import { KEYS, keyActions } from './keys.ts';
 
 /** The JSON key of an element reference (W3C WebDriver, "Elements"). */
@@ -60,7 +60,7 @@ export class WebKitBrowser {
     }
   }
 
-  get hands(): Hands {
+  get driver(): BrowserDriver {
     const command = (path: string, body?: object): Promise<unknown> =>
       request(`${this.#session}/${path}`, body);
     const element = async (selector: string): Promise<string> => {
@@ -80,7 +80,7 @@ export class WebKitBrowser {
       click: async (selector) => void (await command(`element/${await element(selector)}/click`, {})),
       type,
       press: (key) => type(KEYS[key]),
-      choose: async (selector, file) =>
+      chooseFile: async (selector, file) =>
         void (await command(`element/${await element(selector)}/value`, { text: file })),
       close: () => this.#end(),
     };

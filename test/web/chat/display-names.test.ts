@@ -84,8 +84,8 @@ it('a new display name is shown at once, and a rename clears it', () => {
 
 it('history lines about a changed display name are shown as sentences', () => {
   const team = new Team();
-  for (const name of ['Große Halle', '']) team.ann.says(`room|#hall|display|${name}`);
-  const texts = team.ask(team.ann, 'history|#hall').map((line) => line.split('|').at(-1) ?? '');
+  for (const name of ['Große Halle', '']) team.ann.send(`room|#hall|display|${name}`);
+  const texts = team.request(team.ann, 'history|#hall').map((line) => line.split('|').at(-1) ?? '');
   expect(texts.flatMap((text) => displayNameText('Ann', text, '#hall') ?? [])).toEqual([
     'Ann named the room #Große Halle',
     'Ann named the room #hall',

@@ -17,7 +17,7 @@ export const FAILOVER = readFileSync(new URL('failover.ndjson', import.meta.url)
   .map((line) => JSON.parse(line) as Exclude<PageMessage, { kind: 'controls' | 'link' }>);
 
 /** The time of the last recorded message, by the nodes' clocks. */
-export const OVER_MS = Math.max(...FAILOVER.map(({ atMs }) => atMs));
+export const RECORDING_END_MS = Math.max(...FAILOVER.map(({ atMs }) => atMs));
 
 /**
  * The page's view after it has received these messages.
@@ -25,14 +25,15 @@ export const OVER_MS = Math.max(...FAILOVER.map(({ atMs }) => atMs));
  */
 export const viewOf = (
   messages: readonly PageMessage[],
-  receivedAtMs: (message: PageMessage) => number = (message) => ('atMs' in message ? message.atMs : OVER_MS),
+  receivedAtMs: (message: PageMessage) => number = (message) =>
+    'atMs' in message ? message.atMs : RECORDING_END_MS,
 ): ClusterView =>
   messages.reduce((view, message) => applyMessage(view, message, receivedAtMs(message)), EMPTY_VIEW);
 
 export function sampleWith(changes: Partial<Sample> & Pick<Sample, 'node'>): Sample {
   return {
     kind: 'sample',
-    atMs: OVER_MS,
+    atMs: RECORDING_END_MS,
     role: 'follower',
     standing: 'voting',
     term: 5,

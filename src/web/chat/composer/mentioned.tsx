@@ -3,7 +3,7 @@
 import type { JSX } from 'preact';
 import { useContext, useState } from 'preact/hooks';
 import { ALL_ALIASES } from '../../../chat/text/all-mentions.ts';
-import { mentions, namesIn } from '../../../chat/text/mentions.ts';
+import { mentions, mentionedNames } from '../../../chat/text/mentions.ts';
 import type { Member, Room } from '../../../client/rooms.ts';
 import { say, formatList } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
@@ -124,7 +124,7 @@ export function MentionedOutsiders({ room, sent, session }: MentionedOutsidersPr
 
 /** Returns the accounts that a text mentions and that are not members of the room. */
 async function outsidersIn(text: string, room: string, session: ChatSession): Promise<readonly string[]> {
-  const named = [...new Set(namesIn(text))].slice(0, MAX_GROUP);
+  const named = [...new Set(mentionedNames(text))].slice(0, MAX_GROUP);
   const mentioned = named.filter((name) => name !== 'all' && mentions(text, name, { all: false }));
   if (mentioned.length === 0) return [];
   const members = new Set((await session.members(room)).map(({ name }) => keyOf(name)));

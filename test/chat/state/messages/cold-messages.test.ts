@@ -17,7 +17,7 @@ import { NEXT, NEXT_RULES } from '../../../support/next-rules.ts';
 import { randomRuns } from '../../../support/random-runs.ts';
 import { AllCommands } from '../../all-commands.ts';
 import { Chat, collect, textsOf } from '../../harness.ts';
-import { take } from '../../random-log.ts';
+import { applyStep } from '../../random-log.ts';
 import { piecesOf, restore } from '../../snapshot/carry.ts';
 
 const ANN = accountIndex(1);
@@ -47,7 +47,7 @@ class Room {
     this.history = history;
     this.chat = new Chat({ storedMessages: 10_000 }, new ChatMachine({ cold: history.file }));
     this.chat.machine.behaviourChanged(5);
-    this.ann = this.chat.person('ann');
+    this.ann = this.chat.createUser('ann');
     this.chat.do(this.ann, { kind: 'found', room: '#tea', entry: 'open', shows: 'all' });
   }
 
@@ -113,7 +113,7 @@ describe('messages in the history file', () => {
         for (let at = 0; at < 800; at += 1) {
           for (const { machine } of [plain, cold]) machine.behaviourChanged(at < 200 ? version : NEXT);
           const step = commands.next();
-          expect(take(cold, step), JSON.stringify(step)).toEqual(take(plain, step));
+          expect(applyStep(cold, step), JSON.stringify(step)).toEqual(applyStep(plain, step));
           expect(cold.machine.stateHash(), JSON.stringify(step)).toBe(plain.machine.stateHash());
           if (random.below(40) === 0) history.raw.isFull = !history.raw.isFull;
           if (random.below(10) === 0) history.idle(cold.machine, slow === null ? 6 : 0);
@@ -133,7 +133,7 @@ describe('messages in the history file', () => {
           expect(allViews(cold.machine, history)).toEqual(allViews(plain.machine, history));
           const copy = machineWith(history);
           restore(copy, piecesOf(cold.machine));
-          cold = plain.with(copy);
+          cold = plain.withMachine(copy);
         }
         expect(cold.machine.recomputeHash()).toBe(plain.machine.stateHash());
         expect(recomputeBytes(cold.machine.freeze())).toBe(recomputeBytes(plain.machine.freeze()));
@@ -223,7 +223,7 @@ describe('messages in the history file', () => {
 
   it('stay intact in a collected result when their memory is reused', () => {
     const room = new Room();
-    const ben = room.chat.person('ben');
+    const ben = room.chat.createUser('ben');
     room.chat.do(ben, { kind: 'logout' });
     room.chat.do(room.ann, { kind: 'send', to: 'ben', text: 'for ben', wallTimeMs: 0 });
     const result = room.chat.do(ben, collect('ben123'));
@@ -253,8 +253,8 @@ describe('loading a snapshot with interleaved mailboxes', () => {
     const chat = new Chat({ storedMessages: 10_000, mailboxMessages: 1_000, accounts: 100 });
     chat.machine.behaviourChanged(5);
     const names = Array.from({ length: 20 }, (_, at) => `box${at}x`);
-    for (const name of names) chat.do(chat.person(name), { kind: 'logout' });
-    const ann = chat.person('ann');
+    for (const name of names) chat.do(chat.createUser(name), { kind: 'logout' });
+    const ann = chat.createUser('ann');
     for (let at = 0; at < 1_000; at += 1)
       chat.do(ann, { kind: 'send', to: names[at % names.length]!, text: `line ${at}`, wallTimeMs: 0 });
     const pageBytes = 1_024;

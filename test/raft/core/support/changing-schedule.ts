@@ -4,12 +4,12 @@ import { votersOf, type Member, type Membership } from '../../../../src/raft/cor
 import { Cluster } from './cluster.ts';
 import { BYTES_PER_COMMAND } from './entries.ts';
 import { learner, membersEntry, readMembership, voter } from './memberships.ts';
-import { Promises } from './promises.ts';
+import { SafetyChecker } from './promises.ts';
 
 /** The number of event kinds; see `#runEvent`. */
-export const CHOICES = 84;
+export const EVENT_KINDS = 84;
 /** The kinds below this number exclude compaction, membership changes and lost disks. */
-export const PLAIN_CHOICES = 65;
+export const BASIC_EVENT_KINDS = 65;
 
 const LIMITS = {
   maxAppendBytes: 2 * BYTES_PER_COMMAND,
@@ -30,9 +30,9 @@ type DiskLossBudget = 'none' | 'bearable' | 'any';
  * membership changes and lost disks. Safety is checked after each event. A schedule is a list of numbers,
  * each of which picks one event that is valid in any state, so fast-check can shrink the list freely.
  */
-export class ChangingSchedule {
+export class RandomSchedule {
   readonly cluster: Cluster;
-  readonly safety: Promises;
+  readonly safety: SafetyChecker;
   readonly #budget: DiskLossBudget;
   /**
    * Statistics of `#resize`: each committed number of voters, and how often a member was removed and re-added
@@ -59,9 +59,9 @@ export class ChangingSchedule {
         ? { log: [bootstrapEntry], snapshot: null, options: LIMITS }
         : { snapshot: null, options: LIMITS },
     );
-    this.cluster.disksAnswer = false;
+    this.cluster.autoCompleteWrites = false;
     this.cluster.checkSteps();
-    this.safety = new Promises(this.cluster);
+    this.safety = new SafetyChecker(this.cluster);
   }
 
   play(choices: readonly number[]): void {
@@ -75,7 +75,7 @@ export class ChangingSchedule {
   heal(): void {
     const { cluster, safety } = this;
     for (const id of cluster.ids) if (!cluster.isUp(id)) cluster.restart(id);
-    cluster.disksAnswer = true;
+    cluster.autoCompleteWrites = true;
     for (const id of cluster.ids) cluster.save(id);
     const settled = this.#tickUntil(
       400,
@@ -112,7 +112,7 @@ export class ChangingSchedule {
    */
   #tickUntil(ticks: number, isDone: (leader: NodeId) => boolean): NodeId | undefined {
     for (let n = 0; n < ticks; n += 1) {
-      this.cluster.pass(1);
+      this.cluster.advance(1);
       this.safety.check();
       const { leaders } = this.cluster;
       const leader = leaders.toSorted((a, b) => this.cluster.core(b).term - this.cluster.core(a).term)[0];
@@ -122,7 +122,7 @@ export class ChangingSchedule {
   }
 
   #playChoice(choice: number): void {
-    this.#runEvent(choice % CHOICES, Math.floor(choice / CHOICES));
+    this.#runEvent(choice % EVENT_KINDS, Math.floor(choice / EVENT_KINDS));
     this.safety.check();
   }
 
@@ -144,12 +144,12 @@ export class ChangingSchedule {
     else if (kind < 60) this.#read(node);
     else if (kind === 60) cluster.step(node, { kind: 'transfer', to: null });
     else if (kind === 61) cluster.crash(node);
-    else if (kind < PLAIN_CHOICES) this.#restart(node);
+    else if (kind < BASIC_EVENT_KINDS) this.#restart(node);
     else if (kind < 69) this.#compact(node, parameter % 4);
     else if (kind < 72) this.#changeOneMember(node, parameter);
     else if (kind < 75) this.#readmit(node);
-    else if (kind === 75) this.#loseDisk(node, () => cluster.empty(node));
-    else if (kind < 78) this.#loseDisk(node, () => cluster.cut(node, parameter % 6));
+    else if (kind === 75) this.#loseDisk(node, () => cluster.wipeDisk(node));
+    else if (kind < 78) this.#loseDisk(node, () => cluster.loseLogTail(node, parameter % 6));
     else if (kind < 80) this.#suspectLeader(node);
     else if (kind < 82) cluster.step(node, { kind: 'arriving', from: ids[parameter % ids.length] ?? node });
     else if (this.#budget === 'none') this.#resize(kind === 82 ? 'shrink' : 'grow', argument);
@@ -189,7 +189,7 @@ export class ChangingSchedule {
         this.#read(leader);
         const isRemoved = others.length < members.length && change(others);
         if (isRemoved && variant === 7) {
-          cluster.carries = ({ to }) => to !== id;
+          cluster.delivers = ({ to }) => to !== id;
           roundTrip();
           cluster.heal();
           if (change(members)) this.resized.readded += 1;
@@ -300,7 +300,7 @@ export class ChangingSchedule {
   #loseDisk(node: NodeId, lose: () => void): void {
     if (this.#budget === 'none') return;
     if (this.#budget === 'bearable' && !this.#mayLoseDisks([...this.#lostVoters(), node])) return;
-    this.safety.disksRemember = false;
+    this.safety.disksIntact = false;
     this.cluster.crash(node);
     lose();
   }

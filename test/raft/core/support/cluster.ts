@@ -12,13 +12,22 @@ import type { RaftOptions } from '../../../../src/raft/core/options.ts';
 import { seededRandom } from '../../../../src/raft/core/random.ts';
 import type { SnapshotMeta } from '../../../../src/raft/core/snapshot-meta.ts';
 import { NodeCore, nodeOf } from '../../../../src/raft/driver/node-core.ts';
-import { aligned, cutShort, diskOf, EMPTY, withoutUpTo, withSnapshot, written, type Disk } from './disk.ts';
+import {
+  aligned,
+  withoutLastEntries,
+  diskOf,
+  EMPTY_DISK,
+  withoutUpTo,
+  withSnapshot,
+  withWrite,
+  type Disk,
+} from './disk.ts';
 import { command } from './entries.ts';
 import { folderOf, membersPayload, readMembership } from './memberships.ts';
-import { effectsOf, optionsOf, type EffectOf, type Found } from './server.ts';
+import { effectsOf, optionsOf, type EffectOf, type ServerSetup } from './server.ts';
 
 /** A message or a whole snapshot in transit between two nodes. */
-export interface Letter {
+export interface Envelope {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly message: Message | { readonly kind: 'snapshot'; readonly term: Term; readonly meta: SnapshotMeta };
@@ -28,14 +37,14 @@ export interface Letter {
  * An envelope with the folder generations of both ends when it was sent. A node with another generation never
  * receives it.
  */
-interface SentEnvelope extends Letter {
+interface SentEnvelope extends Envelope {
   readonly fromGeneration: number;
   readonly toGeneration: number;
 }
 
 interface Node {
   core: NodeCore;
-  readonly setup: Found;
+  readonly setup: ServerSetup;
   disk: Disk;
   /** Writes that were requested but have not completed. */
   writes: EffectOf<'persist'>[];
@@ -52,15 +61,15 @@ export class Cluster {
   readonly effects: Array<{ readonly node: NodeId; readonly effect: Effect }> = [];
   inTransit: SentEnvelope[] = [];
   /** If true, writes complete at once. Otherwise they wait for `save`. */
-  disksAnswer = true;
+  autoCompleteWrites = true;
   /** Decides which messages are delivered. The others are lost. */
-  carries: (envelope: Letter) => boolean = () => true;
+  delivers: (envelope: Envelope) => boolean = () => true;
   readonly #nodes: ReadonlyMap<NodeId, Node>;
   readonly #tracer = new Tracer(readMembership, nodeOf);
   #checker: TraceChecker | null = null;
   #lastSeed = 0;
 
-  constructor(ids: readonly NodeId[], setup: (id: NodeId) => Found = () => ({})) {
+  constructor(ids: readonly NodeId[], setup: (id: NodeId) => ServerSetup = () => ({})) {
     this.ids = ids;
     this.#nodes = new Map(ids.map((id) => [id, this.#newNode({ members: ids, ...setup(id), id })]));
   }
@@ -110,7 +119,7 @@ export class Cluster {
       if (effect.kind === 'send-snapshot') this.#send(id, effect.to, { ...effect, kind: 'snapshot' });
       if (effect.kind === 'persist') node.writes.push(effect);
     }
-    return this.disksAnswer && effectsOf(effects, 'persist').length > 0
+    return this.autoCompleteWrites && effectsOf(effects, 'persist').length > 0
       ? [...effects, ...this.save(id)]
       : effects;
   }
@@ -121,7 +130,7 @@ export class Cluster {
     const done = node.writes.splice(0, Math.min(count, node.writes.length));
     const last = done.at(-1);
     if (last === undefined) return [];
-    node.disk = done.reduce(written, node.disk);
+    node.disk = done.reduce(withWrite, node.disk);
     return this.step(id, { kind: 'persisted', ticket: last.ticket });
   }
 
@@ -144,7 +153,7 @@ export class Cluster {
       receiver === undefined ||
       !receiver.up ||
       toGeneration !== receiver.generation ||
-      !this.carries(envelope)
+      !this.delivers(envelope)
     ) {
       this.lose(envelope);
       return;
@@ -166,7 +175,7 @@ export class Cluster {
   }
 
   /** Advances time. In each round every node ticks once, and then all messages are delivered. */
-  pass(ticks: number): void {
+  advance(ticks: number): void {
     for (let n = 0; n < ticks; n += 1) {
       for (const id of this.ids) this.tick(id);
       this.deliverAll();
@@ -184,11 +193,11 @@ export class Cluster {
 
   /** Partitions these nodes from the rest. */
   isolate(...ids: readonly NodeId[]): void {
-    this.carries = ({ from, to }) => ids.includes(from) === ids.includes(to);
+    this.delivers = ({ from, to }) => ids.includes(from) === ids.includes(to);
   }
 
   heal(): void {
-    this.carries = () => true;
+    this.delivers = () => true;
   }
 
   propose(id: NodeId, name = 0): readonly Effect[] {
@@ -231,20 +240,20 @@ export class Cluster {
   }
 
   /** Replaces the data folder of a stopped node with an empty one. */
-  empty(id: NodeId): void {
+  wipeDisk(id: NodeId): void {
     const node = this.#node(id);
     node.generation += 1;
-    node.disk = EMPTY;
+    node.disk = EMPTY_DISK;
   }
 
   /**
    * Removes the last `lost` entries from a stopped node's log. The loss is detected, so the node gets a new
    * folder ID.
    */
-  cut(id: NodeId, lost = 0): void {
+  loseLogTail(id: NodeId, lost = 0): void {
     const node = this.#node(id);
     node.generation += 1;
-    node.disk = cutShort(aligned(node.disk), lost);
+    node.disk = withoutLastEntries(aligned(node.disk), lost);
   }
 
   /** The ID of the node's current data folder, as it would announce it to its peers. */
@@ -273,7 +282,7 @@ export class Cluster {
     if (step !== null) this.#checker?.checkStep(step);
   }
 
-  #send(from: NodeId, to: NodeId, message: Letter['message']): void {
+  #send(from: NodeId, to: NodeId, message: Envelope['message']): void {
     const { generation, peerGenerations } = this.#node(from);
     this.inTransit.push({
       from,
@@ -297,7 +306,7 @@ export class Cluster {
     return node;
   }
 
-  #newNode(setup: Found): Node {
+  #newNode(setup: ServerSetup): Node {
     const options = { ...optionsOf(setup), random: setup.options?.random ?? this.#random() };
     const peerGenerations = new Map(this.ids.map((id) => [id, 1]));
     const node = { setup, disk: diskOf(options), writes: [], up: true, generation: 1, peerGenerations };

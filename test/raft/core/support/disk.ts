@@ -16,7 +16,7 @@ export interface Disk {
   readonly log: readonly Entry[];
 }
 
-export const NOTHING = { index: logIndex(0), term: NO_TERM };
+export const LOG_START = { index: logIndex(0), term: NO_TERM };
 
 export function diskOf(options: RaftOptions): Disk {
   const { hardState, snapshot, base, log } = options;
@@ -24,7 +24,7 @@ export function diskOf(options: RaftOptions): Disk {
 }
 
 /** The disk after a `persist` effect has completed. */
-export function written(disk: Disk, write: EffectOf<'persist'>): Disk {
+export function withWrite(disk: Disk, write: EffectOf<'persist'>): Disk {
   const base = write.reset ?? disk.base;
   const log = write.reset === null ? disk.log : [];
   const kept =
@@ -60,15 +60,15 @@ export function aligned(disk: Disk): Disk {
 }
 
 /** The disk of a new node. */
-export const EMPTY: Disk = {
+export const EMPTY_DISK: Disk = {
   hardState: { term: NO_TERM, votedFor: null, standing: 'voting' },
   snapshot: null,
-  base: NOTHING,
+  base: LOG_START,
   log: [],
 };
 
 /** The disk after losing its last `lost` entries, and the terms and votes that were written among them. */
-export function cutShort(disk: Disk, lost: number): Disk {
+export function withoutLastEntries(disk: Disk, lost: number): Disk {
   if (lost === 0) return disk;
   const { snapshot, base } = disk;
   const log = disk.log.slice(0, disk.log.length - Math.min(lost, disk.log.length));

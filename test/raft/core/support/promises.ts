@@ -10,20 +10,20 @@ import type { Cluster } from './cluster.ts';
  * Watches a cluster, and throws when one of Raft's safety properties (Figure 3) is violated or a read is
  * stale.
  */
-export class Promises {
+export class SafetyChecker {
   readonly #cluster: Cluster;
   readonly #leaders = new Map<Term, NodeId>();
   readonly #committed: Entry[] = [];
   readonly #reads = new Map<number, LogIndex>();
   #effectsRead = 0;
   readsServed = 0;
-  installed = 0;
-  changed = 0;
+  snapshotsInstalled = 0;
+  membershipsCommitted = 0;
   /**
    * False once a disk has lost acknowledged writes. Committed entries are then no longer required to be on a
    * majority of disks.
    */
-  disksRemember = true;
+  disksIntact = true;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -61,10 +61,10 @@ export class Promises {
     if (effect.kind === 'role-changed' && effect.role === 'leader') this.#checkElection(node, effect.term);
     if (effect.kind === 'commit') this.#checkCommit(node, effect.index);
     if (effect.kind === 'install-snapshot') {
-      this.installed += 1;
+      this.snapshotsInstalled += 1;
       this.#checkAgainstCommitted(node, effect.meta.index, effect.meta.term);
     }
-    if (effect.kind === 'membership-changed' && effect.committed) this.changed += 1;
+    if (effect.kind === 'membership-changed' && effect.committed) this.membershipsCommitted += 1;
     if (effect.kind === 'read-ready') {
       const floor = this.#reads.get(effect.id) ?? 0;
       if (effect.index < floor) throw new Error(`stale read ${effect.id}: ${effect.index} < ${floor}`);
@@ -93,7 +93,7 @@ export class Promises {
       const entry = log.entryAt(index);
       const before = this.#committed[index - 1];
       if (before === undefined) {
-        if (this.disksRemember) this.#checkHolders(core, entry);
+        if (this.disksIntact) this.#checkHolders(core, entry);
         this.#committed.push(entry);
       } else if (before !== entry) throw new Error(`${node} committed another entry at ${index}`);
     }

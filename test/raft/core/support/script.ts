@@ -8,7 +8,16 @@ import type { Message } from '../../../../src/raft/core/messages.ts';
 import type { SnapshotMeta } from '../../../../src/raft/core/snapshot-meta.ts';
 import { BYTES_PER_COMMAND, command, entryOf, logOf } from './entries.ts';
 import { learner, snapshotOf, voter, voters } from './memberships.ts';
-import { candidate, FIVE, leader, optionsOf, preCandidate, Server, THREE, type Found } from './server.ts';
+import {
+  candidate,
+  FIVE,
+  leader,
+  optionsOf,
+  preCandidate,
+  Server,
+  THREE,
+  type ServerSetup,
+} from './server.ts';
 import { change, settledLeader } from './settled-leader.ts';
 
 /**
@@ -59,7 +68,7 @@ function createServer(line: string): Server {
   const { term, votedFor, log, members, ...options } = Object.fromEntries(parseValues(words));
   const unknown = Object.keys(options).find((name) => !(name in optionsOf({})));
   if (unknown !== undefined) throw new Error(`A server has no option ${unknown}.`);
-  const setup: Found = {
+  const setup: ServerSetup = {
     ...(term !== undefined && { term: Number(term) }),
     ...(votedFor !== undefined && { votedFor: nodeId(votedFor) }),
     ...(log !== undefined && { log: logOf(...parseList(log).map(Number)) }),

@@ -36,7 +36,7 @@ export const THREE = [n1, n2, n3] as const;
 export const FIVE = [n1, n2, n3, n4, n5] as const;
 
 /** The ID, stored state and options that a server starts with. */
-export interface Found {
+export interface ServerSetup {
   readonly id?: NodeId;
   /**
    * The initial voters. They are stored in an empty snapshot at index 0, so a test's log needs no membership
@@ -50,7 +50,7 @@ export interface Found {
   readonly options?: Partial<RaftOptions>;
 }
 
-export function optionsOf(setup: Found): RaftOptions {
+export function optionsOf(setup: ServerSetup): RaftOptions {
   const log = setup.log ?? [];
   const id = setup.id ?? n1;
   const members = (setup.members ?? THREE).map((member) => voter(member));
@@ -102,7 +102,7 @@ export class Server {
   readonly core: Raft;
   #lastWrite: WriteSeq = writeSeq(0);
 
-  constructor(setup: Found = {}) {
+  constructor(setup: ServerSetup = {}) {
     this.core = new Raft(optionsOf(setup));
   }
 
@@ -158,13 +158,13 @@ export const voteGrant = (voteTerm: number): Message => ({
 });
 
 /** A server whose election timeout has just elapsed. */
-export function preCandidate(setup: Found = {}): { server: Server; effects: readonly Effect[] } {
+export function preCandidate(setup: ServerSetup = {}): { server: Server; effects: readonly Effect[] } {
   const server = new Server(setup);
   return { server, effects: server.tick(ELECTION_TICKS) };
 }
 
 /** A candidate whose own vote is durable, and which has sent its RequestVote messages. */
-export function candidate(setup: Found = {}): { server: Server; effects: readonly Effect[] } {
+export function candidate(setup: ServerSetup = {}): { server: Server; effects: readonly Effect[] } {
   const { server, effects } = preCandidate(setup);
   const others = (setup.members ?? THREE).filter((id) => id !== server.core.id);
   const next = server.core.term + 1;
@@ -175,7 +175,7 @@ export function candidate(setup: Found = {}): { server: Server; effects: readonl
 }
 
 /** A newly elected leader, with the effects of its election. Its no-op entry is not yet on any disk. */
-export function leader(setup: Found = {}): { server: Server; effects: readonly Effect[] } {
+export function leader(setup: ServerSetup = {}): { server: Server; effects: readonly Effect[] } {
   const { server, effects } = candidate(setup);
   const others = (setup.members ?? THREE).filter((id) => id !== server.core.id);
   const granted = others.flatMap((from) => server.receive(from, voteGrant(server.core.term)));
@@ -190,7 +190,7 @@ export const accepted = (server: Server, matchIndex: number): Message => ({
   matchIndex: logIndex(matchIndex),
 });
 
-export const heartbeatAnswer = (server: Server, readSeq = 0): Message => ({
+export const heartbeatResponse = (server: Server, readSeq = 0): Message => ({
   kind: 'heartbeat-response',
   term: server.core.term,
   readSeq,

@@ -2,7 +2,7 @@ import type { MemoryLog } from './memory-log.ts';
 import type { MemorySnapshots } from './memory-snapshots.ts';
 
 /** The contents of a node's data folder, in memory. */
-export interface LabFolder {
+export interface MemoryFolder {
   log: MemoryLog;
   snapshots: MemorySnapshots;
   folderId: string;
@@ -21,7 +21,13 @@ export type FolderState =
   | { readonly kind: 'suspect'; readonly lost: number };
 
 /** Extracts the folder's fields from a node. */
-export const folderIn = ({ log, snapshots, folderId, voters, clusterId }: LabFolder): LabFolder => ({
+export const dataFolderOf = ({
+  log,
+  snapshots,
+  folderId,
+  voters,
+  clusterId,
+}: MemoryFolder): MemoryFolder => ({
   log,
   snapshots,
   folderId,

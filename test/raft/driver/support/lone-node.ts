@@ -5,10 +5,10 @@ import { ClusterNode, type RaftSettings } from '../../../../src/raft/driver/clus
 import type { RaftEvent } from '../../../../src/raft/driver/node-status.ts';
 import type { OpenedFolder } from '../../../../src/raft/storage/open-folder.ts';
 import { addressesOf } from './node-lab.ts';
-import { Notes } from './notes.ts';
+import { RecordingMachine } from './notes.ts';
 
 /** A state machine that keeps only its latest commands, up to about `maxBytes`. */
-export class Memory extends Notes {
+export class BoundedMachine extends RecordingMachine {
   readonly #maxBytes: number;
 
   constructor(maxBytes: number) {
@@ -16,7 +16,7 @@ export class Memory extends Notes {
     this.#maxBytes = maxBytes;
   }
 
-  override apply(command: Parameters<Notes['apply']>[0]): number {
+  override apply(command: Parameters<RecordingMachine['apply']>[0]): number {
     const result = super.apply(command);
     const [{ length: bytes } = { length: 1 }] = this.bodies;
     if (this.bodies.length * bytes > this.#maxBytes) this.bodies.shift();
@@ -28,10 +28,10 @@ export class Memory extends Notes {
 export class LoneNode {
   readonly node: ClusterNode<number>;
   readonly events: RaftEvent[] = [];
-  readonly #machine: Notes;
+  readonly #machine: RecordingMachine;
   #wantsTurn = false;
 
-  constructor(folder: OpenedFolder, settings: RaftSettings, machine = new Notes()) {
+  constructor(folder: OpenedFolder, settings: RaftSettings, machine = new RecordingMachine()) {
     const id = nodeId('n1');
     const { folderId, forgotCluster } = folder;
     const random = seededRandom(1);
@@ -56,17 +56,17 @@ export class LoneNode {
     );
   }
 
-  get takesCommands(): boolean {
+  get acceptsCommands(): boolean {
     return this.node.snapshot().incarnation !== null;
   }
 
-  get isAtRest(): boolean {
+  get isIdle(): boolean {
     return !this.#wantsTurn;
   }
 
   /** The number of applied commands. */
   get applied(): number {
-    return this.#machine.answered;
+    return this.#machine.resultCount;
   }
 
   /** Bytes of the log that the newest snapshot does not cover. */

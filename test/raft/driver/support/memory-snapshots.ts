@@ -43,7 +43,7 @@ export class MemorySnapshots implements SnapshotStore {
   }
 
   /** Corrupts the newest snapshot, so that reading it for a transfer fails. */
-  rot(): void {
+  corrupt(): void {
     if (this.newest !== null) this.#corrupted.add(this.newest);
   }
 

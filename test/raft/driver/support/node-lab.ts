@@ -10,12 +10,12 @@ import {
   type Doubt,
   type ForgottenLog,
 } from '../../../../src/raft/storage/folder-identity.ts';
-import { folderIn, type FolderState, type LabFolder } from './lab-folder.ts';
+import { dataFolderOf, type FolderState, type MemoryFolder } from './lab-folder.ts';
 import { MemoryLog } from './memory-log.ts';
 import { MemorySnapshots } from './memory-snapshots.ts';
-import { Notes } from './notes.ts';
+import { RecordingMachine } from './notes.ts';
 
-export const LAB_SETTINGS: RaftSettings = {
+export const TEST_SETTINGS: RaftSettings = {
   electionTicks: 10,
   heartbeatTicks: 2,
   silenceTicks: 60,
@@ -46,10 +46,10 @@ export const LAB_SETTINGS: RaftSettings = {
 /**
  * One node of a `MemoryCluster`: its driver, its state machine, the events it emitted, and its data folder.
  */
-export interface LabNode extends LabFolder {
+export interface TestNode extends MemoryFolder {
   readonly id: NodeId;
   node: ClusterNode<number>;
-  notes: Notes;
+  machine: RecordingMachine;
   readonly events: RaftEvent[];
   turnWanted: boolean;
   /** The node needs a turn on its next input, or after a millisecond. */
@@ -57,9 +57,9 @@ export interface LabNode extends LabFolder {
   /** Disk operations that have not completed yet. */
   pendingIo: (() => void)[];
   /** The folder that was set aside by the last 'emptied' start. */
-  unmountedFolder: LabFolder | null;
+  unmountedFolder: MemoryFolder | null;
   /** The data loss that peers have detected, as recorded in the folder. */
-  forgot: { readonly what: string; readonly log: ForgottenLog } | null;
+  dataLoss: { readonly what: string; readonly log: ForgottenLog } | null;
   /** The flight recording that the node saved when an invariant failed. */
   recording: string | null;
   program: SupportedVersions | undefined;
@@ -72,16 +72,16 @@ export interface LabNode extends LabFolder {
   readonly joining: boolean;
 }
 
-export interface LabFrame {
+export interface TestFrame {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly bytes: Uint8Array;
 }
 
-export interface LabOptions {
+export interface MemoryClusterOptions {
   readonly settings?: RaftSettings;
   /** The configured nodes, for each node whose configuration does not list the whole cluster. */
-  readonly lists?: Readonly<Record<string, readonly NodeId[]>>;
+  readonly configuredNodes?: Readonly<Record<string, readonly NodeId[]>>;
   readonly program?: SupportedVersions;
   /** How far the clock advances each time a node reads it. The default is 0. */
   readonly clockStepMs?: number;
@@ -102,13 +102,13 @@ export const addressesOf = (id: NodeId): MemberAddresses => ({
  * Runs several Raft drivers in one process, with an in-memory network, disks and clock that the test
  * controls.
  */
-export class NodeLab {
-  readonly nodes: LabNode[];
+export class MemoryCluster {
+  readonly nodes: TestNode[];
   /** Decides which frames are delivered. The others are dropped. */
-  carries: (frame: LabFrame) => boolean = () => true;
-  disksAnswer = true;
+  shouldDeliver: (frame: TestFrame) => boolean = () => true;
+  autoCompleteDisks = true;
   readonly #settings: RaftSettings;
-  #frames: LabFrame[] = [];
+  #frames: TestFrame[] = [];
   /** The admitted connections. Each carries frames in one direction, from the node that dialled. */
   readonly #links = new Set<string>();
   readonly #clockStepMs: number;
@@ -116,32 +116,35 @@ export class NodeLab {
   #nowMs = 0;
   #serial = 0;
 
-  constructor(size: number, { settings = LAB_SETTINGS, lists = {}, program, ...clock }: LabOptions = {}) {
+  constructor(
+    size: number,
+    { settings = TEST_SETTINGS, configuredNodes = {}, program, ...clock }: MemoryClusterOptions = {},
+  ) {
     this.#settings = settings;
     this.#clockStepMs = clock.clockStepMs ?? 0;
     this.#tickMs = clock.tickMs;
     const ids = Array.from({ length: size }, (_, index) => nodeId(`n${index + 1}`));
-    this.nodes = ids.map((id) => this.#createNode(id, lists[id] ?? ids, 'bootstrapping', program));
+    this.nodes = ids.map((id) => this.#createNode(id, configuredNodes[id] ?? ids, 'bootstrapping', program));
   }
 
-  at(index: number): LabNode {
+  at(index: number): TestNode {
     return this.nodes[index]!;
   }
 
-  get(id: NodeId): LabNode {
+  get(id: NodeId): TestNode {
     return this.nodes.find((member) => member.id === id)!;
   }
 
-  get leader(): LabNode | undefined {
+  get leader(): TestNode | undefined {
     return this.nodes.find(({ isUp, node }) => isUp && node.core?.role === 'leader');
   }
 
-  get running(): readonly LabNode[] {
+  get running(): readonly TestNode[] {
     return this.nodes.filter(({ isUp }) => isUp);
   }
 
   /** Starts a node with an empty folder that waits to be added to the cluster. */
-  join(name: string): LabNode {
+  join(name: string): TestNode {
     const id = nodeId(name);
     const member = this.#createNode(id, [...this.nodes.map((node) => node.id), id], 'joining', undefined);
     this.nodes.push(member);
@@ -154,7 +157,7 @@ export class NodeLab {
   }
 
   /** Kills a node's process. Its pending writes and frames are lost. */
-  kill(member: LabNode): void {
+  kill(member: TestNode): void {
     member.isUp = false;
     member.pendingIo = [];
     this.#frames = this.#frames.filter(({ from, to }) => from !== member.id && to !== member.id);
@@ -166,33 +169,33 @@ export class NodeLab {
   }
 
   /** Starts a stopped node, with its data folder in the given state. */
-  start(member: LabNode, folder: FolderState = { kind: 'as-left' }): void {
+  start(member: TestNode, folder: FolderState = { kind: 'as-left' }): void {
     let doubt: Doubt | null = null;
     if (folder.kind === 'emptied') {
-      member.unmountedFolder = folderIn(member);
+      member.unmountedFolder = dataFolderOf(member);
       Object.assign(member, this.#emptyFolder(member));
     } else if (folder.kind === 'remounted') {
       Object.assign(member, member.unmountedFolder);
       member.unmountedFolder = null;
-    } else if (folder.kind === 'suspect' || member.forgot !== null) {
+    } else if (folder.kind === 'suspect' || member.dataLoss !== null) {
       // Like a real folder, this one gets a new ID unless the node is the only voter. A log that peers have
       // proved invalid ('useless') is set aside.
       if (member.voters.some((voter) => voter !== member.id)) member.folderId = this.#newFolder(member.id);
-      if (member.forgot?.log === 'useless' && areMajorityWithout(member.id, member.voters)) {
+      if (member.dataLoss?.log === 'useless' && areMajorityWithout(member.id, member.voters)) {
         const { voters, clusterId } = member;
         Object.assign(member, this.#emptyFolder(member), { voters, clusterId });
       } else if (folder.kind === 'suspect') member.log.cut(folder.lost);
       doubt = {
         kind: 'suspect',
-        what: member.forgot?.what ?? 'the log ends before its mark',
+        what: member.dataLoss?.what ?? 'the log ends before its mark',
         file: 'log',
         offset: 0,
       };
-      member.forgot = null;
+      member.dataLoss = null;
     }
     const { newest } = member.snapshots;
     member.log.align(newest === null ? null : newest.meta);
-    member.notes = new Notes();
+    member.machine = new RecordingMachine();
     member.pendingIo = [];
     member.isUp = true;
     member.node = this.#startProcess(member, doubt);
@@ -203,13 +206,13 @@ export class NodeLab {
     this.settle();
   }
 
-  restart(member: LabNode, folder?: FolderState): void {
+  restart(member: TestNode, folder?: FolderState): void {
     this.kill(member);
     this.start(member, folder);
   }
 
   /** Breaks and restores the connections between two nodes. Frames in flight are lost. */
-  reconnect(one: LabNode, other: LabNode): void {
+  reconnect(one: TestNode, other: TestNode): void {
     this.#frames = this.#frames.filter(
       ({ from, to }) => !(from === one.id && to === other.id) && !(from === other.id && to === one.id),
     );
@@ -218,22 +221,22 @@ export class NodeLab {
   }
 
   /** Delivers a frame as if `from` had sent it. */
-  receive(to: LabNode, from: NodeId, bytes: Uint8Array): void {
+  receive(to: TestNode, from: NodeId, bytes: Uint8Array): void {
     to.node.received(from, [bytes]);
   }
 
   /** Runs turns, frames and disk operations until the cluster is idle. No tick passes. */
   settle(): void {
-    for (let moved = true; moved;) moved = this.move() || this.passMoment();
+    for (let moved = true; moved;) moved = this.step() || this.advanceMillisecond();
   }
 
   /** Advances the clock, to simulate slow work during a turn. */
-  spend(ms: number): void {
+  advanceClock(ms: number): void {
     this.#nowMs += ms;
   }
 
   /** Advances the clock by a millisecond if any node waits for that. Returns whether one did. */
-  passMoment(): boolean {
+  advanceMillisecond(): boolean {
     const waiting = this.running.filter(({ turnWantedLater }) => turnWantedLater);
     if (waiting.length === 0) return false;
     this.#nowMs += 1;
@@ -242,13 +245,13 @@ export class NodeLab {
   }
 
   /** Runs one round of turns, disk operations and frames. Returns whether anything happened. */
-  move(): boolean {
+  step(): boolean {
     let moved = false;
     for (const member of this.running) moved = this.turn(member) || moved;
-    if (this.disksAnswer) for (const member of this.running) moved = this.completeDisk(member) || moved;
+    if (this.autoCompleteDisks) for (const member of this.running) moved = this.completeDisk(member) || moved;
     const frames = this.#frames;
     this.#frames = [];
-    for (const frame of frames.filter(this.carries)) {
+    for (const frame of frames.filter(this.shouldDeliver)) {
       const to = this.get(frame.to);
       if (!to.isUp || !this.get(frame.from).isUp) continue;
       to.node.received(frame.from, [frame.bytes]);
@@ -257,7 +260,7 @@ export class NodeLab {
     return moved;
   }
 
-  turn(member: LabNode): boolean {
+  turn(member: TestNode): boolean {
     if (!member.turnWanted) return false;
     member.turnWanted = false;
     member.turnWantedLater = false;
@@ -265,7 +268,7 @@ export class NodeLab {
     return true;
   }
 
-  completeDisk(member: LabNode): boolean {
+  completeDisk(member: TestNode): boolean {
     const { pendingIo } = member;
     member.pendingIo = [];
     for (const answer of pendingIo) answer();
@@ -276,7 +279,7 @@ export class NodeLab {
    * Ticks all nodes up to `ticks` times, settling after each tick, until the condition holds. Returns whether
    * it holds.
    */
-  pass(ticks: number, until: () => boolean = () => false): boolean {
+  runTicks(ticks: number, until: () => boolean = () => false): boolean {
     for (let n = 0; n < ticks && !until(); n += 1) {
       for (const { node } of this.running) node.tick();
       this.settle();
@@ -303,18 +306,18 @@ export class NodeLab {
   }
 
   /** Submits a command to a node, and returns the ID of its result. Throws if it is refused. */
-  submit(member: LabNode, body: Uint8Array | string): SubmissionId {
+  submit(member: TestNode, body: Uint8Array | string): SubmissionId {
     const answer = member.node.submit(typeof body === 'string' ? Buffer.from(body) : body);
     if (answer.kind === 'refused') throw new Error(`refused: ${answer.reason}`);
     return answer.id;
   }
 
   /** Whether all running nodes have the same applied index and state hash. */
-  get isSettled(): boolean {
-    return this.isSettledAmong(this.running);
+  get isInSync(): boolean {
+    return this.isInSyncAmong(this.running);
   }
 
-  isSettledAmong(some: readonly LabNode[]): boolean {
+  isInSyncAmong(some: readonly TestNode[]): boolean {
     const snapshots = some.map(({ node }) => node.snapshot());
     const [first] = snapshots;
     return snapshots.every(
@@ -323,7 +326,7 @@ export class NodeLab {
   }
 
   /** Connects `from` to `to` if each admits the other's greeting, as over real sockets. */
-  #connect(from: LabNode, to: LabNode): void {
+  #connect(from: TestNode, to: TestNode): void {
     if (from === to) return;
     const greeting = from.node.greetingFor(to.id);
     const answer = to.node.greetingFor(from.id);
@@ -352,7 +355,7 @@ export class NodeLab {
     return `folder-${this.#serial}-of-${id}`;
   }
 
-  #emptyFolder(member: { pendingIo: (() => void)[]; id: NodeId }): LabFolder {
+  #emptyFolder(member: { pendingIo: (() => void)[]; id: NodeId }): MemoryFolder {
     const defer = (answer: () => void): void => void member.pendingIo.push(answer);
     return {
       log: new MemoryLog(defer),
@@ -368,16 +371,16 @@ export class NodeLab {
     list: readonly NodeId[],
     mode: 'bootstrapping' | 'joining',
     program: SupportedVersions | undefined,
-  ): LabNode {
-    const member: Omit<LabNode, 'node' | keyof LabFolder> = {
+  ): TestNode {
+    const member: Omit<TestNode, 'node' | keyof MemoryFolder> = {
       id,
-      notes: new Notes(),
+      machine: new RecordingMachine(),
       events: [],
       turnWanted: false,
       turnWantedLater: false,
       pendingIo: [],
       unmountedFolder: null,
-      forgot: null,
+      dataLoss: null,
       recording: null,
       program,
       isUp: true,
@@ -385,15 +388,15 @@ export class NodeLab {
       nodes: list.map(addressesOf),
       joining: mode === 'joining',
     };
-    const made: LabNode = Object.assign(member, { node: undefined as never }, this.#emptyFolder(member));
+    const made: TestNode = Object.assign(member, { node: undefined as never }, this.#emptyFolder(member));
     made.node = this.#startProcess(made, null);
     return made;
   }
 
-  #startProcess(member: LabNode, doubt: Doubt | null): ClusterNode<number> {
+  #startProcess(member: TestNode, doubt: Doubt | null): ClusterNode<number> {
     this.#serial += 1;
     const random = seededRandom(this.#serial);
-    const { id, folderId, nodes, joining, notes, log } = member;
+    const { id, folderId, nodes, joining, machine, log } = member;
     let isLive = (): boolean => member.isUp;
     const node: ClusterNode<number> = new ClusterNode<number>(
       {
@@ -403,7 +406,7 @@ export class NodeLab {
         clusterId: member.clusterId,
         store: log,
         snapshots: member.snapshots,
-        machine: notes,
+        machine,
         genesis: new Uint8Array(),
         network: {
           send: (to, frames) => {
@@ -428,7 +431,7 @@ export class NodeLab {
           return 'noted';
         },
         noteForgotten: (what, log) => {
-          member.forgot = { what, log };
+          member.dataLoss = { what, log };
         },
         keepRecording: (json) => {
           member.recording = json;
@@ -438,7 +441,7 @@ export class NodeLab {
         scheduleLater: () => void (member.turnWantedLater = true),
         nowMs: () => (this.#nowMs += this.#clockStepMs),
       },
-      () => notes,
+      () => machine,
     );
     isLive = () => member.isUp && member.node === node;
     return node;
@@ -446,11 +449,11 @@ export class NodeLab {
 }
 
 /** Starts a cluster, and runs it until it has a leader and all nodes accept commands. */
-export function bornLab(size: number, options?: LabOptions): NodeLab {
-  const cluster = new NodeLab(size, options);
+export function startMemoryCluster(size: number, options?: MemoryClusterOptions): MemoryCluster {
+  const cluster = new MemoryCluster(size, options);
   cluster.connectAll();
   const ready = () =>
     cluster.leader !== undefined && cluster.nodes.every(({ node }) => node.snapshot().incarnation !== null);
-  if (!cluster.pass(500, ready)) throw new Error('the cluster did not start');
+  if (!cluster.runTicks(500, ready)) throw new Error('the cluster did not start');
   return cluster;
 }

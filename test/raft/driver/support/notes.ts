@@ -16,20 +16,20 @@ const PIECE_BYTES = 16 * 1024;
  * A state machine that records the applied commands in order. It is also the log listener, and records its
  * callbacks.
  */
-export class Notes implements LogListener<number>, StateMachine<number> {
+export class RecordingMachine implements LogListener<number>, StateMachine<number> {
   bodies: Uint8Array[] = [];
   behaviour = 1;
   readonly results = new Map<SubmissionId, number>();
   readonly caughtUpTo: number[] = [];
   readonly voidedIds: SubmissionId[] = [];
   readonly lostIds: SubmissionId[] = [];
-  readonly safe: ReadId[] = [];
-  readonly failed: ReadId[] = [];
+  readonly safeReads: ReadId[] = [];
+  readonly failedReads: ReadId[] = [];
   readonly leaders: (NodeId | null)[] = [];
   incarnationsEnded = 0;
   #hash = 0;
 
-  get answered(): number {
+  get resultCount(): number {
     return this.results.size;
   }
 
@@ -94,10 +94,10 @@ export class Notes implements LogListener<number>, StateMachine<number> {
     this.lostIds.push(id);
   }
   readSafe(id: ReadId): void {
-    this.safe.push(id);
+    this.safeReads.push(id);
   }
   readFailed(id: ReadId): void {
-    this.failed.push(id);
+    this.failedReads.push(id);
   }
   incarnationBegan(): void {}
   incarnationEnded(): void {

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { passwordsAtOnce } from '../../../../src/node/settings/settings.ts';
-import { PipeHarness, type Person } from '../pipe-harness.ts';
+import { PipeHarness, type SimulatedConnection } from '../pipe-harness.ts';
 
 const ID = 'a-client-id-of-22-to-64_chars';
 const NOT_DONE = 'The service is unavailable, nothing was done: ';
@@ -16,7 +16,7 @@ const WRONG =
 /** Creates the account ann with the password `secret`. Later checks stay pending until `finishChecks`. */
 const chatWithAnn = (): PipeHarness => {
   const chat = new PipeHarness({ freeGuesses: Infinity });
-  chat.connect().says('1|ann|secret', 'bye');
+  chat.connect().send('1|ann|secret', 'bye');
   chat.n1.passwords = 'by-hand';
   return chat;
 };
@@ -30,15 +30,15 @@ const finishChecks = (chat: PipeHarness): number => {
 };
 
 /** Opens connections that each pipeline 100 wrong passwords for ann. */
-const connectGuessers = (chat: PipeHarness, count: number, address: string): readonly Person[] =>
+const connectGuessers = (chat: PipeHarness, count: number, address: string): readonly SimulatedConnection[] =>
   Array.from({ length: count }, () => {
     const guesser = chat.n1.connect({}, address);
-    guesser.sends('0|ann123|wrong\n'.repeat(100));
+    guesser.sendRaw('0|ann123|wrong\n'.repeat(100));
     return guesser;
   });
 
 /** Completes rounds of checks until the connection is logged in, and returns the number of rounds. */
-const roundsUntilLoggedIn = (chat: PipeHarness, person: Person): number => {
+const roundsUntilLoggedIn = (chat: PipeHarness, person: SimulatedConnection): number => {
   for (let rounds = 1; rounds < 1_000; rounds += 1) {
     finishChecks(chat);
     if (person.read().includes(LOGGED_IN)) return rounds;
@@ -50,7 +50,7 @@ describe('password check scheduling', () => {
   it('runs two checks at a time, and starts the next when one finishes', () => {
     const chat = chatWithAnn();
     const people = Array.from({ length: 5 }, () => chat.connect());
-    for (const person of people) person.sends('0|ann123|wrong\n');
+    for (const person of people) person.sendRaw('0|ann123|wrong\n');
     expect([finishChecks(chat), finishChecks(chat), finishChecks(chat), finishChecks(chat)]).toEqual([
       2, 2, 1, 0,
     ]);
@@ -62,14 +62,14 @@ describe('password check scheduling', () => {
     // The guessers have no failures yet, so only their address distinguishes them from ann.
     connectGuessers(chat, 200, '10.0.0.1');
     const ann = chat.n1.connect({}, '10.0.0.2');
-    ann.sends('0|ann123|secret\n');
+    ann.sendRaw('0|ann123|secret\n');
     expect(roundsUntilLoggedIn(chat, ann)).toBeLessThanOrEqual(2);
   });
 
   it('alternates between the connections of one address, however much one has pipelined', () => {
     const chat = chatWithAnn();
     const people = Array.from({ length: 5 }, () => chat.connect());
-    for (const [n, person] of people.entries()) person.sends('0|ann123|wrong\n'.repeat(n === 0 ? 100 : 4));
+    for (const [n, person] of people.entries()) person.sendRaw('0|ann123|wrong\n'.repeat(n === 0 ? 100 : 4));
     for (let round = 0; round < 10; round += 1) finishChecks(chat);
     const answers = people.map((person) => person.read().length);
     expect(Math.max(...answers) - Math.min(...answers)).toBeLessThanOrEqual(2);
@@ -79,19 +79,19 @@ describe('password check scheduling', () => {
     const chat = chatWithAnn();
     connectGuessers(chat, 200, '127.0.0.1');
     const ann = chat.connect();
-    ann.sends('0|ann123|secret\n');
+    ann.sendRaw('0|ann123|secret\n');
     expect(roundsUntilLoggedIn(chat, ann)).toBeLessThanOrEqual(2);
   });
 
   it('serves a connection with correct passwords ahead of those with wrong ones', () => {
     const chat = chatWithAnn();
     const ann = chat.connect();
-    ann.sends('0|ann123|secret\n');
+    ann.sendRaw('0|ann123|secret\n');
     finishChecks(chat);
     expect(ann.read()).toEqual([LOGGED_IN]);
     connectGuessers(chat, 50, '127.0.0.1');
     for (let n = 0; n < 20; n += 1) {
-      ann.sends('0|ann123|secret\n');
+      ann.sendRaw('0|ann123|secret\n');
       expect(roundsUntilLoggedIn(chat, ann)).toBeLessThanOrEqual(3);
     }
   });
@@ -99,10 +99,10 @@ describe('password check scheduling', () => {
   it('does not starve a connection that had one wrong password', () => {
     const chat = chatWithAnn();
     const ann = chat.connect();
-    ann.sends('0|ann123|wrong\n');
+    ann.sendRaw('0|ann123|wrong\n');
     finishChecks(chat);
-    for (let n = 0; n < 50; n += 1) chat.connect().sends('0|ann123|secret\n'.repeat(100));
-    ann.sends('0|ann123|secret\n');
+    for (let n = 0; n < 50; n += 1) chat.connect().sendRaw('0|ann123|secret\n'.repeat(100));
+    ann.sendRaw('0|ann123|secret\n');
     expect(roundsUntilLoggedIn(chat, ann)).toBeLessThanOrEqual(3);
   });
 });
@@ -111,9 +111,9 @@ describe('cached password', () => {
   it('skips the queue', () => {
     const chat = chatWithAnn();
     connectGuessers(chat, 200, '127.0.0.1');
-    chat.n1.output.known.add('secret hash of secret');
+    chat.n1.output.cachedPasswords.add('secret hash of secret');
     const ann = chat.connect();
-    ann.sends('0|ann123|secret\n');
+    ann.sendRaw('0|ann123|secret\n');
     // Two of the guesses are running, plus ann's check.
     expect(finishChecks(chat)).toBe(3);
     expect(ann.read()).toEqual([LOGGED_IN]);
@@ -121,11 +121,11 @@ describe('cached password', () => {
 
   it('is refused like any other while the address is throttled for wrong passwords', () => {
     const chat = new PipeHarness({ freeGuesses: 1 });
-    chat.connect().says('1|ann|secret', 'bye');
+    chat.connect().send('1|ann|secret', 'bye');
     const guesser = chat.connect();
-    expect(guesser.says('0|ann123|wrong')).toEqual([WRONG]);
-    chat.n1.output.known.add('secret hash of secret');
-    expect(guesser.says('0|ann123|secret')).toEqual([expect.stringMatching(/^The service is unavailable/)]);
+    expect(guesser.send('0|ann123|wrong')).toEqual([WRONG]);
+    chat.n1.output.cachedPasswords.add('secret hash of secret');
+    expect(guesser.send('0|ann123|secret')).toEqual([expect.stringMatching(/^The service is unavailable/)]);
   });
 });
 
@@ -133,8 +133,8 @@ describe('password check timeout', () => {
   it('fails the login and the commands that depend on it, but runs the others', () => {
     const chat = chatWithAnn();
     const person = chat.connect();
-    person.sends('0|ann123|secret\n3|ann|hi\n2\n1|bob\n3|ann|hi\n');
-    chat.pass(5_100);
+    person.sendRaw('0|ann123|secret\n3|ann|hi\n2\n1|bob\n3|ann|hi\n');
+    chat.advance(5_100);
     expect(person.read()).toEqual([
       SLOW,
       EARLIER_TIMED_OUT,
@@ -147,54 +147,54 @@ describe('password check timeout', () => {
   it('gives different reasons for a running check and a queued one', () => {
     const chat = chatWithAnn();
     const people = [chat.connect(), chat.connect(), chat.connect()];
-    for (const person of people) person.sends('0|ann123|secret\n');
-    chat.pass(5_100);
+    for (const person of people) person.sendRaw('0|ann123|secret\n');
+    chat.advance(5_100);
     expect(people.map((person) => person.read())).toEqual([[SLOW], [SLOW], [BUSY]]);
   });
 
   it('replies busy to a numbered login, which can then be retried', () => {
     const chat = chatWithAnn();
     const client = chat.connect();
-    client.says(`hello|${ID}|1`);
-    client.sends('#1|0|ann123|secret\n#2|3|ann|hi\n');
-    chat.pass(5_100);
+    client.send(`hello|${ID}|1`);
+    client.sendRaw('#1|0|ann123|secret\n#2|3|ann|hi\n');
+    chat.advance(5_100);
     expect(client.read()).toEqual([`#1|busy|${SLOW}`, `#2|unavailable|${EARLIER_TIMED_OUT}`]);
     chat.n1.passwords = 'at-once';
-    expect(client.says('#1|0|ann123|secret')).toEqual([`#1|ok|${LOGGED_IN}`]);
+    expect(client.send('#1|0|ann123|secret')).toEqual([`#1|ok|${LOGGED_IN}`]);
   });
 
   it('drops the checks that timed out in the queue', () => {
     const chat = chatWithAnn();
-    for (let n = 0; n < 10; n += 1) chat.connect().sends('0|ann123|secret\n');
-    chat.pass(5_100);
+    for (let n = 0; n < 10; n += 1) chat.connect().sendRaw('0|ann123|secret\n');
+    chat.advance(5_100);
     expect([finishChecks(chat), finishChecks(chat)]).toEqual([2, 0]);
   });
 
   it("waits for the listener's longer passwordWithinMs, and checks each password once", () => {
     const chat = chatWithAnn();
     const people = Array.from({ length: 6 }, () => chat.n1.connect({ passwordWithinMs: 24_000 }));
-    for (const person of people) person.sends('0|ann123|secret\n');
-    chat.pass(20_000);
+    for (const person of people) person.sendRaw('0|ann123|secret\n');
+    chat.advance(20_000);
     expect([finishChecks(chat), finishChecks(chat), finishChecks(chat), finishChecks(chat)]).toEqual([
       2, 2, 2, 0,
     ]);
     expect(people.map((person) => person.read()[0])).toEqual(people.map(() => LOGGED_IN));
     const late = chat.n1.connect({ passwordWithinMs: 24_000 });
-    late.sends('0|ann123|secret\n');
-    chat.pass(24_100);
+    late.sendRaw('0|ann123|secret\n');
+    chat.advance(24_100);
     expect(late.read()).toEqual([SLOW]);
   });
 
   it('starts the command timeout only when the check is done', () => {
     const chat = chatWithAnn();
     const person = chat.connect();
-    person.sends('0|ann123|secret\n3|ann|hi\n');
-    chat.pass(4_000);
+    person.sendRaw('0|ann123|secret\n3|ann|hi\n');
+    chat.advance(4_000);
     chat.n1.log.loseQuorum();
     finishChecks(chat);
-    chat.pass(4_000);
+    chat.advance(4_000);
     expect(person.read()).toEqual([]);
-    chat.pass(1_100);
+    chat.advance(1_100);
     const reason = `${NOT_DONE}no leader could be reached within 5 s`;
     expect(person.read()).toEqual([reason, reason]);
   });
@@ -203,10 +203,10 @@ describe('password check timeout', () => {
 describe('password checks of a closed connection', () => {
   it('completes the login and runs the commands sent after it', () => {
     const chat = chatWithAnn();
-    const bob = chat.person('bob');
+    const bob = chat.createUser('bob');
     const ann = chat.connect();
-    ann.sends('0|ann123|secret\n3|bob|hi\n');
-    ann.vanishes();
+    ann.sendRaw('0|ann123|secret\n3|bob|hi\n');
+    ann.drop();
     finishChecks(chat);
     expect(bob.read()).toEqual(['ann: hi']);
   });
@@ -217,12 +217,12 @@ describe('password checks of a closed connection', () => {
   ])('drops the remaining checks after the first timeout%s', (_, listener) => {
     const chat = chatWithAnn();
     const gone = chat.connect(listener);
-    gone.sends('0|ann123|wrong\n'.repeat(10_000));
-    gone.vanishes();
+    gone.sendRaw('0|ann123|wrong\n'.repeat(10_000));
+    gone.drop();
     let checked = 0;
     for (let waitedMs = 0; waitedMs < 5_100; waitedMs += 100) {
       checked += finishChecks(chat);
-      chat.pass(100);
+      chat.advance(100);
     }
     expect(checked).toBeGreaterThan(40);
     finishChecks(chat);
@@ -234,16 +234,20 @@ describe('password checks of a closed connection', () => {
 
 describe('login queue (queue|on)', () => {
   /** Connects clients that have sent `queue|on`, each with a pending login. */
-  const queueClients = (chat: PipeHarness, count: number, address = '10.0.0.1'): readonly Person[] =>
+  const queueClients = (
+    chat: PipeHarness,
+    count: number,
+    address = '10.0.0.1',
+  ): readonly SimulatedConnection[] =>
     Array.from({ length: count }, (_, at) => {
       const person = chat.n1.connect({}, address);
-      person.says(`hello|${ID}-${address.replaceAll('.', '-')}-${at}|1`);
-      expect(person.says('queue|on')).toEqual(['!queue|ok|Your passwords wait for their turn']);
-      person.sends('#1|0|ann123|secret\n');
+      person.send(`hello|${ID}-${address.replaceAll('.', '-')}-${at}|1`);
+      expect(person.send('queue|on')).toEqual(['!queue|ok|Your passwords wait for their turn']);
+      person.sendRaw('#1|0|ann123|secret\n');
       chat.settle();
       return person;
     });
-  const readPositions = (person: Person): readonly number[] =>
+  const readPositions = (person: SimulatedConnection): readonly number[] =>
     person.read().flatMap((line) => (line.startsWith('!place|') ? [Number(line.split('|')[1])] : []));
 
   it('serves clients in arrival order, without a timeout while checks make progress', () => {
@@ -251,7 +255,7 @@ describe('login queue (queue|on)', () => {
     const people = queueClients(chat, 40);
     const order: number[] = [];
     for (let rounds = 0; rounds < 20; rounds += 1) {
-      chat.pass(3_000);
+      chat.advance(3_000);
       expect(finishChecks(chat)).toBe(2);
       for (const [at, person] of people.entries())
         if (person.read().includes(`#1|ok|${LOGGED_IN}`)) order.push(at);
@@ -266,7 +270,7 @@ describe('login queue (queue|on)', () => {
     ['8', 6],
   ])('with UV_THREADPOOL_SIZE=%s checks %d passwords at a time', (poolSize, expected) => {
     const chat = new PipeHarness({ freeGuesses: Infinity, passwordsAtOnce: passwordsAtOnce(poolSize) });
-    chat.connect().says('1|ann|secret', 'bye');
+    chat.connect().send('1|ann|secret', 'bye');
     chat.n1.passwords = 'by-hand';
     queueClients(chat, 10);
     expect(finishChecks(chat)).toBe(expected);
@@ -279,7 +283,7 @@ describe('login queue (queue|on)', () => {
     const last: number[] = [];
     for (let rounds = 0; rounds < 5; rounds += 1) {
       queueClients(chat, 1, `10.0.1.${rounds}`);
-      chat.pass(2_000);
+      chat.advance(2_000);
       last.push(...readPositions(people.at(-1)!));
       finishChecks(chat);
     }
@@ -293,7 +297,7 @@ describe('login queue (queue|on)', () => {
     const person = queueClients(chat, 5).at(-1)!;
     person.read();
     for (let waited = 0; waited < 60_000; waited += 3_000) {
-      chat.pass(3_000);
+      chat.advance(3_000);
       expect(readPositions(person).length).toBeGreaterThan(0);
     }
   });
@@ -301,22 +305,22 @@ describe('login queue (queue|on)', () => {
   it('applies only to clients that sent hello and queue|on', () => {
     const chat = chatWithAnn();
     const [plain, client] = [chat.connect(), chat.connect()];
-    expect(plain.says('queue|on')).toEqual([
+    expect(plain.send('queue|on')).toEqual([
       expect.stringContaining('queue is for clients, say hello first'),
     ]);
-    client.says(`hello|${ID}|1`);
+    client.send(`hello|${ID}|1`);
     queueClients(chat, 4);
-    client.sends('#1|0|ann123|secret\n');
-    chat.pass(5_100);
+    client.sendRaw('#1|0|ann123|secret\n');
+    chat.advance(5_100);
     expect(client.read()).toEqual([`#1|busy|${BUSY}`]);
   });
 
   it('removes a client that disconnects or moves to another connection', () => {
     const chat = chatWithAnn();
     const people = queueClients(chat, 10);
-    for (const person of people.slice(2, 5)) person.vanishes();
-    chat.connect().says(`hello|${ID}-10-0-0-1-5|1`);
-    chat.pass(6_000);
+    for (const person of people.slice(2, 5)) person.drop();
+    chat.connect().send(`hello|${ID}-10-0-0-1-5|1`);
+    chat.advance(6_000);
     expect(people[5]!.isClosed).toBe(true);
     expect(readPositions(people[9]!).at(-1)).toBeLessThanOrEqual(7);
     for (let rounds = 0; rounds < 5; rounds += 1) finishChecks(chat);

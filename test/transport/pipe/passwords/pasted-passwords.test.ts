@@ -19,17 +19,17 @@ function chatWithOneTimePassword(): PipeHarness {
 describe('pasted secrets with surrounding whitespace', () => {
   it('trims a one-time password, but not the password that the user chooses', () => {
     const chat = chatWithOneTimePassword();
-    expect(chat.connect().says('0|ann123|k7mq-2vxt-9rhd ').join()).toContain('lets you choose your own');
-    expect(chat.connect().says('0|ann123| k7mq-2vxt-9rhd\u00a0| my own ')).toEqual([LOGGED_IN]);
-    expect(chat.connect().says('0|ann123| my own ')).toEqual([LOGGED_IN]);
+    expect(chat.connect().send('0|ann123|k7mq-2vxt-9rhd ').join()).toContain('lets you choose your own');
+    expect(chat.connect().send('0|ann123| k7mq-2vxt-9rhd\u00a0| my own ')).toEqual([LOGGED_IN]);
+    expect(chat.connect().send('0|ann123| my own ')).toEqual([LOGGED_IN]);
     for (const other of ['my own', ' my own  '])
-      expect(chat.connect().says(`0|ann123|${other}`).join()).toContain('not recognized');
+      expect(chat.connect().send(`0|ann123|${other}`).join()).toContain('not recognized');
   });
 
   it('checks only the trimmed form of a one-time password', () => {
     const chat = chatWithOneTimePassword();
     chat.n1.passwords = 'by-hand';
-    chat.n1.connect().says('0|ann123|wrong ');
+    chat.n1.connect().send('0|ann123|wrong ');
     expect(chat.n1.output.passwords.map(({ password }) => password)).toEqual(['wrong']);
     chat.n1.answerPasswords();
     chat.settle();
@@ -38,8 +38,8 @@ describe('pasted secrets with surrounding whitespace', () => {
 
   it('trims an app password', () => {
     const chat = newChat();
-    chat.connect().says('1|ann|secret', `app|irssi|${CODE}`);
-    expect(chat.connect().says(`0|ann123|${CODE} `)).toEqual([LOGGED_IN]);
+    chat.connect().send('1|ann|secret', `app|irssi|${CODE}`);
+    expect(chat.connect().send(`0|ann123|${CODE} `)).toEqual([LOGGED_IN]);
   });
 
   it('trims an invitation code', () => {
@@ -50,7 +50,7 @@ describe('pasted secrets with surrounding whitespace', () => {
     ] as const)
       chat.n1.service.nodeCommands.operate('operator', command, () => undefined);
     chat.settle();
-    expect(chat.connect().says('register|wrong|ann|secret').join()).not.toContain('ann123');
-    expect(chat.connect().says(`register|${CODE} |ann|secret`).join()).toContain('ann123');
+    expect(chat.connect().send('register|wrong|ann|secret').join()).not.toContain('ann123');
+    expect(chat.connect().send(`register|${CODE} |ann|secret`).join()).toContain('ann123');
   });
 });

@@ -13,69 +13,69 @@ import { Team } from './team.ts';
 /** ann has posted in #hall, and everyone has read it. */
 function withPost() {
   const team = new Team();
-  team.ann.says('3|#hall|lunch?');
-  const post = team.last;
-  for (const it of [team.ben, team.cleo]) it.says(`read|#hall|${post}`);
+  team.ann.send('3|#hall|lunch?');
+  const post = team.lastMessageId;
+  for (const it of [team.ben, team.cleo]) it.send(`read|#hall|${post}`);
   return { team, post };
 }
 
 const kindsIn = (lines: readonly string[]) =>
   lines.flatMap((it) => (/^@?\d+\|/.test(it) ? [it.split('|')[4]] : []));
 
-const notificationText = (team: Team, name: string, id = team.last) =>
+const notificationText = (team: Team, name: string, id = team.lastMessageId) =>
   team.machine.integrations()?.noticeFor(team.account(name), messageId(id))?.text;
 
 describe('comments', () => {
   it('shows a comment as an ordinary reply to plain connections and devices without flags|on', () => {
     const { team, post } = withPost();
     const { device } = team.device('cleo');
-    expect(team.ben.says(`comment|${post}|yes`)).toEqual(['[answered in #hall]']);
+    expect(team.ben.send(`comment|${post}|yes`)).toEqual(['[answered in #hall]']);
     expect(team.ann.read()).toEqual(['ben in #hall: yes']);
     expect(device.read().join()).toContain(`|text|${post}|yes`);
-    expect(kindsIn(team.ask(device, 'history|#hall|1', '2'))).toEqual(['text']);
+    expect(kindsIn(team.request(device, 'history|#hall|1', '2'))).toEqual(['text']);
   });
 
   it('adds the thread flag after flags|on, also to edited and deleted comments', () => {
     const { team, post } = withPost();
     const { device } = team.device('cleo', 'flags|on');
-    team.ben.says(`comment|${post}|yes`, `reply|${post}|to all`);
+    team.ben.send(`comment|${post}|yes`, `reply|${post}|to all`);
     const pushed = device.read().filter((it) => it.startsWith('@'));
     expect(pushed.map((it) => parseConversationLine(it.slice(1)))).toMatchObject([
       { kind: 'text', about: post, isComment: true },
       { kind: 'text', about: post },
     ]);
     expect(kindsIn(pushed)).toEqual(['text+thread', 'text']);
-    team.ben.says(`edit|${post + 1}|no`);
-    expect(kindsIn(team.ask(device, `thread|${post}`, '2'))).toEqual(['text', 'edited+thread', 'text']);
-    team.ben.says(`delete|${post + 1}`);
-    expect(kindsIn(team.ask(device, `show|${post + 1}`, '3'))).toEqual(['deleted+thread']);
+    team.ben.send(`edit|${post + 1}|no`);
+    expect(kindsIn(team.request(device, `thread|${post}`, '2'))).toEqual(['text', 'edited+thread', 'text']);
+    team.ben.send(`delete|${post + 1}`);
+    expect(kindsIn(team.request(device, `show|${post + 1}`, '3'))).toEqual(['deleted+thread']);
     const restored = team.restored().conversations();
     expect(restored?.line(team.account('ann'), messageId(post + 1))?.flags).toBe(FLAG.thread);
   });
 
   it('leaves the room read, and adds an Activity entry only for thread participants', () => {
     const { team, post } = withPost();
-    team.ben.says(`comment|${post}|yes`);
+    team.ben.send(`comment|${post}|yes`);
     expect(team.summary(team.ann)).toMatch(/unread=0;.*mentions=0/);
     expect(team.summary(team.cleo)).toContain('unread=0');
-    expect(team.ask(team.ann, 'activity')).toHaveLength(2);
-    expect(team.ask(team.cleo, 'activity')).toEqual(['ok|end']);
-    team.ben.says(`reply|${post}|to all`);
+    expect(team.request(team.ann, 'activity')).toHaveLength(2);
+    expect(team.request(team.cleo, 'activity')).toEqual(['ok|end']);
+    team.ben.send(`reply|${post}|to all`);
     expect(team.summary(team.cleo)).toContain('unread=1');
   });
 
   it('notifies only thread participants, even if others chose to be notified of all messages', () => {
     const { team, post } = withPost();
-    team.cleo.says('notify|#hall|all');
-    team.ben.says(`comment|${post}|yes`);
+    team.cleo.send('notify|#hall|all');
+    team.ben.send(`comment|${post}|yes`);
     expect([notificationText(team, 'ann'), notificationText(team, 'cleo')]).toEqual(['yes', undefined]);
   });
 
   it('treats a comment in a direct conversation as an ordinary reply', () => {
     const team = new Team();
-    team.ann.says('3|ben|hi');
+    team.ann.send('3|ben|hi');
     const { device } = team.device('ann', 'flags|on');
-    expect(team.outcome(team.ben, `comment|${team.last}|hello`)).toBe(
+    expect(team.outcome(team.ben, `comment|${team.lastMessageId}|hello`)).toBe(
       'ok|Sender ben sends a new message hello to ann',
     );
     expect(kindsIn(device.read())).toEqual(['text']);
@@ -83,9 +83,9 @@ describe('comments', () => {
 
   it('rejects a comment where a reply would be rejected', () => {
     const { team, post } = withPost();
-    team.ann.says('room|#hall|writes|operators');
+    team.ann.send('room|#hall|writes|operators');
     expect(team.outcome(team.ben, `comment|${post}|yes`)).toMatch(/^denied/);
-    expect(team.outcome(team.chat.person('eve'), `comment|${post}|yes`)).toMatch(/^not-found/);
+    expect(team.outcome(team.chat.createUser('eve'), `comment|${post}|yes`)).toMatch(/^not-found/);
   });
 });
 
@@ -96,8 +96,10 @@ describe('several files in one message', () => {
   it('stores one line per file, but counts and notifies once', () => {
     const { team, post } = withPost();
     const { device } = team.device('cleo', 'flags|on');
-    team.cleo.says('notify|#hall|all');
-    expect(team.ask(team.ben, `files|#hall|${uploads(team, 3)}|the views`)[0]).toContain(`id=${post + 1};`);
+    team.cleo.send('notify|#hall|all');
+    expect(team.request(team.ben, `files|#hall|${uploads(team, 3)}|the views`)[0]).toContain(
+      `id=${post + 1};`,
+    );
     const lines = device
       .read()
       .flatMap((it) => (it.startsWith('@') ? [parseConversationLine(it.slice(1))] : []));
@@ -119,23 +121,23 @@ describe('several files in one message', () => {
   it('sends files as a reply or comment, with one Activity entry for all of them', () => {
     const { team, post } = withPost();
     const { device } = team.device('cleo', 'flags|on');
-    team.ask(team.ben, `files|comment=${post}|${uploads(team, 2)}|`);
-    team.ask(team.ben, `files|reply=${post}|${uploads(team, 2)}|`);
+    team.request(team.ben, `files|comment=${post}|${uploads(team, 2)}|`);
+    team.request(team.ben, `files|reply=${post}|${uploads(team, 2)}|`);
     expect(kindsIn(device.read())).toEqual([
       'text+thread',
       'text+thread+continued',
       'text',
       'text+continued',
     ]);
-    expect(kindsIn(team.ask(team.ann, 'activity'))).toHaveLength(2);
+    expect(kindsIn(team.request(team.ann, 'activity'))).toHaveLength(2);
   });
 
   it('sends no file if any of them is rejected', () => {
     const team = new Team(undefined, { mailboxMessages: 3 });
-    team.chat.person('dan').says('bye');
+    team.chat.createUser('dan').send('bye');
     const sent = team.upload('ben');
-    team.ask(team.ben, `file|#hall|${sent}|`);
-    const [fresh, before] = [team.upload('ben'), team.last];
+    team.request(team.ben, `file|#hall|${sent}|`);
+    const [fresh, before] = [team.upload('ben'), team.lastMessageId];
     const outcomes = [
       `files|#hall|${fresh},${sent}|`,
       `files|#hall|${fresh},${fresh}|`,
@@ -146,14 +148,14 @@ describe('several files in one message', () => {
       `files|dan|${uploads(team, 4)}|`,
     ].map((line) => team.outcome(team.ben, line).split('|')[0]);
     expect(outcomes).toEqual(['conflict', 'conflict', 'not-found', 'invalid', 'invalid', 'invalid', 'full']);
-    expect(team.last).toBe(before);
+    expect(team.lastMessageId).toBe(before);
     expect(team.outcome(team.ben, `files|dan|${uploads(team, 3)}|`)).toMatch(/^ok/);
-    expect(team.chat.connect().says('4|dan123')).toHaveLength(4);
+    expect(team.chat.connect().send('4|dan123')).toHaveLength(4);
   });
 
   it('does not reveal that a private room exists', () => {
     const team = new Team();
-    team.ann.says('create|#den|invited');
+    team.ann.send('create|#den|invited');
     expect(team.outcome(team.ben, `files|#DEN|${uploads(team, 1)}|`)).toBe(
       'not-found|[there is no room #DEN]',
     );
@@ -163,12 +165,12 @@ describe('several files in one message', () => {
 describe('Activity read marks and muted threads', () => {
   it('pushes the marks to all devices of the account, and to no others', () => {
     const { team, post } = withPost();
-    team.ben.says('3|#hall|a', '3|#hall|b', '3|#hall|c');
+    team.ben.send('3|#hall|a', '3|#hall|b', '3|#hall|c');
     const [own, other] = [team.device('ann').device, team.device('ben').device];
-    team.ann.says(`activity-read|${post + 3}|only`, `activity-read|${post + 1}|only`, `mute|${post}|yes`);
+    team.ann.send(`activity-read|${post + 3}|only`, `activity-read|${post + 1}|only`, `mute|${post}|yes`);
     expect(own.read().at(-1)).toBe(`!activity-marks|0|${post + 1},${post + 3}|${post}`);
     expect(other.read()).toEqual([]);
-    team.ann.says(`activity-read|${post + 2}`);
+    team.ann.send(`activity-read|${post + 2}`);
     expect(team.device('ann').atLogin).toEqual(
       expect.arrayContaining(['!rules|6', `!activity-marks|${post + 2}|${post + 3}|${post}`]),
     );
@@ -177,46 +179,46 @@ describe('Activity read marks and muted threads', () => {
   it('never lowers the read mark, or moves it past the last message', () => {
     const { team, post } = withPost();
     const read = `[Activity is read up to message ${post}]`;
-    expect(team.ann.says('activity-read|999', 'activity-read|1')).toEqual([read, read]);
-    team.ann.says('activity-read|999|only');
+    expect(team.ann.send('activity-read|999', 'activity-read|1')).toEqual([read, read]);
+    team.ann.send('activity-read|999|only');
     expect(team.machine.conversations()?.activityMarks(team.account('ann')).opened).toEqual([]);
   });
 
   it('keeps the latest 200 opened entries and muted threads', () => {
     const { team, post } = withPost();
     const ids = Array.from({ length: 201 }, (_, at) => post + 1 + at);
-    team.ben.says(...ids.map((id) => `3|#hall|${id}`));
-    team.ann.says(...ids.flatMap((id) => [`activity-read|${id}|only`, `mute|${id}|yes`]));
+    team.ben.send(...ids.map((id) => `3|#hall|${id}`));
+    team.ann.send(...ids.flatMap((id) => [`activity-read|${id}|only`, `mute|${id}|yes`]));
     const marks = team.restored().conversations()?.activityMarks(team.account('ann'));
     expect(marks).toMatchObject({ opened: ids.slice(1), muted: ids.slice(1) });
   });
 
   it('hides the replies of a muted thread, except mentions, until it is unmuted', () => {
     const { team, post } = withPost();
-    team.ann.says(`mute|${post}|yes`, 'notify|#hall|all');
-    team.ben.says(`comment|${post}|one`, `reply|${post + 1}|two`, `comment|${post + 2}|@ann three`);
-    const texts = () => team.ask(team.ann, 'activity').map((it) => it.split('|').at(-1));
+    team.ann.send(`mute|${post}|yes`, 'notify|#hall|all');
+    team.ben.send(`comment|${post}|one`, `reply|${post + 1}|two`, `comment|${post + 2}|@ann three`);
+    const texts = () => team.request(team.ann, 'activity').map((it) => it.split('|').at(-1));
     expect(texts()).toEqual(['@ann three', 'end']);
     expect([1, 2, 3].map((at) => notificationText(team, 'ann', post + at))).toEqual([
       undefined,
       undefined,
       '@ann three',
     ]);
-    team.ann.says(`mute|${post}|no`);
+    team.ann.send(`mute|${post}|no`);
     expect(texts()).toEqual(['@ann three', 'two', 'one', 'end']);
   });
 
   it("leaves a muted thread out of the room's mention count", () => {
     const { team, post } = withPost();
-    team.ben.says(`reply|${post}|one`);
-    expect(team.ask(team.ann, 'chats')[0]).toContain('mentions=1');
-    team.ann.says(`mute|${post}|yes`);
-    expect(team.ask(team.ann, 'chats')[0]).toContain('mentions=0');
+    team.ben.send(`reply|${post}|one`);
+    expect(team.request(team.ann, 'chats')[0]).toContain('mentions=1');
+    team.ann.send(`mute|${post}|yes`);
+    expect(team.request(team.ann, 'chats')[0]).toContain('mentions=0');
   });
 
   it('notifies a user who is mentioned in a comment, but no other member', () => {
     const { team, post } = withPost();
-    team.ann.says(`comment|${post}|@cleo you too?`);
+    team.ann.send(`comment|${post}|@cleo you too?`);
     expect([notificationText(team, 'cleo'), notificationText(team, 'ben')]).toEqual([
       '@cleo you too?',
       undefined,
@@ -225,20 +227,20 @@ describe('Activity read marks and muted threads', () => {
 
   it("notifies of a comment until it is read in Activity, regardless of the room's read mark", async () => {
     const { team, post } = withPost();
-    team.ben.says(`comment|${post}|me`);
-    team.ann.says(`comment|${post}|thanks`);
+    team.ben.send(`comment|${post}|me`);
+    team.ann.send(`comment|${post}|thanks`);
     const [ben, id] = [team.account('ben'), messageId(post + 2)];
     const match = await runView(team.machine.conversations()!.activityMatch(ben, id));
     const pushed = () => team.machine.integrations()?.noticeFor(ben, id, match)?.text;
-    team.ben.says(`read|#hall|${id}`);
+    team.ben.send(`read|#hall|${id}`);
     expect(pushed()).toBe('thanks');
-    team.ben.says(`activity-read|${id}|only`);
+    team.ben.send(`activity-read|${id}|only`);
     expect(pushed()).toBeUndefined();
   });
 
   it('refuses to mute a message that the user cannot see', () => {
     const { team, post } = withPost();
-    expect(team.outcome(team.chat.person('eve'), `mute|${post}|yes`)).toMatch(/^not-found/);
+    expect(team.outcome(team.chat.createUser('eve'), `mute|${post}|yes`)).toMatch(/^not-found/);
   });
 
   it('sends neither !activity-marks nor !rules under version 5', () => {
@@ -249,20 +251,20 @@ describe('Activity read marks and muted threads', () => {
 it('@here counts as a mention, but notifies only users with another reason to be notified', async () => {
   const { team, post } = withPost();
   const isPushed = async (name: string): Promise<boolean> => {
-    const [account, id] = [team.account(name), messageId(team.last)];
+    const [account, id] = [team.account(name), messageId(team.lastMessageId)];
     const match = await runView(team.machine.conversations()!.activityMatch(account, id));
     return team.machine.integrations()!.noticeFor(account, id, match) !== null;
   };
   const pushed = async (line: string): Promise<readonly boolean[]> => {
-    team.ben.says(line);
+    team.ben.send(line);
     return [await isPushed('ann'), await isPushed('cleo')];
   };
   expect(await pushed('3|#hall|@all (here) tea')).toEqual([false, false]);
   expect(team.summary(team.cleo)).toContain('mentions=1');
   expect(await pushed('3|#hall|@all (here) and @cleo')).toEqual([false, true]);
   expect(await pushed('3|#hall|@all tea')).toEqual([true, true]);
-  team.ben.says(`comment|${post}|first`);
-  expect(await pushed(`comment|${team.last}|@all (here) second`)).toEqual([true, false]);
-  team.cleo.says('notify|#hall|all');
+  team.ben.send(`comment|${post}|first`);
+  expect(await pushed(`comment|${team.lastMessageId}|@all (here) second`)).toEqual([true, false]);
+  team.cleo.send('notify|#hall|all');
   expect(await pushed('3|#hall|@all (here) cake')).toEqual([false, true]);
 });

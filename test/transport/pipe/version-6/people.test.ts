@@ -6,26 +6,26 @@ import { endOfQuietHours } from '../../../../src/chat/text/quiet-hours.ts';
 import { readPerson } from '../../../../src/client/people.ts';
 import { readMember } from '../../../../src/client/rooms.ts';
 import { exportPage } from '../../../../src/transport/http/admin/person-export.ts';
-import { n1, nextChat } from '../../../chat/harness.ts';
-import type { Person } from '../pipe-harness.ts';
+import { n1, chatWithNextRules } from '../../../chat/harness.ts';
+import type { SimulatedConnection } from '../pipe-harness.ts';
 import { Team } from './team.ts';
 
-const profileOfAnn = (team: Team, viewer: Person = team.ben) =>
-  readPerson(team.ask(viewer, 'people|@ann')[0] ?? '');
+const profileOfAnn = (team: Team, viewer: SimulatedConnection = team.ben) =>
+  readPerson(team.request(viewer, 'people|@ann')[0] ?? '');
 
 describe('status with an expiry time', () => {
   it('shows the status and its expiry time until it expires', () => {
     const team = new Team();
-    team.ann.says('profile|status|at lunch', 'profile|until|2026-01-31T13:00Z');
+    team.ann.send('profile|status|at lunch', 'profile|until|2026-01-31T13:00Z');
     expect(profileOfAnn(team)).toMatchObject({ status: 'at lunch', statusUntil: '2026-01-31T13:00:00.000Z' });
-    team.ann.says('profile|until|2026-01-31T11:00Z');
+    team.ann.send('profile|until|2026-01-31T11:00Z');
     expect(profileOfAnn(team).status).toBe('');
     expect(profileOfAnn(team).statusUntil).toBeUndefined();
   });
 
   it('does not apply the expiry time to the next status', () => {
     const team = new Team();
-    team.ann.says('profile|status|at lunch', 'profile|until|2026-01-31T11:00Z', 'profile|status|working');
+    team.ann.send('profile|status|at lunch', 'profile|until|2026-01-31T11:00Z', 'profile|status|working');
     expect(profileOfAnn(team).status).toBe('working');
   });
 });
@@ -51,7 +51,7 @@ describe('quiet hours', () => {
 
   it('delays notifications, and shows the hours only to their owner', () => {
     const team = new Team();
-    expect(team.ann.says(`profile|hours|${NIGHT}`)).toEqual([`[your quiet hours are ${NIGHT}]`]);
+    expect(team.ann.send(`profile|hours|${NIGHT}`)).toEqual([`[your quiet hours are ${NIGHT}]`]);
     const untilMs = team
       .restored()
       .integrations()
@@ -61,7 +61,7 @@ describe('quiet hours', () => {
       NIGHT,
       undefined,
     ]);
-    team.ann.says('profile|hours|');
+    team.ann.send('profile|hours|');
     expect(profileOfAnn(team, team.ann).quietHours).toBeUndefined();
   });
 
@@ -88,12 +88,12 @@ describe('profile picture', () => {
   it('appears in profiles and member lists, and its file survives a snapshot', () => {
     const team = new Team();
     const { device } = team.device('ben');
-    team.ask(device, 'who|on', '2');
+    team.request(device, 'who|on', '2');
     const id = team.upload('ann');
     expect(team.outcome(team.ann, `picture|${id}`)).toBe('ok|[your picture is set]');
     expect(device.read()).toContain('!profile|ann');
     expect(profileOfAnn(team).picture).toBe(id);
-    expect(readMember(team.ask(team.ben, 'members|#hall')[0] ?? '').picture).toBe(id);
+    expect(readMember(team.request(team.ben, 'members|#hall')[0] ?? '').picture).toBe(id);
     const files = team.restored().files();
     expect([...(files?.all() ?? [])]).toEqual([files?.find(id)]);
     expect(files?.find(id)?.name).toBe('picture');
@@ -103,13 +103,13 @@ describe('profile picture', () => {
     const team = new Team();
     const files = team.machine.files()!;
     const [first, second, third] = [team.upload('ann'), team.upload('ann'), team.upload('ben')];
-    team.ask(team.ann, `picture|${first}`);
-    team.ask(team.ben, `picture|${third}`);
+    team.request(team.ann, `picture|${first}`);
+    team.request(team.ben, `picture|${third}`);
     files.takeChanges();
-    team.ask(team.ann, `picture|${second}`);
+    team.request(team.ann, `picture|${second}`);
     expect(files.takeChanges()).toEqual({ kind: 'some', added: [second], removed: [first] });
-    team.ask(team.ann, 'picture|');
-    team.ask(team.ben, '5|ben123');
+    team.request(team.ann, 'picture|');
+    team.request(team.ben, '5|ben123');
     expect(files.takeChanges()).toEqual({ kind: 'some', added: [], removed: [second, third] });
     expect(files.count).toBe(0);
   });
@@ -121,9 +121,9 @@ describe('profile picture', () => {
       () => {},
     );
     const id = team.upload('ann');
-    team.ask(team.ann, `picture|${id}`);
+    team.request(team.ann, `picture|${id}`);
     for (let at = 0; at < 3; at += 1)
-      team.ask(team.ann, `file|#hall|${team.upload('ann', { bytes: 200_000 })}|`);
+      team.request(team.ann, `file|#hall|${team.upload('ann', { bytes: 200_000 })}|`);
     expect(team.machine.files()?.count).toBe(2);
     expect(team.machine.files()?.find(id)).not.toBeNull();
     expect(team.outcome(team.ben, `picture|${team.upload('ben')}`)).toMatch(/^full/);
@@ -149,7 +149,7 @@ describe('profile picture', () => {
   it('is deleted by an operator, with one audit entry', () => {
     const team = new Team();
     const id = team.upload('ann');
-    team.ask(team.ann, `picture|${id}`);
+    team.request(team.ann, `picture|${id}`);
     const files = team.machine.files()!;
     files.takeChanges();
     for (const _ of ['first', 'repeated'])
@@ -163,7 +163,7 @@ describe('profile picture', () => {
   it('does not share its file with an imported message', () => {
     const team = new Team();
     const id = team.upload('ann');
-    team.ask(team.ann, `picture|${id}`);
+    team.request(team.ann, `picture|${id}`);
     const file = team.machine.files()!.find(id);
     const line = {
       by: 0,
@@ -181,7 +181,7 @@ describe('profile picture', () => {
     );
     team.chat.settle();
     expect([
-      team.machine.exportViews().text(messageId(team.last))?.text,
+      team.machine.exportViews().text(messageId(team.lastMessageId))?.text,
       team.machine.files()?.count,
     ]).toEqual(['old', 1]);
   });
@@ -189,24 +189,24 @@ describe('profile picture', () => {
   it("is included in the user's data export, with their other settings", async () => {
     const team = new Team();
     const picture = team.upload('ann');
-    team.ask(team.ann, `picture|${picture}`);
-    team.ann.says('3|#hall|hello');
-    team.ann.says(`mute|${team.last}|yes`, 'profile|hours|22:00-07:00 UTC', 'profile|status|here');
+    team.request(team.ann, `picture|${picture}`);
+    team.ann.send('3|#hall|hello');
+    team.ann.send(`mute|${team.lastMessageId}|yes`, 'profile|hours|22:00-07:00 UTC', 'profile|status|here');
     const person = team.machine.people()!.byName('ann')!;
     const { records } = await runView(exportPage(person, team.machine.conversations()!, [], 0));
     expect(records[0]).toMatchObject({
       picture,
       status: 'here',
       quietHours: '22:00-07:00 UTC',
-      activity: { muted: [team.last] },
+      activity: { muted: [team.lastMessageId] },
     });
   });
 
   it('cannot share its file with a message or another picture', () => {
     const team = new Team();
     const [picture, sent] = [team.upload('ann'), team.upload('ann')];
-    team.ask(team.ann, `picture|${picture}`);
-    team.ask(team.ann, `file|#hall|${sent}|`);
+    team.request(team.ann, `picture|${picture}`);
+    team.request(team.ann, `file|#hall|${sent}|`);
     for (const line of [`picture|${picture}`, `picture|${sent}`, `file|#hall|${picture}|`])
       expect(team.outcome(team.ben, line), line).toMatch(/^conflict/);
   });
@@ -214,14 +214,14 @@ describe('profile picture', () => {
 
 describe('sign-up invitation from a user', () => {
   function withInvitation() {
-    const chat = nextChat();
-    chat.person('ann');
+    const chat = chatWithNextRules();
+    chat.createUser('ann');
     const inviter = chat.machine.credentialById('ann123')!.account;
     const operate = (command: OperatorCommand) =>
       chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
     operate({ kind: 'invite', key: 'k', uses: 1, forMs: 1_000, note: '', inviter });
     const register = () =>
-      chat.do(chat.seat(), { kind: 'register', invitation: 'k', name: 'ben', passwordHash: null });
+      chat.do(chat.connect(), { kind: 'register', invitation: 'k', name: 'ben', passwordHash: null });
     return { chat, inviter, operate, register };
   }
 

@@ -20,8 +20,8 @@ function teamWithLimits(version: number, limits: Partial<ConversationLimits>): T
 describe('room display names', () => {
   it('accepts an explicit room name, which must be valid and gets a suffix if taken', () => {
     const team = new Team();
-    expect(team.ask(team.ann, 'create|#Büro|all|name=#buero')[0]).toBe('room=#buero');
-    expect(team.ask(team.ann, 'create|#事務所|name=#buero')[0]).toMatch(/^room=#buero-\d+$/);
+    expect(team.request(team.ann, 'create|#Büro|all|name=#buero')[0]).toBe('room=#buero');
+    expect(team.request(team.ann, 'create|#事務所|name=#buero')[0]).toMatch(/^room=#buero-\d+$/);
     for (const rest of ['#Küche|name=#küche', '#Küche|name=#', '#Küche|name=#a|name=#b', '#den|name=#cave'])
       expect(team.outcome(team.ann, `create|${rest}`)).toMatch(/^invalid\|/);
   });
@@ -34,12 +34,12 @@ describe('room display names', () => {
   ])('creating %s derives the name %s, and either name finds the room', (typed, name) => {
     const team = new Team();
     const displayName = typed.slice(1);
-    expect(team.ask(team.ann, `create|${typed}`)).toEqual([
+    expect(team.request(team.ann, `create|${typed}`)).toEqual([
       `room=${name}`,
       `ok|[you created ${name}, shown as ${displayName}]`,
     ]);
     expect(team.outcome(team.ben, `join|${typed}`)).toBe(`ok|[you are in ${name}]`);
-    expect(team.ask(team.ben, 'rooms').slice(0, -1).map(readRoom)).toContainEqual(
+    expect(team.request(team.ben, 'rooms').slice(0, -1).map(readRoom)).toContainEqual(
       expect.objectContaining({ name, displayName }),
     );
     expect(readChat(team.summary(team.ben, name)).displayName).toBe(displayName);
@@ -48,12 +48,12 @@ describe('room display names', () => {
 
   it('adds a number to a derived name that is taken', () => {
     const team = new Team();
-    expect(team.ask(team.ann, 'create|#Häll')[0]).toBe('room=#hall-2');
+    expect(team.request(team.ann, 'create|#Häll')[0]).toBe('room=#hall-2');
   });
 
   it('reserves a display name until it is cleared or the room is renamed', () => {
     const team = new Team();
-    team.ben.says('create|#den');
+    team.ben.send('create|#den');
     expect(team.outcome(team.ann, 'room|#hall|display|Lobby')).toBe('ok|[#hall is shown as Lobby now]');
     const taken = [
       'create|#lobby',
@@ -62,12 +62,12 @@ describe('room display names', () => {
       'room|#den|display|Hall',
     ];
     for (const line of taken) expect(team.outcome(team.ben, line), line).toMatch(/^taken/);
-    team.ann.says('room|#hall|display|Büro');
+    team.ann.send('room|#hall|display|Büro');
     expect(team.outcome(team.ben, 'create|#büro')).toMatch(/^taken/);
     expect(team.outcome(team.ben, 'room|#den|display|lobby')).toMatch(/^ok/);
-    team.ben.says('room|#den|display|');
-    team.ann.says('room|#hall|name|#atrium');
-    expect(team.ask(team.ann, 'rooms').join()).not.toContain('display=');
+    team.ben.send('room|#den|display|');
+    team.ann.send('room|#hall|name|#atrium');
+    expect(team.request(team.ann, 'rooms').join()).not.toContain('display=');
     expect(team.outcome(team.ben, 'create|#büro')).toMatch(/^ok/);
   });
 
@@ -75,10 +75,10 @@ describe('room display names', () => {
     const team = new Team();
     const { device } = team.device('ben');
     expect(team.outcome(team.ben, 'room|#hall|display|Halle')).toMatch(/^denied/);
-    team.ann.says('room|#hall|display|Große Halle');
+    team.ann.send('room|#hall|display|Große Halle');
     expect(team.cleo.read()).toEqual(['[ann set the display name of the room to Große Halle]']);
     expect(device.read()).toContain('!changed|');
-    expect(team.cleo.says('rooms')[0]).toMatch(/^\[#hall \(Große Halle\) open/);
+    expect(team.cleo.send('rooms')[0]).toMatch(/^\[#hall \(Große Halle\) open/);
   });
 
   it.each([
@@ -109,10 +109,10 @@ describe('room invitations', () => {
     [5, undefined],
   ])('under version %i, invitedBy is %s', (version, invitedBy) => {
     const team = new Team(version);
-    team.ann.says('create|#den|invited', 'invite|#den|ben');
-    expect(readRoom(team.ask(team.ben, 'rooms')[0] ?? '').invitedBy).toBe(invitedBy);
-    expect(readOutsider(team.ask(team.ann, 'outsiders|#den')[0] ?? '').invitedBy).toBe(invitedBy);
-    team.ben.says('join|#den');
+    team.ann.send('create|#den|invited', 'invite|#den|ben');
+    expect(readRoom(team.request(team.ben, 'rooms')[0] ?? '').invitedBy).toBe(invitedBy);
+    expect(readOutsider(team.request(team.ann, 'outsiders|#den')[0] ?? '').invitedBy).toBe(invitedBy);
+    team.ben.send('join|#den');
     const den = [...team.restored().freeze().conversations.table.values()].find(
       (it) => it.kind === 'room' && it.name === '#den',
     );
@@ -125,8 +125,8 @@ describe('limit on group conversations', () => {
   /** ben has started ten group conversations with cleo, which is the limit. */
   function atLimit(version: number): Team {
     const team = teamWithLimits(version, { roomsOfAccount: 1 });
-    for (let at = 0; at <= 10; at += 1) team.chat.person(`p${at}`);
-    for (let at = 0; at < 10; at += 1) team.ben.says(`talk|cleo,p${at}`);
+    for (let at = 0; at <= 10; at += 1) team.chat.createUser(`p${at}`);
+    for (let at = 0; at < 10; at += 1) team.ben.send(`talk|cleo,p${at}`);
     return team;
   }
 
@@ -145,7 +145,7 @@ describe('limit on group conversations', () => {
 
 it('a snapshot can be loaded while a deleted account is still in a room that it had muted', () => {
   const team = teamWithLimits(6, { roomsOfAccount: 5 });
-  team.ben.says('create|#den', 'notify|#den|none', '5|ben123');
+  team.ben.send('create|#den', 'notify|#den|none', '5|ben123');
   expect(team.machine.people()?.byName('ben')).toBeNull();
   expect(team.machine.conversations()?.room(team.account('ann'), '#den')?.members).toBe(1);
   expect(team.restored().stateHash()).toBe(team.machine.stateHash());
@@ -156,15 +156,15 @@ describe('history of lifted blocks', () => {
   function afterBlocks(version: number, times: number): Team {
     const team = teamWithLimits(version, { blocked: 1 });
     for (let at = 0; at < times; at += 1) {
-      team.ann.says('block|ben');
-      team.ben.says('3|#hall|hidden');
-      team.ann.says('unblock|ben');
-      team.ben.says('3|#hall|shown');
+      team.ann.send('block|ben');
+      team.ben.send('3|#hall|hidden');
+      team.ann.send('unblock|ben');
+      team.ben.send('3|#hall|shown');
     }
     return team;
   }
   const count = (team: Team, text: string) =>
-    team.ask(team.ann, 'history|#hall|100').filter((it) => it.endsWith(text)).length;
+    team.request(team.ann, 'history|#hall|100').filter((it) => it.endsWith(text)).length;
 
   it('forgets blocks beyond the limit under version 5, which reveals their messages', () => {
     expect(count(afterBlocks(5, 7), 'hidden')).toBe(6);
@@ -185,7 +185,7 @@ describe('history of lifted blocks', () => {
   it('allows ten times the limit in total, and still allows unblocking then', () => {
     const team = afterBlocks(6, 9);
     expect(team.outcome(team.ann, 'block|ben')).toMatch(/^ok/);
-    team.ben.says('3|#hall|hidden');
+    team.ben.send('3|#hall|hidden');
     expect(team.outcome(team.ann, 'unblock|ben')).toMatch(/^ok/);
     expect(team.outcome(team.ann, 'block|cleo')).toMatch(/^full\|\[you have blocked people 10 times/);
   });

@@ -4,12 +4,12 @@ import { Team } from './team.ts';
 /** Ann has sent a file. */
 function withFile() {
   const team = new Team();
-  team.ben.says('3|#hall|first');
-  const first = team.last;
+  team.ben.send('3|#hall|first');
+  const first = team.lastMessageId;
   const id = team.upload('ann');
   const { device } = team.device('ann');
   const sent = team.outcome(device, `file|#hall|${id}|`, '2');
-  return { team, id, first, device, sent, message: team.last };
+  return { team, id, first, device, sent, message: team.lastMessageId };
 }
 
 describe('sending a file that a message already has', () => {
@@ -18,9 +18,9 @@ describe('sending a file that a message already has', () => {
     (command) => {
       const { team, id, first, message } = withFile();
       const line = `${command.replace('FIRST', `${first}`)}|${id}${command === 'picture' ? '' : '|'}`;
-      team.ann.sends(`delete|${message}\n`);
-      team.ben.sends(`#t|${line}\n`);
-      expect(team.ben.says().find((it) => it.startsWith('#t|'))).toMatch(/^#t\|(conflict|invalid)/);
+      team.ann.sendRaw(`delete|${message}\n`);
+      team.ben.sendRaw(`#t|${line}\n`);
+      expect(team.ben.send().find((it) => it.startsWith('#t|'))).toMatch(/^#t\|(conflict|invalid)/);
       expect(team.machine.files()?.find(id)).toBeNull();
     },
   );
@@ -29,6 +29,6 @@ describe('sending a file that a message already has', () => {
     const { team, id, device, sent, message } = withFile();
     expect(sent).toMatch(/^ok/);
     expect(team.outcome(device, `file|#hall|${id}|`, '2')).toBe(sent);
-    expect(team.last).toBe(message);
+    expect(team.lastMessageId).toBe(message);
   });
 });

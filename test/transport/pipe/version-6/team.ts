@@ -4,14 +4,14 @@ import type { FileService } from '../../../../src/transport/pipe/files.ts';
 import { copyOf } from '../../../chat/snapshot/carry.ts';
 import { NEWEST } from '../../../../src/chat/newest-version.ts';
 import { RULES } from '../../../../src/chat/versions.ts';
-import { PipeHarness, type Person } from '../pipe-harness.ts';
+import { PipeHarness, type SimulatedConnection } from '../pipe-harness.ts';
 
 /** A test chat under a given version of the rules, with ann, ben and cleo in #hall on plain connections. */
 export class Team {
   readonly chat: PipeHarness;
-  readonly ann: Person;
-  readonly ben: Person;
-  readonly cleo: Person;
+  readonly ann: SimulatedConnection;
+  readonly ben: SimulatedConnection;
+  readonly cleo: SimulatedConnection;
   readonly #uploads = new Map<string, Upload>();
   /** Pending callbacks of the fake file service. */
   readonly #pendingCallbacks: (() => void)[] = [];
@@ -29,12 +29,12 @@ export class Team {
     };
     this.chat = new PipeHarness({}, limits, RULES.slice(0, version), undefined, [], { files });
     [this.ann, this.ben, this.cleo] = [
-      this.chat.person('ann'),
-      this.chat.person('ben'),
-      this.chat.person('cleo'),
+      this.chat.createUser('ann'),
+      this.chat.createUser('ben'),
+      this.chat.createUser('cleo'),
     ];
-    this.ann.says('create|#hall');
-    for (const it of [this.ben, this.cleo]) it.says('join|#hall');
+    this.ann.send('create|#hall');
+    for (const it of [this.ben, this.cleo]) it.send('join|#hall');
     for (const it of [this.ann, this.ben, this.cleo]) it.read();
   }
 
@@ -42,7 +42,7 @@ export class Team {
     return this.chat.cluster.machine;
   }
 
-  get last(): number {
+  get lastMessageId(): number {
     return this.machine.conversations()?.last ?? 0;
   }
 
@@ -54,26 +54,26 @@ export class Team {
   device(
     name: string,
     ...beforeHello: readonly string[]
-  ): { readonly device: Person; readonly atLogin: readonly string[] } {
+  ): { readonly device: SimulatedConnection; readonly atLogin: readonly string[] } {
     const device = this.chat.n2.connect();
     this.#devices += 1;
-    device.says(...beforeHello, `hello|${`${this.#devices}`.padStart(22, 'd')}|1|device`);
-    return { device, atLogin: device.says(`#1|0|${name}123`) };
+    device.send(...beforeHello, `hello|${`${this.#devices}`.padStart(22, 'd')}|1|device`);
+    return { device, atLogin: device.send(`#1|0|${name}123`) };
   }
 
   /**
    * Sends a tagged request, and returns its reply lines without the tag. The last one starts with the result
    * code.
    */
-  ask(person: Person, line: string, tag = 't'): readonly string[] {
-    const lines = [...person.says(`#${tag}|${line}`)];
+  request(person: SimulatedConnection, line: string, tag = 't'): readonly string[] {
+    const lines = [...person.send(`#${tag}|${line}`)];
     for (
       let callback = this.#pendingCallbacks.shift();
       callback !== undefined;
       callback = this.#pendingCallbacks.shift()
     ) {
       callback();
-      lines.push(...person.says());
+      lines.push(...person.send());
     }
     return lines
       .filter((it) => it.startsWith(`#${tag}|`))
@@ -81,13 +81,13 @@ export class Team {
   }
 
   /** Sends a tagged request, and returns the last line of its reply. */
-  outcome(person: Person, line: string, tag = 't'): string {
-    return this.ask(person, line, tag).at(-1) ?? '';
+  outcome(person: SimulatedConnection, line: string, tag = 't'): string {
+    return this.request(person, line, tag).at(-1) ?? '';
   }
 
   /** Returns a conversation's line in the reply to `chats`. */
-  summary(person: Person, conversation = '#hall'): string {
-    return this.ask(person, 'chats').find((it) => it.startsWith(`${conversation}|`)) ?? '';
+  summary(person: SimulatedConnection, conversation = '#hall'): string {
+    return this.request(person, 'chats').find((it) => it.startsWith(`${conversation}|`)) ?? '';
   }
 
   /** Returns the ID of a new upload. */

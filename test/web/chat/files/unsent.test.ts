@@ -31,14 +31,14 @@ class FakeComposer {
   readonly drafts = new Drafts(this.storage, 'ann');
   readonly posted: string[] = [];
   readonly uploads: { readonly done: (id: string) => void; readonly fail: (why: Error) => void }[] = [];
-  mostBytes = 100;
+  maxBytes = 100;
   refusal = '';
   hasVersion6 = false;
   readonly files = new Attachments(
     {
       request: async (line) => {
         const bytes = Number(/^upload\|(\d+)/.exec(line)?.[1] ?? 0);
-        if (bytes > this.mostBytes) return reply(line, 'full', '[nothing can be uploaded: it is too large]');
+        if (bytes > this.maxBytes) return reply(line, 'full', '[nothing can be uploaded: it is too large]');
         if (line.startsWith('upload|')) return reply(line, 'ok', 'http://n1/files?ticket=t');
         this.posted.push(line);
         return this.refusal === '' ? reply(line, 'ok') : reply(line, 'denied', this.refusal);
@@ -262,7 +262,7 @@ describe('caption of attached files', () => {
     await composer.until(['film failed']);
     composer.files.send('ben', 'this goes alone');
     expect(composer.states).toEqual(['film failed']);
-    composer.mostBytes = 10_000;
+    composer.maxBytes = 10_000;
     composer.attach('film');
     composer.files.send('ben', 'look');
     await until('it is on its way', async () => composer.uploads.length === 1);

@@ -26,22 +26,22 @@ const line = (id: number): ConversationLine => ({
 /** A HistoryLoader for the room #g, whose queries stay open until the test replies. */
 class LoaderHarness {
   readonly state = new Store<ChatState>({ ...emptyState, account: { name: 'ann', id: 'ann123' } });
-  readonly asked: string[] = [];
+  readonly queries: string[] = [];
   readonly #resolvers: ((reply: ClientReply) => void)[] = [];
   readonly loader = new HistoryLoader(
     this.state,
     (query) =>
       new Promise((resolve) => {
-        this.asked.push(query);
+        this.queries.push(query);
         this.#resolvers.push(resolve);
       }),
   );
 
-  get talk(): Conversation {
+  get conversation(): Conversation {
     return this.state.value.conversations.get('#g') ?? newConversation('');
   }
 
-  hear(id: number): void {
+  receive(id: number): void {
     this.state.change((state) => withNewLine(state, line(id), 'seen'));
   }
 
@@ -50,7 +50,7 @@ class LoaderHarness {
   }
 
   /** Replies to the oldest open query with these lines, and lets the loader continue. */
-  async answer(code: string, text: string, ...ids: readonly number[]): Promise<void> {
+  async reply(code: string, text: string, ...ids: readonly number[]): Promise<void> {
     const lines = ids.map((id) => `${id}|#g|mia|2026-12-21T02:00:00.000Z|text|0|line ${id}`);
     this.#resolvers.shift()?.({ ticket: 1, number: 1, line: '', code, lines, text });
     await new Promise(setImmediate);
@@ -59,53 +59,53 @@ class LoaderHarness {
 
 it('discards the reply to a query from before a gap, and queries again', async () => {
   const harness = new LoaderHarness();
-  harness.hear(149);
+  harness.receive(149);
   harness.change((conversation) => ({ ...conversation, older: 'more' }));
   const loaded = harness.loader.loadOlder('#g');
   harness.change(withGap);
-  harness.hear(1_821);
-  await harness.answer('ok', 'end', 147, 148);
-  expect(harness.talk.older).toBe('unknown');
-  expect(harness.asked).toEqual(['history|#g|before|149|100', 'history|#g|100']);
-  await harness.answer('ok', 'more', 1_820, 1_821);
+  harness.receive(1_821);
+  await harness.reply('ok', 'end', 147, 148);
+  expect(harness.conversation.older).toBe('unknown');
+  expect(harness.queries).toEqual(['history|#g|before|149|100', 'history|#g|100']);
+  await harness.reply('ok', 'more', 1_820, 1_821);
   await loaded;
-  expect(harness.talk.older).toBe('more');
-  expect(linesOf(harness.talk).map(({ id }) => id)).toEqual([1_820, 1_821]);
+  expect(harness.conversation.older).toBe('more');
+  expect(linesOf(harness.conversation).map(({ id }) => id)).toEqual([1_820, 1_821]);
 });
 
 it('does not mistake a refusal for the start of the conversation', async () => {
   const harness = new LoaderHarness();
   const loaded = harness.loader.loadOlder('#g');
-  await harness.answer('not-taken', 'This client has been closed.');
+  await harness.reply('not-taken', 'This client has been closed.');
   await loaded;
-  expect(harness.talk.older).toBe('unknown');
+  expect(harness.conversation.older).toBe('unknown');
 });
 
 it('ignores a late reply after the room was left or the account changed', async () => {
   const harness = new LoaderHarness();
-  harness.hear(5);
+  harness.receive(5);
   const loaded = harness.loader.loadOlder('#g');
   harness.state.change((state) => withCommandApplied(state, 'leave|#g'));
-  await harness.answer('ok', 'end', 4, 5);
+  await harness.reply('ok', 'end', 4, 5);
   await loaded;
   expect(harness.state.value.conversations.size).toBe(0);
 
   const again = harness.loader.loadOlder('#g');
   harness.state.change(() => ({ ...emptyState, account: { name: 'ben', id: 'ben123' } }));
-  await harness.answer('ok', 'end', 4, 5);
+  await harness.reply('ok', 'end', 4, 5);
   await again;
   expect(harness.state.value.conversations.size).toBe(0);
 });
 
 it('cancels the jump to a message when the user returns to the newest lines', async () => {
   const harness = new LoaderHarness();
-  harness.hear(900);
+  harness.receive(900);
   const opened = harness.loader.open('#g', 50);
   harness.loader.showNewest('#g');
-  await harness.answer('ok', 'more', 49, 50);
-  await harness.answer('ok', 'more', 51, 52);
+  await harness.reply('ok', 'more', 49, 50);
+  await harness.reply('ok', 'more', 51, 52);
   await opened;
-  expect(harness.talk.excerpt).toBeNull();
+  expect(harness.conversation.excerpt).toBeNull();
 });
 
 it('loadUnread loads all unread lines, and the page before them', async () => {
@@ -116,18 +116,22 @@ it('loadUnread loads all unread lines, and the page before them', async () => {
   const loaded = harness.loader.loadUnread('#g');
   // The view requests the newest lines at the same time.
   void harness.loader.loadOlder('#g');
-  await harness.answer('ok', 'more', ...ids(151, 250));
-  await harness.answer('ok', 'more', ...ids(51, 150));
-  await harness.answer('ok', 'more', ...ids(1, 50));
+  await harness.reply('ok', 'more', ...ids(151, 250));
+  await harness.reply('ok', 'more', ...ids(51, 150));
+  await harness.reply('ok', 'more', ...ids(1, 50));
   expect((await loaded).unread).toBe(200);
-  expect(harness.asked).toEqual(['history|#g|100', 'history|#g|before|151|100', 'history|#g|before|51|100']);
+  expect(harness.queries).toEqual([
+    'history|#g|100',
+    'history|#g|before|151|100',
+    'history|#g|before|51|100',
+  ]);
 });
 
 it('loadUnread stops when a query is refused', async () => {
   const harness = new LoaderHarness();
   harness.change((conversation) => ({ ...conversation, unread: 3, readUpTo: 50, last: 250 }));
   const loaded = harness.loader.loadUnread('#g');
-  await harness.answer('denied', '');
+  await harness.reply('denied', '');
   expect((await loaded).unread).toBe(3);
 });
 
@@ -138,12 +142,12 @@ it('loadUnread gives up after 1,000 lines, and opens an excerpt at the read mark
     Array.from({ length: last - first + 1 }, (_, index) => first + index);
   const loaded = harness.loader.loadUnread('#g');
   for (let last = 9_000; last > 8_000; last -= 100)
-    await harness.answer('ok', 'more', ...ids(last - 99, last));
-  await harness.answer('ok', 'more', ...ids(1, 50));
-  await harness.answer('ok', 'more', ...ids(51, 100));
+    await harness.reply('ok', 'more', ...ids(last - 99, last));
+  await harness.reply('ok', 'more', ...ids(1, 50));
+  await harness.reply('ok', 'more', ...ids(51, 100));
   const { excerpt } = await loaded;
   expect(excerpt?.pages.flatMap(({ lines }) => lines.map(({ id }) => id))).toEqual(ids(1, 100));
-  expect(harness.asked).toHaveLength(12);
+  expect(harness.queries).toHaveLength(12);
 });
 
 const idRange = (first: number, last: number): readonly number[] =>
@@ -156,22 +160,22 @@ it('shows each line once when a jump races with loading the newest lines', async
   const early = new LoaderHarness();
   void early.loader.loadOlder('#g');
   void early.loader.open('#g', 950);
-  await early.answer('ok', 'more', ...idRange(901, 1_000));
-  await early.answer('ok', 'more', ...idRange(876, 950));
-  await early.answer('ok', 'end', ...idRange(951, 1_000));
-  expect(shownIn(early.talk)).toEqual(idRange(901, 1_000));
+  await early.reply('ok', 'more', ...idRange(901, 1_000));
+  await early.reply('ok', 'more', ...idRange(876, 950));
+  await early.reply('ok', 'end', ...idRange(951, 1_000));
+  expect(shownIn(early.conversation)).toEqual(idRange(901, 1_000));
 
   const late = new LoaderHarness();
   void late.loader.open('#g', 950);
   void late.loader.loadOlder('#g');
-  await late.answer('ok', 'more', ...idRange(901, 950));
-  await late.answer('ok', 'more', ...idRange(901, 1_000));
-  await late.answer('ok', 'more', ...idRange(951, 990));
+  await late.reply('ok', 'more', ...idRange(901, 950));
+  await late.reply('ok', 'more', ...idRange(901, 1_000));
+  await late.reply('ok', 'more', ...idRange(951, 990));
   void late.loader.loadNewer('#g');
-  await late.answer('ok', 'end', ...idRange(991, 1_000));
-  expect(late.talk.excerpt).toBeNull();
-  expect(shownIn(late.talk)).toEqual(idRange(901, 1_000));
-  const keys = late.talk.pages.map(({ key }) => key);
+  await late.reply('ok', 'end', ...idRange(991, 1_000));
+  expect(late.conversation.excerpt).toBeNull();
+  expect(shownIn(late.conversation)).toEqual(idRange(901, 1_000));
+  const keys = late.conversation.pages.map(({ key }) => key);
   expect(new Set(keys).size).toBe(keys.length);
 });
 
@@ -180,11 +184,11 @@ it('stays at an opened message, however many unread lines follow it', async () =
   harness.change((conversation) => ({ ...conversation, unread: 100, readUpTo: 500, last: 9_000 }));
   void harness.loader.loadUnread('#g');
   void harness.loader.open('#g', 50);
-  await harness.answer('ok', 'more', ...idRange(8_901, 9_000));
-  await harness.answer('ok', 'end', ...idRange(1, 50));
-  await harness.answer('ok', 'more', ...idRange(51, 100));
-  expect(shownIn(harness.talk)).toEqual(idRange(1, 100));
-  expect(harness.asked).toHaveLength(3);
+  await harness.reply('ok', 'more', ...idRange(8_901, 9_000));
+  await harness.reply('ok', 'end', ...idRange(1, 50));
+  await harness.reply('ok', 'more', ...idRange(51, 100));
+  expect(shownIn(harness.conversation)).toEqual(idRange(1, 100));
+  expect(harness.queries).toHaveLength(3);
 });
 
 it('loads the next range even if it is requested as soon as the previous one appears', async () => {
@@ -194,18 +198,18 @@ it('loads the next range even if it is requested as soon as the previous one app
     stop();
     void harness.loader.loadOlder('#g');
   });
-  await harness.answer('ok', 'more', ...idRange(901, 1_000));
-  expect(harness.asked).toEqual(['history|#g|100', 'history|#g|before|901|100']);
+  await harness.reply('ok', 'more', ...idRange(901, 1_000));
+  expect(harness.queries).toEqual(['history|#g|100', 'history|#g|before|901|100']);
 });
 
 it('loads both ends of an excerpt concurrently', async () => {
   const harness = new LoaderHarness();
   void harness.loader.open('#g', 500);
-  await harness.answer('ok', 'more', ...idRange(451, 500));
-  await harness.answer('ok', 'more', ...idRange(501, 550));
+  await harness.reply('ok', 'more', ...idRange(451, 500));
+  await harness.reply('ok', 'more', ...idRange(501, 550));
   void harness.loader.loadOlder('#g');
   void harness.loader.loadNewer('#g');
-  await harness.answer('ok', 'more', ...idRange(351, 450));
-  await harness.answer('ok', 'more', ...idRange(551, 650));
-  expect(shownIn(harness.talk)).toEqual(idRange(351, 650));
+  await harness.reply('ok', 'more', ...idRange(351, 450));
+  await harness.reply('ok', 'more', ...idRange(551, 650));
+  expect(shownIn(harness.conversation)).toEqual(idRange(351, 650));
 });

@@ -72,7 +72,7 @@ class FakeBrowser implements NotificationDisplay {
     return Promise.resolve([...this.#shown.values()]);
   }
 
-  async hear(...lines: readonly ConversationLine[]): Promise<void> {
+  async receive(...lines: readonly ConversationLine[]): Promise<void> {
     const notified = lines.map((one) => {
       this.state.change((state) => withNewLine(state, one, 'elsewhere'));
       return this.notifier.onLine(one);
@@ -81,7 +81,7 @@ class FakeBrowser implements NotificationDisplay {
   }
 
   /** The texts of the visible notifications, after pending promises have settled. */
-  async says(): Promise<readonly string[]> {
+  async texts(): Promise<readonly string[]> {
     await new Promise(setImmediate);
     return [...this.#shown.values()].map(({ text }) => text);
   }
@@ -95,40 +95,40 @@ async function browserWithNotifications(): Promise<FakeBrowser> {
 
 it('a notification links to its message, follows edits, and closes on deletion', async () => {
   const ann = await browserWithNotifications();
-  await ann.hear(line(1), line(2));
+  await ann.receive(line(1), line(2));
   expect((await ann.shown())[1]?.data?.address).toBe('/#%23den/2');
-  await ann.hear(line(3, { kind: 'edit', about: 1, text: 'better' }));
-  expect(await ann.says()).toEqual(['ben in #den: better', 'ben in #den: text 2']);
-  await ann.hear(line(4, { kind: 'deletion', about: 1, text: '' }));
-  expect(await ann.says()).toEqual(['ben in #den: text 2']);
+  await ann.receive(line(3, { kind: 'edit', about: 1, text: 'better' }));
+  expect(await ann.texts()).toEqual(['ben in #den: better', 'ben in #den: text 2']);
+  await ann.receive(line(4, { kind: 'deletion', about: 1, text: '' }));
+  expect(await ann.texts()).toEqual(['ben in #den: text 2']);
 });
 
 it('a purge closes only the notifications of the purged messages', async () => {
   const ann = await browserWithNotifications();
-  await ann.hear(line(1), line(2, { from: 'eve' }), line(3));
+  await ann.receive(line(1), line(2, { from: 'eve' }), line(3));
   const text = 'removed what eve wrote from 1 to 3';
-  await ann.hear(line(4, { from: 'an operator', kind: 'clearing', text }));
-  expect(await ann.says()).toEqual(['ben in #den: text 1', 'ben in #den: text 3']);
+  await ann.receive(line(4, { from: 'an operator', kind: 'clearing', text }));
+  expect(await ann.texts()).toEqual(['ben in #den: text 1', 'ben in #den: text 3']);
 });
 
 it('reading on another device closes the notifications up to the read mark', async () => {
   const ann = await browserWithNotifications();
-  await ann.hear(line(1), line(2));
+  await ann.receive(line(1), line(2));
   ann.state.change((state) =>
     withConversation(state, '#den', (conversation) => withRead(conversation, 1, 'Ann')),
   );
-  expect(await ann.says()).toEqual(['ben in #den: text 2']);
+  expect(await ann.texts()).toEqual(['ben in #den: text 2']);
 });
 
 it('a message that is read or deleted immediately causes no notification', async () => {
   const ann = await browserWithNotifications();
-  await ann.hear(line(1), line(2, { kind: 'deletion', about: 1, text: '' }));
-  const notified = ann.hear(line(3));
+  await ann.receive(line(1), line(2, { kind: 'deletion', about: 1, text: '' }));
+  const notified = ann.receive(line(3));
   ann.state.change((state) =>
     withConversation(state, '#den', (conversation) => withRead(conversation, 3, 'Ann')),
   );
   await notified;
-  expect(await ann.says()).toEqual([]);
+  expect(await ann.texts()).toEqual([]);
 });
 
 it.each([
@@ -137,19 +137,19 @@ it.each([
   ['switches accounts', () => ({ ...emptyState, account: { name: 'Ben', id: 'Ben123' } })],
 ])('all notifications close when the user %s', async (_title, change) => {
   const ann = await browserWithNotifications();
-  await ann.hear(line(1));
+  await ann.receive(line(1));
   ann.state.change(change);
-  expect(await ann.says()).toEqual([]);
+  expect(await ann.texts()).toEqual([]);
 });
 
 it('"do not disturb" set on another device suppresses notifications', async () => {
   const ann = await browserWithNotifications();
   ann.quietUntil = new Date(Date.now() + 3_600_000).toISOString();
-  await ann.hear(line(1));
-  expect(await ann.says()).toEqual([]);
+  await ann.receive(line(1));
+  expect(await ann.texts()).toEqual([]);
   ann.quietUntil = '';
-  await ann.hear(line(2));
-  expect(await ann.says()).toEqual(['ben in #den: text 2']);
+  await ann.receive(line(2));
+  expect(await ann.texts()).toEqual(['ben in #den: text 2']);
 });
 
 it("notifications pause during the daily quiet hours, and use the room's display name", async () => {
@@ -160,11 +160,11 @@ it("notifications pause during the daily quiet hours, and use the room's display
     ann.state.change((state) => ({ ...state, quietHours: `${inHours(from)}-${inHours(to)} UTC` }));
   ann.state.change((state) => withCommandApplied(state, 'room|#den|display|Höhle'));
   quiet(-1, 1);
-  await ann.hear(line(1));
-  expect(await ann.says()).toEqual([]);
+  await ann.receive(line(1));
+  expect(await ann.texts()).toEqual([]);
   quiet(1, -1);
-  await ann.hear(line(2));
-  expect(await ann.says()).toEqual(['ben in #Höhle: text 2']);
+  await ann.receive(line(2));
+  expect(await ann.texts()).toEqual(['ben in #Höhle: text 2']);
 });
 
 it("notifications follow the room's notification level", async () => {
@@ -172,8 +172,8 @@ it("notifications follow the room's notification level", async () => {
   const notificationsAtLevel = async (level: string): Promise<readonly string[]> => {
     ann.state.change((state) => withCommandApplied(state, `notify|#den|${level}`));
     const first = 10 * (ann.state.value.conversations.get('#den')?.last ?? 0) + 1;
-    await ann.hear(line(first), line(first + 1, { text: 'and @ann' }));
-    const texts = await ann.says();
+    await ann.receive(line(first), line(first + 1, { text: 'and @ann' }));
+    const texts = await ann.texts();
     await ann.notifier.forget('ann');
     return texts;
   };

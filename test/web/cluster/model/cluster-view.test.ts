@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { applyMessage, type PageMessage } from '../../../../src/web/cluster/model/cluster-view.ts';
-import { FAILOVER, OVER_MS, sampleWith, viewOf } from '../support.ts';
+import { FAILOVER, RECORDING_END_MS, sampleWith, viewOf } from '../support.ts';
 
 it('ignores events that a reopened stream repeats', () => {
   const once = viewOf(FAILOVER);
@@ -33,9 +33,11 @@ it('drops a removed node, and adds one that joined', () => {
     ...about.members.filter(({ id }) => id !== 'n3'),
     { id: 'n10', role: 'learner', http: '192.0.2.14:8001' } as const,
   ];
-  const changed = applyMessage(view, { ...about, members }, OVER_MS);
+  const changed = applyMessage(view, { ...about, members }, RECORDING_END_MS);
   expect(changed.nodes.map(({ id }) => id)).toEqual(['n1', 'n2', 'n10']);
-  expect(applyMessage(changed, sampleWith({ node: 'n3' }), OVER_MS)).toEqual(changed);
+  expect(applyMessage(changed, sampleWith({ node: 'n3' }), RECORDING_END_MS)).toEqual(changed);
   // The page keeps retrying the removed node's stream.
-  expect(applyMessage(changed, { kind: 'link', node: 'n3', state: 'closed' }, OVER_MS)).toEqual(changed);
+  expect(applyMessage(changed, { kind: 'link', node: 'n3', state: 'closed' }, RECORDING_END_MS)).toEqual(
+    changed,
+  );
 });

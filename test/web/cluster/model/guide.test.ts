@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { ProcessState } from '../../../../src/status/cluster-events.ts';
 import { guideText, stageAfter, type GuideStage } from '../../../../src/web/cluster/model/guide.ts';
 import { summarizeHealth } from '../../../../src/web/cluster/model/verdict.ts';
-import { FAILOVER, OVER_MS, sampleWith, viewOf } from '../support.ts';
+import { FAILOVER, RECORDING_END_MS, sampleWith, viewOf } from '../support.ts';
 
 const ABOUT = FAILOVER.filter(({ kind }) => kind === 'about');
 
@@ -17,7 +17,7 @@ function pageWith(...states: readonly ProcessState[]) {
     ...ids.map((node) => sampleWith({ node, leader, role: node === leader ? 'leader' : 'follower' })),
     { kind: 'controls', nodes: ids.map((id, index) => ({ id, pid: pidOf(id), state: states[index]! })) },
   ]);
-  return { view, verdict: summarizeHealth(view, null, OVER_MS) };
+  return { view, verdict: summarizeHealth(view, null, RECORDING_END_MS) };
 }
 
 it('the guide steps through killing, cutting off and restoring nodes', () => {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { presenceOf, type PageMessage } from '../../../../src/web/cluster/model/cluster-view.ts';
 import { summarizeHealth } from '../../../../src/web/cluster/model/verdict.ts';
-import { FAILOVER, OVER_MS, sampleWith, viewOf } from '../support.ts';
+import { FAILOVER, RECORDING_END_MS, sampleWith, viewOf } from '../support.ts';
 
 const ABOUT = FAILOVER.filter(({ kind }) => kind === 'about');
 const n1 = sampleWith({ node: 'n1' });
@@ -9,8 +9,8 @@ const n2 = sampleWith({ node: 'n2', role: 'leader' });
 const n3 = sampleWith({ node: 'n3' });
 const down = (node: string): PageMessage => ({ kind: 'link', node, state: 'closed' });
 /** The page's headline after these messages. `ledAtMs` is when the cluster last had a leader. */
-const headline = (messages: readonly PageMessage[], ledAtMs: number | null = OVER_MS - 40): string =>
-  summarizeHealth(viewOf([...ABOUT, ...messages]), ledAtMs, OVER_MS).text;
+const headline = (messages: readonly PageMessage[], ledAtMs: number | null = RECORDING_END_MS - 40): string =>
+  summarizeHealth(viewOf([...ABOUT, ...messages]), ledAtMs, RECORDING_END_MS).text;
 
 it('summarizeHealth reports the leader and fault tolerance, an election, or a lost majority', () => {
   expect(headline([n1, n2, n3])).toBe('leader n2, term 5, can lose 1 more node');
@@ -55,14 +55,18 @@ it('a node that is recovering or cut off does not count towards fault tolerance'
 });
 
 it('silence from all nodes is blamed on the browser or its machine, not on the nodes', () => {
-  const stale = viewOf([...ABOUT, n1, n2, n3], () => OVER_MS - 5_000);
-  expect(summarizeHealth(stale, null, OVER_MS).text).toBe(
+  const stale = viewOf([...ABOUT, n1, n2, n3], () => RECORDING_END_MS - 5_000);
+  expect(summarizeHealth(stale, null, RECORDING_END_MS).text).toBe(
     'no response from any node for 5.0 s. Is this machine busy?',
   );
   // The browser had suspended the page until 100 ms ago.
-  expect(summarizeHealth({ ...stale, awakeSinceMs: OVER_MS - 100 }, null, OVER_MS).kind).toBe('led');
+  expect(
+    summarizeHealth({ ...stale, awakeSinceMs: RECORDING_END_MS - 100 }, null, RECORDING_END_MS).kind,
+  ).toBe('led');
   const unreachable = viewOf([...ABOUT, n1, n2, n3, down('n1'), down('n2'), down('n3')]);
-  expect(summarizeHealth(unreachable, null, OVER_MS).text).toBe('no node can be reached from this browser');
+  expect(summarizeHealth(unreachable, null, RECORDING_END_MS).text).toBe(
+    'no node can be reached from this browser',
+  );
 });
 
 it('a restarted node is shown as starting until its first sample', () => {
@@ -72,5 +76,5 @@ it('a restarted node is shown as starting until its first sample', () => {
     down('n1'),
     { kind: 'controls', nodes: [{ id: 'n1', pid: 99, state: 'running' }] },
   ]);
-  expect(presenceOf(view, view.nodes[0]!, OVER_MS)).toBe('starting');
+  expect(presenceOf(view, view.nodes[0]!, RECORDING_END_MS)).toBe('starting');
 });
