@@ -17,7 +17,7 @@ const filesWithMocks = readdirSync(join(import.meta.dirname, 'test'), { recursiv
 /**
  * Files that run long or wait for processes start first, so that no worker is left alone with one at the end.
  */
-const LONG = /\/test\/(end-to-end|package|simulation|mutants|cli|releases|raft\/runtime)\//;
+const LONG = /\/test\/(end-to-end|package|simulation|mutants|cli|releases|raft\/(runtime|library))\//;
 /** These run many tests in a row with a browser and a cluster. */
 const LONGEST = /\/test\/web\/(chat-page|every-browser|cluster\/cluster-page)\./;
 

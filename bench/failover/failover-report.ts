@@ -1,4 +1,4 @@
-import type { Circumstances } from '../machine.ts';
+import type { Circumstances } from '../circumstances.ts';
 import { figure, markdownTable } from '../report/table.ts';
 import { median } from '../load/summary.ts';
 import { PROBE_EVERY_MS } from './prober.ts';

@@ -1,6 +1,6 @@
 import { levelName } from '../levels.ts';
 import { median } from '../load/summary.ts';
-import type { Circumstances } from '../machine.ts';
+import type { Circumstances } from '../circumstances.ts';
 import { figure, markdownTable } from '../report/table.ts';
 import { shareOf, type FilesResult, type FilesSample } from './run-files.ts';
 

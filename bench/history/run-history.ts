@@ -10,7 +10,7 @@ import { LocalCluster } from '../../src/cli/local/local-cluster.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import type { NodeConfig } from '../../src/config/cluster-config.ts';
 import type { NodeStatus } from '../../src/status/node-status.ts';
-import type { Circumstances } from '../machine.ts';
+import type { Circumstances } from '../circumstances.ts';
 import { figure, markdownTable } from '../report/table.ts';
 import { makeBenchFolder } from '../system/bench-folder.ts';
 import { peakResidentBytes, processorTimeUs } from '../system/proc-stat.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LineConnection } from '../../src/cli/local/chat-load.ts';
-import type { Circumstances } from '../machine.ts';
+import type { Circumstances } from '../circumstances.ts';
 import { figure, markdownTable } from '../report/table.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
 import { processorTimeUs } from '../system/proc-stat.ts';

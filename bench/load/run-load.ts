@@ -1,5 +1,5 @@
 import { measure, type Duration, type Level, type Measurement } from '../measure.ts';
-import { untilIdle } from '../system/at-rest.ts';
+import { untilIdle } from '../system/until-idle.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
 import { RelaySystem } from '../system/relay-system.ts';
 import { LOAD_KINDS, type LoadKindName, type LoadSource, type System } from '../system/system.ts';

@@ -6,8 +6,8 @@ import { PauseNotes } from '../pauses/pause-notes.ts';
 import { PauseWatch, type PauseRow } from '../pauses/pause-watch.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
 import { processorTimeUs } from '../system/proc-stat.ts';
-import { Page } from './page.ts';
-import { BackgroundSender } from './talker.ts';
+import { Page } from './simulated-page.ts';
+import { BackgroundSender } from './background-sender.ts';
 
 export interface LoginsOptions {
   readonly people: number;

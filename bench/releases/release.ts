@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
@@ -15,7 +16,9 @@ export const releaseIn = (folder: string): Release => ({
 
 /** The V8 flags with which `conclave up` starts the nodes of this program. They are read from its clone, because releases are tuned differently. */
 export async function flagsOf(program: string): Promise<readonly string[]> {
-  const source = pathToFileURL(join(program, '../../src/cli/node/node-flags.ts'));
+  const cli = join(program, '../../src/cli');
+  // Releases up to 0.6.1 have no folder `node`.
+  const source = pathToFileURL(join(cli, existsSync(join(cli, 'node')) ? 'node' : '', 'node-flags.ts'));
   return ((await import(source.href)) as { readonly NODE_FLAGS: readonly string[] }).NODE_FLAGS;
 }
 

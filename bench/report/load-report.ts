@@ -1,4 +1,4 @@
-import type { Circumstances } from '../machine.ts';
+import type { Circumstances } from '../circumstances.ts';
 import type { Row } from '../load/summary.ts';
 import { levelName } from '../levels.ts';
 import { RAISED_LIMITS } from '../system/bench-folder.ts';

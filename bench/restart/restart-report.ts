@@ -1,4 +1,4 @@
-import type { Circumstances } from '../machine.ts';
+import type { Circumstances } from '../circumstances.ts';
 import { median } from '../load/summary.ts';
 import { figure, markdownTable } from '../report/table.ts';
 import type { RestartResult } from './run-restart.ts';

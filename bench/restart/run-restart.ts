@@ -1,5 +1,5 @@
 import { measure, type Duration, type Level } from '../measure.ts';
-import { untilIdle } from '../system/at-rest.ts';
+import { untilIdle } from '../system/until-idle.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
 import { pickFollower, dataBytesOf, restartFollower, type Restart } from '../system/restart-follower.ts';
 import { LOAD_KINDS } from '../system/system.ts';

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LineConnection } from '../../src/cli/local/chat-load.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
 import { machineTimeUs, processorTimeUs } from '../system/proc-stat.ts';
-import { ReconnectingClient } from './returner.ts';
+import { ReconnectingClient } from './reconnecting-client.ts';
 
 export interface ReturnOptions {
   readonly people: number;

@@ -1,5 +1,5 @@
 import { median } from '../load/summary.ts';
-import type { Circumstances } from '../machine.ts';
+import type { Circumstances } from '../circumstances.ts';
 import { figure, markdownTable } from '../report/table.ts';
 import type { RoomsOptions, RoomsResult } from './run-rooms.ts';
 

@@ -1,7 +1,7 @@
 import { LineConnection } from '../../src/cli/local/chat-load.ts';
 import { queryNode } from '../../src/cli/api/query-node.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
-import { DeviceConnection } from './device-line.ts';
+import { DeviceConnection } from './device-connection.ts';
 
 export interface RoomsOptions {
   readonly members: number;

@@ -1,7 +1,7 @@
 import { measure, type Level, type Measurement } from '../measure.ts';
 import { levelName } from '../levels.ts';
 import { MessageTally } from '../load/run-load.ts';
-import { untilIdle } from '../system/at-rest.ts';
+import { untilIdle } from '../system/until-idle.ts';
 import type { ClusterSystem } from '../system/cluster-system.ts';
 import { LOAD_KINDS, type LoadKindName, type LoadSource } from '../system/system.ts';
 import { withSlowDisk, type SlowDisk } from './slow-disks.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { ReplayOptions } from './replay/replay.ts';
-import type { DeclaredOperatorCommand } from '../chat/operator/order.ts';
+import type { DeclaredOperatorCommand } from '../chat/operator/operator-command.ts';
 import { programFile } from '../config/folders.ts';
 import type { Release } from '../node/release.ts';
 import type { LimitsOptions } from './admin/limits.ts';

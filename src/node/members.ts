@@ -13,7 +13,7 @@ import type { NodeId } from '../base/ordered-log.ts';
 import type { RaftEvent } from '../raft/driver/node-status.ts';
 import { ignoredLimitsWarning } from './settings/settings.ts';
 import type { StreamMember } from '../status/cluster-events.ts';
-import { joinWithAnd } from '../base/in-words.ts';
+import { joinWithAnd } from '../base/join-with-and.ts';
 
 /**
  * A node's addresses as the cluster's log records them. A wildcard host is replaced by the host of the peer address. An address with port 0 is not

@@ -29,7 +29,7 @@ import { InitialUpgrade } from './initial-upgrade.ts';
 import { LogPurge } from './history/log-purge.ts';
 import { NodeHistory } from './history/node-history.ts';
 import type { Release } from './release.ts';
-import { SsoAndMail } from './logins-and-mail.ts';
+import { SsoAndMail } from './sso-and-mail.ts';
 import { PushSender, PushNotices, mayPushTo } from '../transport/push-notices.ts';
 import type { FilesStatus } from '../status/cluster-events.ts';
 import type { ResetPeers } from '../transport/mail/pending-resets.ts';

@@ -2,7 +2,7 @@ import { getHeapStatistics } from 'node:v8';
 import type { Logger } from 'pino';
 import type { ClusterConfig } from '../config/cluster-config.ts';
 import type { NodeId } from '../base/ordered-log.ts';
-import type { AdminSource } from '../transport/http/admin/admin-answers.ts';
+import type { AdminSource } from '../transport/http/admin/admin-source.ts';
 import type { SiteNode } from '../transport/http/http-gate.ts';
 import type { Replication } from './replication.ts';
 import { httpAddressOf } from './members.ts';

@@ -106,7 +106,7 @@ export type { Progress } from './core/progress.ts';
 export type { PeerProgress } from './core/raft.ts';
 export type { MembershipRequest as MembersWish } from './driver/membership-policy.ts';
 export type { BatchLimits, SubmitterLimits } from './driver/submitter.ts';
-export type { Admission } from './driver/founding.ts';
+export type { Admission } from './driver/bootstrap.ts';
 export type { DiskSpaceStatus as Room } from './driver/frames.ts';
 export type { BatchFormat, CommandBatch } from './driver/command-batch.ts';
 export type { MembersPayload } from './driver/members-payload.ts';

@@ -10,7 +10,7 @@ import type { VotingStatus } from './core/membership.ts';
 import type { RaftOptions as CoreOptions } from './core/options.ts';
 import { Raft as Core } from './core/raft.ts';
 import { ClusterNode as Node, type ClusterNodeParts as NodeParts } from './driver/cluster-node.ts';
-import type { NodeSelf as Self } from './driver/founding.ts';
+import type { NodeSelf as Self } from './driver/bootstrap.ts';
 import {
   openRaftFolder as open,
   type RaftFolder as Folder,

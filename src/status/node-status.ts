@@ -1,4 +1,4 @@
-import type { HistoryStats } from '../chat/views/history-figures.ts';
+import type { HistoryStats } from '../chat/views/history-stats.ts';
 import type { FilesStatus } from './cluster-events.ts';
 
 /** What a node reports about itself at `/status`. All of it is the view of this node at this moment. */

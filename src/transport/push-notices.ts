@@ -13,7 +13,7 @@ import type { Subscription } from '../chat/state/settings-and-hooks.ts';
 import type { ChatViews } from '../chat/views/chat-views.ts';
 import type { ExternalCommand } from './pipe/submissions.ts';
 import { firstGraphemes } from '../chat/text/letters.ts';
-import type { PushNotice } from '../chat/views/outside-views.ts';
+import type { PushNotice } from '../chat/views/integration-views.ts';
 import { publicLookup } from './public-addresses.ts';
 
 interface PushNoticesParts {

@@ -6,7 +6,7 @@ import { Arrival, FileWaiters, admitUpload, type Arrivals } from './arrivals.ts'
 import { DeletedFiles } from './deleted-files.ts';
 import { UnsentUploads } from './unsent-uploads.ts';
 import { Throttle } from './throttle.ts';
-import { FileCopier, type FileStoreOptions } from './copies.ts';
+import { FileCopier, type FileStoreOptions } from './file-copier.ts';
 import {
   FileFolderError,
   UploadError,

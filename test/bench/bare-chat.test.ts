@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { measure } from '../../bench/measure.ts';
 import { BareChat } from '../../bench/relay/bare-chat.ts';
 import { RelaySystem } from '../../bench/system/relay-system.ts';
-import { IS_DEEP } from '../support/random-runs.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 
 const linesTo = (...names: readonly string[]): Buffer =>
   Buffer.from(names.map((name, index) => `3|${name}|text ${index} for ${name}\n`).join(''), 'latin1');

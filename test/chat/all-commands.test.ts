@@ -16,11 +16,11 @@ import { connectionNumber } from '../../src/chat/ids.ts';
 import type { CommittedCommand } from '../../src/base/ordered-log.ts';
 import { seededRandom } from '../../src/raft/core/random.ts';
 import { NEXT, NEXT_RULES } from '../support/next-rules.ts';
-import { randomRuns } from '../support/random-runs.ts';
+import { randomRuns } from '../support/test-depth.ts';
 import { AllCommands } from './all-commands.ts';
 import { Chat, byteRange, n1 } from './harness.ts';
 import { applyStep, type Step } from './random-log.ts';
-import { copyOf } from './snapshot/carry.ts';
+import { copyOf } from './snapshot/snapshot-helpers.ts';
 
 const SMALL_LIMITS = {
   mailboxMessages: 30,

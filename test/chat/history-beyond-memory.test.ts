@@ -4,7 +4,7 @@ import { accountIndex } from '../../src/chat/ids.ts';
 import { recomputeBytes } from '../../src/chat/state/chat-state.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
 import { Chat, n1, chatWithNextRules } from './harness.ts';
-import { piecesOf, restore } from './snapshot/carry.ts';
+import { piecesOf, restore } from './snapshot/snapshot-helpers.ts';
 
 const STATE_BYTES = 200_000;
 

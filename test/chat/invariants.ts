@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { loginKey, messageLocations, type MessageLocation } from './places.ts';
+import { loginKey, messageLocations, type MessageLocation } from './message-locations.ts';
 import type { ChatMachine } from '../../src/chat/chat-machine.ts';
 import type { MessageId } from '../../src/chat/ids.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { chatWithNextRules, logout, n1, send, type Chat } from './harness.ts';
-import { copyOf } from './snapshot/carry.ts';
+import { copyOf } from './snapshot/snapshot-helpers.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
 
 type Limits = Extract<CommandBody, { readonly kind: 'limit-chat' }>;

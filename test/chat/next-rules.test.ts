@@ -6,7 +6,7 @@ import { OPERATOR_COMMANDS } from '../../src/chat/operator/index.ts';
 import { RULES } from '../../src/chat/versions.ts';
 import { NEXT, NEXT_RULES } from '../support/next-rules.ts';
 import { Chat, chatWithNextRules, send } from './harness.ts';
-import { copyOf } from './snapshot/carry.ts';
+import { copyOf } from './snapshot/snapshot-helpers.ts';
 
 describe('the next, unreleased version of the rules', () => {
   it('is unknown to a default ChatMachine, and no command needs a later one', () => {

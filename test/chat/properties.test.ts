@@ -3,12 +3,12 @@ import { describe, expect, it } from 'vitest';
 import type { ChatResult } from '../../src/chat/state/result.ts';
 import type { MessageId } from '../../src/chat/ids.ts';
 import { recomputeHash } from '../../src/chat/state/chat-state.ts';
-import { StepFitter } from './fitter.ts';
+import { StepFitter } from './step-fitter.ts';
 import { Chat, fingerprintOf, byteRange, n1 } from './harness.ts';
 import { checkInvariants } from './invariants.ts';
-import type { MessageLocation } from './places.ts';
+import type { MessageLocation } from './message-locations.ts';
 import { randomLog, applyStep, TIGHT_LIMITS, type RawStep, type Step } from './random-log.ts';
-import { randomRuns } from '../support/random-runs.ts';
+import { randomRuns } from '../support/test-depth.ts';
 
 const RUNS = { numRuns: randomRuns(100) };
 

@@ -7,7 +7,7 @@
 import { describe, expect, it } from 'vitest';
 import { clientOptions, DrivenClient, threeNodes } from './driven-client.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { exchange, last, loggedIn } from './logged-in.ts';
+import { exchange, last, loggedIn } from './logged-in-client.ts';
 
 describe('ClientMachine protocol handling', () => {
   it('numbers its commands, and emits each reply with its lines', () => {

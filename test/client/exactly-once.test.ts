@@ -8,7 +8,7 @@ import { describe, expect, it } from 'vitest';
 import type { ClientMachineOptions } from '../../src/client/client-types.ts';
 import { DrivenClient, clientOptions } from './driven-client.ts';
 import { FakeCluster, type CommandOutcome } from './fake-cluster.ts';
-import { randomRuns } from '../support/random-runs.ts';
+import { randomRuns } from '../support/test-depth.ts';
 
 type Step =
   | { readonly kind: 'send' }

@@ -7,7 +7,7 @@
 import { describe, expect, it } from 'vitest';
 import { DrivenClient, clientOptions } from './driven-client.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { exchange, last, loggedIn } from './logged-in.ts';
+import { exchange, last, loggedIn } from './logged-in-client.ts';
 
 describe('client outbox', () => {
   it('refuses commands beyond maxWaiting, and accepts new ones once it has drained', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ConfigError } from '../../src/config/config-error.ts';
 import { loadConfig, resolveConfig } from '../../src/config/load-config.ts';
-import { validConfigJson } from './config-files.ts';
+import { validConfigJson } from './valid-config.ts';
 
 type ValidFile = ReturnType<typeof validConfigJson>;
 

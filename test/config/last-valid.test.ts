@@ -15,7 +15,7 @@ import {
   savedSettingsFile,
 } from '../../src/config/last-valid.ts';
 import { loadConfig, resolveConfig, resolveJoined } from '../../src/config/load-config.ts';
-import { validConfigJson } from './config-files.ts';
+import { validConfigJson } from './valid-config.ts';
 
 let folder: string;
 let file: string;

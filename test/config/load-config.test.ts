@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { nodeDataDir } from '../../src/config/cluster-config.ts';
 import { configFilePath, loadConfig, resolveConfig } from '../../src/config/load-config.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
-import { validConfigJson } from './config-files.ts';
+import { validConfigJson } from './valid-config.ts';
 
 let folder: string;
 

@@ -18,7 +18,7 @@ import {
   withShared,
 } from '../../src/config/shared-settings.ts';
 import { publicUrls } from '../../src/transport/http/http-gate.ts';
-import { TypingUsers } from '../chat/conversations/typed.ts';
+import { TypingUsers } from '../chat/conversations/typing-users.ts';
 
 /** Returns a two-node configuration with the given extra keys and public URLs. */
 function configWith(extraKeys: object, ...urls: readonly (string | undefined)[]) {

@@ -21,8 +21,8 @@ import type { MemberStatus } from '../../src/status/node-status.ts';
 import { Command, type CommandResult } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
-import { statusWith } from '../transport/http/statuses.ts';
-import { IS_DEEP } from '../support/random-runs.ts';
+import { statusWith } from '../transport/http/stub-status.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 
 const CLIENT_ID = 'Zk3nq8w1RtY5uIoP7aSdF2';
 const BACKUP = 'chat.backup';

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LoadResult } from '../../src/cli/local/bench.ts';
 import { ChatLoad } from '../../src/cli/local/chat-load.ts';
 import { Command, type CommandResult } from '../support/command.ts';
-import { IS_DEEP } from '../support/random-runs.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 

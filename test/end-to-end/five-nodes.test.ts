@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { IS_DEEP } from '../support/random-runs.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
 let clusterToRemove: RealCluster | undefined;

@@ -1,7 +1,7 @@
 import irc from 'irc-framework';
 import { afterEach, expect, it } from 'vitest';
 import type { LineClient } from '../support/line-client.ts';
-import { IS_DEEP } from '../support/random-runs.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 

@@ -7,7 +7,7 @@ import { requestHttp } from '../../src/cli/api/query-node.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { unpackProgram } from '../releases/stored-release.ts';
 import { Command } from '../support/command.ts';
-import { IS_DEEP } from '../support/random-runs.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 

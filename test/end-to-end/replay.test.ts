@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { unpackProgram } from '../releases/stored-release.ts';
 import { Command, type CommandResult } from '../support/command.ts';
-import { IS_DEEP } from '../support/random-runs.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 

@@ -12,9 +12,9 @@ import { nonDefaultSharedValues } from '../../src/config/shared-settings.ts';
 import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { BIN, Command } from '../support/command.ts';
-import { IS_DEEP } from '../support/random-runs.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { RawClient } from '../support/stranger.ts';
+import { RawClient } from '../support/raw-client.ts';
 import { until } from '../support/until.ts';
 
 type Settings = Readonly<Record<string, unknown>>;

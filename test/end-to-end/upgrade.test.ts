@@ -9,12 +9,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
 import { BIN, Command } from '../support/command.ts';
-import { ClusterUnderLoad } from '../support/crowd.ts';
+import { ClusterUnderLoad } from '../support/cluster-under-load.ts';
 import type { LineClient } from '../support/line-client.ts';
-import { IS_DEEP } from '../support/random-runs.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
-import { buildNextProgram } from './next-version/next-program.ts';
+import { buildNextProgram } from './next-version/build-next-program.ts';
 import { OLD_NAME, NEW_NAME, NEXT_RELEASE } from './next-version/next-release.ts';
 
 /** The newest format version that the current release reads, and the one that the next release reads. */

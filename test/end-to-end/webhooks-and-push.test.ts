@@ -10,7 +10,7 @@ import type { LineClient } from '../support/line-client.ts';
 import { Browser, PushService } from '../support/push-service.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until, within } from '../support/until.ts';
-import { IS_DEEP } from '../support/random-runs.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 
 const AUTHORITY = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 

@@ -9,7 +9,7 @@ import { sameNamePrompt } from '../../src/import-export/report.ts';
 import { openArchive } from '../../src/import-export/survey.ts';
 import { n1, send, type Chat } from '../chat/harness.ts';
 import { chatOfVersion5, dryRunIn, importInto, type ImportChoices } from './import-target.ts';
-import { READ_BYTES, ScratchFolder, type Contents } from './made-archives.ts';
+import { READ_BYTES, ScratchFolder, type Contents } from './export-fixtures.ts';
 
 let scratch: ScratchFolder;
 let chat: Chat;

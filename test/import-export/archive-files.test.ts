@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { linesOf, openFiles } from '../../src/import-export/archive-files.ts';
 import { openArchive } from '../../src/import-export/survey.ts';
-import { READ_BYTES, ScratchFolder, linesIn, slackWith, type Contents } from './made-archives.ts';
+import { READ_BYTES, ScratchFolder, linesIn, slackWith, type Contents } from './export-fixtures.ts';
 
 let scratch: ScratchFolder;
 beforeEach(() => (scratch = new ScratchFolder()));

@@ -15,7 +15,7 @@ import {
   mattermostWith,
   slackWith,
   type Contents,
-} from './made-archives.ts';
+} from './export-fixtures.ts';
 
 let scratch: ScratchFolder;
 beforeEach(() => (scratch = new ScratchFolder()));

@@ -9,7 +9,7 @@ import {
   mattermostText,
   slackWith,
   type Contents,
-} from './made-archives.ts';
+} from './export-fixtures.ts';
 
 let scratch: ScratchFolder;
 beforeEach(() => (scratch = new ScratchFolder()));

@@ -11,7 +11,7 @@ import { originOf } from '../../src/import-export/plan.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
 import { n1, chatWithNextRules, send, type Chat, type TestConnection } from '../chat/harness.ts';
 import { chatOfVersion5, importInto, type ImportChoices } from './import-target.ts';
-import { SLACK_PEOPLE, ScratchFolder, slackWith, type Contents } from './made-archives.ts';
+import { SLACK_PEOPLE, ScratchFolder, slackWith, type Contents } from './export-fixtures.ts';
 
 const NODE: TestConnection = { node: n1, number: 0 };
 const ALL = { direction: 'before', from: Infinity, max: 100 } as const;

@@ -19,7 +19,7 @@ import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
 import type { ChatLimits } from '../../src/chat/state/records.ts';
 import { Chat, n1, type TestConnection } from '../chat/harness.ts';
-import { READ_BYTES } from './made-archives.ts';
+import { READ_BYTES } from './export-fixtures.ts';
 
 const NODE: TestConnection = { node: n1, number: 0 };
 

@@ -4,7 +4,7 @@ import { dryRunReport } from '../../src/import-export/report.ts';
 import { openArchive, survey } from '../../src/import-export/survey.ts';
 import { n1, chatWithNextRules, type Chat } from '../chat/harness.ts';
 import { chatOfVersion5, importInto } from './import-target.ts';
-import { READ_BYTES, ScratchFolder, mattermostWith, slackWith, type Contents } from './made-archives.ts';
+import { READ_BYTES, ScratchFolder, mattermostWith, slackWith, type Contents } from './export-fixtures.ts';
 
 let scratch: ScratchFolder;
 beforeEach(() => (scratch = new ScratchFolder()));

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openFiles, readText } from '../../src/import-export/archive-files.ts';
 import { writeMattermost, type ExportSummary } from '../../src/import-export/mattermost-writer.ts';
-import { TypingUsers } from '../chat/conversations/typed.ts';
+import { TypingUsers } from '../chat/conversations/typing-users.ts';
 import { importInto } from './import-target.ts';
-import { READ_BYTES, ScratchFolder } from './made-archives.ts';
+import { READ_BYTES, ScratchFolder } from './export-fixtures.ts';
 
 interface User {
   readonly username: string;

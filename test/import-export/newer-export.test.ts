@@ -5,11 +5,11 @@
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { accountIndex } from '../../src/chat/ids.ts';
-import { TypingUsers } from '../chat/conversations/typed.ts';
-import { copyOf } from '../chat/snapshot/carry.ts';
+import { TypingUsers } from '../chat/conversations/typing-users.ts';
+import { copyOf } from '../chat/snapshot/snapshot-helpers.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
 import { dryRunIn, importInto } from './import-target.ts';
-import { ScratchFolder, type Contents } from './made-archives.ts';
+import { ScratchFolder, type Contents } from './export-fixtures.ts';
 
 let scratch: ScratchFolder;
 let driver: TypingUsers;

@@ -3,7 +3,7 @@ import { planFor } from '../../src/import-export/plan.ts';
 import { dryRunReport } from '../../src/import-export/report.ts';
 import { openArchive, survey, type Survey } from '../../src/import-export/survey.ts';
 import { chatWithNextRules } from '../chat/harness.ts';
-import { READ_BYTES, ScratchFolder, slackWith } from './made-archives.ts';
+import { READ_BYTES, ScratchFolder, slackWith } from './export-fixtures.ts';
 
 let scratch: ScratchFolder;
 beforeEach(() => {

@@ -9,7 +9,7 @@ import {
   slackWith,
   type Contents,
   type ReadLine,
-} from './made-archives.ts';
+} from './export-fixtures.ts';
 
 let scratch: ScratchFolder;
 let openedArchive: Archive | undefined;

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { FLAG } from '../../src/chat/state/messages/message-codec.ts';
 import { n1, chatWithNextRules, type Chat } from '../chat/harness.ts';
 import { chatOfVersion5, importInto } from './import-target.ts';
-import { ScratchFolder, mattermostWith, slackWith, type Contents } from './made-archives.ts';
+import { ScratchFolder, mattermostWith, slackWith, type Contents } from './export-fixtures.ts';
 
 let scratch: ScratchFolder;
 let chat: Chat;

@@ -1,7 +1,7 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import type { Copy } from './copy-folder.ts';
+import type { Copy } from './project-copies.ts';
 import { cpuMsOf } from './cpu-time.ts';
 import type { RunOutcome, RunRequest } from './serve-runs.ts';
 

@@ -1,9 +1,9 @@
-import type { Copies } from './copy-folder.ts';
+import type { Copies } from './project-copies.ts';
 import { CopyRunner } from './copy-runner.ts';
-import { checkWithTestFile } from './held.ts';
+import { checkWithTestFile } from './test-file-check.ts';
 import type { Mutant } from './mutant.ts';
 import type { RunOutcome, RunRequest } from './serve-runs.ts';
-import { themeOf } from './theme-of.ts';
+import { themeOf } from './bug-themes.ts';
 
 /** The result of searching for one planted bug. */
 export type Verdict =

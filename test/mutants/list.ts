@@ -1,5 +1,5 @@
 import { formatOrigin, type Mutant, type Unobservable } from './mutant.ts';
-import { themeOf } from './theme-of.ts';
+import { themeOf } from './bug-themes.ts';
 
 /** The output of `--list`, with each bug's effect, its origin and the check that should catch it. */
 export function listOf(mutants: readonly Mutant[], unobservable: readonly Unobservable[]): string {

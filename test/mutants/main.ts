@@ -1,12 +1,12 @@
 import { availableParallelism } from 'node:os';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
-import { Copies } from './copy-folder.ts';
+import { Copies } from './project-copies.ts';
 import { Control, hunt, type HuntOptions } from './hunt.ts';
 import { listOf } from './list.ts';
 import type { Mutant } from './mutant.ts';
 import { MUTANTS } from './planted/index.ts';
-import { markdownTable, plainTable, verdictLine, type Hunted } from './table.ts';
+import { markdownTable, plainTable, verdictLine, type Hunted } from './results-table.ts';
 import { UNOBSERVABLE } from './unobservable.ts';
 
 const HELP = `npm run mutants -- [--only NAME]... [--budget SECONDS] [--seed N] [--jobs N] [--markdown]

@@ -14,7 +14,7 @@ import { HttpPeers, PeerFilesServer } from '../../src/transport/http/peer-files.
 import { PasswordHasher, SCRYPT_COST } from '../../src/transport/pipe/passwords/password-hasher.ts';
 import type { PasswordAnswer } from '../../src/transport/pipe/pipe-context.ts';
 import { ScryptPool } from '../../src/transport/pipe/passwords/scrypt-pool.ts';
-import { IS_DEEP } from '../support/random-runs.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 

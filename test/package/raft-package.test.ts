@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findFreePorts } from '../../src/cli/node/preflight.ts';
-import { IS_DEEP } from '../support/random-runs.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 

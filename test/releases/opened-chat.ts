@@ -2,7 +2,7 @@ import type { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { PasswordHasher } from '../../src/transport/pipe/passwords/password-hasher.ts';
 import type { PasswordAnswer } from '../../src/transport/pipe/pipe-context.ts';
-import { piecesOf, restore } from '../chat/snapshot/carry.ts';
+import { piecesOf, restore } from '../chat/snapshot/snapshot-helpers.ts';
 import { PipeHarness, type HarnessNode, type SimulatedConnection } from '../transport/pipe/pipe-harness.ts';
 import { Dialogue, type Lines } from './dialogue.ts';
 

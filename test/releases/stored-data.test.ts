@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseSavedState } from '../../src/client/saved-state.ts';
 import { loadJoined } from '../../src/config/load-config.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
-import { expectStoredData } from './expect-whole.ts';
+import { expectStoredData } from './expect-stored-data.ts';
 import { OpenedChat } from './opened-chat.ts';
 import { openState, type OpenedState } from './opened-state.ts';
 import { contentsOf, RELEASES, unpackData } from './stored-release.ts';

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
-import { unpackFolder } from './archive.ts';
-import type { Contents } from './contents.ts';
+import { unpackFolder } from './folder-archive.ts';
+import type { Contents } from './release-contents.ts';
 
 /** The releases whose program and data are stored in this folder, oldest first. */
 export const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.4.1', '0.5.0', '0.5.1', '0.6.0'] as const;

@@ -2,10 +2,10 @@
 
 import { describe, expect, it } from 'vitest';
 import { drawPlan } from './faults/draw-plan.ts';
-import type { RecordedEvent } from './report/story.ts';
+import type { RecordedEvent } from './report/event-log.ts';
 import { run } from './run.ts';
 import { Dice } from './world/dice.ts';
-import { randomRuns } from '../support/random-runs.ts';
+import { randomRuns } from '../support/test-depth.ts';
 
 const planForSeed = (seed: number) => drawPlan(seed, { nodes: null, steps: 2_000, budget: null });
 

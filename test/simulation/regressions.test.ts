@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { failureReport } from './report/failure-report.ts';
 import { readRegression, REGRESSIONS } from './report/regression.ts';
 import { run } from './run.ts';
-import { IS_DEEP } from '../support/random-runs.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 
 const files = readdirSync(REGRESSIONS).filter((name) => name.endsWith('.json'));
 /** `npm test` replays every 24th case; a deep run replays all of them. */

@@ -14,7 +14,7 @@ import { htmlTrace } from './report/html-trace.ts';
 import { ndjsonTrace } from './report/ndjson-trace.ts';
 import { readRegression, saveRegression, type Regression } from './report/regression.ts';
 import { shrink } from './report/shrink.ts';
-import type { RecordedEvent } from './report/story.ts';
+import type { RecordedEvent } from './report/event-log.ts';
 import { run, type Outcome } from './run.ts';
 
 const FAILURE = { invariant: 'Election Safety', what: 'two leaders', stack: '' };

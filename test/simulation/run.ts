@@ -1,9 +1,9 @@
 import type { Plan } from './faults/plan.ts';
 import { BrokenInvariant } from './invariants/invariant.ts';
-import type { Listener, RecordedEvent } from './report/story.ts';
+import type { Listener, RecordedEvent } from './report/event-log.ts';
 import { expectEventually, settle } from './settle.ts';
-import { AccountOperator } from './world/account-keeper.ts';
-import { EmailAndSsoJobs } from './world/post-office.ts';
+import { AccountOperator } from './world/account-operator.ts';
+import { EmailAndSsoJobs } from './world/email-and-sso-jobs.ts';
 import { MS } from './world/settings.ts';
 import { World } from './world/world.ts';
 

@@ -8,8 +8,8 @@
 
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
-import { IS_DEEP } from '../support/random-runs.ts';
-import { planWithFaults, runAndCheck } from './calm.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { planWithFaults, runAndCheck } from './scenario-helpers.ts';
 import { drawPlan } from './faults/draw-plan.ts';
 import type { Fault } from './faults/plan.ts';
 

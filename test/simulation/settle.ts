@@ -1,5 +1,5 @@
 import type { ClusterMember } from '../../src/raft/driver/members-payload.ts';
-import { expectRefusals } from './clients/petitioner.ts';
+import { expectRefusals } from './clients/refusal-probe.ts';
 import { readAllMailboxesLines } from './clients/workload.ts';
 import { BrokenInvariant } from './invariants/invariant.ts';
 import type { NodeHost } from './world/node-host.ts';

@@ -9,7 +9,7 @@ import { htmlTrace } from './report/html-trace.ts';
 import { ndjsonTrace } from './report/ndjson-trace.ts';
 import { REGRESSIONS, saveRegression } from './report/regression.ts';
 import { shrink } from './report/shrink.ts';
-import type { RecordedEvent } from './report/story.ts';
+import type { RecordedEvent } from './report/event-log.ts';
 import { run, type Outcome } from './run.ts';
 import type { Report, Work } from './simulate-worker.ts';
 

@@ -5,10 +5,10 @@
 
 import { beforeEach, describe, expect, it } from 'vitest';
 import { messageId } from '../../src/chat/ids.ts';
-import type { PushNotice } from '../../src/chat/views/outside-views.ts';
+import type { PushNotice } from '../../src/chat/views/integration-views.ts';
 import { PushNotices, type Sent } from '../../src/transport/push-notices.ts';
 import type { ExternalCommand } from '../../src/transport/pipe/submissions.ts';
-import { TypingUsers } from '../chat/conversations/typed.ts';
+import { TypingUsers } from '../chat/conversations/typing-users.ts';
 
 const KEY = `BA${'k'.repeat(85)}`;
 const AUTH = 'a'.repeat(22);

@@ -12,7 +12,7 @@ import { FileFolder } from '../../src/uploads/file-folder.ts';
 import { FileKeeper, type FileTask } from '../../src/uploads/file-keeper.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { until } from '../support/until.ts';
-import { FileStoreCluster } from './stores.ts';
+import { FileStoreCluster } from './file-store-cluster.ts';
 
 const ID = 'a'.repeat(32);
 const BYTES = Buffer.from('what was sent');

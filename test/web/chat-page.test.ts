@@ -7,14 +7,14 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { sendAdminRequest } from '../../src/cli/api/admin-request.ts';
 import { formatAddress } from '../../src/config/address.ts';
-import { IS_DEEP } from '../support/random-runs.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { ExtraNode } from '../support/extra-node.ts';
 import { until, within } from '../support/until.ts';
 import { fillRoom } from './fill-room.ts';
-import { findChromium, startChromium } from './browsers/installed.ts';
+import { findChromium, startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
-import { scrollToText } from './read-on.ts';
+import { scrollToText } from './scroll-to-text.ts';
 
 const chromium = findChromium();
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');

@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import type { LineClient } from '../support/line-client.ts';
-import { IS_DEEP } from '../support/random-runs.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { picture } from './media-bytes.ts';
 import { startFirefox } from './browsers/firefox.ts';
-import { BrowserUser, playwrightDriver, type BrowserDriver } from './browsers/hands.ts';
-import { findChromium, findFirefox, findWebKit, startChromium } from './browsers/installed.ts';
+import { BrowserUser, playwrightDriver, type BrowserDriver } from './browsers/browser-driver.ts';
+import { findChromium, findFirefox, findWebKit, startChromium } from './browsers/installed-browsers.ts';
 import { WebKitBrowser } from './browsers/web-kit.ts';
 
 const [chromium, firefox, webKit] = [findChromium(), findFirefox(), findWebKit()];

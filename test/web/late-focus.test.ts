@@ -1,9 +1,9 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
-import { IS_DEEP } from '../support/random-runs.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { findChromium, startChromium } from './browsers/installed.ts';
+import { findChromium, startChromium } from './browsers/installed-browsers.ts';
 
 const chromium = findChromium();
 

@@ -4,10 +4,10 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Command } from '../support/command.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { Browser as Phone, PushService } from '../support/push-service.ts';
-import { IS_DEEP } from '../support/random-runs.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
-import { findChromium, startChromium } from './browsers/installed.ts';
+import { findChromium, startChromium } from './browsers/installed-browsers.ts';
 import { LATITUDE, withPhoneExif } from './media-bytes.ts';
 import { Person } from './person.ts';
 

@@ -1,8 +1,8 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { IS_DEEP } from '../support/random-runs.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { findChromium, startChromium } from './browsers/installed.ts';
+import { findChromium, startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 
 const chromium = findChromium();

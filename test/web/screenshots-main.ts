@@ -3,11 +3,11 @@ import { join, resolve } from 'node:path';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
-import { findChromium, startChromium } from './browsers/installed.ts';
+import { findChromium, startChromium } from './browsers/installed-browsers.ts';
 import { takeClusterPage } from './cluster/screenshots.ts';
 import { Person } from './person.ts';
 import { takeForDocs } from './screenshots-docs.ts';
-import { takeTranslations } from './screenshots-words.ts';
+import { takeTranslations } from './screenshots-languages.ts';
 
 const DESKTOP = { width: 1180, height: 760 };
 const PHONE = { width: 390, height: 760 };

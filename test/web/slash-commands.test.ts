@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RealCluster } from '../support/real-cluster.ts';
-import { findChromium, startChromium } from './browsers/installed.ts';
+import { findChromium, startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 
 const chromium = findChromium();

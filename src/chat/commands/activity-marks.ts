@@ -2,8 +2,8 @@ import { defineCommand, done, isRefusal } from '../rules/command.ts';
 import { flag, message } from '../schema/field.ts';
 import { fault, isFault, lineReader } from '../schema/line.ts';
 import { messageId, type MessageId } from '../ids.ts';
-import { activityMarksOf } from '../state/personal.ts';
-import { findVisibleMessage } from './subject.ts';
+import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
+import { findVisibleMessage } from './visible-message.ts';
 
 /**
  * The maximum number of opened entries, and of muted threads, that an account keeps. The oldest are dropped.

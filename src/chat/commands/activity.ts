@@ -1,7 +1,7 @@
 import type { Pause } from '../../base/cold-store.ts';
 import { fault } from '../schema/line.ts';
 import type { ActivityQuery } from '../views/activity.ts';
-import { fieldsOf } from '../views/lines.ts';
+import { fieldsOf } from '../views/format-lines.ts';
 import {
   counted,
   formatLazily,
@@ -9,7 +9,7 @@ import {
   defineQuery,
   type Answer,
   type QueryContext,
-} from '../views/question.ts';
+} from '../views/query.ts';
 
 const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
 

@@ -6,8 +6,8 @@ import { fault, firstField } from '../schema/line.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { accountWithId, appKey, MAX_APPS } from '../state/people.ts';
 import { normalText, profileFault } from '../text/visible-text.ts';
-import { appLine } from '../views/lines.ts';
-import { listAnswer, defineQuery } from '../views/question.ts';
+import { appLine } from '../views/format-lines.ts';
+import { listAnswer, defineQuery } from '../views/query.ts';
 
 /** The code is typed in place of a password, so it must not contain `|` or `:`, which end a password in some protocols. */
 const CODE = /^[A-Za-z0-9_-]{16,128}$/;

@@ -1,4 +1,4 @@
-import { namesAnswer, defineQuery } from '../views/question.ts';
+import { namesAnswer, defineQuery } from '../views/query.ts';
 
 /** Lists the users that the account has blocked. */
 export const blocked = defineQuery('blocked', {

@@ -1,6 +1,6 @@
 import { newestFirst, type ChatSummary } from '../views/conversation-types.ts';
-import { chatLine } from '../views/lines.ts';
-import { counted, formatLazily, defineQuery } from '../views/question.ts';
+import { chatLine } from '../views/format-lines.ts';
+import { counted, formatLazily, defineQuery } from '../views/query.ts';
 
 const starredFirst = (a: ChatSummary, b: ChatSummary): number =>
   Number(b.isStarred) - Number(a.isStarred) || newestFirst(a, b);

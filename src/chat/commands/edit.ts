@@ -4,7 +4,7 @@ import { message, text, type ValueOf } from '../schema/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { MessageMetadata } from '../state/message-metadata.ts';
 import type { Account } from '../state/records.ts';
-import { seesMessage } from './subject.ts';
+import { seesMessage } from './visible-message.ts';
 
 interface Edit {
   readonly message: ValueOf<typeof message>;

@@ -8,8 +8,8 @@ import type { ChatState } from '../state/chat-state.ts';
 import { isOperatorOf } from '../state/conversation.ts';
 import { isPinned } from '../state/message-metadata.ts';
 import type { Account } from '../state/records.ts';
-import { isText, sees, viewerIn } from '../views/who-sees.ts';
-import { seesMessage } from './subject.ts';
+import { isText, sees, viewerIn } from '../views/visibility.ts';
+import { seesMessage } from './visible-message.ts';
 
 /** Deletes a message's text, reactions, file and pin. Users delete their own messages, and room operators also those of others. */
 export const erase = defineCommand('erase', {

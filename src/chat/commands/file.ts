@@ -7,7 +7,7 @@ import { timeOfLine } from '../state/changes/lines.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { MessageMetadata, fileLimits, storedFile, type StoredFile } from '../state/message-metadata.ts';
 import { findAccount } from '../state/people.ts';
-import { fileWithId } from '../state/personal.ts';
+import { fileWithId } from '../state/activity-marks-and-pictures.ts';
 import type { Account } from '../state/records.ts';
 import { sendDirect } from './send.ts';
 import type { MessageId } from '../ids.ts';

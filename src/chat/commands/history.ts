@@ -1,4 +1,4 @@
-import { counted, linesFor, defineQuery } from '../views/question.ts';
+import { counted, linesFor, defineQuery } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
 import type { PageQuery } from '../views/conversation-types.ts';
 

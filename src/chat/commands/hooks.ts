@@ -1,5 +1,5 @@
-import { hookLine } from '../views/lines.ts';
-import { listAnswer, defineQuery } from '../views/question.ts';
+import { hookLine } from '../views/format-lines.ts';
+import { listAnswer, defineQuery } from '../views/query.ts';
 
 /** Lists the webhooks of a room. Only its members may see them. */
 export const hooks = defineQuery<'hooks', { readonly room: string }>('hooks', {

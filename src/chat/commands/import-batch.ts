@@ -38,7 +38,7 @@ import { TOPIC_SETTERS, WRITERS, isBeingImported } from '../state/conversation.t
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { fileLimits, storedFile } from '../state/message-metadata.ts';
 import { nameKey } from '../state/people.ts';
-import { fileWithId } from '../state/personal.ts';
+import { fileWithId } from '../state/activity-marks-and-pictures.ts';
 import { HISTORY_SHARE, IMPORT_SHARE } from '../state/retention.ts';
 import { groupName } from './talk.ts';
 

@@ -1,5 +1,5 @@
 import type { ClientRequest, Command, ProtocolCommand } from '../rules/command.ts';
-import type { Query } from '../views/question.ts';
+import type { Query } from '../views/query.ts';
 import type { ConnectionNumber } from '../ids.ts';
 import { acknowledge } from './acknowledge.ts';
 import { activity, threads } from './activity.ts';
@@ -44,7 +44,7 @@ import { createLoginCode } from './create-login-code.ts';
 import { members } from './members.ts';
 import { notice } from './notice.ts';
 import { notify, star } from './notify.ts';
-import { runOperatorCommand } from './admin.ts';
+import { runOperatorCommand } from './run-operator-command.ts';
 import { outsiders } from './outsiders.ts';
 import { people } from './people.ts';
 import { picture } from './picture.ts';

@@ -4,7 +4,7 @@ import { refuseIfAppPassword } from '../rules/logins.ts';
 import { digest } from '../schema/field.ts';
 import { fault } from '../schema/line.ts';
 import { createInvitation } from '../operator/invite.ts';
-import { DAY_MS } from '../operator/order.ts';
+import { DAY_MS } from '../operator/operator-command.ts';
 import { MAX_INVITATIONS } from '../state/people.ts';
 import { invitationsPerUser } from '../state/settings-and-hooks.ts';
 

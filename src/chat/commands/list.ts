@@ -1,4 +1,4 @@
-import { defineQuery } from '../views/question.ts';
+import { defineQuery } from '../views/query.ts';
 
 /**
  * Lists the accounts that match `pattern`, or all if it is null. The pattern is compiled only when the list is built, so that an expensive one does

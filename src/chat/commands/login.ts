@@ -2,7 +2,7 @@ import { changeNothing, defineCommand, type Decision, type CommandSource } from 
 import { checkProof, logIn, loginProof, type LoginProof } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
 import { fault, firstField } from '../schema/line.ts';
-import { logInWithoutPerson } from '../rules/earlier.ts';
+import { logInWithoutPerson } from '../rules/older-rules.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { accountWithId } from '../state/people.ts';
 import type { Account } from '../state/records.ts';

@@ -1,5 +1,5 @@
-import { memberLine } from '../views/lines.ts';
-import { listAnswer, defineQuery } from '../views/question.ts';
+import { memberLine } from '../views/format-lines.ts';
+import { listAnswer, defineQuery } from '../views/query.ts';
 
 /** Lists the members of a room. */
 export const members = defineQuery<'members', { readonly room: string }>('members', {

@@ -1,5 +1,5 @@
-import { fieldIf } from '../views/lines.ts';
-import { listAnswer, defineQuery } from '../views/question.ts';
+import { fieldIf } from '../views/format-lines.ts';
+import { listAnswer, defineQuery } from '../views/query.ts';
 
 /** Lists who is invited to a room but not in it yet, and, for its operators, who is banned. */
 export const outsiders = defineQuery<'outsiders', { readonly room: string }>('outsiders', {

@@ -1,5 +1,5 @@
-import { personLine } from '../views/lines.ts';
-import { counted, formatLazily, defineQuery } from '../views/question.ts';
+import { personLine } from '../views/format-lines.ts';
+import { counted, formatLazily, defineQuery } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
 import { foldForSearch } from '../text/search-terms.ts';
 

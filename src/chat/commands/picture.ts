@@ -3,7 +3,7 @@ import { refuseIfFull } from '../rules/limits.ts';
 import { optional } from '../schema/field.ts';
 import { fault } from '../schema/line.ts';
 import { fileLimits, storedFile } from '../state/message-metadata.ts';
-import { fileWithId } from '../state/personal.ts';
+import { fileWithId } from '../state/activity-marks-and-pictures.ts';
 import { FILE_ID } from './file.ts';
 
 const MAX_KIB = 256;

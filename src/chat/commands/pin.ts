@@ -4,7 +4,7 @@ import { message } from '../schema/field.ts';
 import type { AccountIndex } from '../ids.ts';
 import { isOperatorOf, type Room } from '../state/conversation.ts';
 import { MAX_PINS, pinsOf } from '../state/message-metadata.ts';
-import { findReactableMessage } from './subject.ts';
+import { findReactableMessage } from './visible-message.ts';
 
 /** Room operators may pin. In a group conversation, as in direct messages, every member may. */
 export const mayPin = (room: Readonly<Room>, account: AccountIndex): boolean =>

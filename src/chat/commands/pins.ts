@@ -10,7 +10,7 @@
  * 4. List it in `index.ts`, in the order of `help`, and in docs/protocol.md. `transport/pipe/answers.ts`
  *    handles ReadIndex and fair scheduling.
  */
-import { counted, linesFor, defineQuery } from '../views/question.ts';
+import { counted, linesFor, defineQuery } from '../views/query.ts';
 
 /** Lists the pinned messages of a conversation. */
 export const pins = defineQuery<'pins', { readonly conversation: string }>('pins', {

@@ -1,4 +1,4 @@
-import { defineQuery } from '../views/question.ts';
+import { defineQuery } from '../views/query.ts';
 
 /** Returns the public key that a browser needs to create a subscription for `push`. */
 export const pushKey = defineQuery<'push-key'>('push-key', {

@@ -2,7 +2,7 @@ import { defineCommand, done, isRefusal, refuse } from '../rules/command.ts';
 import { refuseIfFull } from '../rules/limits.ts';
 import { message, text } from '../schema/field.ts';
 import { MessageMetadata } from '../state/message-metadata.ts';
-import { findReactableMessage } from './subject.ts';
+import { findReactableMessage } from './visible-message.ts';
 
 /** The maximum number of different emoji on one message. */
 const MAX_KINDS = 20;

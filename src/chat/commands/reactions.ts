@@ -1,6 +1,6 @@
 import type { MessageReactions } from '../views/conversation-types.ts';
-import { reactionFields, reactionLine } from '../views/lines.ts';
-import { counted, formatLazily, defineQuery } from '../views/question.ts';
+import { reactionFields, reactionLine } from '../views/format-lines.ts';
+import { counted, formatLazily, defineQuery } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
 
 const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;

@@ -5,7 +5,7 @@ import { isFault, lineReader } from '../schema/line.ts';
 import { messageId, type MessageId } from '../ids.ts';
 import { memberOf, sideOf } from '../state/conversation.ts';
 import { findConversation, nameFor } from '../state/conversation-tables.ts';
-import { findVisibleMessage } from './subject.ts';
+import { findVisibleMessage } from './visible-message.ts';
 
 const parseMark = lineReader('read|with|17');
 

@@ -9,7 +9,7 @@ import { timeOfLine } from '../state/changes/lines.ts';
 import { otherSide } from '../state/conversation.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
 import { sendDirect } from './send.ts';
-import { findVisibleMessage } from './subject.ts';
+import { findVisibleMessage } from './visible-message.ts';
 
 /** Replies to a message in its conversation. The message may be deleted, as the sender may not have seen the deletion yet. */
 export const reply = defineCommand('reply', {

@@ -1,5 +1,5 @@
-import { roomLine } from '../views/lines.ts';
-import { listAnswer, defineQuery } from '../views/question.ts';
+import { roomLine } from '../views/format-lines.ts';
+import { listAnswer, defineQuery } from '../views/query.ts';
 
 /** Lists the rooms that the account is in or may join. */
 export const rooms = defineQuery('rooms', {

@@ -1,4 +1,4 @@
-import { linesFor, defineQuery } from '../views/question.ts';
+import { linesFor, defineQuery } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
 import type { Shortlist } from '../state/messages/cold-messages.ts';
 import { searchTerms } from '../text/search-terms.ts';

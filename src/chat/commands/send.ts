@@ -11,7 +11,7 @@ import { refuseIfNoSpaceForLine, enforceQuotas } from '../rules/limits.ts';
 import type { TextInPlace } from '../bytes/byte-writer.ts';
 import { name, textInPlace, whole } from '../schema/field.ts';
 import { fault } from '../schema/line.ts';
-import { sendByVersion1 } from '../rules/earlier.ts';
+import { sendByVersion1 } from '../rules/older-rules.ts';
 import type { MessageId } from '../ids.ts';
 import { isBlocked } from '../state/conversation.ts';
 import { timeOfLine } from '../state/changes/lines.ts';

@@ -1,4 +1,4 @@
-import { linesFor, defineQuery } from '../views/question.ts';
+import { linesFor, defineQuery } from '../views/query.ts';
 import type { MessageId } from '../ids.ts';
 
 /** Returns one message by its ID. */

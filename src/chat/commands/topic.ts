@@ -13,7 +13,7 @@
  *    `state/messages/message-codec.ts`. Refusals go in `REFUSALS` (`text/refusals.ts`), and the replies of
  *    the protocol's part 1 in `protocol/replies.ts`.
  * 5. To store something, see `state/records.ts`. To show it, extend its type in `views` and its text in
- *    `views/lines.ts`.
+ *    `views/format-lines.ts`.
  * 6. Test its rule in `test/chat`, and add values to `test/chat/all-commands.ts`. If it affects delivery,
  *    access or logins, add it to `test/simulation/oracle`.
  * 7. At its release, add it to docs/protocol.md and its bytes to `test/chat/commands/released-bytes.test.ts`.

@@ -2,7 +2,7 @@ import { defineCommand, done, isRefusal, refuse } from '../rules/command.ts';
 import { message } from '../schema/field.ts';
 import { isPinned } from '../state/message-metadata.ts';
 import { mayPin } from './pin.ts';
-import { findReactableMessage } from './subject.ts';
+import { findReactableMessage } from './visible-message.ts';
 
 /** Unpins a message. If it is older than the history limits allow, it is then removed. */
 export const unpin = defineCommand('unpin', {

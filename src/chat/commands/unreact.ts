@@ -1,6 +1,6 @@
 import { defineCommand, done, isRefusal } from '../rules/command.ts';
 import { message, text } from '../schema/field.ts';
-import { findVisibleMessage } from './subject.ts';
+import { findVisibleMessage } from './visible-message.ts';
 
 /**
  * Removes the caller's reaction from a message's metadata. Does nothing if there is none. A reaction's `by`

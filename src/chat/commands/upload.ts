@@ -1,4 +1,4 @@
-import { defineQuery } from '../views/question.ts';
+import { defineQuery } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
 
 const BYTES = /^(?:0|[1-9][0-9]{0,14})$/;

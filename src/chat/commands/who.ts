@@ -1,4 +1,4 @@
-import { namesAnswer, defineQuery } from '../views/question.ts';
+import { namesAnswer, defineQuery } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
 
 /** Lists the users who are online. `watch` turns presence updates on or off instead. */

@@ -1,6 +1,6 @@
 import { endLogins } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
-import { withAccount, optionalText, defineOperatorCommand, webhookReminder } from './order.ts';
+import { withAccount, optionalText, defineOperatorCommand, webhookReminder } from './operator-command.ts';
 
 /** Bans an account and ends its logins. `note` is the reason, which the user sees. */
 export const ban = defineOperatorCommand('ban', {

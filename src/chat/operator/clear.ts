@@ -1,6 +1,6 @@
 import { changeNothing } from '../rules/command.ts';
 import { text, word } from '../schema/field.ts';
-import { withAccount, oneOfWords, defineOperatorCommand } from './order.ts';
+import { withAccount, oneOfWords, defineOperatorCommand } from './operator-command.ts';
 import { UNREAD_MAIL, unreadOf } from './unread-mail.ts';
 import { operatorResult } from '../state/result.ts';
 

@@ -1,7 +1,7 @@
 import { leaveSomeRooms } from '../rules/departures.ts';
 import { endLogins } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
-import { withAccount, defineOperatorCommand, webhookReminder } from './order.ts';
+import { withAccount, defineOperatorCommand, webhookReminder } from './operator-command.ts';
 
 /** Deletes an account. It is first logged out, its mailbox is emptied, and it starts to leave its rooms. */
 export const deletePerson = defineOperatorCommand('delete', {

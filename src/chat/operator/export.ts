@@ -1,5 +1,5 @@
 import { text } from '../schema/field.ts';
-import { withAccount, defineOperatorCommand } from './order.ts';
+import { withAccount, defineOperatorCommand } from './operator-command.ts';
 
 /**
  * The operator command to export a user's data. It only writes the audit entry.

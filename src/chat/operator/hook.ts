@@ -3,7 +3,7 @@ import { makeHook, findRoom } from '../rules/rooms.ts';
 import { digest, text } from '../schema/field.ts';
 import { isBeingImported } from '../state/conversation.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
-import { toOperatorOutcome, defineOperatorCommand, requiredText } from './order.ts';
+import { toOperatorOutcome, defineOperatorCommand, requiredText } from './operator-command.ts';
 
 /** Creates a webhook in any room, or replaces the secret code in an existing webhook's URL. `key` is the digest of that code. */
 export const hook = defineOperatorCommand('hook', {

@@ -17,7 +17,7 @@ import { hook } from './hook.ts';
 import { invite } from './invite.ts';
 import { address, login, mail } from './login.ts';
 import { logOut } from './log-out.ts';
-import type { OperatorOutcome, DeclaredOperatorCommand } from './order.ts';
+import type { OperatorOutcome, DeclaredOperatorCommand } from './operator-command.ts';
 import { pushServices } from './push-services.ts';
 import { push } from './push.ts';
 import { registration } from './registration.ts';

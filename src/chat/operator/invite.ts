@@ -6,7 +6,13 @@ import type { ChatState } from '../state/chat-state.ts';
 import { NEWEST, VERSION_WITH_LOGINS } from '../newest-version.ts';
 import { addressesIn } from '../state/login-and-mail.ts';
 import { MAX_INVITATIONS } from '../state/people.ts';
-import { DAY_MS, optionalText, number, defineOperatorCommand, type OperatorOutcome } from './order.ts';
+import {
+  DAY_MS,
+  optionalText,
+  number,
+  defineOperatorCommand,
+  type OperatorOutcome,
+} from './operator-command.ts';
 
 const fields = { key: digest, uses: whole, forMs: whole, note: text, inviter: added(account) };
 

@@ -1,6 +1,6 @@
 import { endLogins } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
-import { withAccount, defineOperatorCommand } from './order.ts';
+import { withAccount, defineOperatorCommand } from './operator-command.ts';
 
 /** The operator command that ends all logins of an account. */
 export const logOut = defineOperatorCommand('log-out', {

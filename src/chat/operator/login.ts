@@ -12,7 +12,7 @@ import {
   oneOfWords,
   defineOperatorCommand,
   secretInFile,
-} from './order.ts';
+} from './operator-command.ts';
 import { mailKey } from '../state/people.ts';
 
 const STATES = ['on', 'off'] as const;

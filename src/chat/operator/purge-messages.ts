@@ -3,7 +3,7 @@ import { findRoom } from '../rules/rooms.ts';
 import { text, whole } from '../schema/field.ts';
 import { isoTime } from '../text/search-terms.ts';
 import { withRoomPrefix } from './hook.ts';
-import { withAccount, optionalText, defineOperatorCommand, time } from './order.ts';
+import { withAccount, optionalText, defineOperatorCommand, time } from './operator-command.ts';
 import { operatorResult } from '../state/result.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { refuse } from '../rules/command.ts';
 import { text } from '../schema/field.ts';
 import { PUSH_SERVICES } from '../state/settings-and-hooks.ts';
-import { defineOperatorCommand, type Parameter } from './order.ts';
+import { defineOperatorCommand, type Parameter } from './operator-command.ts';
 
 const MAX_SERVICES = 10;
 const SERVICE = /^([a-z0-9.-]{1,253}|\[[0-9a-f:.]{2,45}\]):[1-9][0-9]{0,4}$/;

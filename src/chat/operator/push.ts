@@ -1,7 +1,7 @@
 import { refuse } from '../rules/command.ts';
 import { text, word } from '../schema/field.ts';
 import { PUSH, PUSH_CONTACT } from '../state/settings-and-hooks.ts';
-import { optionalText, oneOfWords, defineOperatorCommand } from './order.ts';
+import { optionalText, oneOfWords, defineOperatorCommand } from './operator-command.ts';
 
 const STATES = ['on', 'off'] as const;
 const CONTACT = /^(mailto:[^\s@]{1,64}@[^\s@]{1,250}|https:\/\/\S{1,250})$/;

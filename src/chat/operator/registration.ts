@@ -1,6 +1,6 @@
 import { word } from '../schema/field.ts';
 import { REGISTRATIONS } from '../state/people.ts';
-import { oneOfWords, defineOperatorCommand } from './order.ts';
+import { oneOfWords, defineOperatorCommand } from './operator-command.ts';
 
 const MESSAGES = {
   open: 'Anybody can create an account now.',

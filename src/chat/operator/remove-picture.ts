@@ -1,7 +1,7 @@
 import { changeNothing } from '../rules/command.ts';
 import { text } from '../schema/field.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
-import { withAccount, defineOperatorCommand } from './order.ts';
+import { withAccount, defineOperatorCommand } from './operator-command.ts';
 import { operatorResult } from '../state/result.ts';
 
 /** Removes an account's picture. The user can set another one, unless the account is banned. */

@@ -1,7 +1,13 @@
 import { endLogins } from '../rules/logins.ts';
 import { refuseHookBot } from '../rules/rooms.ts';
 import { text, whole } from '../schema/field.ts';
-import { withAccount, DAY_MS, passwordInstructions, defineOperatorCommand, passwordDays } from './order.ts';
+import {
+  withAccount,
+  DAY_MS,
+  passwordInstructions,
+  defineOperatorCommand,
+  passwordDays,
+} from './operator-command.ts';
 
 /** Replaces an account's password with a one-time password that is valid for `forMs`, and ends the account's logins. */
 export const reset = defineOperatorCommand('reset', {

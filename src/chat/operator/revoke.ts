@@ -1,6 +1,6 @@
 import { refuse } from '../rules/command.ts';
 import { whole } from '../schema/field.ts';
-import { defineOperatorCommand } from './order.ts';
+import { defineOperatorCommand } from './operator-command.ts';
 
 /** Revokes an invitation to sign up, by its number. */
 export const revoke = defineOperatorCommand('revoke', {

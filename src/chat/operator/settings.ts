@@ -10,7 +10,7 @@ import {
   SHARED,
   sharedSettings,
 } from '../state/settings-and-hooks.ts';
-import { defineOperatorCommand } from './order.ts';
+import { defineOperatorCommand } from './operator-command.ts';
 import { operatorResult } from '../state/result.ts';
 
 const MAX_NOTE = 500;

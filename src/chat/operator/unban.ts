@@ -1,5 +1,5 @@
 import { text } from '../schema/field.ts';
-import { withAccount, defineOperatorCommand } from './order.ts';
+import { withAccount, defineOperatorCommand } from './operator-command.ts';
 
 /** The operator command that lifts the ban on an account. */
 export const unban = defineOperatorCommand('unban', {

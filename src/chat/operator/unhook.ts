@@ -3,7 +3,7 @@ import { findRoom, deleteHook } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
 import { withRoomPrefix } from './hook.ts';
-import { toOperatorOutcome, defineOperatorCommand } from './order.ts';
+import { toOperatorOutcome, defineOperatorCommand } from './operator-command.ts';
 
 /** Deletes a webhook in any room. Its messages stay. */
 export const unhook = defineOperatorCommand('unhook', {

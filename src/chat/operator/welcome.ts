@@ -1,7 +1,7 @@
 import { refuse } from '../rules/command.ts';
 import { text } from '../schema/field.ts';
 import { MAX_WELCOME_ROOMS, WELCOME } from '../state/settings-and-hooks.ts';
-import { defineOperatorCommand, type Parameter } from './order.ts';
+import { defineOperatorCommand, type Parameter } from './operator-command.ts';
 
 const ROOM = /^#[A-Za-z0-9_.-]{1,32}$/;
 

@@ -8,7 +8,7 @@
 
 import type { AccountIndex, MessageId, NodeId } from '../ids.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
-import type { ActivityMarks } from '../state/personal.ts';
+import type { ActivityMarks } from '../state/activity-marks-and-pictures.ts';
 import type { ConversationViews } from '../views/conversation-views.ts';
 import { type ChatResult, type Done, type Message, type Refused } from '../state/result.ts';
 import { plainText } from '../bytes/byte-writer.ts';
@@ -17,8 +17,8 @@ import { safeLine, visibleText } from '../text/visible-text.ts';
 import { COMMANDS } from '../commands/index.ts';
 import type { ConversationLimits } from '../state/conversation.ts';
 import type { ChatMarks, MessageReactions, PinnedMessages } from '../views/conversation-types.ts';
-import { reactionFields } from '../views/lines.ts';
-import { counted } from '../views/question.ts';
+import { reactionFields } from '../views/format-lines.ts';
+import { counted } from '../views/query.ts';
 import type { LoggedOutBecause } from '../state/records.ts';
 import { ACCOUNT_CREATED, LOGGED_IN, SENDS, inBrackets } from '../text/read-replies.ts';
 import { REASON_PREFIX, REFUSALS, refusalText, type ReplyCode } from '../text/refusals.ts';

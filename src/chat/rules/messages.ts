@@ -10,7 +10,7 @@ import { latestLineMs, refuseHookBot, roomLine, roomToWriteIn, refusePosting } f
 import { messageId, type MessageId } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
-import { mayReadBeforeVersion4 } from './earlier.ts';
+import { mayReadBeforeVersion4 } from './older-rules.ts';
 
 /**
  * Adds a line to a room, or to a direct conversation, where only devices receive it. `to` is `#room`, or the name or ID of an account. Every client

@@ -8,7 +8,7 @@ import { AccountBuilder, ClientBuilder, ConnectionBuilder } from './restored-acc
 import { ConversationBuilder, MessageBuilder } from './restored-conversations.ts';
 import { Level, memberOf } from '../state/conversation.ts';
 import { Hook, Subscription } from '../state/settings-and-hooks.ts';
-import { ActivityMarks, Picture } from '../state/personal.ts';
+import { ActivityMarks, Picture } from '../state/activity-marks-and-pictures.ts';
 import {
   AppPassword,
   AuditEntry,

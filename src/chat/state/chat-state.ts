@@ -47,7 +47,7 @@ import {
   type FrozenMap,
 } from './containers/copy-on-write.ts';
 import { FileIndex, MessageMetadata, Pins } from './message-metadata.ts';
-import { ActivityMarks, Picture } from './personal.ts';
+import { ActivityMarks, Picture } from './activity-marks-and-pictures.ts';
 import { MAX_EXEMPT_FACTOR } from './retention.ts';
 import { Hook, Setting, Subscription } from './settings-and-hooks.ts';
 import { Level, blockFact, conversationFact, levelKey, membershipFact } from './conversation.ts';

@@ -1,6 +1,12 @@
 import { codeIn, type Code } from './code-spans.ts';
 import { parseAllFiles } from './file-address.ts';
-import { CODE_PLACEHOLDER, mergeText, parseInlineMarkup, type Alignment, type Markup } from './marks.ts';
+import {
+  CODE_PLACEHOLDER,
+  mergeText,
+  parseInlineMarkup,
+  type Alignment,
+  type Markup,
+} from './inline-markup.ts';
 
 /*
  * Parses the markup of messages, a subset of Markdown. Ambiguous markup stays plain text, because smileys,

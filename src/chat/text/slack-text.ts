@@ -12,7 +12,7 @@ import {
   mayPost,
   withoutTerminalCodes,
   type Fields,
-} from '../../transport/http/webhook-fields.ts';
+} from './webhook-fields.ts';
 
 export { isObject };
 

@@ -11,7 +11,7 @@ import { Column, PairIndex, type MemoryMeter } from '../state/containers/columns
 import type { LineHead, MayRead } from '../state/messages/message-codec.ts';
 import { nameKey } from '../state/people.ts';
 import { mentionedNames } from '../text/mentions.ts';
-import { isText } from './who-sees.ts';
+import { isText } from './visibility.ts';
 
 /** A text costs one unit of work, plus one for every 200 characters. */
 const CHARACTERS_PER_UNIT = 200;

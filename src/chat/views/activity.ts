@@ -8,13 +8,13 @@ import { messageId, type AccountIndex, type ConversationIndex, type MessageId } 
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
-import { activityMarksOf } from '../state/personal.ts';
+import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
 import { HERE, mentionMatcher } from '../text/mentions.ts';
 import { loadWithParents, scanCost, type ActivityIndex } from './activity-index.ts';
 import type { ChatSummary, Line } from './conversation-types.ts';
 import type { ViewCaches } from './history-views.ts';
 import { MAX_UNREAD_COUNT, isMention } from './unread-texts.ts';
-import { mayRead, visibleLine, seesText, viewerIn, type LastEdits } from './who-sees.ts';
+import { mayRead, visibleLine, seesText, viewerIn, type LastEdits } from './visibility.ts';
 
 /** Lines checked in one turn of the event loop. Finding code and URLs in a long text takes a millisecond. */
 const LINES_PER_TURN = 50;

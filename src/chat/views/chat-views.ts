@@ -2,7 +2,7 @@ import type { ClientRequest } from '../rules/command.ts';
 import type { ChatResult, Message } from '../state/result.ts';
 import type { ConversationViews } from './conversation-views.ts';
 import type { AccountIndex, ClientKey, ConnectionNumber, MessageId, NodeId } from '../ids.ts';
-import type { FileViews, IntegrationViews } from './outside-views.ts';
+import type { FileViews, IntegrationViews } from './integration-views.ts';
 import type { PeopleViews } from './people-views.ts';
 import type { Connection, ConnectionRef, LoggedOutBecause, ConnectionStatus } from '../state/records.ts';
 import type { ChatState } from '../state/chat-state.ts';

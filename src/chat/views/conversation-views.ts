@@ -4,7 +4,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { findConversation, isRoomVisible } from '../state/conversation-tables.ts';
 import type { StoredFile } from '../state/message-metadata.ts';
 import type { AppPassword } from '../state/people.ts';
-import { activityMarksOf, type ActivityMarks } from '../state/personal.ts';
+import { activityMarksOf, type ActivityMarks } from '../state/activity-marks-and-pictures.ts';
 import { unreceivedBy, type ChangeSet } from '../state/presence.ts';
 import type { Refusal } from '../state/result.ts';
 import { needsTrimming } from '../state/retention.ts';
@@ -67,7 +67,7 @@ import {
   storedEmoji,
 } from './room-views.ts';
 import type { SearchTerms } from '../text/search-terms.ts';
-import { visibleLine, sees, viewerIn } from './who-sees.ts';
+import { visibleLine, sees, viewerIn } from './visibility.ts';
 import {
   type Line,
   type Page,

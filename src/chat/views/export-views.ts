@@ -24,7 +24,7 @@ import {
 import { UPLOAD_KEY, fileLimits, isPinned, type MessageMetadata } from '../state/message-metadata.ts';
 import type { StoredLine } from '../state/messages/message-codec.ts';
 import { roomEventIn, type RoomEvent } from '../text/room-events.ts';
-import { isText } from './who-sees.ts';
+import { isText } from './visibility.ts';
 
 /** An account in an export. */
 export interface PersonForExport {

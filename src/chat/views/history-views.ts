@@ -12,7 +12,7 @@ import type { Pause } from '../../base/cold-store.ts';
 import type { ChatMarks, ChatSummary, Line, Page, PageQuery } from './conversation-types.ts';
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { LastEdits, isText, seesLine, visibleLine, viewerIn, viewerOf } from './who-sees.ts';
+import { LastEdits, isText, seesLine, visibleLine, viewerIn, viewerOf } from './visibility.ts';
 import { conversationFor, participantsIn } from './room-views.ts';
 import { ActivityIndexer } from './activity-index.ts';
 import { UnreadTexts, type Unread } from './unread-texts.ts';

@@ -3,7 +3,7 @@ import type { AccountIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Line } from './conversation-types.ts';
 import { idsAfter, readLegacyMessage } from './history-views.ts';
-import { visibleLine, sees, viewerIn, type LastEdits, type Viewer } from './who-sees.ts';
+import { visibleLine, sees, viewerIn, type LastEdits, type Viewer } from './visibility.ts';
 
 /** The limits of one read. */
 export interface LinesQuery {

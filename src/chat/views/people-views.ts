@@ -32,7 +32,7 @@ import {
   type Person,
   type Registration,
 } from '../state/people.ts';
-import type { ActivityMarks } from '../state/personal.ts';
+import type { ActivityMarks } from '../state/activity-marks-and-pictures.ts';
 import type { Account } from '../state/records.ts';
 import {
   invitationsPerUser,
@@ -45,7 +45,7 @@ import type { HookSummary } from './conversation-types.ts';
 import { hookSummary } from './room-views.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
 import { foldForSearch } from '../text/search-terms.ts';
-import { isAuthoredBy, isText } from './who-sees.ts';
+import { isAuthoredBy, isText } from './visibility.ts';
 
 /** A webhook, for an operator. */
 export interface WebhookSummary extends HookSummary {

@@ -30,7 +30,15 @@ import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { pinsOf, type Reaction } from '../state/message-metadata.ts';
 import { normalizeEmoji } from '../text/letters.ts';
-import { visibleLine, sees, seesText, viewerIn, viewerOf, type LastEdits, type Viewer } from './who-sees.ts';
+import {
+  visibleLine,
+  sees,
+  seesText,
+  viewerIn,
+  viewerOf,
+  type LastEdits,
+  type Viewer,
+} from './visibility.ts';
 
 /** Open rooms, and rooms that the account is in or invited to. */
 export function roomsFor(state: ChatState, account: AccountIndex): readonly RoomSummary[] {

@@ -13,7 +13,7 @@ import { foldForSearch, searchableText, type SearchTerms } from '../text/search-
 import type { Line } from './conversation-types.ts';
 import { mergeConversationIds, type ViewCaches, type Span } from './history-views.ts';
 import { conversationFor } from './room-views.ts';
-import { mayRead, visibleLine, seesText, viewerIn, withFileStatus, type Viewer } from './who-sees.ts';
+import { mayRead, visibleLine, seesText, viewerIn, withFileStatus, type Viewer } from './visibility.ts';
 
 export interface SearchQuery {
   /** A conversation, or null for all of the account's. */

@@ -7,10 +7,10 @@ import type { Pause } from '../../base/cold-store.ts';
 import type { Block, Marks } from '../state/conversation.ts';
 import type { LineHead } from '../state/messages/message-codec.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
-import { isText, wasVisibleTo, seesLine, seesText, type Viewer } from './who-sees.ts';
+import { isText, wasVisibleTo, seesLine, seesText, type Viewer } from './visibility.ts';
 import type { Line } from './conversation-types.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { activityMarksOf } from '../state/personal.ts';
+import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
 import { mentionMatcher, withoutHere } from '../text/mentions.ts';
 
 /** Unread texts are counted up to this number. */

@@ -27,7 +27,7 @@ import { isTimedOut, type NodeAnswer } from '../api/query-node.ts';
 import { keysStatusOf } from '../../node/node-keys.ts';
 import { isThisMachine } from '../node/preflight.ts';
 import { programFile } from '../../config/folders.ts';
-import { joinWithAnd } from '../../base/in-words.ts';
+import { joinWithAnd } from '../../base/join-with-and.ts';
 
 /*
  * `conclave secret` manages the cluster's shared secret. `conclave keys` manages the operator keys that are

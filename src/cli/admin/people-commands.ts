@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { Argument } from 'commander';
 import { NEWEST } from '../../chat/newest-version.ts';
-import type { DeclaredOperatorCommand } from '../../chat/operator/order.ts';
+import type { DeclaredOperatorCommand } from '../../chat/operator/operator-command.ts';
 import type { ClusterOptions } from '../api/query-cluster.ts';
 import type { CommandArguments } from './people.ts';
 

@@ -13,7 +13,7 @@ import type { WebhookSummary } from '../../chat/views/people-views.ts';
 import type { AuditEntry } from '../../chat/state/people.ts';
 import type { ExportPage, toApiUser } from '../../transport/http/admin/person-export.ts';
 import { RESTORED, WEBHOOKS_OFF, botOf } from '../../chat/state/settings-and-hooks.ts';
-import type { DeclaredOperatorCommand } from '../../chat/operator/order.ts';
+import type { DeclaredOperatorCommand } from '../../chat/operator/operator-command.ts';
 import type { AdminReply } from '../../transport/http/admin/admin-replies.ts';
 import type { Credentials } from '../../secrets/cluster-keys.ts';
 import { requestHttp } from '../api/query-node.ts';

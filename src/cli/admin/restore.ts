@@ -49,7 +49,7 @@ import type { NodeAnswer } from '../api/query-node.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import { DiskError } from '../../disk/disk.ts';
 import { lockFolder } from '../../disk/folder-lock.ts';
-import { joinWithAnd } from '../../base/in-words.ts';
+import { joinWithAnd } from '../../base/join-with-and.ts';
 
 interface RestoreOptions extends StartOptions {
   readonly node?: string;

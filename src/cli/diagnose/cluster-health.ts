@@ -1,6 +1,6 @@
 /* Judges a cluster's health from the status of its nodes, and words the summary and the warnings. */
 
-import { joinWithAnd } from '../../base/in-words.ts';
+import { joinWithAnd } from '../../base/join-with-and.ts';
 import { assessCopies, filesText, lackingText, type Copies } from '../../status/file-copies.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import { countSpareNodes, countSpareVotes, findLeader, followersOf, quorumOf } from '../../status/verdict.ts';

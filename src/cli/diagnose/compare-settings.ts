@@ -8,7 +8,7 @@ import type { ClusterConfig } from '../../config/cluster-config.ts';
 import { KEEP_HISTORY } from '../../config/limits-schema.ts';
 import { ADVERTISED } from '../../config/load-config.ts';
 import { valueText, type IgnoredSetting, type SharedValues } from '../../config/shared-settings.ts';
-import { joinWithAnd } from '../../base/in-words.ts';
+import { joinWithAnd } from '../../base/join-with-and.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import type { ClusterAnswers } from '../api/query-cluster.ts';
 import { requestHttp, type NodeAnswer } from '../api/query-node.ts';

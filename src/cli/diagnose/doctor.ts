@@ -22,7 +22,7 @@ import { groupByMessage, judgeCluster, splitClusterAdvice, type Verdict } from '
 import { unreportedFaults } from './status.ts';
 import { compareSecrets, restartHints, secretHints, upgradeHints } from './status-hints.ts';
 import { filesText, lackingText } from '../../status/file-copies.ts';
-import { joinWithAnd } from '../../base/in-words.ts';
+import { joinWithAnd } from '../../base/join-with-and.ts';
 
 /** Long, because the node itself waits for external services. */
 const EXTERNAL_TIMEOUT_MS = 30_000;

@@ -3,7 +3,7 @@
 import { parseAddress } from '../../config/address.ts';
 import { isLoopback } from '../../transport/http/admin/admin-guard.ts';
 import { DO_NOT_RESTART } from '../../node/settings/start-check.ts';
-import { joinWithAnd } from '../../base/in-words.ts';
+import { joinWithAnd } from '../../base/join-with-and.ts';
 import type { KeysStatus, NodeStatus, WaitingSetting } from '../../status/node-status.ts';
 import { membersOf, type NodeAnswer } from '../api/query-node.ts';
 import { commandToRestart } from '../output.ts';

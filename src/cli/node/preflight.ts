@@ -24,7 +24,7 @@ import { isLoopback } from '../../transport/http/admin/admin-guard.ts';
 import { ListenError } from '../../transport/listen-error.ts';
 import { queryNode } from '../api/query-node.ts';
 import { tryToListen } from '../../node/settings/start-check.ts';
-import { joinWithAnd } from '../../base/in-words.ts';
+import { joinWithAnd } from '../../base/join-with-and.ts';
 
 export interface StartOptions {
   /** The file that `--config` names. */

@@ -5,7 +5,7 @@ import type { NodeId } from '../../raft/core/ids.ts';
 import type { Input } from '../../raft/core/input.ts';
 import type { Message } from '../../raft/core/messages.ts';
 import { nodeOf } from '../../raft/driver/node-core.ts';
-import type { Step } from './run-again.ts';
+import type { Step } from './replay-recording.ts';
 
 export type Phase = 'silence' | 'pre-vote' | 'vote' | 'leading' | 'last-steps';
 

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Recording } from '../../raft/driver/flight-recorder.ts';
 import type { Phase } from './explain.ts';
 import { recordingsElement } from './recordings.ts';
-import type { Row, Diagram } from './story.ts';
+import type { Row, Diagram } from './diagram.ts';
 
 const PHASES: Readonly<Record<Phase, readonly [heading: string, remark: string]>> = {
   silence: ['The leader falls silent', ''],

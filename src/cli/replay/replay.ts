@@ -5,11 +5,11 @@ import { noNodeReason } from '../api/admin-request.ts';
 import { operatorCredentials } from '../api/credentials.ts';
 import { requestHttp, failureReason } from '../api/query-node.ts';
 import { CliError, EXIT, printError, printLines } from '../output.ts';
-import { checkSteps } from './judge.ts';
+import { checkSteps } from './check-steps.ts';
 import { renderPage } from './page.ts';
 import { fetchRecordings, parseRecordings, type Recordings } from './recordings.ts';
-import { replayRecording } from './run-again.ts';
-import { buildDiagram } from './story.ts';
+import { replayRecording } from './replay-recording.ts';
+import { buildDiagram } from './diagram.ts';
 
 const TIMEOUT_MS = 5_000;
 

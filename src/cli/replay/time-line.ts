@@ -6,7 +6,7 @@
 import type { Message } from '../../raft/core/messages.ts';
 import { nodeOf } from '../../raft/driver/node-core.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
-import type { Step, Stretch } from './run-again.ts';
+import type { Step, Stretch } from './replay-recording.ts';
 
 /** A message whose arrival was recorded. `sent` is null if its sending was not. */
 export interface Delivery {

@@ -11,7 +11,7 @@ import { nodeId } from '../../base/ordered-log.ts';
 import { formatAddress, formatHost, isWildcardHost, type Address } from '../../config/address.ts';
 import type { CertificateFiles, NodeConfig } from '../../config/cluster-config.ts';
 import { checkCertificate } from '../../secrets/certificate.ts';
-import { joinWithAnd } from '../../base/in-words.ts';
+import { joinWithAnd } from '../../base/join-with-and.ts';
 import { isLoopback } from '../../transport/http/admin/admin-guard.ts';
 import { CliError } from '../output.ts';
 import { canListenOn } from '../node/preflight.ts';

@@ -1,4 +1,4 @@
-import type { LineStyle } from './present.ts';
+import type { LineStyle } from './format.ts';
 
 /**
  * The output of `conclave chat`: an interactive terminal, or a script's standard output and standard error.

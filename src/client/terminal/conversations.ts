@@ -16,7 +16,7 @@ import {
   formatLocalTime,
   quoted,
   type LineContext,
-} from './present.ts';
+} from './format.ts';
 
 const MAX_SENT_IDS = 100;
 const MAX_SHOWN = 1_000;

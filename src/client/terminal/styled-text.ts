@@ -1,5 +1,5 @@
 import { parseFileText, plainFileText } from '../../chat/text/file-address.ts';
-import type { Markup } from '../../chat/text/marks.ts';
+import type { Markup } from '../../chat/text/inline-markup.ts';
 import { markup } from '../../chat/text/markup.ts';
 import { safeLines, safeLine } from '../../chat/text/visible-text.ts';
 

@@ -18,7 +18,7 @@ import {
   formatConversationLine,
   formatMessageTime,
   type LineStyle,
-} from './present.ts';
+} from './format.ts';
 import type { Paint } from './styled-text.ts';
 import { Conversations, isSameName } from './conversations.ts';
 import { passwordPromptFor } from './typed-line.ts';

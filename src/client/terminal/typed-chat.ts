@@ -19,7 +19,7 @@ import {
   sentId,
   wentToMailbox,
   type LineContext,
-} from './present.ts';
+} from './format.ts';
 import {
   formatDelivery,
   isSameName,

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { Worker } from 'node:worker_threads';
 import type { ChatMachine } from '../../chat/chat-machine.ts';
 import type { PrepareSearch } from '../../chat/state/messages/cold-messages.ts';
-import type { HistoryStats } from '../../chat/views/history-figures.ts';
+import type { HistoryStats } from '../../chat/views/history-stats.ts';
 import type { HistoryStatus } from '../../status/node-status.ts';
 import { diskSpace } from '../../disk/disk-space.ts';
 import { HistoryFile, type HistoryReadError } from '../../disk/history-file.ts';

@@ -14,7 +14,7 @@ import type {
   VoteMessage,
 } from '../../status/cluster-events.ts';
 import type { EventStream, StreamListener } from '../../transport/http/event-routes.ts';
-import { EventAggregator } from './cluster-meters.ts';
+import { EventAggregator } from './event-aggregator.ts';
 import type { Message } from '../../raft/core/messages.ts';
 import { logIndex } from '../../raft/core/ids.ts';
 

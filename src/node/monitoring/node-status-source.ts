@@ -9,7 +9,7 @@ import { removalSentence, type MembershipMonitor } from '../members.ts';
 import type { Alarms, UnreachedPeers } from './operator-log.ts';
 import type { EventLoopWatch } from './process-and-disk.ts';
 import type { RaftFolder } from '../../raft/runtime/raft-folder.ts';
-import { joinWithAnd } from '../../base/in-words.ts';
+import { joinWithAnd } from '../../base/join-with-and.ts';
 
 export interface StatusParts {
   /** The version of the program, such as `0.5.0`. */

@@ -11,7 +11,7 @@ import { CONNECTIONS_PER_ADDRESS, KEEP_HISTORY, LimitsSchema } from '../../confi
 import type { RaftSettings } from '../../raft/driver/cluster-node.ts';
 import { MAX_CHUNK_BYTES } from '../../raft/driver/frames.ts';
 import { DEFAULT_PIPE_OPTIONS, type PipeOptions } from '../../transport/pipe/pipe-context.ts';
-import { joinWithAnd } from '../../base/in-words.ts';
+import { joinWithAnd } from '../../base/join-with-and.ts';
 
 const STOP_PHASE_MS = 1_000;
 /** The maximum size of the entries that are deferred for a follower that the majority does not need. */

@@ -15,7 +15,7 @@ import {
 } from '../../config/shared-settings.ts';
 import { NOTES_FOLDER } from '../../disk/disk.ts';
 import { adoptPath, replaceFile } from '../../disk/durable-files.ts';
-import type { AdminSource } from '../../transport/http/admin/admin-answers.ts';
+import type { AdminSource } from '../../transport/http/admin/admin-source.ts';
 import type { TaskDone } from '../../transport/pipe/submissions.ts';
 import type { Release } from '../release.ts';
 import type { Replication } from '../replication.ts';

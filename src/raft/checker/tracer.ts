@@ -4,7 +4,7 @@ import type { NodeId } from '../core/ids.ts';
 import type { Input } from '../core/input.ts';
 import { votersOf, type ReadMembership } from '../core/membership.ts';
 import type { Message } from '../core/messages.ts';
-import type { ObservedState, CoreStart, CoreStep } from './core-facts.ts';
+import type { ObservedState, CoreStart, CoreStep } from './observed-state.ts';
 import type { TraceLine, TraceStep } from './trace-file.ts';
 
 /** One line of a trace, without its node and state. */

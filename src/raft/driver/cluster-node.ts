@@ -30,7 +30,7 @@ import {
   duplicateRefusal,
   frameForEmptyNode,
   type Admission,
-} from './founding.ts';
+} from './bootstrap.ts';
 import { LostMajorityWatch, recordDataLoss, recoveringReason } from './node-core.ts';
 import { encodeFrame, mayOvertake } from './frames.ts';
 import { makeReplica, type ClusterNodeParts, type ReplicaInput, type ReplicaStart } from './make-replica.ts';

@@ -21,7 +21,7 @@ import { NodeCore } from './node-core.ts';
 import type { PeerNetwork, Peers } from './peers.ts';
 import { Replica } from './replica.ts';
 import type { Submitter, SubmitterLimits } from './submitter.ts';
-import type { NodeSelf } from './founding.ts';
+import type { NodeSelf } from './bootstrap.ts';
 import type { Observer } from './node-status.ts';
 import type { SnapshotSettings } from './snapshots.ts';
 import type { WriteSeq } from '../core/ids.ts';

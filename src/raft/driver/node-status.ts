@@ -11,7 +11,7 @@ import type { Message } from '../core/messages.ts';
 import type { DiskSpaceStatus } from './frames.ts';
 import type { StoredSnapshot } from '../storage/stores.ts';
 import type { Applier } from './applier.ts';
-import type { NodeSelf } from './founding.ts';
+import type { NodeSelf } from './bootstrap.ts';
 import type { ClusterMember, MemberAddresses } from './members-payload.ts';
 import { FIRST_VERSIONS, type Versions } from './versions.ts';
 import { withAnnouncedAddresses, type Greeting, type Peers } from './peers.ts';

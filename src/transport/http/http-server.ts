@@ -19,7 +19,7 @@ import {
   type Route,
 } from './admin/admin-guard.ts';
 import { addAdminRoutes } from './admin/admin-routes.ts';
-import type { AdminSource } from './admin/admin-answers.ts';
+import type { AdminSource } from './admin/admin-source.ts';
 import { FairSlots, boundBodies, limitHandlerTime } from './http-limits.ts';
 import { EventSockets, addEventsRoute, type EventStream } from './event-routes.ts';
 import { TRANSFER_STARTED, TRANSFER_ENDED, addFileRoutes, type FileRouteSource } from './file-routes.ts';

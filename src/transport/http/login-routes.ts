@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { SignInRedirect, SingleSignOn } from '../sso/single-sign-on.ts';
-import { MAIL_TEXTS, languageFor, type MailLanguage, type MailTexts } from '../mail/mail-words.ts';
+import { MAIL_TEXTS, languageFor, type MailLanguage, type MailTexts } from '../mail/mail-texts.ts';
 import { ProviderError } from '../sso/provider.ts';
 import { rateLimitKey } from '../pipe/rate-limits.ts';
 import { admits } from './admin/admin-guard.ts';

@@ -6,7 +6,7 @@ import { StringDecoder } from 'node:string_decoder';
 import type { PipeServer } from '../pipe/pipe-server.ts';
 import { senderOf, type ClientAddresses } from './http-gate.ts';
 import type { IrcServer } from '../irc/irc-server.ts';
-import { languageFor } from '../mail/mail-words.ts';
+import { languageFor } from '../mail/mail-texts.ts';
 
 /** The largest message, as each is held in memory as a whole. */
 const MAX_MESSAGE_BYTES = 64 * 1_024;

@@ -3,7 +3,7 @@
 import { isUtf8 } from 'node:buffer';
 import { Busboy } from '@fastify/busboy';
 import { decodeText } from '../../config/config-error.ts';
-import { isCredential } from './webhook-fields.ts';
+import { isCredential } from '../../chat/text/webhook-fields.ts';
 
 export type Form = ReadonlyArray<readonly [name: string, value: string]>;
 

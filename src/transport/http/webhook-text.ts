@@ -2,7 +2,7 @@
 
 import { normalizeAllMentions } from '../../chat/text/all-mentions.ts';
 import { asText, webhookText } from '../../chat/text/slack-text.ts';
-import { isCredential, isObject, mayPost, withoutTerminalCodes } from './webhook-fields.ts';
+import { isCredential, isObject, mayPost, withoutTerminalCodes } from '../../chat/text/webhook-fields.ts';
 import { hexDigit, isUser, type Body, type Form } from './webhook-forms.ts';
 
 /** The longest text, in bytes of UTF-8. */

@@ -1,11 +1,11 @@
 import { setImmediate } from 'node:timers/promises';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { IntegrationViews } from '../../chat/views/outside-views.ts';
+import type { IntegrationViews } from '../../chat/views/integration-views.ts';
 import { MAX_BURST, RESTORED } from '../../chat/state/settings-and-hooks.ts';
 import { refused, type ChatResult } from '../../chat/state/result.ts';
 import { replyTo } from '../../chat/protocol/replies.ts';
 import { withoutBrackets } from '../../chat/text/read-replies.ts';
-import { hookKeyOf } from '../pipe/client-identity.ts';
+import { hookKeyOf } from '../pipe/secret-hashes.ts';
 import { rateLimitKey } from '../pipe/rate-limits.ts';
 import type { NodeCommands, TaskDone } from '../pipe/submissions.ts';
 import type { ClientAddresses } from './http-gate.ts';

@@ -1,6 +1,6 @@
 import type { AccountIndex } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
-import { clientKeyOf } from '../pipe/client-identity.ts';
+import { clientKeyOf } from '../pipe/secret-hashes.ts';
 import { guestClientKeyOf, guestIdsOf } from '../pipe/guest-ids.ts';
 import type { IrcContext } from './irc-context.ts';
 import { idOfName } from '../../chat/state/people.ts';

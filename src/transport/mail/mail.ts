@@ -5,7 +5,7 @@ import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { PersonSummary } from '../../chat/views/people-views.ts';
 import { KeyedRateLimiter } from '../http/http-limits.ts';
 import { sign, verifySigned } from '../sso/single-sign-on.ts';
-import { fillPlaceholders, mailTextsFor } from './mail-words.ts';
+import { fillPlaceholders, mailTextsFor } from './mail-texts.ts';
 import { failureOf, type Email, type Mailer, type SendOptions } from './mailer.ts';
 import { PendingResets, type ResetPeers, type ResetRequest } from './pending-resets.ts';
 import { idOfName } from '../../chat/state/people.ts';

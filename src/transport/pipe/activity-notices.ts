@@ -1,8 +1,8 @@
 import type { AccountIndex } from '../../chat/ids.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
-import { fieldsOf } from '../../chat/views/lines.ts';
-import { isText } from '../../chat/views/who-sees.ts';
+import { fieldsOf } from '../../chat/views/format-lines.ts';
+import { isText } from '../../chat/views/visibility.ts';
 import type { Connection } from './connection.ts';
 
 /**

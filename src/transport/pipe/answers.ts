@@ -18,7 +18,7 @@ import type { ConversationQuery } from '../../chat/protocol/requests.ts';
 import { refused } from '../../chat/state/result.ts';
 import { LIST_ALL_PREFIX, LIST_MATCHED_PREFIX } from '../../chat/text/read-replies.ts';
 import type { FrozenNames } from '../../chat/views/chat-views.ts';
-import type { Answer, AnswerOrGenerator, QueryContext } from '../../chat/views/question.ts';
+import type { Answer, AnswerOrGenerator, QueryContext } from '../../chat/views/query.ts';
 import type { ReadId } from '../../base/ordered-log.ts';
 import type { Pause, PendingReads } from '../../base/cold-store.ts';
 import { publicKeyOf } from '../push-notices.ts';

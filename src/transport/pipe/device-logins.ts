@@ -10,7 +10,7 @@ import type { AccountIndex, ClientKey, MessageId } from '../../chat/ids.ts';
 import { replyTo, type ShortResult } from '../../chat/protocol/replies.ts';
 import type { ParsedLine, Request } from '../../chat/protocol/requests.ts';
 import type { LoginProof } from '../../chat/rules/logins.ts';
-import { clientKeyOf } from './client-identity.ts';
+import { clientKeyOf } from './secret-hashes.ts';
 import type { Connection, PendingRequest, Steps } from './connection.ts';
 import { guestClientKeyOf } from './guest-ids.ts';
 import { nameOfId } from './passwords/passwords.ts';

@@ -4,7 +4,7 @@ import { gapNotice, historyNotice, statusNotices } from '../../chat/protocol/rep
 import type { ConnectionView } from '../../chat/views/chat-views.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
-import { devicePushLine, roomPushLine } from '../../chat/views/lines.ts';
+import { devicePushLine, roomPushLine } from '../../chat/views/format-lines.ts';
 import { activityNotice } from './activity-notices.ts';
 import type { Connection } from './connection.ts';
 import { withFileUrl } from './files.ts';

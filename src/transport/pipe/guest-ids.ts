@@ -6,7 +6,7 @@
 import { createHmac } from 'node:crypto';
 import type { AccountIndex, ClientKey } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
-import { clientKeyOf } from './client-identity.ts';
+import { clientKeyOf } from './secret-hashes.ts';
 
 /** How many client IDs are derived per nick. Nicks are often reused, and each IRC guest needs an ID that the chat has not seen. */
 const IDS_PER_NICK = 64;

@@ -22,7 +22,7 @@ import {
   hookKeyOf,
   invitationKeyOf,
   loginCodeKeyOf,
-} from './client-identity.ts';
+} from './secret-hashes.ts';
 import { DeviceLogins } from './device-logins.ts';
 import { subscribe } from './push-subscription.ts';
 import { wait, type Connection, type PendingRequest, type Role, type Steps } from './connection.ts';

@@ -21,7 +21,7 @@ import { withoutDuration, type Verdict } from './model/verdict.ts';
 import { liveScene, formatDuration, type PageMessage } from './model/cluster-view.ts';
 import { Charts, LogEnds, Timeline } from './parts/charts.tsx';
 import { Failovers, OutageCard } from './parts/failovers.tsx';
-import { Legend, Diagram } from './parts/picture.tsx';
+import { Legend, Diagram } from './parts/diagram.tsx';
 import { Store, usePageState } from './store.ts';
 import { refreshNodes, openEvents, openSocket, siteNodes } from '../shared/connections/open-connection.ts';
 

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { isUtf8 } from '../../../src/chat/bytes/byte-reader.ts';
-import { randomRuns } from '../../support/random-runs.ts';
+import { randomRuns } from '../../support/test-depth.ts';
 
 const strict = new TextDecoder('utf-8', { fatal: true });
 

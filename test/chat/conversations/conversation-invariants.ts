@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { messageId } from '../../../src/chat/ids.ts';
 import { decodeLineHead, type LineHead } from '../../../src/chat/state/messages/message-codec.ts';
-import { messageLocations } from '../places.ts';
+import { messageLocations } from '../message-locations.ts';
 
 /**
  * Asserts the invariants of conversations. `pinned` lists the messages that may outlive trimming because they

@@ -3,10 +3,10 @@ import { describe, expect, it } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
-import { randomRuns } from '../../support/random-runs.ts';
-import { copyOf } from '../snapshot/carry.ts';
+import { randomRuns } from '../../support/test-depth.ts';
+import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { checkConversations } from './conversation-invariants.ts';
-import { randomConversationLog, ModelCheckedChat } from './random-talk.ts';
+import { randomConversationLog, ModelCheckedChat } from './random-conversations.ts';
 
 /** Remove `endOnFailure` to shrink a failing log, which may take minutes. */
 const RUNS = { numRuns: randomRuns(100), endOnFailure: true };

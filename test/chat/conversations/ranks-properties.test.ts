@@ -2,12 +2,12 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
-import { randomRuns } from '../../support/random-runs.ts';
+import { randomRuns } from '../../support/test-depth.ts';
 import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
-import { copyOf } from '../snapshot/carry.ts';
+import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { checkConversations } from './conversation-invariants.ts';
 import { withRanks } from './random-ranks.ts';
-import { randomConversationLog, ModelCheckedChat } from './random-talk.ts';
+import { randomConversationLog, ModelCheckedChat } from './random-conversations.ts';
 
 /** Limits that are high enough for other rules to decide most commands. */
 const LOOSE_LIMITS = {

@@ -13,8 +13,8 @@ import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversatio
 import { MessageMetadata } from '../../../src/chat/state/message-metadata.ts';
 import { seededRandom } from '../../../src/raft/core/random.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
-import { copyOf } from '../snapshot/carry.ts';
-import { TypingUsersOnVersion5 } from './typed.ts';
+import { copyOf } from '../snapshot/snapshot-helpers.ts';
+import { TypingUsersOnVersion5 } from './typing-users.ts';
 
 const PEOPLE = Array.from({ length: 12 }, (_, at) => `p${at}`);
 const EMOJI = ['👍', '🎉', '👀'];

@@ -19,7 +19,7 @@ import {
   type Chat,
   type TestConnection,
 } from '../harness.ts';
-import { copyOf } from '../snapshot/carry.ts';
+import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
 const createApp = (name: string, key = `key of ${name}`): CommandBody => ({ kind: 'app', name, key });
 const revokeApp = (name: string): CommandBody => ({ kind: 'unapp', name });

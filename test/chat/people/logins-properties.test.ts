@@ -5,13 +5,13 @@ import { accountIndex } from '../../../src/chat/ids.ts';
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
-import { randomRuns } from '../../support/random-runs.ts';
+import { randomRuns } from '../../support/test-depth.ts';
 import { checkConversations } from '../conversations/conversation-invariants.ts';
-import { TIGHT_CONVERSATION_LIMITS, randomConversationLog } from '../conversations/random-talk.ts';
-import { StepFitter } from '../fitter.ts';
+import { TIGHT_CONVERSATION_LIMITS, randomConversationLog } from '../conversations/random-conversations.ts';
+import { StepFitter } from '../step-fitter.ts';
 import { n1, n2, chatWithNextRules } from '../harness.ts';
 import { applyStep, type RawStep, type Step } from '../random-log.ts';
-import { copyOf } from '../snapshot/carry.ts';
+import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
 const name = fc.constantFrom('ann', 'Bob', 'cleo');
 const id = name.map((it) => `${it}123`);

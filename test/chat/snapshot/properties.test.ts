@@ -4,12 +4,12 @@ import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { asBytes } from '../../../src/chat/bytes/byte-writer.ts';
 import { SnapshotError } from '../../../src/chat/snapshot/snapshot-format.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
-import { StepFitter } from '../fitter.ts';
+import { StepFitter } from '../step-fitter.ts';
 import { Chat, n1, n2 } from '../harness.ts';
 import { checkInvariants } from '../invariants.ts';
 import { randomLog, applyStep, TIGHT_LIMITS, type RawStep, type Step } from '../random-log.ts';
-import { copyOf, concatPieces, piecesOf, restore, drainSnapshot } from './carry.ts';
-import { randomRuns } from '../../support/random-runs.ts';
+import { copyOf, concatPieces, piecesOf, restore, drainSnapshot } from './snapshot-helpers.ts';
+import { randomRuns } from '../../support/test-depth.ts';
 
 const RUNS = { numRuns: randomRuns(150) };
 

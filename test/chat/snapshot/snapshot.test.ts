@@ -4,7 +4,7 @@ import { messageId } from '../../../src/chat/ids.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import { snapshotPieces } from '../../../src/chat/snapshot/encode-snapshot.ts';
 import { Chat, collect, create, hello, loggedInClient, login, n1, n2, send, textsOf } from '../harness.ts';
-import { copyOf, concatPieces, piecesOf, restore, drainSnapshot } from './carry.ts';
+import { copyOf, concatPieces, piecesOf, restore, drainSnapshot } from './snapshot-helpers.ts';
 
 const MAX_PIECE_BYTES = 64 * 1_024;
 

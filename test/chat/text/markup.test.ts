@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { randomRuns } from '../../support/random-runs.ts';
-import { stepsOf } from '../../support/steps.ts';
-import { ADDRESSES, AROUND_ADDRESSES, LINKED_TEXTS, MARKED_TEXTS, PLAIN_TEXTS } from './typed-texts.ts';
-import type { Markup } from '../../../src/chat/text/marks.ts';
+import { randomRuns } from '../../support/test-depth.ts';
+import { stepsOf } from '../../support/count-steps.ts';
+import { ADDRESSES, AROUND_ADDRESSES, LINKED_TEXTS, MARKED_TEXTS, PLAIN_TEXTS } from './sample-texts.ts';
+import type { Markup } from '../../../src/chat/text/inline-markup.ts';
 import { markup, plainText } from '../../../src/chat/text/markup.ts';
 
 /** Renders parsed markup compactly, with each styled part as `type(content)`. */

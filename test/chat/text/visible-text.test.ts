@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
-import { stepsOf } from '../../support/steps.ts';
-import { HIDDEN_SIGNS } from './typed-texts.ts';
+import { stepsOf } from '../../support/count-steps.ts';
+import { HIDDEN_SIGNS } from './sample-texts.ts';
 import { safeLine, safeLines, visibleText } from '../../../src/chat/text/visible-text.ts';
 
 /** Every Unicode code point except surrogates. */

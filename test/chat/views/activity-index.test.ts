@@ -10,7 +10,7 @@ import type { ChatState } from '../../../src/chat/state/chat-state.ts';
 import { Column, PairIndex } from '../../../src/chat/state/containers/columns.ts';
 import { IdList } from '../../../src/chat/state/containers/message-lists.ts';
 import { ActivityIndexer } from '../../../src/chat/views/activity-index.ts';
-import { QueryChat } from './asking.ts';
+import { QueryChat } from './query-chat.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 

@@ -10,7 +10,7 @@ import type { ActivityQuery } from '../../../src/chat/views/activity.ts';
 import { ActivityIndexer } from '../../../src/chat/views/activity-index.ts';
 import { runView } from '../../../src/base/run-view.ts';
 import { send } from '../harness.ts';
-import { NamedUsers } from '../conversations/people-by-name.ts';
+import { NamedUsers } from '../conversations/named-users.ts';
 
 /** Ann, ben and cleo in the open room #hall. */
 class Hall extends NamedUsers {

@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { QueryChat, STORAGES, type Storage } from './asking.ts';
+import { QueryChat, STORAGES, type Storage } from './query-chat.ts';
 
 const LINES = 1_100;
 

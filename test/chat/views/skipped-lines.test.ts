@@ -5,7 +5,7 @@
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { MessageStore } from '../../../src/chat/state/messages/message-store.ts';
-import { QueryChat, STORAGES } from './asking.ts';
+import { QueryChat, STORAGES } from './query-chat.ts';
 
 const FLOOD = 2_000;
 /** The maximum number of message reads in one step. */

@@ -6,10 +6,10 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
 import type { Line } from '../../../src/chat/views/conversation-types.ts';
 import { messageId, type AccountIndex } from '../../../src/chat/ids.ts';
-import { randomRuns } from '../../support/random-runs.ts';
+import { randomRuns } from '../../support/test-depth.ts';
 import { send } from '../harness.ts';
-import { NamedUsers } from '../conversations/people-by-name.ts';
-import { copyOf } from '../snapshot/carry.ts';
+import { NamedUsers } from '../conversations/named-users.ts';
+import { copyOf } from '../snapshot/snapshot-helpers.ts';
 
 const PEOPLE = ['ann', 'bob', 'cleo'] as const;
 const ROOMS = ['#hall', '#open'] as const;

@@ -7,7 +7,7 @@ import {
 } from '../../../src/cli/diagnose/history.ts';
 import { KEEP_HISTORY } from '../../../src/config/limits-schema.ts';
 import type { HistoryStatus, NodeStatus } from '../../../src/status/node-status.ts';
-import { up } from './answers.ts';
+import { up } from './node-answers.ts';
 
 const HISTORY: HistoryStatus = {
   lines: 412_345,

@@ -3,7 +3,7 @@ import { withoutColours } from '../../../src/cli/output.ts';
 import type { NodeAnswer } from '../../../src/cli/api/query-node.ts';
 import { judgeCluster } from '../../../src/cli/diagnose/cluster-health.ts';
 import { renderStatus } from '../../../src/cli/diagnose/status.ts';
-import { down, keyRejected, up } from './answers.ts';
+import { down, keyRejected, up } from './node-answers.ts';
 
 const render = (answers: readonly NodeAnswer[]): string =>
   `\n${renderStatus(answers, judgeCluster(answers), withoutColours)}\n`;

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { csvField, welcomeText, writeWelcome } from '../../../src/cli/import-export/import-cluster.ts';
-import { ScratchFolder } from '../../import-export/made-archives.ts';
+import { ScratchFolder } from '../../import-export/export-fixtures.ts';
 
 const HEADINGS = 'mail,name,account,one-time password,page';
 const ANN = 'ann@example.org,"Lee, Ann",ann,aaaa-2222-bbbb,http://127.0.0.1:8001';

@@ -6,8 +6,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { joinCluster } from '../../../src/cli/node/join-cluster.ts';
 import { joinedFilePath, loadJoined } from '../../../src/config/load-config.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
-import { statusWith } from '../../transport/http/statuses.ts';
-import { memberOf } from '../admin/some-members.ts';
+import { statusWith } from '../../transport/http/stub-status.ts';
+import { memberOf } from '../admin/member-fixtures.ts';
 
 let member: Server;
 let memberAddress: string;

@@ -14,7 +14,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { feedWatchdog, journalPrefix, notifyReady } from '../../../src/cli/node/systemd.ts';
 import type { NodeStatus } from '../../../src/status/node-status.ts';
 import { until } from '../../support/until.ts';
-import { statusWith } from '../../transport/http/statuses.ts';
+import { statusWith } from '../../transport/http/stub-status.ts';
 
 let folder: string;
 let notified: string;

@@ -7,7 +7,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { replay } from '../../../src/cli/replay/replay.ts';
 import { parseRecordings } from '../../../src/cli/replay/recordings.ts';
-import { replayRecording } from '../../../src/cli/replay/run-again.ts';
+import { replayRecording } from '../../../src/cli/replay/replay-recording.ts';
 import { logIndex } from '../../../src/raft/core/ids.ts';
 import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
 import type { Recording } from '../../../src/raft/driver/flight-recorder.ts';
@@ -17,8 +17,8 @@ import {
   startMemoryCluster,
   type TestNode,
   type MemoryCluster,
-} from '../../raft/driver/support/node-lab.ts';
-import { IS_DEEP } from '../../support/random-runs.ts';
+} from '../../raft/driver/support/memory-cluster.ts';
+import { IS_DEEP } from '../../support/test-depth.ts';
 
 const recordingOf = ({ node }: TestNode): Recording => JSON.parse(node.recording ?? '') as Recording;
 const replayOf = (nodes: readonly TestNode[]) => replay({ recordings: nodes.map(recordingOf), missing: [] });

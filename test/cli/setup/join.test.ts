@@ -5,7 +5,7 @@ import { planNode, type JoinOptions } from '../../../src/cli/setup/join.ts';
 import { entryOf, nextId, copyNodeTo, withNode } from '../../../src/cli/setup/new-node.ts';
 import type { ClusterConfig, NodeConfig } from '../../../src/config/cluster-config.ts';
 import { resolveConfig } from '../../../src/config/load-config.ts';
-import { statusWith } from '../../transport/http/statuses.ts';
+import { statusWith } from '../../transport/http/stub-status.ts';
 
 const FILE = '/etc/conclave/cluster.config.json';
 const pem = (name: string): string =>

@@ -11,8 +11,8 @@ import { DO_NOT_RESTART } from '../../../src/node/settings/start-check.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import type { NodeStatus } from '../../../src/status/node-status.ts';
 import { PERMIT_MS } from '../../../src/transport/http/admin/restart-routes.ts';
-import { adminSourceWith } from '../../transport/http/admin/admin-source.ts';
-import { statusWith } from '../../transport/http/statuses.ts';
+import { adminSourceWith } from '../../transport/http/admin/stub-admin-source.ts';
+import { statusWith } from '../../transport/http/stub-status.ts';
 
 /** A fake cluster whose leader serves the real HTTP routes. */
 class Cluster implements RestartCluster {

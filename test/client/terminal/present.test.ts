@@ -7,7 +7,7 @@ import {
   formatMessage,
   formatPlainReply,
   formatMessageTime,
-} from '../../../src/client/terminal/present.ts';
+} from '../../../src/client/terminal/format.ts';
 import { StatusReporter } from '../../../src/client/terminal/terminal-chat.ts';
 
 const reply = (overrides: Partial<ClientReply>): ClientReply => ({

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { MemberStatus, NodeStatus } from '../../../src/status/node-status.ts';
 import { PERMIT_MS } from '../../../src/transport/http/admin/restart-routes.ts';
-import { IS_DEEP } from '../../support/random-runs.ts';
+import { IS_DEEP } from '../../support/test-depth.ts';
 import { until } from '../../support/until.ts';
 import { Child, Lab, hasProgram, whyNoMachines, type Machine } from './machines.ts';
 

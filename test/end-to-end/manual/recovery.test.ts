@@ -6,10 +6,10 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { IS_DEEP } from '../../support/random-runs.ts';
+import { IS_DEEP } from '../../support/test-depth.ts';
 import { until } from '../../support/until.ts';
-import { Site, type Machine } from './machines.ts';
-import { sectionOf, stepsOf, type Step } from './steps.ts';
+import { Site, type Machine } from './fake-machines.ts';
+import { sectionOf, stepsOf, type Step } from './manual-steps.ts';
 
 const IDS = ['n1', 'n2', 'n3'] as const;
 const RECOVERY = 'trouble.md#most-nodes-have-lost-their-data';

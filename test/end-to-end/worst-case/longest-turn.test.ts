@@ -14,12 +14,12 @@ import { formatAddress } from '../../../src/config/address.ts';
 import { holderKey, newSecret, credentialsFor } from '../../../src/secrets/cluster-keys.ts';
 import { buildHttpApp, routesOf, type HttpServerOptions } from '../../../src/transport/http/http-server.ts';
 import { COMMANDS as IRC_COMMANDS } from '../../../src/transport/irc/commands/index.ts';
-import { IS_DEEP } from '../../support/random-runs.ts';
+import { IS_DEEP } from '../../support/test-depth.ts';
 import { RealCluster } from '../../support/real-cluster.ts';
 import { IrcFlooder, PipeFlooder } from './flooder.ts';
-import { AUTHORITY, EXTERNAL_SERVICE_STEPS, ExternalServers } from './outside-steps.ts';
+import { AUTHORITY, EXTERNAL_SERVICE_STEPS, ExternalServers } from './external-service-steps.ts';
 import { HTTP_STEPS, IRC_STEPS, PIPE_STEPS, type Attempt, type Step } from './steps.ts';
-import { UNREPEATABLE } from './unrepeatable.ts';
+import { UNREPEATABLE } from './unrepeatable-steps.ts';
 import { DELETION_STEPS, VERSION_6_STEPS } from './version-6-steps.ts';
 import {
   ACTORS,

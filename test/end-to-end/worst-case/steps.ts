@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { until } from '../../support/until.ts';
 import type { PipeFlooder } from './flooder.ts';
-import type { ExternalServers } from './outside-steps.ts';
+import type { ExternalServers } from './external-service-steps.ts';
 import {
   EMOJI,
   FIRST_BLOCKED,

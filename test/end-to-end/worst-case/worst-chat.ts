@@ -17,7 +17,7 @@ import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import { Applier } from '../../../src/raft/driver/applier.ts';
 import { encodeVersions } from '../../../src/raft/driver/versions.ts';
 import { bootstrapFromState } from '../../../src/raft/runtime/raft-folder.ts';
-import { hookKeyOf } from '../../../src/transport/pipe/client-identity.ts';
+import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import { Chat, n1, n2, type TestConnection } from '../../chat/harness.ts';
 
 export const times = <It>(count: number, make: (at: number) => It): It[] =>

@@ -25,7 +25,7 @@ export const boundsBugs: readonly Mutant[] = [
     file: 'src/raft/core/replication-leader.ts',
     find: 'return needsSnapshot(state, peer) || !isWindowFull(state, peer);',
     replace: 'return true;',
-    heldBy: 'test/raft/core/put-off.test.ts',
+    heldBy: 'test/raft/core/deferred-replication.test.ts',
   },
   {
     name: 'all-for-who-takes-nothing',
@@ -35,7 +35,7 @@ export const boundsBugs: readonly Mutant[] = [
     file: 'src/raft/core/progress.ts',
     find: 'vainRounds >= MAX_FAILED_ROUNDS;',
     replace: 'vainRounds < 0;',
-    heldBy: 'test/raft/driver/bounds.test.ts',
+    heldBy: 'test/raft/driver/overload-and-full-disks.test.ts',
   },
   {
     name: 'memory-for-what-was-not-taken',
@@ -44,7 +44,7 @@ export const boundsBugs: readonly Mutant[] = [
     file: 'src/raft/driver/replica.ts',
     find: '!this.#hasAppended(message)) this.#parts.memory?.undoLast();',
     replace: 'message === received && this.#hasAppended(message)) return;',
-    heldBy: 'test/raft/driver/bounds.test.ts',
+    heldBy: 'test/raft/driver/overload-and-full-disks.test.ts',
   },
   {
     name: 'memory-kept-for-who-lags',
@@ -171,7 +171,7 @@ export const boundsBugs: readonly Mutant[] = [
     file: 'src/raft/storage/log-writer.ts',
     find: 'capacity - position - this.#writingBytes;',
     replace: 'capacity - position;',
-    heldBy: 'test/raft/storage/full-disk.test.ts',
+    heldBy: 'test/raft/storage/log-full-disk.test.ts',
   },
   {
     name: 'inputs-left-over-forgotten',

@@ -6,7 +6,7 @@ export const chatBugs: readonly Mutant[] = [
     name: 'apply-reads-the-clock',
     origin: shippedBy('nomad', '#13725'),
     breaks: 'The time of a message is taken when it is applied: replicas differ.',
-    file: 'src/chat/rules/earlier.ts',
+    file: 'src/chat/rules/older-rules.ts',
     find: '        wallTimeMs,\n        text,\n',
     replace: '        wallTimeMs: Date.now(),\n        text,\n',
   },

@@ -60,7 +60,7 @@ export const commitBugs: readonly Mutant[] = [
     file: 'src/raft/core/replication-follower.ts',
     find: '  if (matchesLeader) state.commitTo(commitIndex);\n',
     replace: '  if (matchesLeader || commitIndex > 0) state.commitTo(commitIndex);\n',
-    heldBy: 'test/raft/core/forgotten-disk.test.ts',
+    heldBy: 'test/raft/core/lost-disk-writes.test.ts',
   },
   {
     name: 'applies-uncommitted',

@@ -1,7 +1,7 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
 const WHO_SEES = 'test/chat/views/who-sees.test.ts';
-const WHO_MAY_WHAT = 'test/chat/conversations/who-may-what.test.ts';
+const WHO_MAY_WHAT = 'test/chat/conversations/history-and-devices.test.ts';
 const AGAINST_THE_MODEL = 'test/chat/conversations/properties.test.ts';
 
 /** Bugs of rooms, history and devices. */
@@ -44,7 +44,7 @@ export const conversationBugs: readonly Mutant[] = [
     name: 'room-shown-to-who-left',
     origin: plantedByUs,
     breaks: 'Who has left a room goes on to be shown what is said there.',
-    file: 'src/chat/views/who-sees.ts',
+    file: 'src/chat/views/visibility.ts',
     find: 'const membership = memberOf(conversation, account);',
     replace: 'const membership = memberOf(conversation, account) ?? { since: 0, readsFrom: 0 };',
   },
@@ -52,7 +52,7 @@ export const conversationBugs: readonly Mutant[] = [
     name: 'joining-shows-the-past',
     origin: plantedByUs,
     breaks: 'Who joins a room may read what was said before.',
-    file: 'src/chat/views/who-sees.ts',
+    file: 'src/chat/views/visibility.ts',
     find: 'const readsFrom = firstReadable(conversation, membership);',
     replace: 'const readsFrom = 0;',
   },
@@ -114,7 +114,7 @@ export const conversationBugs: readonly Mutant[] = [
     name: 'blocked-speaks-in-rooms',
     origin: plantedByUs,
     breaks: 'Whom one has blocked is read in rooms all the same.',
-    file: 'src/chat/views/who-sees.ts',
+    file: 'src/chat/views/visibility.ts',
     find: 'message >= readsFrom && !isHidden(blocks, sender, message);',
     replace: 'message >= readsFrom;',
     heldBy: WHO_MAY_WHAT,
@@ -123,7 +123,7 @@ export const conversationBugs: readonly Mutant[] = [
     name: 'newcomers-read-edits',
     origin: plantedByUs,
     breaks: 'Whoever joins a room reads older messages when they are edited.',
-    file: 'src/chat/views/who-sees.ts',
+    file: 'src/chat/views/visibility.ts',
     find: 'return wasVisibleTo(viewer, about, sender) &&',
     replace: 'return wasVisibleTo(viewer, id, sender) &&',
     heldBy: WHO_SEES,
@@ -132,7 +132,7 @@ export const conversationBugs: readonly Mutant[] = [
     name: 'blocked-speaks-by-editing',
     origin: plantedByUs,
     breaks: 'Whom one has blocked is read in rooms if he edits an old message.',
-    file: 'src/chat/views/who-sees.ts',
+    file: 'src/chat/views/visibility.ts',
     find: "isHidden(blocks, sender, lastEdit) ? 'hidden-by-edit' : 'whole';",
     replace: "isHidden(blocks, sender, lastEdit) ? 'whole' : 'whole';",
     heldBy: WHO_SEES,

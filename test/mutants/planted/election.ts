@@ -184,6 +184,6 @@ export const electionBugs: readonly Mutant[] = [
     file: 'src/raft/core/role-change.ts',
     find: "state.role.kind === 'leader' ? drawElectionTimer(state.options) : state.role.timer;",
     replace: 'drawElectionTimer(state.options);',
-    heldBy: 'test/raft/core/figure-2.test.ts',
+    heldBy: 'test/raft/core/figure-2-rules.test.ts',
   },
 ];

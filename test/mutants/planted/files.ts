@@ -1,6 +1,6 @@
 import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-const WORLD = 'test/simulation/files.test.ts';
+const WORLD = 'test/simulation/file-replication.test.ts';
 const KEEPER = 'src/uploads/file-keeper.ts';
 const STORE = 'test/uploads/file-store.test.ts';
 
@@ -29,7 +29,7 @@ export const fileBugs: readonly Mutant[] = [
     name: 'files-sent-to-a-full-disk',
     origin: shippedBy('Conclave', '0.4.1'),
     breaks: 'A node without room for files has the others send those that it lacks all the same.',
-    file: 'src/uploads/copies.ts',
+    file: 'src/uploads/file-copier.ts',
     find: '      await folder.checkRoom(this.#find(id)?.bytes ?? 0);\n',
     replace: '',
     heldBy: STORE,

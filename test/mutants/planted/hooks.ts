@@ -1,6 +1,6 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const HOOKS = 'test/chat/conversations/hooks.test.ts';
+const HOOKS = 'test/chat/conversations/webhooks-and-push.test.ts';
 
 /** Bugs of webhooks and of who is told of messages while no page is open. */
 export const hookBugs: readonly Mutant[] = [

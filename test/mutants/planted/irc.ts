@@ -1,6 +1,6 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const LINES = 'test/transport/irc/no-line-lost.test.ts';
+const LINES = 'test/transport/irc/reconnects.test.ts';
 
 /** Bugs of the IRC door that lose or repeat what was said. */
 export const ircBugs: readonly Mutant[] = [
@@ -18,7 +18,7 @@ export const ircBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'A client comes back while its dead connection looks alive, is cut off again, and misses what lies between.',
-    file: 'src/transport/pipe/client-identity.ts',
+    file: 'src/transport/pipe/secret-hashes.ts',
     find: 'proof, device.after as MessageId | 0',
     replace: 'proof, 0',
     heldBy: LINES,

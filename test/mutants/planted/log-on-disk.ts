@@ -114,7 +114,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     file: 'src/raft/storage/log-writer.ts',
     find: '      retry?.();\n',
     replace: '      if (lack !== lack) retry?.();\n',
-    heldBy: 'test/raft/storage/log-writing.test.ts',
+    heldBy: 'test/raft/storage/log-writer.test.ts',
   },
   {
     name: 'full-disk-for-ever',
@@ -156,7 +156,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     file: 'src/raft/storage/log-reader.ts',
     find: 'getU64(view, start + TERM_OFFSET) === term;',
     replace: 'term > 0;',
-    heldBy: 'test/raft/storage/entry-reader.test.ts',
+    heldBy: 'test/raft/storage/log-reader.test.ts',
   },
   {
     name: 'stored-commands-sent-without-bytes',
@@ -185,7 +185,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     find: 'const bytes = log.bytesBetween(logIndex(middle), index) + (index - middle) * ENTRY_OVERHEAD_BYTES;',
     replace:
       'let bytes = 0;\n    for (let at = middle + 1; at <= index; at += 1) bytes += log.entryAt(logIndex(at)).bytes.byteLength;',
-    heldBy: 'test/raft/driver/disk-room.test.ts',
+    heldBy: 'test/raft/driver/disk-usage.test.ts',
   },
   {
     name: 'drop-forgotten-while-a-segment-begins',
@@ -194,7 +194,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     file: 'src/raft/storage/log-writer.ts',
     find: '      this.#dropCovered();\n',
     replace: '',
-    heldBy: 'test/raft/storage/log-dropping.test.ts',
+    heldBy: 'test/raft/storage/log-compaction.test.ts',
   },
   {
     name: 'covered-log-kept-at-a-start',
@@ -213,7 +213,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     file: 'src/raft/runtime/raft-folder.ts',
     find: '    dropCoveredLog(unlocked, options.nodeId);\n',
     replace: '',
-    heldBy: 'test/raft/storage/folder-lock-full.test.ts',
+    heldBy: 'test/raft/storage/folder-lock-full-disk.test.ts',
   },
   {
     name: 'truncated-entries-sought-in-old-segment',
@@ -222,7 +222,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     file: 'src/raft/storage/log-writer.ts',
     find: '      for (const { drops } of group) for (const record of drops) this.#older.apply(record);\n',
     replace: '',
-    heldBy: 'test/raft/storage/entry-reader.test.ts',
+    heldBy: 'test/raft/storage/log-reader.test.ts',
   },
   {
     name: 'stored-sends-outlive-their-connection',

@@ -1,9 +1,9 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
 const APPS = 'test/chat/people/app-passwords.test.ts';
-const COMPANY = 'test/chat/people/company-logins.test.ts';
-const MAIL = 'test/chat/people/mail-addresses.test.ts';
-const TICKETS = 'test/transport/sso/company-logins.test.ts';
+const COMPANY = 'test/chat/people/sso-login.test.ts';
+const MAIL = 'test/chat/people/email.test.ts';
+const TICKETS = 'test/transport/sso/single-sign-on.test.ts';
 
 /** Bugs of app passwords, logins at a company, and links in mail: of those that keep somebody out. */
 export const loginBugs: readonly Mutant[] = [

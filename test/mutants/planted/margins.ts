@@ -1,6 +1,6 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const MARGINS = 'test/chat/conversations/messages-and-margins.test.ts';
+const MARGINS = 'test/chat/conversations/message-metadata.test.ts';
 
 /** Bugs of replies, reactions, pins and files. */
 export const marginBugs: readonly Mutant[] = [

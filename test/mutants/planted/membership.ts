@@ -115,7 +115,7 @@ export const membershipBugs: readonly Mutant[] = [
     file: 'src/raft/core/leader.ts',
     find: 'return countResponsive(state, role, voters) >=',
     replace: 'return countResponsive(state, role, [...new Set([...voters, state.id])]) >=',
-    heldBy: 'test/raft/core/removal.test.ts',
+    heldBy: 'test/raft/core/member-removal.test.ts',
   },
   {
     name: 'readded-member-still-leaving',
@@ -124,6 +124,6 @@ export const membershipBugs: readonly Mutant[] = [
     file: 'src/raft/core/membership-leader.ts',
     find: '      peer.leavingAt = null;\n',
     replace: '',
-    heldBy: 'test/raft/core/removal.test.ts',
+    heldBy: 'test/raft/core/member-removal.test.ts',
   },
 ];

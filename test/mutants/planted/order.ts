@@ -1,10 +1,10 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const WRITERS = 'test/chat/conversations/who-writes.test.ts';
-const MARKS = 'test/chat/conversations/marks.test.ts';
-const UNSAYING = 'test/node/history/unsaying.test.ts';
-const TALKS = 'test/chat/conversations/talks.test.ts';
-const BESIDE = 'test/chat/brought-beside-written.test.ts';
+const WRITERS = 'test/chat/conversations/write-permissions.test.ts';
+const MARKS = 'test/chat/conversations/unread-marks-and-stars.test.ts';
+const UNSAYING = 'test/node/history/purge-messages.test.ts';
+const TALKS = 'test/chat/conversations/group-conversations.test.ts';
+const BESIDE = 'test/chat/import-preserves-messages.test.ts';
 
 /** Bugs of who writes in a room, of talks, of marks that go back, and of what operators delete. */
 export const orderBugs: readonly Mutant[] = [
@@ -70,7 +70,7 @@ export const orderBugs: readonly Mutant[] = [
     file: 'src/chat/commands/erase.ts',
     find: '  if (isOperatorOf(room, line.sender) && room.owner !== by.index)',
     replace: '  if (isOperatorOf(room, line.sender) && !isOperatorOf(room, by.index))',
-    heldBy: 'test/chat/conversations/operators-delete.test.ts',
+    heldBy: 'test/chat/conversations/deletion-by-room-operators.test.ts',
   },
   {
     name: 'import-brought-twice',
@@ -79,7 +79,7 @@ export const orderBugs: readonly Mutant[] = [
     file: 'src/chat/commands/import-batch.ts',
     find: '    if (lastMs !== after || (lines.length > 0 && lastMs !== importedMs))\n      return batchDecision(state, origin, lastMs, []);\n',
     replace: '',
-    heldBy: 'test/chat/commands/bring.test.ts',
+    heldBy: 'test/chat/commands/import-batch.test.ts',
   },
   {
     name: 'import-displaces-files',

@@ -1,9 +1,9 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const OPERATORS = 'test/chat/people/operators.test.ts';
-const DEPARTURES = 'test/chat/people/departures.test.ts';
-const GUESSES = 'test/transport/pipe/login-throttle.test.ts';
-const UNSAYING = 'test/node/history/unsaying.test.ts';
+const OPERATORS = 'test/chat/people/operator-commands.test.ts';
+const DEPARTURES = 'test/chat/people/account-deletion.test.ts';
+const GUESSES = 'test/transport/pipe/abuse-limits.test.ts';
+const UNSAYING = 'test/node/history/purge-messages.test.ts';
 
 /** Bugs of what operators do, of passwords that change, and of shares. */
 export const peopleBugs: readonly Mutant[] = [
@@ -14,7 +14,7 @@ export const peopleBugs: readonly Mutant[] = [
     file: 'src/chat/rules/logins.ts',
     find: "return ban === null ? rule(state, from, body) : refuse('banned', ban);",
     replace: "return ban === undefined ? refuse('banned', '') : rule(state, from, body);",
-    heldBy: 'test/chat/people/operators.test.ts',
+    heldBy: 'test/chat/people/operator-commands.test.ts',
   },
   {
     name: 'departure-is-forgotten',
@@ -136,7 +136,7 @@ export const peopleBugs: readonly Mutant[] = [
     name: 'unsaid-in-any-name',
     origin: plantedByUs,
     breaks: 'An order to remove what one person said removes whatever a node names.',
-    file: 'src/chat/views/who-sees.ts',
+    file: 'src/chat/views/visibility.ts',
     find: '  head.sender === by && AUTHORED_KINDS.has(head.kind);',
     replace: '  by > 0 && AUTHORED_KINDS.has(head.kind);',
     heldBy: UNSAYING,

@@ -25,7 +25,7 @@ export const pipeBugs: readonly Mutant[] = [
     file: 'src/transport/pipe/request-flow.ts',
     find: 'this.#readUpToMs = this.#lastTickMs;',
     replace: 'this.#readUpToMs = nowMs;',
-    heldBy: 'test/transport/pipe/original-client.test.ts',
+    heldBy: 'test/transport/pipe/unframed-commands.test.ts',
   },
 ];
 

@@ -1,6 +1,6 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const RANKS = 'test/chat/conversations/ranks.test.ts';
+const RANKS = 'test/chat/conversations/rooms-and-profiles.test.ts';
 
 /** Bugs of ranks in rooms, of what newcomers may read, and of what people tell of themselves. */
 export const rankBugs: readonly Mutant[] = [

@@ -17,7 +17,7 @@ export const readBugs: readonly Mutant[] = [
     file: 'src/raft/core/membership-leader.ts',
     find: '  confirmReads(state, role);\n',
     replace: '',
-    heldBy: 'test/raft/driver/member-gone.test.ts',
+    heldBy: 'test/raft/driver/dead-member.test.ts',
   },
   {
     name: 'read-without-quorum',
@@ -76,7 +76,7 @@ export const readBugs: readonly Mutant[] = [
     file: 'src/raft/core/reads.ts',
     find: '  else answer(state, reader, readIndex);\n',
     replace: '  else if (state.membership.otherVoters.length > 0) answer(state, reader, readIndex);\n',
-    heldBy: 'test/raft/core/reads.test.ts',
+    heldBy: 'test/raft/core/read-index.test.ts',
   },
   {
     name: 'read-responses-overwritten',
@@ -86,6 +86,6 @@ export const readBugs: readonly Mutant[] = [
     find: 'for (const pending of confirmed) serve(state, pending);',
     replace:
       "for (const pending of confirmed) if (pending.reader.kind === 'local' || pending === confirmed.findLast(({ reader }) => reader.kind === 'remote')) serve(state, pending);",
-    heldBy: 'test/raft/core/reads.test.ts',
+    heldBy: 'test/raft/core/read-index.test.ts',
   },
 ];

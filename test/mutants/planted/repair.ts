@@ -18,7 +18,7 @@ export const repairBugs: readonly Mutant[] = [
     file: 'src/raft/driver/cluster-node.ts',
     find: 'if (error instanceof DiskForgotError) recordDataLoss(error, this.#parts.noteForgotten);',
     replace: 'if (error instanceof DiskForgotError) recordDataLoss(error, undefined);',
-    heldBy: 'test/raft/driver/forgotten-disk.test.ts',
+    heldBy: 'test/raft/driver/silent-data-loss.test.ts',
   },
   {
     name: 'note-of-forgetting-taken-back',
@@ -27,7 +27,7 @@ export const repairBugs: readonly Mutant[] = [
     file: 'src/raft/storage/open-folder.ts',
     find: 'if (identity.doubt === doubt && doubt !== null)',
     replace: 'if (doubt !== null)',
-    heldBy: 'test/raft/storage/folder-doubt.test.ts',
+    heldBy: 'test/raft/storage/folder-data-loss.test.ts',
   },
   {
     name: 'repaired-by-configuration',
@@ -45,7 +45,7 @@ export const repairBugs: readonly Mutant[] = [
     file: 'src/raft/storage/folder-identity.ts',
     find: 'const forgotCluster = found.isOfCluster;',
     replace: 'const forgotCluster = false;',
-    heldBy: 'test/raft/storage/folder-alone.test.ts',
+    heldBy: 'test/raft/storage/folder-without-peers.test.ts',
   },
   {
     name: 'flipped-version-taken-for-later',
@@ -55,7 +55,7 @@ export const repairBugs: readonly Mutant[] = [
     file: 'src/raft/storage/segments.ts',
     find: 'isKnown ? 0 : crc32(bytes.subarray(...VERSION_AT))',
     replace: '0',
-    heldBy: 'test/raft/storage/folder-damage.test.ts',
+    heldBy: 'test/raft/storage/folder-random-damage.test.ts',
   },
   {
     name: 'doubt-cleared-too-early',
@@ -65,7 +65,7 @@ export const repairBugs: readonly Mutant[] = [
     file: 'src/raft/storage/open-folder.ts',
     find: '  const { recovered, store } = startLog(',
     replace: '  if (doubt !== null) persist({ doubt: null });\n  const { recovered, store } = startLog(',
-    heldBy: 'test/raft/storage/folder-doubt.test.ts',
+    heldBy: 'test/raft/storage/folder-data-loss.test.ts',
   },
   {
     name: 'useless-log-kept',
@@ -74,7 +74,7 @@ export const repairBugs: readonly Mutant[] = [
     file: 'src/raft/storage/open-folder.ts',
     find: "log === 'useless' &&",
     replace: "log !== 'useless' &&",
-    heldBy: 'test/raft/storage/folder-doubt.test.ts',
+    heldBy: 'test/raft/storage/folder-data-loss.test.ts',
   },
   {
     name: 'cut-bytes-not-set-aside',
@@ -110,7 +110,7 @@ export const repairBugs: readonly Mutant[] = [
     file: 'src/raft/storage/folder-identity.ts',
     find: 'if (check !== checksumOf(fields))',
     replace: 'if (typeof check !== typeof checksumOf(fields))',
-    heldBy: 'test/raft/storage/identity.test.ts',
+    heldBy: 'test/raft/storage/folder-identity.test.ts',
   },
   {
     name: 'lost-mark-not-noticed',

@@ -125,7 +125,7 @@ export const replicationBugs: readonly Mutant[] = [
     file: 'src/raft/core/replication-leader.ts',
     find: '  for (const peer of role.peers.values()) if (hasDeferred(state, peer)) replicateTo(state, role, peer);\n',
     replace: '',
-    heldBy: 'test/raft/core/put-off.test.ts',
+    heldBy: 'test/raft/core/deferred-replication.test.ts',
   },
   {
     name: 'quick-for-ever',
@@ -134,7 +134,7 @@ export const replicationBugs: readonly Mutant[] = [
     file: 'src/raft/core/replication-leader.ts',
     find: '  role.asksAll = true;\n',
     replace: '',
-    heldBy: 'test/raft/core/put-off.test.ts',
+    heldBy: 'test/raft/core/deferred-replication.test.ts',
   },
   {
     name: 'waits-for-who-was-quick',
@@ -143,7 +143,7 @@ export const replicationBugs: readonly Mutant[] = [
     file: 'src/raft/driver/core-runner.ts',
     find: "    else this.step({ kind: 'hurry', to: null });\n",
     replace: '',
-    heldBy: 'test/raft/driver/hearing-at-once.test.ts',
+    heldBy: 'test/raft/driver/commit-latency.test.ts',
   },
   {
     name: 'needed-and-put-off',
@@ -153,7 +153,7 @@ export const replicationBugs: readonly Mutant[] = [
     file: 'src/raft/core/commit.ts',
     find: '    (_, position) => (durable[position] ?? NO_INDEX) >= durableOnMajority,\n',
     replace: '    (_, position) => (durable[position] ?? NO_INDEX) >= durableOnMajority && position < 2,\n',
-    heldBy: 'test/raft/core/put-off.test.ts',
+    heldBy: 'test/raft/core/deferred-replication.test.ts',
   },
   {
     name: 'commit-told-beyond-what-was-sent',
@@ -172,7 +172,7 @@ export const replicationBugs: readonly Mutant[] = [
     file: 'src/raft/driver/replica.ts',
     find: 'return this.#leadsOtherVoters && peers',
     replace: "return this.#core.role === 'leader' && peers",
-    heldBy: 'test/raft/driver/hearing-at-once.test.ts',
+    heldBy: 'test/raft/driver/commit-latency.test.ts',
   },
   {
     name: 'people-wait-for-a-tick',
@@ -182,7 +182,7 @@ export const replicationBugs: readonly Mutant[] = [
     file: 'src/raft/driver/core-runner.ts',
     find: "        this.step({ kind: 'hurry', to });\n",
     replace: '',
-    heldBy: 'test/raft/driver/hearing-at-once.test.ts',
+    heldBy: 'test/raft/driver/commit-latency.test.ts',
   },
   {
     name: 'cluster-time-falls',
@@ -235,7 +235,7 @@ export const replicationBugs: readonly Mutant[] = [
     file: 'src/raft/core/leader.ts',
     find: 'const ABSTAIN_TIMEOUTS = 4;',
     replace: 'const ABSTAIN_TIMEOUTS = 0;',
-    heldBy: 'test/raft/core/stalled-reads.test.ts',
+    heldBy: 'test/raft/core/stalled-log-reads.test.ts',
   },
   {
     name: 'slow-readers-take-turns',
@@ -253,7 +253,7 @@ export const replicationBugs: readonly Mutant[] = [
     file: 'src/raft/storage/log-reader.ts',
     find: '    if (used !== -1) this.#positions.splice(used, 1);\n',
     replace: '',
-    heldBy: 'test/raft/storage/entry-reader.test.ts',
+    heldBy: 'test/raft/storage/log-reader.test.ts',
   },
   {
     name: 'members-in-reused-memory',

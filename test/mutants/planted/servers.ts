@@ -18,7 +18,7 @@ export const serverBugs: readonly Mutant[] = [
     file: 'src/raft/driver/node-core.ts',
     find: 'folder === undefined ? this.#member(node) : serverOf(node, folder)',
     replace: "folder === '' ? serverOf(node, folder) : this.#member(node)",
-    heldBy: 'test/raft/driver/put-back.test.ts',
+    heldBy: 'test/raft/driver/remounted-volume.test.ts',
   },
   {
     name: 'told-to-another-folder',
@@ -60,7 +60,7 @@ export const serverBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'Two processes on copies of one folder take each other’s connections for ever, and nobody says so.',
-    file: 'src/raft/driver/founding.ts',
+    file: 'src/raft/driver/bootstrap.ts',
     find: 'return known.earlier.includes(process);',
     replace: 'return known.earlier.includes(folderId);',
     heldBy: 'test/raft/driver/duplicate-node.test.ts',
@@ -73,7 +73,7 @@ export const serverBugs: readonly Mutant[] = [
     file: 'src/raft/driver/node-core.ts',
     find: 'from: isFromThatLeader ? leader : this.#incomingServer(input.from)',
     replace: 'from: isFromThatLeader ? this.#incomingServer(input.from) : input.from',
-    heldBy: 'test/raft/driver/emptied-sender.test.ts',
+    heldBy: 'test/raft/driver/snapshot-sender-wiped.test.ts',
   },
   {
     name: 'term-led-twice',
@@ -83,7 +83,7 @@ export const serverBugs: readonly Mutant[] = [
     find: "if (\n      coreInput.kind === 'receive' &&\n      !this.#leaders.accepts(coreInput.from, coreInput.message, this.#termView)\n    )\n      return [];",
     replace:
       "if (coreInput.kind !== 'receive' && coreInput.kind === 'tick') this.#leaders.leaderOf(this.#termView.term);",
-    heldBy: 'test/raft/driver/one-term-led-twice.test.ts',
+    heldBy: 'test/raft/driver/two-leaders-in-one-term.test.ts',
   },
   {
     name: 'leader-of-a-term-forgotten',
@@ -92,7 +92,7 @@ export const serverBugs: readonly Mutant[] = [
     file: 'src/raft/driver/node-core.ts',
     find: "if (proposal.kind !== 'noop' || this.#log === null)",
     replace: "if (proposal.kind !== 'noop' || this.#log !== null)",
-    heldBy: 'test/raft/driver/one-term-led-twice.test.ts',
+    heldBy: 'test/raft/driver/two-leaders-in-one-term.test.ts',
   },
   {
     name: 'learner-noted-as-voter',
@@ -141,6 +141,6 @@ export const serverBugs: readonly Mutant[] = [
     file: 'src/raft/storage/open-folder.ts',
     find: 'termAbove: term(doubt?.lostTerm ?? 0),',
     replace: 'termAbove: term(0),',
-    heldBy: 'test/raft/storage/folder-alone.test.ts',
+    heldBy: 'test/raft/storage/folder-without-peers.test.ts',
   },
 ];

@@ -97,6 +97,6 @@ export const snapshotFileBugs: readonly Mutant[] = [
     file: 'src/raft/storage/snapshot-folder.ts',
     find: 'for (const piece of pieces) {',
     replace: 'for (const piece of [...pieces]) {',
-    heldBy: 'test/raft/storage/snapshots.test.ts',
+    heldBy: 'test/raft/storage/snapshot-folder.test.ts',
   },
 ];

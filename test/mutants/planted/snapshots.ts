@@ -26,7 +26,7 @@ export const snapshotBugs: readonly Mutant[] = [
     file: 'src/raft/core/install-snapshot.ts',
     find: '  if (meta.index <= state.commitIndex) return;\n',
     replace: '',
-    heldBy: 'test/raft/core/figure-13.test.ts',
+    heldBy: 'test/raft/core/figure-13-install-snapshot.test.ts',
   },
   {
     name: 'snapshot-labelled-wrong',

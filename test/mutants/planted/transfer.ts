@@ -33,7 +33,7 @@ export const transferBugs: readonly Mutant[] = [
     file: 'src/raft/core/transfer.ts',
     find: '  if (transfer.wished === null && !hasWholeLog(transfer.target))\n',
     replace: '  if (transfer.wished === null)\n',
-    heldBy: 'test/raft/core/transfer.test.ts',
+    heldBy: 'test/raft/core/leadership-transfer.test.ts',
   },
   {
     name: 'transfer-to-a-starting-node',
@@ -52,6 +52,6 @@ export const transferBugs: readonly Mutant[] = [
     file: 'src/raft/driver/leader-duties.ts',
     find: ' || next.indexOf(a.id) - next.indexOf(b.id)',
     replace: '',
-    heldBy: 'test/raft/driver/loading.test.ts',
+    heldBy: 'test/raft/driver/snapshot-loading.test.ts',
   },
 ];

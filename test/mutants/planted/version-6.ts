@@ -2,7 +2,7 @@ import { plantedByUs, type Mutant } from '../mutant.ts';
 
 const MESSAGES = 'test/transport/pipe/version-6/messages.test.ts';
 const ROOMS = 'test/transport/pipe/version-6/rooms.test.ts';
-const PEOPLE = 'test/transport/pipe/version-6/people.test.ts';
+const PEOPLE = 'test/transport/pipe/version-6/profiles.test.ts';
 
 /** Bugs of comments, marks in Activity, display names, pictures and blocks. */
 export const version6Bugs: readonly Mutant[] = [

@@ -3,7 +3,7 @@ import { resolveConfig } from '../../../src/config/load-config.ts';
 import { LogPurge } from '../../../src/node/history/log-purge.ts';
 import { raftSettings } from '../../../src/node/settings/settings.ts';
 import { openFolder } from '../../../src/raft/storage/open-folder.ts';
-import { validConfigJson } from '../../config/config-files.ts';
+import { validConfigJson } from '../../config/valid-config.ts';
 import { LoneNode, BoundedMachine } from '../../raft/driver/support/lone-node.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { SuspendedFeatures } from '../../../src/chat/state/settings-and-hooks.ts';
-import type { IntegrationViews } from '../../../src/chat/views/outside-views.ts';
+import type { IntegrationViews } from '../../../src/chat/views/integration-views.ts';
 import { statusSource, type StatusParts } from '../../../src/node/monitoring/node-status-source.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { emptyStatus, type NodeSnapshot } from '../../../src/raft/driver/node-status.ts';

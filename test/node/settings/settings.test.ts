@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { resolveConfig } from '../../../src/config/load-config.ts';
 import { chatLimits, validateMemoryLimit } from '../../../src/node/settings/settings.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
-import { validConfigJson } from '../../config/config-files.ts';
+import { validConfigJson } from '../../config/valid-config.ts';
 
 describe('chatLimits', () => {
   it('converts stateHeapPercent to bytes', () => {

@@ -7,7 +7,7 @@ import { logIndex, NO_INDEX, term } from '../../../src/raft/core/ids.ts';
 import { Log } from '../../../src/raft/core/log.ts';
 import { majorityOf, reachedByMajority } from '../../../src/raft/core/quorum.ts';
 import { BYTES_PER_COMMAND, entryOf, logOf } from './support/entries.ts';
-import { randomRuns } from '../../support/random-runs.ts';
+import { randomRuns } from '../../support/test-depth.ts';
 
 describe('Log', () => {
   it('has last index 0 and last term 0 when empty', () => {

@@ -5,9 +5,9 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { EVENT_KINDS, RandomSchedule, BASIC_EVENT_KINDS } from './support/changing-schedule.ts';
+import { EVENT_KINDS, RandomSchedule, BASIC_EVENT_KINDS } from './support/random-schedule.ts';
 import { FIVE, THREE } from './support/server.ts';
-import { randomRuns } from '../../support/random-runs.ts';
+import { randomRuns } from '../../support/test-depth.ts';
 
 const RUNS = randomRuns(60);
 

@@ -3,8 +3,13 @@ import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import { CommandCopies } from '../../../src/raft/driver/applier.ts';
 import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
-import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
-import { RecordingMachine } from './support/notes.ts';
+import {
+  startMemoryCluster,
+  TEST_SETTINGS,
+  type TestNode,
+  type MemoryCluster,
+} from './support/memory-cluster.ts';
+import { RecordingMachine } from './support/recording-machine.ts';
 
 const settings: RaftSettings = { ...TEST_SETTINGS, splitsEntries: true, reusesMemory: true };
 const COMMANDS = Array.from({ length: 60 }, (_, n) => `command ${n}`);

@@ -6,7 +6,12 @@
 import { expect, it } from 'vitest';
 import { DiskError } from '../../../src/disk/disk.ts';
 import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
-import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
+import {
+  startMemoryCluster,
+  TEST_SETTINGS,
+  type TestNode,
+  type MemoryCluster,
+} from './support/memory-cluster.ts';
 
 const settings: RaftSettings = {
   ...TEST_SETTINGS,

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { ClusterClock } from '../../../src/raft/driver/leader-intake.ts';
-import { MemoryCluster, type TestNode } from './support/node-lab.ts';
+import { MemoryCluster, type TestNode } from './support/memory-cluster.ts';
 
 const SILENCE_TICKS = 2_000;
 

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { decodeFrame, encodeFrame } from '../../../src/raft/driver/frames.ts';
 import { ENDED } from '../../../src/raft/driver/incarnation-payload.ts';
-import { startMemoryCluster, TEST_SETTINGS, MemoryCluster } from './support/node-lab.ts';
+import { startMemoryCluster, TEST_SETTINGS, MemoryCluster } from './support/memory-cluster.ts';
 import { batchOf } from './support/batch-of.ts';
 
 const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];

@@ -1,7 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { Greeting } from '../../../src/raft/driver/peers.ts';
-import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
+import {
+  startMemoryCluster,
+  TEST_SETTINGS,
+  type TestNode,
+  type MemoryCluster,
+} from './support/memory-cluster.ts';
 
 const n3 = nodeId('n3');
 const LONG_WAIT_TICKS = 10 * TEST_SETTINGS.silenceTicks;

@@ -1,6 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { decodeFrame, mayOvertake } from '../../../src/raft/driver/frames.ts';
-import { TEST_SETTINGS, startMemoryCluster, type TestNode, type MemoryCluster } from './support/node-lab.ts';
+import {
+  TEST_SETTINGS,
+  startMemoryCluster,
+  type TestNode,
+  type MemoryCluster,
+} from './support/memory-cluster.ts';
 
 const TICKS = 5 * TEST_SETTINGS.electionTicks;
 

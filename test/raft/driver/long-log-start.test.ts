@@ -1,7 +1,12 @@
 /* After a start on a long log, all commands are only on disk, including the uncommitted ones. */
 import { expect, it } from 'vitest';
 import { DiskError } from '../../../src/disk/disk.ts';
-import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
+import {
+  startMemoryCluster,
+  TEST_SETTINGS,
+  type TestNode,
+  type MemoryCluster,
+} from './support/memory-cluster.ts';
 
 const { electionTicks } = TEST_SETTINGS;
 

@@ -18,7 +18,7 @@ import {
   type ClusterMember,
   type MembersPayload,
 } from '../../../src/raft/driver/members-payload.ts';
-import { addressesOf } from './support/node-lab.ts';
+import { addressesOf } from './support/memory-cluster.ts';
 
 const [n1, n2, n3, n4] = [nodeId('n1'), nodeId('n2'), nodeId('n3'), nodeId('n4')];
 const ELECTION_TICKS = 10;

@@ -7,7 +7,7 @@ import {
   TEST_SETTINGS,
   type TestNode,
   type MemoryCluster,
-} from './support/node-lab.ts';
+} from './support/memory-cluster.ts';
 
 const newMember = (name: string) => ({ ...addressesOf(nodeId(name)), folderId: null });
 const rolesOf = ({ node }: TestNode): Record<string, string> =>

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { newestOf } from '../../../src/raft/driver/snapshots.ts';
-import { metaOf } from '../storage/folder-lab.ts';
+import { metaOf } from '../storage/folder-fixture.ts';
 
 it('newestOf returns the later of two received snapshots, or the only one', () => {
   const [first, second] = [metaOf(5, 2), metaOf(9, 2)];

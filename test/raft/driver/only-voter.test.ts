@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { addressesOf, MemoryCluster, type TestNode } from './support/node-lab.ts';
+import { addressesOf, MemoryCluster, type TestNode } from './support/memory-cluster.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 
 /**

@@ -5,7 +5,12 @@
 
 import { describe, expect, it } from 'vitest';
 import { PassedTicks } from '../../../src/raft/driver/passed-ticks.ts';
-import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
+import {
+  startMemoryCluster,
+  TEST_SETTINGS,
+  type TestNode,
+  type MemoryCluster,
+} from './support/memory-cluster.ts';
 
 const TICK_MS = 10;
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { startMemoryCluster, TEST_SETTINGS } from './support/node-lab.ts';
+import { startMemoryCluster, TEST_SETTINGS } from './support/memory-cluster.ts';
 
 describe('a linearizable read', () => {
   it('times out on a follower that cannot catch up because its disk is full', () => {

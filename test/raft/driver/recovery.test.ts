@@ -1,5 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
+import {
+  startMemoryCluster,
+  TEST_SETTINGS,
+  type TestNode,
+  type MemoryCluster,
+} from './support/memory-cluster.ts';
 
 const isVoting = ({ node }: TestNode): boolean => node.snapshot().standing === 'voting';
 const texts = ({ machine }: TestNode): readonly string[] =>

@@ -6,7 +6,7 @@
 import { describe, expect, it } from 'vitest';
 import { decodeFrame, mayOvertake } from '../../../src/raft/driver/frames.ts';
 import { replicaSettings } from '../../../src/raft/library/replica-options.ts';
-import { startMemoryCluster, type TestFrame, type TestNode } from './support/node-lab.ts';
+import { startMemoryCluster, type TestFrame, type TestNode } from './support/memory-cluster.ts';
 
 const settings = replicaSettings();
 const { electionTicks } = settings;

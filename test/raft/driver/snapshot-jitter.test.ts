@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { startMemoryCluster, TEST_SETTINGS } from './support/node-lab.ts';
+import { startMemoryCluster, TEST_SETTINGS } from './support/memory-cluster.ts';
 
 const intervalsBetween = (indexes: readonly number[]): readonly number[] =>
   indexes.slice(1).map((index, position) => index - indexes[position]!);

@@ -3,7 +3,12 @@
 import { describe, expect, it } from 'vitest';
 import { decodeFrame } from '../../../src/raft/driver/frames.ts';
 import type { RaftEvent } from '../../../src/raft/driver/node-status.ts';
-import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
+import {
+  startMemoryCluster,
+  TEST_SETTINGS,
+  type TestNode,
+  type MemoryCluster,
+} from './support/memory-cluster.ts';
 
 const settings = {
   ...TEST_SETTINGS,

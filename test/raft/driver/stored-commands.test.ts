@@ -7,7 +7,12 @@ import { expect, it, vi } from 'vitest';
 import { isStored } from '../../../src/raft/core/entry.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
-import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
+import {
+  startMemoryCluster,
+  TEST_SETTINGS,
+  type TestNode,
+  type MemoryCluster,
+} from './support/memory-cluster.ts';
 
 const settings: RaftSettings = { ...TEST_SETTINGS, keptLogBytes: 2_000, reusesMemory: true };
 const COMMANDS = 300;

@@ -4,7 +4,12 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
+import {
+  startMemoryCluster,
+  TEST_SETTINGS,
+  type TestNode,
+  type MemoryCluster,
+} from './support/memory-cluster.ts';
 
 function acknowledge(cluster: MemoryCluster, node: TestNode, text: string): void {
   const id = cluster.submit(node, text);

@@ -1,7 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
 import type { EntriesRead } from '../../../src/raft/storage/log-reader.ts';
-import { startMemoryCluster, TEST_SETTINGS, type TestNode, type MemoryCluster } from './support/node-lab.ts';
+import {
+  startMemoryCluster,
+  TEST_SETTINGS,
+  type TestNode,
+  type MemoryCluster,
+} from './support/memory-cluster.ts';
 
 const settings: RaftSettings = { ...TEST_SETTINGS, keptLogBytes: 200 };
 const { electionTicks } = settings;

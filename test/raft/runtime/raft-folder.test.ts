@@ -5,7 +5,7 @@ import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import { releaseRecoveredLog } from '../../../src/raft/runtime/raft-folder.ts';
-import { batchOf, entryOf, hardStateOf } from '../storage/log-lab.ts';
+import { batchOf, entryOf, hardStateOf } from '../storage/log-fixture.ts';
 import { temporaryFolder } from '../storage/temporary-folder.ts';
 
 describe('openRaftFolder', () => {

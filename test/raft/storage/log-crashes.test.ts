@@ -6,8 +6,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/raft/core/random.ts';
-import { contentsOf, LogFixture } from './log-lab.ts';
-import { randomRuns } from '../../support/random-runs.ts';
+import { contentsOf, LogFixture } from './log-fixture.ts';
+import { randomRuns } from '../../support/test-depth.ts';
 
 type Interruption = 'kill' | 'crash';
 type Step = 'append' | 'mark' | 'complete';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { LogDamagedError, LogForeignError, LogSuspectError } from '../../../src/raft/storage/stores.ts';
 import { recoverLog } from '../../../src/raft/storage/recover-log.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
-import { batchOf, contentsOf, entryOf, FOLDER_ID, LogFixture, hardStateOf } from './log-lab.ts';
+import { batchOf, contentsOf, entryOf, FOLDER_ID, LogFixture, hardStateOf } from './log-fixture.ts';
 
 /*
  * If any single byte of a fully acknowledged log changes, recovery must return exactly the same log or throw.

@@ -2,7 +2,15 @@ import { describe, expect, it } from 'vitest';
 import type { LogPosition } from '../../../src/raft/core/snapshot-meta.ts';
 import { recoverLog, type FoundLog } from '../../../src/raft/storage/recover-log.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
-import { positionOf, batchOf, contentsOf, entryOf, FOLDER_ID, LogFixture, hardStateOf } from './log-lab.ts';
+import {
+  positionOf,
+  batchOf,
+  contentsOf,
+  entryOf,
+  FOLDER_ID,
+  LogFixture,
+  hardStateOf,
+} from './log-fixture.ts';
 
 const SEGMENT = 'log-0000000001.seg';
 

@@ -14,8 +14,8 @@ import {
 import { newestMark, readHeader } from '../../../src/raft/storage/segments.ts';
 import { isStored, sizeOf, withoutContent } from '../../../src/raft/core/entry.ts';
 import { recoverLog } from '../../../src/raft/storage/recover-log.ts';
-import { segmentOfVersion } from './later-version.ts';
-import { batchOf, contentsOf, entryOf, FOLDER_ID, LogFixture, hardStateOf } from './log-lab.ts';
+import { segmentOfVersion } from './future-formats.ts';
+import { batchOf, contentsOf, entryOf, FOLDER_ID, LogFixture, hardStateOf } from './log-fixture.ts';
 
 const FIRST = 'log-0000000001.seg';
 const SECOND = 'log-0000000002.seg';

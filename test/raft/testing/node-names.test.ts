@@ -10,7 +10,7 @@ import { encodeCommandBatch } from '../../../src/raft/driver/command-batch.ts';
 import { ENDED, encodeIncarnation } from '../../../src/raft/driver/incarnation-payload.ts';
 import type { ReplicaWarning } from '../../../src/raft/index.ts';
 import { TestCluster } from '../../../src/raft/testing/index.ts';
-import { ListMachine } from './list.ts';
+import { ListMachine } from './list-machine.ts';
 
 const machine = (): ListMachine => new ListMachine();
 const COMMAND = Uint8Array.of(1);

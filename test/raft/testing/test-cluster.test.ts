@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { DiskError } from '../../../src/raft/index.ts';
 import { TestCluster } from '../../../src/raft/testing/index.ts';
-import { randomRuns } from '../../support/random-runs.ts';
-import { ListMachine } from './list.ts';
+import { randomRuns } from '../../support/test-depth.ts';
+import { ListMachine } from './list-machine.ts';
 
 const machine = (): ListMachine => new ListMachine();
 

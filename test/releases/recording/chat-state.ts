@@ -5,8 +5,8 @@ import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { GREETING } from '../../../src/chat/protocol/replies.ts';
 import { until } from '../../support/until.ts';
-import type { StoredChatState } from '../contents.ts';
-import { BOX } from './story.ts';
+import type { StoredChatState } from '../release-contents.ts';
+import { BOX } from './scenario.ts';
 
 const LOGIN = 'keeper';
 const TEXT = 'was it sent? 📴';

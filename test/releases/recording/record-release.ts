@@ -9,13 +9,13 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { compress, packFolder } from '../archive.ts';
-import type { Contents } from '../contents.ts';
+import { compress, packFolder } from '../folder-archive.ts';
+import type { Contents } from '../release-contents.ts';
 import { PROGRAM, releaseOf } from '../stored-release.ts';
 import { bundleProgram } from './bundle-program.ts';
 import { recordChatState } from './chat-state.ts';
 import { OldCluster } from './old-cluster.ts';
-import { SCENARIO_LIMITS, runScenario } from './story.ts';
+import { SCENARIO_LIMITS, runScenario } from './scenario.ts';
 
 /** The smallest allowed segment size, because each segment is preallocated in full. */
 const SEGMENT_BYTES = 65_536;

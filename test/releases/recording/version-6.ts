@@ -1,8 +1,8 @@
 /* The part of the recorded scenario that stores every record, field and flag that rules version 6 added. */
 
 import type { Dialogue } from '../dialogue.ts';
-import type { ScenarioCluster } from './story.ts';
-import { expectOk } from './talk.ts';
+import type { ScenarioCluster } from './scenario.ts';
+import { expectOk } from './conversations.ts';
 
 /** A GIF of one pixel. */
 const GIF = Buffer.from('R0lGODlhAQABAIAAAAAAAP///yH5BAEAAAAALAAAAAABAAEAAAIBRAA7', 'base64');

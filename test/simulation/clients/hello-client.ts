@@ -7,7 +7,7 @@ import type {
 import { ClientMachine } from '../../../src/client/client-machine.ts';
 import type { SavedState } from '../../../src/client/saved-state.ts';
 import { isConversationLine } from '../../../src/client/server-line.ts';
-import { clientKeyOf, hookKeyOf } from '../../../src/transport/pipe/client-identity.ts';
+import { clientKeyOf, hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { Answer, Invocation } from '../oracle/client-oracle.ts';
 import type { Stream } from '../world/dice.ts';

@@ -3,7 +3,7 @@
  * (create an account), 2 (list accounts), 3 (send), 4 (read the mailbox) and 5 (delete the account).
  */
 
-import { INVITATION_CODE, ONE_TIME_PASSWORD } from '../world/account-keeper.ts';
+import { INVITATION_CODE, ONE_TIME_PASSWORD } from '../world/account-operator.ts';
 import type { Stream } from '../world/dice.ts';
 
 /** The number of shared ("wild") accounts, which any client may log in to, read and delete. */

@@ -13,7 +13,7 @@ import type { NodeHost } from '../world/node-host.ts';
 import type { NodeProcess } from '../world/node-process.ts';
 import { RELEASE_WITH_ROOMS } from '../world/releases.ts';
 import type { World } from '../world/world.ts';
-import { RareEventCounter } from './census.ts';
+import { RareEventCounter } from './rare-event-counter.ts';
 import { ReferenceLog, type Executed } from './reference-log.ts';
 import { sameResult } from './same-result.ts';
 

@@ -1,7 +1,7 @@
 import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
 import { conversationReply } from '../../../src/chat/protocol/replies.ts';
 import { refused } from '../../../src/chat/state/result.ts';
-import { invitationKeyOf } from '../../../src/transport/pipe/client-identity.ts';
+import { invitationKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
 import type { Executed, NamesFrom, ReferenceLog } from './reference-log.ts';
 import { referenceReply } from './reference-reply.ts';

@@ -13,7 +13,7 @@ import {
   markOffset,
   segmentFileName,
 } from '../../../src/raft/storage/segments.ts';
-import { assertNothingDeleted } from './clear-refusal.ts';
+import { assertNothingDeleted } from './damaged-folder-checks.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 
 describe('assertNothingDeleted', () => {

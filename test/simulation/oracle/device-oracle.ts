@@ -2,7 +2,7 @@ import { parseConversationLine, type ConversationLine } from '../../../src/clien
 import { BrokenInvariant } from '../invariants/invariant.ts';
 import type { ReferenceLog } from './reference-log.ts';
 import { isShown, nameFor, readableBy } from './reference-reading.ts';
-import { wordingOf } from './reference-talk.ts';
+import { wordingOf } from './reference-conversations.ts';
 
 /**
  * Checks the lines pushed to devices. All devices of an account get the same lines, each once, in ID order,

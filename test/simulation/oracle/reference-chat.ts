@@ -6,8 +6,8 @@ import type { ChatResult, Mail } from '../../../src/chat/state/result.ts';
 import type { MessageId } from '../../../src/chat/ids.ts';
 import { mailOf } from '../../chat/mail-of.ts';
 import { isKnown, isNodeCommand, isSupportedBy, type NodeCommandBody } from './known-commands.ts';
-import { importLines, importPeople, revokeImported, undoImport } from './reference-bring.ts';
-import { arrive, deliver, devicesOf, forget, pushMailbox, receive } from './reference-mail.ts';
+import { importLines, importPeople, revokeImported, undoImport } from './reference-import.ts';
+import { arrive, deliver, devicesOf, forget, pushMailbox, receive } from './reference-mailboxes.ts';
 import {
   changePassword,
   checkProof,
@@ -15,9 +15,9 @@ import {
   ReferenceQuotas,
   setPassword,
   purgeMessages,
-} from './reference-people.ts';
+} from './reference-accounts.ts';
 import { changeApps, logInWithoutPassword, expireSsoLogins } from './reference-logins.ts';
-import { executeMessageCommand } from './reference-margins.ts';
+import { executeMessageCommand } from './reference-message-commands.ts';
 import { noteReaders } from './reference-reading.ts';
 import { hidePrivateRoom, executeRanks } from './reference-ranks.ts';
 import { executeRoomCommand } from './reference-room-commands.ts';
@@ -34,8 +34,8 @@ import {
   newClient,
 } from './reference-sessions.ts';
 import { ReferenceState, type RefAccount, type RefClient, type RefConnection } from './reference-state.ts';
-import { ReferenceConversations } from './reference-talk.ts';
-import { sendMessage, applyHousekeeping } from './reference-tell.ts';
+import { ReferenceConversations } from './reference-conversations.ts';
+import { sendMessage, applyHousekeeping } from './reference-send.ts';
 
 /** Commands that require a login. */
 type AccountCommand =

@@ -1,10 +1,10 @@
 import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import { refused } from './reference-people.ts';
+import { refused } from './reference-accounts.ts';
 import { done, addRoomLine } from './reference-rooms.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
-import type { ReferenceConversations, RefRoom } from './reference-talk.ts';
+import type { ReferenceConversations, RefRoom } from './reference-conversations.ts';
 
 interface RefHook {
   readonly bot: RefAccount;

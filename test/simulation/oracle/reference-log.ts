@@ -13,10 +13,10 @@ import { plainly } from '../../support/plain-command.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
 import { ALL_FORMATS, byRulesOf, NEXT_RELEASE, RELEASE_WITH_ROOMS } from '../world/releases.ts';
 import { ReferenceChat } from './reference-chat.ts';
-import { ImportAndEmailChecks } from './promises.ts';
+import { ImportAndEmailChecks } from './import-and-email-checks.ts';
 import { firstTextOf } from './reference-reply.ts';
 import { sameResult } from './same-result.ts';
-import { Version6Checks } from './version-6-promises.ts';
+import { Version6Checks } from './version-6-checks.ts';
 
 /** One item that every replica must apply, in log order. */
 export type Executed =

@@ -1,8 +1,8 @@
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { NO_PASSWORD } from '../../../src/chat/state/settings-and-hooks.ts';
-import { devicesOf } from './reference-mail.ts';
-import { logOut, setPassword } from './reference-people.ts';
+import { devicesOf } from './reference-mailboxes.ts';
+import { logOut, setPassword } from './reference-accounts.ts';
 import { endSession, logIn } from './reference-sessions.ts';
 import type { RefAccount, RefConnection, ReferenceState } from './reference-state.ts';
 

@@ -1,6 +1,6 @@
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import { refused } from './reference-people.ts';
+import { refused } from './reference-accounts.ts';
 import { noteReader } from './reference-reading.ts';
 import {
   done,
@@ -16,7 +16,7 @@ import {
   addRoomLine,
 } from './reference-rooms.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
-import type { ReferenceConversations, RefRoom } from './reference-talk.ts';
+import type { ReferenceConversations, RefRoom } from './reference-conversations.ts';
 
 type Of<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
 

@@ -9,7 +9,13 @@ import type {
 import type { MessageId } from '../../../src/chat/ids.ts';
 import type { ReferenceState } from './reference-state.ts';
 import { clientOf } from './reference-sessions.ts';
-import type { RefConversation, RefLine, RefPair, RefRoom, ReferenceConversations } from './reference-talk.ts';
+import type {
+  RefConversation,
+  RefLine,
+  RefPair,
+  RefRoom,
+  ReferenceConversations,
+} from './reference-conversations.ts';
 
 /** The model leaves notification settings, stars and display names to the real machine. */
 type RefSummary = Omit<ChatSummary, 'notifications' | 'isStarred'>;

@@ -1,7 +1,7 @@
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { MessageId } from '../../../src/chat/ids.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import { takeBack } from './reference-mail.ts';
+import { takeBack } from './reference-mailboxes.ts';
 import { conversationCalled, knowsOf, messageFor, otherSide } from './reference-reading.ts';
 import {
   asOwner,
@@ -21,7 +21,7 @@ import {
   writeRefusal,
 } from './reference-rooms.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
-import type { RefLine, ReferenceConversations } from './reference-talk.ts';
+import type { RefLine, ReferenceConversations } from './reference-conversations.ts';
 
 type RoomCommand = Extract<
   CommandBody,

@@ -4,7 +4,7 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult, Refusal } from '../../../src/chat/state/result.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
 import { noteReader } from './reference-reading.ts';
-import type { RefLine, RefMembership, RefRoom, ReferenceConversations } from './reference-talk.ts';
+import type { RefLine, RefMembership, RefRoom, ReferenceConversations } from './reference-conversations.ts';
 
 export const refused = (why: Refusal, subject: string, limit = 0): ChatResult => ({
   kind: 'refused',

@@ -1,7 +1,7 @@
 /* The reference model's connections, clients and logins. */
 
 import type { ReferenceState, RefClient, RefConnection } from './reference-state.ts';
-import { returnToMailboxes, pushMailbox, putBack } from './reference-mail.ts';
+import { returnToMailboxes, pushMailbox, putBack } from './reference-mailboxes.ts';
 
 /** The connection with this number on this node, created if it is new. */
 

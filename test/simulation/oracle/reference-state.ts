@@ -1,7 +1,7 @@
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult, Message } from '../../../src/chat/state/result.ts';
-import type { ReferenceQuotas } from './reference-people.ts';
-import type { ReferenceConversations } from './reference-talk.ts';
+import type { ReferenceQuotas } from './reference-accounts.ts';
+import type { ReferenceConversations } from './reference-conversations.ts';
 
 /**
  * An account in the reference model. The model uses plain objects in plain maps: nothing is hashed, frozen or

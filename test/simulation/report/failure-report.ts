@@ -1,6 +1,6 @@
 import { describe } from '../faults/fault-runner.ts';
 import type { Outcome } from '../run.ts';
-import { formatEvent, isWorthReporting } from './words.ts';
+import { formatEvent, isWorthReporting } from './format-event.ts';
 
 /**
  * The report of a failed run: the broken invariant, a replay command, the faults and the last `eventCount`

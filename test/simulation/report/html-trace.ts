@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import type { Plan } from '../faults/plan.ts';
 import type { Outcome } from '../run.ts';
 import { pictureOf } from './picture.ts';
-import type { RecordedEvent } from './story.ts';
+import type { RecordedEvent } from './event-log.ts';
 
 /** The placeholder for the data in the page, with any whitespace. */
 const PLACEHOLDER = /\{\s*"picture":\s*null\s*\}/;

@@ -2,7 +2,7 @@ import type { TraceStep } from '../../../src/raft/checker/trace-file.ts';
 import { Tracer } from '../../../src/raft/checker/tracer.ts';
 import { nodeOf } from '../../../src/raft/driver/node-core.ts';
 import { decodeMembers } from '../../../src/raft/driver/members-payload.ts';
-import type { RunEvent, RecordedEvent } from './story.ts';
+import type { RunEvent, RecordedEvent } from './event-log.ts';
 
 /** A run as one JSON object a line, in the format of ../trace/README.md. */
 export function ndjsonTrace(recorded: readonly RecordedEvent[]): string {

@@ -3,9 +3,9 @@ import { decodeFrame } from '../../../src/raft/driver/frames.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import { nodeIds } from '../faults/draw-plan.ts';
 import type { Plan } from '../faults/plan.ts';
-import type { RecordedEvent } from './story.ts';
+import type { RecordedEvent } from './event-log.ts';
 import { TraceState } from './trace-state.ts';
-import { formatFrame, formatEvent, isWorthReporting } from './words.ts';
+import { formatFrame, formatEvent, isWorthReporting } from './format-event.ts';
 
 /** What the page draws, as plain data. Times in milliseconds. */
 export interface Picture {

@@ -1,6 +1,6 @@
 import type { RoleName } from '../../../src/raft/core/effect.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
-import type { RunEvent } from './story.ts';
+import type { RunEvent } from './event-log.ts';
 
 /** The observable state of one node's core. */
 export interface CoreState {

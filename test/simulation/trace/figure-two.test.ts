@@ -11,11 +11,11 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { drawPlan } from '../faults/draw-plan.ts';
 import { ndjsonTrace } from '../report/ndjson-trace.ts';
-import type { RecordedEvent } from '../report/story.ts';
+import type { RecordedEvent } from '../report/event-log.ts';
 import { run } from '../run.ts';
-import { TraceChecker } from '../../../src/raft/checker/figure-two.ts';
+import { TraceChecker } from '../../../src/raft/checker/trace-checker.ts';
 import { TraceRejected, type TraceLine } from '../../../src/raft/checker/trace-file.ts';
-import { IS_DEEP, randomRuns } from '../../support/random-runs.ts';
+import { IS_DEEP, randomRuns } from '../../support/test-depth.ts';
 
 /**
  * Writes a trace as `npm run simulate -- --seed N --trace F.ndjson` does. The scope `paper` leaves out

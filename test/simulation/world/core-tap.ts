@@ -1,4 +1,4 @@
-import { observedStateOf, type CoreStep } from '../../../src/raft/checker/core-facts.ts';
+import { observedStateOf, type CoreStep } from '../../../src/raft/checker/observed-state.ts';
 import type { Input } from '../../../src/raft/core/input.ts';
 import type { Raft } from '../../../src/raft/core/raft.ts';
 

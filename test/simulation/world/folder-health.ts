@@ -11,7 +11,7 @@ import {
   assertNothingDeleted,
   contentsOf,
   type Contents,
-} from '../oracle/clear-refusal.ts';
+} from '../oracle/damaged-folder-checks.ts';
 import type { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import type { NodeProcess } from './node-process.ts';
 import type { World } from './world.ts';

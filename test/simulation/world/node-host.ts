@@ -15,7 +15,7 @@ import { FIRST_RELEASE } from './releases.ts';
 import { UNWATCHED } from './unwatched.ts';
 import { lose } from './losses.ts';
 import { MS, PIPE_TICK_MS } from './settings.ts';
-import { captureCoreStart } from '../../../src/raft/checker/core-facts.ts';
+import { captureCoreStart } from '../../../src/raft/checker/observed-state.ts';
 import { tapCore } from './core-tap.ts';
 import type { Stream } from './dice.ts';
 import { HistoryDisk } from './history-disk.ts';

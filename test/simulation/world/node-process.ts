@@ -17,7 +17,7 @@ import {
   type PipeContext,
   type PipeOutput,
 } from '../../../src/transport/pipe/pipe-context.ts';
-import { clientKeyOf } from '../../../src/transport/pipe/client-identity.ts';
+import { clientKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import type { ChatViews } from '../../../src/chat/views/chat-views.ts';
 import { PICTURE, accountOfLink } from '../clients/workload.ts';
 import type { Stream } from './dice.ts';

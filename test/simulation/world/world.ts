@@ -1,5 +1,5 @@
 import { HelloClient } from '../clients/hello-client.ts';
-import { TerminalUser } from '../clients/plain-person.ts';
+import { TerminalUser } from '../clients/terminal-user.ts';
 import { Texts } from '../clients/workload.ts';
 import { FaultRunner } from '../faults/fault-runner.ts';
 import { nodeIds } from '../faults/draw-plan.ts';
@@ -7,7 +7,7 @@ import type { Plan } from '../faults/plan.ts';
 import { Checker } from '../oracle/checker.ts';
 import { ClientOracle } from '../oracle/client-oracle.ts';
 import { ShownOracle } from '../oracle/shown-oracle.ts';
-import { EventLog, type RunEvent, type Listener } from '../report/story.ts';
+import { EventLog, type RunEvent, type Listener } from '../report/event-log.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import { Dice } from './dice.ts';
 import { EventQueue } from './event-queue.ts';

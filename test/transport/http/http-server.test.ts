@@ -3,10 +3,10 @@ import { connect, type AddressInfo, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { buildHttpApp, startHttpServer, type HttpServer } from '../../../src/transport/http/http-server.ts';
 import type { MemberStatus, StatusSource } from '../../../src/status/node-status.ts';
-import { memberOf } from '../../cli/admin/some-members.ts';
+import { memberOf } from '../../cli/admin/member-fixtures.ts';
 import { ListenError } from '../../../src/transport/listen-error.ts';
-import { statusWith } from './statuses.ts';
-import { adminSourceWith } from './admin/admin-source.ts';
+import { statusWith } from './stub-status.ts';
+import { adminSourceWith } from './admin/stub-admin-source.ts';
 
 const ready: StatusSource = {
   status: () => statusWith({}),

@@ -6,9 +6,9 @@ import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import type { TaskOutcome } from '../../../src/transport/pipe/submissions.ts';
 import { SingleSignOn, hashOf } from '../../../src/transport/sso/single-sign-on.ts';
 import { ProviderClient } from '../../../src/transport/sso/provider.ts';
-import { CLIENT, CertifiedProvider, LoginBrowser } from '../../support/company-provider.ts';
-import { adminSourceWith } from './admin/admin-source.ts';
-import { statusWith } from './statuses.ts';
+import { CLIENT, CertifiedProvider, LoginBrowser } from '../../support/identity-providers.ts';
+import { adminSourceWith } from './admin/stub-admin-source.ts';
+import { statusWith } from './stub-status.ts';
 
 const SITE = 'https://chat.example.com';
 const TAB_CODE = 'the code of a tab';

@@ -3,8 +3,8 @@ import type { ChatViews } from '../../../src/chat/views/chat-views.ts';
 import type { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
 import { toIrc } from '../../../src/transport/irc/irc-line.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
-import { SimulatedIrcClient } from './irc-machine.ts';
-import { IS_DEEP } from '../../support/random-runs.ts';
+import { SimulatedIrcClient } from './simulated-irc-client.ts';
+import { IS_DEEP } from '../../support/test-depth.ts';
 
 /*
  * One IRC client must not be able to stall a node or fill its memory. Work is measured in reads of the chat

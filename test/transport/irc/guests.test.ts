@@ -8,7 +8,7 @@ import { LineClient } from '../../support/line-client.ts';
 import { until } from '../../support/until.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { IrcChat } from './irc-harness.ts';
-import { SimulatedIrcClient, newId } from './irc-machine.ts';
+import { SimulatedIrcClient, newId } from './simulated-irc-client.ts';
 
 /** Sets the cluster secret from which the client IDs of guests are derived. */
 const SET_SIGNING_KEY = { kind: 'sign-uploads', key: 'a-secret-of-the-cluster-for-tests' } as const;

@@ -1,7 +1,7 @@
 import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { MessageStore } from '../../../src/chat/state/messages/message-store.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
-import { SimulatedIrcClient } from './irc-machine.ts';
+import { SimulatedIrcClient } from './simulated-irc-client.ts';
 
 const FLOOD = 2_000;
 /** The most reads of messages that one step of a session may take. */

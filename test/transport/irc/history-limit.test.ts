@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
-import { SimulatedIrcClient } from './irc-machine.ts';
+import { SimulatedIrcClient } from './simulated-irc-client.ts';
 
 const EARLY = 'timestamp=1970-01-01T00:00:00Z';
 const LATE = 'timestamp=2100-01-01T00:00:00Z';

@@ -8,7 +8,7 @@ import { GuestList } from '../../../src/transport/irc/guest-list.ts';
 import { IrcServer } from '../../../src/transport/irc/irc-server.ts';
 import { within } from '../../support/until.ts';
 import { CLOCK, serveChat, type ServedChat } from '../../support/served-chat.ts';
-import { noOtherNodes, newId } from './irc-machine.ts';
+import { noOtherNodes, newId } from './simulated-irc-client.ts';
 
 /** A chat on real sockets, with an IRC port and a pipe protocol port. */
 export class IrcChat {

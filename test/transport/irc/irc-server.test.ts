@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { LineClient } from '../../support/line-client.ts';
 import { until } from '../../support/until.ts';
 import { IrcChat } from './irc-harness.ts';
-import { IS_DEEP } from '../../support/random-runs.ts';
+import { IS_DEEP } from '../../support/test-depth.ts';
 
 let chat: IrcChat;
 beforeAll(async () => {

@@ -1,7 +1,7 @@
 import { afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { RecordTable } from '../../../src/chat/state/containers/copy-on-write.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
-import { SimulatedIrcClient } from './irc-machine.ts';
+import { SimulatedIrcClient } from './simulated-irc-client.ts';
 
 const GROUP_CONVERSATIONS = 1_200;
 const PEOPLE = 50;

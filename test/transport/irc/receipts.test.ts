@@ -5,7 +5,7 @@
 
 import { expect, test } from 'vitest';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
-import { SimulatedIrcClient } from './irc-machine.ts';
+import { SimulatedIrcClient } from './simulated-irc-client.ts';
 
 const STEP_MS = 100;
 const LINE_EVERY_MS = 500;

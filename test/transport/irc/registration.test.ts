@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
-import { SimulatedIrcClient } from './irc-machine.ts';
+import { SimulatedIrcClient } from './simulated-irc-client.ts';
 
 const SASL = Buffer.from('\0ann\0secret').toString('base64');
 

@@ -6,7 +6,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { IrcChat, type IrcClient } from './irc-harness.ts';
-import { SimulatedIrcClient } from './irc-machine.ts';
+import { SimulatedIrcClient } from './simulated-irc-client.ts';
 
 let chat: IrcChat;
 beforeAll(async () => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { LOGIN_TIMEOUT_MS } from '../../../src/transport/irc/registration.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
-import { SimulatedIrcClient } from './irc-machine.ts';
+import { SimulatedIrcClient } from './simulated-irc-client.ts';
 
 const PEOPLE = 50;
 const ROUND_MS = 1_900;

@@ -11,7 +11,7 @@ import {
   tcpNetwork,
   type TcpNetworkOptions,
 } from '../../../src/transport/peers/index.ts';
-import { RecordingMachine } from '../../raft/driver/support/notes.ts';
+import { RecordingMachine } from '../../raft/driver/support/recording-machine.ts';
 import { until, within } from '../../support/until.ts';
 
 let folder: string;

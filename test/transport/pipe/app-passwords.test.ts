@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
-import { SimulatedIrcClient } from '../irc/irc-machine.ts';
+import { SimulatedIrcClient } from '../irc/simulated-irc-client.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
 const CODE = 'a-code-that-nobody-can-guess';

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Provider } from '../../../src/chat/state/login-and-mail.ts';
 import { SingleSignOn, hashOf, type SignInRedirect } from '../../../src/transport/sso/single-sign-on.ts';
 import { ProviderClient } from '../../../src/transport/sso/provider.ts';
-import { CLIENT, LoginBrowser, ConfigurableProvider } from '../../support/company-provider.ts';
+import { CLIENT, LoginBrowser, ConfigurableProvider } from '../../support/identity-providers.ts';
 
 const SITE = 'https://chat.example.com';
 const TAB_CODE = 'the code of a tab';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { WebSocket } from 'ws';
 import { until, within } from '../../support/until.ts';
-import type { BrowserDriver } from './hands.ts';
+import type { BrowserDriver } from './browser-driver.ts';
 import { KEYS, keyActions } from './keys.ts';
 
 /** Turns off everything that would contact the internet. */

@@ -1,7 +1,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { until, within } from '../../support/until.ts';
-import type { BrowserDriver } from './hands.ts';
+import type { BrowserDriver } from './browser-driver.ts';
 import { KEYS, keyActions } from './keys.ts';
 
 /** The JSON key of an element reference (W3C WebDriver, "Elements"). */

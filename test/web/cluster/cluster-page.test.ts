@@ -4,10 +4,10 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../../src/config/address.ts';
 import { Command } from '../../support/command.ts';
-import { IS_DEEP } from '../../support/random-runs.ts';
+import { IS_DEEP } from '../../support/test-depth.ts';
 import { RealCluster } from '../../support/real-cluster.ts';
 import { until } from '../../support/until.ts';
-import { findChromium, startChromium } from '../browsers/installed.ts';
+import { findChromium, startChromium } from '../browsers/installed-browsers.ts';
 
 const chromium = findChromium();
 const TIMEOUT_MS = 120_000;

@@ -25,7 +25,7 @@ import {
 import type { ChatState } from '../chat-state.ts';
 import { currentClient, loginOf, unreceivedBy } from '../presence.ts';
 import { appKey, nameKey, type AppPassword } from '../people.ts';
-import { setPicture } from '../personal.ts';
+import { setPicture } from '../activity-marks-and-pictures.ts';
 import { nodeId } from '../../../base/ordered-log.ts';
 
 /** Creates the account with the next index. */

@@ -75,7 +75,7 @@ import {
 import { setMetadata, setFileLimits, evictFiles, setPins } from '../message-metadata.ts';
 import { setLevel } from '../conversation.ts';
 import { setClock } from '../conversation-tables.ts';
-import { setPicture } from '../personal.ts';
+import { setPicture } from '../activity-marks-and-pictures.ts';
 import { unpin, trim } from '../retention.ts';
 import type { ChatState } from '../chat-state.ts';
 

@@ -10,7 +10,7 @@ import {
   type Profile,
   type Registration,
 } from '../people.ts';
-import type { ActivityMarks } from '../personal.ts';
+import type { ActivityMarks } from '../activity-marks-and-pictures.ts';
 
 /** Records that a deleted account still has to leave its rooms, which takes several commands. */
 export function beginDeparture(

@@ -1,7 +1,7 @@
 /*
  * To add a route, follow `GET /limits`:
  * 1. Declare who may use it with `admits`, or the node won't start. Add its row to docs/http.md, which a test compares with the routes.
- * 2. Add what it needs from the node to `AdminSource` (`admin-source.ts`), implemented in `node/start-node.ts`. Tests use `adminSourceWith`.
+ * 2. Add what it needs from the node to `AdminSource` (`stub-admin-source.ts`), implemented in `node/start-node.ts`. Tests use `adminSourceWith`.
  * 3. Validate a body with zod. Respond to a change with `send(reply, { code, message })`, and to a read with an object.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
@@ -9,7 +9,7 @@ import { z } from 'zod';
 import { Readable } from 'node:stream';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { AdminAnswer, AdminRequest } from '../../../raft/driver/membership-policy.ts';
-import type { AdminSource } from './admin-answers.ts';
+import type { AdminSource } from './admin-source.ts';
 import { NewMemberBody, NodeName, EmptyBody, TransferBody, explainBody, badRequest } from './admin-bodies.ts';
 import { NO_MAJORITY, OUTCOME_UNKNOWN, refusalOf, send, type AdminReply } from './admin-replies.ts';
 import { ADMIN_TIMEOUT_MS, withCallbackTimeout, withKeepAlive } from '../timeouts.ts';

@@ -7,7 +7,7 @@
 import { randomBytes } from 'node:crypto';
 import type { OperatorCommand } from '../../../chat/operator/index.ts';
 import type { AuditEntry } from '../../../chat/state/people.ts';
-import { invitationKeyOf } from '../../pipe/client-identity.ts';
+import { invitationKeyOf } from '../../pipe/secret-hashes.ts';
 
 const SUFFIXED_OPERATOR = /^(.*), (backup|limits)$/s;
 const PREFIX = 'no invitation: ';

@@ -11,7 +11,7 @@ import type { ChatResult } from '../../../chat/state/result.ts';
 import { displayNameFault, nameFault, profileFault } from '../../../chat/text/visible-text.ts';
 import type { ExportViews } from '../../../chat/views/export-views.ts';
 import type { TaskDone } from '../../pipe/submissions.ts';
-import type { AdminSource } from './admin-answers.ts';
+import type { AdminSource } from './admin-source.ts';
 import { badRequest } from './admin-bodies.ts';
 import { NO_MAJORITY, OUTCOME_UNKNOWN, send } from './admin-replies.ts';
 import { ADMIN_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS, withCallbackTimeout } from '../timeouts.ts';

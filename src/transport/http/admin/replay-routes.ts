@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { z } from 'zod';
-import type { AdminSource } from './admin-answers.ts';
+import type { AdminSource } from './admin-source.ts';
 import { badRequest } from './admin-bodies.ts';
 import { send } from './admin-replies.ts';
 import { admits } from './admin-guard.ts';

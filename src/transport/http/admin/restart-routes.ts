@@ -1,5 +1,5 @@
 import type { FastifyInstance } from 'fastify';
-import type { AdminSource } from './admin-answers.ts';
+import type { AdminSource } from './admin-source.ts';
 import { NodeName, badRequest } from './admin-bodies.ts';
 import { send, type AdminReply } from './admin-replies.ts';
 import { admits } from './admin-guard.ts';

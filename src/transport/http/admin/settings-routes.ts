@@ -11,7 +11,7 @@ import {
   withDefaults,
   type SharedValues,
 } from '../../../config/shared-settings.ts';
-import type { AdminSource } from './admin-answers.ts';
+import type { AdminSource } from './admin-source.ts';
 import { send, type AdminReply } from './admin-replies.ts';
 import { admits } from './admin-guard.ts';
 import { PeopleRequests } from './people-routes.ts';

@@ -12,7 +12,7 @@ import {
 import { passwordFault } from '../../../chat/protocol/names-and-passwords.ts';
 import { refused, type Refusal } from '../../../chat/state/result.ts';
 import type { CredentialView } from '../../../chat/views/chat-views.ts';
-import { appKeyOf, clientKeyOf, invitationKeyOf } from '../client-identity.ts';
+import { appKeyOf, clientKeyOf, invitationKeyOf } from '../secret-hashes.ts';
 import { wait, type Connection, type PendingRequest, type Steps } from '../connection.ts';
 import { PasswordJobs, type PasswordTask } from './password-queue.ts';
 import type { PasswordAnswer, PasswordJobId } from '../pipe-context.ts';

@@ -5,7 +5,7 @@ import { useContext, useMemo } from 'preact/hooks';
 import { parseAllFiles } from '../../../chat/text/file-address.ts';
 import { countOnlyEmoji } from '../../../chat/text/letters.ts';
 import { HERE } from '../../../chat/text/mentions.ts';
-import type { Markup } from '../../../chat/text/marks.ts';
+import type { Markup } from '../../../chat/text/inline-markup.ts';
 import { ME, markup } from '../../../chat/text/markup.ts';
 import { FileView } from '../files/files.tsx';
 import { keyOf, parseRoute, conversationAddress } from '../model/conversation.ts';

@@ -1,4 +1,4 @@
-import type { Markup } from '../../../chat/text/marks.ts';
+import type { Markup } from '../../../chat/text/inline-markup.ts';
 import type { Room } from '../../../client/rooms.ts';
 
 const REGEX_SPECIALS = /[\\^$.*+?()[\]{}|/]/g;

@@ -14,11 +14,11 @@ import { HistoryReadError } from '../../../../src/disk/history-file.ts';
 import { seededRandom } from '../../../../src/raft/core/random.ts';
 import { SmallHistory } from '../../../support/history-in-file.ts';
 import { NEXT, NEXT_RULES } from '../../../support/next-rules.ts';
-import { randomRuns } from '../../../support/random-runs.ts';
+import { randomRuns } from '../../../support/test-depth.ts';
 import { AllCommands } from '../../all-commands.ts';
 import { Chat, collect, textsOf } from '../../harness.ts';
 import { applyStep } from '../../random-log.ts';
-import { piecesOf, restore } from '../../snapshot/carry.ts';
+import { piecesOf, restore } from '../../snapshot/snapshot-helpers.ts';
 
 const ANN = accountIndex(1);
 

@@ -11,7 +11,7 @@ import { textInPlace, type BytesInPlace } from '../../../../src/chat/bytes/byte-
 import { messageFact } from '../../../../src/chat/state/records.ts';
 import { encodeMessage } from '../../../../src/chat/state/messages/message-codec.ts';
 import { MessageStore } from '../../../../src/chat/state/messages/message-store.ts';
-import { randomRuns } from '../../../support/random-runs.ts';
+import { randomRuns } from '../../../support/test-depth.ts';
 
 const text = fc.oneof(
   { weight: 6, arbitrary: fc.string({ unit: 'grapheme', maxLength: 30 }) },

@@ -1,5 +1,5 @@
-import { observedStateOf, captureCoreStart } from '../../../../src/raft/checker/core-facts.ts';
-import { TraceChecker } from '../../../../src/raft/checker/figure-two.ts';
+import { observedStateOf, captureCoreStart } from '../../../../src/raft/checker/observed-state.ts';
+import { TraceChecker } from '../../../../src/raft/checker/trace-checker.ts';
 import type { TraceStep } from '../../../../src/raft/checker/trace-file.ts';
 import { Tracer } from '../../../../src/raft/checker/tracer.ts';
 import type { Effect } from '../../../../src/raft/core/effect.ts';

@@ -4,8 +4,8 @@ import { seededRandom } from '../../../../src/raft/core/random.ts';
 import { ClusterNode, type RaftSettings } from '../../../../src/raft/driver/cluster-node.ts';
 import type { RaftEvent } from '../../../../src/raft/driver/node-status.ts';
 import type { OpenedFolder } from '../../../../src/raft/storage/open-folder.ts';
-import { addressesOf } from './node-lab.ts';
-import { RecordingMachine } from './notes.ts';
+import { addressesOf } from './memory-cluster.ts';
+import { RecordingMachine } from './recording-machine.ts';
 
 /** A state machine that keeps only its latest commands, up to about `maxBytes`. */
 export class BoundedMachine extends RecordingMachine {

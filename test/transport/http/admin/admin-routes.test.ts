@@ -7,8 +7,8 @@ import {
   startHttpServer,
   type HttpServerOptions,
 } from '../../../../src/transport/http/http-server.ts';
-import { statusWith } from '../statuses.ts';
-import { adminSourceWith } from './admin-source.ts';
+import { statusWith } from '../stub-status.ts';
+import { adminSourceWith } from './stub-admin-source.ts';
 
 const n4 = { id: 'n4', peer: '192.0.2.14:7001', client: '192.0.2.14:6666', http: '192.0.2.14:8001' };
 

@@ -11,8 +11,8 @@ import {
 import { startHttpServer } from '../../../../src/transport/http/http-server.ts';
 import { addImportRoutes } from '../../../../src/transport/http/admin/import-routes.ts';
 import { NEXT_RULES } from '../../../support/next-rules.ts';
-import { adminSourceWith } from './admin-source.ts';
-import { statusWith } from '../statuses.ts';
+import { adminSourceWith } from './stub-admin-source.ts';
+import { statusWith } from '../stub-status.ts';
 
 it('GET /import answers 503 until the node is up to date', async () => {
   const secret = newSecret();

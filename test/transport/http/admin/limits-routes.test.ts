@@ -5,10 +5,10 @@ import {
 } from '../../../../src/chat/state/conversation.ts';
 import { buildHttpApp } from '../../../../src/transport/http/http-server.ts';
 import type { StatusSource } from '../../../../src/status/node-status.ts';
-import type { AdminSource } from '../../../../src/transport/http/admin/admin-answers.ts';
+import type { AdminSource } from '../../../../src/transport/http/admin/admin-source.ts';
 import { refused } from '../../../../src/chat/state/result.ts';
 import { LIMITS } from '../../../chat/harness.ts';
-import { adminSourceWith } from './admin-source.ts';
+import { adminSourceWith } from './stub-admin-source.ts';
 
 /**
  * Builds the HTTP app of a node that accepts every change of limits. With `null`, the cluster's version

@@ -18,8 +18,8 @@ import {
   type SharedKey,
 } from '../../../../src/secrets/cluster-keys.ts';
 import { startHttpServer, type HttpServer } from '../../../../src/transport/http/http-server.ts';
-import { statusWith } from '../statuses.ts';
-import { adminSourceWith } from './admin-source.ts';
+import { statusWith } from '../stub-status.ts';
+import { adminSourceWith } from './stub-admin-source.ts';
 
 const secret = newSecret();
 const anna: Operator = { name: 'anna', id: '0123456789abcdef', since: '2026-01-31' };

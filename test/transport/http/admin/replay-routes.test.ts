@@ -5,7 +5,7 @@
 import { fastify } from 'fastify';
 import { describe, expect, it } from 'vitest';
 import { addReplayRoutes } from '../../../../src/transport/http/admin/replay-routes.ts';
-import { adminSourceWith } from './admin-source.ts';
+import { adminSourceWith } from './stub-admin-source.ts';
 
 const TOKEN = 'a'.repeat(32);
 const HOUR_MS = 3_600_000;

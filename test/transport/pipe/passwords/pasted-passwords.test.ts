@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { RULES } from '../../../../src/chat/versions.ts';
-import { invitationKeyOf } from '../../../../src/transport/pipe/client-identity.ts';
+import { invitationKeyOf } from '../../../../src/transport/pipe/secret-hashes.ts';
 import { PipeHarness } from '../pipe-harness.ts';
 
 const LOGGED_IN = 'user : ann is now logged in';

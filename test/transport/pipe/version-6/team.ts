@@ -1,7 +1,7 @@
 import type { Upload } from '../../../../src/uploads/upload.ts';
 import type { ChatLimits } from '../../../../src/chat/state/records.ts';
 import type { FileService } from '../../../../src/transport/pipe/files.ts';
-import { copyOf } from '../../../chat/snapshot/carry.ts';
+import { copyOf } from '../../../chat/snapshot/snapshot-helpers.ts';
 import { NEWEST } from '../../../../src/chat/newest-version.ts';
 import { RULES } from '../../../../src/chat/versions.ts';
 import { PipeHarness, type SimulatedConnection } from '../pipe-harness.ts';

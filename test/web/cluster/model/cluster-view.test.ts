@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { applyMessage, type PageMessage } from '../../../../src/web/cluster/model/cluster-view.ts';
-import { FAILOVER, RECORDING_END_MS, sampleWith, viewOf } from '../support.ts';
+import { FAILOVER, RECORDING_END_MS, sampleWith, viewOf } from '../recorded-failover.ts';
 
 it('ignores events that a reopened stream repeats', () => {
   const once = viewOf(FAILOVER);

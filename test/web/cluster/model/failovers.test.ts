@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { failoversIn, leaderTermsIn, stepsOf } from '../../../../src/web/cluster/model/failovers.ts';
 import type { PageMessage } from '../../../../src/web/cluster/model/cluster-view.ts';
 import type { NodeEventDetails } from '../../../../src/status/cluster-events.ts';
-import { FAILOVER, viewOf } from '../support.ts';
+import { FAILOVER, viewOf } from '../recorded-failover.ts';
 
 const { events } = viewOf(FAILOVER);
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { ProcessState } from '../../../../src/status/cluster-events.ts';
 import { guideText, stageAfter, type GuideStage } from '../../../../src/web/cluster/model/guide.ts';
 import { summarizeHealth } from '../../../../src/web/cluster/model/verdict.ts';
-import { FAILOVER, RECORDING_END_MS, sampleWith, viewOf } from '../support.ts';
+import { FAILOVER, RECORDING_END_MS, sampleWith, viewOf } from '../recorded-failover.ts';
 
 const ABOUT = FAILOVER.filter(({ kind }) => kind === 'about');
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { presenceOf, type PageMessage } from '../../../../src/web/cluster/model/cluster-view.ts';
 import { summarizeHealth } from '../../../../src/web/cluster/model/verdict.ts';
-import { FAILOVER, RECORDING_END_MS, sampleWith, viewOf } from '../support.ts';
+import { FAILOVER, RECORDING_END_MS, sampleWith, viewOf } from '../recorded-failover.ts';
 
 const ABOUT = FAILOVER.filter(({ kind }) => kind === 'about');
 const n1 = sampleWith({ node: 'n1' });

@@ -1,0 +1,315 @@
+/*
+ * Read-only access to the chat state for features beyond chat connections: webhooks, Web Push and file
+ * storage.
+ */
+
+import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import {
+  PUSH,
+  isPushOn,
+  pushContact,
+  pushKey,
+  pushServices,
+  suspendedFeaturesOf,
+  type Subscription,
+  type SuspendedFeatures,
+} from '../state/settings-and-hooks.ts';
+import {
+  levelOf,
+  memberOf,
+  sideOf,
+  type Conversation,
+  type Level,
+  type Room,
+} from '../state/conversation.ts';
+import { nameFor } from '../state/conversation-tables.ts';
+import { plainText } from '../text/markup.ts';
+import { endOfQuietHours } from '../text/quiet-hours.ts';
+import { FLAG } from '../state/messages/message-codec.ts';
+import { HERE, mentionMatcher, withoutHere } from '../text/mentions.ts';
+import type { Line } from './conversation-types.ts';
+import { findAccount } from '../state/people.ts';
+import { activityMarksOf, fileWithId } from '../state/activity-marks-and-pictures.ts';
+import { safeLines } from '../text/visible-text.ts';
+import { NO_ACTIVITY_MATCH, type ActivityMatch } from './activity.ts';
+import { isMention } from './unread-texts.ts';
+import { isText, visibleLine, viewerOf } from './visibility.ts';
+import {
+  UPLOAD_KEY,
+  fileLimits,
+  type FileLimits,
+  type FileChanges,
+  type StoredFile,
+} from '../state/message-metadata.ts';
+
+/** Read-only access to the current state, for serving webhooks and sending push notifications. */
+export class IntegrationViews {
+  readonly #state: ChatState;
+  readonly #subscribers = new Subscribers();
+
+  constructor(state: ChatState) {
+    this.#state = state;
+  }
+
+  /** Whether this view belongs to `state`. */
+  isViewOf(state: ChatState): boolean {
+    return this.#state === state;
+  }
+
+  /** Whether push notifications are enabled. */
+  get isPushEnabled(): boolean {
+    return isPushOn(this.#state);
+  }
+
+  /** Whether an operator has ever turned push notifications on or off. */
+  get isPushDecided(): boolean {
+    return this.#state.settings.get(PUSH) !== undefined;
+  }
+
+  /** The decisions that an operator still has to make after a restore from a backup. */
+  get undecided(): SuspendedFeatures {
+    return suspendedFeaturesOf(this.#state);
+  }
+
+  /** The cluster's private key for push services, or null if none was generated yet. */
+  get key(): string | null {
+    return pushKey(this.#state);
+  }
+
+  get contact(): string | null {
+    return pushContact(this.#state);
+  }
+
+  /** The push services that operators added, as `host:port`. */
+  get services(): readonly string[] {
+    return pushServices(this.#state);
+  }
+
+  /** Whether a webhook exists whose secret code has this digest. */
+  hasHook(key: string): boolean {
+    return this.#state.hooksByKey.count(key) > 0;
+  }
+
+  hasAccount(name: string): boolean {
+    return findAccount(this.#state, name) !== undefined;
+  }
+
+  /** Accounts whose browsers may need a push notification about a message. */
+  pushCandidates(id: MessageId): readonly AccountIndex[] {
+    return pushCandidates(this.#state, this.#subscribers, id);
+  }
+
+  /** The push notification about a message for an account, or null. */
+  noticeFor(account: AccountIndex, id: MessageId, activityMatch = NO_ACTIVITY_MATCH): PushNotice | null {
+    return buildNotification(this.#state, account, id, activityMatch);
+  }
+
+  /** When the account's notification pause or quiet hours end, in wall-clock time. 0 if it has neither. */
+  quietUntilMs(account: AccountIndex, wallTimeMs: number): number {
+    const { quietUntilMs, quietHours } = this.#state.people.personOf(account);
+    return Math.max(quietUntilMs, endOfQuietHours(quietHours, wallTimeMs));
+  }
+
+  subscriptions(account: AccountIndex): readonly Subscription[] {
+    return this.#state.subscriptionsOf.of(account);
+  }
+}
+
+/** A push notification about a message. */
+export interface PushNotice {
+  /** The account that gets it. */
+  readonly account: string;
+  /** The conversation's name for that account. */
+  readonly conversation: string;
+  /** The room's display name with a `#`, if it has one. */
+  readonly room?: string;
+  readonly from: string;
+  readonly id: MessageId;
+  readonly text: string;
+}
+
+/** How many lines after a message are scanned for the account's own response. */
+const RESPONSE_WINDOW = 64;
+
+/** A cheap preselection of the accounts whose browsers may need a push notification about a message. */
+function pushCandidates(state: ChatState, subscribers: Subscribers, id: MessageId): readonly AccountIndex[] {
+  const { messages, conversations, subscriptionsOf } = state;
+  const head = subscriptionsOf.size === 0 ? undefined : messages.lineHead(id);
+  const conversation = head === undefined ? undefined : conversations.table.get(head.conversation);
+  if (head === undefined || conversation === undefined) return [];
+  const hasBrowsers = (it: AccountIndex): boolean => it !== head.sender && subscriptionsOf.count(it) > 0;
+  if (conversation.kind === 'pair')
+    return [conversation.first.account, conversation.second.account].filter(hasBrowsers);
+  return subscribers.in(state, conversation).filter((it) => it !== head.sender);
+}
+
+/** Builds the push notification for an account. Returns null if it has read the message, cannot see it, or does not want to be notified. */
+function buildNotification(
+  state: ChatState,
+  account: AccountIndex,
+  id: MessageId,
+  activityMatch: ActivityMatch,
+): PushNotice | null {
+  const index = state.messages.lineHead(id)?.conversation;
+  const conversation = index === undefined ? undefined : state.conversations.table.get(index);
+  const person = state.accounts.get(account);
+  if (conversation === undefined || person === undefined) return null;
+  const viewer = viewerOf(state, null, account, conversation);
+  const line = viewer === null ? null : visibleLine(viewer, id);
+  if (line === null || !['text', 'edited', 'notice'].includes(line.kind)) return null;
+  const level = levelForLine(state, conversation, account, line);
+  // `@here` alone puts a line in Activity (the feed of mentions and replies), but is no reason for a push
+  // notification.
+  const isEntry = activityMatch.isEntry && (activityMatch.isAnswer === true || !line.text.includes(HERE));
+  const isWanted =
+    level === 'all' || (level === 'mentions' && (isEntry || isMention(state, account, line, true)));
+  if (!isWanted || hasRead(state, conversation, account, line, activityMatch)) return null;
+  const { from } = line;
+  const text = plainText(safeLines(line.text));
+  const displayName = conversation.kind === 'room' ? conversation.displayName : '';
+  const name = nameFor(state, account, conversation);
+  const room = displayName === '' ? {} : { room: `#${displayName}` };
+  return { account: person.name, conversation: name, ...room, from, id, text };
+}
+
+/** How far up a chain of replies a muted thread is looked for. */
+const MAX_DEPTH = 100;
+
+/** Returns the account's notification level for a line. The conversation's level is lowered for thread-only replies, additional files, and muted threads. */
+function levelForLine(
+  state: ChatState,
+  conversation: Readonly<Conversation>,
+  account: AccountIndex,
+  { about, text, flags = 0 }: Line,
+): Level['level'] {
+  const level = levelOf(state, conversation, account);
+  if (level === 'none' || (flags & FLAG.continued) !== 0) return 'none';
+  const { muted } = activityMarksOf(state, account);
+  for (let ancestor = about, depth = 0; ancestor !== 0 && muted.length > 0 && depth < MAX_DEPTH; depth += 1) {
+    if (muted.includes(ancestor)) {
+      const isMentionedIn = mentionMatcher(
+        state.accounts.get(account)?.name ?? '',
+        state.people.personOf(account).isBot,
+      );
+      return isMentionedIn(withoutHere(text)) ? 'mentions' : 'none';
+    }
+    ancestor = state.messages.lineHead(ancestor)?.about ?? 0;
+  }
+  return (flags & FLAG.thread) === 0 ? level : 'mentions';
+}
+
+/**
+ * Whether the account has read the line. Writing in a conversation marks earlier messages as read, and replying marks only that thread. A room's read
+ * mark does not cover thread-only replies.
+ */
+function hasRead(
+  state: ChatState,
+  conversation: Readonly<Conversation>,
+  account: AccountIndex,
+  { id, flags = 0 }: Line,
+  { isEntry, thread }: ActivityMatch,
+): boolean {
+  const { readUpTo, opened } = activityMarksOf(state, account);
+  if (isEntry && (id <= readUpTo || opened.includes(id))) return true;
+  const isInRoom = (flags & FLAG.thread) === 0;
+  const mark = conversation.kind === 'pair' ? sideOf(conversation, account) : memberOf(conversation, account);
+  if (isInRoom && (mark?.readUpTo ?? 0) >= id) return true;
+  const newerLines = state.conversations.lines.of(conversation.index).after(id, RESPONSE_WINDOW);
+  return newerLines.some((it) => {
+    const head = state.messages.lineHead(it);
+    if (head?.sender !== account || !isText(head.kind)) return false;
+    return head.about === 0 ? isInRoom : head.about === id || head.about === thread;
+  });
+}
+
+/** The cached subscribers of a room. */
+interface CachedSubscribers {
+  /** The version of all subscriptions when these accounts were found. */
+  readonly version: number;
+  readonly accounts: AccountIndex[];
+  /** Includes everyone who joined up to this line. */
+  upTo: number;
+}
+
+/** The most new lines scanned for joins. With more, the room's list is rebuilt. */
+const MAX_LINES = 64;
+
+/** Caches the members of each room who have push subscriptions, so that a message needs no scan of all members. Some may have left since. */
+class Subscribers {
+  readonly #cache = new Map<ConversationIndex, CachedSubscribers>();
+
+  in(state: ChatState, { index, memberships }: Readonly<Room>): readonly AccountIndex[] {
+    const { subscriptionsOf, conversations, messages } = state;
+    const cached = this.#cache.get(index);
+    const lines = conversations.lines.of(index);
+    const newerLines =
+      cached?.version === subscriptionsOf.version ? lines.after(cached.upTo, MAX_LINES) : null;
+    if (cached === undefined || newerLines === null || newerLines.length === MAX_LINES) {
+      const accounts = subscriptionsOf.fields().filter((it) => memberships.has(it));
+      this.#cache.set(index, { version: subscriptionsOf.version, accounts, upTo: lines.last ?? 0 });
+      return accounts;
+    }
+    for (const id of newerLines) {
+      cached.upTo = id;
+      const head = messages.lineHead(id);
+      if (
+        head?.kind === 'joined' &&
+        subscriptionsOf.count(head.sender) > 0 &&
+        !cached.accounts.includes(head.sender)
+      )
+        cached.accounts.push(head.sender);
+    }
+    return cached.accounts;
+  }
+}
+
+/** Read-only access to the metadata of files. Their bytes are on the node's disk. */
+export class FileViews {
+  readonly #state: ChatState;
+
+  constructor(state: ChatState) {
+    this.#state = state;
+  }
+
+  get limits(): FileLimits {
+    return fileLimits(this.#state);
+  }
+
+  /** The key that signs upload tickets, which authorize uploads. Null if no node has generated it yet. */
+  get uploadKey(): string | null {
+    return this.#state.settings.get(UPLOAD_KEY)?.value ?? null;
+  }
+
+  get count(): number {
+    return this.#state.files.size + this.#state.pictures.size;
+  }
+
+  get bytes(): number {
+    return this.#state.files.bytes;
+  }
+
+  /** Returns a file by ID, or null if no message or profile picture currently uses it. */
+  find(id: string): StoredFile | null {
+    return fileWithId(this.#state, id);
+  }
+
+  *all(): Iterable<StoredFile> {
+    for (const [id] of this.#state.files.entries()) {
+      const file = this.find(id);
+      if (file !== null) yield file;
+    }
+    for (const { file } of this.#state.pictures.values()) yield file;
+  }
+
+  /** Returns when the file's message was sent, in milliseconds since 1970. Returns 0 if no message has the file. */
+  sentMs(id: string): number {
+    const message = this.#state.files.messageWith(id);
+    return message === undefined ? 0 : (this.#state.messages.line(message)?.wallTimeMs ?? 0);
+  }
+
+  /** The files that were added and removed since the last call. */
+  takeChanges(): FileChanges {
+    return this.#state.files.takeChanges();
+  }
+}

@@ -1,0 +1,137 @@
+import type { Pause } from '../../base/cold-store.ts';
+import type { Help, SlashCommands } from '../rules/command.ts';
+import { lineReader, type LineReader } from '../schema/line.ts';
+import type { AccountIndex } from '../ids.ts';
+import type { Refusal } from '../state/result.ts';
+import type { ConversationViews } from './conversation-views.ts';
+import type { Line } from './conversation-types.ts';
+import { fieldsOf, historyLine } from './format-lines.ts';
+
+/** The context of a query (a read-only request): the calling account, and the views that answer it. */
+export interface QueryContext {
+  /** The current state. It may change at each `yield`. */
+  readonly views: ConversationViews;
+  readonly account: AccountIndex;
+  /** Programs get `|`-separated fields, and people get readable text. */
+  readonly reader: 'program' | 'person';
+  /** Whether each line's kind is followed by its flags, as in `text+thread`. */
+  readonly wantsFlags?: boolean;
+  /** Returns the line with its file address made absolute. */
+  readonly readable: (line: Line) => Line;
+  /** Whether the request is about to time out. An answer that can be continued then returns what it has. */
+  readonly isLate: () => boolean;
+  /** Turns presence updates for the connection on or off. */
+  readonly watchPeople: (wanted: 'on' | 'off') => void;
+  /** Subscribes a device to new entries in its Activity (mentions and thread replies). */
+  readonly watchActivity: () => void;
+}
+
+/** A reply or a refusal. `words` is the reply's closing summary for people. If `end` is set, programs get it instead, because they parse it. */
+export type Answer =
+  | { readonly lines: Iterable<string>; readonly words: string; readonly end?: string }
+  | { readonly refused: Refusal; readonly subject: string };
+
+/** An answer that may take over a millisecond is a generator. It yields about that often, so that other work can run. */
+export type AnswerOrGenerator = Answer | Generator<Pause, Answer>;
+
+type QueryHandler<Args> = (context: QueryContext, args: Args) => AnswerOrGenerator;
+
+/** The declaration of a query. */
+interface QueryOptions<Args> {
+  /** The syntax of the request, with the placeholders of `schema/line.ts`. */
+  readonly syntax: string;
+  /** A custom parser, for a line that those placeholders cannot describe. */
+  readonly parse?: LineReader<Args>;
+  /** The first version of the chat rules that supports the query. */
+  readonly sinceVersion: number;
+  readonly help: Help;
+  readonly slashCommand: SlashCommands;
+  /** `by-node` if the answer needs more than the chat's state. `transport/pipe/answers.ts` then produces it. */
+  readonly answer: QueryHandler<Args> | 'by-node';
+}
+
+/** A request that only reads. A node answers it from its own copy of the state, and it never enters the log. */
+export interface Query<Args = unknown> {
+  readonly kind: string;
+  readonly sinceVersion: number;
+  readonly answer: QueryHandler<Args> | 'by-node';
+  /** The request's syntax and help in the pipe protocol. */
+  readonly protocol: {
+    readonly syntax: string;
+    readonly parse: LineReader<Args>;
+    readonly help: Help;
+    readonly slashCommand: SlashCommands;
+    readonly scope: 'conversations';
+  };
+}
+
+/** Declares a query. Its parser is derived from `syntax`, unless `parse` is given. */
+export function defineQuery<const Kind extends string, Args extends object = object>(
+  kind: Kind,
+  {
+    syntax,
+    parse = lineReader(syntax) as LineReader<Args>,
+    sinceVersion,
+    help,
+    slashCommand,
+    answer,
+  }: QueryOptions<Args>,
+): Query<{ readonly kind: Kind } & Args> {
+  return {
+    kind,
+    sinceVersion,
+    answer,
+    protocol: {
+      syntax,
+      parse: parse as LineReader<{ readonly kind: Kind } & Args>,
+      help,
+      slashCommand,
+      scope: 'conversations',
+    },
+  };
+}
+
+/** Formats a count with its noun, as in `1 room` or `2 rooms`. */
+export const counted = (count: number, one: string, several = `${one}s`): string =>
+  `${count} ${count === 1 ? one : several}`;
+
+/** Builds an answer with one line per item and their count, or passes on the refusal. */
+export const listAnswer = <Item>(
+  found: readonly Item[] | Refusal,
+  subject: string,
+  formatItem: (it: Item) => string,
+  ...noun: readonly [one: string, several?: string]
+): Answer =>
+  typeof found === 'string'
+    ? { refused: found, subject }
+    : { lines: formatLazily(found, formatItem), words: counted(found.length, ...noun) };
+
+/** Builds an answer that lists names, in one line for people and one per line for programs. */
+export const namesAnswer = (
+  names: readonly string[],
+  label: string,
+  reader: QueryContext['reader'],
+): Answer =>
+  reader === 'person'
+    ? { lines: [], words: `${label}: ${names.length === 0 ? 'nobody' : names.join(', ')}` }
+    : { lines: names, words: counted(names.length, 'name') };
+
+/** Formats lines of conversations, with all fields for programs. With `withConversation`, lines for people name their conversation. */
+export const linesFor = (
+  { reader, readable, wantsFlags }: Pick<QueryContext, 'reader' | 'readable' | 'wantsFlags'>,
+  lines: readonly Line[],
+  withConversation: boolean,
+): Iterable<string> =>
+  formatLazily(lines, (line) =>
+    reader === 'person'
+      ? historyLine(readable(line), withConversation)
+      : fieldsOf(readable(line), wantsFlags),
+  );
+
+/** Formats each line only when it is about to be written. */
+export function* formatLazily<Item>(
+  found: Iterable<Item>,
+  formatItem: (it: Item) => string,
+): Iterable<string> {
+  for (const it of found) yield formatItem(it);
+}

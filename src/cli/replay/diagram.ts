@@ -1,0 +1,371 @@
+/*
+ * Selects the replayed steps that the replay page shows, and lays them out as a sequence diagram. The diagram
+ * has a lane for each node, a row for each step, and an arrow for each message.
+ */
+
+import type { NodeId } from '../../base/ordered-log.ts';
+import type { RoleName } from '../../raft/core/effect.ts';
+import type { Message } from '../../raft/core/messages.ts';
+import { nodeOf } from '../../raft/driver/node-core.ts';
+import {
+  describeStep,
+  explain,
+  arrowLabel,
+  nodeLabel,
+  roleChangeOf,
+  type StepExplanation,
+} from './explain.ts';
+import type { CheckResult } from './check-steps.ts';
+import type { ReplayedRecording, Step, Stretch } from './replay-recording.ts';
+import { buildTimeLine, type TimeLine } from './time-line.ts';
+
+/** The content of the replay page. */
+export interface Diagram {
+  readonly title: string;
+  readonly lanes: readonly Lane[];
+  readonly rows: readonly Row[];
+  readonly arrows: readonly Arrow[];
+  readonly notes: readonly string[];
+}
+
+/** A node's vertical line in the diagram. A node without a recording is known only by its messages. */
+interface Lane {
+  readonly id: NodeId;
+  /** The node's role before the first row. */
+  readonly role: RoleName | 'unrecorded' | 'unrecorded-old-leader' | 'unrecorded-winner';
+}
+
+export interface Row extends StepExplanation {
+  readonly lane: number;
+  readonly atMs: number;
+  readonly role: RoleName;
+  /** Term, role, vote and commit index after the step, and whether it changed each. */
+  readonly facts: readonly (readonly [text: string, isNew: boolean])[];
+  readonly verdict: 'legal' | 'illegal' | 'not judged';
+}
+
+/** A message in the diagram. `from` and `to` are lane indexes. `sent` and `arrived` are row indexes, or null if that step is not shown. */
+interface Arrow {
+  readonly from: number;
+  readonly to: number;
+  readonly sent: number | null;
+  readonly arrived: number | null;
+  readonly kind: string;
+  readonly text: string;
+}
+
+interface ExplainedStep {
+  readonly step: Step;
+  readonly explained: StepExplanation;
+}
+
+/** A long election shows only its first and last rows. */
+const FIRST_ROWS = 10;
+const LAST_ROWS = 40;
+const STEPS_BEFORE_FAILURE = 12;
+
+/** Selects what to show: the last steps of a node that failed or broke a rule, or else the last election. Null if there is neither. */
+export function buildDiagram(
+  replays: readonly ReplayedRecording[],
+  checkResult: CheckResult,
+): Diagram | null {
+  const stretches = replays.flatMap((replayed) => replayed.stretches);
+  for (const { node, failure, stretches: own } of replays) {
+    if (failure === null) continue;
+    const steps = own.at(-1)?.steps ?? [];
+    const last = steps.at(-1);
+    const { input, error } = failure;
+    // The input that threw produced no step, so make one up for the last row.
+    const fatal =
+      input === null || last === undefined ? [] : [{ ...last, input, effects: [], before: last.after }];
+    return lastSteps(`${node} stopped: ${error}.`, [...steps, ...fatal], stretches, {
+      ...checkResult,
+      illegal: [...checkResult.illegal, ...fatal.map((step) => ({ node, step, why: error }))],
+    });
+  }
+  for (const { node, step } of checkResult.illegal) {
+    const steps = stretches.find((stretch) => step !== null && stretch.steps.includes(step))?.steps;
+    if (steps !== undefined && step !== null)
+      return lastSteps(
+        `${node} broke a rule of Raft.`,
+        steps.slice(0, steps.indexOf(step) + 1),
+        stretches,
+        checkResult,
+      );
+  }
+  return lastElection(stretches, checkResult);
+}
+
+/** Builds the diagram of one node's last steps before it failed or broke a rule. */
+function lastSteps(
+  title: string,
+  steps: readonly Step[],
+  stretches: readonly Stretch[],
+  checkResult: CheckResult,
+): Diagram {
+  const shown = steps
+    .filter(({ input, effects }) => input.kind !== 'tick' || effects.length > 0)
+    .slice(-STEPS_BEFORE_FAILURE);
+  const explainedSteps = shown.map((step) => ({
+    step,
+    explained: describeStep(step.node, step.input, step.effects),
+  }));
+  const ids = nodesIn(stretches, shown);
+  const lanes = ids.map((id): Lane => ({
+    id,
+    role: id === shown[0]?.node ? shown[0].before.role : 'unrecorded',
+  }));
+  const endMs = shown.at(-1)?.atMs ?? 0;
+  const arrows = shown.flatMap(({ node, input, effects }, row) => [
+    ...(input.kind === 'receive' ? [arrowOf(ids, nodeOf(input.from), node, input.message, null, row)] : []),
+    ...effects.flatMap((sent) =>
+      sent.kind === 'send' ? arrowOf(ids, node, nodeOf(sent.to), sent.message, row, null) : [],
+    ),
+  ]);
+  return {
+    title,
+    lanes,
+    rows: buildRows(explainedSteps, ids, ({ atMs }) => atMs - endMs, checkResult),
+    arrows,
+    notes: [],
+  };
+}
+
+/** Finds the latest election that had a winner, and in which a recorded node took part. */
+function lastTermWon(
+  stretches: readonly Stretch[],
+): { readonly term: number; readonly winner: NodeId } | null {
+  const steps = stretches.flatMap((stretch) => stretch.steps);
+  const contested = new Set<number>();
+  for (const { input, after } of steps) {
+    if (after.role === 'candidate') contested.add(after.term);
+    if (input.kind === 'receive' && input.message.kind === 'request-vote') contested.add(input.message.term);
+  }
+  let won = null;
+  for (const { term, leader } of steps.map(({ after }) => after))
+    if (leader !== null && contested.has(term) && term > (won?.term ?? 0))
+      won = { term, winner: nodeOf(leader) };
+  return won;
+}
+
+/**
+ * Builds the diagram of the last election that had a winner, from the old leader's last message to the new
+ * leader's first commit.
+ */
+function lastElection(recorded: readonly Stretch[], checkResult: CheckResult): Diagram | null {
+  const won = lastTermWon(recorded);
+  if (won === null) return null;
+  const { term, winner } = won;
+  // Leave out stretches (runs of consecutive steps) from long after the election, and nodes that were down
+  // during it.
+  const takesPart = ({ input, after }: Step): boolean =>
+    (after.role === 'candidate' && after.term === term) ||
+    (input.kind === 'receive' && input.message.kind === 'request-vote' && input.message.term === term);
+  const stretches = recorded.filter(
+    ({ start, steps }) =>
+      steps.some(takesPart) ||
+      (start.observed.leader !== null &&
+        start.observed.term < term &&
+        steps.some(({ after }) => after.term === term)),
+  );
+  const timeLine = buildTimeLine(stretches);
+  const orderedSteps = [...timeLine.steps.keys()];
+  const timeOf = (step: Step): number => timeLine.steps.get(step) ?? 0;
+  const campaignIndex = orderedSteps.findIndex(takesPart);
+  const isHandOver = orderedSteps.some((step) => takesPart(step) && isTransfer(step));
+  const electedIndex = orderedSteps.findIndex(({ after }) => after.term === term && after.leader !== null);
+  const noopIndex = firstIndexOf(orderedSteps, term);
+
+  // Find the previous leader.
+  const earlier = orderedSteps.slice(0, campaignIndex);
+  const lastStepWithLeader = earlier
+    .filter(({ after }) => after.leader !== null)
+    .toSorted((a, b) => a.after.term - b.after.term)
+    .at(-1);
+  const oldServer = lastStepWithLeader?.after.leader ?? null;
+  const oldLeader = oldServer === null ? null : nodeOf(oldServer);
+  // The steps in which a node received a message from the old leader.
+  const contacts = earlier.filter(
+    (step) => !isHandOver && oldLeader !== null && acceptedLeaderIn(step) === oldLeader,
+  );
+  const lastContacts = [...new Map(contacts.map((step) => [step.node, step])).values()].toSorted(
+    (a, b) => timeOf(a) - timeOf(b),
+  );
+  const lastContact = lastContacts.at(-1);
+  // The step from which all times are measured.
+  const baseStep = isHandOver
+    ? orderedSteps[campaignIndex]
+    : (lastContact ?? lastStepWithLeader ?? orderedSteps[0]);
+  if (baseStep === undefined) return null;
+  // The winner may have lost contact with the leader before the others did.
+  const beginIndex = orderedSteps.indexOf(lastContacts.find(({ node }) => node === winner) ?? baseStep);
+
+  let explainedSteps = orderedSteps.slice(beginIndex).flatMap((step, at): ExplainedStep[] => {
+    const explained = step.after.term > term ? null : explain(step, noopIndex);
+    // Skip pre-votes after the campaign has begun, which have no effect, and all steps after the first commit.
+    const isIrrelevant =
+      (explained?.phase === 'pre-vote' && beginIndex + at > campaignIndex) || step.before.commit >= noopIndex;
+    if (explained === null || isIrrelevant) return [];
+    return [
+      { step, explained: beginIndex + at < electedIndex ? explained : { ...explained, phase: 'leading' } },
+    ];
+  });
+  if (baseStep === lastContact)
+    explainedSteps.unshift({ step: baseStep, explained: explainSilence(baseStep, oldLeader) });
+  const notes = [clockNote(timeLine, timeOf(baseStep))];
+  const omitted = explainedSteps.length - FIRST_ROWS - LAST_ROWS;
+  if (omitted > 0) {
+    explainedSteps = [...explainedSteps.slice(0, FIRST_ROWS), ...explainedSteps.slice(-LAST_ROWS)];
+    notes.push(`${omitted} steps after the first ${FIRST_ROWS} are not shown.`);
+  }
+
+  // Lay out the diagram.
+  const ids = nodesIn(stretches, orderedSteps.slice(campaignIndex, campaignIndex + 1), [
+    winner,
+    ...(oldLeader === null ? [] : [oldLeader]),
+  ]);
+  const lanes = ids.map((id): Lane => {
+    const role = orderedSteps.slice(beginIndex).find(({ node }) => node === id)?.before.role;
+    if (role !== undefined) return { id, role };
+    if (id === winner) return { id, role: 'unrecorded-winner' };
+    return { id, role: id === oldLeader ? 'unrecorded-old-leader' : 'unrecorded' };
+  });
+  const rowByStep = new Map([
+    ...lastContacts.map((step) => [step, 0] as const),
+    ...explainedSteps.map(({ step }, row) => [step, row] as const),
+  ]);
+  const end = orderedSteps.find(({ after }) => after.term === term && after.commit >= noopIndex);
+  const durationText = end === undefined ? '' : ` in ${Math.round(timeOf(end) - timeOf(baseStep))} ms`;
+  const takeover = isHandOver
+    ? `${oldLeader} handed over to ${winner}${durationText}.`
+    : `${oldLeader} fell silent. ${winner} took over${durationText}.`;
+  const title =
+    oldLeader === null || oldLeader === winner ? `${winner} was elected for term ${term}.` : takeover;
+  const rows = buildRows(explainedSteps, ids, (step) => timeOf(step) - timeOf(baseStep), checkResult);
+  return { title, lanes, rows, arrows: buildArrows(timeLine, rowByStep, lanes), notes };
+}
+
+const isTransfer = (step: Step): boolean =>
+  roleChangeOf(step)?.reason === 'asked-to-take-over' ||
+  (step.input.kind === 'receive' &&
+    step.input.message.kind === 'request-vote' &&
+    step.input.message.reason === 'transfer');
+
+/** The leader whose message a follower accepts in this step. */
+function acceptedLeaderIn({ input, after }: Step): NodeId | null {
+  if (input.kind !== 'receive' || input.from !== after.leader) return null;
+  return input.message.kind === 'append-entries' || input.message.kind === 'heartbeat'
+    ? nodeOf(input.from)
+    : null;
+}
+
+/** The index of the first entry of a term; infinite if no recorded node has appended it. */
+function firstIndexOf(steps: readonly Step[], term: number): number {
+  for (const { effects } of steps)
+    for (const effect of effects) {
+      const entry = effect.kind === 'persist' ? effect.entries.find((one) => one.term === term) : undefined;
+      if (entry !== undefined) return entry.index;
+    }
+  return Infinity;
+}
+
+const explainSilence = ({ after }: Step, oldLeader: NodeId | null): StepExplanation => ({
+  phase: 'silence',
+  what: `${oldLeader} leads term ${after.term}, and is heard for the last time`,
+  why: 'A leader sends entries or heartbeats several times in each election timeout. The followers wait for the next one.',
+  section: '§5.2',
+});
+
+function clockNote({ offsets }: TimeLine, startMs: number): string {
+  const errorMs = Math.max(...[...offsets.values()].map((offset) => offset.errorMs));
+  const time = new Date(startMs).toJSON() as string | null;
+  const clocks = Number.isFinite(errorMs)
+    ? `The nodes' clocks were aligned by their messages, to ${errorMs.toFixed(2)} ms.`
+    : "Times are by each node's own clock.";
+  return `The first step was at ${time}. ${clocks}`;
+}
+
+/** Returns the IDs of the recorded nodes, of the nodes that vote or take part in `steps`, and `extraIds`. */
+function nodesIn(
+  stretches: readonly Stretch[],
+  steps: readonly Step[],
+  extraIds: readonly NodeId[] = [],
+): readonly NodeId[] {
+  const servers = steps.flatMap(({ input, effects, after }) => [
+    ...after.voters,
+    ...(input.kind === 'receive' ? [input.from] : []),
+    ...effects.flatMap((effect) => (effect.kind === 'send' ? [effect.to] : [])),
+  ]);
+  return [...new Set([...stretches.map(({ node }) => node), ...servers.map(nodeOf), ...extraIds])].toSorted();
+}
+
+const buildRows = (
+  explainedSteps: readonly ExplainedStep[],
+  ids: readonly NodeId[],
+  timeOf: (step: Step) => number,
+  { legal, illegal }: CheckResult,
+): readonly Row[] =>
+  explainedSteps.map(({ step, explained }) => {
+    const { before, after } = step;
+    const otherVerdict = illegal.some((one) => one.step === step) ? 'illegal' : 'not judged';
+    return {
+      ...explained,
+      lane: ids.indexOf(step.node),
+      atMs: timeOf(step),
+      role: after.role,
+      facts: [
+        [`term ${after.term}`, after.term !== before.term],
+        [after.role, after.role !== before.role],
+        [`voted for ${nodeLabel(after.vote)}`, after.vote !== before.vote],
+        [`committed ${after.commit} of ${after.log}`, after.commit !== before.commit],
+      ],
+      verdict: legal.has(step) ? 'legal' : otherVerdict,
+    };
+  });
+
+function arrowOf(
+  ids: readonly NodeId[],
+  from: NodeId,
+  to: NodeId,
+  message: Message,
+  sent: number | null,
+  arrived: number | null,
+): Arrow {
+  return {
+    from: ids.indexOf(from),
+    to: ids.indexOf(to),
+    sent,
+    arrived,
+    kind: message.kind,
+    text: arrowLabel(message),
+  };
+}
+
+/** Returns the arrows to draw: messages that led to a row, responses that a row sent, and vote messages to nodes without a recording. */
+function buildArrows(
+  { deliveries }: TimeLine,
+  rowByStep: ReadonlyMap<Step, number>,
+  lanes: readonly Lane[],
+): readonly Arrow[] {
+  const ids = lanes.map(({ id }) => id);
+  const recorded = deliveries.flatMap(({ from, to, message, sent, arrived }) => {
+    const row = rowByStep.get(arrived) ?? null;
+    const origin = (sent === null ? null : rowByStep.get(sent)) ?? null;
+    const isShown =
+      row !== null ||
+      (origin !== null &&
+        (message.kind === 'append-entries-accepted' || message.kind.endsWith('vote-response')));
+    return isShown ? arrowOf(ids, from, to, message, origin, row) : [];
+  });
+  const unrecorded = new Set(
+    lanes.filter(({ role }) => role === 'unrecorded' || role === 'unrecorded-winner').map(({ id }) => id),
+  );
+  const unanswered = [...rowByStep].flatMap(([{ node, effects }, row]) =>
+    effects.flatMap((effect) =>
+      effect.kind === 'send' && unrecorded.has(nodeOf(effect.to)) && effect.message.kind.includes('vote')
+        ? arrowOf(ids, node, nodeOf(effect.to), effect.message, row, null)
+        : [],
+    ),
+  );
+  return [...recorded, ...unanswered].filter(({ from, to }) => from !== -1 && to !== -1);
+}

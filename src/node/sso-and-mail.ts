@@ -1,0 +1,219 @@
+import { randomBytes } from 'node:crypto';
+import type { Logger } from 'pino';
+import type { ChatViews } from '../chat/views/chat-views.ts';
+import { SingleSignOn } from '../transport/sso/single-sign-on.ts';
+import { ProviderClient } from '../transport/sso/provider.ts';
+import { AccountMail, preventAutolink } from '../transport/mail/mail.ts';
+import { CHECK_MS, Mailer, type Email } from '../transport/mail/mailer.ts';
+import { fillPlaceholders, type MailTexts } from '../transport/mail/mail-texts.ts';
+import { MissedMail } from '../transport/mail/missed-mail.ts';
+import type { ResetPeers } from '../transport/mail/pending-resets.ts';
+import type { ExternalCommand, TaskDone } from '../transport/pipe/submissions.ts';
+
+interface SsoAndMailParts {
+  /** This node's ID. */
+  readonly node: string;
+  readonly views: ChatViews;
+  readonly logger: Logger;
+  /** The wall-clock time on which the nodes agree, in milliseconds since 1970. */
+  readonly wallTimeMs: () => number;
+  /** This node's URL for browsers; null while it is unknown. */
+  readonly site: () => string | null;
+  readonly submit: (body: ExternalCommand, done: TaskDone) => void;
+  readonly peers?: ResetPeers;
+}
+
+const EXPIRE_EVERY_MS = 3_600_000;
+/** The delay before the next batch, because one command logs out a limited number of users. */
+const NEXT_BATCH_DELAY_MS = 5_000;
+/**
+ * The shortest time between two warnings of a kind: an email that waits for a retry, a lost email, or a
+ * failed sign-in. The kinds are limited separately, so that warnings about retries never hide a lost email.
+ */
+const WARNING_INTERVAL_MS = { waits: 600_000, lost: 600_000, 'sign-in': 1_000 } as const;
+type Warning = keyof typeof WARNING_INTERVAL_MS;
+
+/** Sets up single sign-on and email for a node, and runs their periodic work. */
+export class SsoAndMail {
+  readonly logins: SingleSignOn;
+  readonly accountMail: AccountMail;
+  readonly #mailer: Mailer;
+  readonly #missedMail: MissedMail;
+  readonly #parts: SsoAndMailParts;
+  #expireAtMs = 0;
+  #keyRetryAtMs = 0;
+  readonly #warnedAtMs = new Map<Warning, number>();
+
+  constructor(parts: SsoAndMailParts) {
+    this.#parts = parts;
+    const { views, site, wallTimeMs, submit } = parts;
+    const key = (): string | null => views.files()?.uploadKey ?? null;
+    const nowMs = wallTimeMs;
+    this.#mailer = new Mailer(undefined, site);
+    this.logins = new SingleSignOn({
+      provider: () => views.people()?.provider ?? null,
+      key,
+      site,
+      client: new ProviderClient(undefined, undefined, wallTimeMs),
+      nowMs,
+      warn: (text) => this.#warn(text, 'sign-in'),
+    });
+    this.accountMail = new AccountMail({
+      views,
+      server: () => views.people()?.mailServer ?? null,
+      key,
+      site,
+      mailer: this.#mailer,
+      nowMs,
+      warn: (reason, kind) => this.#warn(reason, kind),
+      peers: parts.peers,
+    });
+    this.#missedMail = new MissedMail({
+      views,
+      recordMailed: (account, upTo, done) => submit({ kind: 'mailed', account, upTo }, done),
+      send: (email, claim) => this.accountMail.sendOnce(email, claim),
+      unsubscribeUrlOf: (account) => this.accountMail.unsubscribeUrlOf(account),
+      site,
+      nowMs: () => performance.now(),
+      wallTimeMs,
+    });
+  }
+
+  /** Call this periodically. */
+  poll(role: 'leader' | 'other'): void {
+    const people = this.#parts.views.people();
+    if (role === 'other' || people === null || people.mailServer === null) this.#missedMail.reset();
+    else this.#missedMail.poll();
+    const nowMs = performance.now();
+    if ((people?.provider ?? people?.mailServer ?? null) !== null) this.#createSigningKey(nowMs);
+    // Once an hour, the leader expires old single sign-on logins. The command for that is called `rest`.
+    if (role === 'other' || people === null || people.provider === null || nowMs < this.#expireAtMs) return;
+    this.#expireAtMs = nowMs + EXPIRE_EVERY_MS;
+    if (!people.hasExpiredSsoLogins) return;
+    this.#parts.submit({ kind: 'rest' }, () => {
+      this.#expireAtMs = performance.now() + NEXT_BATCH_DELAY_MS;
+    });
+  }
+
+  /**
+   * Creates the cluster's key for signing login tickets and email links. It is stored as `uploadKey`, because
+   * it also signs upload tickets. Nodes usually create it for the first client, but a browser may request
+   * `/login` earlier.
+   */
+  #createSigningKey(nowMs: number): void {
+    if (this.#parts.views.files()?.uploadKey !== null || nowMs < this.#keyRetryAtMs) return;
+    this.#keyRetryAtMs = nowMs + NEXT_BATCH_DELAY_MS;
+    const key = randomBytes(32).toString('base64url');
+    this.#parts.submit({ kind: 'sign-uploads', key }, () => undefined);
+  }
+
+  /** Submits the command of a confirmed email link. */
+  submitLinkCommand(body: ExternalCommand, done: TaskDone): void {
+    if (body.kind !== 'set-mail') {
+      this.#parts.submit(body, done);
+      return;
+    }
+    const { mail: before = '', name = '' } = this.#parts.views.people()?.at(body.account) ?? {};
+    const isChanged = before !== '' && before.toLowerCase() !== body.mail.toLowerCase();
+    this.#parts.submit(body, (outcome, result) => {
+      // If the command succeeded (`ordered`), notify the old address, because an attacker may have set the
+      // new one to reset the password.
+      if (isChanged && result?.kind === 'ordered') this.accountMail.send(addressChangedEmail(before, name));
+      done(outcome, result);
+    });
+  }
+
+  /**
+   * Returns the confirmation page and the command for an email link, or null if the link is invalid or expired. A `confirm` link confirms an address,
+   * and an `end` link unsubscribes.
+   */
+  resolveLink(purpose: 'confirm' | 'end', linkToken: string, words: MailTexts) {
+    if (purpose === 'end') {
+      const account = this.accountMail.verifyUnsubscribeTicket(linkToken);
+      return account === null
+        ? null
+        : {
+            confirmText: words.unsubscribePrompt,
+            button: words.unsubscribeButton,
+            doneText: words.unsubscribeDone,
+            body: { kind: 'mailed', account, upTo: 0 } as const,
+          };
+    }
+    const found = this.accountMail.verifyAddressTicket(linkToken);
+    const name = found === null ? undefined : this.#parts.views.people()?.at(found.account)?.name;
+    if (found === null || name === undefined) return null;
+    const { account, mail } = found;
+    return {
+      confirmText: fillPlaceholders(words.confirmPrompt, { name, mail }),
+      button: words.confirmButton,
+      doneText: fillPlaceholders(words.confirmDone, { name, mail }),
+      body: { kind: 'set-mail', account, mail } as const,
+    };
+  }
+
+  /** Tests the provider, the redirect URI and the mail server, and returns one sentence per problem. @param mailTo receives a test email, unless empty. */
+  async check(mailTo: string): Promise<readonly string[]> {
+    const people = this.#parts.views.people();
+    const { provider = null, mailServer = null } = people ?? {};
+    const site = this.#parts.site() ?? '';
+    const checks: Promise<string | null>[] = [];
+    if (provider !== null)
+      checks.push(
+        failureOf(
+          this.logins.check(),
+          (reason) => `single sign-on with ${provider.name || provider.issuer} fails: ${reason}`,
+        ),
+      );
+    if (mailServer !== null)
+      checks.push(
+        failureOf(
+          mailTo === ''
+            ? this.#mailer.check(mailServer)
+            : this.#mailer.send(mailServer, testEmail(mailTo, this.#parts.node, site), {
+                withinMs: CHECK_MS,
+              }),
+          (reason) => `cannot send email through ${mailServer.server}: ${reason}`,
+        ),
+      );
+    else if (mailTo !== '')
+      checks.push(
+        Promise.resolve('no mail server is configured. Set one with npx --no conclave people mail'),
+      );
+    return (await Promise.all(checks)).filter((it) => it !== null);
+  }
+
+  #warn(reason: string, kind: Warning): void {
+    const nowMs = performance.now();
+    if (nowMs - (this.#warnedAtMs.get(kind) ?? Number.NEGATIVE_INFINITY) < WARNING_INTERVAL_MS[kind]) return;
+    this.#warnedAtMs.set(kind, nowMs);
+    this.#parts.logger.warn(reason);
+  }
+}
+
+const failureOf = (attempt: Promise<void>, describe: (reason: string) => string): Promise<string | null> =>
+  attempt.then(
+    () => null,
+    (error: Error) => describe(`${error.message}${certificateHint(error.message)}`),
+  );
+
+/**
+ * Returns a hint for certificate errors. An organization may run its own certificate authority, and Node.js
+ * trusts only public ones.
+ */
+const certificateHint = (reason: string): string =>
+  /self-signed certificate|first certificate|issuer certificate/.test(reason)
+    ? ". If your company's own certificate authority issued it, set NODE_EXTRA_CA_CERTS for the node"
+    : '';
+
+const addressChangedEmail = (to: string, name: string): Email => ({
+  to,
+  subject: 'Your email address in the chat was changed',
+  text: `Email for ${preventAutolink(name)} now goes to a different address. If you did not make this change, change your password in the chat and enter your address again.`,
+});
+
+/** The subject names the node, because nodes may share a URL, and mail programs group emails with the same subject. */
+const testEmail = (to: string, node: string, site: string): Email => ({
+  to,
+  subject: `Test email from ${node}`,
+  text: `An operator asked each node of ${site} to send a test email. This one is from ${node}.`,
+});

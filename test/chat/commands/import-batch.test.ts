@@ -1,0 +1,522 @@
+/*
+ * The commands that import another chat's export. In the log, `bring` imports a batch of lines,
+ * `bring-people` imports users, and `unbring` undoes an import.
+ * A line's `laterMs` is its time relative to the previous line. A batch with an `opening` is the last one,
+ * and makes its room visible.
+ */
+
+import { describe, expect, it } from 'vitest';
+import type { CommandBody } from '../../../src/chat/commands/index.ts';
+import { accountIndex, conversationIndex, messageId, type MessageId } from '../../../src/chat/ids.ts';
+import type { ChatLimits } from '../../../src/chat/state/records.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
+import { Chat, n1, chatWithNextRules, send, type TestConnection } from '../harness.ts';
+import { copyOf } from '../snapshot/snapshot-helpers.ts';
+
+type ImportBatch = Extract<CommandBody, { readonly kind: 'bring' }>;
+type Line = ImportBatch['lines'][number];
+
+const NODE: TestConnection = { node: n1, number: 0 };
+const [ANN, BEN] = [accountIndex(1), accountIndex(2)];
+const NOW = 1_700_000_000_000;
+const PAST = 1_600_000_000_000;
+const ALL = { direction: 'before', from: Infinity, max: 100 } as const;
+const ROOM = { kind: 'room', name: '#lobby', topic: 'Everything', aside: '' } as const;
+
+const textLine = (text: string, more: Partial<Line> = {}): Line => ({
+  by: 0,
+  laterMs: 10,
+  answersBeforeMs: 0,
+  kind: 'text',
+  text,
+  reactions: [],
+  file: null,
+  isPinned: false,
+  ...more,
+});
+
+/** A batch with the first two lines of #lobby. */
+const batch = (more: Partial<ImportBatch> = {}): ImportBatch => ({
+  kind: 'bring',
+  origin: 'slack T1 C1',
+  beginning: ROOM,
+  after: 0,
+  authors: [
+    { account: ANN, name: 'ann' },
+    { account: accountIndex(0), name: 'cem~' },
+  ],
+  lines: [textLine('hello', { laterMs: PAST }), textLine('hi', { by: 1, laterMs: 5 })],
+  opening: null,
+  ...more,
+});
+const member = (account: typeof ANN, rank: 'member' | 'operator' | 'speaker' = 'member') => ({
+  account,
+  rank,
+});
+const OPEN = {
+  members: [member(BEN), member(ANN)],
+  entry: 'open',
+  shows: 'all',
+  writes: 'all',
+  topics: 'all',
+} as const;
+
+/** A chat with the users ann and ben, and its clock set to NOW. */
+function newChat(limits: Partial<ChatLimits> = {}): Chat {
+  const chat = chatWithNextRules(limits);
+  chat.createUser('ann');
+  chat.createUser('ben');
+  chat.do(NODE, { kind: 'clock', wallTimeMs: NOW });
+  return chat;
+}
+
+const views = (chat: Chat) => {
+  const found = chat.machine.conversations();
+  if (found === null) throw new Error('there are no conversations');
+  return found;
+};
+const linesOf = (chat: Chat, account: typeof ANN, room: string) => {
+  const page = views(chat).page(account, room, ALL);
+  return typeof page === 'string' ? page : page.lines;
+};
+const textsOf = (chat: Chat, account: typeof ANN, room: string) => {
+  const lines = linesOf(chat, account, room);
+  return typeof lines === 'string' ? lines : lines.map(({ text }) => text);
+};
+
+/** Asserts that the state hash is correct, and that a snapshot restores the same hash and size. */
+function expectConsistent({ machine }: Chat): void {
+  expect(machine.recomputeHash()).toBe(machine.stateHash());
+  const copy = copyOf(machine, NEXT_RULES);
+  expect(copy.stateHash()).toBe(machine.stateHash());
+  expect(copy.memoryUse()).toEqual(machine.memoryUse());
+}
+
+describe('import of a batch of lines', () => {
+  it('keeps times, authors, replies, reactions, pins and files', () => {
+    const chat = newChat();
+    const file = { id: 'ab'.repeat(16), name: 'a.png', type: 'image/png', bytes: 5, checksum: 'c' };
+    const lines = [
+      textLine('hello', { laterMs: PAST, isPinned: true }),
+      textLine('yes', { by: 1, answersBeforeMs: 10, reactions: [{ emoji: '👍', by: [ANN, BEN] }] }),
+      textLine('look', { kind: 'notice', file }),
+    ];
+    expect(chat.do(NODE, batch({ lines, opening: OPEN }))).toMatchObject({ wallTimeMs: PAST + 20 });
+    const [hello, yes, look] = linesOf(chat, BEN, '#lobby');
+    expect([hello, yes, look]).toMatchObject([
+      { from: 'ann', text: 'hello', wallTimeMs: PAST, about: 0, kind: 'text' },
+      { from: 'cem~', text: 'yes', wallTimeMs: PAST + 10, kind: 'text' },
+      { from: 'ann', text: 'look', kind: 'notice' },
+    ]);
+    expect(yes).toMatchObject({ about: (hello as { id: number }).id });
+    expect(views(chat).pins(BEN, '#lobby')).toMatchObject([{ text: 'hello' }]);
+    expect(chat.machine.files()?.find(file.id)).toEqual(file);
+    expectConsistent(chat);
+  });
+
+  it('ignores a batch that was already imported', () => {
+    const chat = newChat();
+    const first = chat.do(NODE, batch());
+    const hash = chat.machine.stateHash();
+    expect(chat.do(NODE, batch())).toMatchObject({ wallTimeMs: PAST + 5 });
+    expect(first).toMatchObject({ kind: 'done', wallTimeMs: PAST + 5 });
+    expect(chat.machine.stateHash()).toBe(hash);
+    const next = batch({
+      after: PAST + 5,
+      lines: [textLine('more', { answersBeforeMs: 15 })],
+      opening: OPEN,
+    });
+    chat.do(NODE, next);
+    chat.do(NODE, next);
+    expect(textsOf(chat, ANN, '#lobby')).toEqual(['hello', 'hi', 'more']);
+    const [hello, , more] = linesOf(chat, ANN, '#lobby');
+    expect(more).toMatchObject({ about: (hello as { id: number }).id });
+  });
+
+  it('hides the room until its last batch, and survives a snapshot in between', () => {
+    const chat = newChat();
+    chat.do(NODE, batch());
+    expectConsistent(chat);
+    const ann = chat.connect();
+    chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
+    expect(views(chat).rooms(ANN)).toEqual([]);
+    expect(chat.do(ann, { kind: 'join', room: '#lobby' })).toMatchObject({ why: 'no-room' });
+    chat.do(NODE, batch({ after: PAST + 5, lines: [], opening: OPEN }));
+    expect(views(chat).rooms(ANN)).toMatchObject([{ name: '#lobby', topic: 'Everything', members: 2 }]);
+    expect(views(chat).ownerOf(ANN, '#lobby')).toBe('ben');
+    expectConsistent(chat);
+  });
+
+  it('pushes nothing to devices, and leaves nothing unread', () => {
+    const chat = newChat();
+    chat.do(NODE, batch({ opening: OPEN }));
+    expect(views(chat).chatByName(BEN, '#lobby')).toMatchObject({ unread: 0 });
+    // Devices fetch imported lines only when the user scrolls back.
+    expect(views(chat).linesAfter(BEN, 0, 100, 'all')).toEqual([]);
+    const ann = chat.connect();
+    chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
+    chat.do(ann, send('#lobby', 'here we are'));
+    expect(views(chat).linesAfter(BEN, 0, 100, 'all')).toMatchObject([{ text: 'here we are' }]);
+    expect(views(chat).chatByName(BEN, '#lobby')).toMatchObject({ unread: 1 });
+  });
+
+  it('appends to an earlier import, unless a user has written there since', () => {
+    const chat = newChat();
+    chat.do(NODE, batch({ opening: OPEN }));
+    chat.do(NODE, batch({ after: PAST + 5, lines: [textLine('a week later')] }));
+    expect(textsOf(chat, ANN, '#lobby')).toEqual(['hello', 'hi', 'a week later']);
+    expect(views(chat).chatByName(BEN, '#lobby')).toMatchObject({ unread: 0 });
+    const ann = chat.connect();
+    chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
+    chat.do(ann, send('#lobby', 'here I am'));
+    const hash = chat.machine.stateHash();
+    chat.do(NODE, batch({ after: PAST + 15, lines: [textLine('too late')] }));
+    expect(chat.machine.stateHash()).toBe(hash);
+    expectConsistent(chat);
+  });
+
+  it('appends after users have joined, and adds the new members', () => {
+    const chat = newChat();
+    chat.do(NODE, batch({ opening: { ...OPEN, members: [member(BEN)] } }));
+    const zoe = chat.createUser('zoe');
+    chat.do(zoe, { kind: 'join', room: '#lobby' });
+    const opening = { ...OPEN, writes: 'nobody', members: [member(ANN), member(BEN)] } as const;
+    chat.do(NODE, batch({ after: PAST + 5, lines: [textLine('a week later')], opening }));
+    for (const account of [ANN, BEN, accountIndex(3)]) {
+      expect(textsOf(chat, account, '#lobby')).toEqual(['hello', 'hi', 'a week later']);
+      expect(views(chat).chatByName(account, '#lobby')).toMatchObject({ unread: 0 });
+    }
+    expect(views(chat).rooms(ANN)).toMatchObject([{ members: 3, writes: 'all' }]);
+    expect(views(chat).ownerOf(ANN, '#lobby')).toBe('ben');
+    expectConsistent(chat);
+  });
+
+  it("restores the room's ranks and permissions", () => {
+    const chat = newChat();
+    const zoe = chat.createUser('zoe');
+    const opening = {
+      members: [member(BEN), member(ANN, 'operator'), member(accountIndex(3), 'speaker')],
+      entry: 'invited',
+      shows: 'joining',
+      writes: 'operators',
+      topics: 'operators',
+    } as const;
+    chat.do(NODE, batch({ opening }));
+    expect(textsOf(chat, ANN, '#lobby')).toEqual(['hello', 'hi']);
+    expect(chat.do(zoe, send('#lobby', 'may I?'))).toMatchObject({ kind: 'done' });
+    expect(chat.do(zoe, { kind: 'topic', room: '#lobby', topic: 'mine' })).toMatchObject({ kind: 'refused' });
+    const [ann, yan] = [chat.connect(), chat.createUser('yan')];
+    chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
+    expect(chat.do(ann, { kind: 'invite', room: '#lobby', name: 'yan' })).toMatchObject({ kind: 'done' });
+    chat.do(yan, { kind: 'join', room: '#lobby' });
+    expect(textsOf(chat, accountIndex(4), '#lobby')).toEqual(['']);
+    expectConsistent(chat);
+  });
+
+  it('creates a group conversation that `talk` finds only after its last batch', () => {
+    const chat = newChat();
+    const zoe = chat.createUser('zoe');
+    const people = [accountIndex(3), ANN, BEN];
+    const beginning = { kind: 'talk', people, names: ['zoe', 'ann', 'ben'], topic: 'from Slack' } as const;
+    const group = { origin: 'slack T1 G1', beginning };
+    chat.do(NODE, batch(group));
+    expectConsistent(chat);
+    expect(chat.do(zoe, { kind: 'talk', names: ['ann', 'ben'] })).toMatchObject({
+      subject: '#ann-ben-zoe~2',
+    });
+    const opening = { ...OPEN, entry: 'invited', members: people.map((it) => member(it)) } as const;
+    chat.do(NODE, batch({ ...group, after: PAST + 5, lines: [], opening }));
+    expectConsistent(chat);
+    expect(textsOf(chat, BEN, '#ann-ben-zoe~1')).toEqual(['hello', 'hi']);
+    expect(views(chat).chatByName(BEN, '#ann-ben-zoe~1')).toMatchObject({ unread: 0, talk: ['ann', 'zoe'] });
+    // The older conversation wins, also on a replica restored from a snapshot.
+    for (const it of [chat, chat.withMachine(copyOf(chat.machine, NEXT_RULES))])
+      expect(it.do(zoe, { kind: 'talk', names: ['ben', 'ann'] })).toMatchObject({
+        subject: '#ann-ben-zoe~1',
+      });
+  });
+
+  it('deletes an imported group conversation when its last member leaves', () => {
+    const chat = newChat();
+    const ann = chat.connect();
+    chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
+    const beginning = { kind: 'talk', people: [ANN], names: ['ann', 'cem'], topic: '' } as const;
+    const opening = { ...OPEN, entry: 'invited', members: [member(ANN)] } as const;
+    chat.do(NODE, batch({ beginning, opening }));
+    chat.do(ann, { kind: 'leave', room: '#ann-cem~1' });
+    expectConsistent(chat);
+    expect(chat.machine.exportViews().facts().rooms).toEqual([]);
+  });
+
+  it('imports direct messages only if the two users have no conversation yet', () => {
+    const chat = newChat();
+    const pair = { beginning: { kind: 'pair', one: BEN, other: ANN }, origin: 'slack T1 D1' } as const;
+    chat.do(NODE, batch(pair));
+    expect(textsOf(chat, BEN, 'ann')).toEqual(['hello', 'hi']);
+    expect(views(chat).chatByName(BEN, 'ann')).toMatchObject({ unread: 0 });
+    expectConsistent(chat);
+    chat.do(chat.createUser('zoe'), send('ann', 'hello'));
+    const taken = {
+      ...pair,
+      beginning: { kind: 'pair', one: ANN, other: accountIndex(3) },
+      origin: 'x',
+    } as const;
+    expect(chat.do(NODE, batch(taken))).toMatchObject({ kind: 'refused', why: 'room-taken' });
+  });
+
+  it('is refused as full instead of displacing stored messages', () => {
+    const chat = newChat({ storedMessages: 20 });
+    const lines = Array.from({ length: 6 }, (_, at) => textLine(`${at}`, { laterMs: at === 0 ? PAST : 1 }));
+    expect(chat.do(NODE, batch({ lines }))).toMatchObject({ kind: 'done' });
+    expect(chat.do(NODE, batch({ after: PAST + 5, lines }))).toMatchObject({ kind: 'full' });
+  });
+
+  it('keeps the 20 newest pins, and drops reactions without users', () => {
+    const chat = newChat({ storedMessages: 100 });
+    const line = (at: number) => textLine(`${at}`, { laterMs: at === 0 ? PAST : 1, isPinned: true });
+    const lines = Array.from({ length: 30 }, (_, at) => line(at));
+    const withEmptyReaction = textLine('last', { reactions: [{ emoji: '👍', by: [] }] });
+    chat.do(NODE, batch({ lines: [...lines, withEmptyReaction], opening: OPEN }));
+    const pins = views(chat).pins(BEN, '#lobby');
+    expect(
+      (pins as readonly { text: string }[]).map(({ text }) => Number(text)).sort((a, b) => a - b),
+    ).toEqual(Array.from({ length: 20 }, (_, at) => at + 10));
+    expect(chat.machine.exportViews().text(messageId(31))).toMatchObject({
+      text: 'last',
+      metadata: undefined,
+    });
+    expectConsistent(chat);
+  });
+
+  it('refuses joins and webhooks until the last batch', () => {
+    const chat = newChat();
+    const ann = chat.connect();
+    chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
+    const group = { kind: 'talk', people: [ANN, BEN], names: ['ann', 'ben', 'cem'], topic: '' } as const;
+    chat.do(NODE, batch({ beginning: group, origin: 'slack T1 G1' }));
+    chat.do(NODE, batch());
+    expect(chat.do(ann, { kind: 'join', room: '#ann-ben-cem~1' })).toMatchObject({ why: 'no-room' });
+    const command = { kind: 'hook', room: '#lobby', name: 'disk', key: 'k' } as const;
+    expect(chat.do(NODE, { kind: 'operate', operator: 'root', command })).toMatchObject({ why: 'no-room' });
+    chat.do(NODE, batch({ after: PAST + 5, lines: [], opening: OPEN }));
+    expect(views(chat).ownerOf(ANN, '#lobby')).toBe('ben');
+    expectConsistent(chat);
+  });
+
+  it("never appends after a user's message, so an undo cannot remove that message", () => {
+    const chat = newChat();
+    const pair = { beginning: { kind: 'pair', one: BEN, other: ANN }, origin: 'slack T1 D1' } as const;
+    chat.do(NODE, batch(pair));
+    const ann = chat.connect();
+    chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
+    chat.do(ann, send('ben', 'here I am'));
+    chat.advanceTime(1_000);
+    const { lastMs } = chat.machine.exportViews().facts().rooms[0]!;
+    const again = batch({ ...pair, after: lastMs, lines: [textLine('too late')] });
+    expect(chat.do(NODE, again)).toMatchObject({ kind: 'done', wallTimeMs: lastMs });
+    chat.do(NODE, { kind: 'unbring', operator: 'root', from: '', origins: [pair.origin] });
+    expect(textsOf(chat, ANN, 'ben')).toEqual(['hello', 'hi', 'here I am']);
+    expectConsistent(chat);
+  });
+
+  it('continues after an operator purges some imported lines', () => {
+    const chat = newChat();
+    chat.do(NODE, batch());
+    const ended = [
+      { conversation: conversationIndex(1), first: messageId(1), last: messageId(2), isSeen: true },
+    ];
+    chat.do(NODE, { kind: 'unsay', account: ANN, messages: [messageId(1)], ended });
+    chat.do(NODE, batch({ after: PAST + 5, lines: [textLine('more')], opening: OPEN }));
+    expect(textsOf(chat, ANN, '#lobby')).toEqual(['hi', 'more']);
+  });
+
+  it('stores a repeated file once, so replicas agree after its messages are deleted', () => {
+    const chat = newChat();
+    const file = { id: 'ab'.repeat(16), name: 'a.png', type: 'image/png', bytes: 5, checksum: 'c' };
+    const lines = [textLine('one', { laterMs: PAST, file }), textLine('two', { file })];
+    chat.do(NODE, batch({ lines, opening: OPEN }));
+    chat.do(NODE, batch({ after: PAST + 10, lines: [textLine('three', { file })] }));
+    const ann = chat.connect();
+    chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
+    const [, two, three] = linesOf(chat, ANN, '#lobby') as readonly { id: MessageId }[];
+    for (const line of [two, three]) chat.do(ann, { kind: 'erase', message: line?.id ?? messageId(0) });
+    const copy = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
+    const again: CommandBody = { kind: 'file', to: '#lobby', text: 'again', file };
+    expect(chat.do(ann, again)).toMatchObject({ why: 'file-sent' });
+    expect(copy.do(ann, again)).toMatchObject({ why: 'file-sent' });
+  });
+
+  it("skips files that do not fit instead of displacing users' files", () => {
+    const chat = newChat();
+    chat.do(NODE, { kind: 'limit-files', file: 10, inAll: 20, ofSender: 20 });
+    const [mine, first, second] = ['aa', 'bb', 'cc'].map((id) => {
+      return { id: id.repeat(16), name: 'a.png', type: 'image/png', bytes: 10, checksum: 'c' };
+    });
+    const ann = chat.connect();
+    chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
+    chat.do(ann, { kind: 'file', to: 'ben', text: 'mine', file: mine! });
+    const lines = [textLine('one', { laterMs: PAST, file: first! }), textLine('two', { file: second! })];
+    chat.do(NODE, batch({ lines, opening: OPEN }));
+    chat.do(NODE, batch({ after: PAST + 10, lines: [textLine('three')] }));
+    const stored = [mine, first, second].map((it) => chat.machine.files()?.find(it!.id));
+    expect(stored).toEqual([mine, first, null]);
+    expect(textsOf(chat, ANN, '#lobby')).toEqual(['one', 'two', 'three']);
+    expectConsistent(chat);
+  });
+
+  it('skips lines that are dated in the future', () => {
+    const chat = newChat();
+    const lines = [
+      textLine('then', { laterMs: PAST }),
+      textLine('tomorrow', { laterMs: NOW - PAST + 86_400_000 }),
+    ];
+    expect(chat.do(NODE, batch({ lines, opening: OPEN }))).toMatchObject({ wallTimeMs: PAST });
+    expect(textsOf(chat, ANN, '#lobby')).toEqual(['then']);
+  });
+
+  it("takes an existing room's name by renaming that room, and announces the rename", () => {
+    const chat = newChat();
+    const ann = chat.connect();
+    chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
+    chat.do(ann, { kind: 'found', room: '#Lobby', entry: 'open', shows: 'all' });
+    expect(chat.do(NODE, batch())).toMatchObject({ kind: 'refused', why: 'room-taken' });
+    const beginning = { ...ROOM, aside: '#lobby.old' };
+    chat.do(NODE, batch({ beginning, opening: OPEN }));
+    expect(linesOf(chat, ANN, '#lobby.old')).toMatchObject([
+      { kind: 'joined' },
+      { kind: 'room', from: 'an operator', text: 'renamed #Lobby to #lobby.old' },
+    ]);
+    expect(textsOf(chat, ANN, '#lobby')).toEqual(['hello', 'hi']);
+    expectConsistent(chat);
+  });
+
+  it('is unreadable under version 4 of the rules', () => {
+    const chat = new Chat();
+    chat.machine.behaviourChanged(4);
+    expect(chat.do(NODE, batch())).toEqual({ kind: 'unreadable' });
+  });
+});
+
+describe('undoing an import', () => {
+  const undo = (...origins: readonly string[]): CommandBody => ({
+    kind: 'unbring',
+    operator: 'root',
+    from: 'slack T1',
+    origins,
+  });
+  const PAIR = { beginning: { kind: 'pair', one: BEN, other: ANN }, origin: 'slack T1 D1' } as const;
+
+  it('removes the imported conversations, and allows importing them again', () => {
+    const chat = newChat();
+    const half = batch({ origin: 'slack T1 C2', beginning: { ...ROOM, name: '#half' } });
+    for (const it of [batch({ opening: OPEN }), batch(PAIR), half]) chat.do(NODE, it);
+    const hook: CommandBody = { kind: 'hook', room: '#lobby', name: 'disk', key: 'a'.repeat(43) };
+    const ben = chat.connect();
+    chat.do(ben, { kind: 'login', id: 'ben123', proof: { kind: 'none' } });
+    expect(chat.do(ben, hook)).toMatchObject({ kind: 'done' });
+    expect(chat.do(NODE, undo(PAIR.origin, 'slack T1 C1', 'slack T1 C2', 'slack T1 C3'))).toMatchObject({
+      count: 3,
+    });
+    expectConsistent(chat);
+    expect(views(chat).chats(ANN)).toEqual([]);
+    expect(views(chat).rooms(ANN)).toEqual([]);
+    expect(chat.names()).toEqual(['ann', 'ben']);
+    expect(chat.machine.people()?.auditLog).toMatchObject([
+      { what: 'delete', subject: '3 conversations', note: 'from slack T1' },
+    ]);
+    for (let at = 0; at < 3; at += 1) chat.do(NODE, { kind: 'trim' });
+    expect([...chat.machine.freeze().messages.records()]).toEqual([]);
+    chat.do(NODE, batch({ opening: OPEN }));
+    expect(textsOf(chat, ANN, '#lobby')).toEqual(['hello', 'hi']);
+    expectConsistent(chat);
+  });
+
+  it('keeps conversations in which a user has written since', () => {
+    const chat = newChat();
+    for (const it of [batch({ opening: OPEN }), batch(PAIR)]) chat.do(NODE, it);
+    const ann = chat.connect();
+    chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
+    for (const to of ['#lobby', 'ben']) chat.do(ann, send(to, 'mine'));
+    const hash = chat.machine.stateHash();
+    expect(chat.do(NODE, undo(PAIR.origin, 'slack T1 C1'))).toMatchObject({ count: 0 });
+    expect(chat.machine.stateHash()).toBe(hash);
+  });
+
+  it('removes a long direct conversation over several commands', () => {
+    const chat = newChat({ storedMessages: 10_000 });
+    for (let at = 0; at < 3; at += 1) {
+      const lines = Array.from({ length: 500 }, (_, n) =>
+        textLine(`${n}`, { laterMs: at + n === 0 ? PAST : 1 }),
+      );
+      chat.do(NODE, batch({ ...PAIR, after: at === 0 ? 0 : PAST + 500 * at - 1, lines }));
+    }
+    expect(chat.do(NODE, undo(PAIR.origin))).toMatchObject({ count: 0 });
+    expectConsistent(chat);
+    expect(chat.do(NODE, undo(PAIR.origin))).toMatchObject({ count: 1 });
+    expect(views(chat).chats(ANN)).toEqual([]);
+    expectConsistent(chat);
+  });
+});
+
+describe('import of users', () => {
+  const zoe = {
+    origin: 'slack T1 U1',
+    account: accountIndex(0),
+    name: 'zoe',
+    displayName: 'Zoë',
+    mail: 'zoe@example.org',
+    passwordHash: 'hash',
+    forMs: 1_000,
+  };
+  const importUsers = (...people: readonly (typeof zoe)[]): CommandBody => ({
+    kind: 'bring-people',
+    operator: 'root',
+    from: 'slack T1',
+    people,
+  });
+
+  it('creates each account once, with one audit entry for the batch', () => {
+    const chat = newChat();
+    const ann = { ...zoe, origin: 'slack T1 U2', account: ANN };
+    expect(
+      chat.do(NODE, importUsers(zoe, ann, { ...zoe, origin: 'slack T1 U3', name: 'Ben' })),
+    ).toMatchObject({
+      kind: 'ordered',
+      count: 2,
+    });
+    expect(chat.do(NODE, importUsers(zoe, ann))).toMatchObject({ count: 0 });
+    expect(chat.names()).toEqual(['ann', 'ben', 'zoe']);
+    expect(chat.machine.people()?.auditLog).toMatchObject([{ subject: '2 people', note: 'from slack T1' }]);
+    expectConsistent(chat);
+  });
+
+  it('skips a name that equals the login ID of another imported user', () => {
+    const chat = newChat();
+    const [yan, other] = ['yan', 'Yan123'].map((name) => ({ ...zoe, origin: `slack T1 ${name}`, name }));
+    expect(chat.do(NODE, importUsers(yan ?? zoe, other ?? zoe))).toMatchObject({ count: 1 });
+    expect(chat.names()).toEqual(['ann', 'ben', 'yan']);
+  });
+
+  it("drops a display name that is another account's name", () => {
+    const chat = newChat();
+    chat.do(
+      NODE,
+      importUsers({ ...zoe, displayName: 'Ann' }, { ...zoe, origin: 'slack T1 U5', name: 'yan' }),
+    );
+    const shown = ['zoe', 'yan'].map((name) => chat.machine.people()?.byName(name)?.displayName);
+    expect(shown).toEqual(['', 'Zoë']);
+  });
+
+  it('accepts the largest password deadline without breaking snapshots', () => {
+    const chat = newChat();
+    chat.do(NODE, importUsers({ ...zoe, forMs: Number.MAX_SAFE_INTEGER }));
+    expectConsistent(chat);
+  });
+
+  it('stops at the account limit', () => {
+    const chat = newChat({ accounts: 3 });
+    expect(chat.do(NODE, importUsers(zoe, { ...zoe, origin: 'slack T1 U4', name: 'yan' }))).toMatchObject({
+      count: 1,
+    });
+  });
+});

@@ -1,0 +1,96 @@
+/* Moderation in rooms, tested through lines of the pipe protocol. `3|TO|TEXT` sends a message. */
+
+import { describe, expect, it } from 'vitest';
+import type { CommandBody } from '../../../src/chat/commands/index.ts';
+import { historyLine } from '../../../src/chat/views/format-lines.ts';
+import { send } from '../harness.ts';
+import { NamedUsers } from './named-users.ts';
+import { TypingUsers } from './typing-users.ts';
+
+/** Ann owns #den, bob and cleo are room operators, and dan is a member. Each has written one message. */
+function den(): TypingUsers {
+  const users = new TypingUsers('ann', 'bob', 'cleo', 'dan');
+  users.type('ann', 'create|#den');
+  for (const name of ['bob', 'cleo', 'dan']) users.type(name, 'join|#den');
+  for (const name of ['bob', 'cleo']) users.type('ann', `rank|#den|${name}|operator`);
+  for (const name of ['ann', 'bob', 'cleo', 'dan']) users.type(name, `3|#den|by ${name}`);
+  return users;
+}
+
+const messageIdOf = (users: TypingUsers, name: string): number =>
+  users.history('ann', '#den').find(({ text }) => text === `by ${name}`)!.id;
+
+describe('message deletion by room operators', () => {
+  it("deletes a member's message, and records who deleted it", () => {
+    const users = den();
+    const id = messageIdOf(users, 'dan');
+    expect(users.type('bob', `delete|${id}`)).toBe(`[you deleted message ${id}]`);
+    const lines = users.history('dan', '#den');
+    expect(lines.find((it) => it.id === id)).toMatchObject({ kind: 'deleted', from: 'dan', text: '' });
+    expect(lines.at(-1)).toMatchObject({ kind: 'deletion', from: 'dan', about: id, text: 'bob' });
+    expect(historyLine(lines.at(-1)!, false)).toMatch(`bob deleted message ${id} of dan]`);
+  });
+
+  it('lets only the owner delete messages of the owner or another room operator', () => {
+    const users = den();
+    for (const name of ['ann', 'cleo'])
+      expect(users.type('bob', `delete|${messageIdOf(users, name)}`)).toBe(
+        '[only the owner of #den can do that]',
+      );
+    const id = messageIdOf(users, 'cleo');
+    expect(users.type('ann', `delete|${id}`)).toBe(`[you deleted message ${id}]`);
+  });
+
+  it('works on a message that is hidden because the operator blocks its author', () => {
+    const users = den();
+    users.typeAll('bob', 'block|dan');
+    users.type('dan', '3|#den|worse');
+    const id = users.history('ann', '#den').at(-1)!.id;
+    expect(users.history('bob', '#den').some((it) => it.id === id)).toBe(false);
+    expect(users.type('bob', `delete|${id}`)).toBe(`[you deleted message ${id}]`);
+    expect(users.history('ann', '#den').find((it) => it.id === id)?.kind).toBe('deleted');
+  });
+
+  it('reports that another operator already deleted the message', () => {
+    const users = den();
+    const id = messageIdOf(users, 'dan');
+    users.type('bob', `delete|${id}`);
+    expect(users.type('cleo', `delete|${id}`)).toBe(`[message ${id} was deleted]`);
+    expect(users.type('dan', `delete|${id}`)).toBe(`[you have no message ${id}]`);
+  });
+
+  it('unpins the message, and keeps the state hash correct', () => {
+    const users = den();
+    const id = messageIdOf(users, 'dan');
+    users.typeAll('ann', `react|${id}|👍`, `pin|${id}`);
+    users.type('bob', `delete|${id}`);
+    expect(users.views.pins(users.account('ann'), '#den')).toEqual([]);
+    expect(users.chat.machine.recomputeHash()).toBe(users.chat.machine.stateHash());
+  });
+
+  it('is refused for messages from before the operator joined, and for direct messages', () => {
+    const users = den();
+    const id = messageIdOf(users, 'dan');
+    users.typeAll('bob', 'leave|#den', 'join|#den');
+    users.type('ann', 'rank|#den|bob|operator');
+    expect(users.type('bob', `delete|${id}`)).toBe(`[you have no message ${id}]`);
+    users.type('dan', '3|ann|between us');
+    const direct = users.history('ann', 'dan').at(-1)!.id;
+    expect(users.type('ann', `delete|${direct}`)).toBe(`[message ${direct} is not yours]`);
+  });
+
+  it('is allowed from version 5 of the rules on, and never for plain members', () => {
+    const people = new NamedUsers(['ann', 'bob'], { version: 4 });
+    people.do('ann', { kind: 'found', room: '#den', entry: 'open', shows: 'all' });
+    people.do('bob', { kind: 'join', room: '#den' });
+    const say = (name: string): CommandBody => {
+      people.do(name, send('#den', 'hi'));
+      return { kind: 'erase', message: people.history(name, '#den').at(-1)!.id };
+    };
+    const [byAnn, byBob] = [say('ann'), say('bob')];
+    expect(people.do('ann', byBob)).toMatchObject({ kind: 'refused', why: 'not-your-message' });
+    people.chat.machine.behaviourChanged(5);
+    expect(people.do('bob', byAnn)).toMatchObject({ kind: 'refused', why: 'not-your-message' });
+    expect(people.do('ann', byBob)).toMatchObject({ kind: 'done', action: 'deleted' });
+  });
+});

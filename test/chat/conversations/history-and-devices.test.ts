@@ -1,0 +1,281 @@
+/*
+ * Conversation history, its visibility, and its delivery to devices. A device is a client that receives the
+ * lines of all its account's conversations.
+ */
+
+import { describe, expect, it } from 'vitest';
+import { ChatMachine } from '../../../src/chat/chat-machine.ts';
+import type { CommandBody } from '../../../src/chat/commands/index.ts';
+import { RULES } from '../../../src/chat/versions.ts';
+import { clientKey, messageId } from '../../../src/chat/ids.ts';
+import {
+  acknowledge,
+  Chat,
+  collect,
+  create,
+  login,
+  logout,
+  n1,
+  deleteAccount,
+  send,
+  type TestConnection,
+} from '../harness.ts';
+import { copyOf } from '../snapshot/snapshot-helpers.ts';
+
+const createRoom = (room: string, shows: 'joining' | 'all' = 'joining'): CommandBody => ({
+  kind: 'found',
+  room,
+  entry: 'open',
+  shows,
+});
+const join = (room: string): CommandBody => ({ kind: 'join', room });
+const edit = (message: number, text: string): CommandBody => ({
+  kind: 'edit',
+  message: messageId(message),
+  text,
+});
+
+function newChat(): Chat {
+  return new Chat({}, new ChatMachine({ rules: RULES }));
+}
+
+/** Creates `count` users. Each may send one message, however small the quota per sender is. */
+const friends = (chat: Chat, count: number): readonly TestConnection[] =>
+  Array.from({ length: count }, (_, position) => newUser(chat, `friend-${position}`));
+
+function withConversations(): Chat {
+  const chat = newChat();
+  chat.machine.behaviourChanged(RULES.length);
+  return chat;
+}
+
+/** Connects a device, and logs it in to an account without a password. */
+function deviceOf(chat: Chat, secret: string, name: string): TestConnection {
+  const connection = chat.connect(n1);
+  chat.do(connection, { kind: 'hello-device', client: clientKey(secret), floor: 1 });
+  chat.doNumbered(connection, 1, login(`${name}123`));
+  return connection;
+}
+
+const linesFor = (chat: Chat, name: string): readonly string[] => {
+  const account = chat.machine.credentialById(`${name}123`)?.account;
+  const lines = account === undefined ? [] : chat.machine.conversations()?.linesAfter(account, 0, 100, 'all');
+  return (lines ?? []).map(({ text }) => text);
+};
+
+const newUser = (chat: Chat, name: string): TestConnection => {
+  const connection = chat.connect(n1);
+  chat.do(connection, create(name));
+  return connection;
+};
+
+describe('conversations', () => {
+  it('show a device an in-flight message from before the upgrade to conversations', () => {
+    const chat = newChat();
+    const ann = newUser(chat, 'ann');
+    chat.do(ann, send('ann', 'old'));
+    chat.machine.behaviourChanged(RULES.length);
+    deviceOf(chat, 'phone', 'ann');
+    expect(linesFor(chat, 'ann')).toEqual(['old']);
+  });
+
+  it('do not return a message to the mailbox after a device has acknowledged it', () => {
+    const chat = withConversations();
+    const ann = newUser(chat, 'ann');
+    const phone = deviceOf(chat, 'phone', 'ann');
+    chat.do(ann, send('ann', 'hello'));
+    chat.doNumbered(phone, 2, acknowledge(1));
+    chat.do(ann, logout);
+    expect(chat.do(chat.connect(n1), collect('ann123'))).toEqual({ kind: 'nothing-kept' });
+  });
+
+  it('remove a deleted account from its rooms in the same order on all replicas', () => {
+    const chat = withConversations();
+    const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
+    for (const room of ['#a', '#b']) chat.do(bob, createRoom(room));
+    for (const room of ['#b', '#a']) chat.do(ann, join(room));
+    const other = chat.withMachine(copyOf(chat.machine, RULES));
+    for (const it of [chat, other]) it.do(ann, deleteAccount('ann123'));
+    expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
+  });
+
+  it('report no-message for a line that the user may not read', () => {
+    const chat = withConversations();
+    const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
+    chat.do(ann, createRoom('#a'));
+    chat.do(ann, send('#a', 'before bob came'));
+    chat.do(bob, join('#a'));
+    chat.do(ann, send('#a', 'after'));
+    expect(chat.do(bob, edit(2, 'x'))).toMatchObject({ why: 'no-message' });
+    expect(chat.do(bob, edit(4, 'x'))).toMatchObject({ why: 'not-your-message' });
+  });
+
+  it("refuse a blocked user's edits, and do not count their lines as unread", () => {
+    const chat = withConversations();
+    const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
+    chat.do(ann, createRoom('#a'));
+    chat.do(bob, join('#a'));
+    chat.do(bob, send('ann', 'hello'));
+    chat.do(ann, { kind: 'block', name: 'bob' });
+    expect(chat.do(bob, edit(3, 'worse'))).toMatchObject({ why: 'blocked-by', subject: 'ann' });
+    chat.do(bob, send('#a', 'hello all'));
+    const account = chat.view(ann)?.account?.index;
+    const chats = account === undefined ? [] : chat.machine.conversations()?.chats(account);
+    expect(chats?.find(({ name }) => name === '#a')?.unread).toBe(0);
+    expect(linesFor(chat, 'ann')).not.toContain('hello all');
+  });
+
+  it('start a new device before the messages that are still undelivered', () => {
+    const chat = withConversations();
+    const ann = newUser(chat, 'ann');
+    chat.do(newUser(chat, 'bob'), logout);
+    chat.do(ann, send('bob', 'hello'));
+    expect(chat.view(deviceOf(chat, 'phone', 'bob'))?.receivedUpTo).toBe(0);
+  });
+
+  it('keep timestamps strictly increasing when clocks go back', () => {
+    const chat = withConversations();
+    const ann = newUser(chat, 'ann');
+    chat.do(ann, createRoom('#a'));
+    for (const wallTimeMs of [2e12, 1e12, 1e12]) {
+      chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs });
+      chat.do(ann, { kind: 'send', to: '#a', text: 'hello', wallTimeMs });
+    }
+    const account = chat.view(ann)!.account!.index;
+    const times = chat.machine
+      .conversations()!
+      .linesAfter(account, 0, 10, 'all')
+      .map((it) => it.wallTimeMs);
+    expect(times).toEqual([...new Set(times)].toSorted((a, b) => a - b));
+  });
+
+  it("date the first message by its sender's wall clock", () => {
+    const chat = withConversations();
+    const ann = newUser(chat, 'ann');
+    const sent = { kind: 'send' as const, to: 'ann', text: 'x', wallTimeMs: 1_700_000_000_000 };
+    expect(chat.do(ann, sent)).toMatchObject({ kind: 'sent', wallTimeMs: 1_700_000_000_000 });
+  });
+
+  it('remove a deleted message from the mailbox', () => {
+    const chat = withConversations();
+    const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
+    chat.do(bob, logout);
+    for (const text of ['oops', 'hello']) chat.do(ann, send('bob', text));
+    expect(chat.do(ann, { kind: 'erase', message: messageId(1) })).toMatchObject({ action: 'deleted' });
+    const result = chat.do(chat.connect(n1), collect('bob123'));
+    expect(result.kind === 'collected' && [...result.messages].map(({ text }) => text)).toEqual(['hello']);
+  });
+
+  it('trim history to make space, and refuse messages only when mailboxes fill the store', () => {
+    const chat = new Chat({ storedMessages: 8, mailboxMessages: 100 });
+    chat.machine.behaviourChanged(RULES.length);
+    const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
+    chat.do(ann, createRoom('#a'));
+    for (let n = 0; n < 20; n += 1) expect(chat.do(ann, send('#a', `${n}`)).kind).toBe('done');
+    chat.do(bob, logout);
+    for (const friend of friends(chat, 8)) expect(chat.do(friend, send('bob', 'hello')).kind).toBe('sent');
+    expect(chat.do(ann, send('bob', 'too much'))).toEqual({ kind: 'full', what: 'messages', limit: 8 });
+  });
+
+  it('trim a flooded room before a quiet one', () => {
+    const chat = new Chat({ storedMessages: 100 });
+    chat.machine.behaviourChanged(RULES.length);
+    const [ann, mob] = [newUser(chat, 'ann'), newUser(chat, 'mob')];
+    const sent = Array.from({ length: 20 }, (_, n) => `${n}`);
+    chat.do(ann, createRoom('#quiet'));
+    for (const text of sent) chat.do(ann, send('#quiet', text));
+    chat.do(mob, createRoom('#loud'));
+    for (let n = 0; n < 1_000; n += 1) expect(chat.do(mob, send('#loud', 'spam')).kind).toBe('done');
+    expect(linesFor(chat, 'ann')).toEqual(expect.arrayContaining(sent));
+    expect(linesFor(chat, 'mob').length).toBeGreaterThan(sent.length);
+  });
+
+  it('accept messages again as soon as a full store has been delivered', () => {
+    const chat = new Chat({ storedMessages: 8, mailboxMessages: 100 });
+    chat.machine.behaviourChanged(RULES.length);
+    const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
+    chat.do(bob, logout);
+    for (const friend of friends(chat, 8)) expect(chat.do(friend, send('bob', 'hello')).kind).toBe('sent');
+    expect(chat.do(ann, send('bob', 'too much')).kind).toBe('full');
+    const reader = chat.connect(n1);
+    chat.do(reader, collect('bob123'));
+    chat.do(reader, { kind: 'delivered', upTo: 8 });
+    expect(chat.do(ann, send('bob', 'one more')).kind).toBe('sent');
+  });
+
+  it("keep a device's position when it logs in again", () => {
+    const chat = withConversations();
+    const ann = newUser(chat, 'ann');
+    const phone = deviceOf(chat, 'phone', 'ann');
+    for (const text of ['one', 'two']) chat.do(ann, send('ann', text));
+    chat.doNumbered(phone, 2, acknowledge(2));
+    chat.doNumbered(phone, 3, login('ann123'));
+    expect(chat.view(phone)?.receivedUpTo).toBe(2);
+  });
+
+  it('keep messages sent during a block hidden after the unblock', () => {
+    const chat = withConversations();
+    const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
+    chat.do(ann, createRoom('#a'));
+    chat.do(bob, join('#a'));
+    chat.do(bob, send('#a', 'before'));
+    chat.do(ann, { kind: 'block', name: 'bob' });
+    chat.do(bob, send('#a', 'meanwhile'));
+    chat.do(ann, { kind: 'unblock', name: 'bob' });
+    chat.do(bob, send('#a', 'after'));
+    expect(linesFor(chat, 'ann').filter((text) => text !== '')).toEqual(['before', 'after']);
+  });
+
+  it('page past a whole page of lines from a blocked user', () => {
+    const chat = withConversations();
+    const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
+    chat.do(ann, createRoom('#a'));
+    chat.do(bob, join('#a'));
+    chat.do(ann, { kind: 'block', name: 'bob' });
+    for (let n = 0; n < 25; n += 1) chat.do(bob, send('#a', 'spam'));
+    const account = chat.view(ann)!.account!.index;
+    const page = (direction: 'before' | 'after', from: number) =>
+      chat.machine.conversations()!.page(account, '#a', { direction, from, max: 5 });
+    expect(page('before', Infinity)).toMatchObject({
+      lines: [{ kind: 'joined' }, { kind: 'joined' }],
+      more: false,
+    });
+    expect(page('after', 2)).toMatchObject({ lines: [], more: false });
+  });
+
+  it('show lines from before a join in history, but do not push them to devices', () => {
+    const chat = withConversations();
+    const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
+    chat.do(ann, createRoom('#a', 'all'));
+    chat.do(ann, send('#a', 'early'));
+    chat.do(bob, join('#a'));
+    expect(linesFor(chat, 'bob')).toEqual(['']);
+    const account = chat.view(bob)!.account!.index;
+    const page = chat.machine
+      .conversations()!
+      .page(account, '#a', { direction: 'before', from: Infinity, max: 9 });
+    expect(page).toMatchObject({ lines: [{ kind: 'joined' }, { text: 'early' }, { kind: 'joined' }] });
+  });
+
+  it("erase a deleted message's text from its edit lines too", () => {
+    const chat = withConversations();
+    const ann = newUser(chat, 'ann');
+    chat.do(ann, send('ann', 'first'));
+    chat.do(ann, edit(1, 'second'));
+    expect(linesFor(chat, 'ann')).toEqual(['second', 'second']);
+    chat.do(ann, { kind: 'erase', message: messageId(1) });
+    expect(linesFor(chat, 'ann')).toEqual(['', '', '']);
+  });
+
+  it('do not count deleted accounts toward the block limit', () => {
+    const chat = withConversations();
+    const ann = newUser(chat, 'ann');
+    const limits = { ...chat.machine.conversations()!.limits, blocked: 1 };
+    chat.do({ node: n1, number: 0 }, { kind: 'configure', limits });
+    const bob = newUser(chat, 'bob');
+    chat.do(ann, { kind: 'block', name: 'bob' });
+    chat.do(bob, deleteAccount('bob123'));
+    newUser(chat, 'cleo');
+    expect(chat.do(ann, { kind: 'block', name: 'cleo' })).toMatchObject({ kind: 'done', action: 'blocked' });
+  });
+});

@@ -1,0 +1,61 @@
+import * as fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { RULES } from '../../../src/chat/versions.ts';
+import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
+import { randomRuns } from '../../support/test-depth.ts';
+import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
+import { copyOf } from '../snapshot/snapshot-helpers.ts';
+import { checkConversations } from './conversation-invariants.ts';
+import { randomMetadataLog, ModelCheckedChat } from './random-conversations.ts';
+
+const LOOSE_LIMITS = { ...TIGHT_LIMITS, storedMessages: 60, mailboxMessages: 15, outstandingPerClient: 50 };
+const RUNS = { numRuns: randomRuns(60) };
+
+describe.each([5, 6])(
+  'replies, notices, reactions and pins on random logs of rules version %i',
+  (version) => {
+    it("match the reference model in results and in every user's view", () => {
+      fc.assert(
+        fc.property(
+          randomMetadataLog,
+          fc.nat(30),
+          fc.constantFrom(TIGHT_LIMITS, LOOSE_LIMITS),
+          (log, at, limits) => {
+            const run = new ModelCheckedChat(limits, RULES);
+            run.play(log.slice(0, at));
+            run.upgradeTo(version);
+            for (const [position, step] of log.slice(at).entries()) {
+              run.play([step]);
+              if (position % 16 === 0) run.checker.compareViews();
+            }
+            run.checker.compareViews();
+          },
+        ),
+        RUNS,
+      );
+    });
+
+    it('survive a snapshot, after which both replicas stay identical', () => {
+      fc.assert(
+        fc.property(randomMetadataLog, fc.nat(200), (log, at) => {
+          const run = new ModelCheckedChat(LOOSE_LIMITS, RULES);
+          run.upgradeTo(version);
+          run.play(log.slice(0, at));
+          const { machine } = run.chat;
+          const other = run.chat.withMachine(copyOf(machine, RULES));
+          const before = run.steps.length;
+          for (const step of log.slice(at)) {
+            run.play([step]);
+            expect(machine.recomputeHash()).toBe(machine.stateHash());
+          }
+          for (const step of run.steps.slice(before)) applyStep(other, step);
+          expect(other.machine.stateHash()).toBe(machine.stateHash());
+          expect(other.machine.memoryUse()).toEqual(machine.memoryUse());
+          expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
+          checkConversations(other.machine, run.checker.model.state.conversations!.pins);
+        }),
+        RUNS,
+      );
+    });
+  },
+);

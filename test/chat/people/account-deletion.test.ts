@@ -1,0 +1,143 @@
+/*
+ * From version 6 of the rules on, a deleted account leaves its rooms in batches, one for each `depart`
+ * command. The line `5|ann123` deletes ann's account.
+ */
+
+import { describe, expect, it } from 'vitest';
+import { NEXT_RULES } from '../../support/next-rules.ts';
+import { PipeHarness } from '../../transport/pipe/pipe-harness.ts';
+import { TypingUsersOnVersion5, type TypingUsers } from '../conversations/typing-users.ts';
+import { copyOf } from '../snapshot/snapshot-helpers.ts';
+
+const ROOMS = Array.from({ length: 250 }, (_, at) => `#r${at}`);
+const LAST = '#r249';
+
+/** Ann owns 250 rooms. Ben joined each of them, and then cleo. */
+function withManyRooms(): TypingUsers {
+  const users = new TypingUsersOnVersion5('ann', 'ben', 'cleo', 'dora');
+  users.asNode({ kind: 'configure', limits: { ...users.views.limits, rooms: 100_000 } });
+  for (const room of ROOMS) users.type('ann', `create|${room}`);
+  for (const name of ['ben', 'cleo']) for (const room of ROOMS) users.type(name, `join|${room}`);
+  return users;
+}
+
+const roomsLeftBy = (users: TypingUsers, name: string): readonly string[] =>
+  users.views
+    .linesAfter(users.account('cleo'), 0, Infinity, 'rooms')
+    .flatMap(({ kind, from, conversation }) => (kind === 'left' && from === name ? conversation : []));
+
+function finishDepartures(users: TypingUsers): void {
+  for (let step = 0; step < 10; step += 1) users.asNode({ kind: 'depart' });
+  expect(users.views.hasDepartures).toBe(false);
+}
+
+describe('a deleted account', () => {
+  it('leaves all rooms at once before version 6', () => {
+    const users = withManyRooms();
+    users.type('ann', '5|ann123');
+    expect(roomsLeftBy(users, 'ann')).toEqual(ROOMS);
+    expect([users.views.hasDepartures, users.asNode({ kind: 'depart' })]).toEqual([false, 'unreadable']);
+  });
+
+  it.each([
+    ['its user', (users: TypingUsers) => users.type('ann', '5|ann123')],
+    ['an operator', (users: TypingUsers) => users.asOperator({ kind: 'delete', name: 'ann' })],
+  ])('leaves 100 rooms per command, in order, when %s deletes it', (_who, remove) => {
+    const users = withManyRooms().upgraded();
+    remove(users);
+    for (const count of [100, 200, 250, 250]) {
+      expect(roomsLeftBy(users, 'ann')).toEqual(ROOMS.slice(0, count));
+      expect(users.views.hasDepartures).toBe(count < 250);
+      users.asNode({ kind: 'depart' });
+    }
+    expect(users.ownerOf(LAST, 'cleo')).toBe('ben');
+  });
+
+  it('leaves fewer rooms per command once they total 10,000 memberships and bans', () => {
+    const users = withManyRooms().upgraded();
+    const limits = { memoryMB: null, storedMessages: null, accounts: 1_000, mailboxMessages: null };
+    users.asNode({ kind: 'limit-chat', ...limits });
+    const banned = Array.from({ length: 497 }, (_, at) => `banned${at}x`);
+    for (const name of banned) users.asOperator({ kind: 'add', name, passwordHash: 'x', forMs: 1 });
+    for (const room of ROOMS.slice(0, 20))
+      for (const name of banned) users.do('ann', { kind: 'rank', room, name, rank: 'banned' });
+    users.type('ann', '5|ann123');
+    expect(roomsLeftBy(users, 'ann')).toEqual(ROOMS.slice(0, 20));
+    finishDepartures(users);
+  });
+
+  it('appears in no member list, and a new account with its name gets none of its rooms', () => {
+    const users = withManyRooms().upgraded();
+    users.type('ann', '5|ann123');
+    users.chat.createUser('ann');
+    expect(users.views.members(users.account('ben'), LAST)).toMatchObject([
+      { name: 'ben' },
+      { name: 'cleo' },
+    ]);
+    expect(users.views.roomNamesOf(users.chat.machine.credentialById('ann123')!.account)).toEqual([]);
+  });
+
+  it('does not inherit a room', () => {
+    const users = withManyRooms().upgraded();
+    users.type('ben', '5|ben123');
+    users.type('ann', `leave|${LAST}`);
+    expect(users.ownerOf(LAST, 'cleo')).toBe('cleo');
+  });
+
+  it('passes a room in which it was alone to a user who joins meanwhile', () => {
+    const users = withManyRooms().upgraded();
+    users.type('ben', '5|ben123');
+    for (const name of ['cleo', 'ann']) users.type(name, `leave|${LAST}`);
+    users.type('dora', `join|${LAST}`);
+    finishDepartures(users);
+    expect(users.ownerOf(LAST, 'dora')).toBe('dora');
+  });
+
+  it('continues leaving after a snapshot, with the same result', () => {
+    const users = withManyRooms().upgraded();
+    users.type('ann', '5|ann123');
+    const machine = copyOf(users.chat.machine, NEXT_RULES);
+    const copy = users.chat.withMachine(machine);
+    for (const chat of [users.chat, copy])
+      for (let step = 0; step < 2; step += 1)
+        chat.do({ ...users.connectionOf('ben'), number: 0 }, { kind: 'depart' });
+    expect(machine.conversations()?.hasDepartures).toBe(false);
+    expect(machine.stateHash()).toBe(users.chat.machine.stateHash());
+  });
+
+  it('is taken out of its remaining rooms by the leader', () => {
+    const chat = new PipeHarness({ commandBurst: 10_000 }, {}, NEXT_RULES);
+    const [ann, ben] = [chat.createUser('ann'), chat.createUser('ben')];
+    chat.n1.service.nodeCommands.limitConversations(
+      { ...chat.cluster.machine.conversations()!.limits, roomsOfAccount: 5 },
+      () => undefined,
+    );
+    ann.send('create|#a', 'create|#b', 'create|#c');
+    ben.send('join|#c');
+    ann.send('5|ann123');
+    expect(chat.cluster.machine.conversations()?.hasDepartures).toBe(true);
+    for (let tick = 0; tick < 3; tick += 1) chat.advance(100);
+    expect(chat.cluster.machine.conversations()?.hasDepartures).toBe(false);
+    expect(ben.read().join()).toContain('ann');
+  });
+});
+
+describe('the operator command clear', () => {
+  it('removes 500 unread messages per command under version 6', () => {
+    const users = new TypingUsersOnVersion5('ann', 'ben');
+    users.chat.do(
+      { ...users.connectionOf('ann'), number: 0 },
+      { kind: 'limit-chat', memoryMB: null, storedMessages: 10_000, accounts: null, mailboxMessages: 10_000 },
+    );
+    users.do('ben', { kind: 'logout' });
+    for (let at = 0; at < 700; at += 1) users.type('ann', '3|ben|spam');
+    users.upgraded();
+    for (const [mail, kept] of [
+      ['sent', 200],
+      ['kept', 0],
+    ] as const) {
+      users.asOperator({ kind: 'clear', name: mail === 'sent' ? 'ann' : 'ben', mail });
+      expect(users.chat.machine.people()?.byName('ben')?.kept).toBe(kept);
+    }
+  });
+});

@@ -1,0 +1,221 @@
+/*
+ * Email addresses, password reset links, and emails about missed messages. The `mailed` command records that
+ * such an email was sent, or with `upTo: 0` that the user unsubscribed.
+ */
+
+import { beforeEach, describe, expect, it } from 'vitest';
+import type { CommandBody } from '../../../src/chat/commands/index.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
+import { clientKey, type AccountIndex } from '../../../src/chat/ids.ts';
+import type { ChatResult } from '../../../src/chat/state/result.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
+import { checkedLogin, n1, n2, chatWithNextRules, send, type Chat, type TestConnection } from '../harness.ts';
+import { copyOf } from '../snapshot/snapshot-helpers.ts';
+
+const HOUR_MS = 3_600_000;
+
+let chat: Chat;
+let ann: TestConnection;
+const node = { node: n1, number: 0 };
+
+const operate = (it: OperatorCommand): ChatResult =>
+  chat.do(node, { kind: 'operate', operator: 'root', command: it });
+const personOf = (name: string) => chat.machine.people()!.byName(name)!;
+/** The user has opened the confirmation link that was sent to this address. */
+const confirm = (name: string, mail: string): ChatResult =>
+  chat.do(node, { kind: 'set-mail', account: personOf(name).account, mail });
+const emailCandidates = (): readonly AccountIndex[] => chat.machine.people()!.emailCandidates(HOUR_MS);
+const recordEmail = (name: string, upTo: number): ChatResult =>
+  chat.do(node, { kind: 'mailed', account: personOf(name).account, upTo: upTo as never });
+
+beforeEach(() => {
+  chat = chatWithNextRules();
+  ann = chat.createUser('ann', n1, 'own');
+});
+
+describe('an email address', () => {
+  it('belongs to one account at a time, until its owner removes it', () => {
+    expect(confirm('ann', 'ann@example.com')).toMatchObject({ kind: 'ordered', subject: 'ann' });
+    chat.createUser('bob');
+    expect(confirm('bob', 'Ann@Example.com')).toMatchObject({ why: 'mail-taken' });
+    expect(operate({ kind: 'address', name: 'bob', mail: 'ann@example.com' })).toMatchObject({
+      why: 'mail-taken',
+    });
+    expect(chat.do(ann, { kind: 'mail' })).toMatchObject({ action: 'mail-removed' });
+    expect(confirm('bob', 'ann@example.com')).toMatchObject({ kind: 'ordered' });
+    const { account } = personOf('ann');
+    chat.do(ann, { kind: 'delete', id: 'ann123' });
+    expect(chat.do(node, { kind: 'set-mail', account, mail: 'a@b' })).toMatchObject({ why: 'link-used' });
+  });
+
+  it('cannot be removed from a session that used an app password', () => {
+    chat.do(ann, { kind: 'app', name: 'bot', key: 'k' });
+    const bot = chat.connect();
+    chat.do(bot, { kind: 'log-in-app', id: 'ann123', key: 'k', after: 0 });
+    expect(chat.do(bot, { kind: 'mail' })).toMatchObject({ why: 'only-logs-in' });
+  });
+
+  it('is validated and audited when an operator sets it', () => {
+    expect(operate({ kind: 'address', name: 'ann', mail: 'ann' })).toMatchObject({ why: 'no-mail-address' });
+    expect(operate({ kind: 'address', name: 'nobody', mail: '' })).toMatchObject({ why: 'no-person' });
+    operate({ kind: 'address', name: 'ann', mail: 'ann@example.com' });
+    expect(personOf('ann')).toMatchObject({ mail: 'ann@example.com', isMailFromOperator: true });
+    expect(chat.machine.people()?.auditLog.at(-1)).toMatchObject({
+      what: 'address',
+      note: 'ann@example.com',
+    });
+  });
+});
+
+describe('a password reset link', () => {
+  const renew = (credentialVersion: number, passwordHash = 'new'): CommandBody => ({
+    kind: 'renew-password',
+    account: personOf('ann').account,
+    credentialVersion,
+    passwordHash,
+  });
+  const version = (): number => chat.machine.credentialById('ann123')!.credentialVersion;
+
+  it("cannot be used for a webhook's bot account", () => {
+    chat.do(ann, { kind: 'found', room: '#den', entry: 'open', shows: 'all' });
+    operate({ kind: 'hook', room: '#den', name: 'disk', key: 'ab'.repeat(16) });
+    const { account } = personOf('disk-bot');
+    const onlyPosts = { why: 'only-posts', subject: 'disk-bot' };
+    expect(operate({ kind: 'address', name: 'disk-bot', mail: 'ann@example.com' })).toMatchObject(onlyPosts);
+    const asBot = chat.connect();
+    expect(chat.do(asBot, { ...renew(1), account } as CommandBody)).toMatchObject(onlyPosts);
+    chat.do(asBot, { kind: 'leave', room: '#den' });
+    expect(copyOf(chat.machine, NEXT_RULES).stateHash()).toBe(chat.machine.stateHash());
+  });
+
+  it("works once, and ends the account's other sessions", () => {
+    const linked = version();
+    const connection = chat.connect();
+    expect(chat.do(connection, renew(linked))).toEqual({ kind: 'logged-in', name: 'ann' });
+    expect(chat.view(ann)?.account).toBe(null);
+    expect(chat.view(connection)?.account?.name).toBe('ann');
+    expect(chat.do(chat.connect(), renew(linked, 'thief'))).toMatchObject({ why: 'link-used' });
+    expect(chat.do(chat.connect(), checkedLogin(chat, 'ann123', true)).kind).toBe('logged-in');
+  });
+
+  it('is refused for a banned account, and for an account that uses single sign-on', () => {
+    operate({ kind: 'ban', name: 'ann', note: 'spam' });
+    expect(chat.do(chat.connect(), renew(version()))).toMatchObject({ why: 'banned', subject: 'spam' });
+    operate({ kind: 'unban', name: 'ann' });
+    const provider = { issuer: 'https://a.example', client: 'c', secret: '', name: 'A', only: '', days: 30 };
+    operate({ kind: 'login', login: 'on', mail: 'verified', ...provider });
+    const connection = chat.connect();
+    chat.do(connection, checkedLogin(chat, 'ann123', true));
+    chat.do(connection, { kind: 'vouch', company: 'c-ann', mail: '', name: 'ann', displayName: '' });
+    expect(
+      chat.do(chat.connect(), renew(version())),
+      'the password would outlive the SSO login',
+    ).toMatchObject({
+      why: 'rests',
+    });
+  });
+
+  it('does not work for a new account with the same name', () => {
+    const old = renew(version());
+    chat.do(ann, { kind: 'delete', id: 'ann123' });
+    chat.createUser('ann', n1, 'another');
+    expect(chat.do(chat.connect(), old)).toMatchObject({ why: 'link-used' });
+  });
+});
+
+describe('email about missed messages', () => {
+  beforeEach(() => {
+    confirm('ann', 'ann@example.com');
+    chat.do(ann, { kind: 'logout' });
+  });
+
+  it('is sent once to an offline user, and again only after their next login', () => {
+    const [account] = emailCandidates();
+    expect(account).toBe(personOf('ann').account);
+    expect(recordEmail('ann', 5)).toMatchObject({ kind: 'ordered' });
+    expect(recordEmail('ann', 6), 'a duplicate from a stale leader').toEqual({ kind: 'noted' });
+    expect(emailCandidates()).toEqual([]);
+    const connection = chat.connect(n2);
+    chat.do(connection, checkedLogin(chat, 'ann123', true));
+    expect(emailCandidates(), 'she is online').toEqual([]);
+    chat.do(connection, { kind: 'logout' });
+    expect(emailCandidates()).toEqual([account]);
+  });
+
+  it('is re-armed by choosing a new password, even if an email is sent during that session', () => {
+    confirm('ann', 'ann@example.com');
+    chat.do(ann, { kind: 'logout' });
+    recordEmail('ann', 1);
+    operate({ kind: 'reset', name: 'ann', passwordHash: 'once', forMs: HOUR_MS });
+    const { proof } = checkedLogin(chat, 'ann123', true) as Extract<CommandBody, { readonly kind: 'login' }>;
+    const session = chat.connect();
+    chat.do(session, { kind: 'choose-password', id: 'ann123', proof, passwordHash: 'own' });
+    recordEmail('ann', 2);
+    chat.do(session, { kind: 'logout' });
+    expect(emailCandidates()).toEqual([personOf('ann').account]);
+  });
+
+  it('is re-armed when a logged-in device reconnects', () => {
+    const phone = chat.connect(n2);
+    chat.do(phone, { kind: 'hello-device', client: clientKey('d'), floor: 1 });
+    chat.doNumbered(phone, 1, checkedLogin(chat, 'ann123', true));
+    chat.do(phone, { kind: 'logout' });
+    recordEmail('ann', 5);
+    expect(emailCandidates()).toEqual([]);
+    const again = chat.connect(n2);
+    chat.do(again, { kind: 'hello-device', client: clientKey('d'), floor: 2 });
+    chat.do(again, { kind: 'logout' });
+    expect(emailCandidates()).toHaveLength(1);
+    expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
+  });
+
+  it('stays off after an unsubscribe, until the address is confirmed again', () => {
+    recordEmail('ann', 0);
+    const connection = chat.connect();
+    chat.do(connection, checkedLogin(chat, 'ann123', true));
+    chat.do(connection, { kind: 'logout' });
+    expect(emailCandidates()).toEqual([]);
+    expect(personOf('ann').mail).toBe('ann@example.com');
+    const copy = copyOf(chat.machine, NEXT_RULES);
+    expect(copy.stateHash()).toBe(chat.machine.stateHash());
+    expect(copy.people()?.emailCandidates(HOUR_MS)).toEqual([]);
+    chat.do(connection, checkedLogin(chat, 'ann123', true));
+    confirm('ann', 'ann@example.com');
+    chat.do(connection, { kind: 'logout' });
+    expect(emailCandidates(), 'she wants it again').toHaveLength(1);
+  });
+
+  it('is not sent to banned users, or users without an address', () => {
+    chat.do(chat.createUser('bob'), send('ann', 'hi'));
+    operate({ kind: 'ban', name: 'ann', note: '' });
+    expect(emailCandidates()).toEqual([]);
+    expect(recordEmail('bob', 5)).toEqual({ kind: 'noted' });
+    expect(personOf('bob').mailedUpTo).toBe(0);
+  });
+});
+
+describe('the mail server setting', () => {
+  const server = {
+    server: 'smtp://mail.example.com:587',
+    from: 'chat@example.com',
+    user: '',
+    password: 'hush',
+  };
+
+  it('can be set, turned off, and turned on again with the same values', () => {
+    expect(operate({ kind: 'mail', mail: 'on', ...server })).toMatchObject({ kind: 'ordered' });
+    expect(chat.machine.people()?.mailServer).toEqual(server);
+    operate({ kind: 'mail', mail: 'off', server: '', from: '', user: '', password: '' });
+    expect(chat.machine.people()?.mailServer).toBe(null);
+    operate({ kind: 'mail', mail: 'on', server: '', from: '', user: '', password: '' });
+    expect(chat.machine.people()?.mailServer).toEqual(server);
+  });
+
+  it.each([
+    ['mail.example.com', 'chat@example.com', 'no-such-server'],
+    ['smtp://mail.example.com', 'chat', 'no-mail-address'],
+    ['', '', 'no-such-server'],
+  ])('refuses the server "%s" with the sender "%s"', (address, from, why) => {
+    expect(operate({ kind: 'mail', mail: 'on', ...server, server: address, from })).toMatchObject({ why });
+  });
+});

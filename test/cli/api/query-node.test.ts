@@ -1,0 +1,140 @@
+import { createServer, type Server } from 'node:http';
+import { createServer as createTcpServer } from 'node:net';
+import { afterEach, describe, expect, it } from 'vitest';
+import { requestHttp, queryNode } from '../../../src/cli/api/query-node.ts';
+import { findFreePorts } from '../../../src/cli/node/preflight.ts';
+import { judgeCluster } from '../../../src/cli/diagnose/cluster-health.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
+import { statusWith } from '../../transport/http/stub-status.ts';
+
+let server: Server | undefined;
+
+afterEach(() => {
+  server?.closeAllConnections();
+  server?.close();
+  server = undefined;
+});
+
+/** Starts an HTTP server with a fixed response. With a `body` of null, it never responds. */
+async function startServer(code: number, body: string | null): Promise<{ host: string; port: number }> {
+  server = createServer((_request, reply) => {
+    if (body !== null) reply.writeHead(code).end(body);
+  });
+  await new Promise<void>((resolve) => server?.listen(0, '127.0.0.1', resolve));
+  return { host: '127.0.0.1', port: (server.address() as { port: number }).port };
+}
+
+/** Listens on the first of these ports that is free. */
+async function listenOnFirst(listener: Server, ports: readonly number[]): Promise<number> {
+  for (const port of ports) {
+    const isTaken = await new Promise<boolean>((resolve) => {
+      listener.once('error', () => resolve(true));
+      listener.listen(port, '127.0.0.1', () => resolve(false));
+    });
+    if (!isTaken) return port;
+  }
+  throw new Error('all of them are taken');
+}
+
+describe('queryNode', () => {
+  it('returns the status of a running node', async () => {
+    const http = await startServer(200, JSON.stringify(statusWith({})));
+    expect(await queryNode(nodeId('n1'), http)).toEqual({ kind: 'up', node: 'n1', status: statusWith({}) });
+  });
+
+  it('fills in defaults for the fields that version 0.1.0 does not report', async () => {
+    const { folderGone, time: _, wrongClocks, unreached, ...early } = statusWith({});
+    const answer = await queryNode(nodeId('n1'), await startServer(200, JSON.stringify(early)));
+    expect(answer).toMatchObject({ kind: 'up', status: { folderGone, time: '', wrongClocks, unreached } });
+    expect(judgeCluster([answer]).hints).toEqual([]);
+  });
+
+  it.each<[string, number, string | null, string]>([
+    ['another node', 200, JSON.stringify(statusWith({ node: 'n2' })), 'is not node n1'],
+    ['another program', 200, '<html>', 'does not answer with JSON'],
+    ['a program that returns null', 200, 'null', 'is not node n1'],
+    ['a failing node', 500, '{}', 'answers with status 500'],
+    ['a process that was halted', 200, null, 'does not answer'],
+  ])('reports the node as down if the address belongs to %s', async (_, code, body, why) => {
+    const http = await startServer(code, body);
+    expect(await queryNode(nodeId('n1'), http)).toEqual({
+      kind: 'down',
+      node: 'n1',
+      why: `127.0.0.1:${http.port} ${why}`,
+    });
+  });
+
+  it('escapes terminal control characters in the response, which may be forged', async () => {
+    const alarms = ['\u001b]0;title\u0007\u009b2J\u202e', 'two\nlines'];
+    const answer = await queryNode(
+      nodeId('n1'),
+      await startServer(200, JSON.stringify(statusWith({ alarms }))),
+    );
+    expect(answer).toMatchObject({
+      status: { alarms: ['\\u{1b}]0;title\\u{7}\\u{9b}2J\\u{202e}', 'two\nlines'] },
+    });
+  });
+
+  it('rejects a deeply nested response and an endless one', async () => {
+    const deep = `{"node":"n1","a":${'['.repeat(200_000)}${']'.repeat(200_000)}}`;
+    expect((await queryNode(nodeId('n1'), await startServer(200, deep))).kind).toBe('down');
+    let sent = 0;
+    server?.close();
+    server = createServer((_request, reply) => {
+      const more = (): void => {
+        while (!reply.destroyed) {
+          sent += 65_536;
+          if (!reply.write(Buffer.alloc(65_536, ' '))) return void reply.once('drain', more);
+        }
+      };
+      more();
+    });
+    await new Promise<void>((resolve) => server?.listen(0, '127.0.0.1', resolve));
+    const address = `127.0.0.1:${(server.address() as { port: number }).port}`;
+    await expect(requestHttp(address, '/status', { timeoutMs: 60_000, maxBytes: 1e6 })).rejects.toThrow(
+      'too large',
+    );
+    expect(sent).toBeLessThan(100e6);
+  });
+
+  it('does not time out because its own process was blocked', async () => {
+    const http = await startServer(200, JSON.stringify(statusWith({})));
+    const pending = queryNode(nodeId('n1'), http);
+    // Blocks this process for longer than the query's timeout.
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_500);
+    expect((await pending).kind).toBe('up');
+  });
+
+  it('reaches a node on a port that web browsers block', async () => {
+    const listener = createServer((_request, reply) => reply.end(JSON.stringify(statusWith({}))));
+    server = listener;
+    const port = await listenOnFirst(listener, [10_080, 6_697, 6_679, 6_566, 5_061, 4_190]);
+    const answer = await queryNode(nodeId('n1'), { host: '127.0.0.1', port });
+    expect(answer.kind).toBe('up');
+  });
+
+  it('reports a server that does not speak HTTP', async () => {
+    const chat = createTcpServer((socket) =>
+      socket.end('To get started, log in\n').on('error', () => undefined),
+    );
+    await new Promise<void>((resolve) => chat.listen(0, '127.0.0.1', resolve));
+    const { port } = chat.address() as { port: number };
+    const answer = await queryNode(nodeId('n1'), { host: '127.0.0.1', port });
+    expect(answer).toMatchObject({ why: `127.0.0.1:${port} does not speak HTTP` });
+    chat.close();
+  });
+
+  it('reports a refused connection', async () => {
+    const [port = 0] = await findFreePorts(1);
+    expect(await queryNode(nodeId('n1'), { host: '127.0.0.1', port })).toMatchObject({
+      kind: 'down',
+      why: `127.0.0.1:${port} refuses connections`,
+    });
+  });
+
+  it('reports that the port is unknown if the configuration sets it to 0', async () => {
+    expect(await queryNode(nodeId('n1'), { host: '127.0.0.1', port: 0 })).toMatchObject({
+      why: 'its HTTP port is unknown, because the configuration sets it to 0',
+    });
+  });
+});

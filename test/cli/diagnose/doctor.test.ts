@@ -1,0 +1,337 @@
+import { describe, expect, it } from 'vitest';
+import { examine, report, type Examination, type Findings } from '../../../src/cli/diagnose/doctor.ts';
+import { comparedSettings, resolveConfig } from '../../../src/config/load-config.ts';
+import type { KeysStatus, MemberStatus, NodeStatus } from '../../../src/status/node-status.ts';
+import { down, up } from './node-answers.ts';
+
+const NOW = '2026-12-20T12:00:00.000Z';
+const GB = 1e9;
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+const daysFromNow = (days: number): string => new Date(Date.parse(NOW) + days * DAY_MS).toISOString();
+
+const membersAt = (host: string, ids: readonly string[]): readonly MemberStatus[] =>
+  ids.map((id) => ({
+    id,
+    role: 'voter',
+    folderId: 'ab',
+    peer: `${host}:7001`,
+    client: `${host}:6666`,
+    http: `${host}:8001`,
+    promote: false,
+    replaces: null,
+  }));
+const IDS = ['n1', 'n2', 'n3'];
+const members = membersAt('127.0.0.1', IDS);
+
+const HEALTHY: Partial<NodeStatus> = {
+  members,
+  startedAt: daysFromNow(-30),
+  keys: null,
+  disk: { freeBytes: 50 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 0.1 * GB, inMs: DAY_MS } },
+  slowSyncMs: 10,
+  certificateEndsAt: daysFromNow(60),
+  openFiles: { limit: 65_536, clients: 20_000 },
+  backupAt: daysFromNow(-1),
+};
+
+/** The answers of three healthy nodes, with `changes` applied to n1. */
+const nodes = (changes: Partial<NodeStatus> = {}): Examination['answers'] => [
+  up('n1', { ...HEALTHY, ...changes }),
+  up('n2', { ...HEALTHY, role: 'leader' }),
+  up('n3', HEALTHY),
+];
+
+const runDoctor = (changes: Partial<Examination> = {}): Findings =>
+  examine({ answers: nodes(), members, config: null, settings: [], nowMs: Date.parse(NOW), ...changes });
+
+/** The problems that the doctor reports when `changes` are applied to n1. */
+const toDo = (changes: Partial<NodeStatus>): readonly string[] => runDoctor({ answers: nodes(changes) }).toDo;
+
+const plain = (_style: unknown, text: string): string => text;
+
+describe('conclave doctor', () => {
+  it('reports nothing to do for a healthy cluster', () => {
+    const findings = runDoctor();
+    expect(findings).toEqual({ toDo: [], unknown: [] });
+    expect(report(findings, nodes(), plain)).toBe(
+      'Nothing to do: all 3 nodes are healthy (leader n2, term 7, can lose 1 more node).',
+    );
+  });
+
+  it('suggests push notifications until an operator decides, without failing', () => {
+    const undecided = IDS.map((id) =>
+      up(id, { ...HEALTHY, role: id === 'n2' ? 'leader' : 'follower', pushUndecided: true }),
+    );
+    expect(runDoctor({ answers: undecided })).toEqual({
+      toDo: [],
+      unknown: [],
+      known: [expect.stringContaining('people push on')],
+    });
+    expect(runDoctor({ answers: nodes({ pushUndecided: true }) }).known).toBeUndefined();
+  });
+
+  it("includes the nodes' own warnings", () => {
+    expect(toDo({ alarms: ['the clock of n2 is 3 days ahead. Set it right'] })).toEqual([
+      'n1: the clock of n2 is 3 days ahead. Set it right',
+    ]);
+  });
+
+  it('reports a node that is down, with the command to start it', () => {
+    const answers = [...nodes().slice(0, 2), down('n3')];
+    expect(runDoctor({ answers }).toDo).toEqual([
+      'n3: does not answer (127.0.0.1:8003 refuses connections). Start it on its machine: npx --no conclave node n3',
+    ]);
+  });
+
+  it('suggests systemctl to start a node if systemd runs the others', () => {
+    const answers = [up('n1', { ...HEALTHY, unit: 'chat@n1.service' }), ...nodes().slice(1, 2), down('n3')];
+    expect(runDoctor({ answers }).toDo[0]).toContain('Start it on its machine: systemctl start chat@n3');
+  });
+
+  it('reports a cluster without a majority', () => {
+    const answers = [up('n1', { ...HEALTHY, leader: null }), down('n2'), down('n3')];
+    expect(runDoctor({ answers }).toDo).toContain(
+      'The cluster does not accept messages: no majority, 1 of 3 nodes up, need 2 (missing: n2, n3)',
+    );
+  });
+
+  it('reports every node and the missing majority if no node answers', () => {
+    const findings = runDoctor({ answers: IDS.map(down), members: [] });
+    expect(findings.toDo).toHaveLength(4);
+    expect(findings.toDo.at(-1)).toBe(
+      'The cluster does not accept messages: no majority, 0 of 3 nodes up, need 2 (missing: n1, n2, n3)',
+    );
+    expect(findings.unknown).toEqual([]);
+  });
+
+  it('predicts when a disk will be full', () => {
+    const disk = { freeBytes: 6 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 2 * GB, inMs: DAY_MS } };
+    expect(toDo({ disk })).toEqual([
+      'n1: the disk has 6 GB free, 2 GB less than 24 hours ago. It will be full in about 3 days. Free up space, or use a larger disk',
+    ]);
+  });
+
+  it('does not predict when a disk will be full from less than an hour of data', () => {
+    const disk = { freeBytes: 6 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 2 * GB, inMs: HOUR_MS / 2 } };
+    expect(runDoctor({ answers: nodes({ disk }) })).toEqual({
+      toDo: [],
+      unknown: ['when the disks of n1 will be full (needs an hour of data)'],
+    });
+  });
+
+  it('reports a disk with too little space for the next snapshots', () => {
+    const disk = { freeBytes: 2 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 0, inMs: DAY_MS } };
+    expect(toDo({ disk })).toEqual([]);
+    expect(toDo({ disk, snapshot: { index: 1, bytes: GB, at: null } })).toEqual([
+      'n1: the disk has 2 GB free, but needs 3 GB. Free up space',
+    ]);
+  });
+
+  it('advises a change of limits only while a majority of the disks can store it', () => {
+    const disk = { freeBytes: 5 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 0, inMs: DAY_MS } };
+    const small = { ...HEALTHY, disk, files: { count: 1, bytes: GB, missing: 0, mostBytes: 10 * GB } };
+    const full = { ...small, diskFull: true, disk: { ...disk, freeBytes: 0 } };
+    const advice = (third: Partial<NodeStatus>): string =>
+      runDoctor({
+        answers: [up('n1', full), up('n2', { ...small, role: 'leader' }), up('n3', third)],
+      }).toDo.join('\n');
+    expect(advice(small)).toContain('conclave limits');
+    expect(advice(full)).toContain('read-only: disk full on n1 and n3');
+    expect(advice(full)).not.toContain('conclave limits');
+  });
+
+  it('reports the size of uploaded files, and disks too small for the file limit', () => {
+    const storedFiles = { count: 1_200, bytes: 3 * GB, missing: 0, mostBytes: 10 * GB };
+    const answers = nodes({ files: storedFiles });
+    const findings = runDoctor({ answers });
+    expect(findings.toDo).toEqual([]);
+    expect(report(findings, answers, plain).split('\n').at(-1)).toBe(
+      'Each node stores 1,200 files (3 GB). The limit allows 7 GB more.',
+    );
+    const disk = { freeBytes: 5 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 0, inMs: DAY_MS } };
+    expect(toDo({ disk, files: storedFiles })).toEqual([
+      'n1: the disk has 5 GB free, but the file limit allows 8.3 GB more. Use a larger disk, or lower the limit: npx --no conclave limits filesMB=5900',
+    ]);
+    expect(toDo({ disk: { ...disk, freeBytes: 1.2 * GB }, files: storedFiles })).toEqual([
+      expect.stringMatching(
+        /Use a larger disk or free up space\. A limit that fits this disk would delete the oldest files$/,
+      ),
+    ]);
+  });
+
+  it('reports uploaded files that are missing on one node or on all', () => {
+    const storedFiles = { count: 3, bytes: 3_000, missing: 1, mostBytes: GB };
+    expect(toDo({ files: { ...storedFiles, lost: 1 } })[0]).toContain(
+      'no node has 1 file attached to messages',
+    );
+    const others = { ...HEALTHY, files: { ...storedFiles, missing: 0 } };
+    const answers = [
+      up('n1', { ...HEALTHY, files: storedFiles }),
+      up('n2', { ...others, role: 'leader' }),
+      up('n3', others),
+    ];
+    expect(runDoctor({ answers }).toDo).toEqual([
+      'Do not replace another disk or machine yet: n1 still lacks 1 file. Missing files are copied from the other nodes. If the number does not fall, check the log and start any nodes that are down',
+    ]);
+  });
+
+  it('reports a certificate that expires in 20 days, but leaves the last week to the node', () => {
+    expect(toDo({ certificateEndsAt: daysFromNow(22) })).toEqual([]);
+    expect(toDo({ certificateEndsAt: daysFromNow(20) })).toEqual([
+      'n1: the TLS certificate expires in 20 days. Renew it',
+    ]);
+    expect(toDo({ certificateEndsAt: daysFromNow(6) })).toEqual([]);
+    const doubted = runDoctor({ answers: nodes({ certificateDoubt: 'its issuer is not in the file' }) });
+    expect(doubted).toEqual({
+      toDo: [],
+      unknown: ['whether all clients accept the certificate. n1: its issuer is not in the file'],
+    });
+  });
+
+  it('reports slow disk syncs', () => {
+    expect(toDo({ slowSyncMs: 250 })).toEqual([]);
+    expect(toDo({ slowSyncMs: 500 })[0]).toContain('1% of disk writes take longer than 250 ms');
+  });
+
+  it('reports a low limit on open files', () => {
+    expect(toDo({ openFiles: { limit: 1_024, clients: 640 } })[0]).toContain(
+      'n1: the limit of 1024 open files allows only 640 clients',
+    );
+    // Here the configuration limits the clients, not the system.
+    expect(toDo({ openFiles: { limit: 20_000, clients: 500 } })).toEqual([]);
+  });
+
+  it('reports an even number of voters', () => {
+    expect(runDoctor({ members: membersAt('127.0.0.1', [...IDS, 'n4']) }).toDo).toEqual([
+      '4 voting nodes tolerate no more failures than 3. Add or remove a node: npx --no conclave members --help',
+    ]);
+  });
+
+  it('reports a node without an IRC port if other nodes have one', () => {
+    const node = (id: string, index: number) => ({
+      id,
+      peer: `127.0.0.1:${7001 + index}`,
+      client: `127.0.0.1:${6671 + index}`,
+      http: `127.0.0.1:${8001 + index}`,
+    });
+    const withIrc = (ids: readonly string[]) =>
+      resolveConfig(
+        JSON.stringify({
+          nodes: IDS.map((id, index) => ({
+            ...node(id, index),
+            ...(ids.includes(id) ? { irc: `127.0.0.1:${6681 + index}` } : {}),
+          })),
+        }),
+        '/srv/chat/cluster.config.json',
+      );
+    const found = (ids: readonly string[]) =>
+      runDoctor({ config: withIrc(ids) }).toDo.filter((line) => line.includes('IRC'));
+    expect(found([])).toEqual([]);
+    expect(found(IDS)).toEqual([]);
+    expect(found(['n1', 'n2'])).toEqual([expect.stringMatching(/^n3: .* Add irc to the configuration/)]);
+  });
+
+  it('reports nodes that run different versions', () => {
+    expect(toDo({ version: '0.2.0' })).toEqual([
+      'The nodes run different versions (n1: 0.2.0; n2 and n3: 0.1.0). Install the newest one on all machines',
+    ]);
+  });
+
+  it('reports a cluster on several machines that has no secret', () => {
+    const remoteMembers = membersAt('192.0.2.11', IDS);
+    const toDoWith = (keys: KeysStatus | null): readonly string[] => {
+      const answers = IDS.map((id) =>
+        up(id, { ...HEALTHY, keys, members: remoteMembers, role: id === 'n2' ? 'leader' : 'follower' }),
+      );
+      return runDoctor({ answers, members: remoteMembers }).toDo;
+    };
+    expect(toDoWith(null)).toEqual([expect.stringContaining('has no secret')]);
+    expect(toDoWith({ file: '00112233', secrets: 1, plainPeers: 'refused' })).toEqual([]);
+  });
+
+  it('reports the lack of a recent backup, unless the nodes cannot know', () => {
+    const answersWith = (changes: Partial<NodeStatus>): Examination['answers'] =>
+      IDS.map((id) => up(id, { ...HEALTHY, role: id === 'n2' ? 'leader' : 'follower', ...changes }));
+    const old = runDoctor({ answers: answersWith({ backupAt: daysFromNow(-9) }) });
+    expect(old.toDo).toEqual([
+      'There has been no backup for at least 9 days. Create one, and store it on another machine: npx --no conclave backup FILE',
+    ]);
+    expect(runDoctor({ answers: answersWith({ backupAt: null }) }).toDo[0]).toContain('for at least 30 days');
+    // Nodes of older releases forget the time of the last backup when they restart.
+    const young = runDoctor({ answers: answersWith({ backupAt: null, startedAt: daysFromNow(-1) }) });
+    expect(young).toEqual({
+      toDo: [],
+      unknown: [expect.stringContaining('whether there is a recent backup')],
+    });
+    const restarted = { backupAt: daysFromNow(-9), startedAt: daysFromNow(-1) };
+    expect(
+      runDoctor({ answers: answersWith({ ...restarted, backupsKnownSince: daysFromNow(-40) }) }).toDo,
+    ).toEqual(old.toDo);
+  });
+
+  it('reports settings that differ between nodes, except for the log level', () => {
+    const settings = [
+      { of: 'n1', settings: { timings: { tickMs: 10, heartbeatMs: 50 }, log: { level: 'debug' } } },
+      { of: 'n2', settings: { timings: { tickMs: 10, heartbeatMs: 100 }, log: { level: 'info' }, later: 1 } },
+    ];
+    expect(runDoctor({ settings }).toDo).toEqual([
+      'timings.heartbeatMs differs between nodes: 50 (n1), 100 (n2). Set the same value in all files',
+    ]);
+  });
+
+  it('reports a publicUrl or a proxy that only one configuration file has', () => {
+    const url = 'https://chat.example.com';
+    const settings = [
+      { of: 'n1', settings: { strangers: { httpProxies: ['10.0.0.5'] }, publicUrl: { n1: url } } },
+      { of: 'n2', settings: { strangers: {}, publicUrl: { n1: null } } },
+      { of: 'n3', settings: { strangers: {} } },
+    ];
+    expect(runDoctor({ settings }).toDo).toEqual([
+      expect.stringContaining(
+        'strangers.httpProxies differs between nodes: ["10.0.0.5"] (n1), not set (n2).',
+      ),
+      expect.stringContaining(`n1.publicUrl differs between nodes: "${url}" (n1), not set (n2).`),
+    ]);
+  });
+
+  it('reports public addresses that one file lacks, and ignores the order of proxies', () => {
+    const node = (id: string, port: number, more = {}) => {
+      const [peer, client, http] = [1, 2, 3].map((it) => `127.0.0.1:${port + it}`);
+      return { id, peer, client, http, ...more };
+    };
+    const fileOf = (of: string, trustedProxies: string[], ...nodes: object[]) => {
+      const file = { nodes, strangers: { trustedProxies }, tls: { certFile: 'c', keyFile: 'k' } };
+      return { of, settings: comparedSettings(resolveConfig(JSON.stringify(file), '/srv/c.json')) };
+    };
+    const [n1, n2] = [node('n1', 7000, { https: 'a.example:443' }), node('n2', 7010)];
+    const n4 = node('n4', 7020, { publicUrl: 'https://d.example', clientTls: 'd.example:6697' });
+    const settings = [
+      fileOf('n1', ['10.0.0.1', '10.0.0.2'], n1, n2),
+      fileOf('n4', ['10.0.0.2', '10.0.0.1'], node('n1', 7000), n2, n4),
+    ];
+    expect(runDoctor({ settings }).toDo.map((it) => it.replace(/\. Set .*/, ''))).toEqual([
+      'n1.https differs between nodes: "a.example:443" (n1), not set (n4)',
+      'n4.publicUrl differs between nodes: not set (n1), "https://d.example" (n4)',
+      'n4.clientTls differs between nodes: not set (n1), "d.example:6697" (n4)',
+    ]);
+  });
+
+  it('reports a local configuration file whose nodes differ from the members', () => {
+    const two = membersAt('127.0.0.1', ['n1', 'n4']).map(({ id }, index) => ({
+      id,
+      peer: `127.0.0.1:${7001 + index}`,
+      client: `127.0.0.1:${6001 + index}`,
+      http: `127.0.0.1:${8001 + index}`,
+    }));
+    const config = resolveConfig(JSON.stringify({ nodes: two }), '/srv/cluster.config.json');
+    expect(runDoctor({ config }).toDo).toEqual([
+      '/srv/cluster.config.json is out of date: add n2 and n3, remove n4',
+    ]);
+  });
+
+  it('reports no problem for older releases, whose status has fewer fields', () => {
+    const answers = IDS.map((id) => up(id, { members, role: id === 'n2' ? 'leader' : 'follower' }));
+    expect(runDoctor({ answers })).toEqual({ toDo: [], unknown: [] });
+  });
+});

@@ -1,0 +1,38 @@
+import { describe, expect, it } from 'vitest';
+import { shellQuote } from '../../src/base/shell-quote.ts';
+import { configArgument, shellPath } from '../../src/cli/output.ts';
+import { resolveConfig } from '../../src/config/load-config.ts';
+import { validConfigJson } from '../config/valid-config.ts';
+
+describe('shell arguments in suggested commands', () => {
+  it.each([
+    ['n1', 'n1'],
+    ['./a b', "'./a b'"],
+    ["it's", "'it'\\''s'"],
+    ['', "''"],
+    ['$(rm)', "'$(rm)'"],
+  ])('quotes %j as %s', (word, expected) => {
+    expect(shellQuote(word)).toBe(expected);
+  });
+
+  it.each([
+    ['/home/ann/chat/data', './data'],
+    ['/home/ann/chat/my data', "'./my data'"],
+    ['/home/ann/chat', '/home/ann/chat'],
+    ['/home/ann/other', '/home/ann/other'],
+    ['/home/ann/chat/..data', './..data'],
+  ])('prints the path %s as %s from /home/ann/chat', (path, expected) => {
+    expect(shellPath(path, '/home/ann/chat')).toBe(expected);
+  });
+
+  it('adds --config only if the file is not the default one', () => {
+    const config = resolveConfig(JSON.stringify(validConfigJson()), '/x/five.json');
+    expect(configArgument(config, '/x')).toBe(' --config ./five.json');
+    expect(
+      configArgument(
+        resolveConfig(JSON.stringify(validConfigJson()), process.cwd() + '/cluster.config.json'),
+        process.cwd(),
+      ),
+    ).toBe('');
+  });
+});

@@ -1,0 +1,103 @@
+/*
+ * Tests how the terminal client formats conversation lines and lists. A line's `about` is the ID of the
+ * message that it refers to. The third argument of `presentConversationLine` is that message's text.
+ */
+
+import { describe, expect, it } from 'vitest';
+import type { ClientReply } from '../../../src/client/client-types.ts';
+import type { ConversationLine } from '../../../src/client/server-line.ts';
+import { formatReplyFields, formatConversationLine } from '../../../src/client/terminal/format.ts';
+
+const line = (overrides: Partial<ConversationLine>): ConversationLine => ({
+  id: 17,
+  conversation: '#den',
+  from: 'ann',
+  // Without a time, the output starts with a space, which the tests trim.
+  time: '',
+  kind: 'text',
+  about: 0,
+  text: 'yes',
+  ...overrides,
+});
+
+const reply = (command: string, ...lines: readonly string[]): ClientReply => ({
+  ticket: 1,
+  number: 1,
+  line: command,
+  code: 'ok',
+  lines,
+  text: 'end',
+});
+
+describe('presentConversationLine', () => {
+  it.each<[Partial<ConversationLine>, string]>([
+    [{}, 'ann: yes'],
+    [{ about: 3 }, 'ann on "lunch?": yes'],
+    [{ about: 3, kind: 'edited' }, 'ann on "lunch?": yes (edited)'],
+    [{ kind: 'notice' }, 'ann: yes'],
+    [{ kind: 'room', text: 'renamed #den to #hall' }, 'ann renamed #den to #hall'],
+    [{ kind: 'edit', about: 3, text: 'tea?' }, 'ann changed "lunch?" to: tea?'],
+    [
+      { kind: 'clearing', from: 'an operator', text: 'removed what eve wrote from 1 to 3' },
+      'an operator removed what eve wrote',
+    ],
+  ])('formats %j as %j', (overrides, shown) => {
+    expect(formatConversationLine(line(overrides), 'here', 'lunch?').trim()).toBe(shown);
+  });
+
+  it('marks a reply even if the original is unknown, and marks a direct message', () => {
+    expect(formatConversationLine(line({ about: 3 }), 'here').trim()).toBe('ann in reply: yes');
+    const direct = line({ about: 3, conversation: 'ann' });
+    expect(formatConversationLine(direct, 'anywhere', 'lunch?').trim()).toBe('ann, to you on "lunch?": yes');
+  });
+
+  it('truncates the quoted message and escapes its control characters', () => {
+    const original = `\u001b[2J${'long '.repeat(20)}\nand more`;
+    const shown = formatConversationLine(line({ about: 3 }), 'here', original);
+    expect(shown).toContain('"\\u{1b}[2Jlong');
+    expect(shown).toContain('…": yes');
+    expect(shown.length).toBeLessThan(70);
+  });
+});
+
+describe('presentFields', () => {
+  it('formats display names, ranks, profiles and unread counts', () => {
+    const members = reply('members|#den', 'ann|role=member;online=yes;rank=operator|Anna Müller');
+    expect(formatReplyFields(members)).toBe('ann (Anna Müller), operator, online');
+    expect(formatReplyFields(reply('people|an', 'ann|online=no;bot=yes||tea|lunch'))).toBe(
+      'ann, bot, away: lunch, tea',
+    );
+    const muted = '#den|last=20;at=;unread=3;read=17;received=20;mentions=1;notify=none';
+    expect(formatReplyFields(reply('chats', muted))).toContain('#den  3 unread, 1 for you, muted');
+  });
+
+  it('shows message IDs and reactions if the caller provides for them', () => {
+    const context = {
+      textOf: () => undefined,
+      reactionsTo: (id: number) => `  👍 ${id}`,
+      numbers: 'shown',
+    } as const;
+    const page = reply('history|#den', '17|#den|ann||text|0|hi');
+    expect(formatReplyFields(page, context)).toBe('17   ann: hi  👍 17');
+    expect(formatReplyFields(page)).toBe(' ann: hi');
+    expect(formatReplyFields(reply('reactions|#den', '17|👍 7 ann,bob|🎉 1 eve'), context)).toBe(
+      '17  👍 ann, bob and 5 more  🎉 eve',
+    );
+  });
+});
+
+describe('formatting of version 6 features', () => {
+  const FILE = `/files/${'a'.repeat(32)}/plan.pdf?bytes=2000`;
+
+  it.each([
+    [FILE, 'ann on "plan.pdf": yes'],
+    [`the plan ${FILE}`, 'ann on "the plan": yes'],
+  ])('quotes the caption or file name in a reply to the file message %s', (original, shown) => {
+    expect(formatConversationLine(line({ about: 3 }), 'here', original).trim()).toBe(shown);
+  });
+
+  it('lists a room with its display name', () => {
+    const room = '#buro|entry=open;members=2;role=member;shows=all;display=B%C3%BCro|';
+    expect(formatReplyFields(reply('rooms', room))).toBe('#buro (Büro)  2 members, joined');
+  });
+});

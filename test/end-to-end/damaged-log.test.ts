@@ -1,0 +1,170 @@
+/* Kills n2, damages its Raft log on disk, and checks how it recovers after a restart. */
+
+import { readFileSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { RECORD_HEADER_BYTES } from '../../src/raft/storage/records.ts';
+import { endOfData } from '../../src/raft/storage/segments.ts';
+import { overwrite, readLogFile } from '../support/log-file.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
+
+const VICTIM = 'n2';
+
+/** Shared by all tests. Each test starts with three healthy nodes, and 20 messages in wayne's mailbox. */
+let cluster: RealCluster;
+
+beforeAll(async () => {
+  cluster = await RealCluster.launch({ timings: { commandTimeoutMs: 500 } });
+  // wayne stays offline, so nothing is pushed, and the log stops growing after the last reply.
+  const setup = await cluster.connect('n1');
+  await setup.ask('1|wayne');
+  await setup.ask('1|mason');
+  await setup.ask('bye');
+  await setup.closed;
+  await send(1, 20);
+});
+
+afterAll(() => cluster?.remove());
+
+/** Sends wayne the messages with the numbers `first` to `last`. */
+async function send(first: number, last: number): Promise<void> {
+  const client = await cluster.connect('n1');
+  await client.ask('0|mason123');
+  for (let count = first; count <= last; count += 1) {
+    expect(await client.ask(`3|wayne|${count}`)).toBe(
+      "message from mason has been delivered to wayne's mailbox",
+    );
+  }
+}
+
+/** Kills the victim once it has all entries. Returns the number of lines that it has printed so far. */
+async function killVictim(): Promise<number> {
+  await cluster.hashesAtOneIndex();
+  await cluster.kill(VICTIM);
+  return cluster.linesOf(VICTIM).length;
+}
+
+async function expectMessages(at: string, last: number): Promise<void> {
+  const client = await cluster.connect(at);
+  await client.ask('0|wayne123');
+  expect(await client.ask('4|wayne123')).toBe('undelivered message for user ID wayne123: ');
+  for (let count = 1; count <= last; count += 1)
+    expect(await client.nextLine()).toBe(`mason sends: ${count}`);
+  await client.ask('bye');
+  await client.closed;
+}
+
+/** Checks that the victim recovers by itself, and can form a majority with n1. Then refills the mailbox. */
+async function expectRepaired(): Promise<void> {
+  await cluster.untilVoting(VICTIM);
+  expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
+  await cluster.kill('n3');
+  await until('n1 and n2 agree on a leader', async () => {
+    const [one, two] = await Promise.all(['n1', VICTIM].map((id) => cluster.status(id)));
+    return one?.leader !== null && one?.leader !== 'n3' && one?.leader === two?.leader;
+  });
+  await expectMessages(VICTIM, 20);
+  cluster.start('n3');
+  await cluster.untilReady();
+  await send(1, 20);
+}
+
+describe('a torn log tail', () => {
+  const tails: [string, (next: Uint8Array) => Uint8Array][] = [
+    ['half of a record', (next) => next.subarray(0, next.length / 2)],
+    ['garbage', () => Buffer.from('not a record of any kind, but as long as some of them are')],
+  ];
+  it.each(IS_DEEP ? tails : tails.slice(0, 1))(
+    'is truncated and logged once, and the node rejoins (%s)',
+    async (_what, tailOf) => {
+      const logStart = await killVictim();
+      const { path, end, nextBatch } = await readLogFile(cluster.dataDir(VICTIM));
+      const tail = tailOf(nextBatch);
+      overwrite(path, end, tail);
+
+      cluster.start(VICTIM);
+      const line = await cluster.untilLogged(VICTIM, 'torn tail', logStart);
+      expect(JSON.parse(line)).toMatchObject({ file: path, offset: end, bytes: endOfData(tail, 0) });
+      await cluster.untilReady();
+      expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
+
+      await cluster.kill(VICTIM);
+      cluster.start(VICTIM);
+      await cluster.untilReady();
+      expect(
+        cluster
+          .linesOf(VICTIM)
+          .slice(logStart)
+          .filter((entry) => entry.includes('torn tail')),
+      ).toEqual([line]);
+    },
+  );
+});
+
+describe('log damage that a crash cannot cause', () => {
+  it.runIf(IS_DEEP)(
+    'reports the offset of a flipped byte before valid records, and is repaired by peers',
+    async () => {
+      const logStart = await killVictim();
+      const { path, batches } = await readLogFile(cluster.dataDir(VICTIM));
+      const { start } = batches[Math.floor(batches.length / 2)] ?? { start: 0 };
+      const offset = start + RECORD_HEADER_BYTES + 1;
+      const [byte = 0] = readFileSync(path).subarray(offset);
+      overwrite(path, offset, Uint8Array.of(byte ^ 0x10));
+      cluster.start(VICTIM);
+      expect(JSON.parse(await cluster.untilLogged(VICTIM, '"doubt":"damaged"', logStart))).toMatchObject({
+        offset: start,
+      });
+      await expectRepaired();
+    },
+  );
+
+  it.runIf(IS_DEEP)(
+    'reports the offset if the log ends before its durable mark, and is repaired by peers',
+    async () => {
+      const logStart = await killVictim();
+      const { path, end, batches } = await readLogFile(cluster.dataDir(VICTIM));
+      const { start } = batches.at(-1) ?? { start: 0 };
+      const half = start + Math.floor((end - start) / 2);
+      // Not zeros: the second half of a small record may be zeros already, and then nothing would be damaged.
+      overwrite(path, half, new Uint8Array(end - half).fill(0xee));
+      cluster.start(VICTIM);
+      expect(JSON.parse(await cluster.untilLogged(VICTIM, '"doubt":"suspect"', logStart))).toMatchObject({
+        offset: start,
+      });
+      await expectRepaired();
+    },
+  );
+
+  it.runIf(IS_DEEP)(
+    'loses no acknowledged message if one log is truncated, one node lags and one is down',
+    async () => {
+      cluster.signal('n3', 'SIGSTOP');
+      await until('n1 or n2 leads', async () => {
+        const leader = (await cluster.status('n1'))?.leader;
+        return leader === 'n1' || leader === 'n2';
+      });
+      await send(21, 60);
+      await cluster.kill('n1');
+      await cluster.kill(VICTIM);
+      const logStart = cluster.linesOf(VICTIM).length;
+      const { path, end, batches } = await readLogFile(cluster.dataDir(VICTIM));
+      const { start } = batches[Math.floor((batches.length * 2) / 3)] ?? { start: end };
+      overwrite(path, start, new Uint8Array(end - start));
+      cluster.start(VICTIM);
+      cluster.signal('n3', 'SIGCONT');
+      await cluster.untilLogged(VICTIM, 'recovering: ', logStart);
+      await until('both have heard that nobody leads', async () => {
+        const both = await Promise.all([VICTIM, 'n3'].map((id) => cluster.status(id)));
+        return both.every((status) => status !== undefined && status.leader === null);
+      });
+      // The lagging node and the truncated one must wait for n1, which alone has all entries.
+      const early = await cluster.connect('n3');
+      expect(await early.ask('2')).toMatch(/^The service is unavailable, nothing was done: /);
+      cluster.start('n1');
+      await cluster.untilVoting(VICTIM);
+      await expectMessages(VICTIM, 60);
+    },
+  );
+});

@@ -1,0 +1,111 @@
+/*
+ * The support bundle must not leak private data. Every name, password and message here contains PLANTED, so
+ * that a leak is easy to find.
+ */
+
+import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parseRecordings } from '../../src/cli/replay/recordings.ts';
+import { formatAddress } from '../../src/config/address.ts';
+import { newSecret } from '../../src/secrets/cluster-keys.ts';
+import { Command } from '../support/command.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
+
+const secret = newSecret();
+/** What must not be in a bundle, besides anything that contains PLANTED. */
+const secrets = [secret];
+let cluster: RealCluster;
+
+async function conclave(...args: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await Command.run(args, cluster.folder);
+  expect([code, stderr]).toEqual([0, '']);
+  return stdout;
+}
+
+/** Writes a bundle, and checks its text and its unpacked recordings. */
+async function bundle(variables: Readonly<Record<string, string>> = {}): Promise<string> {
+  expect((await Command.run(['doctor', '--bundle'], cluster.folder, '', variables)).code).toBe(0);
+  const text = readFileSync(join(cluster.folder, 'conclave-bundle.txt'), 'utf8');
+  const all = text + (text.includes('<script') ? JSON.stringify(parseRecordings(text, 'bundle')) : '');
+  expect(all).not.toMatch(/planted/i);
+  for (const it of secrets) expect(all).not.toContain(it);
+  expect(text).toContain(`Node.js ${process.version}`);
+  return text;
+}
+
+describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
+  beforeAll(async () => {
+    // A password may take long on a busy machine.
+    cluster = await RealCluster.launch({ secret, timings: { commandTimeoutMs: 60_000 } });
+    const ann = await cluster.connect('n1');
+    expect(await ann.ask('1|PLANTEDann|PLANTED-password')).toContain('Success');
+    await ann.ask('create|#PLANTED-room');
+    expect(await ann.ask('3|#PLANTED-room|PLANTED message')).toContain('sent to');
+    await ann.ask('0|PLANTEDann123|PLANTED-wrong');
+    const hook =
+      /\/hooks\/([\w-]+)/.exec(await conclave('people', 'hook', 'PLANTED-room', 'PLANTED-hook'))?.[1] ?? '';
+    await fetch(`http://${formatAddress(cluster.node('n1').http)}/hooks/${hook}`, {
+      method: 'POST',
+      body: '{"text":PLANTED',
+    });
+    secrets.push(hook, /\w{4}-\w{4}-\w{4}/.exec(await conclave('people', 'reset', 'PLANTEDann'))?.[0] ?? '');
+  });
+
+  afterAll(() => cluster?.remove());
+
+  it('contains the settings, logs and last election of a running cluster', async () => {
+    const text = await bundle();
+    expect(text).toMatch(/== n2: log, from the running node ==\n[^=]*\d{4}-\S+Z info /);
+    expect(text).toMatch(/== n3: settings ==[^=]*"electionTimeoutMs"[^=]*"historyDays"/);
+    expect(await conclave('replay', '--from', 'conclave-bundle.txt')).toContain('replay.html');
+  });
+
+  it('people ban points out an operator key that is named like the banned account', async () => {
+    await conclave('keys', 'add', 'bob-laptop');
+    secrets.push(
+      (JSON.parse(readFileSync(join(cluster.folder, 'bob-laptop.key.json'), 'utf8')) as { key: string }).key,
+    );
+    await conclave('people', 'add', 'Bob');
+    await until('ban names the key', async () =>
+      (await conclave('people', 'ban', 'bob', 'PLANTED reason')).includes('keys revoke bob-laptop'),
+    );
+    expect(await conclave('people', 'ban', 'PLANTEDann')).not.toContain('revoke');
+  });
+
+  it('contains the logs of stopped local nodes, from their folders or the systemd journal', async () => {
+    await cluster.kill('n3');
+    const file = join(cluster.folder, 'conclave-bundle.txt');
+    writeFileSync(file, '');
+    chmodSync(file, 0o644);
+    expect(await bundle()).toContain('Also create a bundle on the machine of n3');
+    expect(statSync(file).mode & 0o777).toBe(0o600);
+    await cluster.killAll('SIGTERM');
+    expect(await bundle()).toMatch(/down: no majority[^]*== n1: log, from its last exit[^]*info +stopped/);
+    const bin = join(cluster.folder, 'bin');
+    mkdirSync(bin);
+    const journal = [
+      `conclave: cannot read ${secret}`,
+      'Error: PLANTED',
+      '{"level":40,"time":0,"event":"login-failed","account":"PLANTED"}',
+    ];
+    writeFileSync(join(bin, 'journalctl'), `#!/bin/sh\ncat <<'END'\n${journal.join('\n')}\nEND\n`, {
+      mode: 0o755,
+    });
+    const text = await bundle({ CONCLAVE_UNIT: 'conclave@', PATH: `${bin}:${process.env['PATH']}` });
+    expect(text).toContain('== n3: log, from the journal ==\nconclave: cannot read [removed]\n');
+  });
+
+  it.each([
+    ['a comment', '{ // the password is PLANTED\n'],
+    ['an unknown key', '{ "smtpPassword": "PLANTED",'],
+    ['a value in the wrong place', '{ "openAccounts": "PLANTED",'],
+    ['a word without quotes', '{ "password": PLANTED,'],
+  ])('does not quote %s from the configuration', async (_, start) => {
+    const valid = readFileSync(cluster.config.file, 'utf8');
+    writeFileSync(cluster.config.file, valid.replace('{', start));
+    await bundle().finally(() => writeFileSync(cluster.config.file, valid));
+  });
+});

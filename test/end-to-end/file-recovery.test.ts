@@ -1,0 +1,98 @@
+import { createHash } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, describe, expect, it } from 'vitest';
+import { createClient } from '../../src/client/index.ts';
+import { Command } from '../support/command.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
+
+/** File sizes in bytes, from empty to more than a node transfers at once. */
+const SIZES = [0, 1, 100_000, 3_000_000, 12_000_000];
+
+let cluster: RealCluster;
+afterEach(() => cluster.remove());
+
+/**
+ * Starts a cluster, sends a file of each size, and waits until all nodes have them. Returns their checksums.
+ */
+async function launchWithFiles(): Promise<readonly string[]> {
+  cluster = await RealCluster.launch();
+  const ann = createClient({ nodes: cluster.clientNodes('n1'), as: 'device' });
+  await ann.createAccount('ann', 'secret words');
+  await ann.login('ann', 'secret words');
+  const files = SIZES.map((size, index) => Buffer.alloc(size, `bytes of file ${index}`));
+  for (const [index, bytes] of files.entries()) await ann.sendFile('ann', { name: `${index}.bin`, bytes });
+  await ann.close();
+  const sent = files.map(checksumOf).toSorted();
+  for (const node of cluster.ids) await untilNodeHasFiles(node, sent);
+  return sent;
+}
+
+const checksumOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
+
+function checksumsAt(node: string): readonly string[] {
+  const folder = join(cluster.dataDir(node), 'files');
+  const names = existsSync(folder) ? readdirSync(folder).filter((name) => !name.includes('.')) : [];
+  return names.map((name) => checksumOf(readFileSync(join(folder, name)))).toSorted();
+}
+
+const untilNodeHasFiles = (node: string, sent: readonly string[]): Promise<true> =>
+  until(`${node} has all files`, () => checksumsAt(node).join() === sent.join());
+
+describe('uploaded files after data loss', () => {
+  it.runIf(IS_DEEP)(
+    'are fetched by a node that lost its folder, while its count of missing files falls',
+    async () => {
+      const sent = await launchWithFiles();
+      await cluster.kill('n2');
+      rmSync(cluster.dataDir('n2'), { recursive: true });
+      cluster.start('n2');
+      const missing: number[] = [];
+      await until('nothing is missing at n2', async () => {
+        const { standing, files } = (await cluster.status('n2')) ?? {};
+        if (standing !== 'voting' || files === undefined) return false;
+        if (files.missing !== missing.at(-1)) missing.push(files.missing);
+        return files.count === SIZES.length && files.missing === 0;
+      });
+      expect(checksumsAt('n2')).toEqual(sent);
+      const counted = missing.slice(missing.indexOf(Math.max(...missing)));
+      expect(counted[0]).toBeGreaterThan(0);
+      expect(counted).toEqual(counted.toSorted((a, b) => b - a));
+    },
+  );
+
+  it.runIf(IS_DEEP)('survive when all disks are replaced, each as soon as status allows it', async () => {
+    const sent = await launchWithFiles();
+    for (const node of cluster.ids) {
+      await until(`${node} can be lost`, async () => {
+        const { stdout } = await Command.run(['status', '--config', cluster.config.file], cluster.folder);
+        return stdout.includes('can lose 1 more node');
+      });
+      await cluster.kill(node);
+      rmSync(cluster.dataDir(node), { recursive: true });
+      cluster.start(node);
+    }
+    for (const node of cluster.ids) await untilNodeHasFiles(node, sent);
+  });
+
+  it.runIf(IS_DEEP)('survive conclave recover after two of three nodes are lost', async () => {
+    const sent = await launchWithFiles();
+    await cluster.killAll();
+    for (const node of ['n1', 'n3']) rmSync(cluster.dataDir(node), { recursive: true });
+    const config = ['--config', cluster.config.file];
+    const asked = await Command.run(['recover', ...config], cluster.folder);
+    const suggestedArgs = /\S+conclave\.js (recover n2 --yes.*)/.exec(asked.stdout)?.[1]?.split(' ') ?? [];
+    const recovered = await Command.run([...suggestedArgs], cluster.folder);
+    expect(recovered).toMatchObject({ code: 0, stderr: '' });
+    expect(recovered.stdout).toContain(`It includes ${SIZES.length} files.`);
+    cluster.startAll();
+    for (const node of cluster.ids) {
+      await cluster.untilVoting(node);
+      await untilNodeHasFiles(node, sent);
+    }
+    const saved = await Command.run(['status', ...config], cluster.folder);
+    expect(saved.stdout).not.toContain('fetches');
+  });
+});

@@ -1,0 +1,108 @@
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { ScratchFolder, slackWith, type Contents } from '../import-export/export-fixtures.ts';
+import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
+import { Command } from '../support/command.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
+
+let cluster: RealCluster;
+let workplace: ScratchFolder;
+beforeAll(async () => {
+  cluster = await RealCluster.launch();
+  workplace = new ScratchFolder();
+});
+afterAll(async () => {
+  workplace.remove();
+  await cluster.remove();
+});
+
+/** Runs a `conclave` command that must succeed, and returns its output. */
+async function conclaveOn({ folder }: RealCluster, ...args: readonly string[]): Promise<string> {
+  const command = new Command(args, folder);
+  const { code } = await command.ended;
+  expect(code, `${command.stdout}${command.stderr}`).toBe(0);
+  return command.stdout;
+}
+
+const conclave = (...args: readonly string[]): Promise<string> => conclaveOn(cluster, ...args);
+
+/** The files of a Slack export with one more day in #general, and one direct message. */
+const extraMessages = (text: string): Contents => ({
+  'general/2020-09-14.json': [{ user: 'U1', text, ts: '1600084800.1' }],
+  'dms.json': [{ id: 'D1', members: ['U1', 'U2'] }],
+  'D1/2020-09-13.json': [{ user: 'U1', text: 'psst', ts: '1600000000.1' }],
+});
+
+it.runIf(IS_DEEP)(
+  'imports a Slack export and a later one, exports the chat, and undoes the import',
+  async () => {
+    const path = await workplace.zip('slack.zip', slackWith());
+    expect(await conclave('import', path)).toMatch(/2 messages[^]*Nothing was changed/);
+    expect(await conclave('import', path, '--yes')).toMatch(/Imported 2 messages\.\nCreated 2 accounts/);
+    expect(readFileSync(join(cluster.folder, 'welcome.csv'), 'utf8')).toMatch(
+      /^\ufeffmail,.*\nann@example\.org,.*,ann,/,
+    );
+
+    const later = await workplace.zip('later.zip', slackWith(extraMessages('a week later')));
+    expect(await conclave('import', later, '--yes')).toMatch(
+      /^Imported 2 messages\.\n2 messages were already here\./,
+    );
+
+    const [backup, out] = [join(workplace.folder, 'a.backup'), join(workplace.folder, 'out.zip')];
+    await conclave('backup', backup);
+    expect(await conclave('export', backup, out)).toMatch(/2 people, 1 room, 4 messages/);
+    expect(await conclave('import', out, '--same', 'ann,ben')).toMatch(/^Conclave, .*: 2 people, 1 room/);
+
+    expect(await conclave('import', later, '--undo')).toMatch(
+      /removes +#general, and 1 private conversation, with 4/,
+    );
+    // Undo also works by the workspace's ID, without the export file.
+    rmSync(path);
+    expect(await conclave('import', 'slack T0001', '--undo', '--yes')).toMatch(
+      /^Removed 2 imported conversations/,
+    );
+    expect(await conclave('import', later, '--yes')).toMatch(/^Imported 4 messages\./);
+  },
+);
+
+/** Imports a workspace with an open channel. Returns a newer export, in which vic has lost access to it, and zoe has left. */
+async function newerExport(target: RealCluster, name: string): Promise<string> {
+  const workspace = (channel: object, zoe: object = {}): Contents => ({
+    'users.json': ['uma', 'vic', 'zoe'].map((user) => ({
+      id: user,
+      team_id: 'T0002',
+      name: user,
+      ...(user === 'zoe' && zoe),
+    })),
+    'channels.json': [{ id: 'C7', name: 'layoffs', creator: 'uma', ...channel }],
+  });
+  const open = await workplace.zip(`${name}-open.zip`, workspace({ members: ['uma', 'vic'] }));
+  await conclaveOn(target, 'import', open, '--yes');
+  return workplace.zip(
+    `${name}-closed.zip`,
+    workspace({ members: ['uma'], is_private: true }, { deleted: true }),
+  );
+}
+
+it.runIf(IS_DEEP)('an import revokes access that a newer export no longer grants', async () => {
+  const path = await newerExport(cluster, 'new');
+  expect(await conclave('import', path)).toMatch(/^ *revokes /m);
+  await conclave('import', path, '--yes');
+  expect(await conclave('import', path)).not.toMatch(/revokes|fix access/);
+  expect(await conclave('people', 'list')).toMatch(/zoe.*banned/);
+});
+
+it.runIf(IS_DEEP)('under rules version 5, an import prints commands that revoke that access', async () => {
+  const old = await launchWithVersion5Rules();
+  onTestFinished(() => old.remove());
+  const path = await newerExport(old, 'old');
+  const report = await conclaveOn(old, 'import', path);
+  expect(report).toContain('#layoffs is private in Slack and open here.');
+  const commands = [...report.matchAll(/ (people ban .*|import .*--restrict.*)/g)];
+  expect(commands).toHaveLength(2);
+  for (const [, command = ''] of commands) await conclaveOn(old, ...command.split(' '));
+  expect(await conclaveOn(old, 'import', path)).not.toContain('fix access');
+  expect(await conclaveOn(old, 'people', 'list')).not.toContain('import-');
+});

@@ -1,0 +1,85 @@
+import { afterEach, describe, expect, it } from 'vitest';
+import { createCommandClient, type CommandClient } from '../../src/client/create-client.ts';
+import type { PushedMessage } from '../../src/client/server-line.ts';
+import { randomRuns } from '../support/test-depth.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { NO_PROBLEMS, checkDelivery } from '../support/delivery-check.ts';
+import { NumberedSender, PlainSender, untilNextAcknowledged } from '../support/senders.ts';
+import { until } from '../support/until.ts';
+
+const KILLS = randomRuns(20);
+/** `listener` is online throughout. `sleeper` is offline until the end. */
+const RECIPIENTS = ['listener', 'sleeper'] as const;
+
+let clusterToRemove: RealCluster | undefined;
+let listeners: Listener[] = [];
+
+afterEach(async () => {
+  await Promise.all(listeners.map(({ client }) => client.close(0)));
+  listeners = [];
+  await clusterToRemove?.remove();
+  clusterToRemove = undefined;
+});
+
+interface Listener {
+  readonly client: CommandClient;
+  readonly received: PushedMessage[];
+}
+
+function listen(cluster: RealCluster, node: string): Listener {
+  const received: PushedMessage[] = [];
+  const client = createCommandClient({
+    nodes: cluster.clientNodes(node),
+    onMessage: (message) => received.push(message),
+  });
+  listeners.push({ client, received });
+  return { client, received };
+}
+
+describe('kill -9 of the leader under load', () => {
+  it('loses, duplicates and reorders no acknowledged message over repeated kills', async () => {
+    const cluster = await RealCluster.launch({ limits: { mailboxMessages: 1_000_000 } });
+    clusterToRemove = cluster;
+    const listener = listen(cluster, 'n2');
+    await listener.client.send('1|listener');
+    const setup = await cluster.connect('n1');
+    await setup.ask('1|sleeper');
+    setup.destroy();
+
+    const numbered = cluster.ids.map(
+      (node) => new NumberedSender(`program-${node}`, RECIPIENTS, cluster, node),
+    );
+    const plain = cluster.ids.map((node) => new PlainSender(`person-${node}`, RECIPIENTS, cluster, node));
+    const senders = [...numbered, ...plain];
+    for (const sender of senders) await sender.createAccount();
+    const running = senders.map((sender) => sender.run());
+    await untilNextAcknowledged(senders);
+
+    for (let kill = 1; kill <= KILLS; kill += 1) {
+      const leader = await cluster.leader();
+      await cluster.kill(leader);
+      await untilNextAcknowledged(senders);
+      cluster.start(leader);
+      await cluster.untilNodeReady(leader);
+    }
+
+    for (const sender of senders) sender.stop();
+    await Promise.all(running);
+    const sleeper = listen(cluster, 'n3');
+    await sleeper.client.send('0|sleeper123');
+    for (const [name, { received }] of [
+      ['listener', listener],
+      ['sleeper', sleeper],
+    ] as const) {
+      const last = { to: name, text: `${name} may go 1000000` };
+      await numbered[0]?.send(last);
+      await until(`${name} has read everything`, () => received.some(({ text }) => text === last.text));
+      expect(checkDelivery(senders, name, received)).toEqual(NO_PROBLEMS);
+      expect(new Set(received.map(({ from }) => from))).toEqual(
+        new Set(senders.map((sender) => sender.name)),
+      );
+    }
+    await Promise.all(numbered.map((sender) => sender.close()));
+    expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
+  });
+});

@@ -1,0 +1,181 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createCommandClient } from '../../src/client/create-client.ts';
+import { Command, type CommandResult } from '../support/command.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
+
+/** Shared by all tests. Each test uses its own accounts. */
+let cluster: RealCluster;
+
+beforeAll(async () => {
+  // A password check may take long on a busy machine.
+  cluster = await RealCluster.launch({ timings: { commandTimeoutMs: 60_000 } });
+  await until('the cluster knows people', async () => (await people('registration')).code === 0);
+});
+
+afterAll(() => cluster?.remove());
+
+const people = (...args: readonly string[]): Promise<CommandResult> =>
+  Command.run(['people', ...args, '--config', cluster.config.file], cluster.folder);
+
+/** Runs a `conclave people` command that must succeed, and returns its output. */
+async function peopleOutput(...args: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await people(...args);
+  expect({ code, stderr }, `conclave people ${args.join(' ')}`).toEqual({ code: 0, stderr: '' });
+  return stdout;
+}
+
+const codeIn = (text: string): string =>
+  /[a-z2-9]{4}-[a-z2-9]{4}-[a-z2-9]{4}/.exec(text)?.[0] ?? 'there is none';
+
+/** Sends one command on a new connection, and returns the reply. */
+async function sendCommand(line: string, node = 'n1'): Promise<string> {
+  const connection = await cluster.connect(node);
+  const reply = await connection.ask(line);
+  connection.destroy();
+  return reply;
+}
+
+const loggedInReply = (name: string): string => `user : ${name} is now logged in`;
+
+describe('conclave people', () => {
+  it('resets a password, and logs the user out on all three devices', async () => {
+    await sendCommand('1|ann|forgotten');
+    const devices = await Promise.all(
+      cluster.ids.map(async (id) => {
+        const told: string[] = [];
+        const client = createCommandClient({
+          nodes: cluster.clientNodes(id),
+          as: 'device',
+          onNotice: (name, text) => told.push(`${name} ${text}`),
+        });
+        await client.send('0|ann123|forgotten');
+        return { client, told };
+      }),
+    );
+    const secret = codeIn(await peopleOutput('reset', 'ann'));
+    for (const { told } of devices)
+      await until('the device is logged out', async () => told.includes('logged-out operator'));
+    expect(await sendCommand('0|ann123|forgotten')).toContain('is not recognized');
+    expect(await sendCommand(`0|ann123|${secret}`, 'n2')).toContain(
+      'this password only lets you choose your own',
+    );
+    expect(await sendCommand(`0|ann123|${secret}|my|own`, 'n3')).toBe(loggedInReply('ann'));
+    expect(await sendCommand(`0|ann123|${secret}|another`)).toContain('is not recognized');
+    // A device can log in with the new password too.
+    await devices[0]?.client.send('0|ann123|my|own');
+    for (const { client } of devices) await client.close();
+  });
+
+  it('lists, bans, unbans, logs out and deletes an account, and audits each change', async () => {
+    const eve = await cluster.connect('n2');
+    await eve.ask('1|eve|secret');
+    expect(await peopleOutput('list', 'ev')).toMatch(/^eve +online +1 /m);
+    expect(await peopleOutput('show', 'eve')).toContain('password=own');
+    await peopleOutput('ban', 'eve', 'spam', 'for | everybody');
+    expect(await eve.nextLine()).toBe('You have been logged out: an operator has ended your login');
+    expect(await eve.ask('0|eve123|secret')).toBe(
+      '[an operator has closed this account: spam for | everybody]',
+    );
+    await peopleOutput('unban', 'eve');
+    expect(await eve.ask('0|eve123|secret')).toBe(loggedInReply('eve'));
+    await peopleOutput('logout', 'eve');
+    expect(await eve.nextLine()).toContain('an operator has ended your login');
+    await peopleOutput('delete', 'eve');
+    expect(await eve.ask('0|eve123|secret')).toContain('is not recognized');
+    const journal = await peopleOutput('journal');
+    for (const action of ['ban', 'unban', 'log-out', 'delete'])
+      expect(journal).toMatch(new RegExp(`this machine +${action} +eve`));
+    const { code, stderr } = await people('ban', 'nobody');
+    expect([code, stderr]).toEqual([1, 'conclave: Nothing was done: there is no account nobody.\n']);
+    expect((await people('welcome', '#nosuch')).stderr).toBe(
+      'conclave: Nothing was done: there is no room #nosuch.\n',
+    );
+    expect(await peopleOutput('welcome', '')).toBe('New accounts join no room.\n');
+  });
+
+  it.runIf(IS_DEEP)('deletes the unread messages that a spammer sent', async () => {
+    const [flood, friend] = [await cluster.connect('n1'), await cluster.connect('n1')];
+    await flood.ask('1|flood|secret');
+    await friend.ask('1|friend|secret');
+    await sendCommand('1|reader|secret');
+    for (let n = 0; n < 50; n += 1) await flood.ask(`3|reader|spam ${n}`);
+    await friend.ask('3|reader|hello');
+    expect(await peopleOutput('clear', 'flood', 'sent')).toBe('Deleted 50 unread messages from flood.\n');
+    const reader = await cluster.connect('n3');
+    await reader.ask('0|reader123|secret');
+    expect(await reader.askAll('4|reader123')).toEqual([
+      'undelivered message for user ID reader123: ',
+      'friend sends: hello',
+    ]);
+  });
+
+  it.runIf(IS_DEEP)('exports all data of one user, and audits the export', async () => {
+    const zoe = await cluster.connect('n1');
+    await zoe.ask('1|zoe|secret');
+    await zoe.ask('create|#zoe-room');
+    await zoe.ask('3|#zoe-room|in the room');
+    await zoe.ask('3|zoe|a note to myself');
+    const lines = (await peopleOutput('export', 'zoe')).trim().split('\n');
+    const read = lines.map((line) => JSON.parse(line) as Record<string, unknown>);
+    expect(read[0]).toMatchObject({ kind: 'account', name: 'zoe', password: 'own' });
+    expect(read.filter(({ type }) => type === 'text').map(({ text }) => text)).toEqual([
+      'in the room',
+      'a note to myself',
+    ]);
+    expect(await peopleOutput('journal')).toMatch(/export +zoe/);
+  });
+
+  it('sets registration to invited, closed or open', async () => {
+    await peopleOutput('registration', 'invited');
+    expect(await sendCommand('1|max|secret')).toBe(
+      '[accounts are created by invitation here: register|CODE|name|password]',
+    );
+    const code = codeIn(await peopleOutput('invite', '--uses', '2', '--note', 'for the choir'));
+    expect(await peopleOutput('invitations')).toMatch(/^ *1 +2 +for the choir$/m);
+    expect(await sendCommand(`register|${code.toUpperCase()}|max|secret`)).toBe(
+      'Success New Account Creation! Your new Account ID: max123',
+    );
+    await peopleOutput('revoke', '1');
+    expect(await sendCommand(`register|${code}|moritz|secret`)).toContain('this invitation is not known');
+    await peopleOutput('registration', 'closed');
+    expect(await sendCommand('1|moritz|secret')).toContain(
+      'only the operators of this server create accounts',
+    );
+    const secret = codeIn(await peopleOutput('add', 'moritz'));
+    expect(await sendCommand(`0|moritz123|${secret}|mine`)).toBe(loggedInReply('moritz'));
+    await peopleOutput('registration', 'open');
+    expect(await sendCommand('1|lena|secret')).toContain('Success');
+  });
+
+  it('lists a change of limits in the journal, and not among the invitations', async () => {
+    const limits = (...changes: readonly string[]) => Command.run(['limits', ...changes], cluster.folder);
+    expect((await limits('historyDays=900', 'fileMB=30')).code).toBe(0);
+    expect((await limits('historyDays=0')).code).not.toBe(0);
+    const journal = await until('the journal has the change', async () => {
+      const text = await peopleOutput('journal');
+      return text.includes('limits') ? text : undefined;
+    });
+    expect(journal.match(/this machine +limits .*/g)).toEqual([
+      expect.stringMatching(/ historyDays=900 fileMB=30$/),
+    ]);
+    expect(await peopleOutput('invitations')).not.toContain('historyDays');
+  });
+
+  it('lets users change their own password, after which only the new one works', async () => {
+    const [here, there] = [await cluster.connect('n1'), await cluster.connect('n2')];
+    await here.ask('1|kim|old|one');
+    const program = createCommandClient({ nodes: cluster.clientNodes('n3'), as: 'device' });
+    await program.send('0|kim123|old|one');
+    expect(await here.ask('password|wrong|new')).toBe(
+      '[this is not your present password, nothing was changed]',
+    );
+    expect(await here.ask('password|old|one|new|one')).toBe(
+      '[your password is changed, and you are logged out everywhere else]',
+    );
+    expect(await there.ask('0|kim123|old|one')).toContain('is not recognized');
+    expect(await there.ask('0|kim123|new|one')).toBe(loggedInReply('kim'));
+    await program.close();
+  });
+});

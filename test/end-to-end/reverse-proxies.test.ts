@@ -1,0 +1,160 @@
+/*
+ * Runs nginx, Caddy and HAProxy with the documented configurations. The HTTP server behind them delays file
+ * requests as long as a real node can.
+ */
+
+import { spawn, spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { FileViews } from '../../src/chat/views/integration-views.ts';
+import type { FileStore } from '../../src/uploads/file-store.ts';
+import { signUploadTicket } from '../../src/transport/http/file-routes.ts';
+import { startHttpServer, type HttpServer } from '../../src/transport/http/http-server.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { ReservedPorts } from '../support/reserved-ports.ts';
+import { until } from '../support/until.ts';
+import { statusWith } from '../transport/http/stub-status.ts';
+import { adminSourceWith } from '../transport/http/admin/stub-admin-source.ts';
+
+const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
+const [location = '', httpBlock = ''] = Array.from(
+  read('docs/web.md').matchAll(/```nginx\n(.*?)```/gs),
+  ([, settings = '']) => settings,
+);
+
+/** The longest that a node searches its peers for a file, and waits for a majority to store an upload. */
+const LOOKUP_DELAY_MS = 20_000;
+const REPLICATION_DELAY_MS = 40_000;
+/** The largest file that the default limit allows. */
+const UPLOAD = Buffer.alloc(25 * 2 ** 20, 'x');
+
+interface Proxy {
+  readonly name: string;
+  /** Returns the documented configuration, with test addresses and without certificates. */
+  readonly config: (port: number, node: number, folder: string) => string;
+  readonly args: (file: string, folder: string) => readonly string[];
+  readonly version: string;
+}
+
+const PROXIES: readonly Proxy[] = [
+  {
+    name: 'nginx',
+    config: (port, node, folder) => {
+      const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
+        (it) => `${it}_temp_path ${folder}/${it};`,
+      );
+      const nodes = httpBlock
+        .replace('192.0.2.11:8001', `127.0.0.1:${node}`)
+        .replaceAll(/ +server 192.*\n/g, '');
+      const server = `server { listen 127.0.0.1:${port}; ${location} }`;
+      return `pid ${folder}/pid; error_log stderr; daemon off; events {}\nhttp { access_log off; ${paths.join(' ')}\n${nodes}\n${server} }\n`;
+    },
+    args: (file, folder) => ['-p', folder, '-c', file],
+    version: '-v',
+  },
+  {
+    name: 'caddy',
+    config: (port, node) =>
+      `{\nadmin off\n}\n${read('examples/Caddyfile')
+        .replace(/^chat\.example\.com \{/m, `http://127.0.0.1:${port} {\nbind 127.0.0.1`)
+        .replaceAll(/192\.0\.2\.11:8001 .*:8001/g, `127.0.0.1:${node}`)}`,
+    args: (file) => ['run', '--adapter', 'caddyfile', '--config', file],
+    version: 'version',
+  },
+  {
+    name: 'haproxy',
+    config: (port, node) =>
+      read('examples/haproxy.cfg')
+        .replace(/bind .*/, `bind 127.0.0.1:${port}`)
+        .replace('192.0.2.11:8001', `127.0.0.1:${node}`)
+        .replaceAll(/ +server n[23] .*\n/g, ''),
+    args: (file) => ['-f', file],
+    version: '-v',
+  },
+];
+
+const isInstalled = ({ name, version }: Proxy): boolean => spawnSync(name, [version]).status === 0;
+
+describe.runIf(IS_DEEP)('documented proxy configurations', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'conclave-proxies-'));
+  const file = { id: 'a'.repeat(32), name: 'a.txt', type: 'text/plain', bytes: 5, checksum: 'b' };
+  const cleanups: (() => unknown)[] = [];
+  let node: HttpServer;
+  const ports = new ReservedPorts();
+
+  beforeAll(async () => {
+    writeFileSync(join(folder, file.id), 'found');
+    const store = {
+      path: folder,
+      find: () => sleep(LOOKUP_DELAY_MS, folder),
+      receive: async ({ body }: { readonly body: AsyncIterable<Uint8Array> }) => {
+        let bytes = 0;
+        for await (const { byteLength } of body) bytes += byteLength;
+        return sleep(REPLICATION_DELAY_MS, { ...file, bytes, width: null, height: null, account: 1 });
+      },
+    } as unknown as FileStore;
+    const views = { limits: { file: UPLOAD.length }, uploadKey: 'a key', find: () => file };
+    node = await startHttpServer({
+      address: { host: '127.0.0.1', port: 0 },
+      source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
+      admin: adminSourceWith(),
+      files: { store, views: () => views as unknown as FileViews },
+      maxConnections: 64,
+    });
+  });
+
+  afterAll(async () => {
+    for (const close of cleanups) await close();
+    await node.close();
+    ports.release();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  it.concurrent.each(PROXIES)(
+    'pass a slow download and a slow upload of maximum size through $name',
+    async (proxy) => {
+      if (!isInstalled(proxy)) return console.warn(`No ${proxy.name}: its test is left out.`);
+      const [port = 0] = await ports.take(1);
+      const proxyFolder = join(folder, proxy.name);
+      mkdirSync(proxyFolder);
+      const config = join(proxyFolder, 'config');
+      writeFileSync(config, proxy.config(port, node.address.port, proxyFolder));
+      const running = spawn(proxy.name, proxy.args(config, proxyFolder), {
+        stdio: ['ignore', 'ignore', 'pipe'],
+        env: { ...process.env, HOME: proxyFolder, XDG_DATA_HOME: proxyFolder, XDG_CONFIG_HOME: proxyFolder },
+      });
+      let stderr = '';
+      running.stderr.on('data', (part) => (stderr += part));
+      const ended = new Promise((resolve) => running.on('exit', resolve));
+      cleanups.push(() => {
+        running.kill('SIGTERM');
+        return ended;
+      });
+      const site = `http://127.0.0.1:${port}`;
+      await until(`${proxy.name} answers`, async () => {
+        if (running.exitCode !== null) throw new Error(`${proxy.name} ended: ${stderr}`);
+        return fetch(`${site}/healthz`).then(
+          ({ ok }) => ok,
+          () => false,
+        );
+      });
+      const uploadTicket = signUploadTicket('a key', {
+        id: 'b'.repeat(32),
+        account: 1,
+        untilMs: Date.now() + 600_000,
+      });
+      const [found, uploaded] = await Promise.all([
+        fetch(`${site}/files/${file.id}/${file.name}`),
+        fetch(`${site}/files?name=a&ticket=${uploadTicket}`, { method: 'POST', body: UPLOAD }),
+      ]);
+      expect([found.status, await found.text()]).toEqual([200, 'found']);
+      expect([uploaded.status, await uploaded.json()]).toEqual([
+        200,
+        expect.objectContaining({ bytes: UPLOAD.length }),
+      ]);
+    },
+  );
+});

@@ -1,0 +1,163 @@
+import { execFileSync } from 'node:child_process';
+import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { formatAddress } from '../../src/config/address.ts';
+import { readSecretFile } from '../../src/secrets/secret-file.ts';
+import { Command, type CommandResult } from '../support/command.ts';
+import { ClusterUnderLoad } from '../support/cluster-under-load.ts';
+import { ExtraNode } from '../support/extra-node.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { until } from '../support/until.ts';
+
+let load: ClusterUnderLoad;
+
+beforeAll(async () => {
+  if (IS_DEEP) load = await ClusterUnderLoad.launch();
+});
+
+afterAll(() => load?.remove());
+
+const conclave = (...args: readonly string[]): Promise<CommandResult> =>
+  Command.run([...args, '--config', load.cluster.config.file], load.cluster.folder);
+
+const secretFile = (): string => join(load.cluster.folder, 'cluster.secret.json');
+
+/** Waits until every node's status reports this number of secrets and this policy for unencrypted peers. */
+async function untilKeys(expected: { readonly secrets: number; readonly plainPeers: string }): Promise<void> {
+  await until(`all nodes have keys like ${JSON.stringify(expected)}`, async () => {
+    const statuses = await Promise.all(load.cluster.ids.map((id) => load.cluster.status(id)));
+    return statuses.every(
+      (status) =>
+        status?.keys?.secrets === expected.secrets && status.keys.plainPeers === expected.plainPeers,
+    );
+  });
+}
+
+const post = (id: string, path: string): Promise<Response> =>
+  fetch(`http://${formatAddress(load.cluster.node(id).http)}${path}`, { method: 'POST' });
+
+// The tests share one cluster, which starts without a secret and is under load. They run in order.
+describe.runIf(IS_DEEP)('cluster secret and operator keys', () => {
+  it('adopts a first secret node by node under load', async () => {
+    const made = await conclave('secret', 'new');
+    expect([made.code, made.stderr]).toEqual([0, '']);
+    for (const id of load.cluster.ids) {
+      expect(await load.cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
+      load.cluster.start(id);
+      await load.cluster.untilNodeReady(id);
+      await load.untilProgress();
+      const { stdout } = await conclave('status');
+      expect(stdout).toContain(id === 'n3' ? 'conclave.js secret finish' : 'no secret yet');
+      expect((await conclave('secret', 'finish')).code).toBe(id === 'n3' ? 0 : 2);
+    }
+    await untilKeys({ secrets: 1, plainPeers: 'refused' });
+    await load.untilProgress();
+  });
+
+  it('requires a key for operator commands afterwards, even from localhost', async () => {
+    const leader = await load.cluster.leader();
+    const refused = await post(leader, '/transfer');
+    expect(refused.status).toBe(403);
+    expect(await refused.text()).toContain('CONCLAVE_KEY');
+    expect(await conclave('transfer', 'n2')).toMatchObject({ code: 0, stderr: '' });
+  });
+
+  it('accepts commands with an operator key until the key is revoked', async () => {
+    const elsewhere = join(load.cluster.folder, 'data');
+    const added = await conclave('keys', 'add', 'anna');
+    expect([added.code, added.stderr]).toEqual([0, '']);
+    expect((await conclave('keys')).stdout).toMatch(/^anna +\d{4}-\d\d-\d\d$/m);
+    const key = { CONCLAVE_KEY: join(load.cluster.folder, 'anna.key.json') };
+    const transfer = (): Promise<CommandResult> => Command.run(['transfer'], elsewhere, '', key);
+
+    await until('all nodes know the key', async () => (await transfer()).code === 0);
+    await until('the log says who it was', () =>
+      load.cluster.ids.some((id) =>
+        load.cluster
+          .linesOf(id)
+          .some((line) => line.includes('"operator":"anna","request":"POST /transfer"')),
+      ),
+    );
+
+    expect((await conclave('keys', 'revoke', 'anna')).code).toBe(0);
+    await until('no node takes the key', async () => (await transfer()).code !== 0);
+    expect((await transfer()).stderr).toContain("rejected this command's key");
+  });
+
+  it('lets a node join with the secret, and names the missing file to one without it', async () => {
+    const join = ['--join', formatAddress(load.cluster.node('n1').http)];
+    const n4 = await ExtraNode.prepare(load.cluster, 'n4');
+    const elsewhere = mkdtempSync(`${load.cluster.folder}-elsewhere-`);
+    try {
+      const without = await Command.run(['node', 'n4', ...join, ...n4.addresses], elsewhere);
+      expect([without.code, without.stderr]).toEqual([2, expect.stringContaining('cluster.secret.json')]);
+      n4.start(...join, ...n4.addresses);
+      await n4.untilMember('voter');
+      await n4.kill('SIGTERM');
+      n4.start();
+      await n4.untilMember('voter');
+      expect((await conclave('members', 'remove', 'n4')).code).toBe(0);
+    } finally {
+      await n4.kill();
+      rmSync(elsewhere, { recursive: true, force: true });
+    }
+  });
+
+  it('rotates the secret under load without a restart', async () => {
+    const [old = ''] = readSecretFile(secretFile()).secrets;
+    const pids = load.cluster.ids.map((id) => load.cluster.process(id).pid);
+    expect((await conclave('secret', 'new')).code).toBe(0);
+    await untilKeys({ secrets: 2, plainPeers: 'refused' });
+    await load.untilProgress();
+    expect((await conclave('secret', 'finish')).code).toBe(0);
+    await untilKeys({ secrets: 1, plainPeers: 'refused' });
+    await load.untilProgress();
+    expect(readSecretFile(secretFile()).secrets).not.toContain(old);
+    expect(load.cluster.ids.map((id) => load.cluster.process(id).pid)).toEqual(pids);
+  });
+
+  it('does not finish a rotation while a node is unresponsive, unless --without names it', async () => {
+    const pausedNode = await load.cluster.follower();
+    load.cluster.signal(pausedNode, 'SIGSTOP');
+    expect((await conclave('secret', 'new')).code).toBe(0);
+    const refused = await conclave('secret', 'finish').finally(() =>
+      load.cluster.signal(pausedNode, 'SIGCONT'),
+    );
+    expect([refused.code, readSecretFile(secretFile()).secrets.length]).toEqual([2, 2]);
+    expect(refused.stderr).toMatch(new RegExp(`secret finish --without .*${pausedNode}`));
+    await untilKeys({ secrets: 2, plainPeers: 'refused' });
+    load.cluster.signal(pausedNode, 'SIGSTOP');
+    const finished = await conclave('secret', 'finish', '--without', pausedNode).finally(() =>
+      load.cluster.signal(pausedNode, 'SIGCONT'),
+    );
+    expect(finished.stdout).toContain(`${pausedNode} did not respond. Copy the file there`);
+    await untilKeys({ secrets: 1, plainPeers: 'refused' });
+    await load.untilProgress();
+  });
+
+  it('keeps its keys if the secret file is corrupt, and warns about loose permissions', async () => {
+    const before = readFileSync(secretFile());
+    writeFileSync(secretFile(), before.subarray(0, 200));
+    await load.cluster.untilLogged('n1', 'is not valid JSON');
+    await load.untilProgress();
+    writeFileSync(secretFile(), before);
+    chmodSync(secretFile(), 0o644);
+    await load.cluster.untilLogged('n1', 'chmod 600');
+    expect((await conclave('transfer')).stderr).toContain('chmod 600');
+    chmodSync(secretFile(), 0o600);
+  });
+
+  it('loses no message, and leaks no secret to logs, status or process arguments', async () => {
+    await load.expectNothingLost();
+    const { secrets } = readSecretFile(secretFile());
+    const published = [
+      ...load.cluster.ids.flatMap((id) => load.cluster.linesOf(id)),
+      ...(await Promise.all(load.cluster.ids.map((id) => load.cluster.status(id)))).map((status) =>
+        JSON.stringify(status),
+      ),
+      execFileSync('ps', ['-A', '-ww', '-o', 'args']).toString(),
+    ].join('\n');
+    for (const secret of secrets) expect(published.includes(secret)).toBe(false);
+  });
+});

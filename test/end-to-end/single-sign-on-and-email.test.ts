@@ -1,0 +1,139 @@
+/*
+ * Tests single sign-on and email on real nodes, with an identity provider and a mail server in this process.
+ */
+
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { hashOf } from '../../src/transport/sso/single-sign-on.ts';
+import { Command } from '../support/command.ts';
+import { CLIENT, CertifiedProvider, LoginBrowser } from '../support/identity-providers.ts';
+import { TestMailServer } from '../support/mail-server.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until, within } from '../support/until.ts';
+
+/** The random code that ties a login to the browser tab that started it. */
+const TAB_CODE = 'the-code-of-a-tab';
+const AUTHORITY = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
+
+let cluster: RealCluster;
+let provider: CertifiedProvider;
+let mail: TestMailServer;
+
+beforeAll(async () => {
+  if (!IS_DEEP) return;
+  cluster = await RealCluster.prepare();
+  process.env['NODE_EXTRA_CA_CERTS'] = AUTHORITY;
+  for (const id of cluster.ids) cluster.start(id);
+  await cluster.untilReady();
+  provider = await CertifiedProvider.open(cluster.ids.map((id) => `${siteOf(id)}/login/done`));
+  mail = await TestMailServer.open('hush');
+});
+
+afterAll(async () => {
+  if (!IS_DEEP) return;
+  delete process.env['NODE_EXTRA_CA_CERTS'];
+  provider.close();
+  mail.close();
+  await cluster.remove();
+});
+
+const siteOf = (id: string): string => {
+  const { host, port } = cluster.node(id).http;
+  return `http://${host}:${port}`;
+};
+
+/** Runs a `conclave` command that must succeed, and returns its output. */
+async function conclave(commandLine: string): Promise<string> {
+  const args = commandLine.split(' ');
+  const command = new Command(args, cluster.folder);
+  const { code } = await within(`conclave ${commandLine} ended`, command.ended);
+  expect(`${code} ${command.stderr}`, command.stdout).toBe('0 ');
+  return command.stdout;
+}
+
+/** Sends one command on a new connection to a node, and returns the reply. */
+async function sendCommand(id: string, line: string): Promise<string> {
+  const client = await cluster.connect(id);
+  client.send(line);
+  return client.nextLine();
+}
+
+test.runIf(IS_DEEP)(
+  'a single sign-on finishes on another node if the node that started it dies',
+  async () => {
+    writeFileSync(join(cluster.folder, 'secret.txt'), `${CLIENT.secret}\n`);
+    const output = await conclave(
+      `people login ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --name Example_Ltd`,
+    );
+    expect(output).toMatch(
+      /^People can sign in with Example_Ltd now\. .* exactly these redirect URLs:\n(?: {2}http:\S+\/login\/done\n){3}To test it: \S+conclave\.js doctor\n$/,
+    );
+    expect(await conclave('people journal')).not.toContain(CLIENT.secret);
+
+    const [first, second] = [await cluster.leader(), await cluster.follower()];
+    const browser = new LoginBrowser(provider.ca);
+    const providerUrl = await until('all nodes know the provider', async () => {
+      const answer = await browser.open(`${siteOf(first)}/login?for=${hashOf(TAB_CODE)}`);
+      return answer.headers.location;
+    });
+    const callbackUrl = await browser.visit(providerUrl, siteOf(first));
+    await cluster.kill(first);
+    await cluster.leader();
+    // Copies the cookie, as if a proxy served all nodes under one host name.
+    const cookie = browser.cookies.get(`${new URL(siteOf(first)).host} conclave-login`) ?? '';
+    browser.cookies.set(`${new URL(siteOf(second)).host} conclave-login`, cookie);
+    const done = await browser.open(callbackUrl.replace(siteOf(first), siteOf(second)));
+    const [, loginTicket = ''] = /^\/#entry=(.+)$/.exec(done.headers.location ?? '') ?? [];
+    const [third = ''] = cluster.others(first).filter((id) => id !== second);
+    expect(await sendCommand(third, `vouch|${loginTicket}|${TAB_CODE}`)).toMatch(
+      /^Success New Account Creation!.* ann123$/,
+    );
+    expect(await sendCommand(second, `vouch|${loginTicket}|another tab`)).toContain('this login is too old');
+    cluster.start(first);
+    await cluster.untilNodeReady(first);
+  },
+);
+
+test.runIf(IS_DEEP)(
+  'nodes email password links, invitations and the test messages of conclave doctor',
+  async () => {
+    writeFileSync(join(cluster.folder, 'password.txt'), 'hush');
+    await conclave(
+      `people mail ${mail.address} --from chat@example.com --user chat --password-file password.txt`,
+    );
+    expect(await sendCommand('n1', '1|bob|secret')).toContain('bob123');
+    await conclave('people address bob bob@example.com');
+    await until('the node knows the address', async () => {
+      await sendCommand('n2', 'mail|bob@example.com');
+      return mail.mails.length > 0;
+    });
+    const [email] = mail.mails;
+    expect(email).toMatchObject({ to: ['bob@example.com'], from: 'chat@example.com', isSecure: true });
+    const [, loginTicket = ''] = /#password=bob%7C(\S+)/.exec(email?.text ?? '') ?? [];
+    expect(await sendCommand('n3', `0|bob123|${loginTicket}|a new one`)).toBe('user : bob is now logged in');
+    expect(await sendCommand('n1', '0|bob123|a new one')).toBe('user : bob is now logged in');
+
+    expect(await conclave('people invite --to eve@example.com')).toContain('on its way to eve@example.com');
+    const doctor = new Command(['doctor', '--mail-to', 'root@example.com'], cluster.folder);
+    await within('conclave doctor ended', doctor.ended);
+    expect(doctor.stdout).not.toMatch(/single sign-on with|cannot send email/);
+    const sentTo = (address: string) => mail.mails.filter(({ to }) => to.includes(address)).length;
+    await until(
+      'all emails have arrived',
+      async () => sentTo('eve@example.com') === 1 && sentTo('root@example.com') === 3,
+    );
+    const subjects = mail.mails.flatMap(({ to, headers }) =>
+      to.includes('root@example.com') ? [headers.get('subject') ?? ''] : [],
+    );
+    expect(subjects.toSorted(), 'each subject names its node').toEqual(
+      cluster.ids.map((id) => `Test email from ${id}`),
+    );
+    mail.close();
+    const later = new Command(['doctor'], cluster.folder);
+    expect((await within('conclave doctor ended', later.ended)).code).toBe(1);
+    expect(later.stdout).toMatch(/n1: cannot send email through smtp:\S+: /);
+  },
+);

@@ -1,0 +1,148 @@
+/*
+ * Starts each stored release (test/releases) on its own stored data, and upgrades it to the current version
+ * under load.
+ */
+
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import packageJson from '../../package.json' with { type: 'json' };
+import { createCommandClient, type CommandClient } from '../../src/client/create-client.ts';
+import type { PushedMessage } from '../../src/client/server-line.ts';
+import { requestHttp } from '../../src/cli/api/query-node.ts';
+import { VERSION_WITH_PEOPLE } from '../../src/chat/versions.ts';
+import { formatAddress } from '../../src/config/address.ts';
+import { THIS_RELEASE } from '../../src/node/release.ts';
+import { Command } from '../support/command.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { NO_PROBLEMS, checkDelivery } from '../support/delivery-check.ts';
+import { NumberedSender, PlainSender, untilNextAcknowledged } from '../support/senders.ts';
+import { until } from '../support/until.ts';
+import { Dialogue } from '../releases/dialogue.ts';
+import { expectStoredData } from '../releases/expect-stored-data.ts';
+import { contentsOf, RELEASES, unpackData, unpackProgram } from '../releases/stored-release.ts';
+
+const LISTENER = 'listener';
+const MOVED_PEERS = new URL('../releases/moved-peers.js', import.meta.url).href;
+
+/** The stored releases, except the current version. */
+const OLDER_RELEASES = RELEASES.filter((version) => version !== packageJson.version);
+
+describe.runIf(IS_DEEP).each(OLDER_RELEASES)('upgrade from release %s', (version) => {
+  const contents = contentsOf(version);
+  const received: PushedMessage[] = [];
+  let cluster: RealCluster;
+  let listener: CommandClient;
+  let numberedSender: NumberedSender;
+  let plainSender: PlainSender;
+
+  beforeAll(async () => {
+    cluster = await RealCluster.prepare();
+    unpackData(version, cluster.folder);
+    const old = unpackProgram(version, join(cluster.folder, 'old'));
+    const moved = contents.nodes.map(({ id, peer }) => [peer, cluster.node(id).peer]);
+    vi.stubEnv('NODE_OPTIONS', `--import ${MOVED_PEERS}`);
+    vi.stubEnv('MOVED_PEERS', JSON.stringify(Object.fromEntries(moved)));
+    for (const id of cluster.ids) cluster.start(id, old);
+    await cluster.untilReady();
+    listener = createCommandClient({
+      nodes: cluster.clientNodes('n2'),
+      onMessage: (message) => received.push(message),
+    });
+    await listener.send(`1|${LISTENER}`);
+    numberedSender = new NumberedSender('program-1', [LISTENER], cluster, 'n1');
+    plainSender = new PlainSender('person-3', [LISTENER], cluster, 'n3');
+    await numberedSender.createAccount();
+    await plainSender.createAccount();
+  });
+
+  afterAll(async () => {
+    vi.unstubAllEnvs();
+    for (const sender of [numberedSender, plainSender]) sender?.stop();
+    await Promise.all([listener?.close(0), numberedSender?.close(0)]);
+    await cluster?.remove();
+  });
+
+  /** Stops a node cleanly, and restarts it with the current version. */
+  async function upgrade(id: string): Promise<void> {
+    expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
+    cluster.start(id);
+    await cluster.untilNodeReady(id);
+    await untilNextAcknowledged([numberedSender, plainSender]);
+  }
+
+  /**
+   * Makes a node the leader. The request goes to the leader's configured address, because the addresses in
+   * the stored log are out of date.
+   */
+  async function transferLeadership(to: string): Promise<void> {
+    await until(`${to} leads`, async () => {
+      const leader = (await cluster.status(to))?.leader;
+      if (leader === to) return true;
+      if (leader !== null && leader !== undefined)
+        await requestHttp(formatAddress(cluster.node(leader).http), '/transfer', {
+          method: 'POST',
+          body: { to },
+          timeoutMs: 10_000,
+        }).catch(() => undefined);
+      return false;
+    });
+    await untilNextAcknowledged([numberedSender, plainSender]);
+  }
+
+  /**
+   * Runs `conclave upgrade` until the cluster writes the newest format. It retries because the leader may
+   * change.
+   */
+  async function activateNewestVersion(): Promise<void> {
+    const written = `the cluster writes version ${THIS_RELEASE.program.reads.highest}`;
+    await until(written, async () => {
+      const { stdout } = await Command.run(['upgrade', '--config', cluster.config.file], cluster.folder);
+      return stdout.startsWith(written);
+    });
+    await untilNextAcknowledged([numberedSender, plainSender]);
+  }
+
+  it('loses and duplicates no message during a rolling upgrade under load', async () => {
+    const senders = [numberedSender, plainSender];
+    const running = senders.map((sender) => sender.run());
+    // After this, a node of the old release is the leader.
+    await upgrade('n1');
+    await transferLeadership('n1');
+    await upgrade('n2');
+    await upgrade('n3');
+    const early = await cluster.connect('n1');
+    const supportsPasswordChange =
+      ((await cluster.status('n1'))?.versions.behaviour ?? 0) >= VERSION_WITH_PEOPLE;
+    expect(await early.ask('password|old|new')).toContain(
+      supportsPasswordChange ? 'Please create or login your account first' : '"password" is no command',
+    );
+    await activateNewestVersion();
+    for (const sender of senders) sender.stop();
+    await Promise.all(running);
+    const last = { to: LISTENER, text: 'program-1 1000000' };
+    await numberedSender.send(last);
+    await until('everything has been read', () => received.some(({ text }) => text === last.text));
+    expect(checkDelivery(senders, LISTENER, received)).toEqual(NO_PROBLEMS);
+    expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
+  });
+
+  it('keeps all stored data', async () => {
+    await expectStoredData(contents, async () => new Dialogue(await cluster.connect('n2')));
+  });
+
+  it('supports rooms and history afterwards', async () => {
+    const [ann, bob] = [await cluster.connect('n1'), await cluster.connect('n3')];
+    for (const [client, name] of [
+      [ann, 'ann-of-today'],
+      [bob, 'bob-of-today'],
+    ] as const)
+      await client.ask(`1|${name}`);
+    expect(await ann.ask('create|#today')).toBe('[you created #today]');
+    expect(await bob.ask('join|#today')).toBe('[you are in #today]');
+    expect(await ann.nextLine()).toBe('[bob-of-today joined #today]');
+    expect(await bob.ask('3|#today|hello')).toBe('[sent to #today]');
+    expect(await ann.nextLine()).toBe('bob-of-today in #today: hello');
+    expect(await ann.ask('history|#today|1')).toMatch(/ bob-of-today: hello\]$/);
+  });
+});

@@ -1,0 +1,91 @@
+/*
+ * `LineStore` holds the messages of an export in a temporary file, and sorts them for the import. `add` takes
+ * a room number, the line, and the index of the line that it replies to (-1 for none).
+ */
+
+import { readdirSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { LineStore } from '../../src/import-export/survey.ts';
+import { line } from './export-fixtures.ts';
+
+let store: LineStore;
+beforeEach(() => (store = new LineStore(1)));
+afterEach(() => store.close());
+
+const AUGUST = Date.UTC(2020, 7, 31, 23, 59);
+const SEPTEMBER = Date.UTC(2020, 8, 1);
+
+/** Each range of the store as its room number followed by its texts. */
+const textsByRange = () =>
+  [...store.ranges()].map(({ room, start, end }) => [
+    room,
+    ...Array.from({ length: end - start }, (_, at) => store.lineAt(start + at).text),
+  ]);
+
+it('orders lines by month, then by room, then by time', () => {
+  store.add(1, line('d', { atMs: SEPTEMBER }), -1);
+  store.add(0, line('c', { atMs: SEPTEMBER + 5 }), -1);
+  store.add(1, line('b', { atMs: AUGUST }), -1);
+  store.add(0, line('a', { atMs: AUGUST + 1 }), -1);
+  store.add(0, line('A', { atMs: AUGUST }), -1);
+  store.finish();
+  expect(textsByRange()).toEqual([
+    [0, 'A', 'a'],
+    [1, 'b'],
+    [0, 'c'],
+    [1, 'd'],
+  ]);
+});
+
+it('merges months that have few lines into one range for each room', () => {
+  const quiet = new LineStore();
+  for (const room of [0, 1, 0]) quiet.add(room, line('a', { atMs: AUGUST }), -1);
+  quiet.add(0, line('b', { atMs: SEPTEMBER }), -1);
+  quiet.finish();
+  expect([...quiet.ranges()]).toEqual([
+    { room: 0, start: 0, end: 3 },
+    { room: 1, start: 3, end: 4 },
+  ]);
+  quiet.close();
+});
+
+it('makes timestamps unique within a room, and keeps the order of ties', () => {
+  for (const text of ['a', 'b', 'c']) store.add(0, line(text, { atMs: AUGUST }), -1);
+  store.add(1, line('d', { atMs: AUGUST }), -1);
+  store.finish();
+  expect(textsByRange()).toEqual([
+    [0, 'a', 'b', 'c'],
+    [1, 'd'],
+  ]);
+  expect([0, 1, 2, 3].map((index) => store.timeAt(index) - AUGUST)).toEqual([0, 1, 2, 0]);
+});
+
+it("resolves a reply to its parent's timestamp, whatever order they were added in", () => {
+  store.add(0, line('later', { atMs: AUGUST + 9 }), 1);
+  store.add(0, line('first', { atMs: AUGUST }), -1);
+  store.add(0, line('between', { atMs: AUGUST + 1 }), 0);
+  store.finish();
+  expect([0, 1, 2].map((index) => store.lineAt(index).replyToMs)).toEqual([0, 0, AUGUST]);
+});
+
+it('round-trips long texts, files, pins and reactions', () => {
+  const long = 'é'.repeat(50_000);
+  const file = { id: 'F1', name: 'a.png', bytes: 5, from: 'archive', at: 'x/a.png' } as const;
+  const fullLine = line(long, {
+    file,
+    isPinned: true,
+    reactions: [{ emoji: '👍', by: ['U1'] }],
+    kind: 'notice',
+  });
+  for (let at = 0; at < 40; at += 1) store.add(0, { ...fullLine, atMs: AUGUST + at }, -1);
+  store.finish();
+  expect(store.lineAt(0)).toEqual({ ...fullLine, atMs: AUGUST, replyToMs: 0 });
+  expect(store.lineAt(39).text).toBe(long);
+  expect(store.size).toBe(40);
+});
+
+it('has no visible temporary file, even while in use', () => {
+  store.add(0, line('a'), -1);
+  expect(readdirSync(tmpdir()).filter((name) => name.startsWith('conclave-import-'))).toEqual([]);
+});

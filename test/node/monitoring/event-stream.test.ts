@@ -1,0 +1,170 @@
+/* `ClusterEvents` is the stream of Raft events and periodic samples that a node sends to the cluster page. */
+
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { ClusterEvents } from '../../../src/node/monitoring/event-stream.ts';
+import { DEFAULT_SUPPORTED_VERSIONS } from '../../../src/raft/driver/versions.ts';
+import type {
+  NodeEventMessage,
+  NodeEventDetails,
+  Sample,
+  StreamMessage,
+} from '../../../src/status/cluster-events.ts';
+import { MemoryCluster, type TestNode } from '../../raft/driver/support/memory-cluster.ts';
+
+const SAMPLE_MS = 100;
+
+let lab: MemoryCluster;
+let streams: Map<TestNode, ClusterEvents>;
+
+beforeEach(() => {
+  vi.useFakeTimers();
+  lab = new MemoryCluster(3);
+  streams = new Map(lab.nodes.map((node) => [node, streamOf(node)]));
+  lab.connectAll();
+});
+
+afterEach(() => {
+  vi.useRealTimers();
+});
+
+function streamOf(lab: TestNode): ClusterEvents {
+  const stream = new ClusterEvents({
+    node: lab.id,
+    version: '1.2.3',
+    uncountedMs: () => 0,
+    tickMs: 10,
+    countCommands: (payload) => DEFAULT_SUPPORTED_VERSIONS.batches.decode(payload).count,
+    core: () => lab.node.core,
+    appliedIndex: () => lab.node.snapshot().appliedIndex,
+    connections: () => 4,
+    files: () => ({ count: 0, bytes: 0, missing: 0 }),
+    members: () => lab.node.snapshot().members.map(({ id, role, http }) => ({ id, role, http })),
+    nowMs: () => Date.now(),
+  });
+  lab.events.push = (...events) => {
+    for (const event of events) stream.onEvent(event);
+    return 0;
+  };
+  return stream;
+}
+
+interface Subscription {
+  readonly messages: readonly StreamMessage[];
+  end(): void;
+}
+
+function subscribe(lab: TestNode): Subscription {
+  const messages: StreamMessage[] = [];
+  const end = streams.get(lab)!.subscribe((json) => messages.push(JSON.parse(json) as StreamMessage));
+  return { messages, end };
+}
+
+const eventsIn = ({ messages }: Subscription): readonly NodeEventDetails[] =>
+  messages
+    .filter((message): message is NodeEventMessage => message.kind === 'happened')
+    .map(({ what }) => what);
+
+const lastSample = ({ messages }: Subscription): Sample =>
+  messages.findLast((message): message is Sample => message.kind === 'sample')!;
+
+function elect(): TestNode {
+  lab.runTicks(200, () => lab.leader !== undefined && lab.isInSync);
+  return lab.leader!;
+}
+
+describe('ClusterEvents', () => {
+  it('sends a new subscriber the identity of the node and earlier events', () => {
+    const leader = elect();
+    const subscription = subscribe(leader);
+    const { term } = leader.node.core!;
+    expect(subscription.messages[0]).toMatchObject({ kind: 'about', node: leader.id, version: '1.2.3' });
+    expect(eventsIn(subscription)).toContainEqual(
+      expect.objectContaining({ kind: 'role', role: 'candidate', term }),
+    );
+    expect(eventsIn(subscription)).toContainEqual({
+      kind: 'vote',
+      to: lab.nodes.find((node) => node !== leader)!.id,
+      term,
+      what: 'request-vote',
+    });
+    expect(eventsIn(subscription)).toContainEqual(expect.objectContaining({ kind: 'first-commit', term }));
+  });
+
+  it('reports an election live, with the time of the last contact with the old leader', () => {
+    const old = elect();
+    const subscription = subscribe(lab.nodes.find((node) => node !== old)!);
+    lab.runTicks(5);
+    const heardAtMs = Date.now();
+    lab.kill(old);
+    vi.setSystemTime(heardAtMs + 300);
+    const before = eventsIn(subscription).length;
+    const leader = elect();
+    expect(leader).not.toBe(old);
+    const newEvents = eventsIn(subscription).slice(before);
+    expect(newEvents.find(({ kind }) => kind === 'role')).toMatchObject({ leaderHeardAtMs: heardAtMs });
+    expect(newEvents).toContainEqual(
+      expect.objectContaining({ kind: 'role', leader: leader.id, term: leader.node.core!.term }),
+    );
+  });
+
+  it('samples the log, timer, sent messages and commit latency of the node', () => {
+    const leader = elect();
+    const subscription = subscribe(leader);
+    for (const text of ['a', 'b', 'c']) lab.submit(leader, text);
+    lab.settle();
+    vi.advanceTimersByTime(SAMPLE_MS);
+    const { core } = leader.node;
+    const sample = lastSample(subscription);
+    expect(sample).toMatchObject({
+      role: 'leader',
+      term: core!.term,
+      commitIndex: core!.commitIndex,
+      appliedIndex: core!.commitIndex,
+      lastIndex: core!.log.lastIndex,
+      connections: 4,
+      timer: { timeoutMs: 20 },
+    });
+    expect(sample.logEnd.at(-1)).toEqual({ term: core!.term, kind: 'commands' });
+    expect(sample.meters).toMatchObject({ commands: 3, commitMs: { median: 0, most: 0 } });
+    expect(sample.sent).toContainEqual(expect.objectContaining({ what: 'append', to: sample.peers[0]!.id }));
+    expect(sample.peers.map(({ matchIndex }) => matchIndex)).toEqual([
+      core!.log.lastIndex,
+      core!.log.lastIndex,
+    ]);
+
+    vi.advanceTimersByTime(SAMPLE_MS);
+    expect(lastSample(subscription)).toMatchObject({
+      sent: [],
+      meters: { commands: 0, committed: 0, commitMs: null },
+    });
+  });
+
+  it('never includes the content of commands', () => {
+    const leader = elect();
+    const subscription = subscribe(leader);
+    lab.submit(leader, 'wayne: the password is 4711');
+    lab.settle();
+    vi.advanceTimersByTime(SAMPLE_MS);
+    expect(lastSample(subscription).meters.commands).toBe(1);
+    expect(JSON.stringify(subscription.messages)).not.toMatch(/wayne|password|4711/);
+  });
+
+  it('runs its timer only while there are subscribers', () => {
+    const leader = elect();
+    expect(vi.getTimerCount()).toBe(0);
+    const subscriptions = [subscribe(leader), subscribe(leader)];
+    expect(vi.getTimerCount()).toBe(1);
+    for (const subscription of subscriptions) subscription.end();
+    expect(vi.getTimerCount()).toBe(0);
+  });
+
+  it('bounds the stored events, and failed elections do not evict other events', () => {
+    const leader = elect();
+    for (const node of lab.nodes) if (node !== leader) lab.kill(node);
+    const before = eventsIn(subscribe(leader)).find(({ kind }) => kind === 'first-commit');
+    lab.runTicks(20_000);
+    const subscription = subscribe(leader);
+    expect(subscription.messages.length).toBeLessThan(600);
+    expect(eventsIn(subscription)).toContainEqual(before);
+  });
+});

@@ -1,0 +1,73 @@
+import { pino } from 'pino';
+import { expect, test, vi } from 'vitest';
+import { SsoAndMail } from '../../src/node/sso-and-mail.ts';
+import type { Email } from '../../src/transport/mail/mail.ts';
+import { TestMailServer } from '../support/mail-server.ts';
+import { NEXT_RULES } from '../support/next-rules.ts';
+import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
+
+test('notifies the old email address when an account changes to a different one', () => {
+  const chat = new PipeHarness({}, {}, NEXT_RULES);
+  const { nodeCommands } = chat.n1.service;
+  const node = new SsoAndMail({
+    node: 'n1',
+    views: chat.cluster.machine,
+    logger: pino({ enabled: false }),
+    wallTimeMs: () => 0,
+    site: () => 'https://chat.example.com',
+    submit: (body, done) => nodeCommands.submit(body, done),
+  });
+  const emails: Email[] = [];
+  node.accountMail.send = (email) => {
+    emails.push(email);
+    return 'sent';
+  };
+  chat.createUser('ann');
+  const account = chat.cluster.machine.people()!.byName('ann')!.account;
+  const setAddress = (mail: string): void => {
+    node.submitLinkCommand({ kind: 'set-mail', account, mail }, () => undefined);
+    chat.settle();
+  };
+  setAddress('ann@example.com');
+  setAddress('Ann@example.com');
+  expect(emails).toEqual([]);
+  setAddress('thief@example.com');
+  expect(emails).toMatchObject([
+    { to: 'Ann@example.com', text: expect.stringMatching(/^Email for ann now goes to a different/) },
+  ]);
+});
+
+test('records a reminder email in the log before the mail server confirms it', async () => {
+  const server = await TestMailServer.open();
+  server.confirms = false;
+  const chat = new PipeHarness({}, {}, NEXT_RULES);
+  const parts = { node: 'n1', logger: pino({ enabled: false }), wallTimeMs: () => 0 };
+  const submit: SsoAndMail['submitLinkCommand'] = (body, done) => {
+    chat.n1.service.nodeCommands.submit(body, done);
+    chat.settle();
+  };
+  const views = chat.cluster.machine;
+  const node = new SsoAndMail({ ...parts, views, site: () => 'https://chat.example.org', submit });
+  const settings = { server: server.address, from: 'chat@example.com', user: '', password: '' };
+  chat.n1.service.nodeCommands.operate('root', { kind: 'mail', mail: 'on', ...settings }, () => undefined);
+  chat.settle();
+  chat.createUser('ann').send('bye');
+  const { account } = views.people()!.byName('ann')!;
+  submit({ kind: 'set-mail', account, mail: 'ann@example.com' }, () => undefined);
+  chat.createUser('bob').send('3|ann|hello');
+  const clock = vi.spyOn(performance, 'now');
+  try {
+    for (let minute = 0; minute <= 61; minute += 1) {
+      clock.mockReturnValue(minute * 60_000);
+      node.poll('leader');
+    }
+    clock.mockRestore();
+    await expect
+      .poll(() => server.mails, { timeout: 30_000 })
+      .toMatchObject([{ greeting: 'chat.example.org' }]);
+    expect(views.people()?.emailCandidates(0)).toEqual([]);
+  } finally {
+    clock.mockRestore();
+    server.close();
+  }
+});

@@ -1,0 +1,113 @@
+/*
+ * Tests how bin/conclave.js chooses between the build in dist/ and the sources, in a clone of the repository.
+ */
+
+import { spawnSync } from 'node:child_process';
+import {
+  appendFileSync,
+  cpSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { IS_DEEP } from '../support/test-depth.ts';
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+const SOURCE = 'src/raft/core/raft.ts';
+
+/**
+ * A copy of this clone after `npm ci`. Its TypeScript loader is deleted, so a command succeeds only if the
+ * launcher uses the build.
+ */
+let clone: string;
+
+const run = (...args: string[]): { readonly status: number | null; readonly output: string } => {
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: clone, encoding: 'utf8' });
+  return { status, output: stdout + stderr };
+};
+
+const inClone = (file: string): string => join(clone, file);
+const sharedChunks = (): readonly string[] => readdirSync(inClone('dist/shared'));
+const usesBuild = (): boolean => run('bin/conclave.js', '--version').status === 0;
+
+beforeAll(() => {
+  clone = mkdtempSync(join(tmpdir(), 'conclave-clone-'));
+  for (const name of readdirSync(ROOT))
+    if (/^(bin|src|dist|cluster|package|tsconfig)/.test(name))
+      cpSync(join(ROOT, name), inClone(name), { recursive: true });
+  symlinkSync(join(ROOT, 'node_modules'), inClone('node_modules'));
+  rmSync(inClone('bin/typescript.js'));
+});
+
+afterAll(() => rmSync(clone, { recursive: true }));
+
+it('the built CLI prints the same schema as cluster.schema.json', () => {
+  const schema: unknown = JSON.parse(run('bin/conclave.js', 'schema').output);
+  expect(schema).toEqual(JSON.parse(readFileSync(join(ROOT, 'cluster.schema.json'), 'utf8')));
+});
+
+it('the launcher ignores the build after a source file was changed or deleted', () => {
+  const source = readFileSync(inClone(SOURCE));
+  appendFileSync(inClone(SOURCE), '\n');
+  expect(usesBuild()).toBe(false);
+  rmSync(inClone(SOURCE));
+  expect(usesBuild()).toBe(false);
+  writeFileSync(inClone(SOURCE), source);
+  expect(usesBuild()).toBe(true);
+});
+
+it('the launcher ignores the build if its manifest or one of its files is truncated', () => {
+  const current = readFileSync(inClone('dist/current.json'));
+  writeFileSync(inClone('dist/current.json'), '{"sources":');
+  expect(usesBuild()).toBe(false);
+  writeFileSync(inClone('dist/current.json'), current);
+  // Take the file name from the manifest, because dist/ may also hold files of earlier builds.
+  const { files } = JSON.parse(String(current)) as { files: readonly string[] };
+  const part = inClone(files.find((name) => name.includes('/start-node')) ?? '');
+  const whole = readFileSync(part);
+  truncateSync(part, 100);
+  expect(usesBuild()).toBe(false);
+  writeFileSync(part, whole);
+  expect(usesBuild()).toBe(true);
+});
+
+it.runIf(IS_DEEP)(
+  'a rebuild keeps old chunks for an hour for running processes, except with --to-pack',
+  () => {
+    const before = sharedChunks();
+    appendFileSync(inClone('src/cli/local/up.ts'), 'export const changed = true;\n');
+    expect(run('bin/build.js')).toEqual({ status: 0, output: '' });
+    expect(usesBuild()).toBe(true);
+    expect(sharedChunks()).toEqual(expect.arrayContaining([...before]));
+    const countAfterRebuild = sharedChunks().length;
+    utimesSync(inClone(`dist/shared/${before.find((name) => name.startsWith('up-'))}`), 0, 0);
+    expect(run('bin/build.js').status).toBe(0);
+    expect(sharedChunks()).toHaveLength(countAfterRebuild - 1);
+    writeFileSync(inClone('dist/shared/left-over.js'), '');
+    expect(run('bin/build.js', '--to-pack').status).toBe(0);
+    expect(sharedChunks()).not.toContain('left-over.js');
+  },
+);
+
+it('without dependencies, postprepare succeeds, and the build and the CLI suggest npm ci', () => {
+  rmSync(inClone('node_modules'));
+  rmSync(inClone('dist'), { recursive: true });
+  const { scripts } = JSON.parse(readFileSync(inClone('package.json'), 'utf8')) as {
+    scripts: { postprepare: string };
+  };
+  expect(spawnSync(scripts.postprepare, { cwd: clone, shell: true }).status).toBe(0);
+  const unbuilt = run('bin/build.js');
+  expect(unbuilt).toEqual({ status: 1, output: expect.stringMatching(/^conclave: .*npm ci\n$/) as string });
+  cpSync(join(ROOT, 'bin/typescript.js'), inClone('bin/typescript.js'));
+  const started = run('bin/conclave.js', 'status');
+  expect(started).toEqual({ status: 2, output: expect.stringMatching(/^conclave: .*npm ci\n$/) as string });
+});

@@ -1,0 +1,50 @@
+/*
+ * A recording holds the inputs of one node's Raft core, in segments. Recordings of random schedules (with
+ * snapshots and membership changes) must replay to the same effects, and the checker behind `conclave replay`
+ * must find every step legal.
+ */
+
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { checkSteps } from '../../../src/cli/replay/check-steps.ts';
+import { replayRecording } from '../../../src/cli/replay/replay-recording.ts';
+import { buildDiagram } from '../../../src/cli/replay/diagram.ts';
+import type { Recording } from '../../../src/raft/driver/flight-recorder.ts';
+import { randomRuns } from '../../support/test-depth.ts';
+import { EVENT_KINDS, RandomSchedule } from '../core/support/random-schedule.ts';
+import { n1, n2, n3, n4, n5 } from '../core/support/server.ts';
+
+const choices = fc.array(fc.noBias(fc.nat(EVENT_KINDS * 1000)), {
+  minLength: 600,
+  maxLength: 2000,
+  size: 'max',
+});
+
+it('replays and accepts recordings of random schedules, whole or one segment at a time', () => {
+  const seen = new Set<string>();
+  const check = (list: readonly number[]): void => {
+    const schedule = new RandomSchedule([n1, n2, n3], [n4, n5]);
+    const recorders = () => schedule.cluster.ids.map((id) => schedule.cluster.core(id).recorder);
+    for (const [step, choice] of list.entries()) {
+      if (step % 97 === 0) for (const recorder of recorders()) recorder.endSegment();
+      schedule.play([choice]);
+    }
+    schedule.heal();
+    const recordings = recorders().map(
+      (recorder) => JSON.parse(JSON.stringify(recorder.recording(0))) as Recording,
+    );
+    const singleSegments = recordings.flatMap((recording) =>
+      recording.segments.map((segment) => ({ ...recording, segments: [segment] })),
+    );
+    for (const recordingSet of [recordings, singleSegments]) {
+      const replays = recordingSet.map(replayRecording);
+      const judgement = checkSteps(replays);
+      expect(replays.flatMap(({ disagreements }) => disagreements)).toEqual([]);
+      expect(judgement.illegal.map(({ why }) => why)).toEqual([]);
+      for (const { input } of judgement.legal) seen.add(input.kind);
+      if (recordingSet === recordings && buildDiagram(replays, judgement) !== null) seen.add('story');
+    }
+  };
+  fc.assert(fc.property(choices, check), { numRuns: Math.max(randomRuns(120), 15), endOnFailure: true });
+  expect([...seen]).toEqual(expect.arrayContaining(['snapshot-taken', 'story']));
+});

@@ -1,0 +1,82 @@
+/*
+ * A schedule is a list of random numbers, each of which picks the next event in a simulated cluster, such as
+ * a delivery, crash, snapshot or membership change. Raft's safety properties are checked throughout, and
+ * `heal` checks that the cluster recovers.
+ */
+
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { EVENT_KINDS, RandomSchedule } from './support/random-schedule.ts';
+import { voters } from './support/memberships.ts';
+import { FIVE, n1, n2, n3, n4, n5 } from './support/server.ts';
+import { randomRuns } from '../../support/test-depth.ts';
+
+/** With fewer than 40 runs, it can happen that no snapshot is ever installed. */
+const RUNS = Math.max(randomRuns(80), 40);
+
+const choices = fc.array(fc.noBias(fc.nat(EVENT_KINDS * 1000)), {
+  minLength: 300,
+  maxLength: 2000,
+  size: 'max',
+});
+
+describe('random schedules with compaction, membership changes and lost disks', () => {
+  it.each([
+    ['three voters and two joining nodes', [n1, n2, n3], [n4, n5]],
+    ['five voters', FIVE, []],
+  ] as const)('stay safe and recover after healing, with %s', (_, initialVoters, joiners) => {
+    const seen = { elections: 0, commits: 0, installed: 0, changed: 0 };
+    const check = (list: readonly number[]): void => {
+      const schedule = new RandomSchedule(initialVoters, joiners);
+      schedule.play(list);
+      schedule.heal();
+      const { safety } = schedule;
+      seen.elections += safety.leaderCount;
+      seen.commits += safety.committedCount;
+      seen.installed += safety.snapshotsInstalled;
+      seen.changed += safety.membershipsCommitted;
+    };
+    fc.assert(fc.property(choices, check), { numRuns: RUNS, endOnFailure: true });
+    // An idle schedule is trivially safe, so check that each kind of event happened.
+    expect(Object.entries(seen).filter(([, count]) => count === 0)).toEqual([]);
+  });
+
+  it('stay safe when five voters shrink to one and regrow, and removed members are re-added', () => {
+    const seen = { regrown: 0, readded: 0 };
+    const check = (list: readonly number[]): void => {
+      const schedule = new RandomSchedule(FIVE, [], 'none');
+      schedule.play(list);
+      schedule.heal();
+      const { sizes, readded } = schedule.resized;
+      if (sizes.includes(1) && Math.max(...sizes.slice(sizes.indexOf(1))) >= 3) seen.regrown += 1;
+      seen.readded += readded;
+    };
+    fc.assert(fc.property(choices, check), { numRuns: RUNS, endOnFailure: true });
+    expect(Math.min(seen.regrown, seen.readded)).toBeGreaterThan(0);
+  });
+
+  it('allow the only remaining voter to elect itself when it suspects its old leader', () => {
+    const { cluster } = new RandomSchedule([n1, n2], [], 'none');
+    cluster.autoCompleteWrites = true;
+    cluster.elect(n1);
+    cluster.changeMembers(n1, voters(n2));
+    cluster.delivers = ({ from }) => from === n1;
+    cluster.deliverAll();
+    cluster.step(n2, { kind: 'leader-suspected', leader: n1 });
+    expect(cluster.core(n2).role).toBe('leader');
+  });
+
+  it('stay safe, though possibly unavailable, when too many disks lose their data', () => {
+    // So many disks are lost that only one schedule in twelve commits anything.
+    const seen = { commits: 0 };
+    const check = (list: readonly number[]): void => {
+      const schedule = new RandomSchedule([n1, n2, n3], [n4, n5], 'any');
+      schedule.play(list);
+      schedule.cluster.advance(200);
+      schedule.safety.check();
+      seen.commits += schedule.safety.committedCount;
+    };
+    fc.assert(fc.property(choices, check), { numRuns: Math.max(RUNS, 200) });
+    expect(seen.commits).toBeGreaterThan(0);
+  });
+});

@@ -1,0 +1,351 @@
+/*
+ * How a cluster limits memory and log growth when it cannot commit, and how it reacts to full disks and
+ * unresponsive nodes. In this API, "room" means free disk space.
+ */
+
+import { describe, expect, it } from 'vitest';
+import { decodeFrame } from '../../../src/raft/driver/frames.ts';
+import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
+import {
+  startMemoryCluster,
+  TEST_SETTINGS,
+  type TestNode,
+  type MemoryCluster,
+} from './support/memory-cluster.ts';
+
+const settings: RaftSettings = {
+  ...TEST_SETTINGS,
+  maxUncommittedBytes: 512 * 1024,
+  maxInflightBytes: 128 * 1024,
+  submitter: {
+    ...TEST_SETTINGS.submitter,
+    waitingCommands: 500,
+    waitingBytes: 256 * 1024,
+    windowCommands: 200,
+  },
+};
+const COMMAND = new Uint8Array(2_000);
+/** Assumes ticks of 50 ms. */
+const TICKS_A_MINUTE = 1_200;
+
+const uncommittedBytes = ({ node }: TestNode): number => {
+  const { log, commitIndex } = node.core!;
+  return log
+    .slice((commitIndex + 1) as never, log.lastIndex, Number.MAX_SAFE_INTEGER)
+    .reduce((sum, { bytes }) => sum + bytes.length, 0);
+};
+
+/**
+ * In every tick, submits commands to each node until it refuses one. Counts the accepted commands in
+ * `accepted`.
+ */
+function flood(cluster: MemoryCluster, ticks: number, accepted: Map<TestNode, number>): void {
+  for (let n = 0; n < ticks; n += 1) {
+    for (const one of cluster.running) {
+      while (one.node.submit(COMMAND).kind === 'accepted') accepted.set(one, (accepted.get(one) ?? 0) + 1);
+    }
+    cluster.runTicks(1);
+  }
+}
+const pendingAt = (accepted: Map<TestNode, number>, one: TestNode): number =>
+  (accepted.get(one) ?? 0) -
+  one.machine.resultCount -
+  one.machine.voidedIds.length -
+  one.machine.lostIds.length;
+
+describe('a cluster that cannot commit, under full load for ten minutes', () => {
+  it('keeps its queues and logs within their limits, and refuses further commands', () => {
+    const cluster = startMemoryCluster(3, { settings });
+    const accepted = new Map<TestNode, number>();
+    const dead = cluster.nodes.find((one) => one !== cluster.leader)!;
+    cluster.kill(dead);
+    const alive = cluster.running;
+    // The two remaining nodes can exchange everything except log entries.
+    cluster.shouldDeliver = ({ bytes }) => {
+      const frame = decodeFrame(bytes);
+      return (
+        frame.kind !== 'raft' || frame.message.kind !== 'append-entries' || frame.message.entries.length === 0
+      );
+    };
+    flood(cluster, TICKS_A_MINUTE, accepted);
+    const afterOneMinute = alive.map((one) => [pendingAt(accepted, one), one.node.core!.log.lastIndex]);
+    flood(cluster, 9 * TICKS_A_MINUTE, accepted);
+    for (const [index, one] of alive.entries()) {
+      const [open, lastIndex] = afterOneMinute[index]!;
+      expect(uncommittedBytes(one)).toBeLessThanOrEqual(settings.maxUncommittedBytes + 4_096);
+      expect(pendingAt(accepted, one)).toBeLessThanOrEqual(open!);
+      // Each leader that cannot commit adds only the no-op of its term.
+      expect(one.node.core!.log.lastIndex - lastIndex!).toBeLessThan(500);
+      expect(one.node.submit(COMMAND)).toEqual({ kind: 'refused', reason: 'full' });
+    }
+    cluster.shouldDeliver = () => true;
+    expect(cluster.runTicks(400, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
+  }, 60_000);
+});
+
+describe('a leader whose followers acknowledge no entries', () => {
+  it('refuses commands beyond `maxUncommittedBytes`, and sends the reason', () => {
+    const cluster = startMemoryCluster(3, { settings });
+    const leader = cluster.leader!;
+    const refusals: string[] = [];
+    const stuck = new Set(cluster.nodes.filter((one) => one !== leader));
+    const accepted = new Map<TestNode, number>();
+    cluster.shouldDeliver = ({ from, bytes }) => {
+      const frame = decodeFrame(bytes);
+      if (frame.kind === 'refusal') refusals.push(frame.refusal.reason);
+      const accepts = frame.kind === 'raft' && frame.message.kind === 'append-entries-accepted';
+      return !(accepts && [...stuck].some(({ id }) => id === from));
+    };
+    flood(cluster, TEST_SETTINGS.silenceTicks - 10, accepted);
+    expect(leader.node.core?.role).toBe('leader');
+    expect(uncommittedBytes(leader)).toBeLessThanOrEqual(settings.maxUncommittedBytes + 4_096);
+    // `gap` answers the probe that follows a refusal.
+    expect(new Set(refusals)).toEqual(new Set(['too-much-uncommitted', 'gap']));
+    cluster.shouldDeliver = () => true;
+    expect(
+      cluster.runTicks(
+        400,
+        () => cluster.isInSync && cluster.running.every((one) => pendingAt(accepted, one) === 0),
+      ),
+    ).toBe(true);
+  });
+});
+
+describe('a follower that sends messages but makes no progress', () => {
+  it('counts as silent if its acknowledged index stays below the commit index', () => {
+    const cluster = startMemoryCluster(3);
+    const leader = cluster.leader!;
+    const mute = cluster.nodes.find((one) => one !== leader)!;
+    cluster.shouldDeliver = ({ from, bytes }) => {
+      const frame = decodeFrame(bytes);
+      return !(from === mute.id && frame.kind === 'raft' && frame.message.kind === 'append-entries-accepted');
+    };
+    cluster.submit(leader, 'something to follow');
+    const isReportedSilent = () =>
+      leader.events.some((event) => event.kind === 'node-silent' && event.node === mute.id);
+    expect(cluster.runTicks(TEST_SETTINGS.silenceTicks + 20, isReportedSilent)).toBe(true);
+  });
+
+  it('counts as silent if it sends only pre-vote requests', () => {
+    const cluster = startMemoryCluster(3);
+    const leader = cluster.leader!;
+    const mute = cluster.nodes.find((one) => one !== leader)!;
+    // It receives nothing, so it keeps trying to start an election.
+    cluster.shouldDeliver = ({ to }) => to !== mute.id;
+    const isReportedSilent = () =>
+      leader.events.some((event) => event.kind === 'node-silent' && event.node === mute.id);
+    expect(cluster.runTicks(TEST_SETTINGS.silenceTicks + 40, isReportedSilent)).toBe(true);
+    expect(cluster.leader).toBe(leader);
+  });
+});
+
+describe('full disks', () => {
+  const fill = (one: TestNode): void => one.log.fill();
+
+  it('a leader with a full disk transfers leadership to a node with free space', () => {
+    const cluster = startMemoryCluster(3);
+    const leader = cluster.leader!;
+    const other = cluster.nodes.find((one) => one !== leader)!;
+    fill(leader);
+    const id = cluster.submit(other, 'while it is full');
+    expect(cluster.runTicks(200, () => cluster.leader !== leader && cluster.leader !== undefined)).toBe(true);
+    expect(cluster.runTicks(200, () => other.machine.results.has(id))).toBe(true);
+    expect(other.node.snapshot().shortOfRoom).toEqual([leader.id]);
+    // The old leader catches up as soon as it has space.
+    leader.log.makeRoom();
+    expect(
+      cluster.runTicks(200, () => cluster.isInSync && other.node.snapshot().shortOfRoom.length === 0),
+    ).toBe(true);
+  });
+
+  it('all nodes refuse commands with `no-room`, but serve reads, while a majority is full', () => {
+    const cluster = startMemoryCluster(3);
+    const [one, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
+    fill(one);
+    fill(other);
+    const allReportTwoFull = () =>
+      cluster.nodes.every(({ node }) => node.snapshot().shortOfRoom.length === 2);
+    expect(cluster.runTicks(100, allReportTwoFull)).toBe(true);
+    for (const { node } of cluster.nodes)
+      expect(node.submit(COMMAND)).toEqual({ kind: 'refused', reason: 'no-room' });
+    const read = third.node.read();
+    expect(
+      cluster.runTicks(100, () => third.machine.safeReads.includes(read)),
+      'it can be read',
+    ).toBe(true);
+    one.log.makeRoom();
+    expect(cluster.runTicks(100, () => third.node.submit(COMMAND).kind === 'accepted')).toBe(true);
+    expect(cluster.runTicks(300, () => third.machine.resultCount > 0)).toBe(true);
+  });
+
+  it('a full follower is sent little data, and does not accumulate it in memory', () => {
+    const cluster = startMemoryCluster(3, {
+      settings: { ...settings, reusesMemory: true, slabBytes: 10_000 },
+    });
+    const leader = cluster.leader!;
+    const full = cluster.nodes.find((one) => one !== leader)!;
+    fill(full);
+    full.log.reserveBytes = 0;
+    for (let n = 0; n < 50; n += 1) {
+      cluster.submit(leader, COMMAND);
+      cluster.runTicks(1);
+    }
+    cluster.runTicks(30);
+    const ticks = 200;
+    let sentBytes = 0;
+    cluster.shouldDeliver = ({ to, bytes }) => {
+      if (to === full.id) sentBytes += bytes.byteLength;
+      return true;
+    };
+    full.events.length = 0;
+    cluster.runTicks(ticks);
+    expect(sentBytes).toBeLessThan(ticks * COMMAND.byteLength);
+    const memory = new Set<ArrayBufferLike>();
+    for (const event of full.events)
+      if (event.kind === 'received' && event.message.kind === 'append-entries')
+        for (const { bytes } of event.message.entries) memory.add(bytes.buffer);
+    expect(memory.size).toBe(1);
+    full.log.makeRoom();
+    expect(cluster.runTicks(100, () => cluster.isInSync)).toBe(true);
+  });
+
+  /**
+   * Returns a cluster with a newly elected leader that has unreplicated commands, and followers with full
+   * disks.
+   */
+  const withFullFollowers = (commands: number, reserveBytes: number): MemoryCluster => {
+    // With batches of one, each command becomes a separate entry at once.
+    const submitter = { ...TEST_SETTINGS.submitter, batchCommands: 1 };
+    const cluster = startMemoryCluster(3, { settings: { ...TEST_SETTINGS, submitter } });
+    const leader = cluster.leader!;
+    cluster.shouldDeliver = ({ bytes }) => {
+      const frame = decodeFrame(bytes);
+      return !(
+        frame.kind === 'raft' &&
+        frame.message.kind === 'append-entries' &&
+        frame.message.entries.length > 0
+      );
+    };
+    for (let n = 0; n < commands; n += 1) {
+      cluster.submit(leader, COMMAND);
+      cluster.settle();
+    }
+    const others = cluster.nodes.filter((one) => one !== leader);
+    for (const one of others) {
+      fill(one);
+      one.log.reserveBytes = reserveBytes;
+    }
+    // Keep the followers from electing one of themselves.
+    cluster.shouldDeliver = ({ from, to, bytes }) =>
+      from === leader.id || to === leader.id || decodeFrame(bytes).kind === 'room';
+    cluster.restart(leader);
+    expect(
+      cluster.runTicks(
+        200,
+        () => cluster.leader === leader && others.every(({ node }) => node.leader() === leader.id),
+      ),
+    ).toBe(true);
+    cluster.shouldDeliver = () => true;
+    return cluster;
+  };
+
+  it('full followers store a new leader’s older entries in their reserve, so reads succeed', () => {
+    const cluster = withFullFollowers(5, Number.MAX_SAFE_INTEGER);
+    const [one] = cluster.nodes.filter((node) => node !== cluster.leader) as [TestNode];
+    const { lastIndex } = cluster.leader!.node.core!.log;
+    const read = one.node.read();
+    expect(cluster.runTicks(100, () => one.machine.safeReads.includes(read))).toBe(true);
+    expect(one.node.core!.commitIndex).toBeGreaterThanOrEqual(lastIndex);
+    cluster.runTicks(30);
+    expect(one.node.submit(COMMAND)).toEqual({ kind: 'refused', reason: 'no-room' });
+  });
+
+  it('a full follower stores only as many entries as fit in its reserve', () => {
+    const cluster = withFullFollowers(5, COMMAND.length - 1);
+    const one = cluster.nodes.find((node) => node !== cluster.leader)!;
+    const before = one.log.entries.length;
+    cluster.runTicks(50);
+    expect(one.log.entries.length).toBe(before);
+    one.log.reserveBytes = COMMAND.length + 500;
+    cluster.runTicks(50);
+    expect(one.log.entries.length).toBe(before + 1);
+  });
+
+  it('a leader with free space appends no forwarded command while a majority is full', () => {
+    const cluster = startMemoryCluster(3);
+    const leader = cluster.leader!;
+    const others = cluster.nodes.filter((one) => one !== leader);
+    for (const one of others) fill(one);
+    const [unaware, other] = others as [TestNode, TestNode];
+    cluster.shouldDeliver = ({ from, to, bytes }) =>
+      !(from === other.id && to === unaware.id && decodeFrame(bytes).kind === 'room');
+    expect(cluster.runTicks(100, () => leader.node.snapshot().shortOfRoom.length === 2)).toBe(true);
+    const { lastIndex } = leader.node.core!.log;
+    expect(unaware.node.submit(COMMAND).kind).toBe('accepted');
+    cluster.runTicks(30);
+    expect(leader.node.core!.log.lastIndex).toBe(lastIndex);
+  });
+
+  it('a peer’s full disk is remembered across a reconnect, until the peer restarts', () => {
+    const cluster = startMemoryCluster(3);
+    const [one, other] = cluster.nodes as [TestNode, TestNode, TestNode];
+    fill(other);
+    const knows = (): boolean => one.node.snapshot().shortOfRoom.includes(other.id);
+    expect(cluster.runTicks(100, knows)).toBe(true);
+    const greeting = other.node.greetingFor(one.id);
+    one.node.disconnected(other.id, 'it was reset');
+    one.node.connected(other.id, greeting);
+    cluster.runTicks(20);
+    expect(knows(), 'it has no reason to say so again').toBe(true);
+    other.log.makeRoom();
+    cluster.restart(other);
+    expect(knows()).toBe(false);
+  });
+});
+
+describe('a leader that has run out of file descriptors', () => {
+  it('transfers leadership without being reported as having a full disk', () => {
+    const cluster = startMemoryCluster(3);
+    const leader = cluster.leader!;
+    Object.assign(leader.log, { roomBytes: 0, lacks: 'files' });
+    expect(cluster.runTicks(200, () => cluster.leader !== leader && cluster.leader !== undefined)).toBe(true);
+    for (const { node } of cluster.nodes) expect(node.snapshot().shortOfRoom).toEqual([]);
+  });
+});
+
+describe('a disk that is slow to reserve the next segment', () => {
+  it('is not reported as full, so commands wait and the leader stays', () => {
+    const cluster = startMemoryCluster(3);
+    const leader = cluster.leader!;
+    const { term } = leader.node.snapshot();
+    for (const { log } of cluster.nodes) log.roomBytes = 0;
+    const id = cluster.submit(leader, 'while it waits');
+    cluster.runTicks(10 * TEST_SETTINGS.electionTicks);
+    for (const { node } of cluster.nodes) expect(node.snapshot().shortOfRoom).toEqual([]);
+    expect(leader.machine.results.has(id)).toBe(false);
+    expect(leader.node.submit(COMMAND).kind).toBe('accepted');
+    for (const { log } of cluster.nodes) log.makeRoom();
+    expect(cluster.runTicks(200, () => leader.machine.results.has(id))).toBe(true);
+    expect([cluster.leader, leader.node.snapshot().term]).toEqual([leader, term]);
+  });
+});
+
+describe('a hint that a node is unreachable', () => {
+  it('starts an election before the timeout if all followers get it about the leader', () => {
+    const cluster = startMemoryCluster(3);
+    const leader = cluster.leader!;
+    cluster.runTicks(5);
+    cluster.kill(leader);
+    for (const { node } of cluster.running) node.unreachable(leader.id);
+    expect(cluster.runTicks(TEST_SETTINGS.electionTicks - 2, () => cluster.leader !== undefined)).toBe(true);
+  });
+
+  it('starts no election if it is about a follower', () => {
+    const cluster = startMemoryCluster(3);
+    const [one, other] = cluster.nodes.filter((node) => node !== cluster.leader) as [TestNode, TestNode];
+    const { term } = cluster.leader!.node.snapshot();
+    one.node.unreachable(other.id);
+    cluster.runTicks(50);
+    expect(cluster.leader!.node.snapshot().term).toBe(term);
+  });
+});

@@ -1,0 +1,185 @@
+import { describe, expect, it } from 'vitest';
+import { seededRandom } from '../../../src/raft/core/random.ts';
+import {
+  addressesOf,
+  startMemoryCluster,
+  TEST_SETTINGS,
+  type TestNode,
+  type MemoryCluster,
+} from './support/memory-cluster.ts';
+
+const settings = {
+  ...TEST_SETTINGS,
+  snapshots: { ...TEST_SETTINGS.snapshots, everyLogBytes: 3_000, trailingBytes: 500, windowBytes: 4_096 },
+};
+const STEPS = 60;
+const textsOf = ({ machine }: TestNode): readonly string[] =>
+  machine.bodies.map((one) => Buffer.from(one).toString());
+
+/**
+ * Subjects a cluster to seeded random events: kills, lost frames, lost data folders, snapshots and leadership
+ * transfers.
+ */
+class RandomScenario {
+  readonly cluster: MemoryCluster;
+  readonly acknowledged = new Set<string>();
+  readonly #random: { below(limit: number): number };
+  readonly #waiting = new Map<TestNode, Map<number, string>>();
+  /**
+   * Nodes whose data folder has changed. They count as different servers until the cluster makes them voters
+   * again.
+   */
+  readonly #replaced = new Set<TestNode>();
+  #texts = 0;
+
+  constructor(seed: number) {
+    // For every third seed the clock runs fast, so that a turn cannot process all pending input.
+    this.cluster = startMemoryCluster(3, { settings, clockStepMs: seed % 3 === 0 ? 3 : 0 });
+    this.#random = seededRandom(seed);
+  }
+
+  step(): void {
+    const { cluster } = this;
+    const one = cluster.nodes[this.#random.below(cluster.nodes.length)]!;
+    const action = this.#random.below(12);
+    if (action < 5) for (let n = this.#random.below(8); n >= 0; n -= 1) this.#submit(one);
+    else if (action === 5) this.#kill(one);
+    else if (action === 6 && !one.isUp) cluster.start(one);
+    else if (action === 7 && this.#othersAreIntact(one)) this.#swapFolder(one);
+    else if (action === 8 && this.#othersAreIntact(one))
+      this.#replace(one, { kind: 'suspect', lost: this.#random.below(6) });
+    else if (action === 9 && one.isUp) one.node.administer({ kind: 'take-snapshot' }, () => undefined);
+    else if (action === 10 && one.isUp) one.node.transfer(null);
+    else if (action === 11 && this.#random.below(4) === 0) this.#powerCut();
+    else if (action === 11) this.#replaceOne();
+    const loss = this.#random.below(3) === 0 ? 30 : 0;
+    cluster.shouldDeliver = () => this.#random.below(100) >= loss;
+    cluster.runTicks(1 + this.#random.below(15));
+    this.#collectAcknowledged();
+    this.#compareStateHashes();
+  }
+
+  /** Restarts all nodes and repairs the network. Returns whether all members then converge and vote. */
+  heal(): boolean {
+    const { cluster } = this;
+    cluster.shouldDeliver = () => true;
+    for (const one of cluster.nodes) if (!one.isUp) cluster.start(one);
+    const isHealthy = () =>
+      this.members.length >= 3 &&
+      cluster.isInSyncAmong(this.members) &&
+      this.members.every(({ node }) => node.snapshot().standing === 'voting');
+    const healed = cluster.runTicks(1_500, isHealthy);
+    this.#collectAcknowledged();
+    return healed;
+  }
+
+  /** The members according to the leader. Empty if there is no leader. */
+  get members(): readonly TestNode[] {
+    const ids = this.cluster.leader?.node.snapshot().members.map(({ id }) => id) ?? [];
+    return this.cluster.nodes.filter(({ id }) => ids.includes(id));
+  }
+
+  /** Replaces a random member, running or not, with a new node. */
+  #replaceOne(): void {
+    const { cluster, members } = this;
+    const old = members[this.#random.below(Math.max(1, members.length))];
+    if (old === undefined || cluster.nodes.length > 6 || !members.every((member) => this.#isIntact(member)))
+      return;
+    const joining = cluster.join(`n${cluster.nodes.length + 1}`);
+    cluster.connectAll();
+    const member = { ...addressesOf(joining.id), folderId: null };
+    cluster.leader?.node.administer({ kind: 'replace-member', old: old.id, member }, () => undefined);
+  }
+
+  #submit(one: TestNode): void {
+    if (!one.isUp) return;
+    const text = `text ${(this.#texts += 1)} `.padEnd(100, '.');
+    const answer = one.node.submit(Buffer.from(text));
+    if (answer.kind === 'refused') return;
+    const waiting = this.#waiting.get(one) ?? new Map<number, string>();
+    this.#waiting.set(one, waiting.set(answer.id, text));
+  }
+
+  /** Records the commands acknowledged so far, which must never be lost. */
+  #collectAcknowledged(): void {
+    for (const [one, waiting] of this.#waiting) {
+      for (const id of one.machine.results.keys()) {
+        const text = waiting.get(id);
+        if (text !== undefined) this.acknowledged.add(text);
+      }
+    }
+  }
+
+  #compareStateHashes(): void {
+    const hashes = new Map<number, string>();
+    for (const { node, id } of this.cluster.running) {
+      const { appliedIndex, stateHash } = node.snapshot();
+      if (appliedIndex === 0) continue;
+      expect(hashes.get(appliedIndex) ?? stateHash, `${id} at ${appliedIndex}`).toBe(stateHash);
+      hashes.set(appliedIndex, stateHash);
+    }
+  }
+
+  /** Unmounts the node's volume, or mounts it again after the node has used another folder. */
+  #swapFolder(one: TestNode): void {
+    this.#replace(one, { kind: one.unmountedFolder === null ? 'emptied' : 'remounted' });
+  }
+
+  /** Whether the node has the data folder with which the cluster knows it as a voter. */
+  #isIntact(one: TestNode): boolean {
+    if (one.clusterId === null) return false;
+    if (!this.#replaced.has(one)) return true;
+    // A changed folder counts only once all members have converged on a membership that names it.
+    const { cluster, members } = this;
+    const known = cluster.leader?.node.snapshot().members.find(({ id }) => id === one.id);
+    const haveConverged = members.every(({ isUp }) => isUp) && cluster.isInSyncAmong(members);
+    if (haveConverged && known?.folderId === one.folderId && known.role === 'voter')
+      this.#replaced.delete(one);
+    return !this.#replaced.has(one);
+  }
+
+  #kill(one: TestNode): void {
+    if (!one.isUp) return;
+    this.#collectAcknowledged();
+    this.#waiting.delete(one);
+    this.cluster.kill(one);
+  }
+
+  #replace(one: TestNode, folder: Parameters<MemoryCluster['start']>[1]): void {
+    this.#kill(one);
+    this.cluster.start(one, folder);
+    this.#replaced.add(one);
+  }
+
+  /** Kills and restarts all nodes. Pending writes are lost, and completed ones survive. */
+  #powerCut(): void {
+    for (const one of this.cluster.nodes) this.#kill(one);
+    for (const one of this.cluster.nodes) this.cluster.start(one);
+  }
+
+  /** Safety is guaranteed only if at most one disk has lost data at a time. */
+  #othersAreIntact(one: TestNode): boolean {
+    return this.cluster.nodes.every((other) => other === one || this.#isIntact(other));
+  }
+}
+
+describe('a cluster with random process, network and disk faults', () => {
+  // For more seeds: LIVES=1000 LIVES_FROM=5000 npx vitest run test/raft/driver/random-faults.test.ts
+  const from = Number(process.env['LIVES_FROM'] ?? 1);
+  const count = Number(process.env['LIVES'] ?? 12);
+  const seeds = Array.from({ length: count }, (_, n) => from + n);
+  it.each(seeds)('applies every acknowledged command exactly once (seed %i)', (seed) => {
+    const scenario = new RandomScenario(seed);
+    for (let n = 0; n < STEPS; n += 1) scenario.step();
+    expect(scenario.heal(), 'all are well in the end').toBe(true);
+    for (const one of scenario.members) {
+      const texts = textsOf(one);
+      expect(new Set(texts).size, `twice at ${one.id}`).toBe(texts.length);
+      const applied = new Set(texts);
+      expect(
+        [...scenario.acknowledged].filter((text) => !applied.has(text)),
+        `missing at ${one.id}`,
+      ).toEqual([]);
+    }
+  });
+});

@@ -1,0 +1,227 @@
+/*
+ * A node starts once without its data volume ('emptied'), and rejoins with a new, empty folder. Later the
+ * volume is mounted again ('remounted'). That old folder is outdated, because it lacks what the node
+ * acknowledged in between.
+ */
+
+import { describe, expect, it } from 'vitest';
+import { decodeFrame } from '../../../src/raft/driver/frames.ts';
+import { dataFolderOf } from './support/memory-folder.ts';
+import {
+  addressesOf,
+  startMemoryCluster,
+  MemoryCluster,
+  type TestFrame,
+  type TestNode,
+} from './support/memory-cluster.ts';
+
+const isVoting = ({ node }: TestNode): boolean => node.snapshot().standing === 'voting';
+const texts = ({ machine }: TestNode): readonly string[] =>
+  machine.bodies.map((one) => Buffer.from(one).toString());
+
+function acknowledge(cluster: MemoryCluster, node: TestNode, text: string): void {
+  const id = cluster.submit(node, text);
+  if (!cluster.runTicks(200, () => node.machine.results.has(id)))
+    throw new Error(`${text} was not acknowledged`);
+}
+
+const isHealthy = (cluster: MemoryCluster) => (): boolean =>
+  cluster.leader !== undefined && cluster.isInSync && cluster.running.every(isVoting);
+
+const isAppendEntries = ({ bytes }: TestFrame): boolean => {
+  const frame = decodeFrame(bytes);
+  return frame.kind === 'raft' && frame.message.kind === 'append-entries';
+};
+
+/**
+ * Restarts `other` with an empty folder, and commits 'promised' on `one` and `other` while `third` is down.
+ * Leaves all three stopped.
+ */
+function commitWithReplacementFolder(
+  cluster: MemoryCluster,
+  [one, other, third]: readonly [TestNode, TestNode, TestNode],
+): void {
+  cluster.restart(other, { kind: 'emptied' });
+  expect(cluster.runTicks(400, () => isVoting(other) && cluster.isInSync)).toBe(true);
+  cluster.kill(third);
+  expect(cluster.runTicks(400, () => cluster.leader !== undefined)).toBe(true);
+  acknowledge(cluster, one, 'promised');
+  cluster.kill(one);
+  cluster.kill(other);
+}
+
+describe('a remounted, outdated data folder', () => {
+  it('does not vote until it has the entries that its replacement acknowledged', () => {
+    const cluster = startMemoryCluster(3);
+    const [one, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
+    commitWithReplacementFolder(cluster, [one, other, third]);
+    cluster.start(other, { kind: 'remounted' });
+    cluster.start(third);
+    cluster.runTicks(300);
+    expect(cluster.leader, 'neither of the two knows what was promised').toBeUndefined();
+    cluster.start(one);
+    expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
+    for (const node of cluster.nodes) expect(texts(node)).toEqual(['promised']);
+    expect(other.events).toContainEqual({
+      kind: 'recovering',
+      why: 'its data folder is outdated: the cluster knows a newer one; this node cannot vote until it has copied the missing data from the others',
+    });
+  });
+
+  it('does not vote either if it is an initial member that never received the log', () => {
+    const cluster = new MemoryCluster(3);
+    const [one, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
+    cluster.shouldDeliver = ({ to }) => to !== other.id;
+    cluster.connectAll();
+    expect(cluster.runTicks(400, () => cluster.leader !== undefined)).toBe(true);
+    expect(other.node.core).toBeNull();
+    cluster.shouldDeliver = () => true;
+    commitWithReplacementFolder(cluster, [one, other, third]);
+    cluster.start(other, { kind: 'remounted' });
+    cluster.start(third);
+    cluster.runTicks(300);
+    expect(cluster.leader).toBeUndefined();
+    cluster.start(one);
+    expect(cluster.runTicks(600, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
+    for (const node of cluster.nodes) expect(texts(node)).toEqual(['promised']);
+  });
+});
+
+describe('a remounted folder that receives a snapshot', () => {
+  it('does not vote after a crash if the snapshot names its replacement', () => {
+    const cluster = startMemoryCluster(3);
+    const one = cluster.leader!;
+    const [other, third] = cluster.nodes.filter((node) => node !== one) as [TestNode, TestNode];
+    cluster.restart(other, { kind: 'emptied' });
+    expect(cluster.runTicks(400, isHealthy(cluster))).toBe(true);
+    cluster.kill(third);
+    let isTaken = false;
+    one.node.administer({ kind: 'take-snapshot' }, () => (isTaken = true));
+    expect(cluster.runTicks(50, () => isTaken)).toBe(true);
+    acknowledge(cluster, one, 'promised');
+    cluster.shouldDeliver = () => false;
+    cluster.restart(other, { kind: 'remounted' });
+    cluster.shouldDeliver = () => true;
+    // Run until the snapshot is stored, and kill the node before it resets its log.
+    for (let n = 0; n < 5_000 && other.snapshots.newest === null; n += 1)
+      if (!cluster.step()) for (const { node } of cluster.running) node.tick();
+    expect([other.snapshots.newest === null, other.log.hardState.standing]).toEqual([false, 'voting']);
+    cluster.kill(other);
+    cluster.kill(one);
+    cluster.start(other);
+    expect(other.node.core?.standing).toBe('recovering');
+    cluster.start(third);
+    cluster.runTicks(300);
+    expect(cluster.leader).toBeUndefined();
+    cluster.start(one);
+    expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
+    for (const node of cluster.nodes) expect(texts(node)).toEqual(['promised']);
+  });
+});
+
+describe('a majority of outdated or suspect folders', () => {
+  it('elects no leader until a current folder is mounted', () => {
+    const cluster = startMemoryCluster(3);
+    for (const node of cluster.nodes) {
+      cluster.restart(node, { kind: 'emptied' });
+      expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
+    }
+    acknowledge(cluster, cluster.leader!, 'promised');
+    const [one, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
+    const currentFolder = dataFolderOf(other);
+    cluster.kill(one);
+    cluster.kill(other);
+    cluster.start(one, { kind: 'remounted' });
+    cluster.start(other, { kind: 'remounted' });
+    cluster.runTicks(400);
+    expect(cluster.leader).toBeUndefined();
+    expect(third.node.snapshot().waitingFor).toMatch(/n1 and n2 came back with other data folders.*mount it/);
+    cluster.kill(other);
+    other.unmountedFolder = currentFolder;
+    cluster.start(other, { kind: 'remounted' });
+    expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
+    for (const node of cluster.nodes) expect(texts(node)).toEqual(['promised']);
+  });
+
+  // It makes no difference whether the remounted folder is or was suspected of data loss.
+  it.each(['sound', 'in doubt now', 'in doubt once'] as const)(
+    'elects no leader after a power cut if the remounted folder is %s',
+    (condition) => {
+      const cluster = startMemoryCluster(3);
+      const [one, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
+      if (condition === 'in doubt once') {
+        cluster.restart(other, { kind: 'suspect', lost: 0 });
+        expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
+      }
+      cluster.restart(other, { kind: 'emptied' });
+      expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
+      cluster.kill(third);
+      expect(cluster.runTicks(400, () => cluster.leader !== undefined)).toBe(true);
+      acknowledge(cluster, one, 'promised');
+      cluster.kill(one);
+      cluster.kill(other);
+      const currentFolder = dataFolderOf(other);
+      cluster.start(one, { kind: 'suspect', lost: 0 });
+      cluster.start(other, { kind: 'remounted' });
+      if (condition === 'in doubt now') cluster.restart(other, { kind: 'suspect', lost: 0 });
+      cluster.shouldDeliver = (frame) => frame.to !== third.id || !isAppendEntries(frame);
+      cluster.start(third);
+      cluster.runTicks(400);
+      expect(cluster.leader).toBeUndefined();
+      cluster.kill(other);
+      other.unmountedFolder = currentFolder;
+      cluster.shouldDeliver = () => true;
+      cluster.start(other, { kind: 'remounted' });
+      expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
+      for (const node of cluster.nodes) expect(texts(node)).toEqual(['promised']);
+    },
+  );
+});
+
+describe('a power cut on all nodes while one rejoins with another folder', () => {
+  const moments = Array.from({ length: 40 }, (_, n) => n);
+
+  it.each(['emptied', 'remounted'] as const)(
+    'is survived without an operator at any step (folder: %s)',
+    (lastFolder) => {
+      for (const moment of moments) {
+        const cluster = startMemoryCluster(3);
+        const affected = cluster.nodes.find((node) => node !== cluster.leader)!;
+        cluster.restart(affected, { kind: 'emptied' });
+        if (lastFolder === 'remounted') {
+          expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
+          cluster.restart(affected, { kind: 'remounted' });
+        }
+        cluster.runTicks(Math.floor(moment / 8));
+        for (let n = moment % 8; n > 0; n -= 1) cluster.step();
+        for (const node of cluster.nodes) cluster.kill(node);
+        for (const node of cluster.nodes) cluster.start(node);
+        expect(cluster.runTicks(600, isHealthy(cluster)), `cut at moment ${moment}`).toBe(true);
+      }
+    },
+  );
+});
+
+describe('a node that is added with the name of a removed node', () => {
+  it('does not vote until it has caught up, although the membership names its folder', () => {
+    const cluster = startMemoryCluster(4);
+    const leader = cluster.leader!;
+    const removed = cluster.nodes.find((node) => node !== leader)!;
+    const done: string[] = [];
+    leader.node.administer({ kind: 'remove-member', id: removed.id }, ({ kind }) => done.push(kind));
+    expect(cluster.runTicks(200, () => done.length === 1)).toBe(true);
+    cluster.restart(removed, { kind: 'emptied' });
+    cluster.kill(removed);
+    const member = { ...addressesOf(removed.id), folderId: removed.folderId };
+    leader.node.administer({ kind: 'add-member', member }, ({ kind }) => done.push(kind));
+    expect(cluster.runTicks(200, () => done.length === 2)).toBe(true);
+    expect(done).toEqual(['done', 'done']);
+    // The leader's frames are dropped, so the node learns of the cluster from the followers.
+    cluster.shouldDeliver = ({ from }) => from !== leader.id;
+    cluster.start(removed);
+    cluster.runTicks(10, () => removed.node.core !== null);
+    expect(removed.node.core?.standing).toBe('recovering');
+    cluster.shouldDeliver = () => true;
+    expect(cluster.runTicks(400, () => isVoting(removed) && cluster.isInSync)).toBe(true);
+  });
+});

@@ -1,0 +1,159 @@
+/*
+ * `NEXT_PROGRAM` simulates a future release. Once the cluster's version is raised to 2, it writes batches in
+ * format 200, and the state machine's results are ten times as large.
+ */
+
+import { describe, expect, it } from 'vitest';
+import type { AdminAnswer } from '../../../src/raft/driver/membership-policy.ts';
+import { VersionError, type SupportedVersions } from '../../../src/raft/driver/versions.ts';
+import { NEXT_PROGRAM } from '../../support/next-program.ts';
+import {
+  startMemoryCluster,
+  TEST_SETTINGS,
+  type TestNode,
+  type MemoryCluster,
+} from './support/memory-cluster.ts';
+
+/** Submits a command through every node, waits until all state hashes match, and returns the results. */
+function submitEverywhere(cluster: MemoryCluster, text: string): readonly number[] {
+  const ids = cluster.running.map((one) => [one, cluster.submit(one, `${text} at ${one.id}`)] as const);
+  const done = () => ids.every(([one, id]) => one.machine.results.has(id)) && cluster.isInSync;
+  if (!cluster.runTicks(400, done)) throw new Error(`${text}: not all was applied alike`);
+  return ids.map(([one, id]) => one.machine.results.get(id)!);
+}
+function restartWith(cluster: MemoryCluster, node: TestNode, program: SupportedVersions | undefined): void {
+  cluster.kill(node);
+  node.program = program;
+  cluster.start(node);
+  const ready = () =>
+    cluster.leader !== undefined && node.node.snapshot().incarnation !== null && cluster.isInSync;
+  if (!cluster.runTicks(400, ready)) throw new Error(`${node.id} did not come back`);
+}
+function raiseVersion(cluster: MemoryCluster): AdminAnswer {
+  const answers: AdminAnswer[] = [];
+  cluster.leader!.node.administer({ kind: 'raise-version' }, (answer) => answers.push(answer));
+  cluster.runTicks(20, () => answers.length > 0);
+  return answers[0]!;
+}
+const formatsIn = ({ log }: TestNode): Set<number> =>
+  new Set(log.entries.filter(({ kind }) => kind === 'commands').map(({ payload }) => payload[0]!));
+
+describe('a rolling upgrade', () => {
+  it('switches format and rules on all nodes only when the version is raised', () => {
+    const cluster = startMemoryCluster(3);
+    const results = [...submitEverywhere(cluster, 'old')];
+    for (const one of cluster.nodes) {
+      const before = raiseVersion(cluster);
+      expect(before.kind).not.toBe('not-leader');
+      restartWith(cluster, one, NEXT_PROGRAM);
+      results.push(...submitEverywhere(cluster, `upgraded ${one.id}`));
+    }
+    expect(results.toSorted((a, b) => a - b)).toEqual(Array.from({ length: 12 }, (_, n) => n + 1));
+    for (const one of cluster.nodes) expect([...formatsIn(one)]).toEqual([1]);
+    expect(raiseVersion(cluster).kind).toBe('done');
+    cluster.runTicks(10);
+    expect(submitEverywhere(cluster, 'new').toSorted((a, b) => a - b)).toEqual([130, 140, 150]);
+    for (const one of cluster.nodes) {
+      expect([...formatsIn(one)]).toEqual([1, 200]);
+      expect(one.node.snapshot().versions).toEqual({ writes: 2, behaviour: 2, highestReadable: 2 });
+    }
+    for (const one of cluster.nodes) {
+      cluster.restart(one);
+      cluster.runTicks(50);
+    }
+    expect(
+      cluster.runTicks(300, () => cluster.leader !== undefined && cluster.isInSync),
+      'old entries by the old rules',
+    ).toBe(true);
+    submitEverywhere(cluster, 'again');
+  });
+
+  it('cannot raise the version while a member runs the old release or is unreachable', () => {
+    const cluster = startMemoryCluster(3);
+    const leader = cluster.leader!;
+    const [one, other] = cluster.nodes.filter((node) => node !== leader) as [TestNode, TestNode];
+    restartWith(cluster, one, NEXT_PROGRAM);
+    restartWith(cluster, leader, NEXT_PROGRAM);
+    cluster.leader!.node.transfer(leader.id);
+    expect(cluster.runTicks(300, () => leader.node.core?.role === 'leader' && cluster.isInSync)).toBe(true);
+    expect(raiseVersion(cluster)).toMatchObject({
+      kind: 'refused',
+      why: `${other.id} runs a program that does not read version 2: upgrade there first`,
+    });
+    cluster.kill(other);
+    expect(raiseVersion(cluster)).toMatchObject({
+      kind: 'refused',
+      why: expect.stringContaining('cannot be reached'),
+    });
+    expect(cluster.leader!.node.snapshot().versions.writes).toBe(1);
+  });
+
+  it('cannot raise the version while the leader runs the old release', () => {
+    const cluster = startMemoryCluster(3);
+    const leader = cluster.leader!;
+    const others = cluster.nodes.filter((node) => node !== leader);
+    expect(raiseVersion(cluster)).toEqual({ kind: 'done', what: 'the cluster writes version 1 already' });
+    for (const one of others) restartWith(cluster, one, NEXT_PROGRAM);
+    cluster.leader!.node.transfer(leader.id);
+    expect(cluster.runTicks(300, () => leader.node.core?.role === 'leader' && cluster.isInSync)).toBe(true);
+    const ids = others.map(({ id }) => id).join(' and ');
+    expect(raiseVersion(cluster)).toEqual({
+      kind: 'refused',
+      why: `${ids} run newer programs, which read version 2; the leader, ${leader.id}, reads only up to version 1: upgrade ${leader.id} first`,
+    });
+  });
+
+  it('can be rolled back before the version is raised', () => {
+    const cluster = startMemoryCluster(3);
+    for (const one of cluster.nodes) restartWith(cluster, one, NEXT_PROGRAM);
+    submitEverywhere(cluster, 'upgraded');
+    for (const one of cluster.nodes) restartWith(cluster, one, undefined);
+    submitEverywhere(cluster, 'taken back');
+    expect(cluster.at(0).node.snapshot().versions.highestReadable).toBe(1);
+  });
+
+  it('stops the old release from starting after the version is raised', () => {
+    const cluster = startMemoryCluster(3);
+    for (const one of cluster.nodes) restartWith(cluster, one, NEXT_PROGRAM);
+    expect(raiseVersion(cluster).kind).toBe('done');
+    submitEverywhere(cluster, 'new');
+    const [one] = cluster.nodes as [TestNode];
+    cluster.kill(one);
+    one.program = undefined;
+    expect(() => cluster.start(one)).toThrow(VersionError);
+    expect(() => cluster.start(one)).toThrow(
+      'The cluster writes version 2 (rules 2); this program reads version 1 (rules up to 1)',
+    );
+  });
+
+  it('stops the old release from starting if only the snapshot records the raised version', () => {
+    const cluster = startMemoryCluster(1, {
+      settings: { ...TEST_SETTINGS, snapshots: { ...TEST_SETTINGS.snapshots, everyLogBytes: 1_000 } },
+    });
+    const [one] = cluster.nodes as [TestNode];
+    restartWith(cluster, one, NEXT_PROGRAM);
+    expect(raiseVersion(cluster).kind).toBe('done');
+    for (let n = 0; n < 20; n += 1) submitEverywhere(cluster, `new ${n}`.padEnd(100));
+    expect(one.log.entries.every(({ kind }) => kind !== 'version')).toBe(true);
+    cluster.kill(one);
+    one.program = undefined;
+    expect(() => cluster.start(one)).toThrow(VersionError);
+  });
+
+  it('passes the raised version to a wiped node through a snapshot', () => {
+    const cluster = startMemoryCluster(3, {
+      settings: { ...TEST_SETTINGS, snapshots: { ...TEST_SETTINGS.snapshots, everyLogBytes: 1_000 } },
+    });
+    for (const one of cluster.nodes) restartWith(cluster, one, NEXT_PROGRAM);
+    expect(raiseVersion(cluster).kind).toBe('done');
+    cluster.runTicks(5);
+    const late = cluster.nodes.find((one) => one !== cluster.leader)!;
+    for (let n = 0; n < 20; n += 1) submitEverywhere(cluster, `new ${n}`.padEnd(100));
+    cluster.restart(late, { kind: 'emptied' });
+    expect(cluster.runTicks(300, () => cluster.isInSync && late.node.snapshot().incarnation !== null)).toBe(
+      true,
+    );
+    expect(late.node.snapshot().versions).toMatchObject({ writes: 2, behaviour: 2 });
+    expect(submitEverywhere(cluster, 'end').every((result) => result % 10 === 0)).toBe(true);
+  });
+});

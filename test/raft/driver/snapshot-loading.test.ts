@@ -1,0 +1,117 @@
+import { describe, expect, it } from 'vitest';
+import { encodeFrame } from '../../../src/raft/driver/frames.ts';
+import { encodeCommandBatch } from '../../../src/raft/driver/command-batch.ts';
+import type { SnapshotReader } from '../../../src/raft/storage/stores.ts';
+import {
+  addressesOf,
+  startMemoryCluster,
+  TEST_SETTINGS,
+  type TestNode,
+  type MemoryCluster,
+} from './support/memory-cluster.ts';
+
+/** A reader that never returns any data. */
+const ENDLESS: SnapshotReader = { next: () => undefined, close: () => undefined };
+
+/** Restarts a follower so that it never finishes loading its snapshot. */
+function startLoading(cluster: MemoryCluster, follower: TestNode): void {
+  follower.node.administer({ kind: 'take-snapshot' }, () => undefined);
+  cluster.runTicks(5);
+  follower.snapshots.read = () => ENDLESS;
+  cluster.restart(follower);
+  cluster.runTicks(20);
+}
+
+/** Starts a cluster in which one follower never finishes loading its snapshot. */
+function loadingFollower(): { cluster: MemoryCluster; leader: TestNode; loading: TestNode } {
+  const cluster = startMemoryCluster(3);
+  const leader = cluster.leader!;
+  const loading = cluster.nodes.find((one) => one !== leader)!;
+  cluster.submit(leader, 'before');
+  cluster.runTicks(5);
+  startLoading(cluster, loading);
+  return { cluster, leader, loading };
+}
+
+describe('a node that is still loading its snapshot', () => {
+  it('transfers leadership if it becomes leader, because it cannot accept commands', () => {
+    const { cluster, leader, loading } = loadingFollower();
+    leader.node.transfer(loading.id);
+    expect(cluster.runTicks(50, () => cluster.leader === loading)).toBe(true);
+    const other = cluster.nodes.find((one) => one !== leader && one !== loading)!;
+    const id = cluster.submit(other, 'meanwhile');
+    expect(cluster.runTicks(4 * TEST_SETTINGS.electionTicks, () => other.machine.results.has(id))).toBe(true);
+    expect(cluster.leader).not.toBe(loading);
+  });
+
+  it.each([0, 1, 2])(
+    'transfers leadership to the sender of a command, not to a loading node (ready: %i)',
+    (readyIndex) => {
+      const cluster = startMemoryCluster(3);
+      const ready = cluster.nodes[readyIndex]!;
+      cluster.submit(ready, 'before');
+      cluster.leader!.node.transfer(ready.id);
+      expect(cluster.runTicks(100, () => cluster.leader === ready && cluster.isInSync)).toBe(true);
+      const loading = cluster.nodes.filter((one) => one !== ready);
+      for (const one of loading) startLoading(cluster, one);
+      for (const one of loading) {
+        ready.node.transfer(one.id);
+        expect(cluster.runTicks(50, () => cluster.leader === one)).toBe(true);
+        const { term } = one.node.snapshot();
+        const id = cluster.submit(ready, 'meanwhile');
+        expect(cluster.runTicks(2 * TEST_SETTINGS.electionTicks, () => ready.machine.results.has(id))).toBe(
+          true,
+        );
+        expect(ready.node.snapshot()).toMatchObject({ role: 'leader', term: term + 1 });
+      }
+    },
+  );
+
+  it('transfers leadership to an idle voter if only a learner sends a command', () => {
+    const { cluster, leader, loading } = loadingFollower();
+    const learner = cluster.join('n4');
+    const member = { ...addressesOf(learner.id), folderId: null };
+    leader.node.administer({ kind: 'add-member', member, voter: false }, () => undefined);
+    expect(cluster.runTicks(200, () => learner.node.snapshot().incarnation !== null)).toBe(true);
+    leader.node.transfer(loading.id);
+    expect(cluster.runTicks(50, () => cluster.leader === loading)).toBe(true);
+    const id = cluster.submit(learner, 'meanwhile');
+    expect(cluster.runTicks(4 * TEST_SETTINGS.electionTicks, () => learner.machine.results.has(id))).toBe(
+      true,
+    );
+  });
+
+  it('does not transfer leadership to a node that is stopping', () => {
+    const { cluster, leader, loading } = loadingFollower();
+    leader.node.transfer(loading.id);
+    expect(cluster.runTicks(50, () => cluster.leader === loading)).toBe(true);
+    const { term } = loading.node.snapshot();
+    leader.node.stop();
+    cluster.runTicks(3 * TEST_SETTINGS.electionTicks);
+    expect(loading.node.snapshot()).toMatchObject({ role: 'leader', term });
+  });
+
+  it.each([0, 1, 2])(
+    'tries nodes in membership order if they send commands but cannot lead (ready: %i)',
+    (readyIndex) => {
+      const cluster = startMemoryCluster(3);
+      const ready = cluster.nodes[readyIndex]!;
+      cluster.leader!.node.transfer(ready.id);
+      expect(cluster.runTicks(100, () => cluster.leader === ready && cluster.isInSync)).toBe(true);
+      const loading = cluster.nodes.filter((one) => one !== ready);
+      for (const one of loading) startLoading(cluster, one);
+      ready.node.transfer(loading[0]!.id);
+      expect(cluster.runTicks(50, () => cluster.leader === loading[0])).toBe(true);
+      // Nodes that are far behind with applying send commands like these.
+      const allSend = (): void => {
+        for (const { id } of cluster.nodes) {
+          const frame = encodeFrame({ kind: 'commands', batch: encodeCommandBatch(id, 0, 1, 0, []) });
+          for (const to of loading) if (to.id !== id) cluster.receive(to, id, frame);
+        }
+      };
+      expect(
+        cluster.runTicks(8 * TEST_SETTINGS.electionTicks, () => (allSend(), cluster.leader === ready)),
+      ).toBe(true);
+    },
+  );
+});

@@ -1,0 +1,38 @@
+/*
+ * The loop varies the step of the snapshot transfer at which the leader loses its data. The receiver's disk
+ * writes are held back until after that.
+ */
+
+import { expect, it } from 'vitest';
+import { startMemoryCluster, type TestNode } from './support/memory-cluster.ts';
+
+it('the cluster recovers if a snapshot’s sender is wiped before the receiver has stored it', () => {
+  for (let moment = 10; moment < 30; moment += 1) {
+    const cluster = startMemoryCluster(3);
+    const leader = cluster.leader!;
+    const lagging = cluster.nodes.find((node) => node !== leader)!;
+    cluster.kill(lagging);
+    const id = cluster.submit(leader, 'paid');
+    expect(cluster.runTicks(200, () => leader.machine.results.has(id))).toBe(true);
+    let taken = false;
+    leader.node.administer({ kind: 'take-snapshot' }, () => (taken = true));
+    expect(cluster.runTicks(50, () => taken)).toBe(true);
+    const settle = cluster.settle.bind(cluster);
+    cluster.settle = () => undefined;
+    cluster.start(lagging);
+    for (let n = 0; n < moment; n += 1) {
+      if (n % 10 === 9) for (const { node } of cluster.running) node.tick();
+      cluster.step();
+    }
+    const { pendingIo } = lagging;
+    lagging.pendingIo = [];
+    cluster.restart(leader, { kind: 'emptied' });
+    for (let n = 0; n < 6; n += 1) cluster.step();
+    lagging.pendingIo.push(...pendingIo);
+    cluster.settle = settle;
+    const isVoting = ({ node }: TestNode): boolean => node.snapshot().standing === 'voting';
+    const isHealthy = (): boolean =>
+      cluster.leader !== undefined && cluster.isInSync && cluster.nodes.every(isVoting);
+    expect(cluster.runTicks(600, isHealthy), `emptied at moment ${moment}`).toBe(true);
+  }
+});

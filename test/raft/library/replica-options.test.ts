@@ -1,0 +1,169 @@
+/* The options and status reports of the public replica API, tested on a simulated cluster. */
+
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { foundCluster, startReplica, type ReplicaWarning } from '../../../src/raft/index.ts';
+import { TestCluster } from '../../../src/raft/testing/index.ts';
+import { temporaryFolder } from '../storage/temporary-folder.ts';
+import { ListMachine } from '../testing/list-machine.ts';
+
+const machine = (): ListMachine => new ListMachine();
+const COMMAND = Uint8Array.of(1);
+
+function warnings(): {
+  readonly seen: ReplicaWarning[];
+  readonly onWarning: (warning: ReplicaWarning) => void;
+} {
+  const seen: ReplicaWarning[] = [];
+  return { seen, onWarning: (warning) => void seen.push(warning) };
+}
+
+describe('a replica', () => {
+  it('calls onLeaderChanged for each change of leader, and updates its counters', async () => {
+    const cluster = await TestCluster.start({ machine });
+    const old = cluster.leader!;
+    const id = cluster.running.find((other) => other !== old)!;
+    const leaders: (string | null)[] = [];
+    await cluster.restart(id, { onLeaderChanged: (leader) => leaders.push(leader) });
+    await cluster.settle();
+    await cluster.crash(old);
+    await cluster.until(cluster.replica(id).propose(COMMAND));
+    expect(leaders).toEqual([old, null, cluster.leader]);
+    const counters = cluster.replica(id).counters();
+    expect(counters).toMatchObject({
+      leaderChanges: 2,
+      entriesApplied: cluster.replica(id).snapshot().appliedIndex,
+    });
+    expect(Math.min(counters.messagesSent, counters.messagesReceived, counters.diskWrites)).toBeGreaterThan(
+      0,
+    );
+    expect(cluster.replica(cluster.leader!).counters().elections).toBeGreaterThan(0);
+  });
+
+  it('honors electionTimeoutMs, and warns about a peer with different timeouts', async () => {
+    const { seen, onWarning } = warnings();
+    const cluster = await TestCluster.start({
+      machine,
+      electionTimeoutMs: 2_000,
+      heartbeatMs: 100,
+      onWarning,
+    });
+    const old = cluster.leader!;
+    await cluster.crash(old);
+    await cluster.advance(1_800);
+    expect([cluster.leader, seen]).toEqual([null, []]);
+    await cluster.settle();
+    await cluster.restart(old, { heartbeatMs: 200 });
+    await cluster.settle();
+    expect(seen).toContainEqual({
+      code: 'timings-differ',
+      message: expect.stringContaining(`${old} runs with electionTimeoutMs 2000 and heartbeatMs 200`),
+    });
+  });
+
+  it.each([
+    [{ electionTimeoutMs: 200, heartbeatMs: 100 }, 'at least three heartbeats (300), not 200'],
+    [{ heartbeatMs: 5 }, 'heartbeatMs must be from tickMs (10)'],
+    [{ electionTimeoutMs: Number.NaN }, 'electionTimeoutMs must be from'],
+  ])('rejects the invalid timeouts %o', async (options, message) => {
+    await expect(TestCluster.start({ machine, ...options })).rejects.toThrow(message);
+  });
+
+  it('warns once if apply() is async', async () => {
+    const { seen, onWarning } = warnings();
+    const cluster = await TestCluster.start({
+      nodes: ['n1'],
+      onWarning,
+      machine: () => ({
+        apply: async () => 1,
+        takeSnapshot: () => [],
+        beginRestore: () => new ListMachine().beginRestore(),
+      }),
+    });
+    for (const _ of [1, 2]) await cluster.until(cluster.replica('n1').propose(COMMAND));
+    expect(seen.map(({ code }) => code)).toEqual(['async-apply']);
+  });
+
+  it.each([
+    ['throws at once', () => JSON.parse('{') as never],
+    [
+      'throws at a later piece',
+      function* () {
+        yield COMMAND;
+        throw new Error('no more');
+      },
+    ],
+    ['yields a string', () => ['text']],
+    ['is async', async () => [COMMAND]],
+  ])('keeps running if takeSnapshot %s, and retries later', async (_, takeSnapshot) => {
+    const { seen, onWarning } = warnings();
+    const cluster = await TestCluster.start({ machine, nodes: ['n1'], snapshotEveryBytes: 500, onWarning });
+    const replica = cluster.replica('n1');
+    Object.assign(cluster.machine('n1'), { takeSnapshot });
+    for (let count = 1; count <= 30; count += 1)
+      expect(await cluster.until(replica.propose(COMMAND))).toBe(count);
+    await expect(cluster.until(replica.takeSnapshot())).rejects.toThrow('takeSnapshot threw');
+    expect(seen.map(({ code }) => code)).toEqual(['snapshot-failed']);
+    Reflect.deleteProperty(cluster.machine('n1'), 'takeSnapshot');
+    await cluster.until(() => replica.counters().snapshotsTaken === 1);
+    await cluster.restart('n1');
+    await cluster.settle();
+    expect(cluster.machine('n1').items).toHaveLength(30);
+  });
+
+  it('reports its removal in its status, also after a restart', async () => {
+    const cluster = await TestCluster.start({ machine });
+    const id = cluster.running.find((other) => other !== cluster.leader)!;
+    await cluster.until(cluster.replica(cluster.leader!).removeMember(id));
+    for (const restarts of [false, true]) {
+      if (restarts) await cluster.restart(id);
+      await cluster.advance(1_000);
+      expect(cluster.replica(id).snapshot()).toMatchObject({
+        removed: true,
+        doubt: expect.stringContaining('was removed'),
+      });
+    }
+  });
+});
+
+describe('a non-voting member', () => {
+  it('serves commands and reads without a vote, survives a lost disk, and can be promoted', async () => {
+    const cluster = await TestCluster.start({ machine, nodes: ['n1'] });
+    const roles = () =>
+      cluster
+        .replica('n1')
+        .snapshot()
+        .members.map(({ role }) => role);
+    await cluster.until(cluster.replica('n1').addMember('n2', '', { voter: false }));
+    for (const count of [1, 3]) {
+      await cluster.restart('n2');
+      await cluster.advance(2_000);
+      expect(await cluster.until(cluster.replica('n2').propose(COMMAND))).toBe(count);
+      await cluster.until(cluster.replica('n2').read());
+      expect([roles(), cluster.replica('n2').snapshot().doubt]).toEqual([['voter', 'learner'], null]);
+      await cluster.wipe('n2');
+      await cluster.until(cluster.replica('n1').propose(COMMAND));
+    }
+    await cluster.restart('n2');
+    await cluster.until(cluster.replica('n1').addMember('n2'));
+    await cluster.settle();
+    expect(roles()).toEqual(['voter', 'voter']);
+  });
+});
+
+describe('foundCluster', () => {
+  it('bootstraps a cluster from a machine’s state, and never overwrites a folder', async () => {
+    const options = { id: 'n1', nodes: ['n1', 'n2'], folder: join(temporaryFolder(), 'new', 'n1') };
+    await foundCluster({ ...options, machine: Object.assign(new ListMachine(), { items: [7, 8] }) });
+    const list = new ListMachine();
+    const replica = await startReplica({
+      ...options,
+      machine: list,
+      network: () => ({ send() {}, setPeers() {} }),
+    });
+    await replica.propose(COMMAND);
+    await replica.stop();
+    expect(list.items).toEqual([7, 8, 1]);
+    await expect(foundCluster({ ...options, machine: list })).rejects.toThrow('already exists');
+  });
+});

@@ -1,0 +1,278 @@
+/*
+ * Deleting segment files of the log once a snapshot covers them, on a simulated disk.
+ * `fixture.open(position)` restarts the process with a snapshot that ends at that index and term.
+ */
+
+import * as fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { seededRandom } from '../../../src/raft/core/random.ts';
+import type { LogPosition } from '../../../src/raft/core/snapshot-meta.ts';
+import { LogDamagedError } from '../../../src/raft/storage/stores.ts';
+import { logIndex } from '../../../src/raft/core/ids.ts';
+import { positionOf, batchOf, contentsOf, entryOf, LogFixture, hardStateOf } from './log-fixture.ts';
+import type { PendingOperation } from '../../../src/raft/testing/sim-disk.ts';
+import { randomRuns } from '../../support/test-depth.ts';
+
+const SECOND = 'log-0000000002.seg';
+const THIRD = 'log-0000000003.seg';
+const SIXTH = 'log-0000000006.seg';
+
+/** A log of eight entries, two in each segment. */
+const longLog = (): LogFixture => {
+  const fixture = new LogFixture();
+  fixture.open();
+  for (let index = 1; index <= 8; index += 1) {
+    fixture.appendDurably(
+      batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entryOf(index, 1, 'x'.repeat(1500))] }),
+    );
+  }
+  return fixture;
+};
+
+const segmentNumbers = (fixture: LogFixture): number[] =>
+  fixture.disk.list().map((name) => Number(/^log-(\d+)\.seg$/.exec(name)?.[1]));
+
+const drop = (fixture: LogFixture, index: number): void => {
+  fixture.store.dropUpTo(logIndex(index));
+  fixture.disk.completeAll();
+};
+
+const indexesOf = (fixture: LogFixture): number[] =>
+  fixture.recovered?.entries.map(({ index }) => index) ?? [];
+
+describe('log compaction on disk', () => {
+  it('deletes only leading segments whose entries are all covered by the snapshot', () => {
+    const fixture = longLog();
+    drop(fixture, 3);
+    expect(segmentNumbers(fixture)).toEqual([2, 3, 4, 5]);
+    drop(fixture, 5);
+    expect(segmentNumbers(fixture)).toEqual([3, 4, 5]);
+    fixture.open(positionOf(5, 1));
+    expect(fixture.recovered?.base).toEqual(positionOf(4, 1));
+    expect(indexesOf(fixture)).toEqual([5, 6, 7, 8]);
+    expect(fixture.recovered?.hardState).toEqual(hardStateOf(1, 'n1'));
+  });
+
+  it('never deletes the current segment', () => {
+    const fixture = longLog();
+    drop(fixture, 8);
+    expect(segmentNumbers(fixture)).toEqual([4, 5]);
+    fixture.open(positionOf(8, 1));
+    fixture.appendDurably(batchOf({ entries: [entryOf(9, 1)] }));
+    fixture.open(positionOf(8, 1));
+    expect(indexesOf(fixture)).toEqual([7, 8, 9]);
+  });
+
+  it('keeps term and vote when the new segment is still empty', () => {
+    const fixture = longLog();
+    fixture.append(batchOf({ entries: [entryOf(9, 1, 'x'.repeat(3000))] }));
+    fixture.append(batchOf({ entries: [entryOf(10, 1, 'x'.repeat(3000))] }));
+    while (fixture.acknowledged < 9) fixture.disk.completeNext();
+    while (!fixture.disk.pending.some(({ kind, file }) => kind === 'write' && file.includes('6')))
+      fixture.disk.completeNext();
+    drop(fixture, 9);
+    fixture.disk.crash(() => false);
+    expect(fixture.open(positionOf(9, 1)).hardState).toEqual(hardStateOf(1, 'n1'));
+  });
+
+  it('deletes segments later if compaction is requested while a new segment is being started', () => {
+    const fixture = longLog();
+    for (let index = 9; index <= 11; index += 1)
+      fixture.append(batchOf({ entries: [entryOf(index, 1, 'x'.repeat(3000))] }));
+    const isFirstBatch = ({ kind, file, bytes }: PendingOperation): boolean =>
+      kind === 'write' && file === SIXTH && bytes > 3000;
+    while (!fixture.disk.pending.some(isFirstBatch)) fixture.disk.completeNext();
+    fixture.store.dropUpTo(logIndex(8));
+    fixture.disk.completeAll();
+    expect(segmentNumbers(fixture)[0]).toBeGreaterThanOrEqual(4);
+  });
+
+  it('accepts a compacted log at startup only if the snapshot covers the deleted entries', () => {
+    const fixture = longLog();
+    drop(fixture, 4);
+    expect(() => fixture.open(positionOf(3, 1))).toThrow(LogDamagedError);
+    expect(() => fixture.open()).toThrow(
+      /log-0000000002\.seg at byte 0: the file is missing, though .*newest snapshot reaches entry 0/,
+    );
+    fixture.open(positionOf(4, 1));
+    expect(indexesOf(fixture)).toEqual([5, 6, 7, 8]);
+  });
+
+  it('still detects a missing segment in the middle', () => {
+    const fixture = longLog();
+    drop(fixture, 2);
+    fixture.disk.destroy(THIRD);
+    expect(() => fixture.open(positionOf(3, 1))).toThrow(
+      /log-0000000003\.seg at byte 0: the file is missing/,
+    );
+  });
+
+  it('tolerates a deleted segment that reappears after a crash', () => {
+    const fixture = longLog();
+    const [, second] = fixture.disk.list();
+    fixture.store.dropUpTo(logIndex(5));
+    fixture.disk.completeAll();
+    fixture.disk.crash((file) => file !== second);
+    expect(segmentNumbers(fixture)).toEqual([1, 3, 4, 5]);
+    fixture.open(positionOf(5, 1));
+    expect(indexesOf(fixture)).toEqual([5, 6, 7, 8]);
+    drop(fixture, 5);
+    expect(segmentNumbers(fixture)).toEqual([3, 4, 5]);
+  });
+
+  it('tolerates damage in a segment that the snapshot covers', () => {
+    const fixture = longLog();
+    const byte = fixture.disk.readFile(SECOND)[4400] ?? 0;
+    fixture.disk.overwrite(SECOND, 4400, Uint8Array.of(byte ^ 1));
+    expect(() => fixture.open()).toThrow(LogDamagedError);
+    fixture.open(positionOf(5, 1));
+    expect(indexesOf(fixture)).toEqual([5, 6, 7, 8]);
+  });
+
+  it('loads one segment more than the snapshot requires, for lagging followers', () => {
+    const fixture = longLog();
+    fixture.open(positionOf(7, 1));
+    expect(fixture.recovered?.base).toEqual(positionOf(4, 1));
+  });
+
+  it('recovers a truncation that reaches into a deleted segment', () => {
+    const fixture = new LogFixture();
+    fixture.open();
+    const payload = 'x'.repeat(1500);
+    for (let index = 1; index <= 6; index += 1)
+      fixture.appendDurably(batchOf({ entries: [entryOf(index, 1, payload)] }));
+    // Entries 4 to 6 were never committed, and a new leader's entries replace them.
+    fixture.appendDurably(
+      batchOf({
+        hardState: hardStateOf(2, null),
+        truncateFrom: 4,
+        entries: [entryOf(4, 2, payload), entryOf(5, 2)],
+      }),
+    );
+    drop(fixture, 4);
+    expect(fixture.disk.list()).not.toContain(SECOND);
+    const expected = fixture.states.at(-1)?.entries.slice(3);
+    const { base } = fixture.open(positionOf(4, 2));
+    expect(base).toEqual(positionOf(3, 1));
+    expect(contentsOf(fixture.recovered ?? fixture.open()).entries).toEqual(expected);
+  });
+});
+
+describe('resetting the log to a snapshot', () => {
+  it('continues after the snapshot, and preserves term and vote', () => {
+    const fixture = longLog();
+    fixture.appendDurably(
+      batchOf({ reset: positionOf(20, 3), hardState: hardStateOf(3, 'n2'), entries: [entryOf(21, 3)] }),
+    );
+    const expected = fixture.states.at(-1);
+    expect(contentsOf(fixture.open(positionOf(20, 3)))).toEqual(expected);
+    drop(fixture, 20);
+    expect(contentsOf(fixture.open(positionOf(20, 3)))).toEqual(expected);
+  });
+
+  it('deletes all earlier segments at once', () => {
+    const fixture = longLog();
+    fixture.appendDurably(batchOf({ reset: positionOf(3, 3), hardState: hardStateOf(3, 'n2') }));
+    expect(segmentNumbers(fixture).at(0)).toBeGreaterThan(3);
+    fixture.open(positionOf(3, 3));
+    expect(indexesOf(fixture)).toEqual([]);
+  });
+
+  it('makes startup throw if that snapshot is missing', () => {
+    const fixture = longLog();
+    fixture.appendDurably(batchOf({ reset: positionOf(20, 3), hardState: hardStateOf(3, 'n2') }));
+    expect(() => fixture.open(positionOf(7, 1))).toThrow(LogDamagedError);
+  });
+
+  it.each([
+    ['ends before the snapshot', positionOf(9, 2)],
+    ['conflicts with the snapshot', positionOf(7, 2)],
+  ])('happens at startup if the log %s', (_why, snapshot) => {
+    const fixture = longLog();
+    expect(fixture.open(snapshot)).toMatchObject({
+      base: snapshot,
+      entries: [],
+      hardState: hardStateOf(2, null),
+    });
+    fixture.disk.crash(() => false);
+    fixture.open(snapshot);
+    fixture.appendDurably(batchOf({ entries: [entryOf(snapshot.index + 1, 2)] }));
+    expect(fixture.open(snapshot)).toMatchObject({ base: snapshot, hardState: hardStateOf(2, null) });
+    expect(indexesOf(fixture)).toEqual([snapshot.index + 1]);
+  });
+});
+
+describe('random appends, resets, compactions and kills', () => {
+  it('never lose an acknowledged entry that the snapshot does not cover', () => {
+    const step = fc.constantFrom('append', 'append', 'complete', 'complete', 'complete', 'snapshot', 'reset');
+    const processRun = fc.record({ steps: fc.array(step, { maxLength: 60 }), survivors: fc.nat({ max: 8 }) });
+    fc.assert(
+      fc.property(fc.nat(), fc.array(processRun, { minLength: 1, maxLength: 6 }), (seed, processRuns) => {
+        const random = seededRandom(seed);
+        const fixture = new LogFixture(8192, seed);
+        let snapshot: LogPosition | null = null;
+        /** The index and term of the last acknowledged entry. */
+        const durableEnd = (): { index: number; term: number } => {
+          const state = fixture.states[fixture.acknowledged];
+          const [index = 0, inTerm = 0] = (state?.entries.at(-1) ?? state?.base ?? '')
+            .split(/[@ ]/)
+            .map(Number);
+          return { index, term: inTerm };
+        };
+        fixture.open();
+        for (const { steps, survivors } of processRuns) {
+          for (const step of steps) {
+            if (step === 'append') {
+              const batch = fixture.randomBatch(random, 2000);
+              if (batch.truncateFrom === null || batch.truncateFrom > (snapshot?.index ?? 0))
+                fixture.append(batch);
+            } else if (step === 'complete') {
+              if (fixture.disk.pending.length > 0)
+                fixture.disk.complete(random.below(fixture.disk.pending.length));
+            } else if (step === 'reset') {
+              fixture.disk.completeAll();
+              const end = durableEnd();
+              const inTerm = Math.max(end.term, fixture.states.at(-1)?.hardState.term ?? 0);
+              snapshot = positionOf(end.index + 1 + random.below(20), inTerm);
+              fixture.append(batchOf({ reset: snapshot }));
+            } else {
+              fixture.disk.completeAll();
+              const end = durableEnd();
+              if (end.index > (snapshot?.index ?? 0)) {
+                snapshot = positionOf(end.index, end.term);
+                fixture.store.dropUpTo(logIndex(Math.max(0, end.index - random.below(4))));
+              }
+            }
+          }
+          const { states, acknowledged } = fixture;
+          const keep = (): boolean => random.below(8) < survivors;
+          fixture.disk.kill(keep);
+          const found = contentsOf(fixture.open(snapshot));
+          const covered = snapshot?.index ?? 0;
+          const after = (entries: readonly string[]): string[] =>
+            entries.filter((entry) => Number.parseInt(entry, 10) > covered);
+          const wanted = states.slice(acknowledged).map(({ entries }) => after(entries).join('\n'));
+          expect(wanted).toContain(after(found.entries).join('\n'));
+          expect(Number(found.base.split('@')[0])).toBeLessThanOrEqual(covered);
+          expect(fixture.failures).toEqual([]);
+        }
+      }),
+      {
+        numRuns: randomRuns(300),
+        examples: [
+          // Regression: the process died after deleting only the later of two compacted segments, and the
+          // remaining log starts with a truncation.
+          [
+            2059641513,
+            [
+              { steps: ['complete', 'append', 'complete', 'complete'], survivors: 0 },
+              { steps: ['append', 'append'], survivors: 0 },
+              { steps: ['append', 'append', 'append', 'complete', 'snapshot'], survivors: 2 },
+              { steps: [], survivors: 0 },
+            ],
+          ],
+        ],
+      },
+    );
+  });
+});

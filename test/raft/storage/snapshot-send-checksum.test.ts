@@ -1,0 +1,57 @@
+import { describe, expect, it } from 'vitest';
+import type { StoredSnapshot } from '../../../src/raft/storage/stores.ts';
+import { memberFolder, type FolderFixture } from './folder-fixture.ts';
+
+const snapshotFiles = (fixture: FolderFixture): readonly string[] =>
+  fixture.disk.list().filter((name) => name.startsWith('snapshot-'));
+
+describe('sending a snapshot that was corrupted after it was stored', () => {
+  /** Reads the whole file in chunks, as for sending it to a follower. Returns the error messages. */
+  const send = (fixture: FolderFixture, stored: StoredSnapshot, chunk: number): readonly string[] => {
+    const file = fixture.folder.snapshots.open(stored);
+    const errors: string[] = [];
+    for (let from = 0; from < stored.bytes; from += chunk) {
+      file.read(from, Math.min(chunk, stored.bytes - from), (error) => {
+        if (error !== null) errors.push(error.message);
+      });
+      fixture.disk.completeAll();
+    }
+    file.close();
+    return errors;
+  };
+
+  it('fails for any flipped byte and any chunk size', () => {
+    const fixture = memberFolder();
+    const stored = fixture.takeSnapshot(5, 1);
+    const [name = ''] = snapshotFiles(fixture);
+    for (const chunk of [1, 3, 7, stored.bytes - 2, stored.bytes])
+      expect(send(fixture, stored, chunk)).toEqual([]);
+    for (let at = 0; at < stored.bytes; at += 1) {
+      fixture.flip(name, at);
+      for (const chunk of [4, 9, stored.bytes])
+        expect(send(fixture, stored, chunk), `byte ${at}`).not.toEqual([]);
+      fixture.flip(name, at);
+    }
+  });
+
+  it('allows chunks to be re-read, and verifies the checksum again when it starts over', () => {
+    const fixture = memberFolder();
+    const stored = fixture.takeSnapshot(5, 1);
+    const [name = ''] = snapshotFiles(fixture);
+    const file = fixture.folder.snapshots.open(stored);
+    const errors: unknown[] = [];
+    const read = (from: number, to: number): void => {
+      file.read(from, to - from, (error) => errors.push(error?.message ?? null));
+      fixture.disk.completeAll();
+    };
+    read(0, 10);
+    read(10, 20);
+    read(10, 20);
+    read(20, stored.bytes);
+    expect(errors).toEqual([null, null, null, null]);
+    fixture.flip(name, 30);
+    read(0, 20);
+    read(20, stored.bytes);
+    expect(errors.at(-1)).toContain('does not match its checksum any more');
+  });
+});

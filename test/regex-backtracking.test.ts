@@ -1,0 +1,53 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseSync } from 'oxc-parser';
+import { checkSync } from 'recheck';
+import { expect, it } from 'vitest';
+import { IS_DEEP } from './support/test-depth.ts';
+
+/**
+ * The folders of `src` whose regular expressions run on untrusted input: texts, names, replies of nodes, and
+ * files.
+ */
+const FOLDERS = ['chat', 'client', 'web', 'transport', 'node', 'status', 'uploads'];
+const SOURCE = join(import.meta.dirname, '../src');
+
+interface Pattern {
+  readonly pattern: string;
+  readonly flags: string;
+  readonly file: string;
+}
+
+interface AstNode {
+  readonly type?: string;
+  readonly regex?: Omit<Pattern, 'file'>;
+}
+
+/** Returns a file's regex literals. `JSON.stringify` only serves to visit every node of the syntax tree. */
+function patternsIn(file: string): readonly Pattern[] {
+  const found: Pattern[] = [];
+  JSON.stringify(parseSync(file, readFileSync(file, 'utf8')).program, (_, node: AstNode | null) => {
+    if (node?.type === 'Literal' && node.regex !== undefined) found.push({ ...node.regex, file });
+    return typeof node === 'bigint' ? 0 : node;
+  });
+  return found;
+}
+
+it('no regular expression on untrusted input can backtrack catastrophically (ReDoS)', () => {
+  const files = FOLDERS.flatMap((folder) =>
+    readdirSync(join(SOURCE, folder), { recursive: true, encoding: 'utf8' })
+      .filter((name) => /\.(tsx?|js)$/.test(name))
+      .map((name) => join(SOURCE, folder, name)),
+  );
+  const patterns = new Map(
+    files.flatMap(patternsIn).map((it) => [`/${it.pattern}/${it.flags}`, it] as const),
+  );
+  expect(patterns.size).toBeGreaterThan(200);
+  const sample = [...patterns].filter((_, index) => IS_DEEP || index % 40 === 0);
+  const slow = sample.flatMap(([literal, { pattern, flags, file }]) => {
+    const found = checkSync(pattern, flags, { timeout: 60_000 });
+    const example = found.status === 'vulnerable' ? `, as with ${found.attack.pattern}` : '';
+    return found.status === 'safe' ? [] : [`${file}: ${literal} is ${found.status}${example}`];
+  });
+  expect(slow).toEqual([]);
+});

@@ -1,0 +1,71 @@
+import { expect } from 'vitest';
+import type { Contents, StoredClient, StoredConversations } from './release-contents.ts';
+import type { Dialogue } from './dialogue.ts';
+
+/**
+ * Checks through the protocol that all data of a stored release is intact. This empties the mailboxes, so it
+ * works only once.
+ */
+export async function expectStoredData(
+  { accounts, program, forgotten, talk: conversations, operated, version6 }: Contents,
+  connect: () => Dialogue | Promise<Dialogue>,
+): Promise<void> {
+  await expectClientResumes(program, await connect());
+  const [expired] = await (await connect()).askTagged(`#hello|hello|${forgotten}|2`);
+  expect(expired).toMatch(/^#hello\|expired\|/);
+  if (conversations !== undefined) await expectConversations(conversations, connect);
+  if (version6 !== undefined) await expectReplies(version6, await connect());
+  if (operated !== undefined) {
+    const { command, reply } = operated.refused;
+    expect(await (await connect()).askTagged(`#q|${command}`)).toEqual(reply);
+    const guest = await (await connect()).askTagged(`#q|register|${operated.invitation}|another|secret`);
+    expect(guest.at(-1)).toMatch(/^#q\|ok\|/);
+  }
+  for (const { name, password, mail } of accounts) {
+    const person = await connect();
+    const words = password === null ? '' : `|${password}`;
+    expect(await person.ask(`0|${name}123${words}`)).toEqual([`user : ${name} is now logged in`]);
+    const [, ...found] = await person.ask(`4|${name}123`);
+    expect(found, `the mail of ${name}`).toEqual(mail);
+  }
+}
+
+async function expectConversations(
+  { account, asked, device, unacknowledged }: StoredConversations,
+  connect: () => Dialogue | Promise<Dialogue>,
+): Promise<void> {
+  const person = await connect();
+  await person.ask(`0|${account}123`);
+  await expectReplies(asked, person);
+  const phone = await connect();
+  expect(await phone.askTagged(`#hello|hello|${device}|3|device`)).toEqual(['#hello|ok|Hello']);
+  expect(await phone.takePushed(unacknowledged.length)).toEqual(unacknowledged);
+}
+
+async function expectReplies(asked: StoredConversations['asked'], person: Dialogue): Promise<void> {
+  for (const { command, reply } of asked)
+    expect(withoutNewFields(await person.askTagged(`#q|${command}`), reply)).toEqual(reply);
+}
+
+/**
+ * Strips the fields that the stored lines lack. The protocol lets later releases append fields to a line,
+ * each after a `;`.
+ */
+const withoutNewFields = (lines: readonly string[], stored: readonly string[]): readonly string[] =>
+  lines.map((line, index) => {
+    const known = stored[index];
+    return known !== undefined && line.startsWith(`${known};`) ? known : line;
+  });
+
+/**
+ * Reconnects the stored client, and checks that it gets its unacknowledged messages and its earlier replies
+ * again.
+ */
+async function expectClientResumes(program: StoredClient, dialogue: Dialogue): Promise<void> {
+  const hello = `#hello|hello|${program.clientId}|${program.floor}`;
+  expect(await dialogue.askTagged(hello)).toEqual(['#hello|ok|Hello']);
+  expect(await dialogue.takePushed(program.unacknowledged.length)).toEqual(program.unacknowledged);
+  for (const { command, reply } of program.answered) expect(await dialogue.askTagged(command)).toEqual(reply);
+  for (const command of program.confirmed)
+    expect((await dialogue.askTagged(command)).join()).toMatch(/^#\d+\|below-floor\|/);
+}

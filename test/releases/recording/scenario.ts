@@ -1,0 +1,195 @@
+/*
+ * The scenario that runs on a release while it is recorded. It stores one example of every kind of data, and
+ * returns the replies that later versions must reproduce.
+ */
+
+import type { Contents, StoredAccount } from '../release-contents.ts';
+import type { Dialogue } from '../dialogue.ts';
+import { recordOperatorCommands } from './operator-commands.ts';
+import { ConversationScenario } from './conversations.ts';
+import { Version6Scenario } from './version-6.ts';
+
+/** One password in two Unicode normalization forms, which a release may or may not treat as equal. */
+const COMPOSED = 'Crème brûlée'.normalize('NFC');
+const DECOMPOSED = COMPOSED.normalize('NFD');
+
+const PEOPLE: readonly { readonly name: string; readonly password: string | null }[] = [
+  { name: 'wayne', password: null },
+  { name: 'Mason', password: 'correct horse|battery staple ' },
+  { name: 'claire', password: COMPOSED },
+  { name: 'denis', password: DECOMPOSED },
+];
+
+const LONG_BYTES = 8_000;
+const repeatToMaxLength = (text: string): string =>
+  text.repeat(Math.floor(LONG_BYTES / Buffer.byteLength(text)));
+const TEXTS: readonly string[] = [
+  'hello',
+  ' fields | bars || and blanks ',
+  '👨‍👩‍👧‍👦 👍🏽 🇫🇷 🏳️‍🌈',
+  'Übergrößenträger, 日本語, שלום, नमस्ते',
+  'a tab\tand \u001b[31mred\u001b[0m',
+  repeatToMaxLength('All work and no play makes Jack a dull boy. '),
+  repeatToMaxLength('🐈'),
+];
+
+/** An account without a password, which receives the messages of clients. */
+export const BOX = 'box';
+const accountId = (name: string): string => `${name}123`;
+const clientId = (name: string): string => `${name}-of-the-stored-data`;
+const CLIENTS_PER_ACCOUNT = 2;
+
+/** The cluster limits that the scenario needs. */
+export const SCENARIO_LIMITS = { clientsPerAccount: CLIENTS_PER_ACCOUNT };
+
+/** Sends a command, and throws unless it succeeds. */
+async function expectOk(dialogue: Dialogue, command: string): Promise<void> {
+  const reply = await dialogue.askTagged(`#t|${command}`);
+  if (reply.at(-1)?.startsWith('#t|ok|') !== true) throw new Error(`${command}: ${reply.join('\n')}`);
+}
+
+/** The cluster that the scenario runs on. */
+export interface ScenarioCluster {
+  connect(node: string): Promise<Dialogue>;
+  /**
+   * Posts an operator command over HTTP. Resolves with the response, or null if the release has no such
+   * route.
+   */
+  operatorCommand(
+    path: string,
+    body: Readonly<Record<string, unknown>>,
+  ): Promise<Readonly<Record<string, unknown>> | null>;
+  /** Makes some of the nodes take a snapshot now. */
+  takeSnapshots(): Promise<void>;
+}
+
+/** Runs the whole scenario, with a snapshot in the middle. */
+export async function runScenario(
+  cluster: ScenarioCluster,
+): Promise<Omit<Contents, 'nodes' | 'hashes' | 'chat'>> {
+  for (const { name, password } of PEOPLE)
+    await visit(cluster, 'n1', `1|${name}${password === null ? '' : `|${password}`}`);
+  await visit(cluster, 'n2', `1|${BOX}`);
+  await visit(cluster, 'n2', '1|leaver', `5|${accountId('leaver')}`);
+  const forgotten = await expireClient(cluster);
+  const ann = await cluster.connect('n1');
+  await expectOk(ann, '1|ann|secret');
+  const reader = await cluster.connect('n3');
+  await expectOk(reader, '1|reader');
+
+  const mail = new Map<string, string[]>(PEOPLE.map(({ name }) => [name, []]));
+  const write = async (texts: readonly string[]): Promise<void> => {
+    for (const text of texts) {
+      await expectOk(ann, `3|reader|${text}`);
+      const [shown = ''] = await reader.takePushed(1);
+      for (const [name, kept] of mail) {
+        await expectOk(ann, `3|${name}|${text}`);
+        kept.push(shown.replace(/^ann: /, 'ann sends: '));
+      }
+    }
+  };
+  await write(TEXTS);
+  const program = new NumberedClient(await cluster.connect('n2'));
+  await program.begin(ann);
+  const conversations = await ConversationScenario.begin(cluster);
+  const operated = await recordOperatorCommands(cluster);
+  const version6 = await Version6Scenario.begin(cluster);
+  await cluster.takeSnapshots();
+  await version6?.afterSnapshot();
+  await conversations?.afterSnapshot();
+  await write(['after the snapshot', ...TEXTS]);
+  await program.afterSnapshot(ann);
+  return {
+    accounts: [
+      ...PEOPLE.map((person): StoredAccount => ({ ...person, mail: mail.get(person.name) ?? [] })),
+      { name: BOX, password: null, mail: ['robot sends: from a program'] },
+    ],
+    program: program.finalState(),
+    forgotten,
+    ...(operated === undefined ? {} : { operated }),
+    ...(version6 === null ? {} : { version6: await version6.recordReplies() }),
+    ...(conversations === null ? {} : { talk: await conversations.finalState() }),
+  };
+}
+
+/** Runs the commands on a new connection, then disconnects. */
+async function visit(cluster: ScenarioCluster, node: string, ...commands: readonly string[]): Promise<void> {
+  const visitor = await cluster.connect(node);
+  for (const command of [...commands, 'bye']) await expectOk(visitor, command);
+}
+
+/** Logs in one more client than an account may have, so that the oldest expires. Returns that client's ID. */
+async function expireClient(cluster: ScenarioCluster): Promise<string> {
+  await visit(cluster, 'n3', '1|restless');
+  const names = Array.from({ length: CLIENTS_PER_ACCOUNT + 1 }, (_, index) => clientId(`client-${index}`));
+  for (const name of names) {
+    const client = await cluster.connect('n3');
+    await client.askTagged(`#hello|hello|${name}|1`);
+    await client.askTagged(`#1|0|${accountId('restless')}`);
+    await expectOk(client, 'bye');
+  }
+  return names[0] ?? '';
+}
+
+/**
+ * A client that numbers its requests (part 2 of the protocol). It stays connected to the end, and leaves some
+ * messages unacknowledged.
+ */
+class NumberedClient {
+  readonly #dialogue: Dialogue;
+  readonly #answered: {
+    readonly number: number;
+    readonly command: string;
+    readonly reply: readonly string[];
+  }[] = [];
+  readonly #unacknowledged: string[] = [];
+  #floor = 1;
+
+  constructor(dialogue: Dialogue) {
+    this.#dialogue = dialogue;
+  }
+
+  async begin(friend: Dialogue): Promise<void> {
+    await this.#dialogue.askTagged(`#hello|hello|${clientId('robot')}|1`);
+    await this.#do('1|robot|of iron', '3|ann|from a program', '3|nobody|to nobody', '1|ann');
+    await expectOk(friend, `3|${BOX}|for whoever opens it`);
+    await expectOk(friend, `3|${BOX}|🎁`);
+    // The stored result of this command contains the messages that it took from the mailbox.
+    await this.#do(`4|${accountId(BOX)}`);
+    await this.#read(friend, 'read', 'not read yet');
+    await this.#do(`6|${this.#unacknowledged.shift()?.split('|')[0]?.slice(1)}`);
+    this.#floor = 3;
+    await this.#dialogue.askTagged(`#hello|hello|${clientId('robot')}|${this.#floor}`);
+  }
+
+  async afterSnapshot(friend: Dialogue): Promise<void> {
+    await this.#read(friend, 'nor this 📬');
+    await this.#do(`3|${BOX}|from a program`, '5|wayne123');
+  }
+
+  finalState(): Contents['program'] {
+    const isConfirmed = ({ number }: { readonly number: number }): boolean => number < this.#floor;
+    return {
+      clientId: clientId('robot'),
+      floor: this.#floor,
+      answered: this.#answered
+        .filter((it) => !isConfirmed(it))
+        .map(({ command, reply }) => ({ command, reply })),
+      confirmed: this.#answered.filter(isConfirmed).map(({ command }) => command),
+      unacknowledged: this.#unacknowledged,
+    };
+  }
+
+  async #do(...commands: readonly string[]): Promise<void> {
+    for (const words of commands) {
+      const number = this.#answered.length + 1;
+      const command = `#${number}|${words}`;
+      this.#answered.push({ number, command, reply: await this.#dialogue.askTagged(command) });
+    }
+  }
+
+  async #read(friend: Dialogue, ...texts: readonly string[]): Promise<void> {
+    for (const text of texts) await expectOk(friend, `3|robot|${text}`);
+    this.#unacknowledged.push(...(await this.#dialogue.takePushed(texts.length)));
+  }
+}

@@ -1,0 +1,11 @@
+import { describe, expect, it } from 'vitest';
+import { randomRuns } from '../support/test-depth.ts';
+import { FileWorld } from './files/file-world.ts';
+
+describe('file replication under crashes, lost or full disks, aborted uploads and deletions', () => {
+  it('stores a file on a majority before it is sent, copies it to all nodes and leaves no orphans', () => {
+    // `run` injects random faults for 400 steps, lets the cluster recover, and throws if a check fails.
+    for (let seed = 1; seed <= randomRuns(400); seed++)
+      expect(() => new FileWorld(seed).run(400), `seed ${seed}`).not.toThrow();
+  });
+});

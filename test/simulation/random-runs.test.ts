@@ -1,0 +1,73 @@
+/*
+ * Random simulated runs. Each seed determines the cluster size, the client workload and the faults. A run
+ * fails if it breaks a Raft invariant, disagrees with the reference model of the chat, or does not recover.
+ * The budget `within` destroys at most a minority of the disks; `over` destroys more.
+ */
+
+import { describe, expect, it } from 'vitest';
+import { drawPlan } from './faults/draw-plan.ts';
+import type { Budget } from './faults/plan.ts';
+import { failureReport } from './report/failure-report.ts';
+import { run } from './run.ts';
+import { IS_DEEP, randomRuns } from '../support/test-depth.ts';
+
+/** For longer runs, use `npm run simulate -- --for 8h`. */
+const RUNS = randomRuns(48);
+const RUNS_OVER_BUDGET = randomRuns(16);
+const RUNS_WITH_ROOMS = randomRuns(16);
+const SEEDS_PER_TEST = 4;
+const STEPS = IS_DEEP ? 12_000 : 4_000;
+
+/** Splits the seeds from 1 to `runs` into [first, last] ranges, one for each test. */
+const seedRanges = (runs: number) =>
+  Array.from({ length: Math.ceil(runs / SEEDS_PER_TEST) }, (_, group): [number, number] => [
+    group * SEEDS_PER_TEST + 1,
+    Math.min((group + 1) * SEEDS_PER_TEST, runs),
+  ]);
+
+function expectNoFailure(first: number, last: number, budget: Budget, theme: string | null = null): void {
+  for (let seed = first; seed <= last; seed += 1) {
+    const outcome = run(drawPlan(seed, { nodes: null, steps: STEPS, budget, theme }));
+    expect(outcome.failure, failureReport(outcome, 40)).toBeNull();
+  }
+}
+
+describe('simulated cluster under random faults', () => {
+  it.each(seedRanges(RUNS))('holds all invariants, seeds %i to %i', (first, last) => {
+    expectNoFailure(first, last, 'within');
+  });
+});
+
+describe('simulated cluster that loses a majority of its disks', () => {
+  it.each(seedRanges(RUNS_OVER_BUDGET))(
+    'gives no wrong answers, refuses with a clear error and deletes nothing, seeds %i to %i',
+    (first, last) => {
+      expectNoFailure(first, last, 'over');
+    },
+  );
+});
+
+describe('simulated cluster that is upgraded to rooms, history and devices', () => {
+  it.each(seedRanges(RUNS_WITH_ROOMS))(
+    'shows all devices of an account the same messages, complete and in order, seeds %i to %i',
+    (first, last) => {
+      expectNoFailure(first, last, 'within', 'rooms');
+    },
+  );
+});
+
+describe('simulated cluster under version 6 of the chat rules', () => {
+  const FEATURES =
+    'comment files activity-read mute picture remove-picture invitation display found-as until hours settings revoke-imported';
+
+  it.runIf(IS_DEEP)('exercises every version 6 feature in a run that also installs a snapshot', () => {
+    const unusedFeatures = new Set(FEATURES.split(' '));
+    for (let seed = 1; seed <= 60 && unusedFeatures.size > 0; seed += 1) {
+      const outcome = run(drawPlan(seed, { nodes: null, steps: STEPS, budget: 'within', theme: 'rooms' }));
+      expect(outcome.failure, failureReport(outcome, 40)).toBeNull();
+      if (outcome.counts['installed'] !== 0)
+        for (const feature of Object.keys(outcome.counts)) unusedFeatures.delete(feature);
+    }
+    expect([...unusedFeatures]).toEqual([]);
+  });
+});

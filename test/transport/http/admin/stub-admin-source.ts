@@ -1,0 +1,32 @@
+import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
+import type { AdminSource } from '../../../../src/transport/http/admin/admin-source.ts';
+
+const REFUSING: Partial<AdminSource> = {
+  administer: (_request, done) => done({ kind: 'refused', why: 'Not here.' }),
+  conversationLimits: () => null,
+  fileLimits: () => null,
+  chatLimits: () => null,
+  openBackup: async () => 'Nothing to save.',
+  people: {
+    views: () => null,
+    conversations: () => null,
+    operate: (_operator, _command, done) => done('refused'),
+  },
+  imports: {
+    exportViews: () => new ChatMachine().exportViews(),
+    isCurrentWithin: async () => true,
+    importBatch: (_command, done) => done('refused'),
+    uploadTicket: () => null,
+    page: () => null,
+  },
+  httpAddressOf: () => null,
+  logRequest: () => undefined,
+  settings: () => ({}),
+};
+
+/**
+ * A stub `AdminSource` that refuses every request, with the given overrides. Members that only one route
+ * needs are left out, and its tests supply them.
+ */
+export const adminSourceWith = (changes: Partial<AdminSource> = {}): AdminSource =>
+  ({ ...REFUSING, ...changes }) as AdminSource;

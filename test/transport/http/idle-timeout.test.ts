@@ -1,0 +1,174 @@
+/* The HTTP server closes idle connections. A slow route must answer in time or keep its connection open. */
+
+import { createWriteStream, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import type { FileViews } from '../../../src/chat/views/integration-views.ts';
+import type { PeopleViews } from '../../../src/chat/views/people-views.ts';
+import { requestHttp } from '../../../src/cli/api/query-node.ts';
+import type { FileStore } from '../../../src/uploads/file-store.ts';
+import type { SnapshotFile } from '../../../src/raft/storage/stores.ts';
+import { AdminGuard } from '../../../src/transport/http/admin/admin-guard.ts';
+import {
+  buildHttpApp,
+  routesOf,
+  startHttpServer,
+  type HttpServerOptions,
+} from '../../../src/transport/http/http-server.ts';
+import { IS_DEEP } from '../../support/test-depth.ts';
+import { statusWith } from './stub-status.ts';
+import { adminSourceWith } from './admin/stub-admin-source.ts';
+
+/** The server closes a connection that is idle for this long, unless its route extends the timeout. */
+const CLOSED_AFTER_MS = 10_000;
+
+/** For the current request: how often the route called on other nodes, and the response body. */
+const seen = { asked: 0, answer: '' };
+/** Starts false, as if the webhook had been created on another node. */
+let isHookKnown = false;
+const neverAnswer = (): void => void (seen.asked += 1);
+
+/** A partitioned node, whose calls to the other nodes never complete. */
+const partitionedNode: HttpServerOptions = {
+  address: { host: '127.0.0.1', port: 0 },
+  source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
+  admin: adminSourceWith({
+    administer: neverAnswer,
+    conversationLimits: () => ({ rooms: 1 }) as never,
+    // The worst case: the first half of the change succeeds late, and the second half hangs.
+    limitConversations: (_limits, done) => void setTimeout(done, 7_900, 'done'),
+    fileLimits: () => ({ file: 1, inAll: 1, ofSender: 1 }),
+    limitFiles: neverAnswer,
+    people: {
+      views: () => ({ webhooks: [], last: 0, called: () => null }) as unknown as PeopleViews,
+      conversations: () => null,
+      operate: neverAnswer,
+    },
+  }),
+  hooks: {
+    views: () => ({ hasHook: () => isHookKnown, hasAccount: () => false }),
+    // Takes the longest time allowed.
+    isCurrentWithin: (ms) =>
+      new Promise((resolve) => {
+        setTimeout(() => {
+          isHookKnown = true;
+          resolve(true);
+        }, ms);
+      }),
+    nodeCommands: { submit: neverAnswer },
+  },
+  files: { store: {} as FileStore, views: () => null },
+  maxConnections: 64,
+};
+
+/** Runs enough event loop turns for a request to reach its route. */
+async function turns(): Promise<void> {
+  for (let turn = 0; turn < 20; turn++) await new Promise(setImmediate);
+}
+
+const MEMBER = { id: 'n9', peer: '127.0.0.1:1', client: '127.0.0.1:2', http: '127.0.0.1:3' };
+/**
+ * Request bodies that make these routes call on other nodes. All other writing routes accept an empty body.
+ */
+const BODIES: Readonly<Record<string, object>> = {
+  'POST /members': MEMBER,
+  'POST /members/:id/replace': MEMBER,
+  'POST /limits': { rooms: 2, fileMB: 2 },
+  'POST /hooks/:code': { text: 'disk full' },
+  'POST /people': { name: 'zoe' },
+  'POST /people/:name/clear': { mail: 'kept' },
+  'POST /people/:name/ban': { reason: 'loud' },
+  'POST /registration': { registration: 'open' },
+  'POST /webhooks': { room: 'den', name: 'cron' },
+  'POST /people/:name/address': { mail: '' },
+  'POST /login': { issuer: 'off' },
+  'POST /mail': { server: 'off' },
+  'POST /push': { push: 'off', contact: '' },
+  'POST /push/services': { services: '' },
+  'POST /welcome': { rooms: '' },
+};
+
+describe('HTTP idle timeout', () => {
+  afterEach(() => {
+    vi.useRealTimers();
+    vi.restoreAllMocks();
+  });
+
+  it('is never reached by a route that waits for unreachable nodes', async () => {
+    const app = buildHttpApp(partitionedNode);
+    await app.ready();
+    vi.spyOn(AdminGuard.prototype, 'allows').mockReturnValue(true);
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+    for (const { method, url } of routesOf(app)) {
+      const name = `${method} ${url}`;
+      // Uploads have their own timeouts, and a purge (`/unsay`) reports progress while it runs.
+      if (method === 'GET' || method === 'HEAD' || url === '/files' || url.endsWith('/unsay')) continue;
+      // Imports are refused at once, because this cluster's version does not support them.
+      if (url.startsWith('/import')) continue;
+      // Restart permits and links to the replay involve no other node.
+      if (url.endsWith('/restart') || url.startsWith('/replay')) continue;
+      Object.assign(seen, { asked: 0, answer: '' });
+      const path = url.replace(':number', '1').replace(/:[a-z]+/g, 'zoe');
+      void app
+        .inject({ method: method as 'POST', url: path, payload: BODIES[name] ?? {} })
+        .then(({ body }) => (seen.answer = body));
+      await turns();
+      // Wait in real time for password hashing. The two excluded routes wait for a fake timer first.
+      if (!['/hooks/:code', '/limits'].includes(url))
+        while (seen.asked === 0 && seen.answer === '') await turns();
+      for (let ms = 100; ms < CLOSED_AFTER_MS; ms += 100) {
+        await vi.advanceTimersByTimeAsync(100);
+        await turns();
+      }
+      expect([name, seen]).toEqual([name, { asked: 1, answer: expect.stringMatching(/./) }]);
+    }
+  });
+
+  // Uses real delays of more than ten seconds.
+  it.runIf(IS_DEEP)('does not cut off a slow backup, file download or mail server check', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'conclave-silences-'));
+    const bytes = Buffer.from('the whole chat');
+    const snapshot = {
+      stored: { bytes: bytes.length },
+      read: (_offset: number, _bytes: number, done: (error: null, chunk: Buffer) => void) =>
+        done(null, bytes),
+      close: neverAnswer,
+    } as unknown as SnapshotFile;
+    const file = { id: 'a'.repeat(32), name: 'a.txt', type: 'text/plain', bytes: 14, checksum: 'b' };
+    writeFileSync(join(folder, file.id), bytes);
+    const store = { path: folder, find: () => sleep(12_000, folder) } as unknown as FileStore;
+    const views = { find: () => file } as unknown as FileViews;
+    vi.spyOn(AdminGuard.prototype, 'allows').mockReturnValue(true);
+    const server = await startHttpServer({
+      ...partitionedNode,
+      admin: adminSourceWith({
+        administer: neverAnswer,
+        limitConversations: neverAnswer,
+        openBackup: () => sleep(12_000, snapshot),
+        checkExternalServices: () => sleep(12_000, ['no mail goes out']),
+      }),
+      files: { store, views: () => views },
+    });
+    try {
+      const serverAddress = `127.0.0.1:${server.address.port}`;
+      const saved = join(folder, 'saved');
+      const [backup, picture, checks] = await Promise.all([
+        // The client's timeout is shorter than the delay, so this passes only if the node reports progress.
+        requestHttp(serverAddress, '/backup', {
+          timeoutMs: 8_000,
+          openDestination: () => createWriteStream(saved),
+        }),
+        fetch(`http://${serverAddress}/files/${file.id}/a.txt`),
+        requestHttp(serverAddress, '/checks', { timeoutMs: 30_000 }),
+      ]);
+      expect([backup.status, readFileSync(saved, 'utf8')]).toEqual([200, 'the whole chat']);
+      expect(checks.json()).toEqual({ wrong: ['no mail goes out'], notes: [] });
+      expect([picture.status, await picture.text()]).toEqual([200, 'the whole chat']);
+    } finally {
+      await server.close();
+      rmSync(folder, { recursive: true, force: true });
+    }
+  });
+});

@@ -1,0 +1,332 @@
+/*
+ * Every HTTP route declares who may use it (`admits`): anyone, programs on the node's own host, or operators.
+ */
+
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import type { FastifyInstance } from 'fastify';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { requestHttp } from '../../../src/cli/api/query-node.ts';
+import type { FileStore } from '../../../src/uploads/file-store.ts';
+import { holderKey, newSecret, operatorFinder, credentialsFor } from '../../../src/secrets/cluster-keys.ts';
+import type { Admits, Route } from '../../../src/transport/http/admin/admin-guard.ts';
+import {
+  buildHttpApp,
+  routesOf,
+  startHttpServer,
+  type HttpServer,
+  type HttpServerOptions,
+} from '../../../src/transport/http/http-server.ts';
+import { SingleSignOn } from '../../../src/transport/sso/single-sign-on.ts';
+import { ProviderClient } from '../../../src/transport/sso/provider.ts';
+import { statusWith } from './stub-status.ts';
+import { adminSourceWith } from './admin/stub-admin-source.ts';
+
+const HTTP_DOCS = readFileSync(new URL('../../../docs/http.md', import.meta.url), 'utf8');
+const ACCESS_BY_DOCS_LABEL: Readonly<Record<string, Admits>> = {
+  anywhere: 'anyone',
+  'own machine': 'own-machine',
+  operators: 'operators',
+};
+
+/**
+ * Parses the access level of each route from the table in docs/http.md. A row lists `GET /people/NAME`, and a
+ * bare path inherits the method before it.
+ */
+function documentedRoutes(): Readonly<Record<string, Admits | undefined>> {
+  const rows = HTTP_DOCS.split('\n').filter((line) => line.startsWith('| `'));
+  return Object.fromEntries(
+    rows.flatMap((row) => {
+      const [, requests = '', , from = ''] = row.split('|').map((cell) => cell.trim());
+      let method = '';
+      return Array.from(
+        requests.matchAll(/`(?:([A-Z]+) )?([/*][^`?]*)/g),
+        ([, explicitMethod, path = '']) => {
+          method = explicitMethod ?? method;
+          return [`${method} ${path}`, ACCESS_BY_DOCS_LABEL[from]];
+        },
+      );
+    }),
+  );
+}
+
+/**
+ * Normalizes path parameters, so that `/people/:name` (code) and `/people/NAME` (docs) both become
+ * `/people/:`.
+ */
+const normalizeParams = <It>(routes: Readonly<Record<string, It>>): Readonly<Record<string, It>> =>
+  Object.fromEntries(
+    Object.entries(routes).map(([route, it]) => [
+      route.replaceAll(/(?<=\/):?[A-Za-z]+(?=\/|$)/g, (part) => (/^:|^[A-Z]+$/.test(part) ? ':' : part)),
+      it,
+    ]),
+  );
+
+interface Caller {
+  readonly remoteAddress?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+const LOCAL_PROGRAM: Caller = {};
+const REMOTE_CALLER: Caller = { remoteAddress: '192.0.2.7' };
+/** Callers that connect from loopback, but must not be trusted as local programs. */
+const DISGUISED: Readonly<Record<string, Caller>> = {
+  'a page of the node': { headers: { origin: 'http://localhost:8001', 'sec-fetch-site': 'same-origin' } },
+  'a page of another site': { headers: { origin: 'https://evil.example', 'sec-fetch-site': 'cross-site' } },
+  'a form without an origin': { headers: { 'sec-fetch-site': 'same-origin', 'sec-fetch-mode': 'navigate' } },
+  ...Object.fromEntries(
+    [
+      ['x-forwarded-for', '127.0.0.1'],
+      ['x-forwarded-proto', 'https'],
+      ['x-forwarded-host', 'localhost'],
+      ['forwarded', 'for=127.0.0.1'],
+      ['via', '1.1 proxy'],
+      ['x-real-ip', '203.0.113.2'],
+      ['x-client-ip', '203.0.113.2'],
+      ['x-cluster-client-ip', '203.0.113.2'],
+      ['true-client-ip', '203.0.113.2'],
+      ['cf-connecting-ip', '203.0.113.2'],
+      ['cf-ray', '1'],
+      ['fastly-client-ip', '203.0.113.2'],
+      ['fly-client-ip', '203.0.113.2'],
+      ['x-azure-clientip', '203.0.113.2'],
+      ['x-amzn-trace-id', '1'],
+      ['x-envoy-external-address', '203.0.113.2'],
+      ['x-original-forwarded-for', '203.0.113.2'],
+      ['x-appengine-user-ip', '203.0.113.2'],
+      ['tailscale-user-login', 'ann@example.com'],
+      ['x-varnish', '1'],
+      // nginx sends this with every request when it is set up to pass WebSockets.
+      ['connection', 'upgrade'],
+    ].map(([name = '', value = '']) => [`a proxy that sends ${name}`, { headers: { [name]: value } }]),
+  ),
+};
+
+const options: HttpServerOptions = {
+  address: { host: '127.0.0.1', port: 0 },
+  source: { status: () => statusWith({ stateHash: 'abcd' }), ready: () => ({ ready: true, why: '' }) },
+  admin: adminSourceWith({ sharedSettings: () => ({ stored: null, nodes: [] }) }),
+  metrics: { scrape: async () => ({ type: 'text/plain', text: '' }), countResponse: () => undefined },
+  events: { subscribe: () => () => undefined },
+  hooks: {
+    views: () => null,
+    isCurrentWithin: async () => true,
+    nodeCommands: { submit: (_body, done) => done('refused') },
+  },
+  files: { store: {} as FileStore, views: () => null },
+  logins: new SingleSignOn({
+    provider: () => ({
+      issuer: '',
+      client: '',
+      secret: '',
+      name: '',
+      only: '',
+      mail: 'verified',
+      days: '30',
+    }),
+    key: () => null,
+    site: () => null,
+    client: new ProviderClient(),
+    nowMs: () => Date.now(),
+  }),
+  mail: { resolveLink: () => null, submitLinkCommand: (_body, done) => done('refused') },
+  maxConnections: 64,
+};
+
+const appWithoutSecret = buildHttpApp(options);
+await appWithoutSecret.ready();
+const routes = routesOf(appWithoutSecret).filter(({ method }) => method !== 'HEAD');
+const urlOf = ({ url }: Route): string =>
+  url.replace(':id', 'n3').replace(':name', 'zoe').replace(':number', '1').replace(':room', 'den');
+
+/** Whether the route gives the caller any response other than 403. */
+async function getsThrough(app: FastifyInstance, route: Route, caller: Caller): Promise<boolean> {
+  const method = route.method as 'GET';
+  // A streamed response never ends, so read only its headers.
+  const reply = await app.inject({ method, url: urlOf(route), payloadAsStream: true, ...caller });
+  reply.stream().destroy();
+  return reply.statusCode !== 403;
+}
+
+/** Returns the access levels whose routes admit the caller, and checks that all routes of a level agree. */
+async function accessLevelsFor(app: FastifyInstance, caller: Caller): Promise<ReadonlySet<Admits>> {
+  const open = new Map<Admits, Set<boolean>>();
+  // Skips `*`, which rebuilds the pages from source for each request, and the event stream.
+  for (const route of routes.filter(({ url }) => url !== '*' && url !== '/events')) {
+    const answers = open.get(route.admits) ?? new Set();
+    open.set(route.admits, answers.add(await getsThrough(app, route, caller)));
+  }
+  for (const [admits, answers] of open) expect([admits, answers.size]).toEqual([admits, 1]);
+  return new Set([...open].filter(([, answers]) => answers.has(true)).map(([admits]) => admits));
+}
+
+it('docs/http.md lists every route with its access level', () => {
+  const served = Object.fromEntries(routes.map(({ method, url, admits }) => [`${method} ${url}`, admits]));
+  expect(normalizeParams(documentedRoutes())).toEqual(normalizeParams(served));
+});
+
+it('throws when a route is added without an access level', () => {
+  expect(() => buildHttpApp(options).get('/new', () => 'anything')).toThrow('does not say who may use it');
+});
+
+describe('route access in a cluster without a secret', () => {
+  it('admits a local program to own-machine routes, but not to operator routes', async () => {
+    expect([...(await accessLevelsFor(appWithoutSecret, LOCAL_PROGRAM))]).toEqual(['anyone', 'own-machine']);
+  });
+
+  it('admits a remote caller only to public routes', async () => {
+    expect([...(await accessLevelsFor(appWithoutSecret, REMOTE_CALLER))]).toEqual(['anyone']);
+  });
+
+  it.each(Object.entries(DISGUISED))('admits %s only to public routes', async (_, caller) => {
+    expect([...(await accessLevelsFor(appWithoutSecret, caller))]).toEqual(['anyone']);
+  });
+
+  it('admits a local program only to public routes once a public URL is set', async () => {
+    const app = buildHttpApp({ ...options, proxies: { publicUrls: ['https://chat.example.com'] } });
+    expect([...(await accessLevelsFor(app, LOCAL_PROGRAM))]).toEqual(['anyone']);
+  });
+
+  it('shows the state hash in /status only to a local program', async () => {
+    const hashFor = async (caller: Caller) =>
+      (await appWithoutSecret.inject({ url: '/status', ...caller })).json().stateHash;
+    expect(await hashFor(LOCAL_PROGRAM)).toBe('abcd');
+    for (const caller of [REMOTE_CALLER, ...Object.values(DISGUISED)]) expect(await hashFor(caller)).toBe('');
+  });
+});
+
+it('admits callers without a key only to public routes in a cluster with a secret', async () => {
+  const app = buildHttpApp({ ...options, findOperator: () => null });
+  for (const caller of [LOCAL_PROGRAM, REMOTE_CALLER])
+    expect([...(await accessLevelsFor(app, caller))]).toEqual(['anyone']);
+  expect((await app.inject('/status')).json().stateHash).toBe('');
+});
+
+it('refuses cross-site subresource requests on every route', async () => {
+  const headers = { 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'no-cors', 'sec-fetch-dest': 'image' };
+  expect([...(await accessLevelsFor(appWithoutSecret, { headers }))]).toEqual([]);
+  expect((await appWithoutSecret.inject({ url: '/events', headers })).statusCode).toBe(403);
+});
+
+describe('route access over real connections', () => {
+  const secret = newSecret();
+  let server: HttpServer;
+  let proxied = 0;
+  let adminRequestCount = 0;
+
+  beforeAll(async () => {
+    const findOperator = operatorFinder({ secrets: [secret], plainPeers: 'refused', operators: [] });
+    const onProxied = (): number => (proxied += 1);
+    const admin: HttpServerOptions['admin'] = {
+      ...options.admin,
+      administer: (request, done) => {
+        adminRequestCount += 1;
+        options.admin.administer(request, done);
+      },
+    };
+    server = await startHttpServer({
+      ...options,
+      admin,
+      findOperator,
+      operatorKeySource: 'folder',
+      onProxied,
+    });
+  });
+
+  afterAll(() => server.close());
+
+  it("admits an operator with the data folder's key to every restricted route", async () => {
+    const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
+    for (const route of routes.filter(({ admits }) => admits !== 'anyone')) {
+      const method = route.method as 'GET';
+      const serverAddress = `127.0.0.1:${server.address.port}`;
+      const { status } = await requestHttp(serverAddress, urlOf(route), {
+        method,
+        timeoutMs: 10_000,
+        credentials,
+      });
+      expect([route.url, status]).not.toEqual([route.url, 403]);
+    }
+    expect(proxied).toBe(0);
+  });
+
+  it.each(['.', '..'])('routes the user name %s without normalizing the path', async (name) => {
+    const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
+    const serverAddress = `127.0.0.1:${server.address.port}`;
+    const { status } = await requestHttp(serverAddress, `/people/${name}`, {
+      timeoutMs: 10_000,
+      credentials,
+    });
+    expect(status).toBe(409);
+  });
+
+  it('does not run a refused request when its body arrives later', async () => {
+    const before = adminRequestCount;
+    const socket = connect(server.address.port, '127.0.0.1').setEncoding('latin1');
+    const page = 'Origin: https://evil.example\r\nContent-Type: application/json';
+    socket.write(`POST /upgrade HTTP/1.1\r\nHost: localhost\r\n${page}\r\nContent-Length: 2\r\n\r\n`);
+    const [answer] = await once(socket, 'data');
+    expect(answer).toMatch(/^HTTP\/1\.1 403 /);
+    socket.write('{}');
+    await once(socket, 'close');
+    expect(adminRequestCount).toBe(before);
+  });
+
+  it('stops reading an endless body after it has responded', async () => {
+    const maxBytes = 16 * 2 ** 20;
+    const piece = Buffer.alloc(64 * 1_024, 'a');
+    const paths = [
+      ...routes.filter(({ method }) => method !== 'GET').map((it) => `${it.method} ${urlOf(it)}`),
+      'GET /status',
+      'POST /status',
+      'POST /nowhere',
+      'POST /%zz',
+      'POST /files?ticket=none&name=a',
+    ];
+    const heads = paths.flatMap((path) => [
+      `${path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999999999\r\n\r\n`,
+      `${path} HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\nfffffffff\r\n`,
+    ]);
+    heads.push(
+      'POST /files HTTP/1.1\r\nHost: evil.example\r\nContent-Length: 99999999999\r\n\r\n',
+      'GET /pipe HTTP/1.1\r\nHost: evil.example\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n',
+    );
+    /** Sends an endless body. Returns the number of bytes sent and the start of the response. */
+    const flood = async (head: string): Promise<readonly [number, string]> => {
+      const socket = connect(server.address.port, '127.0.0.1').on('error', () => undefined);
+      let answer = '';
+      socket.on('data', (bytes) => (answer += bytes.toString('latin1')));
+      const closed = new Promise((resolve) => socket.once('close', resolve));
+      socket.write(head);
+      let sent = 0;
+      while (!socket.destroyed && sent <= maxBytes) {
+        sent += piece.byteLength;
+        if (!socket.write(piece))
+          await Promise.race([new Promise((resolve) => socket.once('drain', resolve)), closed]);
+      }
+      socket.destroy();
+      return [sent, answer.slice(0, 13)];
+    };
+    // The server closes the oldest of more than 64 connections.
+    for (let first = 0; first < heads.length; first += 32)
+      await Promise.all(
+        heads.slice(first, first + 32).map(async (head) => {
+          const [sent, answer] = await flood(head);
+          expect([head, answer]).toEqual([head, expect.stringMatching(/^HTTP\/1\.1 [245]/)]);
+          expect([head, sent <= maxBytes]).toEqual([head, true]);
+        }),
+      );
+  });
+
+  it('refuses a request from nginx with only proxy_pass, and reports the proxy', async () => {
+    const socket = connect(server.address.port, '127.0.0.1').setEncoding('latin1');
+    let answer = '';
+    socket.on('data', (piece: string) => (answer += piece));
+    const host = `127.0.0.1:${server.address.port}`;
+    socket.write(`POST /transfer HTTP/1.0\r\nHost: ${host}\r\nConnection: close\r\n\r\n`);
+    await once(socket, 'close');
+    expect(answer).toMatch(/^HTTP\/1\.1 403 /);
+    expect(proxied).toBe(1);
+  });
+});

@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest';
+import { PipeHarness } from '../pipe/pipe-harness.ts';
+import { SimulatedIrcClient } from './simulated-irc-client.ts';
+
+/** Sends TOPIC and returns the reply. */
+function requestTopic(client: SimulatedIrcClient): string {
+  const from = client.received.length;
+  client.send('TOPIC #tea');
+  for (let turns = 0; turns < 3; turns += 1) client.turn();
+  return client.received.slice(from);
+}
+
+test('TOPIC names the setter and time of a recent change, and searches only once for an old one', () => {
+  const harness = new PipeHarness();
+  const zoe = harness.connect();
+  zoe.send('1|ann|secret', '1|zoe|secret', 'create|#tea|open|all', 'topic|#tea|green');
+  const logInAnn = (): SimulatedIrcClient => {
+    const ann = new SimulatedIrcClient(harness).logIn('ann');
+    ann.send('JOIN #tea');
+    for (let turns = 0; turns < 8; turns += 1) ann.turn();
+    return ann;
+  };
+  expect(requestTopic(logInAnn())).toMatch(/ 332 ann #tea :green\r\n\S+ 333 ann #tea zoe \d+\r\n$/);
+
+  zoe.send(...Array.from({ length: 600 }, (_, n) => `3|#tea|line ${n}`));
+  const ann = logInAnn();
+  const { views } = ann.session;
+  let pages = 0;
+  const page = views.page.bind(views);
+  views.page = (...query) => {
+    pages += 1;
+    return page(...query);
+  };
+  expect(requestTopic(ann)).toMatch(/ 332 ann #tea :green\r\n$/);
+  const before = pages;
+  expect(requestTopic(ann)).toMatch(/ 332 ann #tea :green\r\n$/);
+  expect(pages).toBe(before);
+  zoe.send('topic|#tea|black');
+  expect(requestTopic(ann)).toMatch(/ 333 ann #tea zoe \d+\r\n/);
+});

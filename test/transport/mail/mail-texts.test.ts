@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest';
+import { MAIL_TEXTS, fillPlaceholders, languageFor } from '../../../src/transport/mail/mail-texts.ts';
+import { texts as de } from '../../../src/web/chat/i18n/de.ts';
+import { texts as en } from '../../../src/web/chat/i18n/en.ts';
+import { texts as es } from '../../../src/web/chat/i18n/es.ts';
+import { texts as fr } from '../../../src/web/chat/i18n/fr.ts';
+import { LANGUAGES } from '../../../src/web/chat/i18n/say.ts';
+
+const PAGE_TEXTS = { en, de, fr, es };
+
+test('has every language of the chat page, and quotes its sign-in button exactly', () => {
+  expect(Object.keys(MAIL_TEXTS).toSorted()).toEqual(Object.keys(LANGUAGES).toSorted());
+  for (const code of Object.keys(PAGE_TEXTS) as (keyof typeof PAGE_TEXTS)[]) {
+    const button = PAGE_TEXTS[code].signInWith.replace('{name}', '{company}');
+    expect(MAIL_TEXTS[code].ssoText).toContain(button);
+  }
+});
+
+test('uses the same placeholders in every language', () => {
+  const placeholders = (text: string) => (text.match(/\{[a-z]+\}/g) ?? []).toSorted();
+  for (const texts of Object.values(MAIL_TEXTS))
+    for (const [name, text] of Object.entries(texts))
+      expect(placeholders(text), text).toEqual(placeholders(MAIL_TEXTS.en[name as keyof typeof texts]));
+});
+
+test.each([
+  ['de-AT,de;q=0.9,en;q=0.8', 'de'],
+  ['pt-BR, es;q=0.5', 'es'],
+  ['fr;q=1', 'fr'],
+  ['ja', 'en'],
+  ['', 'en'],
+  [undefined, 'en'],
+  ['__proto__,constructor', 'en'],
+  [`${'x,'.repeat(10_000)}de`, 'en'],
+])('languageFor maps Accept-Language %.40s to %s', (accepted, language) => {
+  expect(languageFor(accepted)).toBe(language);
+});
+
+test('fillPlaceholders does not expand placeholders inside a value', () => {
+  expect(fillPlaceholders('{name} and {owner}', { name: '{owner}', owner: 'ben' })).toBe('{owner} and ben');
+});

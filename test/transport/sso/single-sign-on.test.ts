@@ -1,0 +1,272 @@
+/*
+ * Tests OpenID Connect sign-in against two local providers: a standard one, and `odd`, which tests can make
+ * misbehave. In a verified login ticket, `company` is the user's ID at the identity provider.
+ */
+
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { Provider } from '../../../src/chat/state/login-and-mail.ts';
+import { SingleSignOn, hashOf } from '../../../src/transport/sso/single-sign-on.ts';
+import { ProviderClient } from '../../../src/transport/sso/provider.ts';
+import {
+  CLIENT,
+  CertifiedProvider,
+  LoginBrowser,
+  ConfigurableProvider,
+} from '../../support/identity-providers.ts';
+
+const SITE = 'https://chat.example.com';
+const REDIRECT_URI = `${SITE}/login/done`;
+const TAB_CODE = 'the code of a tab';
+/** Far from the real time, so that tests fail if the code uses the system clock instead of the cluster's. */
+const NOON = 1_769_860_800_000;
+
+let nowMs = NOON;
+let standardProvider: CertifiedProvider;
+let odd: ConfigurableProvider;
+
+const open: { close(): void }[] = [];
+beforeEach(async () => {
+  nowMs = NOON;
+  standardProvider = await CertifiedProvider.open([REDIRECT_URI]);
+  odd = await ConfigurableProvider.open();
+  open.push(standardProvider, odd);
+});
+afterEach(() => {
+  for (const it of open.splice(0)) it.close();
+});
+
+const providerAt = (issuer: string, overrides: Partial<Provider> = {}): Provider => ({
+  issuer,
+  ...CLIENT,
+  name: 'Example Ltd',
+  only: '',
+  mail: 'verified',
+  days: '30',
+  ...overrides,
+});
+
+/** The `SingleSignOn` of one node. Nodes share nothing but the key. */
+const node = (provider: Provider | null, key = 'a key of all nodes', site = SITE): SingleSignOn =>
+  new SingleSignOn({
+    provider: () => provider,
+    key: () => key,
+    site: () => site,
+    client: new ProviderClient(standardProvider.ca),
+    nowMs: () => nowMs,
+  });
+
+interface Callback {
+  /** The query string with which the provider redirects the browser back. */
+  readonly query: string;
+  readonly cookie: string;
+}
+
+/** Begins a sign-in, and follows the provider's redirects up to the callback. */
+async function visitProvider(sso: SingleSignOn, code = TAB_CODE): Promise<Callback> {
+  const { url, cookie } = await sso.begin(hashOf(code));
+  const back = await new LoginBrowser(standardProvider.ca).visit(url, REDIRECT_URI);
+  return { query: new URL(back).search.slice(1), cookie };
+}
+
+/** Resolves to `code: message` of the rejection, or to "let in" on success. */
+const outcomeOf = (promise: Promise<unknown>): Promise<string> =>
+  promise.then(
+    () => 'let in',
+    (error: Error & { code: string }) => `${error.code}: ${error.message}`,
+  );
+
+describe('SingleSignOn flow', () => {
+  it('finishes on any node, and any node can verify the login ticket', async () => {
+    const provider = providerAt(standardProvider.issuer);
+    const [one, other, third] = [node(provider), node(provider), node(provider)];
+    const { query, cookie } = await visitProvider(one);
+    const loginTicket = await other.finish(query, cookie);
+    expect(third.verifyLoginTicket(loginTicket, TAB_CODE)).toEqual({
+      company: expect.stringMatching(/^[0-9a-f]{32}$/),
+      mail: 'ann@example.com',
+      name: 'ann',
+      displayName: 'Anna Müller',
+    });
+    expect(cookie.length + loginTicket.length, 'both fit in a cookie and a URL').toBeLessThan(2_000);
+  });
+
+  it('derives a stable ID from the subject, regardless of the name', async () => {
+    const sso = node(providerAt(standardProvider.issuer));
+    const signedInId = async (): Promise<string | undefined> => {
+      const { query, cookie } = await visitProvider(sso);
+      return sso.verifyLoginTicket(await sso.finish(query, cookie), TAB_CODE)?.company;
+    };
+    const ann = await signedInId();
+    standardProvider.currentUser = { sub: '42', name: 'Anna Schmidt' };
+    expect(await signedInId()).toBe(ann);
+    standardProvider.currentUser = { sub: '43', name: 'Anna Müller' };
+    expect(await signedInId()).not.toBe(ann);
+  });
+
+  it('rejects a stolen or replayed callback, and a foreign, altered or expired login ticket', async () => {
+    const sso = node(providerAt(standardProvider.issuer));
+    const [ann, eve] = [await visitProvider(sso), await visitProvider(sso, 'the code of another tab')];
+    expect(await outcomeOf(sso.finish(ann.query, '')), 'a link that was sent on').toMatch(
+      /^refused: .*another browser/,
+    );
+    expect(await outcomeOf(sso.finish(ann.query, eve.cookie)), 'the state of another login').toMatch(
+      /^refused: /,
+    );
+    const loginTicket = await sso.finish(ann.query, ann.cookie);
+    expect(await outcomeOf(sso.finish(ann.query, ann.cookie)), 'an address that is opened again').toMatch(
+      /^refused: /,
+    );
+    expect(sso.verifyLoginTicket(loginTicket, 'the code of another tab')).toBe(null);
+    expect(node(sso.provider, 'the key of another cluster').verifyLoginTicket(loginTicket, TAB_CODE)).toBe(
+      null,
+    );
+    expect(sso.verifyLoginTicket(`${loginTicket}x`, TAB_CODE)).toBe(null);
+    nowMs += 60_000;
+    expect(sso.verifyLoginTicket(loginTicket, TAB_CODE), 'a minute later').toBe(null);
+  });
+
+  it('rejects a sign-in after ten minutes, or if the provider has changed', async () => {
+    const sso = node(providerAt(standardProvider.issuer));
+    const { query, cookie } = await visitProvider(sso);
+    expect(await outcomeOf(node(providerAt(odd.issuer)).finish(query, cookie))).toMatch(
+      /^refused: the provider has/,
+    );
+    nowMs += 600_000;
+    expect(await outcomeOf(sso.finish(query, cookie))).toMatch(/^refused: .*ten minutes/);
+  });
+
+  it('check() detects an unregistered redirect URI and an unreachable provider', async () => {
+    const provider = providerAt(standardProvider.issuer);
+    expect(await outcomeOf(node(provider).check())).toBe('let in');
+    expect(await outcomeOf(node(provider, 'a key', 'https://other.example').check())).toContain(
+      'the redirect URI https://other.example/login/done',
+    );
+    standardProvider.close();
+    expect(await outcomeOf(node(provider).check())).toContain('cannot be reached');
+  });
+
+  it('reports a wrong client secret in check() and at sign-in', async () => {
+    expect(await outcomeOf(node(providerAt(standardProvider.issuer)).check())).toBe('let in');
+    const wrong = node(providerAt(standardProvider.issuer, { secret: 'wrong' }));
+    expect(await outcomeOf(wrong.check())).toBe('refused: the provider rejected the client secret');
+    const { query, cookie } = await visitProvider(wrong);
+    expect(await outcomeOf(wrong.finish(query, cookie))).toMatch(/^refused: the provider reported: .*client/);
+  });
+
+  it('refuses to begin if no provider is configured', async () => {
+    expect(await outcomeOf(node(null).begin(hashOf(TAB_CODE)))).toMatch(/^refused: /);
+  });
+});
+
+describe('SingleSignOn with an unusual provider', () => {
+  const loginAt = async (overrides: Partial<Provider> = {}) => {
+    const sso = node(providerAt(odd.issuer, overrides));
+    const { query, cookie } = await visitProvider(sso);
+    return sso.verifyLoginTicket(await sso.finish(query, cookie), TAB_CODE);
+  };
+
+  it.each([45, -45])('tolerates a clock skew of %i seconds', async (skewS) => {
+    odd.skewS = skewS;
+    expect(await loginAt()).toMatchObject({ name: 'member' });
+  });
+
+  it("validates tokens by the cluster's clock if the local clock is wrong", async () => {
+    odd.skewS = 600;
+    const provider = providerAt(odd.issuer);
+    const sso = new SingleSignOn({
+      provider: () => provider,
+      key: () => 'a key of all nodes',
+      site: () => SITE,
+      client: new ProviderClient(standardProvider.ca, undefined, () => Date.now() + 600_000),
+      nowMs: () => nowMs,
+    });
+    const { query, cookie } = await visitProvider(sso);
+    expect(await sso.finish(query, cookie)).toContain('.');
+  });
+
+  it.each([
+    ['a clock that is two minutes late', { skewS: -130 }, {}],
+    ['a wrong issuer', {}, { iss: 'https://evil.example' }],
+    ['a wrong audience', {}, { aud: 'another' }],
+    ['a wrong nonce', {}, { nonce: 'another' }],
+  ])('refuses a sign-in with %s', async (_, overrides, claims) => {
+    Object.assign(odd, overrides);
+    Object.assign(odd.claims, claims);
+    expect(await outcomeOf(loginAt())).toMatch(/^refused: /);
+  });
+
+  it('accepts an email address only if it is well-formed, and verified or trusted', async () => {
+    Object.assign(odd.claims, { email: 'boss@example.com' });
+    expect(await loginAt()).toMatchObject({ mail: '', name: 'boss' });
+    expect(await loginAt({ mail: 'trusted' })).toMatchObject({ mail: 'boss@example.com' });
+    Object.assign(odd.claims, { email_verified: true });
+    expect(await loginAt()).toMatchObject({ mail: 'boss@example.com' });
+    Object.assign(odd.claims, { email: 'boss@example.com|x\nBcc: all@example.com' });
+    expect(await loginAt()).toMatchObject({ mail: '' });
+  });
+
+  it('admits only users with the claim that `only` requires', async () => {
+    expect(await outcomeOf(loginAt({ only: 'groups=chat' }))).toMatch(/^refused: .*groups=chat/);
+    Object.assign(odd.claims, { groups: ['chatter'] });
+    expect(await outcomeOf(loginAt({ only: 'groups=chat' }))).toMatch(/^refused: /);
+    Object.assign(odd.claims, { groups: ['staff', 'chat'] });
+    expect(await loginAt({ only: 'groups=chat' })).not.toBe(null);
+    Object.assign(odd.claims, { hd: 'example.com' });
+    expect(await loginAt({ only: 'hd=example.com' })).not.toBe(null);
+  });
+
+  it.each([
+    ['admin', 'admin@example.com', 'Root', 'member'],
+    ['ann@example.com', '', '', 'ann'],
+    ['', '', 'Zoë Weiß', 'Zoe.Weiss'],
+    ['<script>', '', '\u202e', 'script'],
+  ])('derives a valid account name from the username %j', async (login, email, name, accountName) => {
+    Object.assign(odd.claims, { preferred_username: login, email, name });
+    const seen = await loginAt();
+    expect(seen?.name).toBe(accountName);
+    expect(seen?.displayName).not.toMatch(/[\u202e|]/);
+  });
+
+  it('retries discovery at most once a minute while the provider is down', async () => {
+    let [atMs, requestCount] = [0, 0];
+    const client = new ProviderClient(standardProvider.ca, () => atMs);
+    const begin = () => client.begin(providerAt(odd.issuer), REDIRECT_URI);
+    await begin();
+    odd.overrideHandler = (_request, reply) => {
+      requestCount += 1;
+      reply.writeHead(503).end();
+    };
+    atMs = 3_600_000;
+    for (let i = 0; i < 5; i += 1) await begin();
+    expect(requestCount).toBe(1);
+    atMs += 60_000;
+    await begin();
+    expect(requestCount).toBe(2);
+  });
+
+  it.each([101, 205, 304, 999])(
+    'treats the unexpected status %i as unreachable, without crashing',
+    async (status) => {
+      odd.overrideHandler = (_request, reply) => void reply.writeHead(status).end();
+      const sso = node(providerAt(odd.issuer));
+      expect(await outcomeOf(sso.begin(hashOf(TAB_CODE)))).toMatch(/^unreachable: localhost:\d+ /);
+    },
+  );
+
+  it('fails on an oversized response, a redirect, invalid JSON or a closed port', async () => {
+    const sso = node(providerAt(odd.issuer));
+    odd.overrideHandler = (_request, reply) => void reply.end('x'.repeat(100_000));
+    expect(await outcomeOf(sso.begin(hashOf(TAB_CODE)))).toMatch(
+      /^unreachable: localhost:\d+ sent a response that is too large/,
+    );
+    odd.overrideHandler = (_request, reply) =>
+      void reply.writeHead(302, { location: standardProvider.issuer }).end();
+    expect(await outcomeOf(sso.begin(hashOf(TAB_CODE)))).toMatch(/^refused: /);
+    odd.overrideHandler = (_request, reply) => void reply.end('<p>hello');
+    expect(await outcomeOf(sso.begin(hashOf(TAB_CODE)))).toMatch(/^refused: /);
+    odd.close();
+    expect(await outcomeOf(sso.begin(hashOf(TAB_CODE)))).toMatch(
+      /^unreachable: localhost:\d+ cannot be reached/,
+    );
+  });
+});

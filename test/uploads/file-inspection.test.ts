@@ -1,0 +1,136 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Worker } from 'node:worker_threads';
+import fc from 'fast-check';
+import { afterAll, afterEach, describe, expect, it } from 'vitest';
+import { inspectBytes } from '../../src/uploads/file-look.ts';
+import { FileInspector } from '../../src/uploads/file-inspector.ts';
+import { startInspector } from '../../src/node/node-files.ts';
+import { withPhoneExif } from '../web/media-bytes.ts';
+import { randomRuns } from '../support/test-depth.ts';
+import { box, heic, irot, ispe } from './heic-bytes.ts';
+
+/** The start of a 600 by 400 JPEG, up to its dimensions. */
+const JPEG = Buffer.from(
+  'ffd8ffe000104a46494600010100000100010000ffc0001108019002580301220002110103110100',
+  'hex',
+);
+const UNKNOWN_FILE = { type: 'application/octet-stream', width: null, height: null };
+
+describe('inspectBytes', () => {
+  it('swaps width and height of a JPEG with a rotated orientation', async () => {
+    const plain = { type: 'image/jpeg', width: 600, height: 400 };
+    expect(await inspectBytes(JPEG)).toEqual(plain);
+    expect(await inspectBytes(withPhoneExif(JPEG))).toEqual({ ...plain, width: 400, height: 600 });
+  });
+
+  it('returns the full size of a tiled HEIC photo, after rotation', async () => {
+    const tiles = [ispe(512, 512), ispe(4_032, 3_024), ispe(320, 240)];
+    expect(await inspectBytes(heic(tiles))).toEqual({ type: 'image/heic', width: 4_032, height: 3_024 });
+    for (const turns of [1, 3])
+      expect(await inspectBytes(heic([...tiles, irot(turns)]))).toEqual({
+        type: 'image/heic',
+        width: 3_024,
+        height: 4_032,
+      });
+    expect(await inspectBytes(heic([...tiles, irot(2)]))).toMatchObject({ width: 4_032, height: 3_024 });
+  });
+
+  it.each([
+    ['photo', '52494646000010005745425056503820000010003001009d012a58029001'],
+    ['drawing', '5249464600001000574542505650384c000010002f57c263000000000000'],
+    ['animation', '524946460000100057454250565038580a000000020000005702008f0100'],
+  ])('reads the size of a large WebP %s from its first bytes', async (_, hex) => {
+    const start = new Uint8Array(1_000);
+    start.set(Buffer.from(hex, 'hex'));
+    expect(await inspectBytes(start)).toEqual({ type: 'image/webp', width: 600, height: 400 });
+  });
+
+  it('returns no size for an empty file or an SVG, and does not throw on a truncated JPEG', async () => {
+    expect(await inspectBytes(Buffer.alloc(0))).toEqual(UNKNOWN_FILE);
+    expect(await inspectBytes(Buffer.from('<svg onload="alert(1)">'))).toEqual(UNKNOWN_FILE);
+    for (let length = 0; length < JPEG.length; length++)
+      await expect(inspectBytes(JPEG.subarray(0, length))).resolves.toBeDefined();
+  });
+});
+
+describe('FileInspector with malformed files', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'conclave-look-'));
+  let inspector = new FileInspector(startInspector);
+  afterEach(() => inspector.close());
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  const inspect = (bytes: Uint8Array) => {
+    writeFileSync(join(folder, 'file'), bytes);
+    return inspector.inspect(join(folder, 'file'));
+  };
+
+  it('does not loop on a zero-length entry in an ICNS or HEIC file', async () => {
+    inspector = new FileInspector(startInspector);
+    const icon = Buffer.from('69636e730000001049434e2300000000', 'hex');
+    expect(await inspect(icon)).toMatchObject({ width: null, height: null });
+    const empty = ispe(600, 400);
+    empty.writeUInt32BE(0, 0);
+    expect(await inspect(heic([empty]))).toMatchObject({ width: null });
+    expect(await inspect(JPEG)).toEqual({ type: 'image/jpeg', width: 600, height: 400 });
+  });
+
+  it('replaces a worker thread that hangs or throws, and inspects the next file', async () => {
+    const hanging = `require('node:worker_threads').parentPort.on('message', (bytes) => { for (;;); });`;
+    const throwing = `require('node:worker_threads').parentPort.on('message', () => { throw new Error('broken'); });`;
+    const working = `require('node:worker_threads').parentPort.on('message', () => { require('node:worker_threads').parentPort.postMessage('seen'); });`;
+    const threads = [hanging, throwing, working];
+    inspector = new FileInspector(() => new Worker(threads.shift() ?? '', { eval: true }), 1);
+    expect(await inspect(JPEG)).toEqual(UNKNOWN_FILE);
+    expect(await inspect(JPEG)).toEqual(UNKNOWN_FILE);
+    expect(await inspect(JPEG)).toBe('seen');
+  });
+
+  it('returns a type for random bytes after any known file signature (property)', async () => {
+    const signatures = [
+      'icns',
+      'GIF89a',
+      'BM',
+      'II*\0',
+      'ID3',
+      'OggS',
+      'PK\x03\x04',
+      'RIFF\xff\xff\0\0WEBPVP8X',
+    ];
+    const starts = [
+      ...signatures.map((sign) => Buffer.from(sign, 'latin1')),
+      heic([]),
+      JPEG,
+      Buffer.from('89504e470d0a1a0a0000000d49484452000000010000000108060000001f15c489', 'hex'),
+      Buffer.from('\x1a\x45\xdf\xa3', 'latin1'),
+      box('ftyp', Buffer.from('avif\0\0\0\0avif')),
+    ];
+    const lengths = fc.constantFrom(0, 1, 7, 8, 255, 0x7fff, 0xffff, 0x7fffffff, 0xffffffff);
+    const part = fc.oneof(
+      fc.uint8Array({ maxLength: 40 }),
+      fc
+        .tuple(lengths, fc.constantFrom('meta', 'iprp', 'ipco', 'ispe', 'irot', 'ICN#', 'Exif'))
+        .map(([length, name]) => {
+          const header = Buffer.alloc(8);
+          header.writeUInt32BE(length);
+          header.write(name, 4);
+          return header;
+        }),
+    );
+    inspector = new FileInspector(startInspector);
+    await fc.assert(
+      fc.asyncProperty(
+        fc.constantFrom(...starts),
+        fc.array(part, { maxLength: 12 }),
+        fc.integer({ min: 1, max: 2_000 }),
+        async (start, parts, repeated) => {
+          const body = Buffer.concat(parts);
+          const info = await inspect(Buffer.concat([start, ...Array<Buffer>(repeated).fill(body)]));
+          expect(info.type).toMatch(/^[a-z]+\/.+/);
+        },
+      ),
+      { numRuns: randomRuns(2_000) },
+    );
+  });
+});

@@ -1,0 +1,180 @@
+import type { Browser } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { formatAddress } from '../../src/config/address.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
+import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { Person } from './person.ts';
+
+const chromium = findChromium();
+const composerOf = ({ page }: Person) => page.getByRole('textbox', { name: /^Message to/ });
+const savedMessage = ({ page }: Person, text: string) => page.locator('.message[data-id]', { hasText: text });
+
+describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs Chromium)', () => {
+  let cluster: RealCluster;
+  let browser: Browser;
+  beforeAll(async () => {
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 2 }), startChromium(chromium ?? '')]);
+    const others = await cluster.connect('n1');
+    for (const line of ['1|ben', '1|carla']) await others.ask(line);
+  });
+  afterEach(async () => {
+    await Promise.all(browser.contexts().map((context) => context.close()));
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await cluster?.remove();
+  });
+
+  async function signUp(name: string): Promise<Person> {
+    const person = await Person.open(cluster, 'n1', name, browser);
+    await person.createAccount();
+    await person.openConversation('#general');
+    // The link appears when the page has finished loading.
+    await person.page.getByRole('link', { name: 'Activity' }).waitFor();
+    return person;
+  }
+
+  it('clears a draft that another tab has sent', async () => {
+    const first = await signUp('ann');
+    await composerOf(first).fill('only once');
+    const second = await Person.open(cluster, 'n1', 'ann', first.page.context());
+    await until('the draft is there', async () => (await composerOf(second).inputValue()) === 'only once');
+    await composerOf(second).press('Enter');
+    await until('the draft is gone', async () => (await composerOf(first).inputValue()) === '');
+  });
+
+  it("opens a message link with another node's address in the same tab", async () => {
+    const dora = await signUp('dora');
+    await dora.send('the plan');
+    const id = await savedMessage(dora, 'the plan').getAttribute('data-id');
+    await dora.openConversation('dora');
+    await dora.send(`http://${formatAddress(cluster.node('n2').http)}/#/${id}`);
+    await savedMessage(dora, 'http://').locator('.text a').click();
+    await savedMessage(dora, 'the plan').waitFor();
+    expect(dora.page.context().pages()).toHaveLength(1);
+  });
+
+  it('loses no keys that are pressed while a group conversation is being created', async () => {
+    const emil = await signUp('emil');
+    const { page } = emil;
+    await page.getByRole('button', { name: 'New message' }).click();
+    for (const name of ['ben', 'carla']) {
+      await page.getByRole('combobox').fill(name);
+      await page.keyboard.press('Enter');
+      await page.getByRole('button', { name: `Remove ${name}` }).waitFor();
+    }
+    cluster.signal('n1', 'SIGSTOP');
+    await page.keyboard.press('Enter');
+    await page.keyboard.type('Hi you two\nshall we ');
+    cluster.signal('n1', 'SIGCONT');
+    await page.keyboard.type('meet at the station at seven tomorrow?', { delay: 20 });
+    await savedMessage(emil, 'Hi you two').waitFor();
+    expect(await composerOf(emil).inputValue()).toBe('shall we meet at the station at seven tomorrow?');
+    await emil.openConversation('#general');
+    expect(await composerOf(emil).inputValue()).toBe('');
+    expect(emil.errors).toEqual([]);
+  });
+
+  it('highlights @here, and offers to invite a mentioned non-member', async () => {
+    const fay = await signUp('fay');
+    await fay.send('@here and `@channel`: ask @carla, not @nobody.');
+    await savedMessage(fay, '@here and @channel').locator('mark', { hasText: '@here' }).waitFor();
+    const offer = fay.page.getByText('carla is not in this room');
+    await offer.waitFor();
+    await fay.page.getByRole('button', { name: 'Invite' }).click();
+    await offer.waitFor({ state: 'detached' });
+    await fay.openConversation('carla');
+    await fay.page.getByText('You invited carla to').waitFor();
+  });
+
+  it('runs slash commands, and keeps an unknown or refused one in the field', async () => {
+    const jon = await signUp('jon');
+    const { page } = jon;
+    await jon.send('/me waves');
+    await savedMessage(jon, 'jon waves').waitFor();
+    await jon.send('/giphy cats');
+    await page.getByRole('button', { name: 'Send as a message' }).click();
+    await savedMessage(jon, '/giphy cats').waitFor();
+    await jon.send('/join #nowhere');
+    await page.getByRole('status').getByText('#nowhere').waitFor();
+    await until('the command is back', async () => (await composerOf(jon).inputValue()) === '/join #nowhere');
+    await jon.send('/msg @ben a secret');
+    await page.getByRole('region', { name: 'Conversation with ben' }).getByText('a secret').waitFor();
+    await jon.openConversation('#general');
+    await jon.send('/search waves');
+    await page.getByRole('navigation').getByText('* waves').waitFor();
+    expect(await savedMessage(jon, 'a secret').count()).toBe(0);
+    expect(jon.errors).toEqual([]);
+  });
+
+  it('expands @devs to the members of #devs, and saves and forwards the message', async () => {
+    const others = await cluster.connect('n1');
+    for (const line of ['1|lea', 'create|#devs']) await others.ask(line);
+    const kim = await signUp('kim');
+    const { page } = kim;
+    await kim.send('/join devs');
+    await page.getByRole('region', { name: 'Conversation with #devs' }).getByText('2 members').waitFor();
+    await kim.openConversation('#general');
+    await kim.send('ready, @devs?');
+    const message = savedMessage(kim, 'ready, #devs (@lea)?');
+    await message.press('Enter');
+    await page.getByRole('button', { name: 'Save to your notes' }).click();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await message.press('Enter');
+    await page.getByRole('button', { name: 'Forward' }).click();
+    await page.getByLabel('To a room or a person').fill('dev');
+    await page.keyboard.press('Enter');
+    await page.getByRole('region', { name: 'Conversation with #devs' }).locator('blockquote').waitFor();
+    await kim.openConversation('kim');
+    await savedMessage(kim, 'ready').locator('a[href^="#/"]').click();
+    await page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
+    expect(kim.errors).toEqual([]);
+  });
+
+  it("applies the chosen theme instead of the system's, also after a reload", async () => {
+    const max = await signUp('max');
+    const background = () => max.page.evaluate(() => getComputedStyle(document.body).backgroundColor);
+    const light = await background();
+    await max.openSettings('You');
+    await max.page.getByLabel('Theme').selectOption('dark');
+    await max.page.reload();
+    await composerOf(max).waitFor();
+    expect(await background()).toBe('rgb(20, 22, 27)');
+    await max.page.emulateMedia({ colorScheme: 'dark' });
+    await max.openSettings('You');
+    await max.page.getByLabel('Theme').selectOption('light');
+    expect(await background()).toBe(light);
+  });
+
+  it('offers to send an overlong text as a file', async () => {
+    const gus = await signUp('gus');
+    await composerOf(gus).fill('log line '.repeat(2_000));
+    await gus.page.getByRole('button', { name: 'Attach it as a text file' }).click();
+    await gus.page.getByText('message.txt').first().waitFor();
+    await gus.send('the log');
+    await savedMessage(gus, 'message.txt').waitFor();
+  });
+
+  it('shows an edit after the browser has translated the page', async () => {
+    const ida = await signUp('ida');
+    await ida.send('lunch at 12');
+    await savedMessage(ida, 'lunch at 12').waitFor();
+    const translated = await ida.page.evaluate(() => {
+      const walker = document.createTreeWalker(document.querySelector('#page') as Node, NodeFilter.SHOW_TEXT);
+      const texts: Text[] = [];
+      while (walker.nextNode())
+        if (walker.currentNode.parentElement?.translate) texts.push(walker.currentNode as Text);
+      for (const text of texts)
+        text.replaceWith(Object.assign(document.createElement('font'), { textContent: text.data }));
+      return texts.map(({ data }) => data);
+    });
+    expect(translated).toContain('lunch at 12');
+    expect(translated).not.toContain('general');
+    await composerOf(ida).press('ArrowUp');
+    await ida.send('lunch at 13');
+    await savedMessage(ida, 'lunch at 13').waitFor();
+    expect(await savedMessage(ida, 'lunch at 12').count()).toBe(0);
+  });
+});

@@ -1,0 +1,169 @@
+import type { Browser } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import type { LineClient } from '../support/line-client.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
+import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { Person } from './person.ts';
+
+const chromium = findChromium();
+const composerOf = ({ page }: Person) => page.getByRole('textbox', { name: /^Message to/ });
+const savedMessage = ({ page }: Person, text: string) => page.locator('.message[data-id]', { hasText: text });
+const button = ({ page }: Person, name: string) => page.getByRole('button', { name, exact: true });
+
+describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversations (needs Chromium)', () => {
+  let cluster: RealCluster;
+  let browser: Browser;
+  let ben: LineClient;
+  beforeAll(async () => {
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
+    ben = await cluster.connect('n1');
+    for (const line of ['1|carla', '1|dieter', '1|ben', 'profile|name|Ben Yılmaz', 'welcome'])
+      await ben.ask(line);
+    for (const line of ['create|#zoo|all', 'create|#den|invited', 'create|#attic|invited'])
+      await ben.ask(line);
+    for (const text of ['the gas stove is here', 'no stove without gas']) await ben.ask(`3|#general|${text}`);
+  });
+  afterEach(async () => {
+    await Promise.all(browser.contexts().map((context) => context.close()));
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await cluster?.remove();
+  });
+
+  async function signUp(name: string): Promise<Person> {
+    const person = await Person.open(cluster, 'n1', name, browser);
+    await person.createAccount();
+    await person.openConversation('#general');
+    // The button appears when the page has finished loading.
+    await button(person, 'Ctrl+K').waitFor();
+    return person;
+  }
+
+  it('accepts typing while a room is being joined or created, and keeps the text on failure', async () => {
+    const ann = await signUp('ann');
+    for (const [room, action] of [
+      ['#zoo', 'Join #zoo'],
+      ['#nowhere', 'Create it'],
+      ['#attic', 'Create it'],
+    ] as const) {
+      await ann.openConversation(room);
+      await button(ann, action).waitFor();
+      cluster.signal('n1', 'SIGSTOP');
+      try {
+        await button(ann, action).click();
+        await ann.page.keyboard.type('hello\nand then');
+      } finally {
+        cluster.signal('n1', 'SIGCONT');
+      }
+      if (room === '#attic') break;
+      await savedMessage(ann, 'hello').waitFor();
+      expect(await composerOf(ann).inputValue()).toBe('and then');
+    }
+    await ann.page.getByText('The room #attic already exists.').waitFor();
+    await ann.page.locator('.refused', { hasText: 'hello' }).waitFor();
+    expect(await ann.page.getByLabel('What you typed here').inputValue()).toBe('and then');
+    expect(ann.errors).toEqual([]);
+  });
+
+  it('lists joinable rooms first, and lets the user decline an invitation', async () => {
+    const emil = await signUp('emil');
+    await ben.ask('invite|#den|emil');
+    const invitation = emil.page.locator('.invitations a');
+    await invitation.waitFor();
+    await button(emil, 'All rooms').click();
+    const names = await emil.page.locator('.directory .name').allTextContents();
+    expect([names[0], names.at(-1)]).toEqual(['#den, Invitation-only', '#general']);
+    await emil.page.locator('.directory a').first().click();
+    await button(emil, 'No, thanks').click();
+    await invitation.waitFor({ state: 'detached' });
+    expect(JSON.stringify(await ben.ask('outsiders|#den'))).not.toContain('emil');
+  });
+
+  it("keeps a new room's name as typed, and invites several users at once", async () => {
+    const fay = await signUp('fay');
+    const { page } = fay;
+    await button(fay, 'New room').click();
+    await page.keyboard.type('Büro 2');
+    await page.keyboard.press('Enter');
+    await page.locator('[data-conversation="#buero-2"]').getByRole('heading', { name: '#Büro 2' }).waitFor();
+    await button(fay, '1 member').click();
+    const field = page.getByRole('combobox', { name: /^Invite people/ });
+    await field.fill('ben yilmaz, nobody, @carla');
+    await button(fay, 'Invite').click();
+    await page.getByText('No one is called nobody.').waitFor();
+    expect(await field.inputValue()).toBe('nobody');
+    for (const name of ['Ben Yılmaz', 'carla']) await button(fay, `Withdraw ${name}`).waitFor();
+  });
+
+  it('opens a room from a URL with its display name', async () => {
+    await ben.ask('create|#日本語|all|name=#nihongo');
+    const { page, errors } = await signUp('ivo');
+    const goTo = (hash: string): Promise<string> => page.evaluate((to) => (location.hash = to), hash);
+    await goTo('%23Küche');
+    await page.getByText('#Küche does not exist').waitFor();
+    await goTo('%23日本語');
+    await page.locator('[data-conversation="#nihongo"]').getByRole('heading', { name: '#日本語' }).waitFor();
+    expect(errors).toEqual([]);
+  });
+
+  it('returns to the previous conversation, finds others by name, and searches with Ctrl+K', async () => {
+    const gus = await signUp('gus');
+    const { page } = gus;
+    const go = async (typed: string): Promise<void> => {
+      await page.keyboard.press('Control+k');
+      await page.keyboard.type(`${typed}\n`);
+    };
+    await go('yilm');
+    await page.keyboard.type('hi\n');
+    await page.getByRole('region', { name: 'Conversation with Ben Yılmaz' }).waitFor();
+    await savedMessage(gus, 'hi').waitFor();
+    await go('');
+    await page.locator('[data-conversation="#general"]').waitFor();
+    for (const words of ['coffee', '"gas stove"']) await go(words);
+    const results = page.getByRole('region', { name: 'Search results' });
+    await results.locator('mark').waitFor();
+    expect(await results.locator('mark').allTextContents()).toEqual(['gas stove']);
+    await results.locator('.found').click();
+    await button(gus, 'New room').waitFor();
+    await page.getByRole('searchbox').click();
+    await results.locator('.found').waitFor();
+    await page.keyboard.press('Control+/');
+    await page.getByRole('dialog', { name: 'Keyboard shortcuts' }).waitFor();
+    expect(gus.errors).toEqual([]);
+  });
+
+  it('starts a larger group conversation when a user is added to one', async () => {
+    const hal = await signUp('hal');
+    const { page } = hal;
+    await ben.ask('talk|hal,carla');
+    await page.getByRole('link', { name: /^Ben Yılmaz and carla/ }).click();
+    await button(hal, '3 members').click();
+    await button(hal, 'Add people').click();
+    await page.keyboard.type('dieter');
+    await button(hal, 'Write').click();
+    await button(hal, 'Remove dieter').waitFor();
+    await page.keyboard.type('welcome\n');
+    await page.getByRole('heading', { name: 'Ben Yılmaz, carla and dieter' }).waitFor();
+    await savedMessage(hal, 'welcome').waitFor();
+  });
+
+  it('shows one quote for consecutive replies, and leaves no row for a deleted message', async () => {
+    const ida = await signUp('ida');
+    await ida.send('lunch?');
+    const id = await savedMessage(ida, 'lunch?').getAttribute('data-id');
+    for (const text of ['yes', 'at twelve']) await ben.ask(`reply|${id}|${text}`);
+    await savedMessage(ida, 'at twelve').waitFor();
+    expect(await ida.page.locator('.message .quote').count()).toBe(1);
+    const first = ida.page.locator('.message', { has: ida.page.getByText('yes', { exact: true }) });
+    const firstId = await first.getAttribute('data-id');
+    await ben.ask(`delete|${firstId}`);
+    await ida.page.locator(`[data-id="${firstId}"]`).waitFor({ state: 'detached' });
+    await until(
+      'the next reply has the quote',
+      async () => (await savedMessage(ida, 'at twelve').locator('.quote').count()) === 1,
+    );
+  });
+});

@@ -1,0 +1,265 @@
+import type { Browser, BrowserContextOptions } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { readChat, type Chat } from '../../src/client/rooms.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
+import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { Person } from './person.ts';
+
+const chromium = findChromium();
+const PHONE = { viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true };
+const lines = (count: number, text = 'line'): readonly string[] =>
+  Array.from({ length: count }, (_, at) => `${text} ${at + 1}`);
+
+describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (needs Chromium)', () => {
+  let cluster: RealCluster;
+  let browser: Browser;
+  let scenes = 0;
+  beforeAll(async () => {
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
+  });
+  afterEach(async () => {
+    await Promise.all(browser.contexts().map((context) => context.close()));
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await cluster?.remove();
+  });
+
+  /**
+   * Opens a raw connection. The returned function sends commands, and resolves with the lines of their
+   * replies.
+   */
+  async function connectRaw(): Promise<(...commands: readonly string[]) => Promise<readonly string[]>> {
+    const client = await cluster.connect('n1');
+    return async (...commands) => {
+      client.write(commands.map((command) => `#x|${command}\n`).join(''));
+      const replies: string[] = [];
+      for (let left = commands.length; left > 0;) {
+        const line = await client.nextLine();
+        if (!line.startsWith('#x|')) continue;
+        if (!/^#x\|(ok|\+)\|/.test(line)) throw new Error(line);
+        if (line.startsWith('#x|ok|')) left -= 1;
+        replies.push(line.replace(/^#x\|[^|]+\|/, ''));
+      }
+      return replies;
+    };
+  }
+
+  /**
+   * Creates a reader and a room in which another user writes. The reader's page starts in a different
+   * conversation.
+   */
+  async function scene(options: BrowserContextOptions = {}) {
+    scenes += 1;
+    const [name, room] = [`reader${scenes}`, `#room${scenes}`];
+    const reader = await Person.open(cluster, 'n1', name, browser, options);
+    await reader.createAccount();
+    await reader.openConversation(name);
+    const [writer, own] = [await connectRaw(), await connectRaw()];
+    await writer(`1|writer${scenes}`, `create|${room}`);
+    await own(`0|${name}123`, `join|${room}`);
+    const { page } = reader;
+    const stored = async (): Promise<Chat> =>
+      readChat((await own('chats')).find((line) => line.startsWith(`${room}|`)) ?? '');
+    return {
+      reader,
+      page,
+      name,
+      room,
+      own,
+      writer,
+      stored,
+      /** Sends messages as the other user, and resolves with the ID of the last one. */
+      write: async (...texts: readonly string[]): Promise<number> => {
+        await writer(...texts.map((text) => `3|${room}|${text}`));
+        return (await stored()).last;
+      },
+      open: async (id: number): Promise<void> => {
+        await page.evaluate((hash) => void (location.hash = hash), `${encodeURIComponent(room)}/${id}`);
+        await page.locator(`.message[data-id="${id}"]`).waitFor();
+      },
+      skipped: page.getByRole('button', { name: 'First new message' }),
+      untilUnread: (count: number) =>
+        until(`${count} are unread`, async () => (await stored()).unread === count),
+      /**
+       * Leaves the room, and waits until its read marks are stored. A page's commands run in order, so it
+       * sends a note and waits for that.
+       */
+      leave: async (): Promise<void> => {
+        await reader.openConversation(name);
+        const note = `note ${(await own('chats')).length} ${Math.random()}`;
+        await reader.send(note);
+        await page.locator('.message[data-id]', { hasText: note }).waitFor();
+      },
+    };
+  }
+
+  it('opening a link to a message does not move the read mark or clear an older mention', async () => {
+    const { reader, page, name, own, room, write, stored, open, skipped, leave } = await scene();
+    const old = await write('the needle');
+    await own(`read|${room}|${await write(...lines(150, 'old'))}`);
+    await write(`hello @${name}`);
+    const recent = await write(...lines(130));
+    const before = await stored();
+    await page.reload();
+    await until('the title counts the mention', async () => (await page.title()) === '(1) Conclave');
+    await open(old);
+    await page.mouse.move(700, 300);
+    await page.mouse.wheel(0, 200);
+    await leave();
+    await open(recent);
+    await skipped.waitFor();
+    await leave();
+    expect(await stored()).toMatchObject({ readUpTo: before.readUpTo, unread: 100, mentions: 1 });
+    expect(reader.errors).toEqual([]);
+  });
+
+  it('scrolling marks passed messages as read, and clears a mention from the title and Activity', async () => {
+    const { reader, page, name, room, write, stored, skipped, untilUnread } = await scene();
+    await write(`hello @${name}`, ...lines(90));
+    await page.getByRole('link', { name: /^Activity.*1/ }).waitFor();
+    await reader.openConversation(room);
+    await page.locator('.day.unread').waitFor();
+    await page.mouse.move(700, 300);
+    await page.mouse.wheel(0, -30);
+    await until('the mention is read', async () => (await page.title()) === '• Conclave');
+    await page.getByRole('link', { name: 'Activity', exact: true }).waitFor();
+    await until('a part is read', async () => (await stored()).unread < 91);
+    expect((await stored()).unread).toBeGreaterThan(40);
+    await page.getByRole('button', { name: /^\d+ new$/ }).click();
+    await skipped.click();
+    await skipped.waitFor({ state: 'detached' });
+    await page.mouse.move(700, 300);
+    await page.mouse.wheel(0, 10_000);
+    await untilUnread(0);
+    await write('one more');
+    await untilUnread(0);
+    expect(reader.errors).toEqual([]);
+  });
+
+  it('replies in a thread share one row in Activity, which can open and mute the thread', async () => {
+    const { reader, page, room, writer } = await scene();
+    await reader.openConversation(room);
+    await reader.send('who has the stove?');
+    const first = await page.locator('.message[data-id]', { hasText: 'stove' }).getAttribute('data-id');
+    await page.getByRole('link', { name: 'Activity' }).click();
+    await page.getByRole('region', { name: 'Activity' }).waitFor();
+    await writer(`reply|${first}|not me`, `reply|${first}|or is it?`);
+    await page.getByRole('link', { name: /^Activity.*2/ }).waitFor();
+    const row = page.locator('.activity .entry', { hasText: 'or is it?' });
+    expect(await row.textContent()).toContain('not me');
+    await page.getByRole('button', { name: 'Mute this thread' }).click();
+    await row.waitFor({ state: 'detached' });
+    await page.reload();
+    await page.getByRole('button', { name: 'Your threads' }).click();
+    await page.getByRole('button', { name: 'Unmute this thread' }).waitFor();
+    expect(await page.title()).toBe('• Conclave');
+    await row.click();
+    await page.locator('.thread').getByText('or is it?').waitFor();
+    expect(reader.errors).toEqual([]);
+  });
+
+  it('messages that arrive behind a dialog stay unread', async () => {
+    const { reader, page, room, write, stored, skipped, untilUnread } = await scene();
+    await write('hello');
+    await reader.openConversation(room);
+    await untilUnread(0);
+    await reader.openSettings('Account');
+    await write(...lines(60));
+    await page.getByText('line 60', { exact: true }).waitFor();
+    await page.keyboard.press('Escape');
+    await skipped.waitFor();
+    expect((await stored()).unread).toBe(60);
+    await page.getByRole('button', { name: 'Mark as read' }).click();
+    await untilUnread(0);
+  });
+
+  it.each([80, 1_100])('%i messages that arrive after a reconnect stay unread', async (count) => {
+    const { reader, page, room, write, stored, skipped, untilUnread } = await scene();
+    let isCut = false;
+    const cuts: (() => unknown)[] = [];
+    await page.routeWebSocket(/pipe/, (socket) => {
+      if (isCut) {
+        void socket.close();
+        return;
+      }
+      const server = socket.connectToServer();
+      cuts.push(() => Promise.all([socket.close(), server.close()]));
+    });
+    await page.reload();
+    await write('hello');
+    await reader.openConversation(room);
+    await untilUnread(0);
+    const { readUpTo } = await stored();
+    isCut = true;
+    await Promise.all(cuts.map((cut) => cut()));
+    await write(...lines(count));
+    isCut = false;
+    await page.getByText(`line ${count}`, { exact: true }).waitFor();
+    await skipped.waitFor();
+    expect(await stored()).toMatchObject({ readUpTo });
+    await skipped.click();
+    await page.getByText('line 1', { exact: true }).waitFor();
+  });
+
+  it('replying in a thread that covers the room on a phone marks nothing in the room as read', async () => {
+    const { reader, page, room, write, writer, stored, untilUnread } = await scene(PHONE);
+    const firstMessage = await write('who has the stove?');
+    await writer(`reply|${firstMessage}|anybody?`, `reply|${firstMessage}|please`);
+    await reader.openConversation(room);
+    await untilUnread(0);
+    await page.getByRole('button', { name: /^2 replies/ }).tap();
+    await page.getByRole('textbox', { name: 'Your reply' }).fill('I do');
+    await write(...lines(3));
+    await page.getByRole('button', { name: 'Send', exact: true }).tap();
+    await page.locator('.thread .message[data-id]', { hasText: 'I do' }).waitFor();
+    await until('the title shows them', async () => (await page.title()) === '• Conclave');
+    expect((await stored()).unread).toBe(3);
+    await page.goBack();
+    await untilUnread(0);
+  });
+
+  it('messages marked as unread stay unread until they are on the screen again', async () => {
+    const { reader, page, room, own, write, stored, open, leave, untilUnread } = await scene();
+    const first = await write('from here');
+    const last = await write(...lines(70));
+    await own(`read|${room}|${last}`, `unread|${first}`);
+    await until('the title shows them', async () => (await page.title()) === '• Conclave');
+    await open(last);
+    await leave();
+    expect(await stored()).toMatchObject({ unread: 71, unreadFrom: first });
+    await reader.openConversation(room);
+    await page.locator('.day.unread').waitFor();
+    await page.mouse.move(700, 300);
+    await page.mouse.wheel(0, 100);
+    await until('a part is read', async () => (await stored()).unreadFrom > first);
+    await page.mouse.wheel(0, 10_000);
+    await untilUnread(0);
+  });
+
+  it('signing out ends the login in all tabs, and removes the account from browser storage', async () => {
+    const { reader, page, name, room, write } = await scene();
+    await write(`hello @${name}`);
+    const tab = async (): Promise<Person> => {
+      const other = await Person.open(cluster, 'n1', name, page.context());
+      await other.page.locator('nav').waitFor();
+      await other.openConversation(room);
+      return other;
+    };
+    const [open, closed] = [await tab(), await tab()];
+    await closed.page.getByRole('textbox', { name: /^Message to/ }).fill('a draft');
+    await closed.page.close({ runBeforeUnload: true });
+    await reader.openSettings('Account');
+    await page.getByRole('button', { name: 'Sign out' }).click();
+    await page.getByRole('button', { name: 'Sign out' }).last().click();
+    const next = await Promise.all(
+      [page, open.page].map((it) => it.locator('.sign-in .card').waitFor()),
+    ).then(() => Person.open(cluster, 'n1', 'next', page.context()));
+    expect(await next.page.getByLabel('Name').inputValue()).toBe('');
+    const storedData = await page.evaluate(() => JSON.stringify([localStorage, sessionStorage]));
+    expect(storedData).not.toMatch(/reader|draft|activity|room\d/);
+    expect([...reader.errors, ...open.errors]).toEqual([]);
+  });
+});

@@ -1,0 +1,216 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Command } from '../support/command.ts';
+import { CLIENT, CertifiedProvider } from '../support/identity-providers.ts';
+import { TestMailServer } from '../support/mail-server.ts';
+import { proxyTo } from '../support/tcp-proxy.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { ReservedPorts } from '../support/reserved-ports.ts';
+import { until, within } from '../support/until.ts';
+import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+
+const chromium = findChromium();
+const AUTHORITY = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
+const hasIrssi = ['tmux', 'irssi'].every((it) => spawnSync('which', [it]).status === 0);
+const DAY_MS = 86_400_000;
+
+describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password reset in the browser', () => {
+  const cleanups: (() => unknown)[] = [];
+  let cluster: RealCluster;
+  let provider: CertifiedProvider;
+  let mail: TestMailServer;
+  let browser: Browser;
+  let site = '';
+  /** Ann's page, which the tests share in order. */
+  let page: Page;
+
+  beforeAll(async () => {
+    const ports = new ReservedPorts();
+    const [port = 0] = await ports.take(1);
+    site = `http://127.0.0.1:${port}`;
+    cluster = await RealCluster.prepare({
+      publicUrl: site,
+      secret: 'one-secret-for-all-nodes-and-operators',
+      irc: true,
+    });
+    cleanups.push(() => cluster.remove());
+    process.env['NODE_EXTRA_CA_CERTS'] = AUTHORITY;
+    for (const id of cluster.ids) cluster.start(id);
+    ports.release();
+    const proxy = await proxyTo(
+      cluster.ids.map((id) => cluster.node(id).http.port),
+      port,
+    );
+    cleanups.push(proxy.close);
+    provider = await CertifiedProvider.open([`${site}/login/done`]);
+    cleanups.push(() => provider.close());
+    mail = await TestMailServer.open('hush');
+    cleanups.push(() => mail.close());
+    browser = await startChromium(chromium ?? '');
+    cleanups.push(() => browser.close());
+    await cluster.untilReady();
+    writeFileSync(join(cluster.folder, 'secret.txt'), CLIENT.secret);
+    writeFileSync(join(cluster.folder, 'password.txt'), 'hush');
+    await runConclave(
+      'people',
+      'login',
+      provider.issuer,
+      '--client',
+      CLIENT.client,
+      '--secret-file',
+      'secret.txt',
+      '--name',
+      'Example Ltd',
+    );
+    await runConclave(
+      'people',
+      'mail',
+      mail.address,
+      '--from',
+      'chat@example.com',
+      '--user',
+      'chat',
+      '--password-file',
+      'password.txt',
+    );
+    page = await newPage();
+  });
+
+  afterAll(async () => {
+    delete process.env['NODE_EXTRA_CA_CERTS'];
+    for (const close of cleanups.toReversed()) await close();
+  });
+
+  async function runConclave(...args: readonly string[]): Promise<void> {
+    const command = new Command(args, cluster.folder);
+    const { code } = await within(`conclave ${args.join(' ')} ended`, command.ended);
+    expect(`${code} ${command.stderr}`, command.stdout).toBe('0 ');
+  }
+
+  /** Opens the page in a new browser context, once the page offers single sign-on. */
+  async function newPage(): Promise<Page> {
+    const context = await browser.newContext({ ignoreHTTPSErrors: true });
+    const opened = await context.newPage();
+    await until('the page offers single sign-on', async () => {
+      await opened.goto(site);
+      return (await opened.locator('meta[name="conclave-company"]').count()) > 0;
+    });
+    return opened;
+  }
+
+  const button = (name: string, on = page) => on.getByRole('button', { name, exact: true });
+  const openAccount = async (on = page): Promise<void> => {
+    await on.getByRole('button', { name: /^Your account/ }).click();
+    await on.getByRole('tab', { name: 'Account' }).click();
+  };
+  const emailedLink = async (to: string, pattern: RegExp): Promise<string> =>
+    until(`a link has come to ${to}`, async () => {
+      const email = mail.mails.findLast((it) => it.to.includes(to));
+      return pattern.exec(email?.text ?? '')?.[0];
+    });
+
+  it('signs a user in with one click, although the node that started the login dies', async () => {
+    provider.duringLogin = async () => {
+      provider.duringLogin = async () => undefined;
+      await cluster.kill('n1');
+      await cluster.leader();
+    };
+    await button('Sign in with Example Ltd').click();
+    await page.getByRole('button', { name: /^Your account.*Anna Müller/ }).waitFor();
+    expect(new URL(page.url()).hash).not.toContain('entry');
+    cluster.start('n1');
+    await cluster.untilNodeReady('n1');
+  });
+
+  it('offers an SSO user app passwords that work in clients, but no password change', async () => {
+    await openAccount();
+    expect(await page.getByText('Change your password').count()).toBe(0);
+    await page.getByText('App passwords').click();
+    const createAppPassword = async (name: string): Promise<string> => {
+      await page.getByLabel('Name of the program').fill(name);
+      await button('Create').click();
+      return page.getByLabel(`The password for ${name}`).inputValue();
+    };
+    const typed = `0|ann123|${await createAppPassword('terminal')}\npassword||mine\n`;
+    const chat = await Command.run(['chat'], cluster.folder, typed);
+    expect(chat.stdout).toContain('user : ann is now logged in');
+    expect(chat.stdout).toContain('an app password only logs in');
+    if (!hasIrssi) return;
+    const folder = mkdtempSync(join(cluster.folder, 'irssi-'));
+    const tmux = (...words: readonly string[]) => spawnSync('tmux', ['-S', join(folder, 'tmux'), ...words]);
+    const { port = 0 } = cluster.node('n2').irc ?? {};
+    const irssi = `irssi --home=${folder} -c 127.0.0.1 -p ${port} -n ann -w ${await createAppPassword('irssi')}`;
+    tmux('-f', '/dev/null', 'new-session', '-d', '-x', '100', '-y', '30', ...irssi.split(' '));
+    await until('irssi is logged in', () =>
+      String(tmux('capture-pane', '-p').stdout).includes('End of /MOTD') ? true : undefined,
+    );
+    tmux('kill-server');
+  });
+
+  it('prompts for an account after a sign-out, and reminds the user before the login expires', async () => {
+    await button('Sign out').click();
+    // The provider still has her session, and rejects `select_account`.
+    const prompts: (string | null)[] = [];
+    page.on('request', (request) => {
+      const { pathname, searchParams } = new URL(request.url());
+      if (pathname === '/auth') prompts.push(searchParams.get('prompt'));
+    });
+    let loginForms = 0;
+    provider.duringLogin = async () => void (loginForms += 1);
+    await button('Sign in with Example Ltd').click();
+    await page.getByRole('button', { name: /^Your account.*Anna Müller/ }).waitFor();
+    expect([prompts, loginForms]).toEqual([['select_account', 'login'], 1]);
+    const reminder = page.getByRole('button', { name: /^Sign in with Example Ltd again before / });
+    expect(await reminder.count()).toBe(0);
+    await page.clock.setFixedTime(Date.now() + 25 * DAY_MS);
+    await page.reload();
+    await reminder.click();
+    await page.getByRole('button', { name: /^You have signed in with Example Ltd/ }).click();
+    expect(prompts.at(-1)).toBeNull();
+  });
+
+  it('confirms an email address, and resets a forgotten password by an emailed link', async () => {
+    const maker = await cluster.connect('n2');
+    // A busy node may refuse to hash the password.
+    await until('bob exists', async () =>
+      /Success|different username/.test(await maker.ask('1|bob|forgotten')),
+    );
+    const bobsPage = await newPage();
+    await button('Sign in', bobsPage).first().click();
+    await bobsPage.getByLabel('Name').fill('bob');
+    await bobsPage.getByLabel('Password').fill('forgotten');
+    await button('Sign in', bobsPage).last().click();
+    await openAccount(bobsPage);
+    await bobsPage.getByText('Email address').first().click();
+    await bobsPage.getByLabel('Email address').fill('bob@example.com');
+    await button('Save', bobsPage).click();
+    await bobsPage.getByText('Open the link that was sent to bob@example.com').waitFor();
+    const confirm = await bobsPage.context().newPage();
+    await confirm.goto(await emailedLink('bob@example.com', /http\S+confirm\S+/));
+    await button('Confirm', confirm).click();
+    await confirm.getByText('Emails for bob now go to bob@example.com.').waitFor();
+
+    const other = await newPage();
+    await button('Sign in', other).first().click();
+    await button('Forgot your password?', other).click();
+    for (const address of ['nobody@example.com', 'bob@example.com']) {
+      await other.getByLabel('Email address').fill(address);
+      await button('Send me a link', other).click();
+      await other.getByText(`If an account with a password uses ${address}`).waitFor();
+    }
+    const link = await emailedLink('bob@example.com', /http\S+#password\S+/);
+    expect(mail.mails.some(({ to }) => to.includes('nobody@example.com'))).toBe(false);
+    // Open the link in a browser where another user is signed in.
+    await page.goto(link);
+    await page.getByLabel('New password').fill('a new one');
+    await button('Save and sign in').click();
+    await page.getByRole('button', { name: /^Your account.*bob/ }).waitFor();
+    const client = await cluster.connect('n1');
+    expect(await client.ask('0|bob123|a new one')).toBe('user : bob is now logged in');
+  });
+});

@@ -1,0 +1,189 @@
+import { fileURLToPath } from 'node:url';
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { operatorCredentials } from '../../src/cli/api/credentials.ts';
+import { sendAdminRequest } from '../../src/cli/api/admin-request.ts';
+import { formatAddress } from '../../src/config/address.ts';
+import { Browser as Phone, PushService } from '../support/push-service.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
+import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { Person } from './person.ts';
+
+const chromium = findChromium();
+const AUTHORITY = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
+
+describe.skipIf(chromium === null)('webhooks and push notifications (skipped without Chromium)', () => {
+  let cluster: RealCluster;
+  let browser: Browser;
+  let service: PushService;
+  /** The ID of the last node, which differs from n1 in a deep run. */
+  const lastNode = (): string => cluster.ids.at(-1) ?? '';
+
+  beforeAll(async () => {
+    // Make the nodes trust the certificate of the fake push service.
+    process.env['NODE_EXTRA_CA_CERTS'] = AUTHORITY;
+    service = await PushService.open();
+    [cluster, browser] = await Promise.all([
+      RealCluster.launch({ nodes: IS_DEEP ? 3 : 1 }),
+      startChromium(chromium ?? ''),
+    ]);
+  });
+
+  afterAll(async () => {
+    delete process.env['NODE_EXTRA_CA_CERTS'];
+    await browser?.close();
+    await cluster?.remove();
+    service?.close();
+  });
+
+  const adminRequest = async (path: string, body: Readonly<Record<string, string>>): Promise<void> => {
+    const credentials = operatorCredentials({ config: cluster.config.file });
+    const http = formatAddress(cluster.node('n1').http);
+    const { code, message } = await sendAdminRequest(http, { method: 'POST', path, body }, credentials);
+    expect(code, message).toBe('done');
+  };
+
+  it("creates a webhook, labels its messages as a bot's, and deletes it", async () => {
+    const ann = await Person.open(cluster, 'n1', 'ann', browser);
+    await ann.createAccount();
+    const { page } = ann;
+    await ann.openConversation('#general');
+    await page.getByRole('button', { name: 'About this room' }).click();
+    await page.getByRole('tab', { name: 'Webhooks' }).click();
+    await page.getByLabel('Name of the program').fill('nightly build');
+    await page.getByRole('button', { name: 'Create', exact: true }).click();
+    const address = await page.getByLabel(/^The URL for nightly-build/).inputValue();
+    const reply = await fetch(address, { method: 'POST', body: 'the build is red' });
+    expect(await reply.text()).toBe('ok');
+    await page.getByRole('button', { name: 'Delete nightly-build' }).click();
+    await page.getByRole('button', { name: 'Delete webhook' }).click();
+    await page.getByText('None yet.').waitFor();
+    expect((await fetch(address, { method: 'POST', body: 'x' })).status).toBe(404);
+    await page.keyboard.press('Escape');
+    await until('the message is there', async () => (await ann.messages()).includes('the build is red'));
+    expect(await page.locator('.author').last().textContent()).toBe('nightly-build-botbot');
+    expect(ann.errors).toEqual([]);
+  });
+
+  it('subscribes to push, renews a lost subscription, and notifies while the page is closed', async () => {
+    await adminRequest('/push', { push: 'on' });
+    await adminRequest('/push/services', { services: service.name });
+    const phone = new Phone();
+    const context = await browser.newContext({ permissions: ['notifications'] });
+    // Fake the PushManager, because tests cannot reach a real push service.
+    await context.addInitScript(
+      ({ endpoint, keys }) => {
+        const manager = PushManager.prototype as unknown as Record<string, (it?: object) => Promise<unknown>>;
+        const subscription = (key: string): object => {
+          const base64 = key.replaceAll('-', '+').replaceAll('_', '/');
+          const bytes = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+          return {
+            endpoint,
+            options: { applicationServerKey: bytes.buffer },
+            toJSON: () => ({ endpoint, keys }),
+            unsubscribe: async () => localStorage.removeItem('subscribed'),
+          };
+        };
+        manager['subscribe'] = async (options) => {
+          const { applicationServerKey } = options as { readonly applicationServerKey: string };
+          if (localStorage.getItem('push service') === 'gone') throw new Error('no push service');
+          localStorage.setItem('subscribed', applicationServerKey);
+          return subscription(applicationServerKey);
+        };
+        manager['getSubscription'] = async () => {
+          const key = localStorage.getItem('subscribed');
+          return key === null ? null : subscription(key);
+        };
+      },
+      { endpoint: service.addressOf('phone'), keys: { p256dh: phone.key, auth: phone.auth } },
+    );
+    const bob = await Person.open(cluster, lastNode(), 'bob', context);
+    await bob.createAccount();
+    await bob.openSettings('Notifications');
+    await bob.page.getByRole('button', { name: 'Notify me while the page is closed' }).click();
+    await bob.page.getByRole('button', { name: 'Stop notifying me' }).waitFor();
+    expect(bob.errors).toEqual([]);
+
+    const swapStoredValue = (name: string, value: string | null): Promise<string | null> =>
+      bob.page.evaluate(
+        ([key, next]) => {
+          const before = localStorage.getItem(key);
+          if (next === null) localStorage.removeItem(key);
+          else localStorage.setItem(key, next);
+          return before;
+        },
+        [name, value] as const,
+      );
+    const serverKey = await swapStoredValue('subscribed', null);
+    for (const staleKey of [null, `${serverKey?.slice(0, -1)}A`]) {
+      if (staleKey !== null) await swapStoredValue('subscribed', staleKey);
+      await bob.page.reload();
+      await until(
+        'the browser has subscribed again, for the key of this cluster',
+        async () => (await bob.page.evaluate(() => localStorage.getItem('subscribed'))) === serverKey,
+      );
+    }
+    await swapStoredValue('push service', 'gone');
+    await swapStoredValue('subscribed', null);
+    await bob.page.reload();
+    await bob.page.getByRole('button', { name: /^Your browser has stopped push notifications/ }).click();
+    await bob.page.getByRole('tab', { name: 'Notifications' }).click();
+    const again = bob.page.getByRole('button', { name: 'Notify me while the page is closed' });
+    await again.waitFor();
+    await swapStoredValue('push service', '');
+    await again.click();
+    await bob.page.getByRole('button', { name: 'Stop notifying me' }).waitFor();
+
+    const devTools = await context.newCDPSession(bob.page);
+    const registered = new Promise<string>((resolve) => {
+      devTools.on('ServiceWorker.workerRegistrationUpdated', ({ registrations }) => {
+        const [one] = registrations;
+        if (one !== undefined) resolve(one.registrationId);
+      });
+    });
+    await devTools.send('ServiceWorker.enable');
+    const registrationId = await registered;
+    await bob.page.goto('about:blank');
+
+    const cleo = await cluster.connect(lastNode());
+    await cleo.ask('1|cleo');
+    await until('bob is offline', async () =>
+      /mailbox|delivered to/.test(await cleo.ask('3|bob|are you there?')),
+    );
+    const [notice] = await until('the service has it', () => service.notices.length > 0 && service.notices);
+    const payload = phone.read(notice!.body);
+    expect(payload).toMatchObject({
+      account: 'bob',
+      conversation: 'cleo',
+      from: 'cleo',
+      text: 'are you there?',
+    });
+
+    const origin = `http://${formatAddress(cluster.node(lastNode()).http)}`;
+    await devTools.send('ServiceWorker.deliverPushMessage', {
+      origin,
+      registrationId,
+      data: JSON.stringify(payload),
+    });
+    await bob.page.goto(`${origin}/icon.svg`);
+    const shown = await until('the browser shows it', () =>
+      bob.page.evaluate(async () => {
+        const worker = await navigator.serviceWorker.getRegistration('/');
+        // Without the lock, getNotifications() can make Chromium lose a notification that is just being
+        // shown.
+        const all = async () => (await worker?.getNotifications()) ?? [];
+        const [one] = await navigator.locks.request('conclave-notifications', all);
+        return (
+          one && { title: one.title, body: one.body, address: (one.data as { address: string }).address }
+        );
+      }),
+    );
+    expect(shown).toEqual({
+      title: 'cleo',
+      body: 'are you there?',
+      address: `/#cleo/${(payload as { readonly id: number }).id}`,
+    });
+  });
+});
